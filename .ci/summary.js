@@ -1,4 +1,5 @@
-// Reads vitest's JSON reports. Repeats the failures, because a log is often cut to its end, and prints `N passed, N failed`.
+// Reads vitest's JSON reports. Repeats the failures, because a log is often cut to its end, and prints
+// `N passed, N failed`.
 import { readFileSync } from 'node:fs';
 import { basename, relative } from 'node:path';
 import process from 'node:process';

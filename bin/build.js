@@ -1,11 +1,12 @@
 #!/usr/bin/env node
 /*
- * Builds `dist/`: the program and each library entry in `exports` of package.json, bundled with their dependencies, plus types, web pages
- * and licences. `src/raft/index.ts` becomes `dist/raft/index.js`, and so on. A build that is current is left as it is.
+ * Builds `dist/`: the program and each library entry in `exports` of package.json, bundled with their
+ * dependencies, plus types, web pages and licences. `src/raft/index.ts` becomes `dist/raft/index.js`, and so
+ * on. A build that is current is left as it is.
  *
- * npm runs this file after `npm ci` and around `npm pack`. The hook is `postprepare`, because npm reports a `prepare` script to
- * everybody who installs the package. Processes may start during a build: shared chunks are named by their contents, and entries are
- * replaced atomically.
+ * npm runs this file after `npm ci` and around `npm pack`. The hook is `postprepare`, because npm reports a
+ * `prepare` script to everybody who installs the package. Processes may start during a build: shared chunks
+ * are named by their contents, and entries are replaced atomically.
  */
 import {
   existsSync,

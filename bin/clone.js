@@ -1,6 +1,7 @@
 /*
- * Chooses what a clone runs. The build in `dist/` is used only while it is complete and matches the sources, because loading the sources
- * costs each process a second and 50 MiB. After a source file changes, the sources run directly, without a build.
+ * Chooses what a clone runs. The build in `dist/` is used only while it is complete and matches the sources,
+ * because loading the sources costs each process a second and 50 MiB. After a source file changes, the
+ * sources run directly, without a build.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
@@ -16,7 +17,8 @@ export const currentFile = (root) => join(root, 'dist/current.json');
 
 /** Returns the file to import. Registers the TypeScript loader if that is a source file. */
 export async function programInClone(root) {
-  // Node 20 has no compile cache. Its default folder is not used, because other users can create that folder first.
+  // Node 20 has no compile cache. Its default folder is not used, because other users can create that folder
+  // first.
   module.enableCompileCache?.(join(root, 'node_modules/.cache/conclave'));
   if (isBuilt(root)) return join(root, PROGRAM);
   (await import('./typescript.js')).registerTypeScript();

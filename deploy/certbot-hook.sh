@@ -1,6 +1,7 @@
 #!/bin/sh
 # Gives the node a copy of the certificate that certbot has renewed: certbot's own folders are for root only.
-# Put your host name in, copy this to /etc/letsencrypt/renewal-hooks/deploy/conclave.sh, make it executable, and run it once by hand.
+# Put your host name in, copy this to /etc/letsencrypt/renewal-hooks/deploy/conclave.sh, make it executable,
+# and run it once by hand.
 set -eu
 from=/etc/letsencrypt/live/chat.example.com
 to=/etc/conclave/tls

@@ -42,7 +42,8 @@ groups:
           description: 'Start it on its machine, for example with "systemctl start conclave@{{ or $labels.node "ID" }}". The last lines of its log show why it stopped.'
 
       - alert: ConclaveCannotLoseAnotherNode
-        # The second part: only one node has all pictures and files. The others still fetch them, because their disks are new.
+        # The second part: only one node has all pictures and files. The others still fetch them, because
+        # their disks are new.
         expr: >-
           (sum by (job) (conclave_raft_in_quorum) == max by (job) (conclave_raft_quorum)
           or (sum by (job) (conclave_files_complete) <= 1
@@ -79,7 +80,8 @@ groups:
           description: 'Free up space, or move the data folder to a larger disk. A node with a full disk stores no new messages, and resumes automatically.'
 
       - alert: ConclaveNoBackup
-        # The node that gave the last backup may be down: its word counts for two more days. A node that is new does not know of earlier backups.
+        # The node that gave the last backup may be down: its word counts for two more days. A node that is
+        # new does not know of earlier backups.
         expr: >-
           time() - max by (job) (conclave_backup_known_since_timestamp_seconds) > 2 * 86400
           unless time() - max by (job) (max_over_time(conclave_backup_last_timestamp_seconds[2d])) <= 2 * 86400

@@ -14,10 +14,12 @@ alerting:
 
 scrape_configs:
   - job_name: conclave
-    # Any node tells where all of them are, so a machine that is replaced needs no change here. Name one address that outlives every machine: the "publicUrl" of the
-    # nodes, which leads to those that run. If it does not answer, Prometheus goes on with the last list.
+    # Any node tells where all of them are, so a machine that is replaced needs no change here. Name one
+    # address that outlives every machine: the "publicUrl" of the nodes, which leads to those that run. If it
+    # does not answer, Prometheus goes on with the last list.
     http_sd_configs:
       - url: https://chat.example.com/metrics/targets
-    # Without such an address, name the "http" address of each node instead, and correct the list when you replace a machine:
+    # Without such an address, name the "http" address of each node instead, and correct the list when you
+    # replace a machine:
     # static_configs:
     #   - targets: ['192.0.2.11:8001', '192.0.2.12:8001', '192.0.2.13:8001']

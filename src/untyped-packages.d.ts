@@ -7,7 +7,10 @@ declare module 'probe-image-size/sync.js' {
     /** The EXIF orientation, 1 to 8. If it is 0 or absent, the picture is upright. */
     readonly orientation?: number;
   }
-  /** Takes time linear in the number of bytes. Returns null or undefined if they contain no complete header of this format. */
+  /**
+   * Takes time linear in the number of bytes. Returns null or undefined if they contain no complete header of
+   * this format.
+   */
   type Parser = (bytes: Uint8Array) => Picture | null | undefined;
 
   const probe: {

@@ -45,7 +45,10 @@ const NO_OP_VISITOR: ApplyVisitor<unknown> = {
   versionRaised: () => undefined,
 };
 
-/** Applies entries as a replica does, without network, disk and connections: `runs` times the same number of messages. */
+/**
+ * Applies entries as a replica does, without network, disk and connections: `runs` times the same number of
+ * messages.
+ */
 export async function runApply(kind: ApplyKind, runs: number): Promise<ApplyResult> {
   // The loop below never yields, so after the first 32 slabs the file is written within the measured time.
   const cold = openHistoryFile(tmpdir(), () => undefined);

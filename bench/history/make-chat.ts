@@ -38,8 +38,8 @@ export function sampleTexts(random = seededRandom(1)): readonly string[] {
 }
 
 /**
- * Applies this many lines of the account `ann` without a cluster, and writes the chat into the folder of n1 as `conclave restore` would. The limits are those
- * of a new cluster with this heap.
+ * Applies this many lines of the account `ann` without a cluster, and writes the chat into the folder of n1
+ * as `conclave restore` would. The limits are those of a new cluster with this heap.
  */
 export async function makeChat(
   { path, config }: BenchFolder,

@@ -29,8 +29,8 @@ export interface HistoryResult {
 }
 
 /**
- * Restores a chat of this many lines on one node, and measures what grows with it. The oldest line must be found, read, edited
- * and replied to after the restore, after a kill, and on a node that joins.
+ * Restores a chat of this many lines on one node, and measures what grows with it. The oldest line must be
+ * found, read, edited and replied to after the restore, after a kill, and on a node that joins.
  */
 export async function runHistory(lines: number, say: (line: string) => void): Promise<HistoryResult> {
   const heapMB = lines <= 5_000_000 ? 512 : Math.ceil(lines / 5_000_000) * 512;
@@ -97,7 +97,10 @@ async function statusOf({ id, http }: NodeConfig): Promise<NodeStatus | null> {
   return answer.kind === 'up' ? answer.status : null;
 }
 
-/** Searches for the oldest line, reads it, edits it and replies to it. Throws if one of these fails. Only a timed search covers all rooms. */
+/**
+ * Searches for the oldest line, reads it, edits it and replies to it. Throws if one of these fails. Only a
+ * timed search covers all rooms.
+ */
 async function useFirstLine(
   { client }: NodeConfig,
   timed?: (search: () => Promise<void>) => Promise<void>,

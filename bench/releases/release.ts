@@ -14,7 +14,10 @@ export const releaseIn = (folder: string): Release => ({
   program: join(resolve(folder), 'bin/conclave.js'),
 });
 
-/** The V8 flags with which `conclave up` starts the nodes of this program. They are read from its clone, because releases are tuned differently. */
+/**
+ * The V8 flags with which `conclave up` starts the nodes of this program. They are read from its clone,
+ * because releases are tuned differently.
+ */
 export async function flagsOf(program: string): Promise<readonly string[]> {
   const cli = join(program, '../../src/cli');
   // Releases up to 0.6.1 have no folder `node`.

@@ -32,7 +32,9 @@ interface Cluster {
   readonly children: readonly ChildProcess[];
 }
 
-/** Loads a cluster on each runtime by turns, with the nodes' flags and without. Returns a table of medians. */
+/**
+ * Loads a cluster on each runtime by turns, with the nodes' flags and without. Returns a table of medians.
+ */
 export async function runRuntimes(options: RuntimesOptions): Promise<string> {
   const clusters: Cluster[] = [];
   try {

@@ -33,7 +33,9 @@ export interface SearchResult {
   readonly loadingTurnMs: number[];
 }
 
-/** Gives one node of each release the same lines. Then they search, and restart on their snapshots, by turns. */
+/**
+ * Gives one node of each release the same lines. Then they search, and restart on their snapshots, by turns.
+ */
 export async function runSearch(options: SearchOptions): Promise<readonly SearchResult[]> {
   const { releases, lines, rounds, say } = options;
   const notes = new PauseNotes();
@@ -69,7 +71,10 @@ export async function runSearch(options: SearchOptions): Promise<readonly Search
 
 const nodeOf = ({ config }: ClusterSystem): NodeConfig => config.nodes[0] as NodeConfig;
 
-/** `ask` sends commands at once, and resolves with the last line of the last reply. It throws if one is refused. */
+/**
+ * `ask` sends commands at once, and resolves with the last line of the last reply. It throws if one is
+ * refused.
+ */
 function open({ client }: NodeConfig) {
   const socket = connect(client.port, client.host);
   const heard = createInterface({ input: socket })[Symbol.asyncIterator]();

@@ -10,7 +10,10 @@ import { flagsOf, inTurns, type Release } from './release.ts';
 
 export interface StartsOptions {
   readonly releases: readonly Release[];
-  /** Each release starts on the log and snapshots that it wrote itself. By default, the first one writes for all. */
+  /**
+   * Each release starts on the log and snapshots that it wrote itself. By default, the first one writes for
+   * all.
+   */
   readonly ownData?: boolean;
   readonly nodes: number;
   readonly messages: number;
@@ -29,7 +32,9 @@ export interface Start {
   readonly peakMiB: number;
 }
 
-/** Kills all nodes after they have stored the messages, and starts each release on a copy of their folders. */
+/**
+ * Kills all nodes after they have stored the messages, and starts each release on a copy of their folders.
+ */
 export async function runStarts(options: StartsOptions): Promise<readonly Start[]> {
   const { releases, rounds, ownData = false, say } = options;
   const clusters: KilledCluster[] = [];
@@ -70,7 +75,8 @@ async function killedCluster(
     const source = await system.load(LOAD_KINDS.leader);
     const level = { inFlight, connections: Math.min(16, inFlight) };
     for (let sent = 0; sent < messages;) {
-      // Each run adds accounts, so runs are long. The last ones are short, so that all writers stop at nearly the same count.
+      // Each run adds accounts, so runs are long. The last ones are short, so that all writers stop at nearly
+      // the same count.
       const runMs = messages - sent > 250_000 ? 2_000 : 250;
       sent += (await measure(system, source, level, { warmMs: 0, runMs })).acknowledged.count;
     }

@@ -19,7 +19,10 @@ export const RAISED_LIMITS = {
   commandsPerSecond: 10_000_000,
 } as const;
 
-/** For a busy machine, where the defaults cause elections and timeouts. Only processor time is worth measuring there. */
+/**
+ * For a busy machine, where the defaults cause elections and timeouts. Only processor time is worth measuring
+ * there.
+ */
 const PATIENT_TIMINGS = { electionTimeoutMs: 3_000, nodeSilenceMs: 60_000, commandTimeoutMs: 120_000 };
 
 /** A temporary folder with the configuration of a cluster on free local ports. */

@@ -19,7 +19,10 @@ const classifyReply = classifyByPrefix([['OK ', 'acknowledged']]);
 /** Whether the relay only replicates lines, or also runs a minimal chat. */
 type RelayContent = 'lines' | 'chat';
 
-/** The bare relay: the ceiling for any replicated line server in Node on this machine. With a bare chat, the ceiling for any replicated chat. */
+/**
+ * The bare relay: the ceiling for any replicated line server in Node on this machine. With a bare chat, the
+ * ceiling for any replicated chat.
+ */
 export class RelaySystem implements System {
   readonly name: string;
   readonly #folder: string;

@@ -1,6 +1,7 @@
 /*
- * The package contains its dependencies, so npm must not install them again. While `npm pack` runs, package.json lists them under
- * `builtInDependencies`, a key that npm ignores. The packed package.json thereby also records their versions.
+ * The package contains its dependencies, so npm must not install them again. While `npm pack` runs,
+ * package.json lists them under `builtInDependencies`, a key that npm ignores. The packed package.json
+ * thereby also records their versions.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

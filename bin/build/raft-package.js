@@ -1,4 +1,7 @@
-/* `npm run pack:raft [FOLDER]`: packs the Raft library without the chat, as `conclave-raft`. Its README is docs/embedding.md. */
+/*
+ * `npm run pack:raft [FOLDER]`: packs the Raft library without the chat, as `conclave-raft`. Its README is
+ * docs/embedding.md.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

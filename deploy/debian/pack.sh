@@ -1,5 +1,6 @@
 #!/bin/sh
-# Builds conclave_VERSION_ARCHITECTURE.deb in the current folder: the program with its own Node.js. Needs npm and dpkg-deb.
+# Builds conclave_VERSION_ARCHITECTURE.deb in the current folder: the program with its own Node.js. Needs npm
+# and dpkg-deb.
 # Usage: pack.sh [amd64|arm64]. The default is this machine's architecture.
 set -eu
 # Node.js 24 gets security fixes until April 2028. Each build takes its newest release.

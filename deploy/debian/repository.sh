@@ -1,5 +1,6 @@
 #!/bin/sh
-# Adds packages to a signed apt repository in a folder, which any web server can serve. Needs gpg, and dpkg-dev for dpkg-scanpackages.
+# Adds packages to a signed apt repository in a folder, which any web server can serve. Needs gpg, and
+# dpkg-dev for dpkg-scanpackages.
 # Usage: repository.sh FOLDER GPG-KEY FILE.deb...
 set -eu
 [ $# -ge 3 ] || { echo 'usage: repository.sh FOLDER GPG-KEY FILE.deb...' >&2 && exit 2; }

@@ -3,7 +3,10 @@
  * signals.
  */
 
-/** The part of `AbortSignal` that the libraries use. It is declared here so that their users need neither DOM nor Node types. */
+/**
+ * The part of `AbortSignal` that the libraries use. It is declared here so that their users need neither DOM
+ * nor Node types.
+ */
 export interface AbortSignalLike {
   readonly aborted: boolean;
   readonly reason?: unknown;
@@ -18,7 +21,10 @@ export const isAbortSignal = (value: unknown): value is AbortSignalLike =>
   'addEventListener' in value &&
   typeof value.addEventListener === 'function';
 
-/** Calls `callback` once when the signal is aborted. Returns a function that removes the listener. Does nothing without a signal. */
+/**
+ * Calls `callback` once when the signal is aborted. Returns a function that removes the listener. Does
+ * nothing without a signal.
+ */
 export function whenAborted(signal: AbortSignalLike | undefined, callback: () => void): () => void {
   if (signal === undefined) return () => undefined;
   const stop = (): void => signal.removeEventListener('abort', onAbort);

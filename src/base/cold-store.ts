@@ -8,7 +8,8 @@ export interface ColdStore {
   /** How many bytes of the newest slabs callers keep in memory. */
   readonly warmBytes: number;
   /**
-   * Takes ownership of the bytes, which must not change afterwards. They stay in memory until the store has written them.
+   * Takes ownership of the bytes, which must not change afterwards. They stay in memory until the store has
+   * written them.
    * @param onFree is called after the write, if the caller may reuse their memory.
    */
   put(bytes: Uint8Array, onFree?: () => void): ColdBytes;
@@ -67,7 +68,7 @@ export class PendingReads {
 }
 
 /**
- * What a long-running query (a generator) yields: undefined to let other work run, or disk reads to wait for. A caller that resumes the query early
- * gets the same result, but blocks on the disk.
+ * What a long-running query (a generator) yields: undefined to let other work run, or disk reads to wait for.
+ * A caller that resumes the query early gets the same result, but blocks on the disk.
  */
 export type Pause = PendingReads | undefined;

@@ -10,8 +10,9 @@ export interface SplitLine {
 }
 
 /**
- * Splits a byte stream into lines that end with `\n` or `\r\n`, in linear time. Besides the chunks that were not read yet, it holds at most one unfinished line.
- * A line above the limit is reported once, and the rest of it is skipped.
+ * Splits a byte stream into lines that end with `\n` or `\r\n`, in linear time. Besides the chunks that were
+ * not read yet, it holds at most one unfinished line. A line above the limit is reported once, and the rest
+ * of it is skipped.
  */
 export class LineSplitter {
   readonly #maxLineBytes: number;

@@ -11,11 +11,12 @@ let countedBytes = 0;
 /**
  * Allocates zeroed memory for large buffers that are long-lived or frequent, mostly without V8 counting it.
  *
- * V8 counts the off-heap memory of typed arrays, and runs a full collection for every 64 MiB. A growing message store or an in-memory log would
- * trigger many useless collections. V8 does not count a SharedArrayBuffer. These buffers are shared with no other thread, and are garbage-collected
- * like any other.
+ * V8 counts the off-heap memory of typed arrays, and runs a full collection for every 64 MiB. A growing
+ * message store or an in-memory log would trigger many useless collections. V8 does not count a
+ * SharedArrayBuffer. These buffers are shared with no other thread, and are garbage-collected like any other.
  *
- * A quarter of the bytes is still counted, so that V8 collects at least every 256 MiB and frees unreferenced buffers.
+ * A quarter of the bytes is still counted, so that V8 collects at least every 256 MiB and frees unreferenced
+ * buffers.
  */
 export function allocateUncounted(bytes: number): Uint8Array {
   allocatedBytes += bytes;
@@ -39,8 +40,9 @@ export function copyFromUncounted(from: Uint8Array, to: Uint8Array, at: number):
 }
 
 /**
- * V8 copies to and from shared memory word by word only if source and target have the same alignment. Otherwise it copies single bytes, which takes
- * six times as long. So the bytes pass through a scratch buffer at offset `shift`, which matches the shared side's alignment.
+ * V8 copies to and from shared memory word by word only if source and target have the same alignment.
+ * Otherwise it copies single bytes, which takes six times as long. So the bytes pass through a scratch buffer
+ * at offset `shift`, which matches the shared side's alignment.
  */
 function copyViaScratch(shift: number, from: Uint8Array, to: Uint8Array, at: number): void {
   for (let done = 0; done < from.length; done += SCRATCH_BYTES) {
@@ -50,15 +52,17 @@ function copyViaScratch(shift: number, from: Uint8Array, to: Uint8Array, at: num
   }
 }
 
-/** Larger pieces get their own allocation, because the rest of a slab is wasted when the next slab is started. */
+/**
+ * Larger pieces get their own allocation, because the rest of a slab is wasted when the next slab is started.
+ */
 const LARGE_BYTES = SLAB_BYTES / 4;
 
 /** Allocates byte arrays. */
 export type Allocator = Pick<SlabAllocator, 'cut' | 'copy'>;
 
 /**
- * A bump allocator over slabs, which is cheaper than one allocation for each piece. A slab is freed only when none of its pieces is referenced, so
- * pieces should be released in roughly the order of allocation.
+ * A bump allocator over slabs, which is cheaper than one allocation for each piece. A slab is freed only when
+ * none of its pieces is referenced, so pieces should be released in roughly the order of allocation.
  */
 export class SlabAllocator {
   #slab: Uint8Array = new Uint8Array(0);
@@ -90,8 +94,8 @@ const LARGE_FRACTION = 1 / 4;
 const MAX_SPARE_SLABS = 4;
 
 /**
- * A bump allocator that reuses freed slabs, because first touching fresh memory costs more than any later use. A piece that is kept after its slab
- * was freed becomes empty, so it never exposes another piece's data.
+ * A bump allocator that reuses freed slabs, because first touching fresh memory costs more than any later
+ * use. A piece that is kept after its slab was freed becomes empty, so it never exposes another piece's data.
  */
 export class ReusedSlabs {
   /** Oldest first. New pieces come from the last one. */
@@ -133,7 +137,10 @@ export class ReusedSlabs {
     return copied;
   }
 
-  /** Undoes the latest allocation, so that the next one reuses its space. The caller must keep no reference to it. */
+  /**
+   * Undoes the latest allocation, so that the next one reuses its space. The caller must keep no reference to
+   * it.
+   */
   undoLast(): void {
     this.#used = this.#lastFrom;
   }

@@ -1,13 +1,14 @@
 /**
- * A replicated log of commands. Callers submit commands, receive every committed command in order, and request linearizable reads.
+ * A replicated log of commands. Callers submit commands, receive every committed command in order, and
+ * request linearizable reads.
  *
- * This file separates Raft from the chat and depends on neither. The Raft driver implements `OrderedLog`, the chat implements `StateMachine`, and the
- * chat's service implements `LogListener`.
+ * This file separates Raft from the chat and depends on neither. The Raft driver implements `OrderedLog`, the
+ * chat implements `StateMachine`, and the chat's service implements `LogListener`.
  */
 export interface OrderedLog {
   /**
-   * Copies and submits a command. It is applied at most once, after all commands that this node submitted earlier. The listener receives the outcome,
-   * unless `withdraw` cancels the command.
+   * Copies and submits a command. It is applied at most once, after all commands that this node submitted
+   * earlier. The listener receives the outcome, unless `withdraw` cancels the command.
    */
   submit(command: Uint8Array): SubmitAnswer;
   /**
@@ -16,7 +17,10 @@ export interface OrderedLog {
    * listener is notified if it is.
    */
   withdraw(id: SubmissionId): 'withdrawn' | 'in-doubt';
-  /** Requests a linearizable read of the local replica (ReadIndex). The listener then receives `readSafe` or `readFailed`. */
+  /**
+   * Requests a linearizable read of the local replica (ReadIndex). The listener then receives `readSafe` or
+   * `readFailed`.
+   */
   read(): ReadId;
   /** Returns this node's view of the current leader, or null if it has none. */
   leader(): NodeId | null;
@@ -31,10 +35,16 @@ export type SubmitAnswer =
    */
   | { readonly kind: 'refused'; readonly reason: 'full' | 'stopping' | 'no-room' };
 
-/** The number of one run of a node's process. It grows by one with each run, and a new incarnation ends the previous one. */
+/**
+ * The number of one run of a node's process. It grows by one with each run, and a new incarnation ends the
+ * previous one.
+ */
 export type Incarnation = number;
 
-/** A committed command, identical on every replica. Valid only during the call that receives it, because the object is reused. */
+/**
+ * A committed command, identical on every replica. Valid only during the call that receives it, because the
+ * object is reused.
+ */
 export interface CommittedCommand {
   /** Position of the entry in the log. Several commands may share one. */
   readonly index: number;
@@ -42,9 +52,15 @@ export interface CommittedCommand {
   readonly node: NodeId;
   /** The run of that node's process that submitted it. */
   readonly incarnation: Incarnation;
-  /** Cluster time in milliseconds: monotonic, and identical on every replica. Use it for decisions such as expiry and limits. */
+  /**
+   * Cluster time in milliseconds: monotonic, and identical on every replica. Use it for decisions such as
+   * expiry and limits.
+   */
   readonly clusterTimeMs: number;
-  /** The buffer that holds the command from `start` up to `end`. It may hold other data too. Do not modify or keep it. */
+  /**
+   * The buffer that holds the command from `start` up to `end`. It may hold other data too. Do not modify or
+   * keep it.
+   */
   readonly bytes: Uint8Array;
   /** The command's offset in `bytes`. `bodyOf` returns the command as a view. */
   readonly start: number;
@@ -55,7 +71,10 @@ export interface CommittedCommand {
 /** Returns a view of the command's bytes. */
 export const bodyOf = ({ bytes, start, end }: CommittedCommand): Uint8Array => bytes.subarray(start, end);
 
-/** A node's incarnation was replaced or ended. Everything that belonged to an earlier incarnation ends with it. */
+/**
+ * A node's incarnation was replaced or ended. Everything that belonged to an earlier incarnation ends with
+ * it.
+ */
 export interface IncarnationChange {
   /** Position of the entry in the log. */
   readonly index: number;
@@ -74,11 +93,17 @@ export interface IncarnationChange {
 export interface StateMachine<Result> {
   /** Called once, before anything else, with the initial data that the cluster was created with. */
   genesis(body: Uint8Array): void;
-  /** Applies one command, and returns the result for its proposer. Must not throw: return a refusal as a result. */
+  /**
+   * Applies one command, and returns the result for its proposer. Must not throw: return a refusal as a
+   * result.
+   */
   apply(command: CommittedCommand): Result;
   /** Called when a node's process has started or ended. The connections of its earlier processes are gone. */
   incarnationChanged(change: IncarnationChange): void;
-  /** Returns a hash of the whole state, maintained incrementally. It is equal on replicas that have applied the same log. */
+  /**
+   * Returns a hash of the whole state, maintained incrementally. It is equal on replicas that have applied
+   * the same log.
+   */
   stateHash(): string;
   /**
    * Switches to this version of the state machine's rules for all later commands. The version starts at 1,
@@ -86,17 +111,23 @@ export interface StateMachine<Result> {
    */
   behaviourChanged(version: number): void;
   /**
-   * Returns a point-in-time snapshot of the state, for `beginRestore` on any replica. Commands applied during the iteration must not appear in it.
+   * Returns a point-in-time snapshot of the state, for `beginRestore` on any replica. Commands applied during
+   * the iteration must not appear in it.
    *
-   * Pieces may have any size, but small ones keep the replica responsive. This call, and each piece, must take at most a few milliseconds. A piece is
-   * valid until the next one is requested. Equal states may yield different pieces.
+   * Pieces may have any size, but small ones keep the replica responsive. This call, and each piece, must
+   * take at most a few milliseconds. A piece is valid until the next one is requested. Equal states may yield
+   * different pieces.
    */
   takeSnapshot(): Iterator<Uint8Array, undefined>;
-  /** Starts building a separate state from a snapshot's pieces. The current state stays in use, unchanged, until `finish`. */
+  /**
+   * Starts building a separate state from a snapshot's pieces. The current state stays in use, unchanged,
+   * until `finish`.
+   */
   beginRestore(): StateRestore;
   /**
-   * Optional. Returns the nodes that have output for their clients because of the commands applied since the last call. This is a hint: these nodes
-   * are notified of the commit immediately, and the others a moment later.
+   * Optional. Returns the nodes that have output for their clients because of the commands applied since the
+   * last call. This is a hint: these nodes are notified of the commit immediately, and the others a moment
+   * later.
    */
   takeConcerned?(): Iterable<NodeId>;
 }
@@ -104,8 +135,9 @@ export interface StateMachine<Result> {
 /** A state that is being restored from a snapshot. */
 export interface StateRestore {
   /**
-   * Adds the next piece, exactly as `takeSnapshot` yielded it. Its checksum has already been verified. The piece is valid only during the call, which
-   * must take at most a few milliseconds. Throws if the piece is invalid.
+   * Adds the next piece, exactly as `takeSnapshot` yielded it. Its checksum has already been verified. The
+   * piece is valid only during the call, which must take at most a few milliseconds. Throws if the piece is
+   * invalid.
    */
   add(piece: Uint8Array): void;
   /**
@@ -114,7 +146,10 @@ export interface StateRestore {
    * left. Throws like `finish`.
    */
   derive?(): 'more' | 'done';
-  /** Switches the state machine to the restored state. Throws, and changes nothing, if the pieces do not form a complete state. */
+  /**
+   * Switches the state machine to the restored state. Throws, and changes nothing, if the pieces do not form
+   * a complete state.
+   */
   finish(): void;
 }
 
@@ -127,7 +162,10 @@ export interface LogListener<Result> {
   applied(id: SubmissionId, index: number, result: Result): void;
   /** The command was never applied and never will be. */
   voided(id: SubmissionId): void;
-  /** The command may have been applied, but its result is unknown because this replica skipped ahead by installing a snapshot. */
+  /**
+   * The command may have been applied, but its result is unknown because this replica skipped ahead by
+   * installing a snapshot.
+   */
   lost(id: SubmissionId): void;
   /** The local state now includes every command that was acknowledged before this read was requested. */
   readSafe(id: ReadId): void;
@@ -135,9 +173,15 @@ export interface LogListener<Result> {
   readFailed(id: ReadId, reason: string): void;
   /** This node's incarnation has begun. Its submissions are numbered within that incarnation. */
   incarnationBegan(incarnation: Incarnation): void;
-  /** The cluster ended this node's incarnation because the node was unreachable for too long. Its client connections have ended. */
+  /**
+   * The cluster ended this node's incarnation because the node was unreachable for too long. Its client
+   * connections have ended.
+   */
   incarnationEnded(): void;
-  /** Committed commands were applied, up to this index. Called once a turn, after the calls to `applied` of that turn. */
+  /**
+   * Committed commands were applied, up to this index. Called once a turn, after the calls to `applied` of
+   * that turn.
+   */
   caughtUp(index: number): void;
   /** This node's view of the current leader has changed. */
   leaderChanged(leader: NodeId | null): void;

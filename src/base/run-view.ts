@@ -1,7 +1,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Pause } from './cold-store.ts';
 
-/** Runs a long-running query (a generator) to completion, one step per turn of the event loop. It waits for any disk reads that a step yields. */
+/**
+ * Runs a long-running query (a generator) to completion, one step per turn of the event loop. It waits for
+ * any disk reads that a step yields.
+ */
 export async function runView<Result>(query: Generator<Pause, Result>): Promise<Result> {
   for (;;) {
     const { done, value } = query.next();

@@ -52,8 +52,9 @@ interface ChatMachineOptions {
 }
 
 /**
- * The chat as a deterministic state machine. The same committed commands produce the same state and results on every replica. A command is first
- * decided, which only reads the state. Then its changes are carried out, which cannot fail.
+ * The chat as a deterministic state machine. The same committed commands produce the same state and results
+ * on every replica. A command is first decided, which only reads the state. Then its changes are carried out,
+ * which cannot fail.
  */
 export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   readonly #rules: readonly Rules[];
@@ -86,7 +87,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return deletionsByLimit(this.#state, name, limit);
   }
 
-  /** Makes every further use of the state throw this error. Call it after a failed read of the cold store, which may have interrupted a command halfway. */
+  /**
+   * Makes every further use of the state throw this error. Call it after a failed read of the cold store,
+   * which may have interrupted a command halfway.
+   */
   poison(error: Error): void {
     const fail = (): never => {
       throw error;
@@ -99,25 +103,31 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return new ExportViews(this.#state);
   }
 
-  /** The newest version of the rules that this machine supports. A node announces this version to the others. */
+  /**
+   * The newest version of the rules that this machine supports. A node announces this version to the others.
+   */
   get newestBehaviour(): number {
     return this.#rules.length;
   }
 
-  /** The time of the last message applied here; 0: none yet. Not part of the state, and no decision depends on it. */
+  /**
+   * The time of the last message applied here; 0: none yet. Not part of the state, and no decision depends on
+   * it.
+   */
   get lastSentMs(): number {
     return this.#lastSentMs;
   }
 
   /**
-   * Converts a cluster time to wall-clock time, no earlier than the last message. Returns null if there is no message. It is only used to report the
-   * age of a state.
+   * Converts a cluster time to wall-clock time, no earlier than the last message. Returns null if there is no
+   * message. It is only used to report the age of a state.
    */
   wallTimeAt(clusterTimeMs: number): number | null {
     const newestMs = this.#newestTimeMs();
     if (newestMs === null) return null;
     const { offsetMs } = this.#state.conversations;
-    // Cluster time stops while the cluster is down. The nodes' clocks continue, and their reported offsets then include the gap.
+    // Cluster time stops while the cluster is down. The nodes' clocks continue, and their reported offsets
+    // then include the gap.
     if (offsetMs !== 0) return Math.max(newestMs, Math.floor(clusterTimeMs + offsetMs));
     const estimatedWallMs =
       this.#lastSentMs === 0 ? 0 : this.#lastSentMs + clusterTimeMs - this.#lastSentClusterMs;
@@ -125,8 +135,9 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * Expires all clients that number their commands, so that their resent commands are rejected as `expired`. A restored backup needs this, because it
-   * may lack acknowledged commands. Call it only on a state outside any cluster, or replicas would diverge.
+   * Expires all clients that number their commands, so that their resent commands are rejected as `expired`.
+   * A restored backup needs this, because it may lack acknowledged commands. Call it only on a state outside
+   * any cluster, or replicas would diverge.
    */
   expireClients(): void {
     const clients = [...this.#state.clients.values()].sort((a, b) => a.lastUse - b.lastUse);
@@ -135,22 +146,26 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * Skips this many message numbers. A restored backup needs this, because devices may hold numbers that were assigned after it was saved, and would
-   * mistake new messages for old ones. Call it only on a state outside any cluster.
+   * Skips this many message numbers. A restored backup needs this, because devices may hold numbers that were
+   * assigned after it was saved, and would mistake new messages for old ones. Call it only on a state outside
+   * any cluster.
    */
   skipMessageNumbers(count: number): void {
     this.#state.messages.skip(count);
   }
 
   /**
-   * Turns off push notifications, webhooks, single sign-on and email until an operator turns them on again. A restored backup needs this, because the
-   * restore may be a rehearsal. Call it only on a state outside any cluster.
+   * Turns off push notifications, webhooks, single sign-on and email until an operator turns them on again. A
+   * restored backup needs this, because the restore may be a rehearsal. Call it only on a state outside any
+   * cluster.
    */
   suspendIntegrations(): void {
     suspendIntegrations(this.#state);
   }
 
-  /** Sets shared settings, each as JSON, and deletes those that are null. Call it only outside any cluster. */
+  /**
+   * Sets shared settings, each as JSON, and deletes those that are null. Call it only outside any cluster.
+   */
   overrideSharedSettings(values: ReadonlyMap<string, string | null>): void {
     for (const [name, value] of values) applyChange(this.#state, sharedSettingChange({ name, value }));
   }
@@ -173,7 +188,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     if (limits !== null) applyChange(this.#state, { kind: 'setLimits', limits });
   }
 
-  /** Decides a command and applies its changes. Ignores it unless it comes from its node's current incarnation, as set by `incarnationChanged`. */
+  /**
+   * Decides a command and applies its changes. Ignores it unless it comes from its node's current
+   * incarnation, as set by `incarnationChanged`.
+   */
   apply(command: CommittedCommand): ChatResult {
     const { node, incarnation, bytes, start, end, clusterTimeMs } = command;
     const state = this.#state;
@@ -192,7 +210,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return result;
   }
 
-  /** Ends all connections of the node's older incarnations (runs of its process). Does nothing unless the incarnation is newer. */
+  /**
+   * Ends all connections of the node's older incarnations (runs of its process). Does nothing unless the
+   * incarnation is newer.
+   */
   incarnationChanged({ node, incarnation, clusterTimeMs }: IncarnationChange): void {
     const state = this.#state;
     state.atMs = clusterTimeMs;
@@ -204,7 +225,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
       for (const at of refs.sort((a, b) => a.number - b.number)) {
         applyChange(state, { kind: 'endConnection', at });
       }
-      // The state hash combines the hashes of individual records ("facts"), so the old one is removed and the new one added.
+      // The state hash combines the hashes of individual records ("facts"), so the old one is removed and the
+      // new one added.
       state.hash.remove(nodeFact(node, before.incarnation));
     }
     state.nodes.set(node, newNodeRecord(incarnation));
@@ -213,11 +235,15 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     state.presence.flush(state);
   }
 
-  /** Switches to a newer version of the rules, and ignores older ones. Throws an `UnknownRulesError` for an unsupported version; the node must then stop. */
+  /**
+   * Switches to a newer version of the rules, and ignores older ones. Throws an `UnknownRulesError` for an
+   * unsupported version; the node must then stop.
+   */
   behaviourChanged(version: number): void {
     if (version <= this.#state.rules) return;
     this.#rulesOf(version);
-    // Tests can supply their own list of rules, so features are detected by the rules themselves and not by the version number.
+    // Tests can supply their own list of rules, so features are detected by the rules themselves and not by
+    // the version number.
     const known = new Set(this.#rules.slice(0, version));
     const supports = (featureVersion: number): boolean =>
       RULES.slice(featureVersion - 1).some((rules) => known.has(rules));
@@ -238,7 +264,9 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return snapshotPieces(this.freeze());
   }
 
-  /** `add` and `finish` throw a `SnapshotError` or an `UnknownRulesError`; after either, begin a new restore. */
+  /**
+   * `add` and `finish` throw a `SnapshotError` or an `UnknownRulesError`; after either, begin a new restore.
+   */
   beginRestore(): StateRestore {
     return new SnapshotRestore(
       new ChatState(this.#cold),
@@ -259,7 +287,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return recomputeHash(this.freeze());
   }
 
-  /** An immutable view of the present state. Takes time in proportion to the number of chunks, not to their content. */
+  /**
+   * An immutable view of the present state. Takes time in proportion to the number of chunks, not to their
+   * content.
+   */
   freeze(): FrozenState {
     return this.#state.freeze();
   }
@@ -280,8 +311,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * Returns the node's connections that may have new output, in ascending order, and clears that set. Deliveries and acknowledgements do not count,
-   * because the node reported them itself.
+   * Returns the node's connections that may have new output, in ascending order, and clears that set.
+   * Deliveries and acknowledgements do not count, because the node reported them itself.
    */
   takeChangedConnections(node: NodeId): readonly ConnectionNumber[] {
     markReadersDirty(this.#state);
@@ -296,7 +327,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return currentClient(this.#state, this.#state.connection({ node, number }))?.key;
   }
 
-  /** Returns the stored result of a client's numbered request, if the fingerprint shows that it is the same request. */
+  /**
+   * Returns the stored result of a client's numbered request, if the fingerprint shows that it is the same
+   * request.
+   */
   storedResult(key: ClientKey, { number, fingerprint }: ClientRequest): ChatResult | undefined {
     const client = this.#state.clients.get(key);
     const stored = client?.results.get(number);

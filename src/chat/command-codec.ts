@@ -7,8 +7,9 @@ import { connectionNumber } from './ids.ts';
 import { limits, type ChatLimits } from './state/records.ts';
 
 /**
- * The layout of a command in the log: the format byte, the command's code, the connection number, the client's request, and the fields. The request
- * is present only if the code's high bit is set. A new layout needs a new format byte, and old layouts must stay readable for ever.
+ * The layout of a command in the log: the format byte, the command's code, the connection number, the
+ * client's request, and the fields. The request is present only if the code's high bit is set. A new layout
+ * needs a new format byte, and old layouts must stay readable for ever.
  */
 const FORMAT = 1;
 const WITH_REQUEST = 0x80;
@@ -33,12 +34,17 @@ for (const { kind, code, codec } of LOGGED_COMMANDS) {
 const writer = new ByteWriter();
 const reader = new ByteReader();
 
-/** Encodes a command for the log. Throws a RangeError for a number that is not an integer from 0 to 2^53 - 1. */
+/**
+ * Encodes a command for the log. Throws a RangeError for a number that is not an integer from 0 to 2^53 - 1.
+ */
 export function encodeCommand(command: ChatCommand): Uint8Array {
   return commandView(command).slice();
 }
 
-/** Encodes a command without copying the result, for a log that copies it anyway. The bytes are valid until the next command is encoded. */
+/**
+ * Encodes a command without copying the result, for a log that copies it anyway. The bytes are valid until
+ * the next command is encoded.
+ */
 export function commandView({ connection, request, body }: ChatCommand): Uint8Array {
   const entry = BY_KIND.get(body.kind);
   if (entry === undefined) throw new TypeError(`There is no command ${body.kind}.`);
@@ -54,7 +60,10 @@ export function commandView({ connection, request, body }: ChatCommand): Uint8Ar
   return writer.view();
 }
 
-/** Decodes the command between `start` and `end` (exclusive). Returns null if this version cannot read it. A message's text is not copied. Never throws. */
+/**
+ * Decodes the command between `start` and `end` (exclusive). Returns null if this version cannot read it. A
+ * message's text is not copied. Never throws.
+ */
 export function decodeCommand(bytes: Uint8Array, start = 0, end = bytes.length): ChatCommand | null {
   try {
     reader.open(bytes, start, end);
@@ -78,7 +87,10 @@ const readRequest = (reader: ByteReader): ClientRequest => ({
 
 const GENESIS_FORMAT = 2;
 
-/** Encodes the initial data of a new cluster, which is its limits. Throws a RangeError for a limit that is not a non-negative integer. */
+/**
+ * Encodes the initial data of a new cluster, which is its limits. Throws a RangeError for a limit that is not
+ * a non-negative integer.
+ */
 export function encodeGenesis(initialLimits: ChatLimits): Uint8Array {
   const writer = new ByteWriter();
   writer.byte(GENESIS_FORMAT);

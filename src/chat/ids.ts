@@ -8,11 +8,17 @@ declare const connectionNumberBrand: unique symbol;
 declare const clientKeyBrand: unique symbol;
 declare const conversationIndexBrand: unique symbol;
 
-/** An account's creation index, counted from 1. It is never reused, so a new owner of a name is never taken for the old one. */
+/**
+ * An account's creation index, counted from 1. It is never reused, so a new owner of a name is never taken
+ * for the old one.
+ */
 export type AccountIndex = number & { readonly [accountIndexBrand]: true };
 /** A message's number, in the order in which the cluster accepted messages, from 1. */
 export type MessageId = number & { readonly [messageIdBrand]: true };
-/** A connection's sequence number, from 1. Each node counts its own, and starts again with each incarnation (run of the node). */
+/**
+ * A connection's sequence number, from 1. Each node counts its own, and starts again with each incarnation
+ * (run of the node).
+ */
 export type ConnectionNumber = number & { readonly [connectionNumberBrand]: true };
 /** The stored form of a client's secret `clientId`, which is the first 32 hex digits of its SHA-256. */
 export type ClientKey = string & { readonly [clientKeyBrand]: true };

@@ -10,13 +10,22 @@ export const NEWEST = 6;
 export const VERSION_WITH_LOGINS = 5;
 /** From this version on, a cluster can import the exports of other chats. */
 export const VERSION_WITH_IMPORTS = 5;
-/** From this version on the text of history does not count against the memory limit, because nodes keep it on disk. */
+/**
+ * From this version on the text of history does not count against the memory limit, because nodes keep it on
+ * disk.
+ */
 export const VERSION_WITH_HISTORY_ON_DISK = 6;
-/** From this version on, replies can stay in their thread. The version's other features are in docs/decisions/0008-version-6-of-the-rules.md. */
+/**
+ * From this version on, replies can stay in their thread. The version's other features are in
+ * docs/decisions/0008-version-6-of-the-rules.md.
+ */
 export const VERSION_WITH_COMMENTS = 6;
 /** From this version on, deleting an account or its unread messages takes several short commands. */
 export const VERSION_WITH_DEPARTURES = 6;
 /** From this version on, the log has the settings that all nodes share. */
 export const VERSION_WITH_SHARED_SETTINGS = 6;
-/** From this version on, importing a newer export can revoke rights, and append lines after those that users wrote in this chat. */
+/**
+ * From this version on, importing a newer export can revoke rights, and append lines after those that users
+ * wrote in this chat.
+ */
 export const VERSION_WITH_IMPORT_UPDATES = 6;

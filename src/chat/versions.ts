@@ -22,7 +22,10 @@ import { NEWEST } from './newest-version.ts';
 import { NO_MAIL, type ChatResult } from './state/result.ts';
 import { heldMail } from './state/messages/message-codec.ts';
 
-/** Decides commands under one version of the rules. It only reads the state, and must behave the same on every replica for ever. */
+/**
+ * Decides commands under one version of the rules. It only reads the state, and must behave the same on every
+ * replica for ever.
+ */
 export type Rules = (state: ChatState, from: ConnectionRef, command: ChatCommand) => Decision;
 
 type Decide = (
@@ -35,7 +38,10 @@ type Decide = (
 /** The decision for a command that a release with only these rules could not read. */
 const UNREADABLE = changeNothing({ kind: 'unreadable' });
 
-/** Builds the rules of one version from the declarations of all commands. Exported for tests, which also build the version after `NEWEST`. */
+/**
+ * Builds the rules of one version from the declarations of all commands. Exported for tests, which also build
+ * the version after `NEWEST`.
+ */
 export function rulesOfVersion(version: number): Rules {
   const deciders = new Map<string, Decide>();
   for (const command of LOGGED_COMMANDS as readonly unknown[] as readonly Command[]) {
@@ -50,7 +56,10 @@ export function rulesOfVersion(version: number): Rules {
     deciders.get(body.kind)?.(state, ref, request, body) ?? UNREADABLE;
 }
 
-/** Treats commands that use newer fields as unreadable, and stores no result for them, exactly as a release with only this version would. */
+/**
+ * Treats commands that use newer fields as unreadable, and stores no result for them, exactly as a release
+ * with only this version would.
+ */
 function rejectNewerFields({ extensions }: Command, version: number, decide: Decide): Decide {
   const newerFields = extensions.filter(({ sinceVersion }) => sinceVersion > version);
   return newerFields.length === 0
@@ -113,16 +122,23 @@ export const VERSION_WITH_CONVERSATIONS = 2;
  * messages per sender.
  */
 export const VERSION_WITH_PEOPLE = 3;
-/** The version that introduced display names, reactions, replies, pins, ranks, notification levels, files, webhooks and push notifications. */
+/**
+ * The version that introduced display names, reactions, replies, pins, ranks, notification levels, files,
+ * webhooks and push notifications.
+ */
 export const VERSION_WITH_METADATA = 4;
 
 /**
- * Every version of the rules, oldest first. A replica applies an old entry by the version that was in force at that entry. Any change to the outcome
- * of a command needs a new version at the end. Earlier versions never change.
+ * Every version of the rules, oldest first. A replica applies an old entry by the version that was in force
+ * at that entry. Any change to the outcome of a command needs a new version at the end. Earlier versions
+ * never change.
  */
 export const RULES: readonly Rules[] = Array.from({ length: NEWEST }, (_, i) => rulesOfVersion(i + 1));
 
-/** The cluster uses a version of the rules that this release lacks. The node must stop, or its state would diverge from the other replicas. */
+/**
+ * The cluster uses a version of the rules that this release lacks. The node must stop, or its state would
+ * diverge from the other replicas.
+ */
 export class UnknownRulesError extends Error {
   override readonly name = 'UnknownRulesError';
   readonly code = 'CHAT_UNKNOWN_RULES';
@@ -135,7 +151,10 @@ export class UnknownRulesError extends Error {
   }
 }
 
-/** Decides a command, if its connection may send one. A client (a connection that sent `hello`) numbers its commands, and each is decided once. */
+/**
+ * Decides a command, if its connection may send one. A client (a connection that sent `hello`) numbers its
+ * commands, and each is decided once.
+ */
 export function decideRequest(state: ChatState, source: CommandSource, decide: () => Decision): Decision {
   const status = source.connection?.clientStatus.kind ?? 'none';
   switch (status) {
@@ -157,8 +176,9 @@ export function decideRequest(state: ChatState, source: CommandSource, decide: (
 }
 
 /**
- * Deduplicates a client's numbered command. A new number is decided, and a repeated one returns the stored result. The result is stored until the
- * client's floor, the lowest number whose reply it may still lack, passes that number.
+ * Deduplicates a client's numbered command. A new number is decided, and a repeated one returns the stored
+ * result. The result is stored until the client's floor, the lowest number whose reply it may still lack,
+ * passes that number.
  */
 function decideOnce(
   state: ChatState,
@@ -177,7 +197,8 @@ function decideOnce(
   const limit = state.limits.outstandingPerClient;
   if (number >= client.floor + limit) return changeNothing({ kind: 'too-many-outstanding', limit });
   const { result, changes } = decide();
-  // Nothing was decided yet, so the client may use the number again: after another check of the password, or when there is space.
+  // Nothing was decided yet, so the client may use the number again: after another check of the password, or
+  // when there is space.
   if (result.kind === 'check-again' || isFullOfBytes(result)) return changeNothing(result);
   const full = freesSpace(changes) ? null : refuseIfReserveFull(state);
   if (full !== null) return full;
@@ -195,7 +216,10 @@ function decideOnce(
   };
 }
 
-/** Strips the messages from a result before it is stored. The client's record holds them in `held`, under the request number. */
+/**
+ * Strips the messages from a result before it is stored. The client's record holds them in `held`, under the
+ * request number.
+ */
 const withoutMessages = (result: ChatResult): ChatResult =>
   result.kind === 'collected' ? { ...result, messages: NO_MAIL } : result;
 

@@ -32,8 +32,8 @@ export interface Explanation {
 }
 
 /**
- * Returns the message and exit code for an error. An error with one of our `code` values is expected, and only its message is shown. Any other error
- * is a bug, and is shown with its stack.
+ * Returns the message and exit code for an error. An error with one of our `code` values is expected, and
+ * only its message is shown. Any other error is a bug, and is shown with its stack.
  */
 export function explainError(error: unknown): Explanation {
   if (
@@ -70,10 +70,16 @@ export function shellPath(path: string, folder: string): string {
   );
 }
 
-/** Prefixes a command with `cd`, because another terminal may open in a folder where `npx` does not find Conclave. */
+/**
+ * Prefixes a command with `cd`, because another terminal may open in a folder where `npx` does not find
+ * Conclave.
+ */
 export const inFolder = (folder: string, command: string): string => `cd ${shellQuote(folder)} && ${command}`;
 
-/** Returns the `--config` argument that a command in this folder needs to use this configuration in any terminal; empty for the default one. */
+/**
+ * Returns the `--config` argument that a command in this folder needs to use this configuration in any
+ * terminal; empty for the default one.
+ */
 export function configArgument(config: ClusterConfig, folder: string): string {
   // A wrapper script sets the configuration in every terminal.
   const hasWrapperScript = (process.env['CONCLAVE_COMMAND'] ?? '') !== '';
@@ -84,7 +90,10 @@ export function configArgument(config: ClusterConfig, folder: string): string {
   return found.every((file) => file === config.file) ? '' : ` --config ${shellPath(config.file, folder)}`;
 }
 
-/** The command as messages write it. Without `--no`, npx downloads an unrelated package wherever Conclave is not installed. */
+/**
+ * The command as messages write it. Without `--no`, npx downloads an unrelated package wherever Conclave is
+ * not installed.
+ */
 const NPX_COMMAND = 'npx --no conclave';
 /** Matches the command in messages. Nodes of earlier releases write it without `--no`. */
 const NPX_PATTERN = /npx (?:--no )?conclave\b/g;
@@ -92,7 +101,8 @@ const NPX_PATTERN = /npx (?:--no )?conclave\b/g;
 const PLAIN_TEXT = /^[^"\\\p{C}]+$/u;
 
 /**
- * The command that runs this program from `folder`. A wrapper script, such as that of `deploy/`, names itself in `CONCLAVE_COMMAND`. Pure.
+ * The command that runs this program from `folder`. A wrapper script, such as that of `deploy/`, names itself
+ * in `CONCLAVE_COMMAND`. Pure.
  * @param script the path by which the program was called.
  * @param program the folder of its package.json.
  */
@@ -119,8 +129,9 @@ export function ownCommand(
 }
 
 /**
- * Returns the systemd template that runs the nodes, such as `conclave@`; null if none is known. All nodes are assumed to use the same one, so it is
- * taken from any node's status. Failing that, a wrapper script may set `CONCLAVE_UNIT`.
+ * Returns the systemd template that runs the nodes, such as `conclave@`; null if none is known. All nodes are
+ * assumed to use the same one, so it is taken from any node's status. Failing that, a wrapper script may set
+ * `CONCLAVE_UNIT`.
  */
 export function systemdTemplate(up: readonly Pick<NodeStatus, 'node' | 'unit'>[] = []): string | null {
   const [template = process.env['CONCLAVE_UNIT'] ?? ''] = up.flatMap(({ node, unit = '' }) =>
@@ -141,7 +152,10 @@ export function commandToRestart(node: string, up?: readonly Pick<NodeStatus, 'n
   return unit === null ? `stop it, then npx --no conclave node ${node}` : `systemctl restart ${unit}${node}`;
 }
 
-/** Turns this process's `--config` into a `CONCLAVE_CONFIG=…` prefix for another command. Empty if that command finds the same file by itself. */
+/**
+ * Turns this process's `--config` into a `CONCLAVE_CONFIG=…` prefix for another command. Empty if that
+ * command finds the same file by itself.
+ */
 export function configVariable(argv: readonly string[], folder: string): string {
   const words = argv.flatMap((word) => (word.startsWith('--config=') ? ['--config', word.slice(9)] : word));
   const given = words.includes('--config') ? words[words.lastIndexOf('--config') + 1] : undefined;
@@ -150,7 +164,10 @@ export function configVariable(argv: readonly string[], folder: string): string 
   return file !== configFilePath(undefined, folder) && PLAIN_TEXT.test(variable) ? variable : '';
 }
 
-/** Rewrites the commands in a text, so that they work as printed in the current folder, and reach the same cluster. */
+/**
+ * Rewrites the commands in a text, so that they work as printed in the current folder, and reach the same
+ * cluster.
+ */
 export function rewriteCommands(text: string): string {
   if (!text.includes('npx ')) return text;
   const folder = currentFolder();
@@ -174,13 +191,18 @@ function currentFolder(): string {
 export const printLines = (...lines: readonly string[]): void =>
   void process.stdout.write(`${rewriteCommands(lines.join('\n'))}\n`);
 
-/** Prints an error or warning to standard error. Commands in it are rewritten to work in the current folder. */
+/**
+ * Prints an error or warning to standard error. Commands in it are rewritten to work in the current folder.
+ */
 export const printError = (...lines: readonly string[]): void =>
   void process.stderr.write(`${rewriteCommands(lines.join('\n'))}\n`);
 
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
 
-/** Escapes control and invisible characters in one line of JSON, without changing its value. A trailing newline is kept. */
+/**
+ * Escapes control and invisible characters in one line of JSON, without changing its value. A trailing
+ * newline is kept.
+ */
 export const visibleJson = (json: string): string =>
   json.replace(INVISIBLE, (character) =>
     character === '\n'

@@ -21,8 +21,8 @@ const THREADED: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Flushes the output and exits with this code, within about two seconds. `process.exit` waits for the thread pool, and would hang forever on an
- * unresponsive disk. In that case the process kills itself with SIGKILL.
+ * Flushes the output and exits with this code, within about two seconds. `process.exit` waits for the thread
+ * pool, and would hang forever on an unresponsive disk. In that case the process kills itself with SIGKILL.
  */
 export async function endProcess(exitCode: number): Promise<never> {
   await Promise.all([process.stdout, process.stderr].map((stream) => untilWritten(stream, TIMEOUT_MS)));
@@ -57,8 +57,8 @@ interface TerminalStream extends Writable {
 }
 
 /**
- * Makes writes to a terminal non-blocking, so that they are buffered as for a pipe. By default they block the whole process, and Ctrl-S or a hung SSH
- * session would stop a node at its next log line.
+ * Makes writes to a terminal non-blocking, so that they are buffered as for a pipe. By default they block the
+ * whole process, and Ctrl-S or a hung SSH session would stop a node at its next log line.
  */
 export function makeTerminalNonBlocking(
   streams: readonly TerminalStream[] = [process.stdout, process.stderr],
@@ -68,8 +68,8 @@ export function makeTerminalNonBlocking(
 
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 /**
- * Signals within this time of the first count as one request. A single Ctrl-C reaches a process from the terminal, again from npm, and as a SIGTERM
- * from its parent.
+ * Signals within this time of the first count as one request. A single Ctrl-C reaches a process from the
+ * terminal, again from npm, and as a SIGTERM from its parent.
  */
 const SIGNAL_DEBOUNCE_MS = 1_000;
 
@@ -83,7 +83,8 @@ interface StopHandlers {
 }
 
 /**
- * Listens for stop signals, and for the exit of the npm process that started this one. SIGHUP is ignored under `nohup`.
+ * Listens for stop signals, and for the exit of the npm process that started this one. SIGHUP is ignored
+ * under `nohup`.
  * @param now a monotonic clock, in milliseconds.
  * @returns a function that stops listening.
  */
@@ -121,9 +122,10 @@ const ACCESS_MODE = 0o3;
 const WRITE_ONLY = 0o1;
 
 /**
- * Whether this process was started by `nohup`, and so must survive its terminal. The signal disposition cannot be queried, because Node.js resets
- * SIGHUP at startup. Two traces of `nohup` are checked instead: its name in `$_`, which most shells set, and a write-only `/dev/null` that replaces a
- * terminal on standard input.
+ * Whether this process was started by `nohup`, and so must survive its terminal. The signal disposition
+ * cannot be queried, because Node.js resets SIGHUP at startup. Two traces of `nohup` are checked instead: its
+ * name in `$_`, which most shells set, and a write-only `/dev/null` that replaces a terminal on standard
+ * input.
  */
 export function isHangupIgnored(env: NodeJS.ProcessEnv = process.env): boolean {
   return env[HANGUP_VARIABLE] === '1' || /(^|\/)nohup$/.test(env['_'] ?? '') || isStdinFromNohup();
@@ -146,8 +148,9 @@ const PACKAGE_MANAGER = /(^|\/)(npm|npx|pnpm|yarn)([ .-]|$)/;
 const BACKGROUND = /(^|[^&>])&([^&>]|$)/;
 
 /**
- * Calls back when the parent exits, if that is npm or the shell that npm started. npm forwards SIGTERM only to that shell, and many shells do not
- * pass it on. This process would keep running unnoticed, holding its ports and its folder. The exit of any other parent is ignored.
+ * Calls back when the parent exits, if that is npm or the shell that npm started. npm forwards SIGTERM only
+ * to that shell, and many shells do not pass it on. This process would keep running unnoticed, holding its
+ * ports and its folder. The exit of any other parent is ignored.
  * @returns a function that stops watching.
  */
 function onNpmGone(callback: () => void): () => void {
@@ -187,7 +190,8 @@ function commandLineOf(pid: number): readonly string[] {
 export const STOP_TIMEOUT_MS = 8_000;
 
 /**
- * Waits for a clean shutdown, with a timeout, so that an unresponsive disk cannot keep a node from exiting. Acknowledged data is durable either way.
+ * Waits for a clean shutdown, with a timeout, so that an unresponsive disk cannot keep a node from exiting.
+ * Acknowledged data is durable either way.
  * @throws whatever the shutdown throws.
  */
 export async function stopInTime(

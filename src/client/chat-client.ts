@@ -35,22 +35,29 @@ import { loginEffect } from './outbox.ts';
 import { Inbox } from './inbox.ts';
 
 /**
- * A client of the cluster, for programs. It connects to a node, fails over to another when that one dies, and runs each command once, in order. A
- * method waits for the cluster's reply indefinitely, unless a signal or `giveUpAfterMs` ends the wait. Methods reject with `ClientError`, whose
- * `code` gives the reason.
+ * A client of the cluster, for programs. It connects to a node, fails over to another when that one dies, and
+ * runs each command once, in order. A method waits for the cluster's reply indefinitely, unless a signal or
+ * `giveUpAfterMs` ends the wait. Methods reject with `ClientError`, whose `code` gives the reason.
  */
 export interface ChatClient extends AccountClient, RoomClient, MessageClient, PeopleClient, FileClient {}
 
 /** Methods for accounts, plain messages and the connection. */
 export interface AccountClient {
-  /** Creates an account and logs in as it. Without a password, or with an empty one, anyone who knows its ID can log in. */
+  /**
+   * Creates an account and logs in as it. Without a password, or with an empty one, anyone who knows its ID
+   * can log in.
+   */
   createAccount(name: string, password?: string, options?: CommandOptions): Promise<Account>;
   /**
-   * Logs in, and logs out of the previous account. The cluster then sends the messages in the mailbox (see `messages`).
+   * Logs in, and logs out of the previous account. The cluster then sends the messages in the mailbox (see
+   * `messages`).
    * @param account its ID or its name. Pass the ID if the name itself ends in 123.
    */
   login(account: string, password?: string, options?: CommandOptions): Promise<Account>;
-  /** Sends a message to a room, or to an account by its name or ID. Only a device can send several lines. Offline recipients find it in their mailbox. */
+  /**
+   * Sends a message to a room, or to an account by its name or ID. Only a device can send several lines.
+   * Offline recipients find it in their mailbox.
+   */
   send(to: string, text: string, options?: CommandOptions): Promise<SentMessage>;
   /** Sends a raw command, as `command` does. */
   send(line: string): Promise<ClientReply>;
@@ -64,12 +71,18 @@ export interface AccountClient {
    *
    *     for await (const { from, text } of client.messages()) await client.send(from, `You said: ${text}`);
    *
-   * A message counts as read when the loop asks for the next one. Until then the cluster keeps it, and a program that dies while handling it gets it again. After a `break`, the last message counts as read when messages are asked for again, or at `close`.
+   * A message counts as read when the loop asks for the next one. Until then the cluster keeps it, and a
+   * program that dies while handling it gets it again. After a `break`, the last message counts as read when
+   * messages are asked for again, or at `close`.
    *
-   * The loop ends when the signal is aborted or the client closed, and throws `ClientError` (`LOGGED_OUT`) if another client logs in as this account. With several loops, each message goes to one of them. Cannot be combined with `onMessage`.
+   * The loop ends when the signal is aborted or the client closed, and throws `ClientError` (`LOGGED_OUT`) if
+   * another client logs in as this account. With several loops, each message goes to one of them. Cannot be
+   * combined with `onMessage`.
    */
   messages(options?: MessagesOptions): AsyncIterableIterator<PushedMessage>;
-  /** Marks a message as read, so that it is not delivered again. Only needed with `acknowledge: 'by-hand'`. */
+  /**
+   * Marks a message as read, so that it is not delivered again. Only needed with `acknowledge: 'by-hand'`.
+   */
   acknowledge(message: Pick<PushedMessage, 'id'>): void;
   /**
    * The names of all accounts, in order of their creation, or of those that match.
@@ -77,20 +90,24 @@ export interface AccountClient {
    */
   listAccounts(pattern?: string, options?: CommandOptions): Promise<readonly string[]>;
   /**
-   * Takes the messages out of an account's mailbox. An account without a password needs no login. A logged-in client gets its messages from
-   * `messages`.
+   * Takes the messages out of an account's mailbox. An account without a password needs no login. A logged-in
+   * client gets its messages from `messages`.
    * @param account its ID or its name. Default: the client's own.
    */
   readMail(account?: string, options?: CommandOptions): Promise<readonly KeptMessage[]>;
-  /** Permanently deletes an account, by default the client's own. Rejects with `NOT_EMPTY` while it has unread messages. */
+  /**
+   * Permanently deletes an account, by default the client's own. Rejects with `NOT_EMPTY` while it has unread
+   * messages.
+   */
   deleteAccount(account?: string, options?: CommandOptions): Promise<void>;
   /** The last known ID of the account that the client is logged in as. */
   readonly account: string | null;
   /** The number of commands without a final reply. */
   readonly unanswered: number;
   /**
-   * Stops accepting commands, ends all loops over `messages`, waits up to `waitMs` (default 5,000) for outstanding replies, sends `bye` and
-   * disconnects. Commands that are still unanswered are rejected, or left in the state file for the next run.
+   * Stops accepting commands, ends all loops over `messages`, waits up to `waitMs` (default 5,000) for
+   * outstanding replies, sends `bye` and disconnects. Commands that are still unanswered are rejected, or
+   * left in the state file for the next run.
    */
   close(waitMs?: number): Promise<CloseOutcome>;
   /** Calls `close`, for `await using`. */
@@ -98,8 +115,8 @@ export interface AccountClient {
 }
 
 /**
- * A client that is a device of its account, made with `as: 'device'`. Its messages are lines of conversations: what others say to the account and in
- * its rooms, and what happens there.
+ * A client that is a device of its account, made with `as: 'device'`. Its messages are lines of
+ * conversations: what others say to the account and in its rooms, and what happens there.
  *
  *     for await (const { kind, conversation, from } of client.messages())
  *       if (kind === 'joined') await client.send(conversation, `Welcome, ${from}`);
@@ -112,7 +129,9 @@ export interface DeviceClient extends ChatClient {
 export interface MessagesOptions {
   /** Ends the loop when it next asks for a message. */
   readonly signal?: AbortSignalLike | undefined;
-  /** When a message counts as read: when the next one is asked for, or when `acknowledge` is called with it. */
+  /**
+   * When a message counts as read: when the next one is asked for, or when `acknowledge` is called with it.
+   */
   readonly acknowledge?: 'on-next' | 'by-hand' | undefined;
 }
 
@@ -124,7 +143,10 @@ export interface ClientCallbacks {
   readonly onStatus?: (status: ClientStatus) => void;
   /** The cluster has forgotten this client; see `ClientEvent`. Log in again. */
   readonly onExpired?: (event: Extract<ClientEvent, { kind: 'expired' }>) => void;
-  /** The new state of reactions, pins, read marks, receipts and presence. Changes during a reconnect are not repeated. */
+  /**
+   * The new state of reactions, pins, read marks, receipts and presence. Changes during a reconnect are not
+   * repeated.
+   */
   readonly onChange?: (change: Change) => void;
   /** Called for each `!name|text` notice from a node, such as `logged-out` with its reason. */
   readonly onNotice?: (name: string, text: string) => void;
@@ -180,7 +202,10 @@ export class ChatShell implements AccountClient {
   readonly #showsNotices: boolean;
   readonly #isBot: boolean;
   readonly #requestedKind: 'program' | 'device';
-  /** Messages that were being handled when a loop over `messages` ended. They are acknowledged at the next iteration, or at `close`. */
+  /**
+   * Messages that were being handled when a loop over `messages` ended. They are acknowledged at the next
+   * iteration, or at `close`.
+   */
   #interruptedMessages: PushedMessage[] = [];
 
   constructor(
@@ -200,7 +225,9 @@ export class ChatShell implements AccountClient {
     this.#shell.start();
   }
 
-  /** The interface through which the methods in other files (rooms, messages, files, people) send commands. */
+  /**
+   * The interface through which the methods in other files (rooms, messages, files, people) send commands.
+   */
   get commandSender(): CommandSender {
     return {
       runCommand: (line, options) => this.#run(line, options),
@@ -308,7 +335,10 @@ export class ChatShell implements AccountClient {
     return text;
   }
 
-  /** Sends the setup commands after a login, ahead of the program's own. Older clusters reject them, which is harmless. */
+  /**
+   * Sends the setup commands after a login, ahead of the program's own. Older clusters reject them, which is
+   * harmless.
+   */
   #afterLogin(): void {
     if (this.#isBot) this.#sendInBackground('profile|bot|yes');
     this.#subscribeToPresence();
@@ -402,8 +432,8 @@ export class ChatShell implements AccountClient {
 }
 
 /**
- * Whether the account itself caused this line. Such lines are filtered out, or a bot would reply to itself forever. Being removed from a room by
- * another user does not count.
+ * Whether the account itself caused this line. Such lines are filtered out, or a bot would reply to itself
+ * forever. Being removed from a room by another user does not count.
  */
 const isOwnLine = (account: string | null, message: PushedMessage): boolean =>
   isConversationLine(message) &&

@@ -57,7 +57,9 @@ export class ClientMachine {
     return this.#takeEffects(input);
   }
 
-  /** When `handle` must be called with a `tick` if nothing else happens before; null if there is no such time. */
+  /**
+   * When `handle` must be called with a `tick` if nothing else happens before; null if there is no such time.
+   */
   wakeAtMs(): number | null {
     if (this.#link.kind === 'stopped') return null;
     const at = Math.min(this.#linkDueAtMs(), this.#session.wakeAtMs(this.#nowMs));
@@ -178,7 +180,10 @@ export class ClientMachine {
     this.#sendHello(attempt);
   }
 
-  /** Whether the client uses flow control. A node of 0.5.1 or earlier rejects `credit` and `flags` with a line that the client ignores. */
+  /**
+   * Whether the client uses flow control. A node of 0.5.1 or earlier rejects `credit` and `flags` with a line
+   * that the client ignores.
+   */
   get #usesCredit(): boolean {
     return this.#options.catchUp === 'all' && this.#options.as === 'device';
   }
@@ -274,7 +279,8 @@ export class ClientMachine {
       case 'replaced':
         return this.#applyAction({ kind: 'replaced' });
       case 'place':
-        // The node reports the position of a queued login. That takes longer than other commands, so restart the reply timeout.
+        // The node reports the position of a queued login. That takes longer than other commands, so restart
+        // the reply timeout.
         return this.#resetReplyTimeout();
       default:
         return;
@@ -305,16 +311,16 @@ export class ClientMachine {
   }
 
   /**
-   * Switches to another node, because a connection can stay up while its node is cut off or removed. If all nodes have been tried in a row, the whole
-   * cluster is down, and the client keeps this connection.
+   * Switches to another node, because a connection can stay up while its node is cut off or removed. If all
+   * nodes have been tried in a row, the whole cluster is down, and the client keeps this connection.
    */
   #tryAnother(why: string): void {
     if (this.#link.kind === 'ready' && this.#rotation.hasUntried) this.#failOver(why, 'close', 'up');
   }
 
   /**
-   * Handles `replaced`, which means that another connection uses this client ID. That can be an abandoned attempt of this client that connected late.
-   * If it happens repeatedly, it is another program.
+   * Handles `replaced`, which means that another connection uses this client ID. That can be an abandoned
+   * attempt of this client that connected late. If it happens repeatedly, it is another program.
    */
   #onReplaced(): void {
     this.#replacedCount += 1;
@@ -337,7 +343,10 @@ export class ClientMachine {
     this.#emitStatus({ kind: 'resting' });
   }
 
-  /** Drops the connection and moves to the next node. `node` is `up` if the current one still responds, but cannot run commands. */
+  /**
+   * Drops the connection and moves to the next node. `node` is `up` if the current one still responds, but
+   * cannot run commands.
+   */
   #failOver(why: string, socket: 'close' | 'closed-already', node: 'gone' | 'up' = 'gone'): void {
     const link = this.#link;
     if (link.kind !== 'connecting' && link.kind !== 'greeting' && link.kind !== 'ready') return;
@@ -389,8 +398,9 @@ export class ClientMachine {
   }
 
   /**
-   * Sends what is due, but nothing while a `hello` is unanswered. A `hello` that arrives late on an abandoned connection moves the client back to
-   * that connection. Commands sent after it would then run before older ones that the node had refused.
+   * Sends what is due, but nothing while a `hello` is unanswered. A `hello` that arrives late on an abandoned
+   * connection moves the client back to that connection. Commands sent after it would then run before older
+   * ones that the node had refused.
    */
   #send(): void {
     const link = this.#link;
@@ -423,8 +433,9 @@ export class ClientMachine {
   }
 
   /**
-   * Returns the effects in order: events, the save, then network effects. A save must not record an undelivered event, and must precede any send. A
-   * stopped client no longer saves, so that the next run can resume its unanswered commands.
+   * Returns the effects in order: events, the save, then network effects. A save must not record an
+   * undelivered event, and must precede any send. A stopped client no longer saves, so that the next run can
+   * resume its unanswered commands.
    */
   #takeEffects(input: ClientInput): readonly ClientEffect[] {
     const events = this.#events.map((event): ClientEffect => ({ kind: 'event', event }));

@@ -75,7 +75,10 @@ export class ClientSession {
     return this.#shown;
   }
 
-  /** Whether to send a hello that confirms the replies received. It is sent periodically, or because the next command needs it. */
+  /**
+   * Whether to send a hello that confirms the replies received. It is sent periodically, or because the next
+   * command needs it.
+   */
   helloIsDue(nowMs: number): boolean {
     if (this.#repliesSinceHello === 0) return false;
     return (
@@ -167,7 +170,10 @@ export class ClientSession {
     this.#shown.connectionLost();
   }
 
-  /** Resets the session after it expired in the cluster. Reports the commands in doubt, and requeues those that certainly did not run. */
+  /**
+   * Resets the session after it expired in the cluster. Reports the commands in doubt, and requeues those
+   * that certainly did not run.
+   */
   resetSession(nowMs: number): void {
     const wasLoggedInAs = this.#shown.login;
     const uncertain = this.#outbox.resetSession();
@@ -202,8 +208,8 @@ export class ClientSession {
   }
 
   /**
-   * Returns the next time at which to act without an input; Infinity if none. Past times are ignored, because overdue work is waiting for the
-   * connection or a reply.
+   * Returns the next time at which to act without an input; Infinity if none. Past times are ignored, because
+   * overdue work is waiting for the connection or a reply.
    */
   wakeAtMs(nowMs: number): number {
     const { waitingSinceMs } = this.#shown;
@@ -238,7 +244,10 @@ export class ClientSession {
     return first !== undefined && this.#maySend(first.line) ? this.#outbox.numberFirst() : undefined;
   }
 
-  /** A login change waits until nothing is in flight. Deleting an account and `bye` also wait until all replies are confirmed. */
+  /**
+   * A login change waits until nothing is in flight. Deleting an account and `bye` also wait until all
+   * replies are confirmed.
+   */
   #maySend(line: string): boolean {
     if (needsConfirmedReplies(line) && this.#repliesSinceHello > 0) return false;
     return !changesLogin(line) || this.#outbox.inFlight === 0;
@@ -306,8 +315,8 @@ export class ClientSession {
   }
 
   /**
-   * Shows the lines that arrived while the login was uncertain. Returns `unclear` if they could belong to either account. The caller then
-   * reconnects, and the new connection delivers them again.
+   * Shows the lines that arrived while the login was uncertain. Returns `unclear` if they could belong to
+   * either account. The caller then reconnects, and the new connection delivers them again.
    */
   #settleLogin(outcome: LoginOutcome, nowMs: number): 'clear' | 'unclear' {
     const previousLogin = this.#shown.login;
@@ -315,7 +324,8 @@ export class ClientSession {
     this.#deferredLines = [];
     const ownership = this.#shown.loginSettled(outcome, nowMs);
     if (lines.length === 0) return ownership;
-    // After a switch from one account to another, the lines could belong to either. After a logout, they are dropped.
+    // After a switch from one account to another, the lines could belong to either. After a logout, they are
+    // dropped.
     if (outcome.kind === 'changed' && previousLogin !== null)
       return outcome.login === null ? 'clear' : 'unclear';
     for (const line of lines) this.onPush(line, nowMs);
@@ -338,7 +348,8 @@ export class ClientSession {
     const [code, text] = giveUpReply(command);
     this.#outbox.settle(command);
     this.#replyToUser(command, code, text);
-    // Force a `hello` that confirms this command's number. The cluster will never execute the command after that.
+    // Force a `hello` that confirms this command's number. The cluster will never execute the command after
+    // that.
     this.#repliesSinceHello = this.#options.helloAfterReplies;
     if (!changesLogin(command.line)) return 'done';
     const inDoubt = code === 'unknown';

@@ -15,14 +15,17 @@ import { ClientError, type ClientErrorCode } from './requests.ts';
 import { newSecretCode, type SavedState } from './saved-state.ts';
 import { ClientMachine } from './client-machine.ts';
 
-/** What a client needs from its platform: connections, and perhaps storage. Clocks and randomness exist everywhere. */
+/**
+ * What a client needs from its platform: connections, and perhaps storage. Clocks and randomness exist
+ * everywhere.
+ */
 export interface ClientPlatform {
   connect(node: ClientNode, listener: ConnectionListener): Connection;
   /** The saved state of an earlier run; null for a new client. */
   readonly saved: SavedState | null;
   /**
-   * Saves the state synchronously; null to keep everything in memory. Throws `ClientError` on failure. The client then stops, because commands must
-   * be saved before they are sent.
+   * Saves the state synchronously; null to keep everything in memory. Throws `ClientError` on failure. The
+   * client then stops, because commands must be saved before they are sent.
    */
   readonly save: ((state: SavedState) => void) | null;
 }
@@ -73,7 +76,10 @@ interface PendingRequest {
   readonly stopListening: () => void;
 }
 
-/** Runs a `ClientMachine`, and performs its I/O: connections, a timer and storage. Each command gets a promise. Works in Node and in browsers. */
+/**
+ * Runs a `ClientMachine`, and performs its I/O: connections, a timer and storage. Each command gets a
+ * promise. Works in Node and in browsers.
+ */
 export class ClientShell {
   readonly #options: ShellOptions;
   readonly #platform: ClientPlatform;
@@ -138,8 +144,9 @@ export class ClientShell {
   }
 
   /**
-   * Resolves with the reply, even if it is a refusal. Rejects with `ClientError` if the client did not accept the command, or if the signal aborted.
-   * After an abort, the code is `NOT_DONE` or `IN_DOUBT`, and the cause is the signal's reason.
+   * Resolves with the reply, even if it is a refusal. Rejects with `ClientError` if the client did not accept
+   * the command, or if the signal aborted. After an abort, the code is `NOT_DONE` or `IN_DOUBT`, and the
+   * cause is the signal's reason.
    */
   request(line: string, options: RequestOptions = {}): Promise<ClientReply> {
     const { signal } = options;
@@ -181,7 +188,8 @@ export class ClientShell {
     const requestId = this.#lastRequestId;
     return new Promise((resolve, reject) => {
       const stopListening = whenAborted(signal, () => {
-        // The `give-up` below causes a reply event, which shows whether the command ran. The real reply may also have just arrived.
+        // The `give-up` below causes a reply event, which shows whether the command ran. The real reply may
+        // also have just arrived.
         this.#pendingRequests.set(requestId, {
           resolve: (reply) => {
             if (isGivenUp(reply)) reject(abortError(reply, signal?.reason, this.#lastError));
@@ -218,7 +226,9 @@ export class ClientShell {
     });
   }
 
-  /** Queues the input, so that one raised by a callback is handled after all effects of the previous input. */
+  /**
+   * Queues the input, so that one raised by a callback is handled after all effects of the previous input.
+   */
   #handle(input: ClientInput): void {
     this.#inputs.push(input);
     if (this.#inputs.length > 1) return;

@@ -27,31 +27,41 @@ export interface ClientMachineOptions extends ClientLimits {
   /** Returns a number in [0, 1). Used for jitter. */
   readonly random: () => number;
   /**
-   * A `device` receives all lines of its account, including rooms and what the account sends from other devices. The client falls back to `program`
-   * if the cluster does not support devices yet, or while an earlier run that was not a device has unanswered commands.
+   * A `device` receives all lines of its account, including rooms and what the account sends from other
+   * devices. The client falls back to `program` if the cluster does not support devices yet, or while an
+   * earlier run that was not a device has unanswered commands.
    */
   readonly as?: 'program' | 'device';
-  /** Which node to try first. `anywhere` picks one at random. Use `with-the-first` if the first is known to be up. */
+  /**
+   * Which node to try first. `anywhere` picks one at random. Use `with-the-first` if the first is known to be
+   * up.
+   */
   readonly begin?: 'anywhere' | 'with-the-first';
   /** `never`: ignore the addresses that nodes announce, because this client does not reach them by TCP. */
   readonly learnNodes?: 'from-notices' | 'never';
   /**
-   * With `in-queue`, a busy node queues password checks, and reports the client's position in the `place` notice. Otherwise the client retries until
-   * the node accepts.
+   * With `in-queue`, a busy node queues password checks, and reports the client's position in the `place`
+   * notice. Otherwise the client retries until the node accepts.
    */
   readonly passwords?: 'again-and-again' | 'in-queue';
   /**
-   * For a device that does not load history itself. With `all`, it receives every line that it missed, instead of a `gap` notice. The `backlog` input
-   * throttles those lines.
+   * For a device that does not load history itself. With `all`, it receives every line that it missed,
+   * instead of a `gap` notice. The `backlog` input throttles those lines.
    */
   readonly catchUp?: 'all' | 'with-gap';
   /** Whether lines include `isComment` and `isContinued`. */
   readonly flags?: boolean;
   /** The saved state of an earlier run; null for a new client. */
   readonly saved: SavedState | null;
-  /** Whether closing gives up unanswered commands, or keeps them for a later run. To keep them, the caller must handle the `save` effect. */
+  /**
+   * Whether closing gives up unanswered commands, or keeps them for a later run. To keep them, the caller
+   * must handle the `save` effect.
+   */
   readonly atClose: 'give-up' | 'keep';
-  /** When a message may be acknowledged: as soon as it was shown (the default), or after a `read` input for it. */
+  /**
+   * When a message may be acknowledged: as soon as it was shown (the default), or after a `read` input for
+   * it.
+   */
   readonly acknowledge?: 'when-shown' | 'when-read';
 }
 
@@ -60,24 +70,33 @@ export interface ClientLimits {
   /** How many commands may be queued for sending. Further ones are rejected. */
   readonly maxWaiting: number;
   /**
-   * How many commands may be in flight. With 1, commands always take effect in order. With more, a node that temporarily refuses one (`busy`,
-   * `unavailable`) may run later ones before the retry.
+   * How many commands may be in flight. With 1, commands always take effect in order. With more, a node that
+   * temporarily refuses one (`busy`, `unavailable`) may run later ones before the retry.
    */
   readonly maxInFlight: number;
-  /** Maximum bytes of a command line, without tag and line ending. By default, nodes allow 8 KiB for the whole line. */
+  /**
+   * Maximum bytes of a command line, without tag and line ending. By default, nodes allow 8 KiB for the whole
+   * line.
+   */
   readonly maxCommandBytes: number;
   /** The client disconnects from a node that sends a longer line or reply. */
   readonly maxLineBytes: number;
   readonly maxReplyBytes: number;
   /** How long a connection attempt may take before the client tries the next node. */
   readonly connectTimeoutMs: number;
-  /** How long the client waits for a reply from a silent node before it disconnects. Longer than the nodes' `commandTimeoutMs`. */
+  /**
+   * How long the client waits for a reply from a silent node before it disconnects. Longer than the nodes'
+   * `commandTimeoutMs`.
+   */
   readonly silenceMs: number;
   /** How often an idle connection is checked. */
   readonly pingMs: number;
   /** A connection that lasts this long resets the backoff, so the next failure is retried at once. */
   readonly stableMs: number;
-  /** The delay between connection attempts while no node is available. It doubles from the minimum to the maximum. */
+  /**
+   * The delay between connection attempts while no node is available. It doubles from the minimum to the
+   * maximum.
+   */
   readonly backoffMinMs: number;
   readonly backoffMaxMs: number;
   /** The delay before a temporarily refused command is resent. It doubles from the minimum to the maximum. */
@@ -86,9 +105,15 @@ export interface ClientLimits {
   /** Shown messages are acknowledged after this delay, or once this many have accumulated. */
   readonly ackAfterMs: number;
   readonly ackAfterMessages: number;
-  /** After this many replies, the client confirms them with a `hello`, so that the cluster can discard its copies. */
+  /**
+   * After this many replies, the client confirms them with a `hello`, so that the cluster can discard its
+   * copies.
+   */
   readonly helloAfterReplies: number;
-  /** After this many `!replaced|` with no stable connection in between, the client assumes that another program uses its identity. */
+  /**
+   * After this many `!replaced|` with no stable connection in between, the client assumes that another
+   * program uses its identity.
+   */
   readonly maxReplaced: number;
 }
 
@@ -115,12 +140,17 @@ export const defaultLimits: ClientLimits = {
 /** A command to send, as a line of protocol part 1. */
 export interface CommandInput {
   readonly kind: 'command';
-  /** Chosen by the caller. It comes back as `ticket` in the one `reply` or `refused` event for this command. */
+  /**
+   * Chosen by the caller. It comes back as `ticket` in the one `reply` or `refused` event for this command.
+   */
   readonly requestId: number;
   readonly line: string;
   /** When to give the command up, on the clock passed to `handle`; null for never. */
   readonly deadlineMs: number | null;
-  /** The ID of the message that this command responds to. It is marked as read when the command is accepted, and both are saved together. */
+  /**
+   * The ID of the message that this command responds to. It is marked as read when the command is accepted,
+   * and both are saved together.
+   */
   readonly answers?: number | undefined;
 }
 
@@ -130,7 +160,10 @@ interface GiveUpInput {
   readonly requestId: number;
 }
 
-/** An input to the client machine. `attempt` identifies the `connect` effect that opened the connection, so that events of an abandoned one are ignored. */
+/**
+ * An input to the client machine. `attempt` identifies the `connect` effect that opened the connection, so
+ * that events of an abandoned one are ignored.
+ */
 export type ClientInput =
   /** Connect. */
   | { readonly kind: 'start' }
@@ -151,12 +184,14 @@ export type ClientInput =
   /** Stop at once. Unanswered commands are given up, with an event for each. */
   | { readonly kind: 'close' };
 
-/** An action that the caller of `ClientMachine` must perform. Effects must be performed in the order returned. */
+/**
+ * An action that the caller of `ClientMachine` must perform. Effects must be performed in the order returned.
+ */
 export type ClientEffect =
   | { readonly kind: 'event'; readonly event: ClientEvent }
   /**
-   * The persistent state has changed. To survive a restart, `savedState()` must be on disk before the following effects run, because a command number
-   * that was sent must never be lost.
+   * The persistent state has changed. To survive a restart, `savedState()` must be on disk before the
+   * following effects run, because a command number that was sent must never be lost.
    */
   | { readonly kind: 'save' }
   | { readonly kind: 'disconnect'; readonly attempt: number }
@@ -175,14 +210,17 @@ export type ClientEvent =
     }
   /** Emitted once for each message. */
   | { readonly kind: 'message'; readonly message: PushedMessage }
-  /** These messages were shown but not read, and have returned to the mailbox. They are delivered again after the next login. */
+  /**
+   * These messages were shown but not read, and have returned to the mailbox. They are delivered again after
+   * the next login.
+   */
   | { readonly kind: 'withdrawn'; readonly ids: readonly number[] }
   /** A `!name|text` notice from a node. */
   | { readonly kind: 'notice'; readonly name: string; readonly text: string }
   | { readonly kind: 'status'; readonly status: ClientStatus }
   /**
-   * The cluster has forgotten this client, which continues as a new one, logged out. It is unknown whether the `uncertain` lines were executed; they will not
-   * be from now on.
+   * The cluster has forgotten this client, which continues as a new one, logged out. It is unknown whether
+   * the `uncertain` lines were executed; they will not be from now on.
    */
   | {
       readonly kind: 'expired';
@@ -202,7 +240,8 @@ export interface ClientReply {
   /** The command. May hold a password. */
   readonly line: string;
   /**
-   * `ok`, a refusal of the protocol (`taken`, `not-found`, …), or one of these for a command that was given up:
+   * `ok`, a refusal of the protocol (`taken`, `not-found`, …), or one of these for a command that was given
+   * up:
    * - `unavailable`: it certainly did not run.
    * - `unknown`, `expired`: it may have run.
    * - `kept`: the next run of the program retries it.
@@ -210,7 +249,10 @@ export interface ClientReply {
   readonly code: string;
   /** The lines before the last. */
   readonly lines: readonly string[];
-  /** The last line. For `ok` and refusals, lines and text together are the reply of part 1 (for `3`, the text alone is). */
+  /**
+   * The last line. For `ok` and refusals, lines and text together are the reply of part 1 (for `3`, the text
+   * alone is).
+   */
   readonly text: string;
 }
 
@@ -220,11 +262,14 @@ export type ClientStatus =
   /** `resent`: unanswered commands that are sent again, under their old numbers. */
   | { readonly kind: 'connected'; readonly node: ClientNode; readonly resent: number }
   /**
-   * The node is down, unresponsive or cut off from the others, and the client tries the next one. `isUp` means that it still responds, but could not
-   * run a command.
+   * The node is down, unresponsive or cut off from the others, and the client tries the next one. `isUp`
+   * means that it still responds, but could not run a command.
    */
   | { readonly kind: 'lost'; readonly node: ClientNode; readonly why: string; readonly isUp?: true }
-  /** No node is available, and the client retries after `delayMs`. `why` lists the addresses, and the replies of the nodes that were reached. */
+  /**
+   * No node is available, and the client retries after `delayMs`. `why` lists the addresses, and the replies
+   * of the nodes that were reached.
+   */
   | { readonly kind: 'waiting'; readonly delayMs: number; readonly why: string }
   /** A node cannot run a command at the moment. The client keeps retrying it. */
   | { readonly kind: 'held'; readonly code: string; readonly text: string }

@@ -33,9 +33,15 @@ import { formatSavedState, parseSavedState, type SavedState } from './saved-stat
 
 /** Options of `createClient`. */
 export interface ChatClientOptions extends Omit<ClientOptions, 'nodes'> {
-  /** The nodes' client addresses, such as `127.0.0.1:6666`, or `tls://chat.example.com:6697` for TLS. List all of them, so that the client can fail over. */
+  /**
+   * The nodes' client addresses, such as `127.0.0.1:6666`, or `tls://chat.example.com:6697` for TLS. List all
+   * of them, so that the client can fail over.
+   */
   readonly nodes: readonly (string | ClientNode)[];
-  /** With `as: 'device'`, whether the messages include the account's own. Off by default, so that a bot does not reply to itself. */
+  /**
+   * With `as: 'device'`, whether the messages include the account's own. Off by default, so that a bot does
+   * not reply to itself.
+   */
   readonly ownMessages?: boolean;
   /** With `as: 'device'`, whether the messages include notices, which programs must not reply to. */
   readonly notices?: boolean;
@@ -98,8 +104,9 @@ export interface ClientOptions extends ClientCallbacks {
   /** All nodes of the cluster; at least one. */
   readonly nodes: readonly ClientNode[];
   /**
-   * A file for unanswered commands, so that a later run can continue them without executing any twice. Each running program needs its own file. It holds a
-   * secret and is readable by its owner only. Without it, all is in memory.
+   * A file for unanswered commands, so that a later run can continue them without executing any twice. Each
+   * running program needs its own file. It holds a secret and is readable by its owner only. Without it, all
+   * is in memory.
    */
   readonly stateFile?: string;
   /** How long a command is retried, in milliseconds. Default: forever. */
@@ -131,15 +138,15 @@ export interface CommandClient {
   /** A device gets `ConversationLine`s as its messages. The value may change until the first connection. */
   readonly as: 'program' | 'device';
   /**
-   * Stops accepting commands, waits up to `waitMs` (default 5,000) for outstanding replies, sends `bye` and disconnects. Commands that are still
-   * unanswered are rejected, or left in the state file for the next run.
+   * Stops accepting commands, waits up to `waitMs` (default 5,000) for outstanding replies, sends `bye` and
+   * disconnects. Commands that are still unanswered are rejected, or left in the state file for the next run.
    */
   close(waitMs?: number): Promise<'all-answered' | 'some-unanswered'>;
 }
 
 /**
- * Like `createClient`, but for raw protocol commands only. Used by `conclave chat`. Sends each command exactly once and shows each
- * message exactly once. Keeps the process alive until `close`.
+ * Like `createClient`, but for raw protocol commands only. Used by `conclave chat`. Sends each command
+ * exactly once and shows each message exactly once. Keeps the process alive until `close`.
  *
  *     const client = createCommandClient({
  *       nodes: [{ id: 'n1', host: '127.0.0.1', port: 6666 }, { id: 'n2', host: '127.0.0.1', port: 6667 }],
@@ -177,7 +184,10 @@ export function createCommandClient(
   };
 }
 
-/** The platform of a client in Node: TCP, and optionally a state file. Throws `ClientError` if the file cannot be read. */
+/**
+ * The platform of a client in Node: TCP, and optionally a state file. Throws `ClientError` if the file cannot
+ * be read.
+ */
 const nodePlatform = (stateFile: string | undefined): ClientPlatform => ({
   connect: (node, listener) => new NodeConnection(node, listener),
   saved: stateFile === undefined ? null : readStateFile(stateFile),
@@ -226,7 +236,10 @@ export class NodeConnection implements Connection {
   }
 }
 
-/** Explains a closed connection from its first bytes. A node greets every client, so a missing greeting means the wrong port. */
+/**
+ * Explains a closed connection from its first bytes. A node greets every client, so a missing greeting means
+ * the wrong port.
+ */
 function explainEnd(first: Uint8Array | null): string {
   if (first === null)
     return 'it closed the connection without a greeting; check that this is its client port';
@@ -251,7 +264,8 @@ export function readStateFile(path: string): SavedState | null {
 }
 
 /**
- * Replaces the file atomically, so a crash leaves the old state or the new one. The data is on disk when this returns.
+ * Replaces the file atomically, so a crash leaves the old state or the new one. The data is on disk when this
+ * returns.
  * @throws {ClientError} `STATE_FILE` if it cannot be written.
  */
 export function writeStateFile(path: string, state: SavedState): void {

@@ -18,7 +18,10 @@ import { messageIdOf, type FileClient, type FileContent } from './messages.ts';
 const MAX_FILES = 10;
 const MAX_ATTEMPTS = 5;
 const RETRY_DELAY_MS = 1_000;
-/** An upload stops after this many broken connections. The file itself may be crashing the nodes, and must not take down all of them. */
+/**
+ * An upload stops after this many broken connections. The file itself may be crashing the nodes, and must not
+ * take down all of them.
+ */
 const MAX_BROKEN_CONNECTIONS = 2;
 const ERROR_CODE_BY_STATUS: Readonly<Record<number, ClientErrorCode>> = {
   404: 'NOT_FOUND',
@@ -26,7 +29,10 @@ const ERROR_CODE_BY_STATUS: Readonly<Record<number, ClientErrorCode>> = {
   507: 'FULL',
 };
 
-/** A file to upload. `body` returns the bytes from the start on every call, because an upload may have to restart. */
+/**
+ * A file to upload. `body` returns the bytes from the start on every call, because an upload may have to
+ * restart.
+ */
 interface UploadSource {
   readonly name: string;
   readonly size: number;
@@ -35,7 +41,9 @@ interface UploadSource {
 
 /** The methods for files. Their bytes go over HTTP, to the node that the client is connected to. */
 export function fileMethods({ runCommand, escapeField }: CommandSender): FileClient {
-  /** Requests a URL on the connected node for an upload of this size. Downloads are addressed relative to it. */
+  /**
+   * Requests a URL on the connected node for an upload of this size. Downloads are addressed relative to it.
+   */
   const requestUploadUrl = async (bytes: number, options: CommandOptions): Promise<URL> => {
     const { text } = await runCommand(`upload|${bytes}`, options);
     if (URL.canParse(text)) return new URL(text);

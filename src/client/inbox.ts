@@ -43,7 +43,10 @@ export class Inbox {
     for (const id of ids) this.#waiting.delete(id);
   }
 
-  /** Resolves with the next message, or with null if the inbox is closed or the signal aborts. Rejects if the inbox is interrupted. */
+  /**
+   * Resolves with the next message, or with null if the inbox is closed or the signal aborts. Rejects if the
+   * inbox is interrupted.
+   */
   next(signal?: AbortSignalLike): Promise<PushedMessage | null> {
     if (signal?.aborted === true || this.#state.kind === 'closed') return Promise.resolve(null);
     const [message] = this.#waiting.values();

@@ -13,8 +13,9 @@ export class LineCredit {
 
   /**
    * Returns the `credit` request to send before the first `hello` of a connection.
-   * @param client `returning` asks for every missed line. `new` lets the node skip lines, because a new device starts at its oldest undelivered
-   * direct message, and would otherwise get every room line since then.
+   * @param client `returning` asks for every missed line. `new` lets the node skip lines, because a new
+   *   device starts at its oldest undelivered direct message, and would otherwise get every room line since
+   *   then.
    */
   open(client: 'new' | 'returning'): string {
     this.#granted = Math.max(0, WINDOW - this.backlog);

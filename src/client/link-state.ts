@@ -1,7 +1,10 @@
 import type { ClientLimits, ClientNode } from './client-types.ts';
 import type { LineDecoder } from './server-line.ts';
 
-/** The state of the client's single connection to a node. `attempt` distinguishes it from earlier ones. Times use the clock passed to `ClientMachine.handle`. */
+/**
+ * The state of the client's single connection to a node. `attempt` distinguishes it from earlier ones. Times
+ * use the clock passed to `ClientMachine.handle`.
+ */
 export type Link =
   /** Not started, or after `bye`. Connects when there is something to send. */
   | { readonly kind: 'resting' }

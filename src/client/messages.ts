@@ -27,8 +27,8 @@ export interface MessageClient {
   /** Replies in the thread only. Needs version 6 of the rules. */
   comment(message: MessageRef, text: string, options?: CommandOptions): Promise<SentMessage>;
   /**
-   * Sends a text that bots do not reply to, to a room or a user. Use it for alerts, and where two bots could reply to each other forever. A direct notice
-   * reaches only devices, not `nc`.
+   * Sends a text that bots do not reply to, to a room or a user. Use it for alerts, and where two bots could
+   * reply to each other forever. A direct notice reaches only devices, not `nc`.
    */
   notice(to: string, text: string, options?: CommandOptions): Promise<SentMessage>;
   /** Changes a message that this account wrote. */
@@ -57,9 +57,15 @@ export interface MessageClient {
     message: MessageRef,
     options?: CommandOptions & { readonly only?: boolean | undefined },
   ): Promise<void>;
-  /** Loads the current version of a message. Rejects with `NOT_FOUND` if the account cannot see a message with this ID. */
+  /**
+   * Loads the current version of a message. Rejects with `NOT_FOUND` if the account cannot see a message with
+   * this ID.
+   */
   show(message: MessageRef, options?: CommandOptions): Promise<ConversationLine>;
-  /** A message and all direct and indirect replies, oldest first. If the result is shorter than `limit`, there are no more. */
+  /**
+   * A message and all direct and indirect replies, oldest first. If the result is shorter than `limit`, there
+   * are no more.
+   */
   thread(message: MessageRef, options?: ThreadOptions): Promise<readonly ConversationLine[]>;
 }
 
@@ -72,7 +78,10 @@ export interface ThreadOptions extends CommandOptions {
 
 const THREAD_LIMIT = 100;
 
-/** A message ID, or an object that has one, such as a line from `messages()` or the result of `send`. An `edit` line refers to the edited message. */
+/**
+ * A message ID, or an object that has one, such as a line from `messages()` or the result of `send`. An
+ * `edit` line refers to the edited message.
+ */
 export type MessageRef =
   number | { readonly id: number; readonly kind?: string | undefined; readonly about?: number | undefined };
 
@@ -109,8 +118,9 @@ export interface SendFilesOptions extends SendFileOptions {
 /** Methods for files. */
 export interface FileClient {
   /**
-   * Sends a file to a room or a person: `client.sendFile('#lobby', 'report.pdf')`. Resolves when a majority of the nodes has the file on disk, and the message
-   * is stored. The client must reach the nodes' `http` addresses. If a node dies, the upload restarts at the next one. After two broken connections, it rejects
+   * Sends a file to a room or a person: `client.sendFile('#lobby', 'report.pdf')`. Resolves when a majority
+   * of the nodes has the file on disk, and the message is stored. The client must reach the nodes' `http`
+   * addresses. If a node dies, the upload restarts at the next one. After two broken connections, it rejects
    * with `NOT_DONE`.
    */
   sendFile(to: string, file: string | FileContent, options?: SendFileOptions): Promise<SentMessage>;
@@ -123,7 +133,8 @@ export interface FileClient {
   /** Sets the account's picture, or removes it. Needs version 6 of the rules. */
   setPicture(file: string | FileContent | null, options?: CommandOptions): Promise<void>;
   /**
-   * The bytes of a file that was sent with a message: `if (line.file) await client.readFile(line.file)`. Rejects with `NOT_FOUND` once the file was removed.
+   * The bytes of a file that was sent with a message: `if (line.file) await client.readFile(line.file)`.
+   * Rejects with `NOT_FOUND` once the file was removed.
    */
   readFile(file: Pick<SentFile, 'id' | 'name'>, options?: CommandOptions): Promise<Uint8Array>;
 }
@@ -150,8 +161,8 @@ export const conversationLinesOf = ({ lines }: ClientReply): readonly Conversati
   lines.flatMap((line) => parseConversationLine(line) ?? []);
 
 /**
- * Fetches pages until `limit` lines are collected or the last page is reached. A page may be empty. `fetchPage` fetches the page at a cursor, which is empty for the
- * first page unless `from` is given.
+ * Fetches pages until `limit` lines are collected or the last page is reached. A page may be empty.
+ * `fetchPage` fetches the page at a cursor, which is empty for the first page unless `from` is given.
  */
 export async function fetchPages(
   fetchPage: (from: string) => Promise<ClientReply>,

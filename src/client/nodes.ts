@@ -8,7 +8,8 @@ const ADDRESS = /^(?:\[([0-9A-Fa-f:.]+)\]|([^\s:[\]]+)):(\d{1,5})$/;
 const TLS = 'tls://';
 
 /**
- * Reads `host:port` or `tls://host:port` addresses, as they are typed on a command line. The nodes are named by their addresses.
+ * Reads `host:port` or `tls://host:port` addresses, as they are typed on a command line. The nodes are named
+ * by their addresses.
  * @throws {RangeError} for an invalid address, for an empty list, or if only some addresses use TLS.
  */
 export function parseNodeList(addresses: readonly string[]): readonly ClientNode[] {
@@ -35,7 +36,10 @@ export function assertUniformTls(nodes: readonly ClientNode[]): void {
 /** More nodes than any cluster has. Further ones are ignored. */
 const MAX_LEARNED = 32;
 
-/** Reads the text of a `!nodes|` notice, `n1 127.0.0.1:6666,n4 [::1]:6671`. Skips invalid and unreachable addresses. */
+/**
+ * Reads the text of a `!nodes|` notice, `n1 127.0.0.1:6666,n4 [::1]:6671`. Skips invalid and unreachable
+ * addresses.
+ */
 export function parseNodesNotice(text: string): readonly ClientNode[] {
   return text.split(',', MAX_LEARNED).flatMap((item) => {
     const [id, address, ...more] = item.trim().split(' ');
@@ -59,7 +63,10 @@ function parseNode(text: string): ClientNode {
   return { id: text, host, port, ...(isSecure ? { secure: 'tls' } : {}) };
 }
 
-/** Waiting times that double from `minMs` to `maxMs`, with jitter, so that many clients do not reconnect at once. */
+/**
+ * Waiting times that double from `minMs` to `maxMs`, with jitter, so that many clients do not reconnect at
+ * once.
+ */
 interface Backoff {
   readonly minMs: number;
   readonly maxMs: number;
@@ -74,11 +81,15 @@ export function backoffMs(backoff: Backoff, tries: number): number {
 }
 
 /**
- * Chooses the node to connect to. It starts with the first node, or with a random one to spread the clients. After a failure, it tries the next at
- * once. When all have failed in a row, it backs off, to avoid a tight loop.
+ * Chooses the node to connect to. It starts with the first node, or with a random one to spread the clients.
+ * After a failure, it tries the next at once. When all have failed in a row, it backs off, to avoid a tight
+ * loop.
  */
 export class NodeRotation {
-  /** The configured nodes. They are tried even when the cluster announces others, because they may be the only ones left. */
+  /**
+   * The configured nodes. They are tried even when the cluster announces others, because they may be the only
+   * ones left.
+   */
   readonly #configured: readonly ClientNode[];
   #nodes: readonly ClientNode[];
   readonly #backoff: Backoff;
@@ -105,8 +116,9 @@ export class NodeRotation {
   }
 
   /**
-   * Adopts the nodes that the cluster announces, and keeps the current node. A configured node with an announced address is not added twice. New
-   * nodes inherit the current node's TLS setting, so TLS never falls back to plain TCP.
+   * Adopts the nodes that the cluster announces, and keeps the current node. A configured node with an
+   * announced address is not added twice. New nodes inherit the current node's TLS setting, so TLS never
+   * falls back to plain TCP.
    */
   learn(nodes: readonly ClientNode[]): void {
     if (nodes.length === 0) return;
@@ -124,7 +136,10 @@ export class NodeRotation {
     this.#preferred = id;
   }
 
-  /** Moves to the next node after a connection failed or ended. Returns the milliseconds to wait before connecting. */
+  /**
+   * Moves to the next node after a connection failed or ended. Returns the milliseconds to wait before
+   * connecting.
+   */
   advanceAfterFailure(): number {
     this.#failures += 1;
     const preferred = this.#nodes.findIndex((node) => node.id === this.#preferred);
@@ -153,7 +168,10 @@ function hasSameAddress(one: ClientNode, other: ClientNode): boolean {
 /** `refused` means that the node was reached, but did not serve the client. */
 export type Failure = 'refused' | 'not-reached';
 
-/** Records each node's latest failure since the last successful connection, to explain why no node is available. */
+/**
+ * Records each node's latest failure since the last successful connection, to explain why no node is
+ * available.
+ */
 export class FailedNodes {
   readonly #failures = new Map<string, { readonly failure: Failure; readonly why: string }>();
 

@@ -23,8 +23,9 @@ export type Change =
   /** Everything that the account wrote in this conversation has been received, up to this message. */
   | { readonly kind: 'received'; readonly conversation: string; readonly upTo: number }
   /**
-   * Lines with IDs above `after` and up to `upTo` are skipped, except direct messages that no device has received. `history` has them. This happens only at
-   * the first login of a new client, or at a node of version 0.5.1 or earlier.
+   * Lines with IDs above `after` and up to `upTo` are skipped, except direct messages that no device has
+   * received. `history` has them. This happens only at the first login of a new client, or at a node of
+   * version 0.5.1 or earlier.
    */
   | { readonly kind: 'gap'; readonly after: number; readonly upTo: number }
   /**

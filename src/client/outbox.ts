@@ -56,20 +56,24 @@ export function loginEffect(line: string): LoginEffect {
 }
 
 /**
- * Whether a command may change the login, or ends the connection. Such a command is sent alone. Otherwise, if it were temporarily refused, later
- * commands would run for the wrong account.
+ * Whether a command may change the login, or ends the connection. Such a command is sent alone. Otherwise, if
+ * it were temporarily refused, later commands would run for the wrong account.
  */
 export function changesLogin(line: string): boolean {
   return loginEffect(line).kind !== 'none';
 }
 
-/** Whether a command may contain a password or a login code. Such lines are left out where others could read them. */
+/**
+ * Whether a command may contain a password or a login code. Such lines are left out where others could read
+ * them.
+ */
 export const holdsPassword = (line: string): boolean =>
   changesLogin(line) || /^\s*(?:pass(?:word)?|app)\s*(?:\||$)/.test(line);
 
 /**
- * Whether the client must confirm its received replies with a `hello` before this command. Messages returned by `4` (read the mailbox) count as read
- * only after that. An account with unread messages cannot be deleted, and after `bye` there may be no other chance.
+ * Whether the client must confirm its received replies with a `hello` before this command. Messages returned
+ * by `4` (read the mailbox) count as read only after that. An account with unread messages cannot be deleted,
+ * and after `bye` there may be no other chance.
  */
 export function needsConfirmedReplies(line: string): boolean {
   const { kind } = loginEffect(line);
@@ -85,15 +89,18 @@ export interface WaitingCommand {
   readonly deadlineMs: number | null;
 }
 
-/** A command with a number, which fixes its position in the cluster's order. The outbox mutates it in place. */
+/**
+ * A command with a number, which fixes its position in the cluster's order. The outbox mutates it in place.
+ */
 export interface NumberedCommand {
   readonly number: number;
   readonly line: string;
   readonly purpose: Purpose;
   sendState: SendState;
   /**
-   * Whether the command may have run. `none`: every attempt was definitely refused. `possible`: an attempt got no reply, or `unknown`. A later
-   * `unavailable` covers only its own attempt, and does not clear the doubt.
+   * Whether the command may have run. `none`: every attempt was definitely refused. `possible`: an attempt
+   * got no reply, or `unknown`. A later `unavailable` covers only its own attempt, and does not clear the
+   * doubt.
    */
   doubt: 'none' | 'possible';
   /** How often the command was temporarily refused. */
@@ -120,8 +127,8 @@ export type NextToResend =
   | { readonly kind: 'none' };
 
 /**
- * Holds the commands without a final reply: first the numbered ones in order, then those not sent yet. A command gets its number when it is first
- * sent, and keeps it.
+ * Holds the commands without a final reply: first the numbered ones in order, then those not sent yet. A
+ * command gets its number when it is first sent, and keeps it.
  */
 export class Outbox {
   readonly #maxWaiting: number;
@@ -148,7 +155,10 @@ export class Outbox {
     this.#waiting = saved.waiting.map((line) => ({ requestId: null, line, deadlineMs: null }));
   }
 
-  /** The lowest command number without a final reply. The next `hello` sends it, to confirm all replies below it. */
+  /**
+   * The lowest command number without a final reply. The next `hello` sends it, to confirm all replies below
+   * it.
+   */
   get lowestUnanswered(): number {
     for (const number of this.#numbered.keys()) return number;
     return this.#nextNumber;
@@ -243,7 +253,10 @@ export class Outbox {
     command.sendState = { kind: 'to-retry', atMs };
   }
 
-  /** Removes a command that has its final reply or was given up, so that `lowestUnanswered` can advance past it. */
+  /**
+   * Removes a command that has its final reply or was given up, so that `lowestUnanswered` can advance past
+   * it.
+   */
   settle(command: NumberedCommand): void {
     this.#removeFromFlight(command);
     this.#numbered.delete(command.number);
@@ -264,7 +277,10 @@ export class Outbox {
     this.#inFlight = 0;
   }
 
-  /** Restarts the numbering for a new session. Requeues the commands that certainly did not run. Removes and returns those in doubt. */
+  /**
+   * Restarts the numbering for a new session. Requeues the commands that certainly did not run. Removes and
+   * returns those in doubt.
+   */
   resetSession(): readonly NumberedCommand[] {
     this.connectionLost();
     const all = this.numbered;

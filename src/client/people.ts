@@ -18,35 +18,47 @@ import {
 
 /** Profiles of people. */
 export interface PeopleClient {
-  /** Finds people whose account name or display name contains these words, oldest account first. Without words, lists everyone. */
+  /**
+   * Finds people whose account name or display name contains these words, oldest account first. Without
+   * words, lists everyone.
+   */
   people(words?: string, options?: PeopleOptions): Promise<readonly Person[]>;
-  /** Loads a profile by account name, by default the client's own. Rejects with `NOT_FOUND` if there is none. */
+  /**
+   * Loads a profile by account name, by default the client's own. Rejects with `NOT_FOUND` if there is none.
+   */
   profile(name?: string, options?: CommandOptions): Promise<Person>;
   /** Sets the display name: up to 64 characters in any script. An empty text clears it. */
   setName(name: string, options?: CommandOptions): Promise<void>;
   /** Sets the status, up to 100 characters. An empty text clears it. */
   setStatus(text: string, options?: CommandOptions): Promise<void>;
-  /** Lets the current status expire at this time, such as `2026-12-21T18:00Z`. Needs version 6 of the rules. */
+  /**
+   * Lets the current status expire at this time, such as `2026-12-21T18:00Z`. Needs version 6 of the rules.
+   */
   setStatusEnd(until: string, options?: CommandOptions): Promise<void>;
-  /** Pauses notifications every day, as in `22:00-07:00 Europe/Berlin`; empty: never. Needs version 6 of the rules. */
+  /**
+   * Pauses notifications every day, as in `22:00-07:00 Europe/Berlin`; empty: never. Needs version 6 of the
+   * rules.
+   */
   setQuietHours(hours: string, options?: CommandOptions): Promise<void>;
   /** Sets the away message, up to 100 characters. An empty text clears it. */
   setAway(text: string, options?: CommandOptions): Promise<void>;
   /** Pauses notifications until this time, such as `2026-12-21T18:00Z`. An empty text resumes them. */
   setQuiet(until: string, options?: CommandOptions): Promise<void>;
   /**
-   * Sets which messages of a conversation notify this account, on all its devices: all, only mentions and replies, or none. The default is `mentions`
-   * for rooms and `all` for direct messages.
+   * Sets which messages of a conversation notify this account, on all its devices: all, only mentions and
+   * replies, or none. The default is `mentions` for rooms and `all` for direct messages.
    */
   setNotify(conversation: string, level: NotifyLevel, options?: CommandOptions): Promise<void>;
   /**
-   * Joins the rooms that the cluster's operator has chosen for new accounts, or else `#general`. Chat programs for people call it right after
-   * `createAccount`. It joins nothing for bots, or on an older cluster.
+   * Joins the rooms that the cluster's operator has chosen for new accounts, or else `#general`. Chat
+   * programs for people call it right after `createAccount`. It joins nothing for bots, or on an older
+   * cluster.
    */
   welcome(options?: CommandOptions): Promise<void>;
   /**
-   * Creates an app password for another client, such as an IRC client, which can log in with it but not manage the account. It is returned only once. Another
-   * call with the same name replaces it. Needs version 5 of the chat's rules.
+   * Creates an app password for another client, such as an IRC client, which can log in with it but not
+   * manage the account. It is returned only once. Another call with the same name replaces it. Needs version
+   * 5 of the chat's rules.
    */
   createAppPassword(name: string, options?: CommandOptions): Promise<string>;
   /** Lists the app passwords, oldest first. */
@@ -74,7 +86,10 @@ export interface Person {
   /** The name shown to people, in any script. Empty if there is none. It need not be unique. */
   readonly displayName: string;
   readonly status: string;
-  /** When the status expires, as an ISO-8601 time. This, `picture` and `quietHours` need version 6 of the rules. */
+  /**
+   * When the status expires, as an ISO-8601 time. This, `picture` and `quietHours` need version 6 of the
+   * rules.
+   */
   readonly statusUntil?: string;
   /** The ID of their picture, which nodes serve at `/files/ID/picture`. */
   readonly picture?: string;

@@ -17,13 +17,14 @@ import type { ClientReply } from './client-types.ts';
 /** Options for a single command. */
 export interface CommandOptions {
   /**
-   * Stops waiting for the reply, as with `AbortSignal.timeout(2_000)` or an `AbortController`. The method then rejects with `ClientError`. Its code
-   * is `NOT_DONE`, or `IN_DOUBT` if the command was already sent. Its `cause` is the signal's reason.
+   * Stops waiting for the reply, as with `AbortSignal.timeout(2_000)` or an `AbortController`. The method
+   * then rejects with `ClientError`. Its code is `NOT_DONE`, or `IN_DOUBT` if the command was already sent.
+   * Its `cause` is the signal's reason.
    */
   readonly signal?: AbortSignalLike | undefined;
   /**
-   * The message that this command responds to. It counts as read as soon as the client accepts the command. A state file saves both together, so the
-   * message is handled once even if the program dies.
+   * The message that this command responds to. It counts as read as soon as the client accepts the command. A
+   * state file saves both together, so the message is handled once even if the program dies.
    */
   readonly answers?: Pick<PushedMessage, 'id'> | undefined;
 }
@@ -41,7 +42,8 @@ export interface CommandSender {
 
 /**
  * Nothing was done, because the client did not accept the command:
- * - `BAD_ARGUMENT`: an argument is invalid. `INVALID_COMMAND`: the client or the cluster does not understand the command.
+ * - `BAD_ARGUMENT`: an argument is invalid. `INVALID_COMMAND`: the client or the cluster does not understand
+ *   the command.
  * - `OUTBOX_FULL`: too many commands are queued. `CLOSED`: the client is closing or closed.
  *
  * Nothing was done, because the cluster refused it:
@@ -50,7 +52,8 @@ export interface CommandSender {
  * - `FULL`: a mailbox or the cluster is full. `REFUSED`: any other reason, given in the message.
  *
  * A signal, `giveUpAfterMs` or `close` ended the wait for the reply:
- * - `NOT_DONE`: nothing was done. `IN_DOUBT`: it may have been done. `KEPT`: the next run with the same state file retries it.
+ * - `NOT_DONE`: nothing was done. `IN_DOUBT`: it may have been done. `KEPT`: the next run with the same state
+ *   file retries it.
  *
  * - `LOGGED_OUT`: no messages arrive until the client logs in again.
  * - `STATE_FILE`: the state file cannot be read or written; the message says why and what to do.
@@ -87,7 +90,10 @@ export class ClientError extends Error {
   }
 }
 
-/* The argument checks below throw `ClientError` (`BAD_ARGUMENT`), so that an invalid name or text never turns into another command. */
+/*
+ * The argument checks below throw `ClientError` (`BAD_ARGUMENT`), so that an invalid name or text never turns
+ * into another command.
+ */
 
 const badArgument = (sentence: string): ClientError =>
   new ClientError('BAD_ARGUMENT', `Invalid argument: ${sentence}`);
@@ -182,7 +188,10 @@ export interface SentMessage {
   readonly id: number;
   /** When the cluster accepted it, as an ISO-8601 time. For display only. */
   readonly time: string;
-  /** `pushed`: the recipient is online. `kept`: it waits in the mailbox. Either way it is stored until it has been delivered. */
+  /**
+   * `pushed`: the recipient is online. `kept`: it waits in the mailbox. Either way it is stored until it has
+   * been delivered.
+   */
   readonly state: 'pushed' | 'kept';
 }
 
@@ -253,6 +262,9 @@ export function readSent({ lines }: ClientReply): SentMessage {
 /** Parses the reply to `2`, which lists accounts. */
 export const readNames = ({ text }: ClientReply): readonly string[] => namesInList(text);
 
-/** Parses the reply to `4`, which reads a mailbox. It has a heading and a line for each message, or a single line if there are none. */
+/**
+ * Parses the reply to `4`, which reads a mailbox. It has a heading and a line for each message, or a single
+ * line if there are none.
+ */
 export const readMailbox = ({ lines, text }: ClientReply): readonly KeptMessage[] =>
   [...lines, text].slice(1).map(messageInMailboxLine);

@@ -28,13 +28,17 @@ import { newSecretCode } from './saved-state.ts';
 import type { ConversationLine } from './server-line.ts';
 
 /**
- * Methods for rooms and conversations. A conversation is a room, such as `#lobby`, or a user name. The client must be logged in. Room operators can do
- * everything that the owner can, except appoint operators and transfer the room.
+ * Methods for rooms and conversations. A conversation is a room, such as `#lobby`, or a user name. The client
+ * must be logged in. Room operators can do everything that the owner can, except appoint operators and
+ * transfer the room.
  */
 export interface RoomClient {
   /** Creates a room, and joins it as its owner. Rejects with `TAKEN` if the name is in use. */
   createRoom(room: string, options?: CreateRoomOptions): Promise<void>;
-  /** Opens the group conversation of these users and the account, up to 20 people in all. Resolves with the name of its room. */
+  /**
+   * Opens the group conversation of these users and the account, up to 20 people in all. Resolves with the
+   * name of its room.
+   */
   talk(names: readonly string[], options?: CommandOptions): Promise<string>;
   /** Joins a room. Also resolves if the account is already a member. */
   joinRoom(room: string, options?: CommandOptions): Promise<void>;
@@ -58,13 +62,15 @@ export interface RoomClient {
   /** Removes a member, who can be invited again. For room operators. */
   remove(room: string, name: string, options?: CommandOptions): Promise<void>;
   /**
-   * Sets a person's rank in a room. The owner can set `operator`, `member` and `owner`. Operators can set `banned`, even for non-members, and
-   * `speaker`, who may write in an operators-only room. `none` lifts a ban or withdraws an invitation.
+   * Sets a person's rank in a room. The owner can set `operator`, `member` and `owner`. Operators can set
+   * `banned`, even for non-members, and `speaker`, who may write in an operators-only room. `none` lifts a
+   * ban or withdraws an invitation.
    */
   setRank(room: string, name: string, rank: Rank, options?: CommandOptions): Promise<void>;
   /**
-   * Creates a webhook. Posts to `path`, at the `http` address of any node, appear in the room as notices from `NAME-bot`. The path is a secret, and is returned
-   * only once. Another call with the same name replaces it. For room operators.
+   * Creates a webhook. Posts to `path`, at the `http` address of any node, appear in the room as notices from
+   * `NAME-bot`. The path is a secret, and is returned only once. Another call with the same name replaces it.
+   * For room operators.
    */
   createHook(room: string, name: string, options?: CommandOptions): Promise<{ readonly path: string }>;
   /** Deletes a webhook. Its messages stay. */
@@ -72,23 +78,27 @@ export interface RoomClient {
   /** The webhooks of a room. */
   hooks(room: string, options?: CommandOptions): Promise<readonly Hook[]>;
   /**
-   * Loads the newest lines of a conversation, or those before or after a message, oldest first. `limit` can be any number. If the result is shorter, there are
-   * no more lines.
+   * Loads the newest lines of a conversation, or those before or after a message, oldest first. `limit` can
+   * be any number. If the result is shorter, there are no more lines.
    *
    *     const newest = await client.history('#lobby', { limit: 100 });
    *     const older = await client.history('#lobby', { before: newest[0].id, limit: 100 });
    */
   history(conversation: string, options?: HistoryOptions): Promise<readonly ConversationLine[]>;
   /**
-   * Finds lines that contain all of these words or parts of words, newest first, ignoring case and accents. The words can include the filters `from:ann`,
-   * `after:2026-03-01`, `before:2026-04-01` and `has:file`. If the result is shorter than `limit`, there are no more lines.
+   * Finds lines that contain all of these words or parts of words, newest first, ignoring case and accents.
+   * The words can include the filters `from:ann`, `after:2026-03-01`, `before:2026-04-01` and `has:file`. If
+   * the result is shorter than `limit`, there are no more lines.
    */
   search(words: string, options?: SearchOptions): Promise<readonly ConversationLine[]>;
   /** The account's conversations, newest first. */
   chats(options?: CommandOptions): Promise<readonly Chat[]>;
   /** Marks a conversation as read up to this line, on all devices of the account. */
   markRead(line: Pick<ConversationLine, 'conversation' | 'id'>, options?: MarkReadOptions): Promise<void>;
-  /** Marks this message and all later ones as unread on all devices, until `markRead` goes further or is called with `because: 'opened'`. */
+  /**
+   * Marks this message and all later ones as unread on all devices, until `markRead` goes further or is
+   * called with `because: 'opened'`.
+   */
   markUnread(message: MessageRef, options?: CommandOptions): Promise<void>;
   /** Stars a conversation. Clients list starred conversations first. */
   star(conversation: string, options?: CommandOptions): Promise<void>;
@@ -117,7 +127,9 @@ export interface RoomChanges extends CommandOptions {
   readonly displayName?: string | undefined;
   /** Who may join. */
   readonly entry?: Room['entry'] | undefined;
-  /** `shown`: new members may read what is said from now on. `hidden`: only what is said after they joined. */
+  /**
+   * `shown`: new members may read what is said from now on. `hidden`: only what is said after they joined.
+   */
   readonly past?: Room['past'] | undefined;
   /** Who may write: everybody in it, its operators and speakers, or nobody, which archives the room. */
   readonly writes?: Room['writes'] | undefined;

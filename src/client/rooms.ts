@@ -1,6 +1,8 @@
 import { decodeDeviceText } from '../chat/text/visible-text.ts';
 
-/* Parsers for the cluster's replies about rooms and conversations (docs/protocol.md, "Fields for programs"). */
+/*
+ * Parsers for the cluster's replies about rooms and conversations (docs/protocol.md, "Fields for programs").
+ */
 
 /** A room, as the account sees it. */
 export interface Room {

@@ -1,4 +1,7 @@
-/** The state that lets a restarted client resume without sending or showing anything twice. `clientId` is a secret, and lines may hold passwords. */
+/**
+ * The state that lets a restarted client resume without sending or showing anything twice. `clientId` is a
+ * secret, and lines may hold passwords.
+ */
 export interface SavedState {
   readonly version: 1;
   readonly clientId: string;

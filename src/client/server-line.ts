@@ -26,14 +26,19 @@ export interface PushedMessage {
 
 /**
  * The kind of a line:
- * - `text`: a message by `from`. `edited`: a message with its edited text. `deleted`: a message whose text was deleted.
+ * - `text`: a message by `from`. `edited`: a message with its edited text. `deleted`: a message whose text
+ *   was deleted.
  * - `notice`: a message that programs must not reply to.
  * - `edit`: message `about` was changed to this text. `deletion`: message `about` was deleted.
- * - `joined`, `left`: `from` joined or left. After a removal, the text of `left` is the name of the person who removed them.
- * - `topic`: `from` set the topic of the room to this text, or cleared it. `owner`: the text is the name of the room's new owner.
- * - `invitation`, `removal`: `from` invited the recipient to the room named in the text, or removed them from it.
+ * - `joined`, `left`: `from` joined or left. After a removal, the text of `left` is the name of the person
+ *   who removed them.
+ * - `topic`: `from` set the topic of the room to this text, or cleared it. `owner`: the text is the name of
+ *   the room's new owner.
+ * - `invitation`, `removal`: `from` invited the recipient to the room named in the text, or removed them from
+ *   it.
  * - `room`: `from` changed the room, and the text says how, in English.
- * - `clearing`: an operator of the cluster removed the messages that `clearingIn` returns. Drop your copies of them.
+ * - `clearing`: an operator of the cluster removed the messages that `clearingIn` returns. Drop your copies
+ *   of them.
  */
 export type LineKind =
   | 'text'
@@ -65,7 +70,10 @@ export interface ConversationLine extends PushedMessage {
   readonly isContinued?: true;
 }
 
-/** A purge by an operator of the cluster. It removes this user's messages in the conversation, from `first` to `last`. */
+/**
+ * A purge by an operator of the cluster. It removes this user's messages in the conversation, from `first` to
+ * `last`.
+ */
 export interface Clearing {
   readonly name: string;
   readonly first: number;
@@ -86,7 +94,10 @@ export const isCleared = (
 export const isConversationLine = (message: PushedMessage): message is ConversationLine =>
   'conversation' in message;
 
-/** Converts a plain message into a `text` line of a direct conversation. Clusters without device support send only plain messages. */
+/**
+ * Converts a plain message into a `text` line of a direct conversation. Clusters without device support send
+ * only plain messages.
+ */
 export const asConversationLine = (message: PushedMessage): ConversationLine =>
   isConversationLine(message) ? message : { ...message, conversation: message.from, kind: 'text', about: 0 };
 
@@ -112,7 +123,10 @@ const LINE = /^(\d{1,16})\|([^|]*)\|([^|]*)\|([^|]*)\|([a-z-]{1,32})(\+[a-z+-]{1
 /** Matches a notice after its `!`, and also the code and text of the reply to hello. */
 const WORD_AND_TEXT = /^([a-z][a-z0-9-]{0,63})(?:\|(.*))?$/s;
 
-/** Parses one line, and never throws. An unknown line is `other`. `as` is the kind of client declared in the hello. */
+/**
+ * Parses one line, and never throws. An unknown line is `other`. `as` is the kind of client declared in the
+ * hello.
+ */
 export function parseServerLine(line: string, as: 'program' | 'device' = 'program'): ServerLine {
   const pushed = as === 'device' ? parsePushedLine(line) : parseMessage(line);
   return parseReply(line) ?? pushed ?? parseNotice(line) ?? { kind: 'other', text: line };

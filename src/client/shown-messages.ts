@@ -10,7 +10,9 @@ export type LoginOutcome =
   /** The client is now logged in as this account; null: logged out. */
   | { readonly kind: 'changed'; readonly login: string | null };
 
-/** The content of the command `6|id`, which confirms that this message and those before it have been shown. */
+/**
+ * The content of the command `6|id`, which confirms that this message and those before it have been shown.
+ */
 export interface Acknowledgement {
   readonly id: number;
   /** The messages whose IDs can be forgotten once it is answered. */
@@ -18,14 +20,15 @@ export interface Acknowledgement {
 }
 
 /**
- * Tracks which pushed messages were shown, and which may be acknowledged. Messages that are pushed again after a reconnect or a later login are
- * deduplicated by ID.
+ * Tracks which pushed messages were shown, and which may be acknowledged. Messages that are pushed again
+ * after a reconnect or a later login are deduplicated by ID.
  *
- * `6|id` acknowledges what was pushed up to that message *for the current login*. So a message is acknowledged only if it was certainly pushed for
- * that login, on this connection. That excludes messages that arrive while a login change is unanswered.
+ * `6|id` acknowledges what was pushed up to that message *for the current login*. So a message is
+ * acknowledged only if it was certainly pushed for that login, on this connection. That excludes messages
+ * that arrive while a login change is unanswered.
  *
- * A message counts as read as soon as it was shown, unless the user confirms each with `read`. Until then it is neither acknowledged nor saved, so
- * that it is delivered again if the program dies.
+ * A message counts as read as soon as it was shown, unless the user confirms each with `read`. Until then it
+ * is neither acknowledged nor saved, so that it is delivered again if the program dies.
  */
 export class ShownMessages {
   /** The IDs of messages that were shown, and are not known to be acknowledged, in the order of showing. */
@@ -46,8 +49,8 @@ export class ShownMessages {
   readonly #onWithdrawn: ((ids: readonly number[]) => void) | null;
 
   /**
-   * @param onWithdrawn called with the messages that went back to the mailbox unread. They are delivered again after the next login. Pass null if a
-   * message counts as read once it was shown.
+   * @param onWithdrawn called with the messages that went back to the mailbox unread. They are delivered
+   *   again after the next login. Pass null if a message counts as read once it was shown.
    */
   constructor(
     shown: readonly number[],
@@ -82,8 +85,8 @@ export class ShownMessages {
   }
 
   /**
-   * Records a line pushed to a device, and returns whether it is new. Lines arrive in order, so an older one after a reconnect was left out on
-   * purpose, and is skipped.
+   * Records a line pushed to a device, and returns whether it is new. Lines arrive in order, so an older one
+   * after a reconnect was left out on purpose, and is skipped.
    */
   recordDevicePush(id: number, nowMs: number): 'new' | 'shown-before' {
     if (id <= this.#cursor.last) this.#shown.add(id);
@@ -121,8 +124,8 @@ export class ShownMessages {
   }
 
   /**
-   * Called when the login is certain again. Returns `unclear` if messages arrived meanwhile that may belong to either login. A new connection
-   * resolves that, because all unacknowledged messages are pushed again.
+   * Called when the login is certain again. Returns `unclear` if messages arrived meanwhile that may belong
+   * to either login. A new connection resolves that, because all unacknowledged messages are pushed again.
    */
   loginSettled(outcome: LoginOutcome, nowMs: number): 'clear' | 'unclear' {
     const arrivedMeanwhile = this.#arrivedWhileUncertain ?? [];
@@ -144,7 +147,10 @@ export class ShownMessages {
     return 'clear';
   }
 
-  /** Called when the cluster ends the login. Messages received so far belong to this or an earlier login, and have gone back to the mailbox. */
+  /**
+   * Called when the cluster ends the login. Messages received so far belong to this or an earlier login, and
+   * have gone back to the mailbox.
+   */
   loggedOut(): void {
     this.#login = null;
     this.#clearAcknowledgeable();
@@ -171,7 +177,8 @@ export class ShownMessages {
       this.#waitingSinceMs = null;
       return null;
     }
-    // A message that returned to the mailbox may be pushed after newer ones. Those get a separate acknowledgement.
+    // A message that returned to the mailbox may be pushed after newer ones. Those get a separate
+    // acknowledgement.
     return { id, covers: read.filter((one) => one <= id) };
   }
 

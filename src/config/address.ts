@@ -39,7 +39,9 @@ export function dialAddress(address: Address): Address {
   return address;
 }
 
-/** Common mistakes in an address, each with a description of the correction and a function that applies it. */
+/**
+ * Common mistakes in an address, each with a description of the correction and a function that applies it.
+ */
 const CORRECTIONS: readonly (readonly [description: string, correct: (text: string) => string])[] = [
   ['without the space', (text) => text.trim().replace(/\s*:\s*(\d+)$/, ':$1')],
   ['without the text before the host', (text) => text.replace(/^[a-z][a-z0-9+.-]*:\/\/(?=.)/i, '')],
@@ -52,7 +54,10 @@ const CORRECTIONS: readonly (readonly [description: string, correct: (text: stri
   ['with the host in ASCII', toPunycode],
 ];
 
-/** The error text that follows the name of an invalid address: `must be host:port, …`. If the value is nearly valid, the text suggests a correction. */
+/**
+ * The error text that follows the name of an invalid address: `must be host:port, …`. If the value is nearly
+ * valid, the text suggests a correction.
+ */
 export function addressRule(input: unknown, example = 'such as "127.0.0.1:6666" or "[::1]:6666"'): string {
   const rule = 'must be host:port';
   if (typeof input !== 'string') return `${rule}, ${example}`;

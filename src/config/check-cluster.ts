@@ -95,7 +95,10 @@ function sameHost(one: string, other: string): boolean {
   return isWildcardHost(one) || isWildcardHost(other) || canonical(one) === canonical(other);
 }
 
-/** Restricts plain IRC to loopback, because IRC clients send passwords automatically, without warning their user. */
+/**
+ * Restricts plain IRC to loopback, because IRC clients send passwords automatically, without warning their
+ * user.
+ */
 function checkIrc({ nodes }: ClusterFile): Contradiction | undefined {
   const index = nodes.findIndex(
     ({ irc }) => irc !== undefined && !isLoopbackHost(parseAddress(irc)?.host ?? ''),
@@ -169,7 +172,10 @@ export interface Explanation {
   readonly what: string;
 }
 
-/** Turns zod's issues into one sentence. A misspelled key has priority, because it often explains a missing one. */
+/**
+ * Turns zod's issues into one sentence. A misspelled key has priority, because it often explains a missing
+ * one.
+ */
 export function explainIssues(issues: readonly z.core.$ZodIssue[], root: unknown): Explanation {
   const issue = issues.find((candidate) => candidate.code === 'unrecognized_keys') ?? issues[0];
   if (issue === undefined) return { key: null, what: 'is not a valid configuration.' };

@@ -25,13 +25,18 @@ export interface ClusterConfig {
   readonly secretFile?: string | null;
   /** Absolute paths of this machine's certificate and its key; null if it has none. */
   readonly tls?: CertificateFiles | null;
-  /** `file`: written by an operator, to create or locate a cluster. `joined`: saved by a node that joined an existing cluster. */
+  /**
+   * `file`: written by an operator, to create or locate a cluster. `joined`: saved by a node that joined an
+   * existing cluster.
+   */
   readonly origin: 'file' | 'joined';
   /** The text of the configuration file. */
   readonly text?: string;
   /** The shared settings from the Raft log, if they have replaced those of the file. */
   readonly shared?: Readonly<Record<string, unknown>> | undefined;
-  /** The error in the file. It is set only if these are the last valid settings, used instead of the file's. */
+  /**
+   * The error in the file. It is set only if these are the last valid settings, used instead of the file's.
+   */
   readonly fault?: string;
 }
 

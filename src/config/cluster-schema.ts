@@ -115,7 +115,9 @@ export const StorageSchema = z
   })
   .describe('How a node stores its log.');
 
-/** The configuration file, `cluster.config.json`. Constraints between keys are checked in `check-cluster.ts`. */
+/**
+ * The configuration file, `cluster.config.json`. Constraints between keys are checked in `check-cluster.ts`.
+ */
 export const ClusterFileSchema = z
   .strictObject({
     $schema: z.string().optional().describe('Where editors find the JSON Schema of this file.'),

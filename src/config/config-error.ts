@@ -9,8 +9,8 @@ import { quoteInput, visibleText } from '../chat/text/visible-text.ts';
 import { detectJsonEncoding } from '../base/json-encoding.ts';
 
 /**
- * The configuration is unusable. The message is one sentence that names the file and, if there is one, the key. Control characters from the file are
- * made harmless for terminals.
+ * The configuration is unusable. The message is one sentence that names the file and, if there is one, the
+ * key. Control characters from the file are made harmless for terminals.
  */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError';
@@ -144,7 +144,10 @@ function rejectRepeatedKeys(text: string, file: string): void {
   });
 }
 
-/** Parses JSON with comments. `error` is the first parse error, null if deep nesting overflowed the recursive parser, or undefined on success. */
+/**
+ * Parses JSON with comments. `error` is the first parse error, null if deep nesting overflowed the recursive
+ * parser, or undefined on success.
+ */
 function parseLeniently(text: string): {
   readonly value?: unknown;
   readonly error: ParseError | null | undefined;

@@ -7,7 +7,10 @@ import { homedir } from 'node:os';
 import { IDENTITY_FILE } from '../disk/disk.ts';
 import { REPLACEMENT_CHARACTER } from './config-error.ts';
 
-/** The folder of Conclave's `package.json`. It is searched for, because this code may run from source or from a bundle. */
+/**
+ * The folder of Conclave's `package.json`. It is searched for, because this code may run from source or from
+ * a bundle.
+ */
 export const PROGRAM_FOLDER = findPackageRoot(dirname(fileURLToPath(import.meta.url)));
 
 /** Resolves a file that ships with Conclave, relative to the folder of `package.json`. */
@@ -19,7 +22,10 @@ export function isWithin(path: string, folder: string): boolean {
   return relativePath !== '..' && !relativePath.startsWith(`..${sep}`) && !isAbsolute(relativePath);
 }
 
-/** Whether a path, after resolving links, is inside a `node_modules`, where package managers delete unknown files. The path need not exist. */
+/**
+ * Whether a path, after resolving links, is inside a `node_modules`, where package managers delete unknown
+ * files. The path need not exist.
+ */
 export function isBelowNodeModules(path: string): boolean {
   return realPath(resolve(path)).split(sep).includes('node_modules');
 }
@@ -37,7 +43,10 @@ function findPackageRoot(folder: string): string {
   return existsSync(join(folder, 'package.json')) ? folder : findPackageRoot(dirname(folder));
 }
 
-/** A resolved data folder, or why the path is ambiguous. `why` completes a sentence that begins with the setting's key. */
+/**
+ * A resolved data folder, or why the path is ambiguous. `why` completes a sentence that begins with the
+ * setting's key.
+ */
 type DataFolder =
   | {
       readonly kind: 'folder';
@@ -52,8 +61,8 @@ const HOME = /^(~|\$HOME|\$\{HOME\})(?=\/|$)/;
 const SHELL_WORD = /^~[^/]*|\$\w+|\$\{[^}]*\}/;
 
 /**
- * Resolves a data path. A leading `~`, `$HOME` or `${HOME}` means the home folder. If a folder with that literal name holds node data, it is used
- * instead, because Conclave 0.1.0 expanded nothing.
+ * Resolves a data path. A leading `~`, `$HOME` or `${HOME}` means the home folder. If a folder with that
+ * literal name holds node data, it is used instead, because Conclave 0.1.0 expanded nothing.
  * @param baseFolder the base of a relative path.
  */
 export function findDataFolder(configuredPath: string, baseFolder: string): DataFolder {

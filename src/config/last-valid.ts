@@ -1,4 +1,7 @@
-/* A node saves its last valid settings in its data folder, so that a typo in the configuration cannot keep it from starting. */
+/*
+ * A node saves its last valid settings in its data folder, so that a typo in the configuration cannot keep it
+ * from starting.
+ */
 
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, utimesSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
@@ -32,7 +35,10 @@ const SavedSchema = z.object({
 export const savedSettingsFile = (nodeFolder: string): string =>
   join(nodeFolder, NOTES_FOLDER, 'settings.json');
 
-/** Saves settings durably. If the write fails, it deletes the older settings, which might be less restrictive, and throws. */
+/**
+ * Saves settings durably. If the write fails, it deletes the older settings, which might be less restrictive,
+ * and throws.
+ */
 export function saveSettings(saved: z.output<typeof SavedSchema>): void {
   const path = savedSettingsFile(saved.folder);
   const contents = `${JSON.stringify({ about: FILE_NOTE, ...saved }, null, 2)}\n`;
@@ -70,7 +76,8 @@ export function lastValidConfig(fault: ConfigError, search: SearchOptions = {}):
     (fault instanceof RepeatedKeyError ? withLastOfRepeated(text, fault.file, search) : null);
   if (config === null) return null;
   const dataDirSource = search.dataDir === undefined ? 'file' : 'option';
-  // A node that joined has its own `joined.json`, and needs the broken file only to find its folder. It gets no `fault`.
+  // A node that joined has its own `joined.json`, and needs the broken file only to find its folder. It gets
+  // no `fault`.
   return { ...config, dataDirSource, ...(config.file === fault.file && { fault: fault.message }) };
 }
 
@@ -78,7 +85,10 @@ export function lastValidConfig(fault: ConfigError, search: SearchOptions = {}):
 export const savedConfig = ({ file, dataDir }: ClusterConfig, node: string): ClusterConfig | null =>
   readSaved(file, dataDir, node)?.config ?? null;
 
-/** The folder that a node last used with this file, if it is about to start in a new one. That can mean a typo in `dataDir`. */
+/**
+ * The folder that a node last used with this file, if it is about to start in a new one. That can mean a typo
+ * in `dataDir`.
+ */
 export function abandonedFolder({ file, dataDir }: ClusterConfig, node: string): string | null {
   if (existsSync(join(dataDir, node))) return null;
   const siblings = listFolder(dirname(dataDir)).map((name) => join(dirname(dataDir), name));
@@ -90,7 +100,8 @@ function newestSaved(file: string, dataDirs: readonly string[], node?: string): 
   const found = [...new Set(dataDirs)].flatMap((dataDir) =>
     (node === undefined ? listFolder(dataDir) : [node]).flatMap((id) => readSaved(file, dataDir, id) ?? []),
   );
-  // Without a node ID, the caller needs the list of nodes that `up` starts. Only a configuration file has that list, not `joined.json`.
+  // Without a node ID, the caller needs the list of nodes that `up` starts. Only a configuration file has
+  // that list, not `joined.json`.
   const usable = found.filter(({ config }) => node !== undefined || config.origin === 'file');
   return usable.toSorted((a, b) => b.usedAtMs - a.usedAtMs)[0]?.config ?? null;
 }
@@ -117,8 +128,8 @@ export function readSaved(
 }
 
 /**
- * Resolves a file with a repeated key by using the key's last value, if the node has run before. Releases up to 0.5.1 did that and saved no settings,
- * and their nodes must start after an upgrade.
+ * Resolves a file with a repeated key by using the key's last value, if the node has run before. Releases up
+ * to 0.5.1 did that and saved no settings, and their nodes must start after an upgrade.
  */
 function withLastOfRepeated(text: string, file: string, search: SearchOptions): ClusterConfig | null {
   try {
@@ -171,8 +182,9 @@ const defaultDataDirs = (file: string): readonly string[] => [
 ];
 
 /**
- * Loads the configuration for commands that contact a running cluster, which must work while the file has an error. It then falls back to the last
- * valid settings of a node on this machine, or else to the addresses and the secret that can still be parsed.
+ * Loads the configuration for commands that contact a running cluster, which must work while the file has an
+ * error. It then falls back to the last valid settings of a node on this machine, or else to the addresses
+ * and the secret that can still be parsed.
  * @throws {ConfigError} if not even one node can be parsed.
  */
 export function loadLeniently(path: string, onFault: (fault: ConfigError) => void): ClusterConfig {
@@ -210,7 +222,9 @@ function pick(from: unknown, keys: readonly string[]): Readonly<Record<string, u
   return Object.fromEntries(keys.map((key) => [key, valueOf(key)]));
 }
 
-/** Returns a file's text, or an empty string unless it is a readable regular file. Reading a pipe could block. */
+/**
+ * Returns a file's text, or an empty string unless it is a readable regular file. Reading a pipe could block.
+ */
 function readOrEmpty(file: string): string {
   try {
     return statSync(file).isFile() ? readText(file) : '';

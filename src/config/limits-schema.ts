@@ -1,12 +1,16 @@
 /*
  * The schemas of the configuration's limits, timings and abuse limits (the key `strangers`).
  *
- * To add a setting, follow `strangers.httpProxies`. (Keys of `strangers` are shared through the log: see `shared-settings.ts`.
+ * To add a setting, follow `strangers.httpProxies`. (Keys of `strangers` are shared through the log: see
+ * `shared-settings.ts`.
  * What `apply` reads belongs in the chat's state instead, like `historyDays`.)
- * 1. Declare it with a description and `.optional()`, not `.default()`: joining nodes copy the settings, and 0.3.0 rejects unknown keys.
- * 2. Apply the default where you read it, and don't cache the value, because the file is reloaded. The pipe service has `options` (`pipeOptions`
- *    in `node/settings/settings.ts`); other code has `inForce` (`node/settings/settings-file.ts`). `timings`, `storage` and `PEER_LIMITS` need a restart.
- * 3. Run `node bin/conclave.js schema > cluster.schema.json`, format that file, and mention the setting in docs/running.md.
+ * 1. Declare it with a description and `.optional()`, not `.default()`: joining nodes copy the settings, and
+ *    0.3.0 rejects unknown keys.
+ * 2. Apply the default where you read it, and don't cache the value, because the file is reloaded. The pipe
+ *    service has `options` (`pipeOptions` in `node/settings/settings.ts`); other code has `inForce`
+ *    (`node/settings/settings-file.ts`). `timings`, `storage` and `PEER_LIMITS` need a restart.
+ * 3. Run `node bin/conclave.js schema > cluster.schema.json`, format that file, and mention the setting in
+ *    docs/running.md.
  */
 import { z } from 'zod';
 import { BlockList, isIP } from 'node:net';
@@ -63,7 +67,10 @@ const MIB = 1_024 * KIB;
 /** Enough for an office behind one address, but low enough to leave connections for others. */
 export const CONNECTIONS_PER_ADDRESS = 1_000;
 
-/** The defaults of a new cluster, under which only memory limits the history in practice. Nodes of 0.5 reject higher values when they join. */
+/**
+ * The defaults of a new cluster, under which only memory limits the history in practice. Nodes of 0.5 reject
+ * higher values when they join.
+ */
 export const KEEP_HISTORY = {
   historyDays: 36_500,
   historyLines: 1_000_000,
@@ -270,7 +277,10 @@ function addNetwork(list: BlockList, text: string): boolean {
   return true;
 }
 
-/** Matches addresses against a setting that lists IP addresses and networks. The list is parsed again when the setting changes. */
+/**
+ * Matches addresses against a setting that lists IP addresses and networks. The list is parsed again when the
+ * setting changes.
+ */
 export class Networks {
   readonly #getSetting: () => readonly string[];
   #parsedFrom: readonly string[] = [];

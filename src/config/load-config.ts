@@ -31,8 +31,9 @@ const FILE_NAME = 'cluster.config.json';
 const BUNDLED_FILE = programFile(FILE_NAME);
 
 /**
- * Returns the absolute path of the configuration file, which may not exist. The order of precedence is `--config`, `CONCLAVE_CONFIG`,
- * `cluster.config.json` in the given folder, and the file that ships with Conclave.
+ * Returns the absolute path of the configuration file, which may not exist. The order of precedence is
+ * `--config`, `CONCLAVE_CONFIG`, `cluster.config.json` in the given folder, and the file that ships with
+ * Conclave.
  */
 export function configFilePath(
   given: string | undefined,
@@ -55,7 +56,10 @@ export function loadConfig(path: string): ClusterConfig {
   return resolveConfig(readText(file), file);
 }
 
-/** Validates and resolves the text of a configuration file. Relative paths are resolved from `file`, its absolute path. */
+/**
+ * Validates and resolves the text of a configuration file. Relative paths are resolved from `file`, its
+ * absolute path.
+ */
 export function resolveConfig(text: string, file: string): ClusterConfig {
   const parsed = parseJson(text, file);
   const checked = ClusterFileSchema.safeParse(parsed);
@@ -87,7 +91,9 @@ function resolved(data: ClusterFile, file: string): ClusterConfig {
   };
 }
 
-/** Resolves the paths of the secret, the certificate and its key, relative to the configuration file's folder. */
+/**
+ * Resolves the paths of the secret, the certificate and its key, relative to the configuration file's folder.
+ */
 function keyFiles(
   { secretFile, tls: { certFile, keyFile } }: Pick<ClusterFile, 'secretFile' | 'tls'>,
   file: string,
@@ -153,7 +159,10 @@ const JoinedSchema = SettingsSchema.extend({
   tls: TlsSchema.prefault({}),
 }).strict();
 
-/** The path of `joined.json`, where a node that joined saves its configuration, so that its next start needs no `--join`. */
+/**
+ * The path of `joined.json`, where a node that joined saves its configuration, so that its next start needs
+ * no `--join`.
+ */
 export function joinedFilePath(dataDir: string, node: NodeId): string {
   return join(dataDir, node, JOINED_FILE);
 }
@@ -200,7 +209,10 @@ export function saveJoined({ dataDir, self, nodes, settings, keys = {} }: JoinDe
   };
 }
 
-/** Whether the node has joined a cluster, even if it now starts from a configuration file. Such a node never creates a cluster. */
+/**
+ * Whether the node has joined a cluster, even if it now starts from a configuration file. Such a node never
+ * creates a cluster.
+ */
 export function hasJoined(
   { origin, dataDir }: Pick<ClusterConfig, 'origin' | 'dataDir'>,
   node: NodeId,
@@ -238,7 +250,8 @@ export function resolveJoined(text: string, file: string, dataDir: string): Clus
 }
 
 /**
- * Resolves a configuration again from the new contents of its file. A data folder that did not come from the file is kept.
+ * Resolves a configuration again from the new contents of its file. A data folder that did not come from the
+ * file is kept.
  * @throws {ConfigError}
  */
 export function reloadConfig(
@@ -266,7 +279,10 @@ export function settingsOf({
 /** The node keys that exist only in configuration files, and that other nodes pass on to clients. */
 export const ADVERTISED = ['publicUrl', 'https', 'clientTls'] as const;
 
-/** Returns the settings that `doctor` compares between nodes. Each key in `ADVERTISED` maps node IDs to values. Joining nodes ignore those keys. */
+/**
+ * Returns the settings that `doctor` compares between nodes. Each key in `ADVERTISED` maps node IDs to
+ * values. Joining nodes ignore those keys.
+ */
 export function comparedSettings(
   config: ClusterConfig,
 ): NodeSettings & Readonly<Record<(typeof ADVERTISED)[number], object>> {

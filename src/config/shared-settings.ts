@@ -103,7 +103,10 @@ export function withShared(config: ClusterConfig, shared: SharedValues | null): 
   };
 }
 
-/** Returns the shared settings of a configuration as name and value. Public URLs are listed per node, unless all are equal. */
+/**
+ * Returns the shared settings of a configuration as name and value. Public URLs are listed per node, unless
+ * all are equal.
+ */
 function allSharedValues({
   nodes,
   openAccounts,
@@ -127,7 +130,10 @@ const isDefault = (name: string, value: unknown): boolean => valueText(value) ==
 export const nonDefaultSharedValues = (config: ClusterConfig): SharedValues =>
   Object.fromEntries(allSharedValues(config).filter(([name, value]) => !isDefault(name, value)));
 
-/** The changes that make a file's settings win over those of a backup. Null resets a setting. A file with any URL replaces all of them. */
+/**
+ * The changes that make a file's settings win over those of a backup. Null resets a setting. A file with any
+ * URL replaces all of them.
+ */
 export function overridesOf(config: ClusterConfig, stored: SharedValues): SharedValues {
   const inFile = nonDefaultSharedValues(config);
   const isUrl = (name: string): boolean => name === PUBLIC_URL || nodeInSettingName(name) !== null;
@@ -157,8 +163,8 @@ export interface IgnoredSetting {
 }
 
 /**
- * Returns the settings in a file that have no effect, because the cluster stores them. `joined.json` lists every default, so only its non-default
- * values count. Pure.
+ * Returns the settings in a file that have no effect, because the cluster stores them. `joined.json` lists
+ * every default, so only its non-default values count. Pure.
  */
 export function ignoredSettings(config: ClusterConfig, shared: SharedValues): readonly IgnoredSetting[] {
   const fileJson: unknown = config.origin === 'file' ? parse(config.text ?? '{}') : {};
@@ -192,8 +198,8 @@ export const settingsArguments = (values: readonly (readonly [name: string, text
   ['settings', ...values.map(([name, text]) => shellQuote(`${name}=${text}`))].join(' ');
 
 /**
- * Builds the response of `/settings` once the log holds the shared settings. They are removed from the node's own, so that a joining node does not
- * copy them into its file.
+ * Builds the response of `/settings` once the log holds the shared settings. They are removed from the node's
+ * own, so that a joining node does not copy them into its file.
  */
 export function reportWithShared(settings: object, fileConfig: ClusterConfig, shared: SharedValues): object {
   const own = Object.entries(settings)

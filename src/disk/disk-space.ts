@@ -21,8 +21,8 @@ const STAT_TIMEOUT_MS = 1_000;
 const blockBytesByFolder = new Map<string, number>();
 
 /**
- * Returns the space on a folder's disk, or `Infinity` if the file system reports no size. Blocks are counted in
- * units of `frsize`. `bsize` is the preferred size of a transfer, which is 256 times as large on virtiofs.
+ * Returns the space on a folder's disk, or `Infinity` if the file system reports no size. Blocks are counted
+ * in units of `frsize`. `bsize` is the preferred size of a transfer, which is 256 times as large on virtiofs.
  */
 export function diskSpace(folder: string, counts: BlockCounts = statfsSync(folder)): DiskSpace {
   const { bavail, blocks, bsize, frsize = 0 } = counts;

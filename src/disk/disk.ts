@@ -7,7 +7,10 @@
  * Until `sync`, they may complete and reach the disk in any order.
  */
 export interface Disk {
-  /** Returns the sorted names of the folder's files, after making those names durable. Creates the folder if it is missing. */
+  /**
+   * Returns the sorted names of the folder's files, after making those names durable. Creates the folder if
+   * it is missing.
+   */
   list(): readonly string[];
   /** Free space as reported by the system. If it is absent, a full disk shows only as failed writes. */
   readonly freeBytes?: number;
@@ -15,44 +18,64 @@ export interface Disk {
   pathOf(name: string): string;
   /** Startup only. Reads the whole file. Throws `DiskError`, for example `not-found`. */
   readFile(name: string): Uint8Array;
-  /** Startup only. Reads from `offset` until `into` is full or the file ends. Returns the filled part. Throws `DiskError`. */
+  /**
+   * Startup only. Reads from `offset` until `into` is full or the file ends. Returns the filled part. Throws
+   * `DiskError`.
+   */
   readRange(name: string, offset: number, into: Uint8Array): Uint8Array;
   /**
-   * Creates or replaces a small file atomically and durably (write a temporary file, sync, rename, sync the folder). Blocks, so it is used only at
-   * startup and for the few small files about the cluster and its voters.
+   * Creates or replaces a small file atomically and durably (write a temporary file, sync, rename, sync the
+   * folder). Blocks, so it is used only at startup and for the few small files about the cluster and its
+   * voters.
    */
   replaceFile(name: string, bytes: Uint8Array): void;
-  /** Startup only. Syncs the file, because a killed process may have left it unsynced. Then writes the bytes, and syncs again. */
+  /**
+   * Startup only. Syncs the file, because a killed process may have left it unsynced. Then writes the bytes,
+   * and syncs again.
+   */
   writeDurably(name: string, offset: number, bytes: Uint8Array): void;
   /**
-   * Startup only. Removes files, to free space for the next writes. They may reappear after a crash. Missing files and failures are ignored. Without
-   * this method, `removeAtStart` removes the files in the background.
+   * Startup only. Removes files, to free space for the next writes. They may reappear after a crash. Missing
+   * files and failures are ignored. Without this method, `removeAtStart` removes the files in the background.
    */
   removeNow?(names: readonly string[]): void;
   /** Startup only. Renames a file durably, replacing any file named `to`. Throws `DiskError`. */
   rename(from: string, to: string): void;
-  /** Reads from `offset` until `into` is full or the file ends, and passes the filled part to `done`. Do not touch `into` until then. */
+  /**
+   * Reads from `offset` until `into` is full or the file ends, and passes the filled part to `done`. Do not
+   * touch `into` until then.
+   */
   read(name: string, offset: number, into: Uint8Array, done: DiskReadDone): void;
-  /** Creates an empty, growable file, replacing any file of that name. Until it is published, a crash may lose it. */
+  /**
+   * Creates an empty, growable file, replacing any file of that name. Until it is published, a crash may lose
+   * it.
+   */
   create(name: string, done: DiskDone): void;
   /** Durably renames a created and synced file to its final name, replacing any file of that name. */
   publish(from: string, to: string, done: DiskDone): void;
-  /** Removes a file in the background. It may reappear after a crash. A missing file and failures are ignored. */
+  /**
+   * Removes a file in the background. It may reappear after a crash. A missing file and failures are ignored.
+   */
   remove(name: string): void;
-  /** Writes the chunks consecutively at the offset. Durable only after `sync`. May fail with `no-space` on a file from `create`. */
+  /**
+   * Writes the chunks consecutively at the offset. Durable only after `sync`. May fail with `no-space` on a
+   * file from `create`.
+   */
   write(name: string, offset: number, chunks: readonly Uint8Array[], done: DiskDone): void;
   /** fdatasync: all completed writes to this file are durable when it is done. */
   sync(name: string, done: DiskDone): void;
   /**
-   * Writes the parts in order, then syncs. If the process is killed, a prefix of the parts remains. After a power failure, any of them may be
-   * missing. Starts synchronously where possible, so that the I/O overlaps with the caller's work.
+   * Writes the parts in order, then syncs. If the process is killed, a prefix of the parts remains. After a
+   * power failure, any of them may be missing. Starts synchronously where possible, so that the I/O overlaps
+   * with the caller's work.
    *
-   * After `no-space` or `too-many-files`, the caller may retry the same parts. A failed sync never reports these codes.
+   * After `no-space` or `too-many-files`, the caller may retry the same parts. A failed sync never reports
+   * these codes.
    */
   writeInOrder(name: string, parts: readonly FilePart[], done: DiskDone): void;
   /**
-   * Durably creates a preallocated file of `bytes` zeros, replacing any file of that name. After a crash the file is complete or absent. Fails with
-   * `no-space` or `too-many-files`, leaving nothing behind.
+   * Durably creates a preallocated file of `bytes` zeros, replacing any file of that name. After a crash the
+   * file is complete or absent. Fails with `no-space` or `too-many-files`, leaving nothing behind.
    */
   reserve(name: string, bytes: number, done: DiskDone): void;
 }
@@ -76,7 +99,10 @@ export type DiskDone = (error: DiskError | null) => void;
 /** Exactly one of the two arguments is null. */
 export type DiskReadDone = (error: DiskError | null, bytes: Uint8Array | null) => void;
 
-/** `too-many-files`: the process or system has reached its limit of open files. `closed`: the disk was closed before the call. */
+/**
+ * `too-many-files`: the process or system has reached its limit of open files. `closed`: the disk was closed
+ * before the call.
+ */
 export type DiskErrorCode =
   'no-space' | 'too-many-files' | 'not-found' | 'not-allowed' | 'locked' | 'closed' | 'io';
 
@@ -111,7 +137,10 @@ export const IDENTITY_FILE = 'identity.json';
 /** The settings of a node that joined a running cluster. Operators may edit it. */
 export const JOINED_FILE = 'joined.json';
 
-/** The subfolder of a data folder for small files that get replaced. `GuardedDisk` and all releases ignore subfolders when they scan a data folder. */
+/**
+ * The subfolder of a data folder for small files that get replaced. `GuardedDisk` and all releases ignore
+ * subfolders when they scan a data folder.
+ */
 export const NOTES_FOLDER = 'notes';
 
 const CODES_BY_SYSTEM_CODE: ReadonlyMap<string, DiskErrorCode> = new Map([
@@ -140,5 +169,8 @@ export function systemCode(error: unknown): string {
   return (error as NodeJS.ErrnoException).code ?? '';
 }
 
-/** The sync interval for a large file that is being written. A single sync at the end would be slow, and would delay the log's syncs. */
+/**
+ * The sync interval for a large file that is being written. A single sync at the end would be slow, and would
+ * delay the log's syncs.
+ */
 export const SYNC_EVERY_BYTES = 4 * 1024 * 1024;

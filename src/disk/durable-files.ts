@@ -30,8 +30,9 @@ export const TEMP_SUFFIX = '.tmp';
 const OWNER_ONLY = 0o600;
 
 /**
- * Creates or replaces a small file atomically. After a crash or power failure, it has either the old or the new content. Blocks until the file is
- * durable. On failure, throws the system's error and leaves the file unchanged.
+ * Creates or replaces a small file atomically. After a crash or power failure, it has either the old or the
+ * new content. Blocks until the file is durable. On failure, throws the system's error and leaves the file
+ * unchanged.
  *
  * An existing file keeps its owner and permissions. A new file is accessible only to the folder's owner.
  */
@@ -52,7 +53,10 @@ export function replaceFile(path: string, content: Uint8Array | string): void {
   syncFolder(dirname(path));
 }
 
-/** Durably renames a finished file to its final name. If it replaces a file, it inherits that file's owner and permissions. */
+/**
+ * Durably renames a finished file to its final name. If it replaces a file, it inherits that file's owner and
+ * permissions.
+ */
 export function publishFile(from: string, to: string): void {
   withFile(from, 'r+', (file) => {
     copyPermissions(file, from, to);
@@ -91,8 +95,9 @@ function withFile(path: string, flags: string, work: (file: number) => void): vo
 }
 
 /**
- * Creates a folder and its missing parents, each durably before the next. Throws a `DiskError` that names the folder that failed. Node's `recursive`
- * option is avoided because it hangs where nothing can be created, such as in `/proc`.
+ * Creates a folder and its missing parents, each durably before the next. Throws a `DiskError` that names the
+ * folder that failed. Node's `recursive` option is avoided because it hangs where nothing can be created,
+ * such as in `/proc`.
  */
 export function makeFolder(path: string): void {
   const missing: string[] = [];
@@ -128,15 +133,18 @@ function isFolder(path: string): boolean {
 }
 
 /*
- * Operators run commands as root, but a node runs as its own user, which must be able to read what root wrote. The functions below change the owner.
- * Only root can do that, so they do nothing for other users.
+ * Operators run commands as root, but a node runs as its own user, which must be able to read what root
+ * wrote. The functions below change the owner. Only root can do that, so they do nothing for other users.
  */
 
 type Owner = Pick<Stats, 'uid' | 'gid'>;
 
 const isRoot = (): boolean => process.getuid?.() === 0;
 
-/** Changes the owner of an open file just created at `path` to `owner`, by default the folder's owner. Never changes the target of a symlink. */
+/**
+ * Changes the owner of an open file just created at `path` to `owner`, by default the folder's owner. Never
+ * changes the target of a symlink.
+ */
 export function adoptFile(file: number, path: string, owner?: Owner): void {
   if (!isRoot()) return;
   const opened = fstatSync(file);
@@ -145,7 +153,10 @@ export function adoptFile(file: number, path: string, owner?: Owner): void {
   ignoringRefusal(() => fchownSync(file, ...idsOf(owner ?? lstatSync(dirname(path)))));
 }
 
-/** Changes the owner of a folder or closed file to `owner`, by default the parent folder's owner. Does not follow a symlink. */
+/**
+ * Changes the owner of a folder or closed file to `owner`, by default the parent folder's owner. Does not
+ * follow a symlink.
+ */
 export function adoptPath(path: string, owner?: Owner): void {
   if (isRoot()) ignoringRefusal(() => lchownSync(path, ...idsOf(owner ?? lstatSync(dirname(path)))));
 }
@@ -161,7 +172,10 @@ export function adoptTree(path: string, reference: string): void {
 
 const idsOf = ({ uid, gid }: Owner): [number, number] => [uid, gid];
 
-/** Ignores a refused change of owner. Some file systems have no owners, and on others root has no special rights. */
+/**
+ * Ignores a refused change of owner. Some file systems have no owners, and on others root has no special
+ * rights.
+ */
 function ignoringRefusal(changeOwner: () => void): void {
   try {
     changeOwner();
@@ -174,8 +188,8 @@ function ignoringRefusal(changeOwner: () => void): void {
 const POLL_EVERY_MS = 2_000;
 
 /**
- * Polls files and reports changes of their contents. Modification times and file system events are unreliable here, because files are replaced
- * through symlinks, copied with their old times, and mounted from elsewhere.
+ * Polls files and reports changes of their contents. Modification times and file system events are unreliable
+ * here, because files are replaced through symlinks, copied with their old times, and mounted from elsewhere.
  */
 export class WatchedFiles {
   readonly #files: readonly string[];
@@ -187,7 +201,8 @@ export class WatchedFiles {
 
   /**
    * @param known the files' current contents.
-   * @param listener `changed` receives the contents of all files. `failed` is called on every poll in which a file cannot be read.
+   * @param listener `changed` receives the contents of all files. `failed` is called on every poll in which a
+   *   file cannot be read.
    */
   constructor(
     files: readonly string[],

@@ -24,7 +24,10 @@ const ATTEMPTS = 5;
 export interface FolderLock {
   /** The name of the lock file. */
   readonly name: string;
-  /** Reacquires the lock if its file was removed. Throws `DiskError` `locked` if another process has acquired it. */
+  /**
+   * Reacquires the lock if its file was removed. Throws `DiskError` `locked` if another process has acquired
+   * it.
+   */
   renew(): void;
   release(): void;
 }
@@ -92,7 +95,10 @@ function acquire(folder: string, path: string): HeldLock {
   throw lockedError(folder, path, null);
 }
 
-/** Atomically creates the lock file, already written and locked. @returns its descriptor, or null if a lock file exists. */
+/**
+ * Atomically creates the lock file, already written and locked. @returns its descriptor, or null if a lock
+ * file exists.
+ */
 function claim(path: string, text: string): number | null {
   const tempPath = tempPathOf(path);
   const file = openSync(tempPath, 'wx+', 0o600);
@@ -131,8 +137,8 @@ function takeOver(folder: string, path: string, file: number): void {
 }
 
 /**
- * Removes a stale lock. Another process may already have replaced it with its own. So the file is first renamed and reread, and is restored if its
- * content differs.
+ * Removes a stale lock. Another process may already have replaced it with its own. So the file is first
+ * renamed and reread, and is restored if its content differs.
  */
 function removeStale(path: string, stale: string): void {
   const tempPath = tempPathOf(path);
@@ -146,7 +152,10 @@ function removeStale(path: string, stale: string): void {
   unlinkSync(tempPath);
 }
 
-/** Returns a unique temporary name. The PID alone is not enough, because the node may be process 1 in each of two containers. */
+/**
+ * Returns a unique temporary name. The PID alone is not enough, because the node may be process 1 in each of
+ * two containers.
+ */
 function tempPathOf(path: string): string {
   return `${path}.${process.pid}-${randomBytes(6).toString('hex')}.tmp`;
 }
@@ -201,7 +210,10 @@ function diskFullError(folder: string, path: string, cause: unknown): DiskError 
   );
 }
 
-/** The process that holds a folder's lock, as recorded in the lock file. Earlier releases may have written fewer fields. */
+/**
+ * The process that holds a folder's lock, as recorded in the lock file. Earlier releases may have written
+ * fewer fields.
+ */
 interface Holder {
   readonly pid: number;
   /** See `processStart`. Null if unavailable. */
@@ -277,8 +289,8 @@ const STAT_STATE_FIELD = 0;
 const STAT_START_TIME_FIELD = 19;
 
 /**
- * Returns the machine's boot ID and the process's start time, which distinguish processes with the same PID. Returns null if there is no /proc or no
- * such process.
+ * Returns the machine's boot ID and the process's start time, which distinguish processes with the same PID.
+ * Returns null if there is no /proc or no such process.
  */
 export function processStart(pid: number): string | null {
   const fields = statOf(pid);
@@ -321,11 +333,12 @@ const INHERITED_DESCRIPTOR = 3;
 type KernelLock = 'taken' | 'held-by-another' | 'impossible';
 
 /**
- * Takes a flock(2) lock on an open file. The lock applies across containers and, over NFS, across machines. It is released when this process closes
- * the file or exits for any reason.
+ * Takes a flock(2) lock on an open file. The lock applies across containers and, over NFS, across machines.
+ * It is released when this process closes the file or exits for any reason.
  *
- * Node has no API for it, so the `flock` program (util-linux or BusyBox) locks an inherited descriptor. That works because the lock belongs to the
- * open file, not to the process that took it. No other child inherits the descriptor, so the lock cannot outlive this process.
+ * Node has no API for it, so the `flock` program (util-linux or BusyBox) locks an inherited descriptor. That
+ * works because the lock belongs to the open file, not to the process that took it. No other child inherits
+ * the descriptor, so the lock cannot outlive this process.
  */
 function takeKernelLock(file: number): KernelLock {
   const { status, stderr } = spawnSync('flock', ['-x', '-n', String(INHERITED_DESCRIPTOR)], {

@@ -27,11 +27,11 @@ export type FolderState =
 const INTACT: FolderState = { kind: 'there' };
 
 /**
- * A disk that detects when its folder is deleted, moved or replaced while in use. Otherwise that would go unnoticed until the next start, and all
- * data would be lost.
+ * A disk that detects when its folder is deleted, moved or replaced while in use. Otherwise that would go
+ * unnoticed until the next start, and all data would be lost.
  *
- * `guard` keeps each data file open ("holds" it), so that its content survives deletion. Each `checkFolder` then checks the folder and restores deleted
- * files.
+ * `guard` keeps each data file open ("holds" it), so that its content survives deletion. Each `checkFolder`
+ * then checks the folder and restores deleted files.
  */
 export class GuardedDisk implements Disk {
   readonly #disk: NodeDisk;
@@ -44,14 +44,20 @@ export class GuardedDisk implements Disk {
     this.#lock = lock;
   }
 
-  /** Starts guarding the node's own files. `isData` recognizes its log and snapshots. Operators may delete any other file, and get the space back. */
+  /**
+   * Starts guarding the node's own files. `isData` recognizes its log and snapshots. Operators may delete any
+   * other file, and get the space back.
+   */
   guard(isData: (name: string) => boolean = (name) => name !== this.#lock.name): void {
     this.#state = INTACT;
     for (const name of this.#disk.list())
       if (isData(name) || name === IDENTITY_FILE || name === JOINED_FILE) this.#hold(name);
   }
 
-  /** Checks the folder; call it periodically. Blocks while it restores files. Throws `DiskError` `locked` if another process has taken the folder. */
+  /**
+   * Checks the folder; call it periodically. Blocks while it restores files. Throws `DiskError` `locked` if
+   * another process has taken the folder.
+   */
   checkFolder(): FolderState {
     if (this.#state === 'unguarded') return INTACT;
     // Editors save by replacing the file, and that must not be undone.
@@ -116,7 +122,8 @@ export class GuardedDisk implements Disk {
 
   writeInOrder(name: string, parts: readonly FilePart[], done: DiskDone): void {
     this.#disk.writeInOrder(name, parts, (error) => {
-      // A segment from an earlier run is opened on first use, so `not-found` means that nothing was written yet.
+      // A segment from an earlier run is opened on first use, so `not-found` means that nothing was written
+      // yet.
       if (error?.code === 'not-found' && this.checkFolder().kind === 'written-again')
         this.#disk.writeInOrder(name, parts, done);
       else done(error);
@@ -172,7 +179,10 @@ export class GuardedDisk implements Disk {
     if (this.#state !== 'unguarded' && !name.startsWith('aside-')) this.#held.hold(this.pathOf(name));
   }
 
-  /** Creates a file. The name is unguarded meanwhile, because the old file is about to be replaced and the new one does not exist yet. */
+  /**
+   * Creates a file. The name is unguarded meanwhile, because the old file is about to be replaced and the new
+   * one does not exist yet.
+   */
   #createGuarded(name: string, done: DiskDone, make: (made: DiskDone) => void): void {
     // The folder now at this path may belong to another process.
     if (this.#isGone) return void setImmediate(done, this.#folderGoneError(name));
@@ -197,7 +207,10 @@ export class GuardedDisk implements Disk {
     }
   }
 
-  /** Returns why the folder must not be restored: it was moved, unmounted or replaced. Returns null if it was just deleted. */
+  /**
+   * Returns why the folder must not be restored: it was moved, unmounted or replaced. Returns null if it was
+   * just deleted.
+   */
   #restoreBlocker(missing: readonly string[]): string | null {
     const currentPath = missing.map((path) => this.#held.currentPath(path)).find((found) => found !== null);
     if (currentPath !== undefined) {
@@ -233,7 +246,10 @@ export class GuardedDisk implements Disk {
   }
 }
 
-/** Whether the identity file at `path` names a different folder than the identity text `held`. An older copy of the same folder does not count. */
+/**
+ * Whether the identity file at `path` names a different folder than the identity text `held`. An older copy
+ * of the same folder does not count.
+ */
 function isOtherFolder(path: string, held: string): boolean {
   try {
     return folderIdIn(fs.readFileSync(path, 'utf8')) !== folderIdIn(held);
@@ -253,7 +269,10 @@ interface HeldFile {
 
 const PIECE_BYTES = 1024 * 1024;
 
-/** Keeps a folder's files open. An open file survives the deletion of its name, so its content can still be restored. */
+/**
+ * Keeps a folder's files open. An open file survives the deletion of its name, so its content can still be
+ * restored.
+ */
 class HeldFiles {
   readonly #files = new Map<string, HeldFile>();
 
@@ -282,7 +301,10 @@ class HeldFiles {
     return [...this.#files].filter(([path, held]) => !leadsTo(path, held)).map(([path]) => path);
   }
 
-  /** Returns the held file's current path, or null if it was deleted. Without /proc, returns `path` for a file that still has a link. */
+  /**
+   * Returns the held file's current path, or null if it was deleted. Without /proc, returns `path` for a file
+   * that still has a link.
+   */
   currentPath(path: string): string | null {
     const held = this.#files.get(path);
     if (held === undefined || fs.fstatSync(held.descriptor).nlink === 0) return null;

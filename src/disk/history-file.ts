@@ -22,9 +22,15 @@ const SIZES: HistoryFileSizes = {
 
 /** The limit of concurrent reads. The log needs the other threads of libuv's pool. */
 const MAX_READS = 2;
-/** Above this many queued writes, `put` blocks until one is written. That bounds the memory while a snapshot is loaded. */
+/**
+ * Above this many queued writes, `put` blocks until one is written. That bounds the memory while a snapshot
+ * is loaded.
+ */
 const MAX_QUEUED_WRITES = 32;
-/** Bytes are released after this many sweeps without a `retain` call. The delay lets a reader that is already running finish. */
+/**
+ * Bytes are released after this many sweeps without a `retain` call. The delay lets a reader that is already
+ * running finish.
+ */
 const GRACE_SWEEPS = 6;
 
 /** A read of the history file failed or returned wrong bytes. */
@@ -65,7 +71,10 @@ class Extent {
   /** The number of sweeps since the last `retain` call. */
   idleSweeps = 0;
   isReleased = false;
-  /** Called once `bytes` are written and their buffer can be reused. Undefined once a reader has received `bytes`, because it may keep them. */
+  /**
+   * Called once `bytes` are written and their buffer can be reused. Undefined once a reader has received
+   * `bytes`, because it may keep them.
+   */
   onFree: (() => void) | undefined;
 
   constructor(bytes: Uint8Array, onFree?: () => void) {
@@ -85,8 +94,9 @@ interface PageRead {
 }
 
 /**
- * The file in which a node keeps old messages. It is a local cache of the snapshot and the log, and is discarded when the process ends. It has no
- * timers, and does all I/O through `RawFile`, so the simulator runs it unchanged.
+ * The file in which a node keeps old messages. It is a local cache of the snapshot and the log, and is
+ * discarded when the process ends. It has no timers, and does all I/O through `RawFile`, so the simulator
+ * runs it unchanged.
  */
 export class HistoryFile implements ColdStore {
   readonly slabBytes: number;
@@ -96,7 +106,9 @@ export class HistoryFile implements ColdStore {
   readonly #onFailure: (error: HistoryReadError) => void;
   readonly #extents = new Set<Extent>();
   readonly #finalizer = new FinalizationRegistry<Extent>((extent) => this.#release(extent));
-  /** Space for reuse. Maps a length in pages to the first pages of released and zeroed extents of that length. */
+  /**
+   * Space for reuse. Maps a length in pages to the first pages of released and zeroed extents of that length.
+   */
   readonly #free = new Map<number, number[]>();
   /** Cached pages, keyed by their number in the file. */
   readonly #cache: RecentMap<number, DataView>;
@@ -146,7 +158,10 @@ export class HistoryFile implements ColdStore {
     this.#writeNext('also-after-error');
   }
 
-  /** Releases the bytes that have not been retained for a while. To be called right after all bytes in use were retained. */
+  /**
+   * Releases the bytes that have not been retained for a while. To be called right after all bytes in use
+   * were retained.
+   */
   sweep(): void {
     for (const extent of this.#extents) {
       extent.idleSweeps += 1;
@@ -161,7 +176,10 @@ export class HistoryFile implements ColdStore {
     return Promise.resolve();
   }
 
-  /** Builds the handle that `put` returns. This is a separate method so that the closures do not keep the `bytes` argument of `put` in memory. */
+  /**
+   * Builds the handle that `put` returns. This is a separate method so that the closures do not keep the
+   * `bytes` argument of `put` in memory.
+   */
   #handleOf(extent: Extent): ColdBytes {
     const handle: ColdBytes = {
       window: (at, bytes) => this.#window(extent, at, bytes),
@@ -268,7 +286,10 @@ export class HistoryFile implements ColdStore {
 
   // ---- reading ----
 
-  /** Returns a view that contains the range. Blocks on uncached pages, and copies a range that spans several pages. */
+  /**
+   * Returns a view that contains the range. Blocks on uncached pages, and copies a range that spans several
+   * pages.
+   */
   #window(extent: Extent, at: number, bytes: number): ColdWindow {
     if (extent.bytes !== null) return { view: viewOf(extent.bytes), start: at };
     const size = this.#pageBytes;
@@ -314,7 +335,9 @@ export class HistoryFile implements ColdStore {
     throw error;
   }
 
-  /** Queues reads for the uncached pages of the range. Returns true if the whole range is already in memory. */
+  /**
+   * Queues reads for the uncached pages of the range. Returns true if the whole range is already in memory.
+   */
   #prefetch(extent: Extent, at: number, bytes: number, pending: PendingReads): boolean {
     if (extent.bytes !== null) return true;
     let isCached = true;
@@ -327,7 +350,8 @@ export class HistoryFile implements ColdStore {
         continue;
       }
       isCached = false;
-      // Callers request pages in ascending or descending order, so an adjacent page is merged into the last queued read.
+      // Callers request pages in ascending or descending order, so an adjacent page is merged into the last
+      // queued read.
       const last = this.#reads.at(-1);
       if (last?.extent === extent && last.isForCache && page >= last.from - 1 && page <= last.to) {
         last.from = Math.min(last.from, page);

@@ -106,7 +106,8 @@ export class NodeDisk implements Disk {
   }
 
   write(name: string, offset: number, chunks: readonly Uint8Array[], done: DiskDone): void {
-    // A write to the page cache takes microseconds, less than a trip through the thread pool. Only the sync uses the pool.
+    // A write to the page cache takes microseconds, less than a trip through the thread pool. Only the sync
+    // uses the pool.
     this.#runOnFile('write', name, done, (file, finish) => {
       const error = writeChunks(file, offset, chunks);
       process.nextTick(finish, error);
@@ -187,7 +188,10 @@ export class NodeDisk implements Disk {
     );
   }
 
-  /** Closes all files once their pending operations finish. Later asynchronous calls are refused, because another process may then own the folder. */
+  /**
+   * Closes all files once their pending operations finish. Later asynchronous calls are refused, because
+   * another process may then own the folder.
+   */
   close(): Promise<void> {
     return (this.#closing ??= new Promise((resolve) => this.#handles.closeAll(resolve)));
   }
@@ -215,7 +219,10 @@ export class NodeDisk implements Disk {
     });
   }
 
-  /** Runs an asynchronous operation on the file's cached descriptor, which stays open until the operation ends. */
+  /**
+   * Runs an asynchronous operation on the file's cached descriptor, which stays open until the operation
+   * ends.
+   */
   #runOnFile(
     verb: string,
     name: string,
@@ -269,7 +276,10 @@ function readInto(
   });
 }
 
-/** Writes all chunks, continuing after short writes. Skips empty chunks, so that a write of zero bytes always means failure. */
+/**
+ * Writes all chunks, continuing after short writes. Skips empty chunks, so that a write of zero bytes always
+ * means failure.
+ */
 function writeChunks(file: number, offset: number, chunks: readonly Uint8Array[]): Error | null {
   let rest: readonly Uint8Array[] = chunks.filter(({ byteLength }) => byteLength > 0);
   let at = offset;
@@ -298,7 +308,10 @@ function remainingChunks(chunks: readonly Uint8Array[], written: number): readon
   return [];
 }
 
-/** Always `io`, even if the system reports a full disk. After a failed sync the file's content is unknown, and retrying does not help. */
+/**
+ * Always `io`, even if the system reports a full disk. After a failed sync the file's content is unknown, and
+ * retrying does not help.
+ */
 function syncError(path: string, cause: Error): DiskError {
   return new DiskError('io', path, `cannot sync ${path}: ${cause.message}`, { cause });
 }
@@ -310,17 +323,18 @@ function diskError(verb: string, path: string, cause: unknown): DiskError {
 }
 
 /**
- * The zeros for one write. Linux may cache a large write as one unit, and ext4 then scans all its blocks on every small write into it. With 1 MiB,
- * writing a batch took 25% longer. Smaller sizes gain little, and each write costs a trip through the thread pool.
+ * The zeros for one write. Linux may cache a large write as one unit, and ext4 then scans all its blocks on
+ * every small write into it. With 1 MiB, writing a batch took 25% longer. Smaller sizes gain little, and each
+ * write costs a trip through the thread pool.
  */
 const ZEROS = new Uint8Array(256 * 1024);
 
 type ReserveDone = (error: Error | null, descriptor: number | null) => void;
 
 /**
- * Creates a file of zeros. They are really written, so that later writes neither need space nor change the file's size. The file is filled and synced
- * under a temporary name and then renamed, so it is either complete or absent. Calls back with its open descriptor, or with an error after cleaning
- * up.
+ * Creates a file of zeros. They are really written, so that later writes neither need space nor change the
+ * file's size. The file is filled and synced under a temporary name and then renamed, so it is either
+ * complete or absent. Calls back with its open descriptor, or with an error after cleaning up.
  */
 function fillWithZeros(tempPath: string, path: string, bytes: number, done: ReserveDone): void {
   fs.open(tempPath, 'w+', 0o600, (error, file) => {
@@ -365,7 +379,10 @@ function syncFolderAsync(folder: string, done: (error: Error | null) => void): v
 
 interface Handle {
   readonly descriptor: number;
-  /** Operations pending in the thread pool. Closing now could send them to another file that reuses the descriptor number. */
+  /**
+   * Operations pending in the thread pool. Closing now could send them to another file that reuses the
+   * descriptor number.
+   */
   inFlight: number;
   /** The descriptor has left the cache, and is closed as soon as no operation is pending. */
   retired: boolean;
@@ -404,7 +421,10 @@ class FileHandles {
     return { descriptor: handle.descriptor, release: this.#releaser(handle) };
   }
 
-  /** Closes this path's descriptor once it is idle. Called when the file is about to be replaced, renamed or removed. */
+  /**
+   * Closes this path's descriptor once it is idle. Called when the file is about to be replaced, renamed or
+   * removed.
+   */
   forget(path: string): void {
     const handle = this.#handles.get(path);
     this.#handles.delete(path);

@@ -13,7 +13,10 @@ export interface RawFile {
   close(): void;
 }
 
-/** A file that is created by the first write and unlinked at once, so the system reclaims it when the process ends. It is never synced. */
+/**
+ * A file that is created by the first write and unlinked at once, so the system reclaims it when the process
+ * ends. It is never synced.
+ */
 export class UnnamedFile implements RawFile {
   readonly #path: string;
   readonly #beforeGrowing: (toBytes: number) => void;
@@ -22,7 +25,10 @@ export class UnnamedFile implements RawFile {
   #pendingCalls = 0;
   #isClosed = false;
 
-  /** @param beforeGrowing is called before a write past the end. If it throws, the write fails with that error. */
+  /**
+   * @param beforeGrowing is called before a write past the end. If it throws, the write fails with that
+   *   error.
+   */
   constructor(path: string, beforeGrowing: (toBytes: number) => void = () => undefined) {
     this.#path = path;
     this.#beforeGrowing = beforeGrowing;
@@ -50,7 +56,10 @@ export class UnnamedFile implements RawFile {
     });
   }
 
-  /** The descriptor stays open until running calls have finished, because its number could be reused for the log. */
+  /**
+   * The descriptor stays open until running calls have finished, because its number could be reused for the
+   * log.
+   */
   close(): void {
     this.#isClosed = true;
     if (this.#pendingCalls > 0 || this.#descriptor === null) return;

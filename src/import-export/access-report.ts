@@ -20,11 +20,17 @@ export interface Differences {
   /** The rights that the import revokes. `review` describes the cluster after that. */
   readonly lost?: LostRights;
   readonly newMembers?: readonly NewMembers[];
-  /** The people who joined each room that allows more than the export, by room origin. Includes those who have left again. */
+  /**
+   * The people who joined each room that allows more than the export, by room origin. Includes those who have
+   * left again.
+   */
   readonly joined: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Returns the report's sections on who gets access, which rights are revoked, and which messages are added late or not at all. */
+/**
+ * Returns the report's sections on who gets access, which rights are revoked, and which messages are added
+ * late or not at all.
+ */
 export function accessReport(
   archive: Archive,
   plan: Plan,
@@ -142,7 +148,8 @@ function accessFixes(
   commands: CommandFormatter,
 ): readonly string[] {
   const { vanished, accounts, owners, isIncomplete } = review;
-  // Rooms whose only difference is members who were invited or joined in the cluster. That may be intended, so they get a separate command.
+  // Rooms whose only difference is members who were invited or joined in the cluster. That may be intended,
+  // so they get a separate command.
   const withExtraMembers = review.exposures.filter(
     ({ room, access, isOpen, isWritable, outsiders }) =>
       !isOpen &&

@@ -17,7 +17,10 @@ export interface Exposure {
   readonly isOpen: boolean;
   /** It is archived in the export, but not in the cluster. */
   readonly isWritable: boolean;
-  /** Members and invited people without access in the export. Excludes banned accounts, and those known to have been invited in the cluster. */
+  /**
+   * Members and invited people without access in the export. Excludes banned accounts, and those known to
+   * have been invited in the cluster.
+   */
   readonly outsiders: readonly KnownPerson[];
   /** The export lists no members of the room, so nobody counts as an outsider. */
   readonly hasUnknownMembers?: boolean;
@@ -33,7 +36,10 @@ export interface StaleAccount {
 export interface AccessReview {
   readonly exposures: readonly Exposure[];
   readonly accounts: readonly StaleAccount[];
-  /** Open rooms of an earlier import that this export lacks. A channel that became private disappears from a standard export. */
+  /**
+   * Open rooms of an earlier import that this export lacks. A channel that became private disappears from a
+   * standard export.
+   */
   readonly vanished: readonly Exposure[];
   /**
    * Rooms whose owner in the cluster is an ordinary member in the export. `rightful` is the user who should
@@ -44,13 +50,21 @@ export interface AccessReview {
   readonly isIncomplete: boolean;
 }
 
-/** Whether people without access in the export can read the room. Nothing more is imported into it until that is fixed. */
+/**
+ * Whether people without access in the export can read the room. Nothing more is imported into it until that
+ * is fixed.
+ */
 export const isLeaking = ({ isOpen, outsiders }: Exposure): boolean => isOpen || outsiders.length > 0;
 
-/** Some exports list no members of a private channel. An empty list then means that the members are unknown. */
+/**
+ * Some exports list no members of a private channel. An empty list then means that the members are unknown.
+ */
 const listsMembers = ({ kind, members }: ArchiveRoom): boolean => kind === 'open' || members.length > 0;
 
-/** Finds the imported rooms and accounts that have more access in the cluster than in the export. `facts` is the cluster's current state. */
+/**
+ * Finds the imported rooms and accounts that have more access in the cluster than in the export. `facts` is
+ * the cluster's current state.
+ */
 export function reviewAccess(
   archive: Pick<Archive, 'origin' | 'replacementIds' | 'people' | 'rooms'>,
   plan: Plan,
@@ -81,7 +95,8 @@ export function reviewAccess(
       (memberIds.has(person.id) || (source.kind === 'open' && source.team?.members?.has(person.id) === true));
     const accountHasAccess = (account: number): boolean =>
       personHasAccess(peopleByOrigin.get(accounts.get(account)?.origin ?? ''));
-    // Accounts that were invited in the cluster are exempt. In an open room, an invitation counts only if the inviter has access in the export.
+    // Accounts that were invited in the cluster are exempt. In an open room, an invitation counts only if the
+    // inviter has access in the export.
     const invitedInCluster = new Set(
       invitedBy
         .filter(([, inviter]) => clusterEntry !== 'open' || accountHasAccess(inviter))
@@ -125,7 +140,8 @@ export function reviewAccess(
         plannedRoom.hasFallbackOwner
       )
         return [];
-      // Report only an owner whom the import picked by default, which is the first admitted member. Any other owner got the room by a transfer in the cluster.
+      // Report only an owner whom the import picked by default, which is the first admitted member. Any other
+      // owner got the room by a transfer in the cluster.
       const isArbitrary =
         plannedRoom.source.owners?.includes(id) === false &&
         plannedRoom.source.members.find((it) => plan.admitted.has(it)) === id;

@@ -11,8 +11,8 @@ import { ArchiveError, type ArchiveNotes } from './archive.ts';
 import { decodeUtf8, utf8Chunks } from './encodings.ts';
 
 /**
- * Read-only access to the files of an export, which is a zip, an unpacked folder or a single file. Names are only lookup keys, so an export cannot
- * cause a write to any path.
+ * Read-only access to the files of an export, which is a zip, an unpacked folder or a single file. Names are
+ * only lookup keys, so an export cannot cause a write to any path.
  */
 export interface ArchiveFiles {
   /** The paths of all files, with `/` between folders. */
@@ -29,7 +29,10 @@ const SYSTEM_FILES = /(?:^|\/)(?:__MACOSX\/|\.DS_Store$|\._|Thumbs\.db$|desktop\
 const MAX_FILES = 5_000_000;
 const MAX_DEPTH = 12;
 
-/** Opens an export as a folder, a single file or a zip, depending on the path. @throws {ArchiveError} if there is nothing to read. */
+/**
+ * Opens an export as a folder, a single file or a zip, depending on the path. @throws {ArchiveError} if there
+ * is nothing to read.
+ */
 export async function openFiles(path: string): Promise<ArchiveFiles> {
   const stats = await stat(path).catch((error: NodeJS.ErrnoException) => {
     throw new ArchiveError(
@@ -118,7 +121,10 @@ const tooManyFilesError = (path: string): ArchiveError =>
     `${path} has more than ${MAX_FILES.toLocaleString('en')} files, which is too many for an export. Check the path.`,
   );
 
-/** The fields needed to read a zip entry. Only these are kept, because an export may have hundreds of thousands of entries. */
+/**
+ * The fields needed to read a zip entry. Only these are kept, because an export may have hundreds of
+ * thousands of entries.
+ */
 type EntryLocation = Pick<
   Entry,
   | 'relativeOffsetOfLocalHeader'
@@ -199,7 +205,10 @@ const locationOf = (entry: Entry): EntryLocation => ({
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
-/** Decodes and normalizes an entry's name. Many programs write UTF-8 without declaring it, and macOS decomposes umlauts. */
+/**
+ * Decodes and normalizes an entry's name. Many programs write UTF-8 without declaring it, and macOS
+ * decomposes umlauts.
+ */
 function entryName({ fileNameRaw, generalPurposeBitFlag, extraFields }: Entry): string {
   let name: string;
   try {
@@ -275,7 +284,10 @@ export async function readList(
 const MEGABYTE = 2 ** 20;
 const NEWLINE = 0x0a;
 
-/** A part of an export is too large to read into memory. The message continues a sentence that begins with the part's name. */
+/**
+ * A part of an export is too large to read into memory. The message continues a sentence that begins with the
+ * part's name.
+ */
 export class TooLargeError extends Error {
   constructor(bytes: number, maxBytes: number) {
     const needed = Math.ceil(bytes / MEGABYTE);

@@ -150,7 +150,10 @@ interface ArchiveMessage extends Omit<ArchiveLine, 'text' | 'file'> {
 /** Leaves space in the line for the address of the file. */
 const MAX_CAPTION_BYTES = 6_500;
 
-/** The lines of a message. Its reactions and its pin belong to the first one, and a single file carries the text that came with it. */
+/**
+ * The lines of a message. Its reactions and its pin belong to the first one, and a single file carries the
+ * text that came with it.
+ */
 export function linesOfMessage({
   texts,
   files,
@@ -184,13 +187,19 @@ export function addMessage(
 /** How many malformed records are listed individually. */
 const MAX_SAMPLES = 10;
 
-/** Collects the malformed and unsupported content of an export for the report. Such content never stops an import. */
+/**
+ * Collects the malformed and unsupported content of an export for the report. Such content never stops an
+ * import.
+ */
 export class ArchiveNotes {
   readonly #malformed: string[] = [];
   #malformedCount = 0;
   readonly #unsupported = new Map<string, number>();
 
-  /** Records a malformed record. @param where the file and the position in it. @param what the rest of the sentence, such as `has no time`. */
+  /**
+   * Records a malformed record. @param where the file and the position in it. @param what the rest of the
+   * sentence, such as `has no time`.
+   */
   addMalformed(where: string, what: string): void {
     this.#malformedCount += 1;
     if (this.#malformed.length < MAX_SAMPLES) this.#malformed.push(`${where} ${what}`);
@@ -242,7 +251,10 @@ const MAX_TEXT_BYTES = 8_000;
 
 const FENCE = '```';
 
-/** Splits a text that is too long for one line, at a line or word boundary in the last quarter if there is one. A code block continues in the next part. */
+/**
+ * Splits a text that is too long for one line, at a line or word boundary in the last quarter if there is
+ * one. A code block continues in the next part.
+ */
 export function* splitText(text: string): Generator<string> {
   let rest = text.replaceAll(CONTROL_CHARACTERS, '');
   let maxLength = charactersInLine(rest);

@@ -34,8 +34,8 @@ export interface BatchLine {
 }
 
 /**
- * What to create if the conversation does not exist yet: a room, a direct conversation (`pair`) or a group conversation (`talk`). `aside` is the new
- * name for an existing room that has `name`, or empty.
+ * What to create if the conversation does not exist yet: a room, a direct conversation (`pair`) or a group
+ * conversation (`talk`). `aside` is the new name for an existing room that has `name`, or empty.
  */
 export type ConversationSpec =
   | { readonly kind: 'room'; readonly name: string; readonly topic: string; readonly aside: string }
@@ -156,7 +156,10 @@ export class BatchBuilder {
   }
 }
 
-/** Prefixes a text with its original time. A line break follows where needed, because a code block, quote or list must begin its line. */
+/**
+ * Prefixes a text with its original time. A line break follows where needed, because a code block, quote or
+ * list must begin its line.
+ */
 const withTime = (text: string, atMs: number): string =>
   `[${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC]${/^(?:[\p{L}@]|\/files\/)/u.test(text) ? ' ' : '\n'}${text}`;
 

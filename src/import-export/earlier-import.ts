@@ -14,18 +14,26 @@ import { originOf } from './plan.ts';
 import type { Survey } from './survey.ts';
 
 /*
- * Compares an export (`Archive`) with what an earlier import of the same workspace left in the cluster (`ImportFacts`).
+ * Compares an export (`Archive`) with what an earlier import of the same workspace left in the cluster
+ * (`ImportFacts`).
  *
- * The two are linked by origins. The cluster stores one for each imported person and room. It consists of the workspace and the ID in the export, such as `slack T0001 C0042`.
+ * The two are linked by origins. The cluster stores one for each imported person and room. It consists of the
+ * workspace and the ID in the export, such as `slack T0001 C0042`.
  */
 
 /** The workspace in the origin of a person or room, such as `slack T0001`. */
 export const workspaceOf = (origin: string): string => origin.split(' ', 2).join(' ');
 
-/** Matches the name of an ordinary room. Direct conversations have no name, and the names of group conversations contain `~`. */
+/**
+ * Matches the name of an ordinary room. Direct conversations have no name, and the names of group
+ * conversations contain `~`.
+ */
 const ROOM_NAME = /^#[^~]+$/;
 
-/** Gives the export the workspace that an earlier import used for it. Exports have no reliable ID, so the workspace is recognized by its rooms. */
+/**
+ * Gives the export the workspace that an earlier import used for it. Exports have no reliable ID, so the
+ * workspace is recognized by its rooms.
+ */
 export function withEarlierOrigin(archive: Archive, facts: Pick<ImportFacts, 'people' | 'rooms'>): Archive {
   const knownOrigins = new Set([...facts.rooms, ...facts.people].map(({ origin }) => origin));
   const workspaces = new Set(Array.from(knownOrigins, workspaceOf));
@@ -44,7 +52,9 @@ export function withEarlierOrigin(archive: Archive, facts: Pick<ImportFacts, 'pe
 }
 
 /**
- * Gives a replacement ID to each person whose username belonged to another person in an earlier import. Mattermost's format identifies people only by username, which can be reassigned. A different email address therefore counts as another person.
+ * Gives a replacement ID to each person whose username belonged to another person in an earlier import.
+ * Mattermost's format identifies people only by username, which can be reassigned. A different email address
+ * therefore counts as another person.
  * @param samePersonNames the accounts that the operator has confirmed as the same person.
  */
 export function withReusedNames(
@@ -67,7 +77,10 @@ export function withReusedNames(
   return { ...archive, replacementIds };
 }
 
-/** How far imported times can run ahead of the export's, because messages of the same millisecond get consecutive times. */
+/**
+ * How far imported times can run ahead of the export's, because messages of the same millisecond get
+ * consecutive times.
+ */
 const MAX_DRIFT_MS = 60_000;
 
 /** Whether an earlier import had newer messages than this export, whose member lists may then be outdated. */
@@ -80,7 +93,9 @@ export const endsBeforeEarlierImport = (
     (room) => room.origin.startsWith(`${origin} `) && importedUpToMs(room) > exportEndMs + MAX_DRIFT_MS,
   );
 
-/** Messages of the export that cannot be added to an already imported conversation in their original order. */
+/**
+ * Messages of the export that cannot be added to an already imported conversation in their original order.
+ */
 export interface Gap {
   /** The room's name. Empty for a direct conversation. */
   readonly room: string;
@@ -101,7 +116,10 @@ export interface Gap {
 /** Reads the cluster's lines (messages and events) of one conversation. */
 export type ReadClusterLines = (origin: string) => Promise<Omit<ImportedLines, 'next'> | null>;
 
-/** Finds the messages that cannot be imported in order. Messages can only be appended, so history cannot be filled in later. */
+/**
+ * Finds the messages that cannot be imported in order. Messages can only be appended, so history cannot be
+ * filled in later.
+ */
 export async function findGaps(
   archive: Archive,
   { lines }: Survey,
@@ -111,7 +129,8 @@ export async function findGaps(
 ): Promise<readonly Gap[]> {
   const roomsByOrigin = new Map(facts.rooms.map((room) => [room.origin, room]));
   const exposedOrigins = new Set(review.exposures.filter(isLeaking).map(({ room }) => room.origin));
-  // Both arrays are indexed like `archive.rooms`. A room that was not imported before is undefined, and has no times.
+  // Both arrays are indexed like `archive.rooms`. A room that was not imported before is undefined, and has
+  // no times.
   const clusterRooms = archive.rooms.map((room) => roomsByOrigin.get(originOf(archive, room)));
   const exportTimes = clusterRooms.map((): number[] => []);
   for (const { room, start, end } of lines.ranges())
@@ -135,7 +154,10 @@ export async function findGaps(
   return gaps;
 }
 
-/** Returns the times of the export's messages that lie within the room's imported history, but are missing from it. */
+/**
+ * Returns the times of the export's messages that lie within the room's imported history, but are missing
+ * from it.
+ */
 async function missingOlderTimes(
   room: KnownRoom,
   exportTimes: readonly number[],

@@ -1,7 +1,10 @@
 import github from 'emojibase-data/en/shortcodes/github.json' with { type: 'json' };
 import iamcal from 'emojibase-data/en/shortcodes/iamcal.json' with { type: 'json' };
 
-/* Converts between emoji and their shortcodes. Slack and Mattermost both use the `iamcal` set, and Mattermost also accepts GitHub's. */
+/*
+ * Converts between emoji and their shortcodes. Slack and Mattermost both use the `iamcal` set, and Mattermost
+ * also accepts GitHub's.
+ */
 
 /** Mattermost's skin tones, in the order of their code points. Slack numbers them from 2. */
 const TONE_NAMES = ['light', 'medium_light', 'medium', 'medium_dark', 'dark'];

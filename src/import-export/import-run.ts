@@ -224,7 +224,8 @@ export class ImportRun {
     const isDeserted = members.size === 0 && entry !== 'open';
     const lines = this.#survey.linesPerRoom[at] ?? 0;
     const isLate = lateAppendStartMs(existing, lines, facts.limits.historyLines) !== null;
-    const isBlockedByPosts = !isLate && existing !== undefined && !hasNoLocalPosts(existing); // `isComing` marks a room whose import was interrupted.
+    const isBlockedByPosts = !isLate && existing !== undefined && !hasNoLocalPosts(existing);
+    // `isComing` marks a room whose import was interrupted.
     const finishedRoom = existing?.isComing === false ? existing : null;
     return {
       planned,
@@ -292,7 +293,10 @@ export class ImportRun {
     }
   }
 
-  /** Imports all lines, period by period and several rooms at a time. @param firstFitting the position of the oldest line that fits into the cluster. */
+  /**
+   * Imports all lines, period by period and several rooms at a time. @param firstFitting the position of the
+   * oldest line that fits into the cluster.
+   */
   async #importAll(firstFitting: number): Promise<void> {
     const running = new Set<Promise<void>>();
     const lastWorkByRoom = new Map<number, Promise<void>>();
@@ -362,7 +366,8 @@ export class ImportRun {
         return;
       }
       case 'taken':
-        // It was created meanwhile. A room gets another name, and a direct conversation becomes a group conversation.
+        // It was created meanwhile. A room gets another name, and a direct conversation becomes a group
+        // conversation.
         progress.beginning =
           progress.beginning.kind === 'pair'
             ? this.#groupSpecOf(progress.planned.source, progress.members)
@@ -376,7 +381,10 @@ export class ImportRun {
     }
   }
 
-  /** Returns the members and settings that a room gets after its history. An open room without listed members gets its authors, or else any one account. */
+  /**
+   * Returns the members and settings that a room gets after its history. An open room without listed members
+   * gets its authors, or else any one account.
+   */
   #roomSetupOf(progress: RoomProgress): RoomSetup {
     const { planned, members, authors } = progress;
     const { source, entry } = planned;
@@ -413,8 +421,8 @@ export class ImportRun {
   }
 
   /**
-   * Uploads a line's file. A missing file is still named in the text. A file that several messages share is uploaded for each, because it is deleted
-   * with its message.
+   * Uploads a line's file. A missing file is still named in the text. A file that several messages share is
+   * uploaded for each, because it is deleted with its message.
    */
   async #fileOf(
     { file, by, atMs }: SortedLine,

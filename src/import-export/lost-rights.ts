@@ -52,7 +52,10 @@ export interface RightsTarget {
   ban(name: string, reason: string): Promise<void>;
 }
 
-/** Decides what to revoke. It revokes nothing if the export is older than an earlier one, or deactivates most people. */
+/**
+ * Decides what to revoke. It revokes nothing if the export is older than an earlier one, or deactivates most
+ * people.
+ */
 export async function findLostRights(
   archive: Archive,
   survey: Pick<Survey, 'lastMs'>,
@@ -82,7 +85,8 @@ export async function findLostRights(
     const { joined = [], events = [] } = (await readClusterLines(room.origin)) ?? {};
     // A room that its members opened in the cluster stays open.
     const closes = isOpen && !events.some(({ kind }) => kind === 'opened');
-    // Releases before version 6 did not store who was invited in the cluster. In a private room, everybody who joined was invited.
+    // Releases before version 6 did not store who was invited in the cluster. In a private room, everybody
+    // who joined was invited.
     const wasAddedByImport = (it: KnownPerson): boolean =>
       isFromThisExport(it) && !joined.includes(it.name) && !access.invited.includes(it.account);
     const removed = isOpen && !closes ? [] : outsiders.filter((it) => closes || wasAddedByImport(it));
@@ -90,7 +94,8 @@ export async function findLostRights(
       ...removed.map(({ account, name }): Revoked => ({ account, name, rank: 'none' })),
       ...demoted.filter(({ name }) => !isPromoted(name, events) && !removed.some((it) => it.name === name)),
     ];
-    // A team that has moved to the cluster may archive its old channels. So a room is archived only if nobody has posted in it or unarchived it.
+    // A team that has moved to the cluster may archive its old channels. So a room is archived only if nobody
+    // has posted in it or unarchived it.
     const archives = isWritable && endsWithImport(room) && !events.some(isUnarchiving);
     if (closes || archives || members.length > 0) rooms.push({ room, members, closes, archives });
   }
@@ -154,7 +159,8 @@ export async function revokeLostRights(
       );
     do {
       const chunk = remaining.splice(0, MAX_REVOKED);
-      // The room is closed in the last request, because afterwards the cluster no longer removes members who accepted an invitation.
+      // The room is closed in the last request, because afterwards the cluster no longer removes members who
+      // accepted an invitation.
       const isLast = remaining.length === 0;
       await target.revoke({
         origin: room.origin,

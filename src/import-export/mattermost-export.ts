@@ -268,7 +268,8 @@ class DirectoryBuilder {
   #addChannel(record: Fields): void {
     const channelName = textOf(record['name']);
     if (channelName === '') return;
-    // Tools that convert other chats to this format write no team record, because they import into an existing team.
+    // Tools that convert other chats to this format write no team record, because they import into an
+    // existing team.
     this.firstTeam ||= textOf(record['team']);
     const id = `${this.#getOrAddTeam(record['team']).name}/${channelName.toLowerCase()}`;
     const title = truncatedName(record['display_name']);

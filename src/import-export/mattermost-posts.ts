@@ -117,7 +117,9 @@ export class PostReader {
 
   /** Adds a post and its replies. If the post is skipped, its oldest reply starts the thread. */
   addPost(room: number, post: Fields, where: string): void {
-    /** Maps message numbers in the source chat to line numbers, because a reply may refer to another reply. */
+    /**
+     * Maps message numbers in the source chat to line numbers, because a reply may refer to another reply.
+     */
     const lineByNumber = new Map<unknown, number>();
     const team = textOf(post['team']);
     let threadRoot = this.#add(room, post, team, where, -1);
@@ -199,7 +201,10 @@ export class PostReader {
     return post['type'] === 'me' ? `/me ${text.replace(/^\*([^]*)\*$/, '$1')}` : text;
   }
 
-  /** The properties that `conclave export` adds to a post. They are ignored in other exports, because a Mattermost author can set any property. */
+  /**
+   * The properties that `conclave export` adds to a post. They are ignored in other exports, because a
+   * Mattermost author can set any property.
+   */
   #conclaveProps(post: Fields): Fields {
     return this.#source.isConclaveExport ? fieldsOf(fieldsOf(post['props'])['conclave']) : {};
   }

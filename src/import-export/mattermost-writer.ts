@@ -25,7 +25,9 @@ export interface ExportSummary {
   readonly files: number;
   /** The number of files that were missing next to the backup. */
   readonly missing: number;
-  /** Open rooms that were written as private channels, because Mattermost cannot ban people from a public one. */
+  /**
+   * Open rooms that were written as private channels, because Mattermost cannot ban people from a public one.
+   */
   readonly closed: readonly string[];
   /** Rooms that hide older messages from people who joined later. The format cannot express that. */
   readonly withHiddenHistory: readonly string[];
@@ -44,7 +46,9 @@ export interface ExportSource {
   readonly existingFileIds: ReadonlySet<string>;
 }
 
-/** Writes the whole chat as a Mattermost bulk import. The file gets its final name only when it is complete. */
+/**
+ * Writes the whole chat as a Mattermost bulk import. The file gets its final name only when it is complete.
+ */
 export async function writeMattermost(source: ExportSource, path: string): Promise<ExportSummary> {
   const part = `${path}.part`;
   const zip = new yazl.ZipFile();
@@ -141,7 +145,10 @@ interface User {
 /** Imported authors without an account all have the account 0, and differ only by name. */
 const userKey = (account: AccountIndex, name: string): number | string => (account === 0 ? name : account);
 
-/** Converts the chat's state to the records of Mattermost's bulk format. What the format cannot express goes into `conclave` properties. */
+/**
+ * Converts the chat's state to the records of Mattermost's bulk format. What the format cannot express goes
+ * into `conclave` properties.
+ */
 class RecordWriter {
   readonly #source: ExportSource;
   readonly #chat: ExportViews;
@@ -202,7 +209,10 @@ class RecordWriter {
     });
   }
 
-  /** Adds users for authors and reactions without a current account. Mattermost rejects a post or reaction whose user is not in the export. */
+  /**
+   * Adds users for authors and reactions without a current account. Mattermost rejects a post or reaction
+   * whose user is not in the export.
+   */
   #addFormerUsers(): void {
     for (const { first, second } of this.#chat.pairs())
       for (const side of [first, second]) this.#addUser(side.account, side.name);
@@ -346,12 +356,13 @@ class RecordWriter {
   }
 
   /**
-   * Assigns new times to messages that are not later than their predecessor. Mattermost sorts by time, merges equal texts of the same millisecond,
-   * and rejects a reaction to a reply that is older than its thread.
+   * Assigns new times to messages that are not later than their predecessor. Mattermost sorts by time, merges
+   * equal texts of the same millisecond, and rejects a reaction to a reply that is older than its thread.
    */
   #adjustedTimes(conversation: ConversationIndex): ReadonlyMap<MessageId, number> {
     const adjusted = new Map<MessageId, number>();
-    // The earliest time that the next message may have. A long text takes one millisecond for each of its parts.
+    // The earliest time that the next message may have. A long text takes one millisecond for each of its
+    // parts.
     let nextFreeMs = 1;
     for (const { id, wallTimeMs, text } of this.#chat.textsIn(conversation)) {
       if (wallTimeMs < nextFreeMs) adjusted.set(id, nextFreeMs);

@@ -10,7 +10,10 @@ import type { Archive, ArchivePerson, ArchiveRoom, NameLookup } from './archive.
 
 /** The operator's choices for name conflicts and guests. */
 export interface Choices {
-  /** Existing accounts that belong to the people of the same name in the export; null if the operator has not decided. */
+  /**
+   * Existing accounts that belong to the people of the same name in the export; null if the operator has not
+   * decided.
+   */
   readonly samePersonNames: readonly string[] | null;
   /** Whether imported rooms keep their names, so that existing rooms with those names are renamed. */
   readonly takeNames: boolean;
@@ -24,7 +27,10 @@ export interface Planned<Source> {
   readonly source: Source;
   /** The name in the cluster. */
   readonly name: string;
-  /** `new`: to be created. `known`: created by an earlier import. `same`: matched to an existing account by the operator. */
+  /**
+   * `new`: to be created. `known`: created by an earlier import. `same`: matched to an existing account by
+   * the operator.
+   */
   readonly status: 'new' | 'known' | 'same';
 }
 
@@ -35,7 +41,10 @@ export interface Planned<Source> {
 export type RoomForm = 'room' | 'pair' | 'talk';
 
 export interface PlannedPerson extends Planned<ArchivePerson> {
-  /** Another person has the same address. It is not stored, because password links and single sign-on find accounts by it. */
+  /**
+   * Another person has the same address. It is not stored, because password links and single sign-on find
+   * accounts by it.
+   */
   readonly hasSharedMail?: boolean;
 }
 
@@ -55,15 +64,22 @@ export interface PlannedRoom extends Planned<ArchiveRoom>, RoomMembers {
   readonly displayName?: string;
 }
 
-/** What an import will create or reuse, and under which names. `planFor` computes it before anything is changed. */
+/**
+ * What an import will create or reuse, and under which names. `planFor` computes it before anything is
+ * changed.
+ */
 export interface Plan extends NameLookup {
   readonly people: readonly PlannedPerson[];
-  /** The IDs of the people who are put into rooms. Others may still have an account from an earlier import. */
+  /**
+   * The IDs of the people who are put into rooms. Others may still have an account from an earlier import.
+   */
   readonly admitted: ReadonlySet<string>;
   readonly rooms: readonly PlannedRoom[];
   /** Whether the cluster supports repeated imports, display names and reactions without an account. */
   readonly supportsUpdates?: boolean;
-  /** Existing accounts that have the name of a person in the export, and may or may not belong to that person. */
+  /**
+   * Existing accounts that have the name of a person in the export, and may or may not belong to that person.
+   */
   readonly ambiguousNames: readonly string[];
   /** The accounts in `ambiguousNames` that were imported before, with another email address. */
   readonly mailChanges: readonly {
@@ -78,8 +94,8 @@ export interface Plan extends NameLookup {
 }
 
 /**
- * Returns the origin of a person or room, which is the key that links it to the export. In Mattermost, the ID of a direct conversation is a list of
- * its members' IDs.
+ * Returns the origin of a person or room, which is the key that links it to the export. In Mattermost, the ID
+ * of a direct conversation is a list of its members' IDs.
  */
 export const originOf = (
   { origin, replacementIds }: Pick<Archive, 'origin' | 'replacementIds'>,
@@ -87,8 +103,8 @@ export const originOf = (
 ): string => [origin, ...id.split(' ').map((it) => replacementIds?.get(it) ?? it)].join(' ');
 
 /**
- * Plans an import by choosing a name for every person and room, without side effects. `facts` is the cluster's current state. A matching name alone
- * never links a person to an existing account.
+ * Plans an import by choosing a name for every person and room, without side effects. `facts` is the
+ * cluster's current state. A matching name alone never links a person to an existing account.
  */
 export function planFor(
   archive: Pick<Archive, 'origin' | 'replacementIds' | 'people' | 'unlistedNames' | 'rooms'>,
@@ -184,7 +200,10 @@ function withSharedMail(
 /** The maximum size of a group conversation. */
 const MAX_GROUP_SIZE = 20;
 
-/** Chooses the form of a conversation. A direct conversation needs accounts for both people, and otherwise becomes a group conversation. */
+/**
+ * Chooses the form of a conversation. A direct conversation needs accounts for both people, and otherwise
+ * becomes a group conversation.
+ */
 function formOf({ kind, members }: ArchiveRoom, accounts: ReadonlySet<string>): RoomForm {
   if (kind === 'open' || kind === 'invited' || members.length > MAX_GROUP_SIZE) return 'room';
   return kind === 'direct' && members.length <= 2 && members.every((id) => accounts.has(id))
@@ -197,7 +216,9 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
   readonly #byName: Map<string, Known>;
   readonly #byOrigin: Map<string, Known>;
   readonly #taken: Set<string>;
-  /** The next suffix to try for each contested name. This avoids rescanning when thousands want the same name. */
+  /**
+   * The next suffix to try for each contested name. This avoids rescanning when thousands want the same name.
+   */
   readonly #nextSuffixes = new Map<string, number>();
   readonly #prefix: string;
   readonly #originPrefix: string;
@@ -256,7 +277,8 @@ function planPeople(
 ): Pick<Plan, 'people' | 'ambiguousNames' | 'mailChanges'> {
   const namesInUse = new NamesInUse(known, '', archive.origin);
   const confirmedNames = new Set(samePersonNames.map((name) => name.toLowerCase()));
-  // People whose ID has an account from an earlier import, but who got a replacement ID because their address differs.
+  // People whose ID has an account from an earlier import, but who got a replacement ID because their address
+  // differs.
   const mailChanges = archive.people.flatMap((source) => {
     const earlier = namesInUse.findByOrigin(originOf({ origin: archive.origin }, source));
     return earlier === undefined || namesInUse.findByOrigin(originOf(archive, source)) !== undefined
@@ -279,7 +301,10 @@ function planPeople(
   return { people, ambiguousNames, mailChanges };
 }
 
-/** Chooses the name and form of every room. @param membersOf builds a name from the members, for a room that has none. */
+/**
+ * Chooses the name and form of every room. @param membersOf builds a name from the members, for a room that
+ * has none.
+ */
 function planRooms(
   archive: Pick<Archive, 'origin' | 'replacementIds' | 'rooms'>,
   known: readonly KnownRoom[],
@@ -331,7 +356,10 @@ const lettersAndDigits = (name: string): string =>
     .toLowerCase()
     .replaceAll(/[^\p{L}\p{N}]/gu, '');
 
-/** Gives new rooms their original titles as display names. Rooms can be looked up by display name, so each must differ from all other names. */
+/**
+ * Gives new rooms their original titles as display names. Rooms can be looked up by display name, so each
+ * must differ from all other names.
+ */
 function withDisplayNames(
   rooms: readonly PlannedRoom[],
   known: readonly KnownRoom[],

@@ -34,17 +34,25 @@ const MEGABYTE = 2 ** 20;
 const LINE_BYTES = 120;
 /** The total memory that a line needs if text is exempt from the memory limit. */
 const INDEX_BYTES = 24;
-/** A line's overhead in a snapshot. Snapshots, the log and the history file together need up to seven times a line's stored size. */
+/**
+ * A line's overhead in a snapshot. Snapshots, the log and the history file together need up to seven times a
+ * line's stored size.
+ */
 const STORED_BYTES = 40;
 const DISK_FACTOR = 7;
 /** Smaller disk requirements are not reported. */
 const NOTABLE_BYTES = 100 * MEGABYTE;
-/** Suggested limits have 50% headroom, because once history is full, each new message displaces an old one. */
+/**
+ * Suggested limits have 50% headroom, because once history is full, each new message displaces an old one.
+ */
 const HEADROOM = 1.5;
 /** The report warns if the history would be within this factor of its limit. */
 const NEARLY_FULL = 1.1;
 
-/** Returns the lines of the whole report. `facts` is the cluster's current state, or null if no cluster responds. */
+/**
+ * Returns the lines of the whole report. `facts` is the cluster's current state, or null if no cluster
+ * responds.
+ */
 export function dryRunReport(
   archive: Archive,
   survey: Survey,

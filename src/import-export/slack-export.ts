@@ -17,7 +17,10 @@ import { otherSpellings, readList, type ArchiveFiles } from './archive-files.ts'
 import { HIDDEN_USER_ID, SlackMessages, convertSlackText, type RoomDays } from './slack-messages.ts';
 import { UserClassifier, adminsAmong, hasFlag, isGuest, teamOf } from './slack-people.ts';
 
-/* Reads the people and rooms of an export of Slack or slackdump. Enterprise Grid adds a folder below `teams/` for each workspace, with lists of its own. */
+/*
+ * Reads the people and rooms of an export of Slack or slackdump. Enterprise Grid adds a folder below `teams/`
+ * for each workspace, with lists of its own.
+ */
 
 /** The files that list rooms, and the kind of room in each. A standard export has only the first. */
 const ROOM_LISTS: Readonly<Record<string, ArchiveRoom['kind']>> = {
@@ -52,11 +55,17 @@ interface Workspace {
 }
 
 interface SlackRoom extends ArchiveRoom, Pick<RoomDays, 'pinned'> {
-  /** The folders that can hold its messages. Direct conversations, and all rooms of some tools, are filed by ID. */
+  /**
+   * The folders that can hold its messages. Direct conversations, and all rooms of some tools, are filed by
+   * ID.
+   */
   readonly folders: readonly string[];
 }
 
-/** Opens a Slack export and reads its people and rooms. @param maxBytes the maximum number of bytes read into memory at once. */
+/**
+ * Opens a Slack export and reads its people and rooms. @param maxBytes the maximum number of bytes read into
+ * memory at once.
+ */
 export async function openSlack(files: ArchiveFiles, root: string, maxBytes: number): Promise<Archive> {
   const notes = new ArchiveNotes();
   const readRecords = async (name: string): Promise<readonly Fields[]> =>
@@ -140,7 +149,10 @@ function isHiddenIn({ kind, members }: ArchiveRoom, mentioned: ArchiveRoom | und
   return kind === 'open' || !members.every((id) => insiders.has(id));
 }
 
-/** A room's kind follows from its list, unless a flag restricts it further. slackdump puts private channels into `channels.json`. */
+/**
+ * A room's kind follows from its list, unless a flag restricts it further. slackdump puts private channels
+ * into `channels.json`.
+ */
 function kindOf(channel: Fields, listKind: ArchiveRoom['kind']): ArchiveRoom['kind'] {
   if (listKind === 'direct' || hasFlag(channel, 'is_im')) return 'direct';
   if (listKind === 'group' || hasFlag(channel, 'is_mpim')) return 'group';
@@ -192,8 +204,8 @@ function writersOf(channel: Fields, admins: readonly string[]): readonly string[
 }
 
 /**
- * Infers who can join a channel that several workspaces share, because the export does not list them. A workspace is included only if some channel
- * member belongs to it and to no other.
+ * Infers who can join a channel that several workspaces share, because the export does not list them. A
+ * workspace is included only if some channel member belongs to it and to no other.
  */
 function sharedTeam(channel: Fields, grid: readonly Workspace[]): ArchiveTeam | null {
   if (grid.length === 0 || channel['is_global_shared'] === true) return null;
@@ -249,7 +261,8 @@ function daysOfRooms(
     const spellings = claims.has(folder) ? [] : otherSpellings(folder.slice(start));
     const paths = new Set([folder, ...spellings.map((name) => folder.slice(0, start) + name)]);
     const claimants = [...paths].flatMap((path) => claims.get(path) ?? []);
-    // Two rooms with the same name share a folder. Its messages go to the private room, so that they cannot leak.
+    // Two rooms with the same name share a folder. Its messages go to the private room, so that they cannot
+    // leak.
     const restricted = claimants.filter(({ kind }) => kind !== 'open');
     const room = restricted.length > 1 ? undefined : (restricted[0] ?? claimants[0]);
     const where = `the folder ${folder.slice(root.length)}`;

@@ -182,7 +182,10 @@ export class SlackMessages {
     }
   }
 
-  /** Reads small files ahead, because an export has around ten thousand, and each takes several disk round trips. */
+  /**
+   * Reads small files ahead, because an export has around ten thousand, and each takes several disk round
+   * trips.
+   */
   async *#readDays(
     days: readonly string[],
     notes: ArchiveNotes,

@@ -46,7 +46,9 @@ export class UserClassifier {
   }
 }
 
-/** Whether one of the flags is set. An unexpected value counts as set, because most of them restrict access. */
+/**
+ * Whether one of the flags is set. An unexpected value counts as set, because most of them restrict access.
+ */
 export const hasFlag = (record: Fields, ...flags: readonly string[]): boolean =>
   flags.some((flag) => Boolean(record[flag]) && record[flag] !== 'false');
 
@@ -60,7 +62,10 @@ export const teamOf = (user: Fields): string =>
 
 const enterpriseOf = (user: Fields): Fields => fieldsOf(user['enterprise_user']);
 
-/** Returns a representative user of the exported workspace, taken from the largest team. If some teams have an admin, the others are ignored. */
+/**
+ * Returns a representative user of the exported workspace, taken from the largest team. If some teams have an
+ * admin, the others are ignored.
+ */
 function typicalMember(users: readonly Fields[]): Fields {
   const candidates = users.filter((user) => teamOf(user) !== '' && !isExternal(user));
   const withAdmins = new Set(candidates.filter((user) => adminRank(user) > 0).map(teamOf));

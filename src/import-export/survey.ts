@@ -26,7 +26,8 @@ export async function openArchive(path: string, maxBytes: number): Promise<Archi
     if (!hasDays && names.some((name) => SLACKDUMP.test(name))) throw slackdumpFormatError(path);
     const folder = slackFolder(files);
     const file = mattermostFile(files);
-    // The shallower match wins. Deeper files are attachments, which may be named like a file of the other format.
+    // The shallower match wins. Deeper files are attachments, which may be named like a file of the other
+    // format.
     if (folder !== null && (file === null || pathDepth(folder) <= pathDepth(file)))
       return await openSlack(files, folder, maxBytes);
     if (file !== null) return await openMattermost(files, file, maxBytes);
@@ -74,8 +75,8 @@ export interface LineRange {
 }
 
 /**
- * Sorts the lines of an export by time. Their texts are kept in a temporary file, so a million lines take about 30 MB of memory. The file is unlinked
- * at once, so nothing is left behind however the program ends.
+ * Sorts the lines of an export by time. Their texts are kept in a temporary file, so a million lines take
+ * about 30 MB of memory. The file is unlinked at once, so nothing is left behind however the program ends.
  */
 export class LineStore implements LineSink {
   readonly #folder: string;
@@ -169,7 +170,8 @@ export class LineStore implements LineSink {
       if (isNewRoom || itsMonth !== month) rangeCount += 1;
       month = itsMonth;
     }
-    // `rangeCount` is the number of ranges with one-month periods. Lengthen the period until the average range reaches the target size.
+    // `rangeCount` is the number of ranges with one-month periods. Lengthen the period until the average
+    // range reaches the target size.
     this.#months = Math.max(1, Math.ceil((this.#targetRangeLines * rangeCount) / Math.max(1, count)));
     const periods = new Uint32Array(count);
     for (const number of byTime) periods[number] = this.#periodOf(times[number] ?? 0);
@@ -317,7 +319,9 @@ export interface Survey {
 /** The interval between progress reports. */
 const PROGRESS_INTERVAL_MS = 1_000;
 
-/** Reads all lines of an export. @param onProgress called about once a second with the number of lines read. */
+/**
+ * Reads all lines of an export. @param onProgress called about once a second with the number of lines read.
+ */
 export async function survey(
   archive: Archive,
   names: NameLookup,

@@ -22,9 +22,15 @@ interface ClockError {
  * The number of readings kept per peer. Each is late by its transit time, so the least delayed one is used.
  */
 const MAX_READINGS = 8;
-/** A clock counts as wrong above this offset. Synchronized clocks differ by much less, but a slow machine receives readings late. */
+/**
+ * A clock counts as wrong above this offset. Synchronized clocks differ by much less, but a slow machine
+ * receives readings late.
+ */
 const MAX_OFFSET_MS = 2_000;
-/** Timestamps pause instead of going back, for at most this long. A larger gap means that the earlier ones were wrong. */
+/**
+ * Timestamps pause instead of going back, for at most this long. A larger gap means that the earlier ones
+ * were wrong.
+ */
 const MAX_STALL_MS = 600_000;
 /** How long the median is cached, because every message needs it. */
 const CACHE_MS = 50;
@@ -32,8 +38,9 @@ const CACHE_MS = 50;
 const EARLIEST_MS = Date.UTC(2026, 0, 1);
 
 /**
- * The clock that timestamps messages. It is the median of the cluster's clocks, so a single wrong clock has no effect.
- * Each clock is stored as an offset from this process's monotonic clock, so it keeps running when its node is down.
+ * The clock that timestamps messages. It is the median of the cluster's clocks, so a single wrong clock has
+ * no effect. Each clock is stored as an offset from this process's monotonic clock, so it keeps running when
+ * its node is down.
  */
 export class CommonClock {
   readonly #self: NodeId;
@@ -51,14 +58,20 @@ export class CommonClock {
     this.#lastSentMs = lastSentMs;
   }
 
-  /** Records a reading of a peer's clock. A reading from a connection's greeting replaces earlier ones, because the clock may have been set since. */
+  /**
+   * Records a reading of a peer's clock. A reading from a connection's greeting replaces earlier ones,
+   * because the clock may have been set since.
+   */
   recordReading(node: NodeId, wallMs: number, source: 'greeting' | 'receipt'): void {
     const before = source === 'greeting' ? [] : (this.#readings.get(node) ?? []);
     this.#readings.set(node, [...before, wallMs - this.#own.monotonicMs()].slice(-MAX_READINGS));
     this.#cachedMedian.atMs = -Infinity;
   }
 
-  /** The current time. It never goes back or precedes the last known message, unless an earlier timestamp was far in the future. */
+  /**
+   * The current time. It never goes back or precedes the last known message, unless an earlier timestamp was
+   * far in the future.
+   */
   nowMs(): number {
     const now = Math.floor(this.#own.monotonicMs() + this.#offset());
     const earliestMs = Math.max(this.#latestMs, this.#lastSentMs());
@@ -115,7 +128,9 @@ export function durationText(ms: number): string {
   return `${count} ${unit}${count === 1 ? '' : 's'}`;
 }
 
-/** Returns a warning for each wrong clock. `known` is the number of known clocks, including this node's. Pure. */
+/**
+ * Returns a warning for each wrong clock. `known` is the number of known clocks, including this node's. Pure.
+ */
 export function clockWarnings(errors: readonly ClockError[], known: number): readonly string[] {
   return errors.map(({ node, aheadMs }) => {
     const offsetText = `${durationText(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
@@ -125,7 +140,10 @@ export function clockWarnings(errors: readonly ClockError[], known: number): rea
   });
 }
 
-/** A clock counts as correct again after this many good checks in a row, so that a borderline one is not logged repeatedly. */
+/**
+ * A clock counts as correct again after this many good checks in a row, so that a borderline one is not
+ * logged repeatedly.
+ */
 const CLEAR_AFTER_CHECKS = 60;
 
 /** Logs once when a clock becomes wrong, and once when it is correct again. */
@@ -159,8 +177,9 @@ export class ClockLog {
 }
 
 /**
- * Returns a clock in fractional milliseconds since 1970 that never goes back, and agrees across the processes of a machine. Otherwise a vote could
- * appear to follow its election. `performance.timeOrigin` is milliseconds off in a process that waited for a core at startup.
+ * Returns a clock in fractional milliseconds since 1970 that never goes back, and agrees across the processes
+ * of a machine. Otherwise a vote could appear to follow its election. `performance.timeOrigin` is
+ * milliseconds off in a process that waited for a core at startup.
  */
 export function sharedClock(wallMs: () => number, monotonicMs: () => number): () => number {
   let originMs = -Infinity;

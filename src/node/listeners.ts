@@ -157,7 +157,9 @@ interface TlsListenerOptions {
   readonly onConnection: (socket: TLSSocket, tcp: Socket) => void;
 }
 
-/** A port for connections with TLS. It only does the handshake, and passes the connections to `onConnection`. */
+/**
+ * A port for connections with TLS. It only does the handshake, and passes the connections to `onConnection`.
+ */
 interface TlsListener {
   /** The bound address, with the actual port. */
   readonly address: Address;
@@ -263,7 +265,10 @@ async function lookUp(name: string): Promise<readonly LookupAddress[]> {
   return Promise.race([addressesOf(name).catch(() => []), timeout]);
 }
 
-/** Whether an address belongs to this machine. All of 127.0.0.0/8 does, though the interfaces list only 127.0.0.1. */
+/**
+ * Whether an address belongs to this machine. All of 127.0.0.0/8 does, though the interfaces list only
+ * 127.0.0.1.
+ */
 const isLocalAddress = (address: string): boolean =>
   address.startsWith('127.') || interfaceAddresses().includes(address);
 

@@ -16,8 +16,8 @@ import type { StreamMember } from '../status/cluster-events.ts';
 import { joinWithAnd } from '../base/join-with-and.ts';
 
 /**
- * A node's addresses as the cluster's log records them. A wildcard host is replaced by the host of the peer address. An address with port 0 is not
- * known yet, so it is empty.
+ * A node's addresses as the cluster's log records them. A wildcard host is replaced by the host of the peer
+ * address. An address with port 0 is not known yet, so it is empty.
  */
 export function memberAddresses({ id, peer, client, http }: NodeConfig): MemberAddresses {
   return {
@@ -33,7 +33,10 @@ function advertised({ host, port }: Address, ownHost: string): string {
   return formatAddress({ host: isWildcardHost(host) ? ownHost : host, port });
 }
 
-/** The nodes' addresses for clients. The TLS ports come from the configuration, because the log does not store them. */
+/**
+ * The nodes' addresses for clients. The TLS ports come from the configuration, because the log does not store
+ * them.
+ */
 export function reachableNodes(
   members: readonly MemberAddresses[],
   configured: readonly NodeConfig[],
@@ -57,7 +60,10 @@ export interface MembershipMonitorParts {
   readonly reportedAddresses: () => readonly MemberAddresses[];
   /** The limits of the chat that are in force. */
   readonly limits: () => ChatLimits;
-  /** Whether operators can change most limits at run time. If so, the configured limits only apply to new clusters, and may differ from those in force. */
+  /**
+   * Whether operators can change most limits at run time. If so, the configured limits only apply to new
+   * clusters, and may differ from those in force.
+   */
   readonly canLimit?: () => boolean;
   /** Whether the log is known to be up to date. A log that is behind may list old members. */
   readonly isCurrent: () => boolean;
@@ -65,7 +71,10 @@ export interface MembershipMonitorParts {
   readonly notifyClients: (members: readonly MemberAddresses[]) => void;
 }
 
-/** Follows the membership in the Raft log, warns if the configuration disagrees with it, and records the time of the last snapshot. */
+/**
+ * Follows the membership in the Raft log, warns if the configuration disagrees with it, and records the time
+ * of the last snapshot.
+ */
 export class MembershipMonitor {
   readonly #parts: MembershipMonitorParts;
   #disagreement: string | null = null;
@@ -78,12 +87,17 @@ export class MembershipMonitor {
     this.#parts = parts;
   }
 
-  /** How the configuration differs from the log; null if they agree, or the log is not known to be up to date. */
+  /**
+   * How the configuration differs from the log; null if they agree, or the log is not known to be up to date.
+   */
   get disagreement(): string | null {
     return this.#disagreement;
   }
 
-  /** Describes configured limits that the cluster ignores; null if there are none, or the log is not known to be up to date. */
+  /**
+   * Describes configured limits that the cluster ignores; null if there are none, or the log is not known to
+   * be up to date.
+   */
   get ignoredLimits(): string | null {
     const { config, limits, canLimit } = this.#parts;
     return this.#wasCurrent ? ignoredLimitsWarning(config, limits(), canLimit?.() === true) : null;
@@ -102,8 +116,9 @@ export class MembershipMonitor {
   }
 
   /**
-   * Compares the configuration with the log, warns of new differences, and sends the members' addresses to the clients. Call it at startup, after a
-   * membership or configuration change, when a peer connects, and when the log may have caught up.
+   * Compares the configuration with the log, warns of new differences, and sends the members' addresses to
+   * the clients. Call it at startup, after a membership or configuration change, when a peer connects, and
+   * when the log may have caught up.
    */
   check(): void {
     const { config, self, logger, members, reportedAddresses, isCurrent, notifyClients } = this.#parts;
@@ -121,7 +136,10 @@ export class MembershipMonitor {
     if (currentMembers.length > 0) notifyClients(currentMembers);
   }
 
-  /** Warns a new cluster about an even number of nodes. It is not an error, because every cluster has an even number during membership changes. */
+  /**
+   * Warns a new cluster about an even number of nodes. It is not an error, because every cluster has an even
+   * number during membership changes.
+   */
   #warnIfEvenCount(): void {
     const { config, logger } = this.#parts;
     const count = config.nodes.length;
@@ -144,10 +162,11 @@ const ENDPOINTS = ['peer', 'client', 'http'] as const;
 
 /**
  * Describes the corrections that a configuration file needs; null if there are none. Pure.
- * The file's nodes are compared with `members`, from the log. Its addresses are compared with `reportedAddresses`, which connected nodes report for themselves,
- * so those of disconnected nodes are not checked.
- * Nothing is checked if the log does not list this node, which is a bigger problem, or if the file is `joined.json`, which is expected to be out of
- * date.
+ * The file's nodes are compared with `members`, from the log. Its addresses are compared with
+ * `reportedAddresses`, which connected nodes report for themselves, so those of disconnected nodes are not
+ * checked.
+ * Nothing is checked if the log does not list this node, which is a bigger problem, or if the file is
+ * `joined.json`, which is expected to be out of date.
  */
 export function disagreementWith(
   config: Pick<ClusterConfig, 'file' | 'nodes' | 'origin'>,
@@ -195,7 +214,10 @@ function addressMismatches(
   ).map((endpoint) => `${node.id}.${endpoint} is ${reported[endpoint]}, not ${node[endpoint]}`);
 }
 
-/** The members according to the log. The configuration is the fallback while the log has none, and for missing addresses. Pure. */
+/**
+ * The members according to the log. The configuration is the fallback while the log has none, and for missing
+ * addresses. Pure.
+ */
 export function streamMembers(
   members: readonly ClusterMember[],
   config: Pick<ClusterConfig, 'nodes'>,

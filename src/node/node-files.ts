@@ -111,7 +111,10 @@ export class NodeFiles implements FileService {
     return randomBytes(32).toString('base64url');
   }
 
-  /** Issues an upload ticket, a signed token that lets this account upload one file under a new ID. Or returns the reason for refusing it. */
+  /**
+   * Issues an upload ticket, a signed token that lets this account upload one file under a new ID. Or returns
+   * the reason for refusing it.
+   */
   issueUploadTicket(account: AccountIndex, bytes: number, done: (answer: UploadTicketAnswer) => void): void {
     const key = this.#context?.views.files()?.uploadKey ?? null;
     if (key === null)
@@ -128,7 +131,10 @@ export class NodeFiles implements FileService {
     });
   }
 
-  /** Returns an upload ticket for an import, which chooses its own IDs so that no file is uploaded twice. Null if this node accepts no files yet. */
+  /**
+   * Returns an upload ticket for an import, which chooses its own IDs so that no file is uploaded twice. Null
+   * if this node accepts no files yet.
+   */
   importUploadTicket(id: string, account: number): string | null {
     // An import that was undone and is repeated needs new IDs, because those of deleted files are refused.
     if (this.store.wasDeleted(id))
@@ -138,7 +144,10 @@ export class NodeFiles implements FileService {
     return key === null ? null : signUploadTicket(key, { id, account, untilMs });
   }
 
-  /** Ensures that a majority has the upload. Passes null to `done` if that fails, or if the account cannot send this upload. */
+  /**
+   * Ensures that a majority has the upload. Passes null to `done` if that fails, or if the account cannot
+   * send this upload.
+   */
   ensureReplicated(id: string, account: AccountIndex, done: (upload: Upload | null) => void): void {
     this.store.ensureReplicated(id, account).then(done, (error: Error) => {
       this.#warn(error.message);

@@ -21,7 +21,10 @@ import { AT_THIS_MACHINE, isLoopback } from '../transport/http/admin/admin-guard
 import type { KeysStatus } from '../status/node-status.ts';
 import type { Alarms } from './monitoring/operator-log.ts';
 
-/** The cluster's secret and the keys derived from it. The file is reloaded when it changes, and an invalid file leaves the previous keys in use. */
+/**
+ * The cluster's secret and the keys derived from it. The file is reloaded when it changes, and an invalid
+ * file leaves the previous keys in use.
+ */
 class NodeKeys {
   readonly #file: string;
   readonly #watched: WatchedFiles;
@@ -72,7 +75,10 @@ class NodeKeys {
 
   readonly findOperator: FindOperator = (identity) => this.#findOperator(identity);
 
-  /** Returns the name of the operator key that matches an account's name, such as `anna` or `anna-laptop` for Anna. */
+  /**
+   * Returns the name of the operator key that matches an account's name, such as `anna` or `anna-laptop` for
+   * Anna.
+   */
   operatorKeyOf(account: string): string | undefined {
     const lowerCaseName = account.toLowerCase();
     return this.#operators.find(
@@ -98,7 +104,8 @@ class NodeKeys {
 }
 
 /**
- * Loads a node's keys. Without a configured secret it returns null, and raises a warning if other machines can reach the cluster.
+ * Loads a node's keys. Without a configured secret it returns null, and raises a warning if other machines
+ * can reach the cluster.
  * @throws {ConfigError}
  */
 export function openNodeKeys(config: ClusterConfig, logger: Logger, alarms: Alarms): NodeKeys | null {
@@ -123,7 +130,10 @@ const isReachableFromOutside = ({ peer, client, http, clientTls, https, publicUr
 const peerCredentialsOf = ({ secrets, plainPeers }: ClusterKeys): readonly Credentials[] =>
   credentialsFor(secrets.map(peerKey), plainPeers);
 
-/** Summarizes the keys for `/status`. `file` is a fingerprint for comparing the secret files of nodes without revealing them. */
+/**
+ * Summarizes the keys for `/status`. `file` is a fingerprint for comparing the secret files of nodes without
+ * revealing them.
+ */
 export function keysStatusOf(keys: ClusterKeys): KeysStatus {
   const { secrets, plainPeers, operators } = keys;
   const [newest = ''] = secrets;
@@ -135,7 +145,10 @@ export function keysStatusOf(keys: ClusterKeys): KeysStatus {
 /** How often the key file is checked, because its folder may be deleted while the node runs. */
 const POLL_EVERY_MS = 5_000;
 
-/** The secret that a node keeps in its data folder while its cluster has none. Whoever can read it is accepted as an operator. */
+/**
+ * The secret that a node keeps in its data folder while its cluster has none. Whoever can read it is accepted
+ * as an operator.
+ */
 export class FolderKey {
   readonly #file: string;
   readonly #secret: string;

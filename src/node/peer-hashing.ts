@@ -40,8 +40,8 @@ export function sharePasswordHashing(self: NodeId, { node, scrypt }: Replication
 }
 
 /**
- * Handles another node's request, and rejects if it is malformed. Declines a job whose scrypt cost differs from this version's, to bound its time and
- * memory.
+ * Handles another node's request, and rejects if it is malformed. Declines a job whose scrypt cost differs
+ * from this version's, to bound its time and memory.
  */
 export async function hashForPeer(pool: ScryptPool, body: string): Promise<string> {
   const { job } = HashRequest.parse(JSON.parse(body));
@@ -56,7 +56,9 @@ export async function hashForPeer(pool: ScryptPool, body: string): Promise<strin
 
 interface PeerThreadsOptions {
   readonly others: () => readonly NodeId[];
-  /** Calls `hashForPeer` on a node. Rejects if the node is down, is too old, or has no encrypted connection. */
+  /**
+   * Calls `hashForPeer` on a node. Rejects if the node is down, is too old, or has no encrypted connection.
+   */
   readonly send: (node: NodeId, body: string) => Promise<string>;
   readonly nowMs: () => number;
 }
@@ -107,7 +109,10 @@ export class PeerThreads implements RemoteThreads {
       if (peer.pending === 0 && this.#threadsOf(peer) === 0) void this.#request(peer, {});
   }
 
-  /** Resolves with the key, or with null. A node that fails or declines a job gets no other until it makes a new offer. */
+  /**
+   * Resolves with the key, or with null. A node that fails or declines a job gets no other until it makes a
+   * new offer.
+   */
   async #request(peer: Peer, request: z.infer<typeof HashRequest>): Promise<Buffer | null> {
     peer.pending += 1;
     const response = await this.#options

@@ -13,8 +13,8 @@ export interface Release {
 }
 
 /**
- * The format versions differ only in the chat state. Version 2 adds rooms, history and devices, version 3 user management and shares, and version 4
- * reactions, ranks, files and webhooks.
+ * The format versions differ only in the chat state. Version 2 adds rooms, history and devices, version 3
+ * user management and shares, and version 4 reactions, ranks, files and webhooks.
  */
 export const THIS_RELEASE: Release = {
   version: packageJson.version,

@@ -70,7 +70,10 @@ const READ_RETRY_MS = 500;
 /** The settings that determine the address of a client behind a proxy. */
 const PROXY_SETTINGS = ['strangers.httpProxies', 'strangers.trustedProxies'];
 
-/** Connects a node's Raft, chat state and client service, and drives them with ticks (Raft's timer) and turns (batches of work on the event loop). */
+/**
+ * Connects a node's Raft, chat state and client service, and drives them with ticks (Raft's timer) and turns
+ * (batches of work on the event loop).
+ */
 export class Replication {
   readonly machine: ChatMachine;
   readonly history: NodeHistory;
@@ -101,7 +104,10 @@ export class Replication {
   #isShuttingDown = false;
   /** The pending call of `#waitUntil`, if any. */
   #awaited: { readonly condition: () => boolean; readonly resolve: () => void } | null = null;
-  /** Whether to check the members after this turn. It is set at startup, on a membership change, and when this node has caught up. */
+  /**
+   * Whether to check the members after this turn. It is set at startup, on a membership change, and when this
+   * node has caught up.
+   */
   #shouldCheckMembers = true;
 
   constructor(parts: ReplicationParts) {
@@ -266,7 +272,10 @@ export class Replication {
     });
   }
 
-  /** Whether this node is voting, and has applied the log record of its current run (its incarnation), and so all entries from before its start. */
+  /**
+   * Whether this node is voting, and has applied the log record of its current run (its incarnation), and so
+   * all entries from before its start.
+   */
   get isCurrent(): boolean {
     const { incarnation, standing } = this.node.snapshot();
     return incarnation !== null && standing === 'voting';
@@ -305,7 +314,8 @@ export class Replication {
       get isLeader() {
         return node.core?.role === 'leader';
       },
-      // The callback runs in the turn that handles the request, which may not be the next. A former leader may be waiting for the new one.
+      // The callback runs in the turn that handles the request, which may not be the next. A former leader
+      // may be waiting for the new one.
       transfer: () =>
         new Promise((resolve) => {
           node.administer({ kind: 'transfer', to: null }, ({ kind }) =>
@@ -381,7 +391,8 @@ export class Replication {
       this.node.turn();
       this.pipe.flush();
     } catch (error) {
-      // An invariant is broken or the log is unreadable, so continuing is unsafe. Or the disk failed during startup.
+      // An invariant is broken or the log is unreadable, so continuing is unsafe. Or the disk failed during
+      // startup.
       return halt.trigger(error);
     }
     if (this.#shouldCheckMembers) {
@@ -417,7 +428,10 @@ export class Replication {
   }
 }
 
-/** The address to advertise to IRC clients. It prefers the TLS port, because the client may be on another machine. */
+/**
+ * The address to advertise to IRC clients. It prefers the TLS port, because the client may be on another
+ * machine.
+ */
 function ircAddressOf({ irc, ircTls }: NodeConfig): string | null {
   if (ircTls !== undefined) return `${formatAddress(ircTls)} with TLS`;
   return irc === undefined ? null : formatAddress(irc);
@@ -432,7 +446,10 @@ export interface HandoverSource {
   waitForTransfer(): Promise<void>;
 }
 
-/** Tries to transfer leadership within the timeout. A target that does not take over within an election timeout is abandoned, and another is tried. */
+/**
+ * Tries to transfer leadership within the timeout. A target that does not take over within an election
+ * timeout is abandoned, and another is tried.
+ */
 export async function handOver(node: HandoverSource, timeoutMs: number): Promise<void> {
   const timeout = sleep(timeoutMs, 'time-is-up' as const, { ref: false });
   while (node.isLeader) {

@@ -16,7 +16,10 @@ import { replayPage } from './monitoring/replay-page.ts';
 import { purgeMessages } from './history/purge-messages.ts';
 import type { ImportSource } from '../transport/http/admin/import-routes.ts';
 
-/** The components of a node from which this file builds the backends of the admin and import HTTP routes. Other services use them too. */
+/**
+ * The components of a node from which this file builds the backends of the admin and import HTTP routes.
+ * Other services use them too.
+ */
 export interface NodeParts {
   readonly settings: SettingsFile;
   readonly config: ClusterConfig;

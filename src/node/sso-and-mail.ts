@@ -124,8 +124,8 @@ export class SsoAndMail {
   }
 
   /**
-   * Returns the confirmation page and the command for an email link, or null if the link is invalid or expired. A `confirm` link confirms an address,
-   * and an `end` link unsubscribes.
+   * Returns the confirmation page and the command for an email link, or null if the link is invalid or
+   * expired. A `confirm` link confirms an address, and an `end` link unsubscribes.
    */
   resolveLink(purpose: 'confirm' | 'end', linkToken: string, words: MailTexts) {
     if (purpose === 'end') {
@@ -151,7 +151,10 @@ export class SsoAndMail {
     };
   }
 
-  /** Tests the provider, the redirect URI and the mail server, and returns one sentence per problem. @param mailTo receives a test email, unless empty. */
+  /**
+   * Tests the provider, the redirect URI and the mail server, and returns one sentence per problem. @param
+   * mailTo receives a test email, unless empty.
+   */
   async check(mailTo: string): Promise<readonly string[]> {
     const people = this.#parts.views.people();
     const { provider = null, mailServer = null } = people ?? {};
@@ -211,7 +214,10 @@ const addressChangedEmail = (to: string, name: string): Email => ({
   text: `Email for ${preventAutolink(name)} now goes to a different address. If you did not make this change, change your password in the chat and enter your address again.`,
 });
 
-/** The subject names the node, because nodes may share a URL, and mail programs group emails with the same subject. */
+/**
+ * The subject names the node, because nodes may share a URL, and mail programs group emails with the same
+ * subject.
+ */
 const testEmail = (to: string, node: string, site: string): Email => ({
   to,
   subject: `Test email from ${node}`,

@@ -69,15 +69,21 @@ export interface RunningNode {
     readonly irc?: Address;
   };
   status(): NodeStatus;
-  /** Shuts down gracefully. It transfers leadership, answers pending requests, and closes the connections and the data folder. */
+  /**
+   * Shuts down gracefully. It transfers leadership, answers pending requests, and closes the connections and
+   * the data folder.
+   */
   stop(): Promise<void>;
-  /** Resolves when the node halts itself, because its disk failed or a Raft invariant was violated. Call `stop` in that case too. */
+  /**
+   * Resolves when the node halts itself, because its disk failed or a Raft invariant was violated. Call
+   * `stop` in that case too.
+   */
   readonly failed: Promise<Error>;
 }
 
 /**
- * Assembles and starts a node. This is the only place that depends on all components. Throws errors with a stable `code` and a message for the
- * operator about the folder, its log, an address or the configuration.
+ * Assembles and starts a node. This is the only place that depends on all components. Throws errors with a
+ * stable `code` and a message for the operator about the folder, its log, an address or the configuration.
  */
 export async function startNode(options: StartNodeOptions): Promise<RunningNode> {
   const { config, nodeId, logger } = options;

@@ -1,6 +1,6 @@
 /*
- * The public types, extended with obsolete members from earlier releases. Programs that use those members still compile and run as before. Nothing in
- * this project uses them.
+ * The public types, extended with obsolete members from earlier releases. Programs that use those members
+ * still compile and run as before. Nothing in this project uses them.
  */
 import type { LogListener, OrderedLog } from '../base/ordered-log.ts';
 import type { Effect as CoreEffect } from './core/effect.ts';
@@ -35,8 +35,9 @@ export interface RaftOptions extends CoreOptions {
 /** One server of a Raft group (Figure 2), with no I/O, clock or randomness of its own. */
 export interface Raft extends Pick<Core, Exclude<keyof Core, 'step'>> {
   /**
-   * Takes one input, and returns effects to execute in order. Report `persisted` only once the data is on disk. The first entry of every log
-   * names the members. Throws `RaftInvariantError` if an invariant is broken; the node must then stop.
+   * Takes one input, and returns effects to execute in order. Report `persisted` only once the data is on
+   * disk. The first entry of every log names the members. Throws `RaftInvariantError` if an invariant is
+   * broken; the node must then stop.
    */
   step(input: Input): readonly Effect[];
 }
@@ -76,7 +77,9 @@ export const ClusterNode: new <Result>(
 ) => ClusterNode<Result> = Node;
 
 interface ObsoleteMembers {
-  /** Obsolete and always empty. `settledMembersIndex` is always 0, and `rememberSettledMembers` does nothing. */
+  /**
+   * Obsolete and always empty. `settledMembersIndex` is always 0, and `rememberSettledMembers` does nothing.
+   */
   readonly formerFolderIds: readonly string[];
   readonly settledMembersIndex: number;
   rememberSettledMembers(index: number): void;
@@ -85,8 +88,8 @@ export interface OpenedFolder extends Opened, ObsoleteMembers {}
 export interface RaftFolder extends Folder, ObsoleteMembers {}
 
 /**
- * Opens a data folder, and creates it if it is missing. Throws `DiskError` if another process uses it, and other errors if its contents are invalid.
- * Each error has a message for the operator.
+ * Opens a data folder, and creates it if it is missing. Throws `DiskError` if another process uses it, and
+ * other errors if its contents are invalid. Each error has a message for the operator.
  */
 export async function openRaftFolder(options: RaftFolderOptions): Promise<RaftFolder> {
   const obsolete: ObsoleteMembers = {
@@ -94,6 +97,7 @@ export async function openRaftFolder(options: RaftFolderOptions): Promise<RaftFo
     settledMembersIndex: 0,
     rememberSettledMembers: () => undefined,
   };
-  // Keep all commands in memory, because a program may take them from `recovered`, or use a store that cannot read them back.
+  // Keep all commands in memory, because a program may take them from `recovered`, or use a store that cannot
+  // read them back.
   return { ...(await open(options, 'all')), ...obsolete };
 }

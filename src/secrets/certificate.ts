@@ -17,7 +17,10 @@ interface CertificateListener {
   onProblem(message: string | null): void;
 }
 
-/** The TLS certificate that a node presents to clients. It is reloaded when its files change. Invalid files leave the previous one in use. */
+/**
+ * The TLS certificate that a node presents to clients. It is reloaded when its files change. Invalid files
+ * leave the previous one in use.
+ */
 export class Certificate {
   #files: CertificateFiles;
   readonly #listener: CertificateListener;
@@ -69,7 +72,10 @@ export class Certificate {
     return this.#inUse.expiresAt;
   }
 
-  /** A warning if clients may reject the certificate, depending on which authorities they trust. Otherwise null. */
+  /**
+   * A warning if clients may reject the certificate, depending on which authorities they trust. Otherwise
+   * null.
+   */
   get chainWarning(): string | null {
     const { missing } = this.#inUse;
     return missing?.fault === 'possible' ? missingChainMessage(this.#files.certFile, missing) : null;
@@ -176,13 +182,17 @@ const SYSTEM_FILES = [
 /** An issuer whose certificate is missing from the chain. */
 interface MissingIssuer {
   readonly name: string;
-  /** `certain`: clients reject the chain. `possible`: the issuer may be a private authority that the operator's clients trust. */
+  /**
+   * `certain`: clients reject the chain. `possible`: the issuer may be a private authority that the
+   * operator's clients trust.
+   */
   readonly fault: 'certain' | 'possible';
 }
 
 /**
- * Returns the issuer that is missing between the file's chain and a trusted root, or null if none is. A private root cannot be distinguished from an
- * intermediate authority. Public authorities are recognized by their "CA Issuers" URL.
+ * Returns the issuer that is missing between the file's chain and a trusted root, or null if none is. A
+ * private root cannot be distinguished from an intermediate authority. Public authorities are recognized by
+ * their "CA Issuers" URL.
  */
 export function missingIssuer(pem: string): MissingIssuer | null {
   const [leaf, ...others] = certificatesIn(pem);

@@ -12,15 +12,23 @@ import { TLSSocket, connect, createSecureContext, type SecureContextOptions } fr
 
 /** The contents of `cluster.secret.json`, which authenticate a cluster's nodes and operators. */
 export interface ClusterKeys {
-  /** At least one. A node accepts connections with any of them, and tries them in this order when it connects. */
+  /**
+   * At least one. A node accepts connections with any of them, and tries them in this order when it connects.
+   */
   readonly secrets: readonly string[];
-  /** Whether nodes may still connect without a secret (`taken` means accepted). That is allowed while a cluster introduces its first secret. */
+  /**
+   * Whether nodes may still connect without a secret (`taken` means accepted). That is allowed while a
+   * cluster introduces its first secret.
+   */
   readonly plainPeers: 'taken' | 'refused';
   /** The operators who may change the cluster, besides users who can read the secret itself. */
   readonly operators: readonly Operator[];
 }
 
-/** An operator's key is derived from the secret and this entry. So the list holds no keys, and removing an entry revokes its key. */
+/**
+ * An operator's key is derived from the secret and this entry. So the list holds no keys, and removing an
+ * entry revokes its key.
+ */
 export interface Operator {
   /** A name such as `anna`, which is unique in the list. */
   readonly name: string;
@@ -74,7 +82,9 @@ export type FindOperator = (identity: string) => KnownOperator | null;
 /** Matches the identity of a `holderKey`, and captures `USER@HOST` and the secret's ID. */
 const HOLDER_IDENTITY = /^conclave holder ([A-Za-z0-9._-]{1,32}@[A-Za-z0-9._-]{1,32}) ([0-9a-f]{8})$/;
 
-/** Derives an operator's key from the secret. Nodes can derive it too, so only the operator has to store it. */
+/**
+ * Derives an operator's key from the secret. Nodes can derive it too, so only the operator has to store it.
+ */
 export function operatorKey(secret: string, { name, id }: Pick<Operator, 'name' | 'id'>): SharedKey {
   return {
     identity: `conclave operator ${name} ${id} ${secretId(secret)}`,
@@ -83,7 +93,8 @@ export function operatorKey(secret: string, { name, id }: Pick<Operator, 'name' 
 }
 
 /**
- * Derives the key of a *holder*, which is a user who can read the secret itself, as on a machine of the cluster.
+ * Derives the key of a *holder*, which is a user who can read the secret itself, as on a machine of the
+ * cluster.
  * @param user and `host` are self-reported, and only used for logging.
  */
 export function holderKey(secret: string, user: string, host: string): SharedKey {
@@ -95,8 +106,8 @@ export function holderKey(secret: string, user: string, host: string): SharedKey
 }
 
 /**
- * Builds the lookup of operators by key identity. All keys are derived in advance, because an unauthenticated client may offer hundreds of identities
- * at once. The returned function never throws.
+ * Builds the lookup of operators by key identity. All keys are derived in advance, because an unauthenticated
+ * client may offer hundreds of identities at once. The returned function never throws.
  */
 export function operatorFinder({ secrets, operators }: ClusterKeys): FindOperator {
   const holders = new Map(secrets.map((secret) => [secretId(secret), derive(secret, 'holder')]));
@@ -118,10 +129,11 @@ export function operatorFinder({ secrets, operators }: ClusterKeys): FindOperato
 }
 
 /**
- * While a cluster has no secret, each node keeps a private one in this file. The node accepts anyone who knows it as an operator, because a user who
- * can read the data folder can already read all messages.
+ * While a cluster has no secret, each node keeps a private one in this file. The node accepts anyone who
+ * knows it as an operator, because a user who can read the data folder can already read all messages.
  *
- * The file is in a subfolder because a node restores files that are deleted from the data folder itself. No release looks into subfolders.
+ * The file is in a subfolder because a node restores files that are deleted from the data folder itself. No
+ * release looks into subfolders.
  */
 export const folderKeyFile = (nodeFolder: string): string => join(nodeFolder, 'notes', 'operator.key');
 
@@ -187,8 +199,9 @@ export const findKey = (credentials: readonly Credentials[], identity: string): 
     .at(0) ?? null;
 
 /**
- * TLS 1.3 with a pre-shared key, which authenticates both ends. ECDHE provides forward secrecy. Node's PSK callback supports only this cipher.
- * Session tickets are disabled, because a ticket would let an operator reconnect after the key was revoked.
+ * TLS 1.3 with a pre-shared key, which authenticates both ends. ECDHE provides forward secrecy. Node's PSK
+ * callback supports only this cipher. Session tickets are disabled, because a ticket would let an operator
+ * reconnect after the key was revoked.
  */
 const PSK_OPTIONS: SecureContextOptions = {
   minVersion: 'TLSv1.3',
@@ -200,7 +213,10 @@ const PSK_OPTIONS: SecureContextOptions = {
 /** The server has no certificate, so a handshake can only succeed with a pre-shared key. */
 const SERVER_CONTEXT = createSecureContext(PSK_OPTIONS);
 
-/** The diagnostics channel that publishes each TLS socket wrapped around another socket, like Node's `net.client.socket` for plain ones. */
+/**
+ * The diagnostics channel that publishes each TLS socket wrapped around another socket, like Node's
+ * `net.client.socket` for plain ones.
+ */
 export const SECURED_SOCKET_CHANNEL = 'conclave.secured.socket';
 
 /** A connection whose other end has proved that it holds the key named `identity`. */
@@ -224,7 +240,8 @@ export function acceptPsk(
   const secured = new TLSSocket(socket, {
     isServer: true,
     secureContext: SERVER_CONTEXT,
-    // An exception here would end the process. TLS calls this for each offered identity, and uses the first that has a key.
+    // An exception here would end the process. TLS calls this for each offered identity, and uses the first
+    // that has a key.
     pskCallback: (_socket: TLSSocket, identity: string): Buffer | null => {
       const key = keyOf(identity);
       if (key !== null) acceptedIdentity = identity;
@@ -242,7 +259,8 @@ export function acceptPsk(
 
 /**
  * Runs the client side of the PSK handshake on a connected socket. It authenticates both ends.
- * @returns the TLS socket, usable after `secureConnect`. If the other end lacks the key, it emits `error` and `close` instead.
+ * @returns the TLS socket, usable after `secureConnect`. If the other end lacks the key, it emits `error` and
+ *   `close` instead.
  */
 export function connectPsk(socket: Socket, { identity, key }: SharedKey): TLSSocket {
   const secured = connect({

@@ -1,12 +1,15 @@
 /**
- * A message of `GET /events`, sent as one JSON object per server-sent event. It shows this node's view. It contains no message text, account name or
- * secret, so it is as public as `/status`.
+ * A message of `GET /events`, sent as one JSON object per server-sent event. It shows this node's view. It
+ * contains no message text, account name or secret, so it is as public as `/status`.
  *
  * Times (`atMs`) are fractional milliseconds since 1970, by the node's monotonic clock.
  */
 export type StreamMessage = NodeInfoMessage | NodeEventMessage | Sample;
 
-/** Describes the node and its cluster. It is the first message of a stream, and is repeated when the members change. */
+/**
+ * Describes the node and its cluster. It is the first message of a stream, and is repeated when the members
+ * change.
+ */
 export interface NodeInfoMessage {
   readonly kind: 'about';
   readonly node: string;
@@ -44,7 +47,10 @@ export type NodeEventDetails =
       readonly term: number;
       readonly leader: string | null;
       readonly reason: string;
-      /** When this node last received a message from its previous leader; null if the stream had no readers then, or there was no leader. */
+      /**
+       * When this node last received a message from its previous leader; null if the stream had no readers
+       * then, or there was no leader.
+       */
       readonly leaderHeardAtMs: number | null;
       /** When its commit index last grew; null if the stream had no readers then. */
       readonly committedAtMs: number | null;
@@ -62,7 +68,10 @@ export type NodeEventDetails =
       readonly tookMs: number;
     }
   | { readonly kind: 'member'; readonly member: string; readonly what: 'added' | 'removed' | 'promoted' }
-  /** This node was readmitted, or must recover. A `recovering` node neither votes nor counts toward a majority. */
+  /**
+   * This node was readmitted, or must recover. A `recovering` node neither votes nor counts toward a
+   * majority.
+   */
   | { readonly kind: 'standing'; readonly standing: 'voting' | 'recovering' };
 
 export type RaftRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
@@ -158,7 +167,10 @@ export interface FilesStatus {
   readonly missing: number;
   /** The limit for all files together. */
   readonly mostBytes?: number;
-  /** Missing files that were sent over a minute ago, and that another node may have. Release 0.4.0 omits this and the following fields. */
+  /**
+   * Missing files that were sent over a minute ago, and that another node may have. Release 0.4.0 omits this
+   * and the following fields.
+   */
   readonly overdue?: number;
   /** Missing files that every other node has also reported as missing. */
   readonly lost?: number;
@@ -169,8 +181,8 @@ export interface FilesStatus {
 }
 
 /**
- * Messages that `conclave up` adds when it relays the nodes' streams to its own page. They report each node's process state and broken streams. Nodes
- * never send them.
+ * Messages that `conclave up` adds when it relays the nodes' streams to its own page. They report each node's
+ * process state and broken streams. Nodes never send them.
  */
 export type ControlsMessage = Controls | Link;
 
@@ -196,7 +208,10 @@ export interface Link {
   readonly state: 'open' | 'closed';
 }
 
-/** The actions behind the buttons on the page of `conclave up`. `bring-back` undoes whatever was done to a node. */
+/**
+ * The actions behind the buttons on the page of `conclave up`. `bring-back` undoes whatever was done to a
+ * node.
+ */
 export type ControlAction = 'kill' | 'pause' | 'cut-off' | 'bring-back';
 
 /** The values of `ControlAction`. */

@@ -21,11 +21,12 @@ export interface Copies {
 }
 
 /**
- * Assesses how well files are replicated, by counting the nodes that have every file. Nothing more is certain, because a node reports how many files
- * it lacks, not which.
+ * Assesses how well files are replicated, by counting the nodes that have every file. Nothing more is
+ * certain, because a node reports how many files it lacks, not which.
  *
- * Files that no node has are ignored. So are those of the last minute, which a majority had when they were sent and which are still being copied. But
- * once a node lacks older files, recent ones count too, because it may have been in that majority and lost its disk since. This function is pure.
+ * Files that no node has are ignored. So are those of the last minute, which a majority had when they were
+ * sent and which are still being copied. But once a node lacks older files, recent ones count too, because it
+ * may have been in that majority and lost its disk since. This function is pure.
  */
 export function assessCopies(holders: readonly FileHolder[]): Copies {
   const reports = holders.flatMap(({ node, appliedIndex, files }) =>

@@ -22,8 +22,9 @@ export interface NodeStatus {
   /** The Raft role in the current term; `starting` before the node takes part. */
   readonly role: 'starting' | 'follower' | 'pre-candidate' | 'candidate' | 'leader';
   /**
-   * Whether the node's data is complete. A `recovering` node neither votes nor counts toward a majority until the others readmit it. Neither does a
-   * `starting` node. Its folder belongs to no cluster yet, because none exists or the folder was emptied.
+   * Whether the node's data is complete. A `recovering` node neither votes nor counts toward a majority until
+   * the others readmit it. Neither does a `starting` node. Its folder belongs to no cluster yet, because none
+   * exists or the folder was emptied.
    */
   readonly standing: 'voting' | 'recovering' | 'starting';
   /** Why the node is recovering, or what its disk may have lost; otherwise null. */
@@ -43,7 +44,10 @@ export interface NodeStatus {
   readonly snapshot: SnapshotStatus | null;
   /** The cluster's storage format and rules versions, and the highest that this release supports. */
   readonly versions: VersionStatus;
-  /** The hash of the chat state at `appliedIndex`, equal on all nodes at that index. Empty unless the caller is an operator. */
+  /**
+   * The hash of the chat state at `appliedIndex`, equal on all nodes at that index. Empty unless the caller
+   * is an operator.
+   */
   readonly stateHash: string;
   /** The number that the log assigned to this run of the node; null while it has none. */
   readonly incarnation: number | null;
@@ -53,7 +57,10 @@ export interface NodeStatus {
   readonly membershipCommitted: boolean;
   /** How this node's configuration file differs from the cluster's log; null if they agree. */
   readonly disagreement: string | null;
-  /** Peers that this node has failed to connect to for several seconds. `why` is a sentence with the address and the error. */
+  /**
+   * Peers that this node has failed to connect to for several seconds. `why` is a sentence with the address
+   * and the error.
+   */
   readonly unreached: readonly { readonly node: string; readonly why: string }[];
   readonly peers: readonly PeerStatus[];
   /** Open pipe connections. */
@@ -62,11 +69,17 @@ export interface NodeStatus {
   readonly ircConnections?: number;
   readonly accounts: number;
   readonly messages: number;
-  /** The memory that the chat uses, and its limit. Both are calculated from the replicated state, so they are equal on all nodes. */
+  /**
+   * The memory that the chat uses, and its limit. Both are calculated from the replicated state, so they are
+   * equal on all nodes.
+   */
   readonly room: { readonly usedBytes: number; readonly limitBytes: number };
   /** The disk is full, so the node stores no new entries and does not count toward their majority. */
   readonly diskFull: boolean;
-  /** The data folder is no longer at its path, so stored data may be lost when the node stops. A warning in `alarms` explains the fix. */
+  /**
+   * The data folder is no longer at its path, so stored data may be lost when the node stops. A warning in
+   * `alarms` explains the fix.
+   */
   readonly folderGone: boolean;
   /** The longest time in the last minute for which the event loop was blocked, in milliseconds. */
   readonly longestPauseMs: number;
@@ -78,13 +91,18 @@ export interface NodeStatus {
   readonly keys?: KeysStatus | null;
   /** Disk space; null if unknown. Earlier releases omit this and all following optional fields. */
   readonly disk?: DiskStatus | null;
-  /** The 99th percentile of the time to store a batch of entries, over the last minutes. Null if there were too few batches. */
+  /**
+   * The 99th percentile of the time to store a batch of entries, over the last minutes. Null if there were
+   * too few batches.
+   */
   readonly slowSyncMs?: number | null;
   /** When the certificate for clients expires, ISO 8601. Null if the node has none. */
   readonly certificateEndsAt?: string | null;
   /** Why clients may reject that certificate, depending on the authorities that they trust. */
   readonly certificateDoubt?: string | null;
-  /** The open-file limit (null if unlimited or unknown), and the number of client connections that it allows. */
+  /**
+   * The open-file limit (null if unlimited or unknown), and the number of client connections that it allows.
+   */
   readonly openFiles?: { readonly limit: number | null; readonly clients: number };
   /** No operator has turned push notifications on or off yet. */
   readonly pushUndecided?: true;

@@ -19,7 +19,9 @@ export interface RoleReport {
 /** Returns the size of a majority of this many voters. */
 export const quorumOf = (voterCount: number): number => Math.floor(voterCount / 2) + 1;
 
-/** Returns the leader with the highest term. Any other node that claims to lead has not seen that term yet. */
+/**
+ * Returns the leader with the highest term. Any other node that claims to lead has not seen that term yet.
+ */
 export function findLeader<Report extends RoleReport>(reports: readonly Report[]): Report | null {
   return reports.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term)[0] ?? null;
 }

@@ -1,4 +1,7 @@
-/** A port cannot be opened. The message is one sentence about the address; the caller adds the configuration key. */
+/**
+ * A port cannot be opened. The message is one sentence about the address; the caller adds the configuration
+ * key.
+ */
 export class ListenError extends Error {
   override readonly name = 'ListenError';
   readonly code: 'ADDRESS_IN_USE' | 'ADDRESS_NOT_AVAILABLE';

@@ -42,7 +42,9 @@ export const isPublic = (address: string): boolean =>
     ? !special.check(address, 'ipv4')
     : global.check(address, 'ipv6') && !special.check(address, 'ipv6');
 
-/** A DNS lookup that fails if any address is not public, because a name could point into the private network. */
+/**
+ * A DNS lookup that fails if any address is not public, because a name could point into the private network.
+ */
 export const publicLookup: LookupFunction = (hostname, options, found) => {
   lookUp(hostname, { ...options, all: true }, (error, addresses) => {
     if (error !== null) {

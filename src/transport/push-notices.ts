@@ -60,8 +60,8 @@ interface PendingNotification {
 }
 
 /**
- * Sends Web Push notifications, which reach users who have no page open. The node that received a message sends them. If it crashes,
- * only the notifications are lost.
+ * Sends Web Push notifications, which reach users who have no page open. The node that received a message
+ * sends them. If it crashes, only the notifications are lost.
  */
 export class PushNotices {
   readonly #parts: PushNoticesParts;
@@ -171,7 +171,8 @@ export class PushNotices {
         this.#inFlight -= 1;
         this.#runJobs();
       };
-      // Continue in the next turn. Most jobs send nothing and finish immediately, so thousands could otherwise run in this one.
+      // Continue in the next turn. Most jobs send nothing and finish immediately, so thousands could
+      // otherwise run in this one.
       void next().finally(() => setImmediate(release));
     }
   }
@@ -206,8 +207,8 @@ interface PushRules {
 }
 
 /**
- * The outcome of sending a notification. `sent`: the service has accepted it. `gone`: the subscription has expired. `later`: retry after `afterMs`.
- * `lost`: it was dropped. `why` is for the log.
+ * The outcome of sending a notification. `sent`: the service has accepted it. `gone`: the subscription has
+ * expired. `later`: retry after `afterMs`. `lost`: it was dropped. `why` is for the log.
  */
 export type Sent =
   | { readonly kind: 'sent' | 'gone' }
@@ -231,7 +232,10 @@ const UNREACHABLE_PAUSE_MS = 60_000;
 const LONGEST_SERVICE_PAUSE_MS = 3_600_000;
 const MAX_PAUSED_SERVICES = 1_000;
 
-/** Sends notifications to the push services of browsers, and backs off from a service that is overloaded or unreachable. */
+/**
+ * Sends notifications to the push services of browsers, and backs off from a service that is overloaded or
+ * unreachable.
+ */
 export class PushSender {
   readonly #tokens = new PushTokens();
   readonly #ca: string | undefined;
@@ -311,7 +315,10 @@ function payloadOf(notice: PushNotice): string {
 
 const jsonBytes = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));
 
-/** One topic per conversation, so that a device that was offline receives only the latest notification of each. */
+/**
+ * One topic per conversation, so that a device that was offline receives only the latest notification of
+ * each.
+ */
 const topicOf = ({ account, conversation }: PushNotice): string =>
   createHash('sha256').update(`${account} ${conversation}`).digest('base64url').slice(0, 32);
 
@@ -331,7 +338,10 @@ interface PushTarget {
   readonly reach: 'public' | 'any';
 }
 
-/** Checks a client's push address against the allowed services; null if nodes may not call it. @param added the operator's services, as `host:port`. */
+/**
+ * Checks a client's push address against the allowed services; null if nodes may not call it. @param added
+ * the operator's services, as `host:port`.
+ */
 export function pushTarget(address: string, added: readonly string[]): PushTarget | null {
   const url = URL.canParse(address) ? new URL(address) : null;
   if (url?.protocol !== 'https:' || url.username !== '' || url.password !== '') return null;
@@ -355,7 +365,10 @@ interface PushAnswer {
   readonly retryAfterMs: number | null;
 }
 
-/** Sends one notification, without following redirects. Rejects after ten seconds without a response. `ca` is the certificate authority in tests. */
+/**
+ * Sends one notification, without following redirects. Rejects after ten seconds without a response. `ca` is
+ * the certificate authority in tests.
+ */
 function callPushService(
   { url, reach }: PushTarget,
   headers: Readonly<Record<string, string | number>>,
@@ -425,7 +438,10 @@ interface Token {
 class PushTokens {
   readonly #known = new Map<string, Token>();
 
-  /** Returns the `Authorization` header. `contact` is where the service can report problems. `nowMs` is wall-clock time, which services check. */
+  /**
+   * Returns the `Authorization` header. `contact` is where the service can report problems. `nowMs` is
+   * wall-clock time, which services check.
+   */
   async headerFor(origin: string, key: string, contact: string | null, nowMs: number): Promise<string> {
     const name = [origin, key, contact].join(' ');
     const known = this.#known.get(name);
@@ -452,7 +468,9 @@ async function headerOf(origin: string, key: string, contact: string | null): Pr
 
 const CURVE = 'prime256v1';
 
-/** Creates the private key with which the cluster signs requests to push services (RFC 8292), in base64url. */
+/**
+ * Creates the private key with which the cluster signs requests to push services (RFC 8292), in base64url.
+ */
 export function newPushKey(): string {
   const pair = createECDH(CURVE);
   pair.generateKeys();

@@ -17,8 +17,9 @@ interface ArrivingFile {
 }
 
 /**
- * An upload in progress, which can be forwarded to other nodes while it arrives. Each reader reads from the disk at its own pace, so a slow node
- * delays no other and nothing is buffered. The creator must end it with `complete` or `abort`.
+ * An upload in progress, which can be forwarded to other nodes while it arrives. Each reader reads from the
+ * disk at its own pace, so a slow node delays no other and nothing is buffered. The creator must end it with
+ * `complete` or `abort`.
  */
 export class Arrival {
   readonly #finalPath: string;

@@ -42,7 +42,10 @@ interface Uploads {
   receiveCopy(id: string, body: Readable, metadata: () => Upload | null): Promise<void>;
 }
 
-/** Replicates uploaded files, by sending them to other nodes and fetching them from there. `FileKeeper` decides what to copy, and receives the results. */
+/**
+ * Replicates uploaded files, by sending them to other nodes and fetching them from there. `FileKeeper`
+ * decides what to copy, and receives the results.
+ */
 export class FileCopier {
   readonly #options: FileStoreOptions;
   readonly #keeper: FileKeeper;
@@ -54,7 +57,10 @@ export class FileCopier {
     this.#uploads = uploads;
   }
 
-  /** Sends a file to another node. An upload in progress is streamed as it arrives. A complete file is skipped if that node has it already. */
+  /**
+   * Sends a file to another node. An upload in progress is streamed as it arrives. A complete file is skipped
+   * if that node has it already.
+   */
   async sendTo(id: string, to: NodeId): Promise<void> {
     const { peers, folder } = this.#options;
     try {
@@ -104,7 +110,10 @@ export class FileCopier {
     }
   }
 
-  /** Fetches an upload that no message refers to yet from whichever node has it. The client uploaded it there before it reconnected to this node. */
+  /**
+   * Fetches an upload that no message refers to yet from whichever node has it. The client uploaded it there
+   * before it reconnected to this node.
+   */
   async fetchUnsent(id: string): Promise<void> {
     const { members, self, peers } = this.#options;
     for (const { id: from } of members()) {

@@ -19,8 +19,8 @@ export interface HeldFile {
 }
 
 /**
- * The folder of uploaded files. Each is stored as `ID`, with its metadata in `ID.json`. A file under its final name is complete and durable. Only the
- * owner can read the folder.
+ * The folder of uploaded files. Each is stored as `ID`, with its metadata in `ID.json`. A file under its
+ * final name is complete and durable. Only the owner can read the folder.
  */
 export class FileFolder {
   readonly path: string;
@@ -37,7 +37,10 @@ export class FileFolder {
     this.#reserveBytes = reserveBytes;
   }
 
-  /** Removes the temporary files of an earlier process, and syncs the files that it finished just before it died. */
+  /**
+   * Removes the temporary files of an earlier process, and syncs the files that it finished just before it
+   * died.
+   */
   clean(): Promise<void> {
     return this.writeQueue
       .run(async () => {
@@ -54,7 +57,10 @@ export class FileFolder {
       .catch(rethrowAsFolderError);
   }
 
-  /** Lists complete files. It calls `stat` for one at a time, because thousands of parallel calls would delay the log's disk I/O. */
+  /**
+   * Lists complete files. It calls `stat` for one at a time, because thousands of parallel calls would delay
+   * the log's disk I/O.
+   */
   async list(): Promise<readonly HeldFile[]> {
     const files: HeldFile[] = [];
     for (const name of await this.#names()) {
@@ -116,7 +122,10 @@ export class FileFolder {
       throw new FileFolderError('full', 'this node has no disk space for more files');
   }
 
-  /** Counts bytes before they are written, and checks free space periodically. @throws {FileFolderError} `full` */
+  /**
+   * Counts bytes before they are written, and checks free space periodically. @throws {FileFolderError}
+   * `full`
+   */
   async countWrite(bytes: number): Promise<void> {
     this.#bytesSinceCheck += bytes;
     if (this.#bytesSinceCheck < CHECK_SPACE_EVERY_BYTES) return;
@@ -220,8 +229,10 @@ export class IncomingFile {
 
   /**
    * Syncs the file and gives it its final name.
-   * @param expectedChecksum the checksum in the message that refers to the file. It decides between two uploads with one ID. If it is null, the first upload stays.
-   * @throws {FileFolderError} `damaged` if the bytes do not match `upload`, `taken` if a different file has this ID.
+   * @param expectedChecksum the checksum in the message that refers to the file. It decides between two
+   *   uploads with one ID. If it is null, the first upload stays.
+   * @throws {FileFolderError} `damaged` if the bytes do not match `upload`, `taken` if a different file has
+   *   this ID.
    */
   async commit(upload: Upload, expectedChecksum: string | null = null): Promise<void> {
     const checksum = this.checksum();

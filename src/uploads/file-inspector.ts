@@ -3,7 +3,10 @@ import type { Worker } from 'node:worker_threads';
 import { UNKNOWN_FILE_INFO, type FileInfo } from './upload.ts';
 import { SerialQueue } from './serial-queue.ts';
 
-/** How much of a file is read. It is this large because phones store a thumbnail and metadata before the picture's dimensions. */
+/**
+ * How much of a file is read. It is this large because phones store a thumbnail and metadata before the
+ * picture's dimensions.
+ */
 const INSPECTED_BYTES = 512 * 1_024;
 /** An inspection normally takes a few milliseconds. */
 const TIMEOUT_S = 10;
@@ -11,8 +14,8 @@ const TIMEOUT_S = 10;
 const IDLE_MS = 30_000;
 
 /**
- * Detects a file's type and dimensions from its first bytes. The decoders run in a worker thread, so no file can block the node. If one crashes or
- * times out, the thread is ended and the type is unknown.
+ * Detects a file's type and dimensions from its first bytes. The decoders run in a worker thread, so no file
+ * can block the node. If one crashes or times out, the thread is ended and the type is unknown.
  */
 export class FileInspector {
   readonly #createWorker: () => Worker;

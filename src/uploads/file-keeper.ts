@@ -2,12 +2,18 @@ import type { NodeId } from '../base/ordered-log.ts';
 
 /** A task for `FileStore`, which reports the outcome of each `copy` and `fetch` once. */
 export type FileTask =
-  /** Send the file to a node that lacks it, from the disk or as it arrives. The outcome is `onCopied` or `onCopyFailed`. */
+  /**
+   * Send the file to a node that lacks it, from the disk or as it arrives. The outcome is `onCopied` or
+   * `onCopyFailed`.
+   */
   | { readonly kind: 'copy'; readonly id: string; readonly to: NodeId }
   /** Fetch the file from another node. The outcome is `onFetched` or `onFetchFailed`. */
   | { readonly kind: 'fetch'; readonly id: string; readonly from: NodeId }
   | { readonly kind: 'remove'; readonly id: string }
-  /** Ends a `replicate` call, once. The outcome is `safe` if a majority has the file on disk, and `failed` after a timeout or a failed upload. */
+  /**
+   * Ends a `replicate` call, once. The outcome is `safe` if a majority has the file on disk, and `failed`
+   * after a timeout or a failed upload.
+   */
   | { readonly kind: 'settled'; readonly id: string; readonly outcome: 'safe' | 'failed' };
 
 export interface FileMember {
@@ -244,7 +250,10 @@ export class FileKeeper {
     this.#fetch(nowMs);
   }
 
-  /** A fetch has failed. @param reason `absent`: the other node lacks the file. `no-room`: this node cannot store files. */
+  /**
+   * A fetch has failed. @param reason `absent`: the other node lacks the file. `no-room`: this node cannot
+   * store files.
+   */
   onFetchFailed(id: string, reason: 'absent' | 'failed' | 'no-room', nowMs: number): void {
     this.#fetching.delete(id);
     if (reason === 'no-room') {
@@ -335,7 +344,10 @@ export class FileKeeper {
     this.#emitTask({ kind: 'settled', id, outcome });
   }
 
-  /** Starts fetches up to the concurrency limit, urgent files first. Each retry of a file goes to the next node. */
+  /**
+   * Starts fetches up to the concurrency limit, urgent files first. Each retry of a file goes to the next
+   * node.
+   */
   #fetch(nowMs: number): void {
     const others = this.#others;
     if (others.length === 0 || nowMs < this.#pausedUntilMs) return;
@@ -354,7 +366,10 @@ export class FileKeeper {
   }
 }
 
-/** Until when a file counts as recent; null if it does not. A node that was cut off learns of files long after they were sent. */
+/**
+ * Until when a file counts as recent; null if it does not. A node that was cut off learns of files long after
+ * they were sent.
+ */
 export function recentUntil(sentMs: number, nowMs: number): number | null {
   return Math.abs(nowMs - sentMs) < RECENT_MS ? nowMs + RECENT_MS : null;
 }

@@ -3,7 +3,10 @@ import { fileTypeFromBuffer } from 'file-type';
 import probe from 'probe-image-size/sync.js';
 import { UNKNOWN_FILE_INFO, type FileInfo } from './upload.ts';
 
-/* The worker thread of `FileInspector`, which detects an upload's type and dimensions. It is a thread because a decoder can be slow, or never return. */
+/*
+ * The worker thread of `FileInspector`, which detects an upload's type and dimensions. It is a thread because
+ * a decoder can be slow, or never return.
+ */
 
 const { avif, bmp, gif, jpeg, png, webp } = probe.parsers;
 /** The parsers of picture dimensions, for the types that browsers show. */
@@ -19,8 +22,8 @@ const PARSERS = new Map([
   ['image/heif', avif],
 ]);
 /**
- * Turns the first 30 bytes of a WebP file, which hold its dimensions, into a complete file. The parser otherwise reads to the end to find the
- * orientation, and only the beginning of a large file is available.
+ * Turns the first 30 bytes of a WebP file, which hold its dimensions, into a complete file. The parser
+ * otherwise reads to the end to find the orientation, and only the beginning of a large file is available.
  */
 function webpHeaderAsFile(firstBytes: Uint8Array): Uint8Array {
   const header = Uint8Array.from(firstBytes.subarray(0, 30));
@@ -40,7 +43,8 @@ function gifWithFrames(firstBytes: Uint8Array): ReturnType<typeof gif> {
   const size = { ...header };
   const byte = (at: number): number => firstBytes[at] ?? 0;
   const u16 = (at: number): number => byte(at) + 256 * byte(at + 1);
-  // The offset after an optional color table at `at`. Bit 7 of `flags` announces it, and bits 0 to 2 give its size.
+  // The offset after an optional color table at `at`. Bit 7 of `flags` announces it, and bits 0 to 2 give its
+  // size.
   const skipColorTable = (flags: number, at: number): number => at + (flags & 0x80 ? 6 << (flags & 7) : 0);
   // The blocks follow the 13-byte header, whose flags are in byte 10.
   for (let at = skipColorTable(byte(10), 13); at < firstBytes.length && byte(at) !== GIF.trailer; at += 1) {

@@ -1,4 +1,7 @@
-/* The uploaded files on one node. `file-keeper.ts` decides what to copy, fetch and remove, and this file does the I/O. */
+/*
+ * The uploaded files on one node. `file-keeper.ts` decides what to copy, fetch and remove, and this file does
+ * the I/O.
+ */
 
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
@@ -33,7 +36,10 @@ const TICK_MS = 250;
 const SWEEP_EVERY_MS = 3_600_000;
 /** How often the folder is listed, to notice files that were removed by hand. */
 const LIST_EVERY_MS = 300_000;
-/** How often to check whether the whole folder was removed or replaced. This is frequent because `conclave status` counts copies. */
+/**
+ * How often to check whether the whole folder was removed or replaced. This is frequent because
+ * `conclave status` counts copies.
+ */
 const POLL_EVERY_MS = 2_000;
 const SCRUB_EVERY_MS = 24 * 3_600_000;
 /** The limit for all incoming files together. A higher rate would slow the chat. */
@@ -240,7 +246,10 @@ export class FileStore {
     }
   }
 
-  /** Stores a copy from another node. @param metadata returns the file's metadata, or null until it has arrived. @throws {UploadError | FileFolderError} */
+  /**
+   * Stores a copy from another node. @param metadata returns the file's metadata, or null until it has
+   * arrived. @throws {UploadError | FileFolderError}
+   */
   receiveCopy(id: string, body: AsyncIterable<Uint8Array>, metadata: () => Upload | null): Promise<void> {
     return this.#track(this.#receiveCopy(id, body, metadata));
   }
@@ -268,8 +277,8 @@ export class FileStore {
   }
 
   /**
-   * Ensures that a majority has an upload before its message is submitted, whichever node received it. Returns null if this account cannot send an
-   * upload with this ID.
+   * Ensures that a majority has an upload before its message is submitted, whichever node received it.
+   * Returns null if this account cannot send an upload with this ID.
    */
   async ensureReplicated(id: string, account: number): Promise<Upload | null> {
     const { folder } = this.#options;
@@ -283,7 +292,9 @@ export class FileStore {
     return (await settled) === 'safe' ? upload : null;
   }
 
-  /** Whether this node has the file, and no message refers to it. @param checksum the expected one, if known. */
+  /**
+   * Whether this node has the file, and no message refers to it. @param checksum the expected one, if known.
+   */
   async holdsUnsent(id: string, checksum: string | null): Promise<boolean> {
     if (this.wasDeleted(id) || !this.#keeper.has(id) || this.#keeper.isReferenced(id)) return false;
     return checksum === null || checksum === (await this.#options.folder.storedChecksum(id));
@@ -361,7 +372,8 @@ export class FileStore {
     const referenced = this.#options.referencedFiles();
     const changes = referenced?.takeChanges();
     if (referenced === null || changes === undefined) return;
-    // Files sent before this node caught up never count as recent, because the node may lack them after losing its disk.
+    // Files sent before this node caught up never count as recent, because the node may lack them after
+    // losing its disk.
     const wasCaughtUp = this.#isCaughtUp;
     this.#isCaughtUp = this.#options.isCurrent();
     if (changes.kind === 'everything') {

@@ -6,7 +6,10 @@ import type { FileFolder } from './file-folder.ts';
 /** The bytes read in each step. Four steps a second read 10 GB in a day. */
 const STEP_BYTES = 32 * 1_024;
 
-/** Slowly verifies the checksums of all stored files, to find corruption while another node still has a good copy. */
+/**
+ * Slowly verifies the checksums of all stored files, to find corruption while another node still has a good
+ * copy.
+ */
 export class Scrubber {
   readonly #folder: FileFolder;
   readonly #listFiles: () => Iterable<ReferencedFile>;

@@ -9,7 +9,10 @@ const PAUSE_FACTOR = 4;
 /** Caps the pause, so that uploads continue after a disk has stalled for seconds. */
 const MAX_PAUSE_MS = 250;
 
-/** Limits the combined rate of incoming files, so that messages have priority. On a busy disk, each write is followed by a longer pause. */
+/**
+ * Limits the combined rate of incoming files, so that messages have priority. On a busy disk, each write is
+ * followed by a longer pause.
+ */
 export class Throttle {
   readonly #bytesPerMs: number;
   /** When all bytes so far would have arrived if they came at exactly this pace. */
@@ -19,7 +22,10 @@ export class Throttle {
     this.#bytesPerMs = bytesPerSecond / 1_000;
   }
 
-  /** Resolves when more bytes may be read. @param busyMs how long the disk was busy with files since the last call. */
+  /**
+   * Resolves when more bytes may be read. @param busyMs how long the disk was busy with files since the last
+   * call.
+   */
   async pace(bytes: number, busyMs = 0): Promise<void> {
     const pauseMs = this.pauseAfter(bytes, busyMs, performance.now());
     if (pauseMs >= MIN_PAUSE_MS) await sleep(pauseMs);

@@ -11,14 +11,19 @@ interface CountedUpload {
   readonly bytes: number;
 }
 
-/** Counts uploads that no message refers to yet. Without a limit, one account could fill the disk with them. */
+/**
+ * Counts uploads that no message refers to yet. Without a limit, one account could fill the disk with them.
+ */
 export class UnsentUploads {
   /** Finished uploads are keyed by ID, and unfinished ones by their `Arrival`. */
   readonly #uploads = new Map<unknown, CountedUpload>();
   readonly #byAccount = new Map<number, number>();
   #totalBytes = 0;
 
-  /** Counts an upload, or updates its size. @param key the file's ID, or its `Arrival`. @param bytes received so far. */
+  /**
+   * Counts an upload, or updates its size. @param key the file's ID, or its `Arrival`. @param bytes received
+   * so far.
+   */
   add(key: unknown, account: number, bytes: number): void {
     this.forget(key);
     const upload = { account, bytes: Math.max(bytes, MIN_BYTES_PER_FILE) };

@@ -114,7 +114,10 @@ export interface ReferencedFiles {
   all(): Iterable<ReferencedFile>;
   /** When its message was sent, in milliseconds since 1970; 0 if that is not known. */
   sentMs(id: string): number;
-  /** Returns the IDs that were added and removed since the last call. `everything` means that the caller must reread `all`. */
+  /**
+   * Returns the IDs that were added and removed since the last call. `everything` means that the caller must
+   * reread `all`.
+   */
   takeChanges():
     | { readonly kind: 'everything' }
     | { readonly kind: 'some'; readonly added: readonly string[]; readonly removed: readonly string[] };
@@ -127,7 +130,10 @@ export type FileSource = AsyncGenerator<Uint8Array, Upload>;
 export interface FilePeers {
   /** Sends a file to another node. Resolves once that node has it on disk. */
   send(to: NodeId, id: string, source: FileSource): Promise<void>;
-  /** Whether the other node has the file, and no message there refers to it. @param checksum the expected one, if known. */
+  /**
+   * Whether the other node has the file, and no message there refers to it. @param checksum the expected one,
+   * if known.
+   */
   holdsUnsent(at: NodeId, id: string, checksum: string | null): Promise<boolean>;
   /** Resolves with null if the other node lacks the file. */
   fetch(from: NodeId, id: string): Promise<{ readonly upload: Upload; readonly body: Readable } | null>;

@@ -1,7 +1,7 @@
 /*
  * Tests the client's queue of commands through `ClientMachine`, on a fake network. Command 2 lists accounts,
- * 3 sends a message, 4 reads the mailbox, 5 deletes the account, and 6 acknowledges pushed messages. `#N|` numbers a
- * command.
+ * 3 sends a message, 4 reads the mailbox, 5 deletes the account, and 6 acknowledges pushed messages. `#N|`
+ * numbers a command.
  */
 
 import { describe, expect, it } from 'vitest';

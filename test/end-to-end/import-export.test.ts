@@ -67,7 +67,10 @@ it.runIf(IS_DEEP)(
   },
 );
 
-/** Imports a workspace with an open channel. Returns a newer export, in which vic has lost access to it, and zoe has left. */
+/**
+ * Imports a workspace with an open channel. Returns a newer export, in which vic has lost access to it, and
+ * zoe has left.
+ */
 async function newerExport(target: RealCluster, name: string): Promise<string> {
   const workspace = (channel: object, zoe: object = {}): Contents => ({
     'users.json': ['uma', 'vic', 'zoe'].map((user) => ({

@@ -107,7 +107,8 @@ tests:
           - { labels: '{alertname="ConclaveAlarms"}', value: 1 }
           - { labels: '{alertname="ConclaveSlowSyncs"}', value: 1 }
 
-  # Prometheus drops the metrics of a dead node. The remaining nodes have no leader if they are not a majority.
+  # Prometheus drops the metrics of a dead node. The remaining nodes have no leader if they are not a
+  # majority.
   - name: with one dead node, one more would stop the chat
     interval: 1m
     input_series:

@@ -1,6 +1,7 @@
 /*
- * `npx tsx test/mutants/trace-checker-coverage.ts [PREFIX]`: plants each bug of Raft's core, runs random schedules with only the trace checker watching, and
- * prints what caught the bug. It shows what `conclave replay` can see.
+ * `npx tsx test/mutants/trace-checker-coverage.ts [PREFIX]`: plants each bug of Raft's core, runs random
+ * schedules with only the trace checker watching, and prints what caught the bug. It shows what
+ * `conclave replay` can see.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -57,7 +58,8 @@ function verdict({ RandomSchedule, EVENT_KINDS }: typeof Schedules): string {
       try {
         check();
       } catch {
-        // Not the checker's finding. The schedule no longer knows what is committed, so it must take no more snapshots.
+        // Not the checker's finding. The schedule no longer knows what is committed, so it must take no more
+        // snapshots.
         schedule.cluster.compact = () => undefined;
       }
     };

@@ -1,6 +1,9 @@
 import { knownFrom, plantedByUs, shippedBy, type Unobservable } from './mutant.ts';
 
-/** Bugs elsewhere that are none here, because something else makes up for them. Nobody can catch them; each has its proof. */
+/**
+ * Bugs elsewhere that are none here, because something else makes up for them. Nobody can catch them; each
+ * has its proof.
+ */
 export const UNOBSERVABLE: readonly Unobservable[] = [
   {
     name: 'own-vote-counted-before-durable',

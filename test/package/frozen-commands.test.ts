@@ -1,4 +1,7 @@
-/* These sets do not grow: see "What a new feature has to earn" in CONTRIBUTING.md. Nor do they shrink, because scripts use them. */
+/*
+ * These sets do not grow: see "What a new feature has to earn" in CONTRIBUTING.md. Nor do they shrink,
+ * because scripts use them.
+ */
 import { expect, it } from 'vitest';
 import { SLASH_WORDS } from '../../src/client/terminal/slash-commands.ts';
 import { COMMANDS } from '../../src/transport/irc/commands/index.ts';

@@ -1,5 +1,6 @@
 /*
- * The linter enforces the layers of docs/design.md with patterns of paths. A pattern that no longer matches a folder fails silently, so these tests lint a forbidden import in each layer.
+ * The linter enforces the layers of docs/design.md with patterns of paths. A pattern that no longer matches a
+ * folder fails silently, so these tests lint a forbidden import in each layer.
  */
 
 import { spawnSync } from 'node:child_process';

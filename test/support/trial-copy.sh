@@ -1,5 +1,6 @@
 #!/bin/sh
-# Copies this clone to DIR, with the unreleased version of the rules switched on. Later versions may not read the data of its clusters.
+# Copies this clone to DIR, with the unreleased version of the rules switched on. Later versions may not read
+# the data of its clusters.
 set -eu
 target=${1:?usage: test/support/trial-copy.sh DIR}
 mkdir -p "$target"

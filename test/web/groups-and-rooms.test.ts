@@ -129,7 +129,8 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
       const { page } = dora;
       for (const text of ['one', 'two', 'three']) await ben.ask(`3|dora|${text}`);
       await dora.openConversation('ben');
-      // Messages that load behind the dialog would stay unread, and keep the conversation out of the favourites.
+      // Messages that load behind the dialog would stay unread, and keep the conversation out of the
+      // favourites.
       await page.locator('.message', { hasText: 'three' }).waitFor();
       await page.getByRole('link', { name: /^Ben Yılmaz.* unread/ }).waitFor({ state: 'detached' });
       await page.getByRole('button', { name: 'About Ben Yılmaz' }).click();

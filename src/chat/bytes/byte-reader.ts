@@ -5,8 +5,9 @@ const MAX_BYTES = 40;
 const SLOTS = 4_096;
 
 /**
- * A cache of short ASCII strings, keyed by their bytes. A lookup is cheaper than decoding, and reusing one string object makes map lookups faster.
- * The cache is direct-mapped, so it never grows. The result depends only on the bytes.
+ * A cache of short ASCII strings, keyed by their bytes. A lookup is cheaper than decoding, and reusing one
+ * string object makes map lookups faster. The cache is direct-mapped, so it never grows. The result depends
+ * only on the bytes.
  */
 class ShortTextCache {
   readonly #texts: string[] = Array.from({ length: SLOTS }, () => '');
@@ -51,13 +52,18 @@ const EMPTY_VIEW = new DataView(EMPTY.buffer, EMPTY.byteOffset, 0);
 /** Shared by all readers; it keeps no state per caller. */
 const shortTextCache = new ShortTextCache();
 
-/** Thrown by `ByteReader` if the bytes do not hold the expected value. The decoders catch it and return null. */
+/**
+ * Thrown by `ByteReader` if the bytes do not hold the expected value. The decoders catch it and return null.
+ */
 export class UnreadableBytesError extends Error {
   override readonly name = 'UnreadableBytesError';
   readonly code = 'CHAT_UNREADABLE_BYTES';
 }
 
-/** Reads what `ByteWriter` wrote. Every method throws `UnreadableBytesError` rather than read past the end or guess. */
+/**
+ * Reads what `ByteWriter` wrote. Every method throws `UnreadableBytesError` rather than read past the end or
+ * guess.
+ */
 export class ByteReader {
   /** The buffer that holds the bytes. Its views are reused while the reader stays in the same buffer. */
   #source: Uint8Array | DataView = EMPTY;
@@ -118,7 +124,10 @@ export class ByteReader {
     return cached ?? this.#decodeStrict(start);
   }
 
-  /** Reads a text that was validated as UTF-8 before it was stored. Bytes that have been damaged since become U+FFFD instead of causing an error. */
+  /**
+   * Reads a text that was validated as UTF-8 before it was stored. Bytes that have been damaged since become
+   * U+FFFD instead of causing an error.
+   */
   storedText(): string {
     const start = this.#take(this.whole());
     return this.#bytes.toString('utf8', start, this.#offset);
@@ -198,7 +207,10 @@ export class ByteReader {
   }
 }
 
-/** Whether these bytes are valid UTF-8, by the same rules as a strict decoder. ASCII is skipped four bytes at a time. */
+/**
+ * Whether these bytes are valid UTF-8, by the same rules as a strict decoder. ASCII is skipped four bytes at
+ * a time.
+ */
 export function isUtf8(view: DataView, start: number, end: number): boolean {
   let at = start;
   while (at < end) {
@@ -211,7 +223,10 @@ export function isUtf8(view: DataView, start: number, end: number): boolean {
   return true;
 }
 
-/** The byte length of the character that starts here; 0 if it is invalid (Unicode, table 3-7: no overlong forms, no surrogates). */
+/**
+ * The byte length of the character that starts here; 0 if it is invalid (Unicode, table 3-7: no overlong
+ * forms, no surrogates).
+ */
 function sequenceLengthAt(view: DataView, at: number, end: number): number {
   const first = view.getUint8(at);
   if (first < 0x80) return 1;

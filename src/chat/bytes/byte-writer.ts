@@ -6,12 +6,21 @@ const SHORT_TEXT = 24;
 const SLAB_BYTES = 16_384;
 /** The maximum size of a text's length prefix. */
 const LENGTH_BYTES = 5;
-/** Views from the start of the slab that are shorter than this are cached, because creating one costs as much as writing a short command. */
+/**
+ * Views from the start of the slab that are shorter than this are cached, because creating one costs as much
+ * as writing a short command.
+ */
 const CACHED_VIEWS = 1_024;
 
-/** Serializes commands or snapshot items into large shared buffers (slabs), because allocating a buffer for each would be too expensive. */
+/**
+ * Serializes commands or snapshot items into large shared buffers (slabs), because allocating a buffer for
+ * each would be too expensive.
+ */
 export class ByteWriter {
-  /** `#buffer` and `#bytes` are the same slab. A `Buffer` writes texts faster, and a `Uint8Array` makes views faster. */
+  /**
+   * `#buffer` and `#bytes` are the same slab. A `Buffer` writes texts faster, and a `Uint8Array` makes views
+   * faster.
+   */
   #buffer = Buffer.allocUnsafeSlow(SLAB_BYTES);
   #bytes = plainBytes(this.#buffer);
   #dataView = new DataView(this.#buffer.buffer);
@@ -38,7 +47,10 @@ export class ByteWriter {
     return taken;
   }
 
-  /** Returns the bytes written since the last `clear`, without copying. The view is valid until the next write. */
+  /**
+   * Returns the bytes written since the last `clear`, without copying. The view is valid until the next
+   * write.
+   */
   view(): Uint8Array {
     if (this.#start > 0 || this.#length >= CACHED_VIEWS)
       return this.#bytes.subarray(this.#start, this.#length);
@@ -80,7 +92,10 @@ export class ByteWriter {
     if (value !== null) this.text(value);
   }
 
-  /** Writes 32 lower-case hex digits in 17 bytes. Any other text is written as a marker byte and the plain text. */
+  /**
+   * Writes 32 lower-case hex digits in 17 bytes. Any other text is written as a marker byte and the plain
+   * text.
+   */
   digest(value: string): void {
     if (!hex32.test(value)) {
       this.byte(0);
@@ -155,8 +170,8 @@ function plainBytes({ buffer, byteOffset, byteLength }: Buffer): Uint8Array {
 const BITS_28 = 2 ** 28;
 
 /**
- * Writes a whole number from 0 to 2^53 - 1 as a varint: seven bits a byte, the lowest first, with the high bit set in all but the last byte. There
- * must be room for up to eight bytes. Returns the end offset.
+ * Writes a whole number from 0 to 2^53 - 1 as a varint: seven bits a byte, the lowest first, with the high
+ * bit set in all but the last byte. There must be room for up to eight bytes. Returns the end offset.
  */
 export function putVarint(bytes: Uint8Array, at: number, value: number): number {
   if (value < BITS_28) return putSmallVarint(bytes, at, value);
@@ -185,7 +200,9 @@ const utf8 = new TextEncoder();
 /** Up to this length, a loop copies bytes faster than a call that needs views of them. */
 export const SHORT_BYTES = 512;
 
-/** A range of a larger buffer, from `start` to `end` (exclusive). Valid as long as that buffer is unchanged. */
+/**
+ * A range of a larger buffer, from `start` to `end` (exclusive). Valid as long as that buffer is unchanged.
+ */
 export interface BytesInPlace {
   readonly view: DataView;
   readonly start: number;

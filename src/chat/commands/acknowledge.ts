@@ -22,11 +22,11 @@ export const acknowledge = defineCommand('acknowledge', {
 });
 
 /**
- * Handles the acknowledgement of a client that is not a device. It is ignored unless the message is in flight to the client, because messages that
- * were not pushed yet must not count as received.
+ * Handles the acknowledgement of a client that is not a device. It is ignored unless the message is in flight
+ * to the client, because messages that were not pushed yet must not count as received.
  *
- * If the account has logged in elsewhere, its messages have moved there too. The reply is then `not-logged-in`, because an `ok` would make this
- * client forget which messages it has shown.
+ * If the account has logged in elsewhere, its messages have moved there too. The reply is then
+ * `not-logged-in`, because an `ok` would make this client forget which messages it has shown.
  */
 function receivedByClient(source: CommandSource, id: MessageId): Decision<never> {
   if (source.client === undefined || source.connection === undefined)

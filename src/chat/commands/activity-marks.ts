@@ -28,8 +28,8 @@ const parseActivityRead = messageAndWord(
 );
 
 /**
- * Marks entries of Activity, the account's list of mentions and thread replies, as read on all its devices. It marks all up to this message, or only
- * this one.
+ * Marks entries of Activity, the account's list of mentions and thread replies, as read on all its devices.
+ * It marks all up to this message, or only this one.
  */
 export const activityRead = defineCommand('activity-read', {
   code: 88,
@@ -71,8 +71,8 @@ const parseMute = messageAndWord(
 );
 
 /**
- * Mutes or unmutes the thread that starts with this message. Only that message is stored. Queries find its replies later, because a chain of replies
- * can have any length.
+ * Mutes or unmutes the thread that starts with this message. Only that message is stored. Queries find its
+ * replies later, because a chain of replies can have any length.
  */
 export const mute = defineCommand('mute', {
   code: 89,

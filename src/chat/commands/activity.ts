@@ -19,7 +19,10 @@ function parseCursor(typed: string): number | null {
   return POSITIVE_INTEGER.test(typed) ? Number(typed) : null;
 }
 
-/** Returns one page of activity entries or threads. With `withThreads`, each line for a client begins with the ID of its thread's first message. */
+/**
+ * Returns one page of activity entries or threads. With `withThreads`, each line for a client begins with the
+ * ID of its thread's first message.
+ */
 function* listPage(
   asker: QueryContext,
   query: ActivityQuery,
@@ -37,7 +40,10 @@ function* listPage(
   };
 }
 
-/** Lists the account's mentions in its rooms, and new replies in threads that it has written in. With `watch`, a device is pushed later entries. */
+/**
+ * Lists the account's mentions in its rooms, and new replies in threads that it has written in. With `watch`,
+ * a device is pushed later entries.
+ */
 export const activity = defineQuery<'activity', { readonly below: number; readonly watch: boolean }>(
   'activity',
   {

@@ -9,7 +9,10 @@ import { normalText, profileFault } from '../text/visible-text.ts';
 import { appLine } from '../views/format-lines.ts';
 import { listAnswer, defineQuery } from '../views/query.ts';
 
-/** The code is typed in place of a password, so it must not contain `|` or `:`, which end a password in some protocols. */
+/**
+ * The code is typed in place of a password, so it must not contain `|` or `:`, which end a password in some
+ * protocols.
+ */
 const CODE = /^[A-Za-z0-9_-]{16,128}$/;
 
 /**
@@ -97,7 +100,10 @@ export const apps = defineQuery('apps', {
     listAnswer(views.apps(account), '', (it) => appLine(it, reader), 'app password'),
 });
 
-/** `0|id|code`: logs in with an app password. `after` is the message after which a new device starts reading (see `attach`). */
+/**
+ * `0|id|code`: logs in with an app password. `after` is the message after which a new device starts reading
+ * (see `attach`).
+ */
 export const logInApp = defineInternalCommand('log-in-app', {
   code: 81,
   fields: { id: text, key: digest, after: messageOrNone },
@@ -107,7 +113,8 @@ export const logInApp = defineInternalCommand('log-in-app', {
     const account = accountWithId(state, id);
     if (account === undefined) return changeNothing({ kind: 'not-recognized', id });
     const app = state.appsOf.of(account.index).find((it) => it.key === key);
-    // The app password was revoked after the node matched it, so the node must check the typed password again.
+    // The app password was revoked after the node matched it, so the node must check the typed password
+    // again.
     if (app === undefined) return changeNothing({ kind: 'check-again' });
     const { result, changes } = logIn(state, source, account, app.name);
     return {

@@ -4,9 +4,9 @@ import { messageOrNone, text } from '../schema/field.ts';
 import { decideLogin } from './login.ts';
 
 /**
- * Logs in a new device for a client that keeps no client ID, such as an IRC client. The device starts reading after the message `after`, where the
- * client's previous device stopped. 0 selects the default start for new devices. Starting any later would lose messages if the connection broke
- * immediately.
+ * Logs in a new device for a client that keeps no client ID, such as an IRC client. The device starts reading
+ * after the message `after`, where the client's previous device stopped. 0 selects the default start for new
+ * devices. Starting any later would lose messages if the connection broke immediately.
  */
 export const attach = defineInternalCommand('attach', {
   code: 67,

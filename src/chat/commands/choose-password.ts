@@ -5,7 +5,10 @@ import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
 import { accountWithId } from '../state/people.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 
-/** `0|id|password|new`: logs in with a one-time password from an operator, and replaces it with a new password. */
+/**
+ * `0|id|password|new`: logs in with a one-time password from an operator, and replaces it with a new
+ * password.
+ */
 export const choosePassword = defineInternalCommand('choose-password', {
   code: 27,
   fields: { id: text, proof: loginProof, passwordHash: text },
@@ -19,7 +22,8 @@ export const choosePassword = defineInternalCommand('choose-password', {
     if (verdict === 'refused') return changeNothing({ kind: 'not-recognized', id });
     const person = state.people.personOf(account.index);
     if (person.ban !== null) return refuse('banned', person.ban);
-    // The password is not one-time, so the line was a normal login with `|` in its password. The node must check it again.
+    // The password is not one-time, so the line was a normal login with `|` in its password. The node must
+    // check it again.
     if (person.oneTimePasswordUntilMs === null) return changeNothing({ kind: 'check-again' });
     if (person.oneTimePasswordUntilMs < state.atMs) return refuse('password-lapsed', account.name);
     // `rests` is the stored word for an expired single sign-on.

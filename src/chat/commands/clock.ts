@@ -2,7 +2,10 @@ import { defineInternalCommand } from '../rules/command.ts';
 import { whole } from '../schema/field.ts';
 import { clockChange } from './send.ts';
 
-/** Records the offset between a node's wall clock and cluster time. The timestamps of lines are derived from these offsets. */
+/**
+ * Records the offset between a node's wall clock and cluster time. The timestamps of lines are derived from
+ * these offsets.
+ */
 export const clock = defineInternalCommand('clock', {
   code: 23,
   fields: { wallTimeMs: whole },

@@ -40,8 +40,8 @@ function collectMail(
   const messages = new StoredMail(state.messages, account.mailbox);
   const collected = { kind: 'collected', id: idOfName(account.name), messages } as const;
   if (source.client !== undefined && source.request !== null) {
-    // For a numbered request, the messages stay with its stored result, whichever connection the client uses. They get no ordinals, which are the
-    // sequence numbers of messages in flight to a connection.
+    // For a numbered request, the messages stay with its stored result, whichever connection the client uses.
+    // They get no ordinals, which are the sequence numbers of messages in flight to a connection.
     const { key } = source.client;
     return {
       result: { ...collected, upTo: 0 },

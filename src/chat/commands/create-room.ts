@@ -58,13 +58,15 @@ export const createRoom = defineCommand('found', {
       return fault('create makes a room, as in create|#room; an account is made with 1|name');
     const room = parseRoom(first);
     if (isFault(room)) return room;
-    // A name with characters that room names do not allow becomes the display name, and the room name is derived from it.
+    // A name with characters that room names do not allow becomes the display name, and the room name is
+    // derived from it.
     const nameError = nameFault(first.slice(1), 'bad-room-name');
     const displayName = nameError === null ? '' : normalText(first.slice(1));
     const isDisplayNameUsable = displayName !== '' && !displayName.includes('~');
     if (nameError !== null && (!isDisplayNameUsable || refusalIn(nameError)?.reason !== 'bad-room-name'))
       return fault(nameError);
-    // Before display names existed, such a line failed with `nameError`. Clusters with older rules must still reply with it.
+    // Before display names existed, such a line failed with `nameError`. Clusters with older rules must still
+    // reply with it.
     const newerFeature =
       nameError === null ? undefined : { sinceVersion: VERSION_WITH_COMMENTS, ifUnsupported: nameError };
     const displayNameError = displayNameFault(displayName);

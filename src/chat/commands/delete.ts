@@ -52,7 +52,10 @@ function deleteOwn(
   };
 }
 
-/** Counts the account's messages in flight to the requesting connection. Messages pushed to a client count only once it acknowledges them. */
+/**
+ * Counts the account's messages in flight to the requesting connection. Messages pushed to a client count
+ * only once it acknowledges them.
+ */
 function countReadInFlight(source: CommandSource, account: Readonly<Account>): number {
   if (source.connection === undefined || account.outstanding === 0) return 0;
   const isRead = (it: InFlightEntry) =>

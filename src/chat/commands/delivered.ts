@@ -14,7 +14,8 @@ export const delivered = defineInternalCommand('delivered', {
   decide(_state, source, { upTo }) {
     const first = source.connection?.inFlight.first;
     if (first === undefined || first.ordinal > upTo) return changeNothing({ kind: 'noted' });
-    // Selects the messages by how they were sent: `collect` is those fetched from the mailbox, and `either` includes pushed ones.
+    // Selects the messages by how they were sent: `collect` is those fetched from the mailbox, and `either`
+    // includes pushed ones.
     const sentBy = source.client === undefined ? 'either' : 'collect';
     return { result: { kind: 'noted' }, changes: [{ kind: 'deliver', at: source.at, upTo, by: sentBy }] };
   },

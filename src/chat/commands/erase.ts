@@ -11,7 +11,10 @@ import type { Account } from '../state/records.ts';
 import { isText, sees, viewerIn } from '../views/visibility.ts';
 import { seesMessage } from './visible-message.ts';
 
-/** Deletes a message's text, reactions, file and pin. Users delete their own messages, and room operators also those of others. */
+/**
+ * Deletes a message's text, reactions, file and pin. Users delete their own messages, and room operators also
+ * those of others.
+ */
 export const erase = defineCommand('erase', {
   code: 18,
   fields: { message },
@@ -59,7 +62,10 @@ function andUnpin(state: ChatState, id: MessageId, decision: Decision<'deleted'>
   return { result, changes: [...changes, { kind: 'unpin', conversation, message: id }] };
 }
 
-/** Lets a room operator delete another user's message, even if the operator blocks that user. Returns null if this rule does not apply. */
+/**
+ * Lets a room operator delete another user's message, even if the operator blocks that user. Returns null if
+ * this rule does not apply.
+ */
 function deleteAsOperator(
   state: ChatState,
   caller: Readonly<Account>,

@@ -19,8 +19,8 @@ const OVERSHOOT = 1 / 8;
 export const FILE_ID = /^[0-9a-f]{32}$/;
 
 /**
- * Sends a text that ends with the address of a file. The submitting node has made sure that a majority stores the bytes, and supplies the file's
- * metadata, so this rule reads no disk.
+ * Sends a text that ends with the address of a file. The submitting node has made sure that a majority stores
+ * the bytes, and supplies the file's metadata, so this rule reads no disk.
  */
 export const file = defineCommand('file', {
   code: 46,

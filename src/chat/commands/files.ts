@@ -19,8 +19,9 @@ const target = oneOf('target', { conversation: { to: name }, reply: { message },
 type Target = ValueOf<typeof target>;
 
 /**
- * Sends several files as one message. It is stored as consecutive lines with one file each, because older clients can show only one file per line.
- * Before the node submits this command, it builds each line's text, and a majority stores the files.
+ * Sends several files as one message. It is stored as consecutive lines with one file each, because older
+ * clients can show only one file per line. Before the node submits this command, it builds each line's text,
+ * and a majority stores the files.
  */
 export const files = defineCommand('files', {
   code: 87,
@@ -90,7 +91,8 @@ function decideFirstLine(
   text: ValueOf<typeof textInPlace>,
 ): Decision<never> {
   if (to.kind === 'conversation') return sendTo(state, caller, to.to, text);
-  // The cast hides the outcome from this command's type, because the command `reply` already declares its reply text.
+  // The cast hides the outcome from this command's type, because the command `reply` already declares its
+  // reply text.
   return replyTo(
     state,
     caller,

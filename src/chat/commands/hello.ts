@@ -40,7 +40,8 @@ export const hello = defineCommand('hello', {
       number !== '' && others.length === 0 && (device === undefined || device === 'device');
     if (!isWellFormed || !CLIENT_ID.test(clientId)) return fault(HELLO_USAGE);
     const floor = Number(number);
-    // `EXPIRED_FLOOR` is reserved for expired clients. If a client chose it, snapshots of the state could not be loaded.
+    // `EXPIRED_FLOOR` is reserved for expired clients. If a client chose it, snapshots of the state could not
+    // be loaded.
     return POSITIVE_INTEGER.test(number) && floor < EXPIRED_FLOOR
       ? { clientId, floor, as: device === undefined ? 'program' : 'device' }
       : fault('the number of hello is a whole number from 1, as in hello|clientId|1');
@@ -65,7 +66,8 @@ export function helloAs(
   floor: number,
 ): Decision<never> {
   const known = state.clients.get(client);
-  // Refuses a known client that switches its kind. Only devices have `receivedUpTo`, and an expired client has no kind.
+  // Refuses a known client that switches its kind. Only devices have `receivedUpTo`, and an expired client
+  // has no kind.
   if (
     known !== undefined &&
     known.floor !== EXPIRED_FLOOR &&
@@ -96,7 +98,8 @@ export function helloAs(
   // The user is back, so messages that are missed later may be emailed again.
   if (person !== null && person.mailedUpTo !== 0)
     changes.push({ kind: 'setPerson', person: { ...person, mailedUpTo: 0 } });
-  // Raise the floor first. That marks the messages in confirmed results as delivered, so that they do not move with the client.
+  // Raise the floor first. That marks the messages in confirmed results as delivered, so that they do not
+  // move with the client.
   changes.push({ kind: 'raiseFloor', client, floor }, { kind: 'moveClient', client, to: source.at });
   return { result: { kind: 'hello' }, changes };
 }

@@ -10,8 +10,8 @@ const parseHook = lineReader('hook|#room|name');
 const CODE = /^[A-Za-z0-9_-]{16,128}$/;
 
 /**
- * Creates a webhook, a URL through which other programs post into a room as a bot. If registration is closed, only cluster operators create webhooks,
- * because any user can create a room and so become a room operator.
+ * Creates a webhook, a URL through which other programs post into a room as a bot. If registration is closed,
+ * only cluster operators create webhooks, because any user can create a room and so become a room operator.
  */
 export const hook = defineCommand('hook', {
   code: 60,

@@ -48,7 +48,9 @@ const conversationSpec = oneOf('conversationSpec', {
   room: { name: text, topic: text, aside: text },
   /** A direct conversation. */
   pair: { one: account, other: account },
-  /** A group conversation. `people` are the participants who have accounts. `names` lists all participants. */
+  /**
+   * A group conversation. `people` are the participants who have accounts. `names` lists all participants.
+   */
   talk: { people: list(account), names: list(text), topic: text },
 });
 
@@ -70,8 +72,8 @@ const line = group('importedLine', {
 });
 
 /**
- * The members and settings that a room gets when its import is complete. The first member owns it. A room whose import was completed earlier only
- * gains the members who have no membership record there yet.
+ * The members and settings that a room gets when its import is complete. The first member owns it. A room
+ * whose import was completed earlier only gains the members who have no membership record there yet.
  */
 const roomSetup = group('roomSetup', {
   members: list(group('importedMember', { account, rank: word('member', 'speaker', 'operator') })),
@@ -100,7 +102,10 @@ export const importBatch = defineInternalCommand('bring', {
     lines: list(line),
     /** Set in the last batch of a conversation, and completes its import. */
     opening: optional(roomSetup),
-    /** Appends the lines after those that were written here. `after` and the result are then the original time of the last imported line. */
+    /**
+     * Appends the lines after those that were written here. `after` and the result are then the original time
+     * of the last imported line.
+     */
     isLate: added(flag),
     /** The display name for a new room. Ignored if another room has it. */
     displayName: added(text),
@@ -128,7 +133,8 @@ export const importBatch = defineInternalCommand('bring', {
     if (isLate === true) return appendLate(state, origin, batch);
     const known = conversations.findByOrigin(origin);
     const { importedMs, lastMs, eventLines } = known === undefined ? NOT_IMPORTED : importedEnd(state, known);
-    // Once users have written here, only members can be imported, because undoing an import removes everything before its last line.
+    // Once users have written here, only members can be imported, because undoing an import removes
+    // everything before its last line.
     if (lastMs !== after || (lines.length > 0 && lastMs !== importedMs))
       return batchDecision(state, origin, lastMs, []);
     const full = lines.length === 0 ? null : noSpaceToImport(state, lines.length);
@@ -159,7 +165,10 @@ interface BatchLines {
   readonly comments?: readonly number[] | undefined;
 }
 
-/** Appends imported lines after those that users wrote here. Like `importBatch`, it changes nothing unless `after` matches. */
+/**
+ * Appends imported lines after those that users wrote here. Like `importBatch`, it changes nothing unless
+ * `after` matches.
+ */
 function appendLate(state: ChatState, origin: string, batch: BatchLines): Decision<never> {
   const { after, lines } = batch;
   const { conversations } = state;
@@ -184,7 +193,10 @@ function appendLate(state: ChatState, origin: string, batch: BatchLines): Decisi
 
 const NOT_IMPORTED: ImportedEnd = { importedMs: 0, lastMs: 0, eventLines: [] };
 
-/** The decision for a batch. `wallTimeMs` is the time of the conversation's last line, from which the importer continues. */
+/**
+ * The decision for a batch. `wallTimeMs` is the time of the conversation's last line, from which the importer
+ * continues.
+ */
 const batchDecision = (
   state: ChatState,
   subject: string,
@@ -193,7 +205,10 @@ const batchDecision = (
 ): Decision<never> =>
   withTrim(state, done('brought', { subject, wallTimeMs }, changes)) as Decision as Decision<never>;
 
-/** Refuses an import before history exceeds its share of the limits, so that imported lines never displace what users wrote here. */
+/**
+ * Refuses an import before history exceeds its share of the limits, so that imported lines never displace
+ * what users wrote here.
+ */
 function noSpaceToImport(state: ChatState, count: number): Decision<never> | null {
   const { conversations, limits } = state;
   const { messages, bytes } = conversations.history;
@@ -207,7 +222,10 @@ function noSpaceToImport(state: ChatState, count: number): Decision<never> | nul
 
 type ConversationSpec = ValueOf<typeof conversationSpec>;
 
-/** Creates the conversation with the next index. A room has no members and is hidden until its import is complete. */
+/**
+ * Creates the conversation with the next index. A room has no members and is hidden until its import is
+ * complete.
+ */
 function createConversation(
   state: ChatState,
   origin: string,
@@ -283,7 +301,10 @@ function announceRename(state: ChatState, conversationSpec: ConversationSpec): r
 
 const OPERATOR = 'an operator';
 
-/** Converts the lines to their stored form. Stops at the first line in the future. Drops files that would displace files that users sent here. */
+/**
+ * Converts the lines to their stored form. Stops at the first line in the future. Drops files that would
+ * displace files that users sent here.
+ */
 function storedLines(
   state: ChatState,
   { after, authors, lines, comments }: BatchLines,
@@ -319,8 +340,8 @@ function storedLines(
 }
 
 /**
- * Completes a room's import by adding its members, with everything marked as read, and its settings. If it was completed before, only new members are
- * added.
+ * Completes a room's import by adding its members, with everything marked as read, and its settings. If it
+ * was completed before, only new members are added.
  */
 function completeRoom(
   state: ChatState,
@@ -356,7 +377,8 @@ function completeRoom(
           since: last,
           readUpTo: last,
           rank: rank === 'operator' ? rank : 'member',
-          // These members may read the imported history, even if the room hides earlier history from new members.
+          // These members may read the imported history, even if the room hides earlier history from new
+          // members.
           readsFrom: wasCompleted || settings.shows === 'all' ? 0 : messageId(1),
           speaks: rank === 'speaker',
           unreadFrom: 0,

@@ -232,7 +232,10 @@ export type ParsedQuery = (typeof QUERIES)[number] extends infer It
     : never
   : never;
 
-/** A command in the log. Values that depend on a clock or on randomness are computed beforehand and stored in it. */
+/**
+ * A command in the log. Values that depend on a clock or on randomness are computed beforehand and stored in
+ * it.
+ */
 export interface ChatCommand {
   /** A connection of the node and incarnation that submitted the command. 0 for a node's own command. */
   readonly connection: ConnectionNumber;

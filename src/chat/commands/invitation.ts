@@ -14,8 +14,9 @@ const VALID_MS = 7 * DAY_MS;
 const MAX_USER_INVITATIONS = MAX_INVITATIONS / 2;
 
 /**
- * Lets a user create an invitation for one new account. Operators enable this with `invitationsPerUser`. It writes no audit entry, because users
- * could otherwise push the operators' entries out of the bounded audit log.
+ * Lets a user create an invitation for one new account. Operators enable this with `invitationsPerUser`. It
+ * writes no audit entry, because users could otherwise push the operators' entries out of the bounded audit
+ * log.
  */
 export const invitation = defineCommand('invitation', {
   code: 96,

@@ -6,7 +6,10 @@ import { isBlocked } from '../state/conversation.ts';
 import type { Change } from '../state/changes/change.ts';
 import { findAccount } from '../state/people.ts';
 
-/** Invites a user to a room. Any member may invite, even a user who was removed before. A banned user must be unbanned first. */
+/**
+ * Invites a user to a room. Any member may invite, even a user who was removed before. A banned user must be
+ * unbanned first.
+ */
 export const invite = defineCommand('invite', {
   code: 13,
   fields: { room: text, name: text },

@@ -63,8 +63,8 @@ export const shownChatLimits = ({
 });
 
 /**
- * Changes the limits that the cluster was created with. `null` leaves a limit unchanged. The submitting node has checked that the other nodes have
- * enough memory.
+ * Changes the limits that the cluster was created with. `null` leaves a limit unchanged. The submitting node
+ * has checked that the other nodes have enough memory.
  */
 export const limitChat = defineInternalCommand('limit-chat', {
   code: 68,

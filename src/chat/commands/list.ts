@@ -1,8 +1,8 @@
 import { defineQuery } from '../views/query.ts';
 
 /**
- * Lists the accounts that match `pattern`, or all if it is null. The pattern is compiled only when the list is built, so that an expensive one does
- * not block the parser.
+ * Lists the accounts that match `pattern`, or all if it is null. The pattern is compiled only when the list
+ * is built, so that an expensive one does not block the parser.
  */
 export const list = defineQuery('list', {
   syntax: '2',

@@ -9,7 +9,10 @@ import { wallTimeNow } from '../state/conversation-tables.ts';
 import { refusalText } from '../text/refusals.ts';
 import { operatorResult } from '../state/result.ts';
 
-/** Removes the account's email address. For a new address, the node emails a confirmation link instead (see `setMail`). */
+/**
+ * Removes the account's email address. For a new address, the node emails a confirmation link instead (see
+ * `setMail`).
+ */
 export const mail = defineCommand('mail', {
   code: 78,
   fields: {},
@@ -72,8 +75,8 @@ export const setMail = defineInternalCommand('set-mail', {
 });
 
 /**
- * Records that missed messages up to `upTo` were emailed, which prevents a second email. An `upTo` of 0 unsubscribes. The result is `noted` if
- * nothing changes.
+ * Records that missed messages up to `upTo` were emailed, which prevents a second email. An `upTo` of 0
+ * unsubscribes. The result is `noted` if nothing changes.
  */
 export const mailed = defineInternalCommand('mailed', {
   code: 80,

@@ -3,8 +3,8 @@ import { addLineTo } from '../rules/messages.ts';
 import { text, textInPlace } from '../schema/field.ts';
 
 /**
- * Sends a text that bots must never answer. It goes to devices only, because plain connections show no line kind, so a bot there could not
- * distinguish it from a text.
+ * Sends a text that bots must never answer. It goes to devices only, because plain connections show no line
+ * kind, so a bot there could not distinguish it from a text.
  */
 export const notice = defineCommand('notice', {
   code: 41,

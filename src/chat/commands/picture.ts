@@ -10,10 +10,15 @@ const MAX_KIB = 256;
 const MAX_BYTES = MAX_KIB * 1_024;
 /** No SVG, which can contain scripts. */
 const TYPES: readonly string[] = ['image/png', 'image/jpeg', 'image/gif', 'image/webp'];
-/** The longest side. Nodes check it, because a small file can unpack to gigabytes in every browser that shows it. */
+/**
+ * The longest side. Nodes check it, because a small file can unpack to gigabytes in every browser that shows
+ * it.
+ */
 export const MAX_PIXELS = 1_024;
 
-/** Sets or removes the account's picture. The submitting node has made sure that a majority stores the bytes. */
+/**
+ * Sets or removes the account's picture. The submitting node has made sure that a majority stores the bytes.
+ */
 export const picture = defineCommand('picture', {
   code: 90,
   fields: { file: optional(storedFile) },

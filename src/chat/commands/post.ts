@@ -30,7 +30,8 @@ export const post = defineInternalCommand('post', {
       { kind: 'setHook', hook: { ...hook, usedMs: wallTimeNow(state), busyUntilMs } },
       roomLine(room.index, bot, 'notice', text),
     ]);
-    // The cast hides the outcome `noticed` from this command's type, because the command `notice` already declares its reply text.
+    // The cast hides the outcome `noticed` from this command's type, because the command `notice` already
+    // declares its reply text.
     return withTrim(state, posted) as Decision as Decision<never>;
   },
 });

@@ -98,7 +98,10 @@ function groupByDelivery(state: ChatState, author: Readonly<Account>, ids: reado
   return { unread, inFlight, received, count };
 }
 
-/** Whether the other user of a direct conversation is online. They may then have seen a message that their device has not acknowledged yet. */
+/**
+ * Whether the other user of a direct conversation is online. They may then have seen a message that their
+ * device has not acknowledged yet.
+ */
 function isOtherSideOnline(
   state: ChatState,
   author: Readonly<Account>,

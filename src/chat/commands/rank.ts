@@ -21,7 +21,10 @@ import type { Account } from '../state/records.ts';
 const RANKS = ['operator', 'member', 'banned', 'none', 'speaker'] as const;
 type RequestedRank = (typeof RANKS)[number];
 
-/** When the rank `speaker` was added, and the error that older versions return for it. A speaker may post where only operators can. */
+/**
+ * When the rank `speaker` was added, and the error that older versions return for it. A speaker may post
+ * where only operators can.
+ */
 const SPEAKER_EXTENSION = {
   sinceVersion: 5,
   ifUnsupported: 'a rank is operator, member, banned or none, as in rank|#room|name|operator',
@@ -204,7 +207,10 @@ function ban(
   return doneInRoom(state, latestLineMs(state, room), 'banned', room.name, target.name, changes);
 }
 
-/** Withdraws an invitation, which any member may do. Or lifts a ban or a removal, which only a room operator may do. */
+/**
+ * Withdraws an invitation, which any member may do. Or lifts a ban or a removal, which only a room operator
+ * may do.
+ */
 function clearMembership(
   caller: ReadonlyAccount,
   room: Readonly<Room>,

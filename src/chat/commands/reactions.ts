@@ -8,7 +8,10 @@ const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 const LINES_PER_TURN = 10;
 const MAX_SCANNED = 1_000;
 
-/** Lists the reactions to a range of messages in a conversation. Without a range, it lists those to the newest messages. */
+/**
+ * Lists the reactions to a range of messages in a conversation. Without a range, it lists those to the newest
+ * messages.
+ */
 export const reactions = defineQuery('reactions', {
   syntax: 'reactions|with',
   parse(rest) {

@@ -15,7 +15,10 @@ export const read = defineCommand('read', {
   fields: {
     conversation: text,
     message,
-    /** Whether the user has opened the conversation. If not, the device may only be repeating a mark from before an `unread`. */
+    /**
+     * Whether the user has opened the conversation. If not, the device may only be repeating a mark from
+     * before an `unread`.
+     */
     seen: addedWithDefault(false, flag),
   },
   sender: 'account',
@@ -50,7 +53,10 @@ export const read = defineCommand('read', {
   replies: { read: 'you have read {subject} up to message {id}' },
 });
 
-/** Marks other users' messages from this one on as unread, on all devices, until the user opens the conversation or reads further. */
+/**
+ * Marks other users' messages from this one on as unread, on all devices, until the user opens the
+ * conversation or reads further.
+ */
 export const unread = defineCommand('unread', {
   code: 73,
   fields: { message },

@@ -7,7 +7,10 @@ import type { ChatState } from '../state/chat-state.ts';
 import type { Invitation } from '../state/people.ts';
 import { nameFault } from '../text/visible-text.ts';
 
-/** Creates an account with an invitation. If registration is open, a valid code is not needed, but is still used up. */
+/**
+ * Creates an account with an invitation. If registration is open, a valid code is not needed, but is still
+ * used up.
+ */
 export const register = defineCommand('register', {
   code: 28,
   /** `invitation` is a digest of the invitation's code. */

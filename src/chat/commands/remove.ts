@@ -5,7 +5,10 @@ import type { ChatState } from '../state/chat-state.ts';
 import type { Room } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
 
-/** Removes a member from a room, for a room operator. The member is then `barred`, and can only come back by invitation. */
+/**
+ * Removes a member from a room, for a room operator. The member is then `barred`, and can only come back by
+ * invitation.
+ */
 export const remove = defineCommand('remove', {
   code: 14,
   fields: { room: text, name: text },

@@ -11,7 +11,10 @@ import { FLAG } from '../state/messages/message-codec.ts';
 import { sendDirect } from './send.ts';
 import { findVisibleMessage } from './visible-message.ts';
 
-/** Replies to a message in its conversation. The message may be deleted, as the sender may not have seen the deletion yet. */
+/**
+ * Replies to a message in its conversation. The message may be deleted, as the sender may not have seen the
+ * deletion yet.
+ */
 export const reply = defineCommand('reply', {
   code: 40,
   fields: { message, text: textInPlace },
@@ -32,8 +35,8 @@ export const reply = defineCommand('reply', {
 });
 
 /**
- * Sends a reply that is shown only in its thread. In direct messages it is an ordinary reply, because users find such replies through Activity, which
- * does not cover direct messages.
+ * Sends a reply that is shown only in its thread. In direct messages it is an ordinary reply, because users
+ * find such replies through Activity, which does not cover direct messages.
  */
 export const comment = defineCommand('comment', {
   code: 86,

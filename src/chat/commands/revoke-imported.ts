@@ -17,8 +17,8 @@ export const MAX_REVOKED = 100;
 const OPERATOR = { index: accountIndex(0), name: 'an operator' };
 
 /**
- * Revokes rights in an imported room that a newer export no longer grants. It never grants a right, so it is safe to repeat. The result names the
- * accounts that it changed.
+ * Revokes rights in an imported room that a newer export no longer grants. It never grants a right, so it is
+ * safe to repeat. The result names the accounts that it changed.
  */
 export const revokeImported = defineInternalCommand('revoke-imported', {
   code: 92,
@@ -41,8 +41,8 @@ export const revokeImported = defineInternalCommand('revoke-imported', {
     const room = index === undefined ? undefined : state.conversations.table.get(index);
     if (room?.kind !== 'room' || room.groupAccounts !== null || isBeingImported(room)) return UNCHANGED;
     const maxRanks = new Map(members.slice(0, MAX_REVOKED).map((it) => [it.account, it.rank]));
-    // Skips webhook bots, and users who were invited here. Invitations to an open room do not count, because people without access can invite each
-    // other.
+    // Skips webhook bots, and users who were invited here. Invitations to an open room do not count, because
+    // people without access can invite each other.
     for (const member of maxRanks.keys())
       if (
         state.hooks.has(member) ||
@@ -113,7 +113,10 @@ function ownerAfter(
   );
 }
 
-/** The changes that lower a member's rank to speaker, if `maySpeak`, or to plain member. Empty if the rank is not higher than that. */
+/**
+ * The changes that lower a member's rank to speaker, if `maySpeak`, or to plain member. Empty if the rank is
+ * not higher than that.
+ */
 function demotion(
   room: Readonly<Room>,
   { index, name }: { readonly index: AccountIndex; readonly name: string },

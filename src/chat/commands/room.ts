@@ -192,7 +192,10 @@ function valueError(setting: Exclude<Setting, 'display'>, to: string): string | 
 
 type ReadonlyAccount = Readonly<Account>;
 
-/** Applies a setting. `eventText` follows the user's name in the room's event line. If it is empty, nothing changes. The changes in `before` are applied first. */
+/**
+ * Applies a setting. `eventText` follows the user's name in the room's event line. If it is empty, nothing
+ * changes. The changes in `before` are applied first.
+ */
 function applySetting(
   state: ChatState,
   caller: ReadonlyAccount,
@@ -258,7 +261,9 @@ function setDisplayName(
   );
 }
 
-/** Sets who may join. Messages from the time when the room needed an invitation stay hidden from new members. */
+/**
+ * Sets who may join. Messages from the time when the room needed an invitation stay hidden from new members.
+ */
 function setEntry(
   state: ChatState,
   caller: ReadonlyAccount,

@@ -14,7 +14,10 @@ const LINES_PER_TURN = 1_000;
 const MAX_SCANNED = 100_000;
 const MAX_FOUND = 50;
 
-/** Finds lines that contain all the words. It can filter by sender, time range, file and conversation, and continues below the message `below`. */
+/**
+ * Finds lines that contain all the words. It can filter by sender, time range, file and conversation, and
+ * continues below the message `below`.
+ */
 export const search = defineQuery('search', {
   syntax: 'search|words',
   parse(rest) {
@@ -50,7 +53,8 @@ export const search = defineQuery('search', {
     for (let scanned = 0; scanned < MAX_SCANNED; scanned += LINES_PER_TURN) {
       // A cursor of 0 means that no older lines are left.
       if (next === 0 || found.length >= MAX_FOUND) break;
-      // The shortlist holds the candidate lines for a range of message IDs. It is rebuilt when the search has passed that range.
+      // The shortlist holds the candidate lines for a range of message IDs. It is rebuilt when the search has
+      // passed that range.
       if (shortlist === undefined || next <= shortlist.downTo)
         shortlist = yield* asker.views.shortlist(asker.account, { ...query, below: next });
       const step = asker.views.search(asker.account, { ...query, below: next, shortlist }, LINES_PER_TURN);

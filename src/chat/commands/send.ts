@@ -60,7 +60,10 @@ export const send = defineCommand('send', {
   replies: { said: 'sent to {subject}' },
 });
 
-/** Sends to a user or a room. The clock of the sender's node is updated first, so that it already affects this line's time. */
+/**
+ * Sends to a user or a room. The clock of the sender's node is updated first, so that it already affects this
+ * line's time.
+ */
 function sendToUserOrRoom(
   state: ChatState,
   sender: Readonly<Account>,
@@ -148,10 +151,16 @@ export function sendDirect(
   };
 }
 
-/** A node's clock offset is updated only if it differs by more than this, because a command may have waited that long. */
+/**
+ * A node's clock offset is updated only if it differs by more than this, because a command may have waited
+ * that long.
+ */
 const CLOCK_TOLERANCE_MS = 5_000;
 
-/** Returns the change that updates a node's offset between wall-clock and cluster time, or null if the stored offset is close enough. */
+/**
+ * Returns the change that updates a node's offset between wall-clock and cluster time, or null if the stored
+ * offset is close enough.
+ */
 export function clockChange(
   { conversations, atMs }: ChatState,
   node: ConnectionRef['node'],

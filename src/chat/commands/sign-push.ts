@@ -2,7 +2,10 @@ import { defineInternalCommand } from '../rules/command.ts';
 import { text } from '../schema/field.ts';
 import { PUSH_KEY } from '../state/settings-and-hooks.ts';
 
-/** Stores the key with which all nodes sign requests to push services. An existing key is never replaced, because browsers' subscriptions are tied to it. */
+/**
+ * Stores the key with which all nodes sign requests to push services. An existing key is never replaced,
+ * because browsers' subscriptions are tied to it.
+ */
 export const signPush = defineInternalCommand('sign-push', {
   code: 66,
   fields: { key: text },

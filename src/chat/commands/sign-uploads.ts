@@ -3,8 +3,8 @@ import { text } from '../schema/field.ts';
 import { UPLOAD_KEY } from '../state/message-metadata.ts';
 
 /**
- * Stores the key with which nodes sign and verify upload tickets, the tokens that authorize an upload. A node generates it, and an existing key is
- * never replaced.
+ * Stores the key with which nodes sign and verify upload tickets, the tokens that authorize an upload. A node
+ * generates it, and an existing key is never replaced.
  */
 export const signUploads = defineInternalCommand('sign-uploads', {
   code: 55,

@@ -52,7 +52,8 @@ export const ssoLogin = defineCommand('vouch', {
     const { people, accounts } = state;
     const currentAccount = source.login === null ? undefined : accounts.get(source.login);
     const [linked] = people.bySsoIdentity.of(identity.company);
-    // The caller is already logged in. Refuses if the account has another identity, or the identity belongs to another account.
+    // The caller is already logged in. Refuses if the account has another identity, or the identity belongs
+    // to another account.
     if (currentAccount !== undefined) {
       const person = people.personOf(currentAccount.index);
       if (linked === undefined ? person.ssoIdentity !== '' : linked.account !== currentAccount.index)
@@ -84,7 +85,10 @@ export const ssoLogin = defineCommand('vouch', {
   bindsConnectionTo: 'login',
 });
 
-/** Finds the account to which an operator gave this address. It must be the only such account without a linked identity. */
+/**
+ * Finds the account to which an operator gave this address. It must be the only such account without a linked
+ * identity.
+ */
 function personByMail({ people }: ChatState, mail: string): Person | undefined {
   const owners = mail === '' ? [] : people.byMail.of(mailKey(mail));
   const [only, ...others] = owners.filter(

@@ -116,7 +116,10 @@ function addMembers(
   return doneInRoom(state, latestMs, 'talking', name, '', changes);
 }
 
-/** Builds a name like `#ann-ben-zoe~17`: as many user names as fit, and the room's index. It is unique, because users cannot put `~` in a room name. */
+/**
+ * Builds a name like `#ann-ben-zoe~17`: as many user names as fit, and the room's index. It is unique,
+ * because users cannot put `~` in a room name.
+ */
 export function groupName(people: readonly string[], index: Room['index']): string {
   const maxLength = MAX_CHARACTERS - `~${index}`.length;
   let joined = '';

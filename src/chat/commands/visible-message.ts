@@ -16,7 +16,10 @@ export interface VisibleMessage {
   readonly isDeleted: boolean;
 }
 
-/** Looks up a message that the account can see, whoever wrote it, or returns a refusal. Used from version 4 of the rules on. */
+/**
+ * Looks up a message that the account can see, whoever wrote it, or returns a refusal. Used from version 4 of
+ * the rules on.
+ */
 export function findVisibleMessage(
   state: ChatState,
   caller: Readonly<Account>,
@@ -34,8 +37,8 @@ export function findVisibleMessage(
 }
 
 /**
- * Looks up a message that the account may react to or pin. Unlike `findVisibleMessage`, it refuses a deleted message, and a direct message if the other user
- * has blocked the account.
+ * Looks up a message that the account may react to or pin. Unlike `findVisibleMessage`, it refuses a deleted
+ * message, and a direct message if the other user has blocked the account.
  */
 export function findReactableMessage(
   state: ChatState,

@@ -9,8 +9,8 @@ import type { Account } from '../state/records.ts';
 import { WELCOME, welcomeRooms } from '../state/settings-and-hooks.ts';
 
 /**
- * Joins a new account to the welcome rooms. Interactive clients send this after creating an account, and bots do not. Rooms that are full or need an
- * invitation are skipped, and missing ones are created.
+ * Joins a new account to the welcome rooms. Interactive clients send this after creating an account, and bots
+ * do not. Rooms that are full or need an invitation are skipped, and missing ones are created.
  */
 export const welcome = defineCommand('welcome', {
   code: 54,
@@ -63,8 +63,8 @@ export const welcome = defineCommand('welcome', {
 type ReadonlyAccount = Readonly<Account>;
 
 /**
- * Whether a missing welcome room may be created. Without configured welcome rooms, only a cluster with no rooms gets one. `pendingRooms` counts the rooms
- * that this command already creates.
+ * Whether a missing welcome room may be created. Without configured welcome rooms, only a cluster with no
+ * rooms gets one. `pendingRooms` counts the rooms that this command already creates.
  */
 function mayCreate(state: ChatState, caller: ReadonlyAccount, name: string, pendingRooms: number): boolean {
   const { conversations, settings } = state;

@@ -4,7 +4,10 @@ import { withAccount, oneOfWords, defineOperatorCommand } from './operator-comma
 import { UNREAD_MAIL, unreadOf } from './unread-mail.ts';
 import { operatorResult } from '../state/result.ts';
 
-/** Deletes a batch of an account's undelivered direct messages, either those to it (`kept`) or those from it (`sent`). */
+/**
+ * Deletes a batch of an account's undelivered direct messages, either those to it (`kept`) or those from it
+ * (`sent`).
+ */
 export const clear = defineOperatorCommand('clear', {
   fields: { name: text, mail: word(...UNREAD_MAIL) },
   decide: withAccount((state, account, { mail: which }) => {

@@ -5,7 +5,10 @@ import { isBeingImported } from '../state/conversation.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
 import { toOperatorOutcome, defineOperatorCommand, requiredText } from './operator-command.ts';
 
-/** Creates a webhook in any room, or replaces the secret code in an existing webhook's URL. `key` is the digest of that code. */
+/**
+ * Creates a webhook in any room, or replaces the secret code in an existing webhook's URL. `key` is the
+ * digest of that code.
+ */
 export const hook = defineOperatorCommand('hook', {
   sinceVersion: 4,
   fields: { room: text, name: text, key: digest },

@@ -40,7 +40,10 @@ export function createInvitation(
   };
 }
 
-/** Creates an invitation to sign up, and drops those that are used up or expired. `key` is the digest of its secret code. */
+/**
+ * Creates an invitation to sign up, and drops those that are used up or expired. `key` is the digest of its
+ * secret code.
+ */
 export const invite = defineOperatorCommand('invite', {
   fields,
   decide: createInvitation,
@@ -77,5 +80,7 @@ export const invite = defineOperatorCommand('invite', {
   },
 });
 
-/** How many accounts an invitation can create. Each of the email addresses in `to` can create at least one. */
+/**
+ * How many accounts an invitation can create. Each of the email addresses in `to` can create at least one.
+ */
 const accountsFor = (uses: number, to = ''): number => Math.max(uses, addressesIn(to).length);

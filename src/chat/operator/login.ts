@@ -30,7 +30,10 @@ const issuerParameter: Parameter<string> = {
 const providerName = ({ issuer, name }: { readonly issuer: string; readonly name: string }): string =>
   name.trim() || (/^https:\/\/([^/:]+)/.exec(issuer)?.[1] ?? '');
 
-/** Turns single sign-on on or off. The client secret is stored in the replicated state, like the secrets for push notifications. */
+/**
+ * Turns single sign-on on or off. The client secret is stored in the replicated state, like the secrets for
+ * push notifications.
+ */
 export const login = defineOperatorCommand('login', {
   sinceVersion: 5,
   fields: {

@@ -50,7 +50,10 @@ export const optionalText = (description: string): Parameter<string> => ({
 });
 /** A required text. */
 export const requiredText = (description: string): Parameter<string> => ({ type: 'note', description });
-/** A secret for another service. `conclave people` reads it from a file, because other users can see command lines. */
+/**
+ * A secret for another service. `conclave people` reads it from a file, because other users can see command
+ * lines.
+ */
 export const secretInFile = (description: string): Parameter<string> => ({
   type: 'secret',
   defaultValue: '',

@@ -11,7 +11,10 @@ const servicesParameter: Parameter<string> = {
   description: "up to ten, such as 'push.example.org:443'; '' for none",
 };
 
-/** Sets the push services that nodes may contact besides those of the browser makers. These services may have private addresses. */
+/**
+ * Sets the push services that nodes may contact besides those of the browser makers. These services may have
+ * private addresses.
+ */
 export const pushServices = defineOperatorCommand('push-services', {
   sinceVersion: 4,
   fields: { services: text },

@@ -9,7 +9,10 @@ import {
   passwordDays,
 } from './operator-command.ts';
 
-/** Replaces an account's password with a one-time password that is valid for `forMs`, and ends the account's logins. */
+/**
+ * Replaces an account's password with a one-time password that is valid for `forMs`, and ends the account's
+ * logins.
+ */
 export const reset = defineOperatorCommand('reset', {
   fields: { name: text, passwordHash: text, forMs: whole },
   decide: withAccount((state, account, { passwordHash, forMs }) => {

@@ -27,8 +27,8 @@ export const sharedSettingChange = ({
     : { kind: 'setSetting', setting: { name: SHARED + name, value } };
 
 /**
- * Stores settings that all nodes share, and deletes those without a value. The rules do not interpret them. `transport/http/admin/settings-routes.ts`
- * validates them.
+ * Stores settings that all nodes share, and deletes those without a value. The rules do not interpret them.
+ * `transport/http/admin/settings-routes.ts` validates them.
  */
 export const settings = defineOperatorCommand('settings', {
   sinceVersion: VERSION_WITH_SHARED_SETTINGS,
@@ -36,7 +36,8 @@ export const settings = defineOperatorCommand('settings', {
   decide(state, { values }) {
     const updated = new Map(sharedSettings(state));
     const isInitialCopy = values.some(({ name }) => name === MOVED_FROM);
-    // The initial values are copied from one node's file. A late or repeated copy must not overwrite what an operator has changed since.
+    // The initial values are copied from one node's file. A late or repeated copy must not overwrite what an
+    // operator has changed since.
     if (isInitialCopy && updated.has(MOVED_FROM)) return changeNothing(operatorResult('', 0));
     for (const { name, value } of values)
       if (value === null) updated.delete(name);

@@ -5,7 +5,10 @@ import type { ChatState } from '../state/chat-state.ts';
 import type { Account } from '../state/records.ts';
 import type { MailboxEntry } from '../state/changes/mailbox.ts';
 
-/** Selects an account's undelivered direct messages: those in its mailbox (`kept`), or those that it sent to others (`sent`). */
+/**
+ * Selects an account's undelivered direct messages: those in its mailbox (`kept`), or those that it sent to
+ * others (`sent`).
+ */
 export const UNREAD_MAIL = ['kept', 'sent'] as const;
 export type UnreadMail = (typeof UNREAD_MAIL)[number];
 
@@ -36,7 +39,9 @@ export function unreadOf(
   return mail.slice(0, max);
 }
 
-/** Adds the account's undelivered messages in this conversation to `into`. Returns how many lines it scanned. */
+/**
+ * Adds the account's undelivered messages in this conversation to `into`. Returns how many lines it scanned.
+ */
 function collectUnreadSent(
   state: ChatState,
   { index: sender }: Readonly<Account>,
@@ -59,7 +64,8 @@ function collectUnreadSent(
     for (const id of ids) {
       below = id;
       scanned += 1;
-      // Older messages are not counted per sender. `remaining` may never reach 0, because counted messages may have been removed since.
+      // Older messages are not counted per sender. `remaining` may never reach 0, because counted messages
+      // may have been removed since.
       if (id < people.countedFrom) return scanned;
       if (!messages.isWaiting(id)) continue;
       // A message in the recipient's mailbox is from this sender, which saves reading it. Other messages are

@@ -31,8 +31,8 @@ export interface FramerOptions {
 }
 
 /**
- * Splits a pipe connection's bytes into lines, including lines that end with a pause. Call `next` until it returns null. Unread bytes are buffered,
- * so that a slow reader can pause the socket.
+ * Splits a pipe connection's bytes into lines, including lines that end with a pause. Call `next` until it
+ * returns null. Unread bytes are buffered, so that a slow reader can pause the socket.
  */
 export class LineFramer {
   readonly #options: FramerOptions;
@@ -99,8 +99,8 @@ export class LineFramer {
   }
 
   /**
-   * Returns the next complete line, or null. A pause is measured from the call that consumed the last byte, because the socket is not read while
-   * bytes are buffered.
+   * Returns the next complete line, or null. A pause is measured from the call that consumed the last byte,
+   * because the socket is not read while bytes are buffered.
    * @param silentUntilMs every byte that arrived before this time has been passed to `push`.
    */
   next(nowMs: number, silentUntilMs: number): FramedLine | null {
@@ -119,7 +119,10 @@ export class LineFramer {
     return pauseEndsAtMs !== null && silentUntilMs >= pauseEndsAtMs ? this.#flushPartialLine('pause') : null;
   }
 
-  /** The fast path: decodes all whole lines of a chunk at once. They must be ASCII, so that each character is one byte. */
+  /**
+   * The fast path: decodes all whole lines of a chunk at once. They must be ASCII, so that each character is
+   * one byte.
+   */
   #decodeAsciiLines(chunk: Uint8Array): boolean {
     if (this.#nonAsciiBytes > 0 || this.#splitter.isInLine) return false;
     const endsWithNewline = chunk[chunk.length - 1] === NEWLINE;

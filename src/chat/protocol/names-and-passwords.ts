@@ -8,7 +8,10 @@ import { foldForSearch } from '../text/search-terms.ts';
 import { quoteInput } from '../text/visible-text.ts';
 import { refusalText } from '../text/refusals.ts';
 
-/** Names that only operators can assign, because they sound official. They are in the form that `skeleton` returns. */
+/**
+ * Names that only operators can assign, because they sound official. They are in the form that `skeleton`
+ * returns.
+ */
 const RESERVED: ReadonlySet<string> = new Set([
   'all',
   'everybody',
@@ -23,8 +26,8 @@ const RESERVED: ReadonlySet<string> = new Set([
   'system',
 ]);
 /**
- * Names of IRC services, besides those that end in `serv`, such as `NickServ`. Many IRC clients send them the user's password automatically, so an
- * account with such a name could collect passwords.
+ * Names of IRC services, besides those that end in `serv`, such as `NickServ`. Many IRC clients send them the
+ * user's password automatically, so an account with such a name could collect passwords.
  */
 const SERVICES: ReadonlySet<string> = new Set(['alis', 'chanfix', 'global', 'nickop', 'q', 'services', 'x']);
 /** Words that are reserved anywhere in a name, as in `conclave-admin2`. */
@@ -34,16 +37,23 @@ const RESERVED_PARTS: ReadonlySet<string> = new Set(
   ),
 );
 
-/** Treats `i` and `l` as one letter. That is safe for the reserved words, because no other name resembles them. */
+/**
+ * Treats `i` and `l` as one letter. That is safe for the reserved words, because no other name resembles
+ * them.
+ */
 function mergeIAndL(word: string): string {
   return word.replaceAll('i', 'l');
 }
 
-/** Official-sounding words in other languages, for display names. They are in the form that `folded` returns. */
+/**
+ * Official-sounding words in other languages, for display names. They are in the form that `folded` returns.
+ */
 const RESERVED_NON_LATIN =
   /(?<!\p{L})(?:админ|администратор|модератор|оператор|адміністратор|διαχειριστης)(?!\p{L})|管理[员員者]|관리자|운영자/u;
 
-/** Homoglyphs. Each letter of the first string looks like the Latin letter at the same index of the second. */
+/**
+ * Homoglyphs. Each letter of the first string looks like the Latin letter at the same index of the second.
+ */
 const HOMOGLYPHS: readonly (readonly [letters: string, latin: string])[] = [
   ['АВЕЅІЈКМНОРСТУХҮԚԜаеѕіјорсухүһԁԛԝѵӏ', 'ABESIJKMHOPCTYXYQWaesijopcyxyhdqwvl'],
   ['ΑΒΕΖΗΙΚΜΝΟΡΤΥΧϹϺαικνορυχγϲϳ', 'ABEZHIKMNOPTYXCMaikvopuxycj'],
@@ -65,10 +75,16 @@ function toLatin(name: string): string {
   return Array.from(plain, (letter) => LATIN.get(letter) ?? letter).join('');
 }
 
-/** Returns a key that is equal for confusable names, such as `mal`, `maI` and `ma1`. The case of other letters is ignored. */
+/**
+ * Returns a key that is equal for confusable names, such as `mal`, `maI` and `ma1`. The case of other letters
+ * is ignored.
+ */
 export const skeleton = (name: string): string => normalizeConfusables(toLatin(name), 'l');
 
-/** Replaces look-alike ASCII characters with one form each. `digitOneAs` is the letter that the digit 1 is read as. */
+/**
+ * Replaces look-alike ASCII characters with one form each. `digitOneAs` is the letter that the digit 1 is
+ * read as.
+ */
 const normalizeConfusables = (name: string, digitOneAs: 'l' | 'i'): string => {
   const normalized = name
     .replaceAll('1', digitOneAs)
@@ -111,7 +127,10 @@ export const isService = (name: string): boolean => SERVICES.has(name.toLowerCas
  */
 export const endsInServ = (name: string): boolean => name.toLowerCase().endsWith('serv');
 
-/** A compiled pattern of this size takes well under a millisecond per name, and no hand-typed pattern is larger. */
+/**
+ * A compiled pattern of this size takes well under a millisecond per name, and no hand-typed pattern is
+ * larger.
+ */
 const MAX_INSTRUCTIONS = 1000;
 
 /** A regular expression over whole names. */
@@ -125,7 +144,10 @@ type PatternResult =
   | { readonly kind: 'pattern'; readonly pattern: NamePattern }
   | { readonly kind: 'refused'; readonly why: string };
 
-/** Compiles a pattern for the linear-time engine RE2. Takes milliseconds at worst, so do not call it while parsing lines. */
+/**
+ * Compiles a pattern for the linear-time engine RE2. Takes milliseconds at worst, so do not call it while
+ * parsing lines.
+ */
 export const compilePattern = (source: string): PatternResult => {
   let compiled: RE2JS;
   try {
@@ -158,7 +180,9 @@ const SEQUENCES = [
   'password',
 ];
 
-/** Returns why a new password is easy to guess, as a text for the user, or null. `name` is the account's name. */
+/**
+ * Returns why a new password is easy to guess, as a text for the user, or null. `name` is the account's name.
+ */
 export const passwordFault = (password: string, name: string): string | null => {
   const lower = password.toLowerCase();
   if (password.length < MIN_CHARACTERS) return refusalText('password-short', { limit: MIN_CHARACTERS });
@@ -169,5 +193,7 @@ export const passwordFault = (password: string, name: string): string | null => 
     : null;
 };
 
-/** Strips trailing digits, because many passwords are the name followed by a number, like the account's ID. */
+/**
+ * Strips trailing digits, because many passwords are the name followed by a number, like the account's ID.
+ */
 const withoutNumber = (text: string): string => text.replace(/(?<!\d)\d+$/, '');

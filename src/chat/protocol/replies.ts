@@ -45,7 +45,10 @@ export interface Reply {
   readonly before: readonly string[];
   /** The last line, and usually the only one. */
   readonly text: string;
-  /** Machine-readable data. It is a separate line if the request had a tag, such as `#7|`, and is omitted otherwise. */
+  /**
+   * Machine-readable data. It is a separate line if the request had a tag, such as `#7|`, and is omitted
+   * otherwise.
+   */
   readonly facts: SentDetails | RoomDetails | null;
 }
 
@@ -75,8 +78,8 @@ export type ShortResult = Exclude<ChatResult, { readonly kind: 'collected' }>;
 type CustomTextKind = 'sent' | 'done' | 'refused';
 
 /**
- * The reply texts of part 1 of the protocol, which never change. They are kept together because several commands share most of them. A text may have
- * placeholders for the fields of its result.
+ * The reply texts of part 1 of the protocol, which never change. They are kept together because several
+ * commands share most of them. A text may have placeholders for the fields of its result.
  */
 const REPLIES: Readonly<Record<Exclude<ShortResult['kind'], CustomTextKind>, readonly [ReplyCode, string]>> =
   {
@@ -196,8 +199,8 @@ const OUTCOME_TEXTS: ReadonlyMap<string, string> = new Map(
 );
 
 /**
- * Builds the reply to a command of version 2 of the rules or later. It is in brackets, so no message can imitate it. A message begins with a name,
- * and names have no brackets.
+ * Builds the reply to a command of version 2 of the rules or later. It is in brackets, so no message can
+ * imitate it. A message begins with a name, and names have no brackets.
  */
 export function conversationReply(result: Done | Refused): Reply {
   if (result.kind === 'refused') {
@@ -237,7 +240,9 @@ const nothingDoneAs = (code: ReplyCode, why: string): Reply => oneLine(code, REA
 
 const SINGLE_LINE = /^[^\n]*$/;
 
-/** Formats a pushed message for a person: `mason: hello`. Every line of a multi-line message gets the prefix. */
+/**
+ * Formats a pushed message for a person: `mason: hello`. Every line of a multi-line message gets the prefix.
+ */
 export const pushLine = ({ from, text }: Message): string =>
   SINGLE_LINE.test(text)
     ? `${from}: ${safeLine(text)}\n`
@@ -251,7 +256,10 @@ const prefixedLines = (prefix: string, text: string): readonly string[] =>
 export const clientPushLine = (message: Message): string =>
   `@${message.id}|${message.from}|${new Date(message.wallTimeMs).toISOString()}|${safeLine(message.text)}\n`;
 
-/** Formats a reply for the wire, with newlines. Every line of a tagged reply carries the tag, and the last one the code. */
+/**
+ * Formats a reply for the wire, with newlines. Every line of a tagged reply carries the tag, and the last one
+ * the code.
+ */
 export const formatReply = (tag: string | null, reply: Reply): string => {
   if (tag === null) {
     return reply.before.length === 0 ? `${reply.text}\n` : `${reply.before.join('\n')}\n${reply.text}\n`;
@@ -264,7 +272,10 @@ export const formatReply = (tag: string | null, reply: Reply): string => {
 /** A line of a tagged reply. The code `+` means that more lines follow. */
 const taggedLine = (tag: string, code: ReplyCode | '+', text: string): string => `#${tag}|${code}|${text}\n`;
 
-/** Formats the reply to an untagged `hello` or `queue` as a notice, a line that begins with `!`, because a program reads the connection. */
+/**
+ * Formats the reply to an untagged `hello` or `queue` as a notice, a line that begins with `!`, because a
+ * program reads the connection.
+ */
 export const formatAsNotice = (name: 'hello' | 'queue', { code, text }: Reply): string =>
   `!${name}|${code}|${text}\n`;
 
@@ -274,15 +285,19 @@ const detailsText = (facts: SentDetails | RoomDetails): string =>
     : `id=${facts.id};at=${new Date(facts.wallTimeMs).toISOString()};state=${facts.state}`;
 
 /**
- * An answer that is produced incrementally, in steps of about a millisecond at most. It yields chunks of text, which are empty while it only scans.
- * It returns the last chunk, or a complete `Reply` if nothing was written.
+ * An answer that is produced incrementally, in steps of about a millisecond at most. It yields chunks of
+ * text, which are empty while it only scans. It returns the last chunk, or a complete `Reply` if nothing was
+ * written.
  */
 export type Pieces = Iterator<string, string | Reply>;
 
 /** The size of one chunk of an answer, which is less than a millisecond's work. */
 export const PIECE_CHARACTERS = 16_384;
 
-/** Formats lines as a reply in chunks, and returns the last chunk. Every line of a tagged reply carries the tag, and the last one the code `ok`. */
+/**
+ * Formats lines as a reply in chunks, and returns the last chunk. Every line of a tagged reply carries the
+ * tag, and the last one the code `ok`.
+ */
 export function* textOf(tag: string | null, lines: Iterable<string>): Generator<string, string> {
   const formatLine = (line: string, code: 'ok' | '+'): string =>
     tag === null ? `${line}\n` : taggedLine(tag, code, line);
@@ -312,7 +327,8 @@ const REASONS: Readonly<Record<LogoutReason, string>> = {
 
 /**
  * The human-readable logout notice.
- * @param app the name of the app password that the connection logged in with. A password change ends such logins too.
+ * @param app the name of the app password that the connection logged in with. A password change ends such
+ *   logins too.
  */
 export const loggedOutNotice = (because: LogoutReason, app = ''): string =>
   `You have been logged out: ${because === 'password' && app !== '' ? `the password for ${app} has ended` : REASONS[because]}\n`;
@@ -322,12 +338,18 @@ export const clientLoggedOutNotice = (because: LogoutReason): string => `!logged
 
 export const REPLACED_NOTICE = '!replaced|\n';
 export const SHUTDOWN_NOTICE = '!shutdown|\n';
-/** The current addresses of the nodes, for clients with outdated ones: `!nodes|n1 127.0.0.1:6666,n4 127.0.0.1:6671`. */
+/**
+ * The current addresses of the nodes, for clients with outdated ones:
+ * `!nodes|n1 127.0.0.1:6666,n4 127.0.0.1:6671`.
+ */
 export const nodesNotice = (nodes: readonly { readonly id: string; readonly client: string }[]): string =>
   `!nodes|${nodes.map(({ id, client }) => `${id} ${client}`).join(',')}\n`;
 export const leaderNotice = (leader: NodeId): string => `!leader|${leader}\n`;
 
-/** Sent to a client that waits for a password check. It has the position in the queue, from 1, and the estimated wait in seconds. */
+/**
+ * Sent to a client that waits for a password check. It has the position in the queue, from 1, and the
+ * estimated wait in seconds.
+ */
 export const queuePositionNotice = (position: number, seconds: number): string =>
   `!place|${position}|${seconds}\n`;
 
@@ -336,12 +358,18 @@ export const gapNotice = (after: number, upTo: number): string => `!gap|${after}
 /** Reports the retention limits of conversations to a device. */
 export const historyNotice = ({ historyDays, historyLines }: ConversationLimits): string =>
   `!history|days=${historyDays};lines=${historyLines}\n`;
-/** Reports the version of the rules and the Activity marks to a device, from version 6 on. Sent at login, and when it may have missed a change. */
+/**
+ * Reports the version of the rules and the Activity marks to a device, from version 6 on. Sent at login, and
+ * when it may have missed a change.
+ */
 export const statusNotices = (account: AccountIndex, views: ConversationViews): string =>
   views.rules < VERSION_WITH_COMMENTS
     ? ''
     : `!rules|${views.rules}\n${activityMarksNotice(views.activityMarks(account))}`;
-/** Reports to a device what its account has read in Activity (the list of mentions and replies), and which threads it has muted. */
+/**
+ * Reports to a device what its account has read in Activity (the list of mentions and replies), and which
+ * threads it has muted.
+ */
 export const activityMarksNotice = ({ readUpTo, opened, muted }: ActivityMarks): string =>
   `!activity-marks|${readUpTo}|${opened.join()}|${muted.join()}\n`;
 /** Reports to a device that its list of conversations may have changed, and should be fetched again. */

@@ -28,11 +28,16 @@ export type Request =
   | { readonly kind: 'help' }
   /** The client opts in to having its password checks queued, and is then sent its position in the queue. */
   | { readonly kind: 'queue' }
-  /** Flow control. A device accepts this many more lines. With `all`, no lines are skipped, however far behind it is. */
+  /**
+   * Flow control. A device accepts this many more lines. With `all`, no lines are skipped, however far behind
+   * it is.
+   */
   | { readonly kind: 'credit'; readonly lines: number; readonly all: boolean }
   /** Requests that lines include their flags. */
   | { readonly kind: 'flags' }
-  /** Logs in on a device that the node manages for the account, because IRC clients cannot store a client ID. */
+  /**
+   * Logs in on a device that the node manages for the account, because IRC clients cannot store a client ID.
+   */
   | {
       readonly kind: 'attach';
       readonly id: string;
@@ -40,7 +45,10 @@ export type Request =
       readonly device: string;
       readonly password: string | null;
     }
-  /** A malformed request. `why` is the error for the user. `asked` marks a failed `hello`, whose reply is formatted as a notice. */
+  /**
+   * A malformed request. `why` is the error for the user. `asked` marks a failed `hello`, whose reply is
+   * formatted as a notice.
+   */
   | {
       readonly kind: 'invalid';
       readonly why: string;
@@ -100,7 +108,10 @@ const PARSERS: ReadonlyMap<string, Parser> = new Map([
   }),
 ]);
 
-/** Parses a line into its optional tag and its request. Never throws, but returns an `invalid` request instead. */
+/**
+ * Parses a line into its optional tag and its request. Never throws, but returns an `invalid` request
+ * instead.
+ */
 export const parseLine = (rawLine: string, limits: ParseLimits): ParsedLine => {
   const line = rawLine.startsWith(BYTE_ORDER_MARK) ? rawLine.slice(1) : rawLine;
   if (!line.startsWith('#')) return { tag: null, command: line, request: parseCommand(line, limits) };
@@ -113,14 +124,19 @@ export const parseLine = (rawLine: string, limits: ParseLimits): ParsedLine => {
   return { tag, command, request: parseCommand(command, limits) };
 };
 
-/** The result for a line that could not be decoded. Its first bytes are known, so that the error can carry its tag. */
+/**
+ * The result for a line that could not be decoded. Its first bytes are known, so that the error can carry its
+ * tag.
+ */
 export const unreadableLine = (head: string, why: string): ParsedLine => ({
   tag: tagOf(head),
   command: '',
   request: invalid(why),
 });
 
-/** Parses a client's tag as a request number, which is a plain decimal integer from 1. Returns null otherwise. */
+/**
+ * Parses a client's tag as a request number, which is a plain decimal integer from 1. Returns null otherwise.
+ */
 export const commandNumber = (tag: string): number | null => {
   if (!WHOLE_NUMBER.test(tag)) return null;
   const number = Number(tag);
@@ -201,7 +217,10 @@ const MIN_COLUMN_WIDTH = 20;
 /** Caches the `help` reply per version of the rules. */
 const helpCache = new Map<number, Reply>();
 
-/** Returns the `help` reply for a version of the rules. None of its lines looks like a message, which begins with a name and a colon. */
+/**
+ * Returns the `help` reply for a version of the rules. None of its lines looks like a message, which begins
+ * with a name and a colon.
+ */
 export function helpFor(version: number): Reply {
   const reply = helpCache.get(version) ?? buildHelp(version);
   helpCache.set(version, reply);

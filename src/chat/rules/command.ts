@@ -1,6 +1,6 @@
 /*
- * How commands are declared. One declaration defines a command's encoding in the log, its rule, its protocol line and its help. See
- * `commands/topic.ts` for an example.
+ * How commands are declared. One declaration defines a command's encoding in the log, its rule, its protocol
+ * line and its help. See `commands/topic.ts` for an example.
  */
 
 import { constant, type Codec } from '../schema/field.ts';
@@ -27,7 +27,10 @@ interface Senders {
 
 type SenderKind = keyof Senders;
 
-/** Computes a command's result and changes. It only reads the state, and returns the same decision on every replica. */
+/**
+ * Computes a command's result and changes. It only reads the state, and returns the same decision on every
+ * replica.
+ */
 export type Rule<Sender extends SenderKind, Body, Action extends string = string> = (
   state: ChatState,
   caller: Senders[Sender],
@@ -62,7 +65,10 @@ export interface CommandExtension<Body> {
   readonly sinceVersion: number;
   /** Whether a command uses them, in the log or as it was typed. */
   readonly isUsedBy: (body: Body) => boolean;
-  /** How a node handles such a command before that version, matching older nodes. It either refuses with this text, or strips the additions. */
+  /**
+   * How a node handles such a command before that version, matching older nodes. It either refuses with this
+   * text, or strips the additions.
+   */
   readonly ifUnsupported: string | ((typed: Body) => Body | string);
   /** A row of `help` that describes the addition. */
   readonly helpRow?: { readonly line: string; readonly help: string };
@@ -81,20 +87,29 @@ interface ProtocolSpec<Typed, Action extends string> {
    * placeholders.
    */
   readonly syntax: string;
-  /** A custom parser, for a line that the placeholders cannot describe, or from which a node still has to compute the fields. */
+  /**
+   * A custom parser, for a line that the placeholders cannot describe, or from which a node still has to
+   * compute the fields.
+   */
   readonly parse?: LineReader<Typed>;
   readonly help: Help;
-  /** Its slash command in `conclave chat`. Null for new commands, because that set is frozen, and for those that the client sends itself. */
+  /**
+   * Its slash command in `conclave chat`. Null for new commands, because that set is frozen, and for those
+   * that the client sends itself.
+   */
   readonly slashCommand: SlashCommands;
   /** The reply templates, by action. They may contain `{subject}`, `{name}` and `{id}`. */
   readonly replies?: Readonly<Record<Action, string>>;
   /** Set to `account` if the command concerns the account or the connection, and not conversations. */
   readonly scope?: 'account';
-  /** The command waits until all earlier commands of its connection are answered, either always or only if the connection may be logged in. */
+  /**
+   * The command waits until all earlier commands of its connection are answered, either always or only if the
+   * connection may be logged in.
+   */
   readonly runsAlone?: 'always' | 'if-logged-in';
   /**
-   * If set, the command creates state for the connection, so the node must report the connection's end to the cluster. With `login`, the command also
-   * ends an earlier login.
+   * If set, the command creates state for the connection, so the node must report the connection's end to the
+   * cluster. With `login`, the command also ends an earlier login.
    */
   readonly bindsConnectionTo?: 'login' | 'mail';
   /** `false`: clients do not number the command, because it is idempotent. */
@@ -132,7 +147,10 @@ export interface ProtocolCommand<Body = unknown, Request = unknown> extends Comm
     readonly runsAlone: 'always' | 'if-logged-in' | 'never';
     readonly bindsConnectionTo: 'login' | 'mail' | 'nothing';
     readonly isNumbered: boolean;
-    /** The field for the text that ends the line. In that text, devices use backslash escapes for characters that a line cannot hold. */
+    /**
+     * The field for the text that ends the line. In that text, devices use backslash escapes for characters
+     * that a line cannot hold.
+     */
     readonly textField: string | null;
   };
 }
@@ -211,7 +229,10 @@ function readerFor(kind: string, line: string, fields: Codecs): LineReader<objec
   return lineReader(line);
 }
 
-/** The outcome of a command: its result, and its changes in the order in which they are applied. `Action` lists the possible actions of a `done` result. */
+/**
+ * The outcome of a command: its result, and its changes in the order in which they are applied. `Action`
+ * lists the possible actions of a `done` result.
+ */
 export interface Decision<Action extends string = string> {
   readonly result: ResultOf<Action>;
   readonly changes: readonly Change[];
@@ -225,7 +246,10 @@ type ResultOf<Action extends string> = Exclude<ChatResult, Done> | Done<Action>;
  */
 export interface ClientRequest {
   readonly number: number;
-  /** HMAC-SHA256 of the command's line under the clientId, as 32 hex digits. It detects a number that is reused for another command. */
+  /**
+   * HMAC-SHA256 of the command's line under the clientId, as 32 hex digits. It detects a number that is
+   * reused for another command.
+   */
   readonly fingerprint: string;
 }
 
@@ -261,7 +285,10 @@ export const changeNothing = <Action extends string = never>(result: ResultOf<Ac
 export const refuse = (reason: Refusal, subject: string, limit = 0): Decision<never> =>
   changeNothing(refused(reason, subject, limit));
 
-/** Builds a successful decision. The first argument selects the command's reply template, which may use `subject`, `name` and `id`. */
+/**
+ * Builds a successful decision. The first argument selects the command's reply template, which may use
+ * `subject`, `name` and `id`.
+ */
 export const done = <const Action extends string>(
   action: Action,
   {
@@ -284,7 +311,10 @@ export function sourceOf(state: ChatState, ref: ConnectionRef, request: ClientRe
   return { at: connection?.ref ?? ref, connection, client, login, request };
 }
 
-/** Whether this connection may read the account's mailbox and delete the account. It must be logged in as the account, unless that has no password. */
+/**
+ * Whether this connection may read the account's mailbox and delete the account. It must be logged in as the
+ * account, unless that has no password.
+ */
 export const mayUse = (
   source: CommandSource,
   account: { readonly index: AccountIndex; readonly passwordHash: string | null },
@@ -294,7 +324,10 @@ export const mayUse = (
 export interface SlashCommand<Action = TerminalAction> {
   /** Such as `/invite NAME`. Capitals are placeholders, and brackets mark optional parts. */
   readonly usage: string;
-  /** The line that is sent, such as `invite|ROOM|NAME`. Capitals are the placeholders of `client/terminal/typed-line.ts`. */
+  /**
+   * The line that is sent, such as `invite|ROOM|NAME`. Capitals are the placeholders of
+   * `client/terminal/typed-line.ts`.
+   */
   readonly line: string;
   /** What the terminal client does with the line. Missing: it sends it, and shows the reply. */
   readonly action?: Action;
@@ -305,7 +338,10 @@ export interface SlashCommand<Action = TerminalAction> {
   readonly sinceVersion?: number;
 }
 
-/** What the terminal client does besides sending a line and showing the reply. `client/terminal/typed-chat.ts` carries it out. */
+/**
+ * What the terminal client does besides sending a line and showing the reply. `client/terminal/typed-chat.ts`
+ * carries it out.
+ */
 export type TerminalAction =
   /** Prompt for a password without showing it. */
   | 'create'

@@ -18,7 +18,10 @@ const STEPS_FOR_ALL_ROOMS = 5;
  */
 const MAX_MEMBERSHIPS_PER_STEP = 10_000;
 
-/** Removes the account from its first rooms, and records whether any remain. Before version 6 of the rules, one command removes it from all. */
+/**
+ * Removes the account from its first rooms, and records whether any remain. Before version 6 of the rules,
+ * one command removes it from all.
+ */
 export function leaveSomeRooms(state: ChatState, deleted: DeletedAccount): readonly Change[] {
   const { conversations } = state;
   const share = Math.max(1, Math.ceil(conversations.limits.roomsOfAccount / STEPS_FOR_ALL_ROOMS));

@@ -7,10 +7,16 @@ import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import type { Account } from '../state/records.ts';
 import { needsTrimming } from '../state/retention.ts';
 
-/** The fraction by which the state may exceed its limit, so that commands that free space can still store their connections, logins and results. */
+/**
+ * The fraction by which the state may exceed its limit, so that commands that free space can still store
+ * their connections, logins and results.
+ */
 const RESERVE = 1 / 8;
 
-/** The fraction by which the state may exceed a limit while it has history, because storing something new then removes old history. */
+/**
+ * The fraction by which the state may exceed a limit while it has history, because storing something new then
+ * removes old history.
+ */
 const HISTORY_OVERSHOOT = 1 / 16;
 
 /** The refusal if the state has reached its byte limit; null if there is space. */
@@ -32,7 +38,10 @@ function isBelow({ conversations }: ChatState, count: number, limit: number): bo
   return count < limit || (history.messages > 0 && count < limit * (1 + HISTORY_OVERSHOOT));
 }
 
-/** The refusal if the reserve is used up too, so that not even a result can be remembered; null if there is space. */
+/**
+ * The refusal if the reserve is used up too, so that not even a result can be remembered; null if there is
+ * space.
+ */
 export function refuseIfReserveFull(state: ChatState): Decision<never> | null {
   return state.limitedBytes < state.limits.stateBytes * (1 + RESERVE) ? null : byteLimitRefusal(state);
 }
@@ -41,7 +50,10 @@ export function refuseIfReserveFull(state: ChatState): Decision<never> | null {
 export const freesSpace = (changes: readonly Change[]): boolean =>
   changes.some(({ kind }) => kind === 'deliver' || kind === 'deleteAccount' || kind === 'receive');
 
-/** Whether the result reports that the byte limit is reached. Such a result is not stored, so the client can retry with the same request number. */
+/**
+ * Whether the result reports that the byte limit is reached. Such a result is not stored, so the client can
+ * retry with the same request number.
+ */
 export const isFullOfBytes = (result: ChatResult): boolean =>
   result.kind === 'full' && result.what === 'bytes';
 
@@ -49,15 +61,18 @@ const byteLimitRefusal = ({ limits }: ChatState): Decision<never> =>
   changeNothing({ kind: 'full', what: 'bytes', limit: limits.stateBytes });
 
 /**
- * Factors for the quota that one account may take of a shared resource (see `quota`). The quota falls with the square of what is left, so something
- * always remains for others. After a hundred accounts have taken all they can, about one hundredth is left. One account alone may fill half of a
- * mailbox and a sixth of the message store, and own a sixth of all rooms.
+ * Factors for the quota that one account may take of a shared resource (see `quota`). The quota falls with
+ * the square of what is left, so something always remains for others. After a hundred accounts have taken all
+ * they can, about one hundredth is left. One account alone may fill half of a mailbox and a sixth of the
+ * message store, and own a sixth of all rooms.
  */
 const MAILBOX_FACTOR = 2;
 const STORE_FACTOR = 1 / 4;
 const ROOMS_FACTOR = 1 / 4;
 
-/** Returns the decision, or a refusal if its direct messages or new rooms would exceed the account's quota. */
+/**
+ * Returns the decision, or a refusal if its direct messages or new rooms would exceed the account's quota.
+ */
 export function enforceQuotas<Action extends string>(
   state: ChatState,
   { index: account }: Readonly<Account>,
@@ -72,7 +87,10 @@ export function enforceQuotas<Action extends string>(
   return decision;
 }
 
-/** Checks the sender's quotas for undelivered messages, first in the recipient's mailbox and then in the whole message store. */
+/**
+ * Checks the sender's quotas for undelivered messages, first in the recipient's mailbox and then in the whole
+ * message store.
+ */
 function checkMailQuota(state: ChatState, sender: AccountIndex, to: AccountIndex): Decision<never> | null {
   const { limits, people, conversations, messages } = state;
   const recipient = state.accounts.get(to);
@@ -92,7 +110,10 @@ function checkMailQuota(state: ChatState, sender: AccountIndex, to: AccountIndex
     : null;
 }
 
-/** Returns a refusal if the account may not own another room, or null. `pendingRooms` is the number of rooms that the same command already creates. */
+/**
+ * Returns a refusal if the account may not own another room, or null. `pendingRooms` is the number of rooms
+ * that the same command already creates.
+ */
 export function checkRoomQuota(
   state: ChatState,
   account: AccountIndex,
@@ -114,8 +135,9 @@ export function checkRoomQuota(
 export const GROUPS_PER_ROOM = 10;
 
 /**
- * The refusal if the account may not create another group conversation; null if it may. Only those that it created count, not those that others added
- * it to. They still count after it has left them, or it could use up the cluster's limit.
+ * The refusal if the account may not create another group conversation; null if it may. Only those that it
+ * created count, not those that others added it to. They still count after it has left them, or it could use
+ * up the cluster's limit.
  */
 export function checkGroupQuota(
   { conversations, rules }: ChatState,

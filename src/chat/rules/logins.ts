@@ -1,6 +1,6 @@
 /*
- * Rules for logins and new accounts. An account has at most one session, which is the login of a plain connection or client, and any number of device
- * logins.
+ * Rules for logins and new accounts. An account has at most one session, which is the login of a plain
+ * connection or client, and any number of device logins.
  */
 
 import { accountIndex, type AccountIndex, type ClientKey } from '../ids.ts';
@@ -16,7 +16,9 @@ import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
 import { refuseIfFull } from './limits.ts';
 import { oldestClients } from '../state/presence.ts';
 
-/** The changes that log the connection, or its client, in as this account, which may be about to be created. */
+/**
+ * The changes that log the connection, or its client, in as this account, which may be about to be created.
+ */
 export function loginChanges(
   state: ChatState,
   source: CommandSource,
@@ -86,8 +88,8 @@ export function logIn(
 const appOf = ({ client, connection }: CommandSource): string => (client ?? connection)?.app ?? '';
 
 /**
- * Records which app password, if any, a login used. The latest credential determines the login's rights, even if the account stays the same. A new
- * login starts without an app password.
+ * Records which app password, if any, a login used. The latest credential determines the login's rights, even
+ * if the account stays the same. A new login starts without an app password.
  */
 export const recordAppPassword = (
   source: CommandSource,
@@ -96,7 +98,10 @@ export const recordAppPassword = (
 ): readonly Change[] =>
   app === (source.login === account ? appOf(source) : '') ? [] : [{ kind: 'setApp', at: source.at, app }];
 
-/** Refuses a change to an account's credentials if the caller logged in with an app password; otherwise returns null. */
+/**
+ * Refuses a change to an account's credentials if the caller logged in with an app password; otherwise
+ * returns null.
+ */
 export const refuseIfAppPassword = (source: CommandSource): Decision<never> | null =>
   appOf(source) === '' ? null : refuse('only-logs-in', appOf(source));
 
@@ -121,7 +126,10 @@ export function revokeAppPassword(
 const usesAppPassword = (holder: { readonly app: string } | null | undefined, name: string): boolean =>
   nameKey(holder?.app ?? '') === nameKey(name);
 
-/** The result of a node's password check. The node checks against its own replica before it submits the command, so the password stays out of the log. */
+/**
+ * The result of a node's password check. The node checks against its own replica before it submits the
+ * command, so the password stays out of the log.
+ */
 export type LoginProof =
   /** There was no such account, or it had no password, so nothing was checked. */
   | { readonly kind: 'none' }
@@ -160,7 +168,10 @@ export const loginProof: Codec<LoginProof> = {
   },
 };
 
-/** Evaluates the password check that a node made against its own replica. The check counts only if the credential has not changed since. */
+/**
+ * Evaluates the password check that a node made against its own replica. The check counts only if the
+ * credential has not changed since.
+ */
 export function checkProof(
   account: Readonly<Account>,
   proof: LoginProof,
@@ -174,7 +185,9 @@ export function checkProof(
 
 export interface NewAccount {
   readonly name: string;
-  /** A self-describing scrypt string with its salt and parameters, or null for an account without a password. */
+  /**
+   * A self-describing scrypt string with its salt and parameters, or null for an account without a password.
+   */
   readonly passwordHash: string | null;
 }
 
@@ -187,7 +200,10 @@ export function createPerson(state: ChatState, source: CommandSource, account: N
   return { result, changes: [...changes, { kind: 'setPerson', person }] };
 }
 
-/** Returns the display name that an import or a provider supplied for a new account. Returns '' if it is the name or ID of an existing account. */
+/**
+ * Returns the display name that an import or a provider supplied for a new account. Returns '' if it is the
+ * name or ID of an existing account.
+ */
 export const displayNameFor = (state: ChatState, wanted: string): string =>
   findAccount(state, wanted) === undefined ? wanted : '';
 
@@ -219,7 +235,10 @@ export function createAccount(
   };
 }
 
-/** The changes that end an account's logins, except the one that sent the command. They also revoke its login code, app passwords and push subscriptions. */
+/**
+ * The changes that end an account's logins, except the one that sent the command. They also revoke its login
+ * code, app passwords and push subscriptions.
+ */
 export function endLogins(
   { index, session, devices }: Readonly<Account>,
   reason: LoggedOutBecause,
@@ -237,7 +256,10 @@ export function endLogins(
   return changes;
 }
 
-/** The changes that end the account's logins and push subscriptions, but keep its credentials. Empty if there is nothing to end. */
+/**
+ * The changes that end the account's logins and push subscriptions, but keep its credentials. Empty if there
+ * is nothing to end.
+ */
 export function logOut(
   { subscriptionsOf }: ChatState,
   { index, session, devices }: Readonly<Account>,
@@ -259,8 +281,8 @@ type ByAccountId = (
 ) => Decision<never>;
 
 /**
- * Wraps a rule so that it refuses banned accounts without a password. Such an account needs no login, which is where a ban is otherwise enforced. Up
- * to version 3 of the rules, the nodes make this check themselves.
+ * Wraps a rule so that it refuses banned accounts without a password. Such an account needs no login, which
+ * is where a ban is otherwise enforced. Up to version 3 of the rules, the nodes make this check themselves.
  */
 export const unlessBanned =
   (rule: ByAccountId): ByAccountId =>
@@ -273,11 +295,15 @@ export const unlessBanned =
     return ban === null ? rule(state, source, body) : refuse('banned', ban);
   };
 
-/* The number of clients is limited, both per account and for clients without an account. The oldest are evicted to make space for a new one. */
+/*
+ * The number of clients is limited, both per account and for clients without an account. The oldest are
+ * evicted to make space for a new one.
+ */
 
 /**
- * The changes that evict an account's oldest clients when another one logs in. An evicted client may come back and resend commands that were already
- * executed. It is therefore kept as expired, for as long as there is space among the clients without an account.
+ * The changes that evict an account's oldest clients when another one logs in. An evicted client may come
+ * back and resend commands that were already executed. It is therefore kept as expired, for as long as there
+ * is space among the clients without an account.
  */
 function evictAccountClients(
   state: ChatState,
@@ -294,7 +320,10 @@ function evictAccountClients(
   return [...evictUnboundClients(state, evicted.length, client.key), ...expired];
 }
 
-/** The changes that make space for this many clients without an account. `loggingIn` is a client that is about to log in, and so no longer counts. */
+/**
+ * The changes that make space for this many clients without an account. `loggingIn` is a client that is about
+ * to log in, and so no longer counts.
+ */
 export function evictUnboundClients(
   state: ChatState,
   count: number,

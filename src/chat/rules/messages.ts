@@ -13,8 +13,9 @@ import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { mayReadBeforeVersion4 } from './older-rules.ts';
 
 /**
- * Adds a line to a room, or to a direct conversation, where only devices receive it. `to` is `#room`, or the name or ID of an account. Every client
- * shows a line of the kind `room` as the sender's name followed by the text.
+ * Adds a line to a room, or to a direct conversation, where only devices receive it. `to` is `#room`, or the
+ * name or ID of an account. Every client shows a line of the kind `room` as the sender's name followed by the
+ * text.
  */
 export function addLineTo<const Action extends string>(
   state: ChatState,
@@ -100,7 +101,10 @@ export function rewrite<const Action extends string>(
   return done(action, { subject: `${id}`, id: messageId(state.nextMessage), wallTimeMs }, changes);
 }
 
-/** Blocks or unblocks a person. A block covers the message IDs above `after` and up to `upTo`, which is null while it is active. */
+/**
+ * Blocks or unblocks a person. A block covers the message IDs above `after` and up to `upTo`, which is null
+ * while it is active.
+ */
 export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   state: ChatState,
   caller: Readonly<Account>,
@@ -140,12 +144,15 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
 }
 
 /**
- * From version 6 of the rules on, a block is kept while it hides a message. Active and ended blocks together are limited to this multiple of the
- * limit for active ones.
+ * From version 6 of the rules on, a block is kept while it hides a message. Active and ended blocks together
+ * are limited to this multiple of the limit for active ones.
  */
 const TOTAL_BLOCKS_FACTOR = 10;
 
-/** Drops blocks that no longer matter. Keeps the active ones, and the newest ended ones that still hide stored messages. */
+/**
+ * Drops blocks that no longer matter. Keeps the active ones, and the newest ended ones that still hide stored
+ * messages.
+ */
 function pruneBlocks(state: ChatState, blocks: readonly Block[], limit: number): readonly Block[] {
   const { trimmedTo } = state.conversations;
   let pinned: readonly MessageId[] | undefined;

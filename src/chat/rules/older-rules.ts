@@ -1,4 +1,7 @@
-/* Rules that newer versions have replaced. They must not change, because old logs and clusters that have not upgraded still use them. */
+/*
+ * Rules that newer versions have replaced. They must not change, because old logs and clusters that have not
+ * upgraded still use them.
+ */
 
 import { changeNothing, type Decision, type CommandSource } from './command.ts';
 import { refuseIfFull } from './limits.ts';

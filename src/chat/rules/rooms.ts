@@ -40,8 +40,8 @@ export const roomLine = (
 });
 
 /**
- * The change that makes an account a member, as of the line that records the join. `linesBefore` is the number of lines that the same command adds
- * before that one.
+ * The change that makes an account a member, as of the line that records the join. `linesBefore` is the
+ * number of lines that the same command adds before that one.
  */
 export const addMember = (
   state: ChatState,
@@ -125,13 +125,16 @@ export const removeMember = (
         },
       ];
 
-/** Returns a refusal for a webhook's bot, which cannot receive messages, invitations or ownership. Returns null for all other accounts. */
+/**
+ * Returns a refusal for a webhook's bot, which cannot receive messages, invitations or ownership. Returns
+ * null for all other accounts.
+ */
 export const refuseHookBot = (state: ChatState, { index, name }: ReadonlyAccount): Decision<never> | null =>
   state.hooks.has(index) ? refuse('only-posts', name) : null;
 
 /**
- * Chooses the next owner of the room. A deleted account that has not left yet is the last resort. It can then pass the room on to a user who joins
- * meanwhile.
+ * Chooses the next owner of the room. A deleted account that has not left yet is the last resort. It can then
+ * pass the room on to a user who joins meanwhile.
  */
 function nextOwnerOf(state: ChatState, room: Readonly<Room>): AccountIndex | null {
   const isDeleted = (account: AccountIndex): boolean => state.people.departures.has(account);
@@ -218,7 +221,8 @@ export function refuseIfTooManyRooms(
   room: string,
   kind: 'rooms' | 'groups' = 'rooms',
 ): Decision<never> | null {
-  // From version 6 on, only the group conversations that the account created count. Otherwise others could use up its limit.
+  // From version 6 on, only the group conversations that the account created count. Otherwise others could
+  // use up its limit.
   if (kind === 'groups' && state.rules >= VERSION_WITH_COMMENTS) return null;
   const { roomsOfAccount } = state.conversations.limits;
   const limit = kind === 'rooms' ? roomsOfAccount : GROUPS_PER_ROOM * roomsOfAccount;
@@ -227,8 +231,9 @@ export function refuseIfTooManyRooms(
 }
 
 /**
- * A successful decision of a room command. Its result holds the ID and time of the line that the changes add, if they add one. `latestMs` is the time
- * of the conversation's previous line. `subject` and `name` fill the reply template, and are usually the room and a user.
+ * A successful decision of a room command. Its result holds the ID and time of the line that the changes add,
+ * if they add one. `latestMs` is the time of the conversation's previous line. `subject` and `name` fill the
+ * reply template, and are usually the room and a user.
  */
 export function doneInRoom<const Action extends string>(
   state: ChatState,
@@ -245,7 +250,8 @@ export function doneInRoom<const Action extends string>(
 }
 
 /*
- * Who may do what in a room, from version 4 of the rules on. Its operators may do everything that its owner may, except appoint or dismiss operators and owners.
+ * Who may do what in a room, from version 4 of the rules on. Its operators may do everything that its owner
+ * may, except appoint or dismiss operators and owners.
  */
 
 /** Returns the room if the account is one of its operators, and otherwise a refusal. */
@@ -260,7 +266,10 @@ export function roomOfOperator(
     : refuseUnprivileged(room, 'not-an-operator');
 }
 
-/** Refuses an action that needs a room operator or the owner. In a group conversation, nobody has these rights. */
+/**
+ * Refuses an action that needs a room operator or the owner. In a group conversation, nobody has these
+ * rights.
+ */
 export const refuseUnprivileged = (
   { groupAccounts, name }: Readonly<Room>,
   reason: 'not-an-operator' | 'not-the-owner',
@@ -298,8 +307,9 @@ export function memberToRemove(
 }
 
 /**
- * From version 4 of the rules on, replaces a refusal that would reveal an invitation-only room with `no-room`. Callers with a membership record in
- * the room get the real refusal. Under earlier rules, the nodes hide the room themselves.
+ * From version 4 of the rules on, replaces a refusal that would reveal an invitation-only room with
+ * `no-room`. Callers with a membership record in the room get the real refusal. Under earlier rules, the
+ * nodes hide the room themselves.
  */
 export function hideRoomInRefusal(
   state: ChatState,

@@ -4,8 +4,9 @@ type AnyFunction = (...args: readonly never[]) => unknown;
 /**
  * Compiles a function from source text, such as one that writes each field of a command or a record.
  *
- * A loop over the fields would take a quarter more time, because V8 only inlines calls that always reach the same function. The source text comes
- * from declarations in the code, never from outside. Compile these functions when the program starts.
+ * A loop over the fields would take a quarter more time, because V8 only inlines calls that always reach the
+ * same function. The source text comes from declarations in the code, never from outside. Compile these
+ * functions when the program starts.
  */
 export class FunctionBuilder {
   readonly #values: unknown[] = [];

@@ -22,7 +22,10 @@ export interface Codec<Value> {
   readonly read: (reader: ByteReader) => Value;
 }
 
-/** A codec that can also hash its value. Records and commands consist of fields. The bytes and hashes of a released field never change. */
+/**
+ * A codec that can also hash its value. Records and commands consist of fields. The bytes and hashes of a
+ * released field never change.
+ */
 export interface Field<Value> extends Codec<Value> {
   /** Mixes the value into the state's hash. */
   readonly hash: (digest: FactDigest, value: Value) => void;
@@ -71,7 +74,10 @@ export const text: Field<string> = {
   hash: (digest, value) => digest.text(value),
 };
 
-/** A text that is read through a cache, for names and other short texts that repeat. It is encoded like `text`. */
+/**
+ * A text that is read through a cache, for names and other short texts that repeat. It is encoded like
+ * `text`.
+ */
 export const name: Field<string> = { ...text, read: (reader) => reader.name() };
 
 /** A text that is read without copying or decoding. It is encoded like `text`. */
@@ -152,8 +158,8 @@ export const list = <Value>(field: Field<Value>): Field<readonly Value[]> => ({
 });
 
 /**
- * Adds `bytes` to the memory estimate for each value, besides the characters of its texts. The estimate is computed during hashing. Use it for list
- * elements.
+ * Adds `bytes` to the memory estimate for each value, besides the characters of its texts. The estimate is
+ * computed during hashing. Use it for list elements.
  */
 export const withMemoryCost = <Value>(bytes: number, field: Field<Value>): Field<Value> => ({
   ...field,

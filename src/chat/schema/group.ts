@@ -1,4 +1,7 @@
-/* Combines fields into codecs for objects (`group`, `codecOf`) and tagged unions (`oneOf`). Their functions are generated as source text, for speed. */
+/*
+ * Combines fields into codecs for objects (`group`, `codecOf`) and tagged unions (`oneOf`). Their functions
+ * are generated as source text, for speed.
+ */
 
 import { UnreadableBytesError, type ByteReader, wordAt } from '../bytes/byte-reader.ts';
 import { propertyAccess, FunctionBuilder } from './compiled.ts';
@@ -35,11 +38,11 @@ export interface AddedField<Value> extends Field<Value> {
 }
 
 /**
- * Declares a field that older data does not have. While it has the value `unset`, it is omitted from snapshots and from the hash, so older ones stay
- * valid.
+ * Declares a field that older data does not have. While it has the value `unset`, it is omitted from
+ * snapshots and from the hash, so older ones stay valid.
  *
- * Such fields must come last in their group, and the group must come last in its snapshot record. Append new ones at the end, because each one's code
- * derives from its position.
+ * Such fields must come last in their group, and the group must come last in its snapshot record. Append new
+ * ones at the end, because each one's code derives from its position.
  */
 export const addedWithDefault = <Value>(
   unset: Value & (string | number | boolean | null),
@@ -47,8 +50,9 @@ export const addedWithDefault = <Value>(
 ): AddedField<Value> => ({ ...field, unset });
 
 /**
- * Declares an optional property that older data does not have. It follows the rules of `addedWithDefault`, with undefined as the unset value. Use it for values
- * that are written as object literals, such as commands and room memberships.
+ * Declares an optional property that older data does not have. It follows the rules of `addedWithDefault`,
+ * with undefined as the unset value. Use it for values that are written as object literals, such as commands
+ * and room memberships.
  */
 export const added = <Value>(
   field: Field<Value>,
@@ -65,7 +69,10 @@ export const FIRST_ADDED_CODE = 2;
 
 const isAdded = (field: AnyCodec): field is AnyCodec & AddedField<unknown> => 'unset' in field;
 
-/** A codec for objects that reads and writes their fields in this order. `label` names the functions in stack traces. */
+/**
+ * A codec for objects that reads and writes their fields in this order. `label` names the functions in stack
+ * traces.
+ */
 export function codecOf<F extends Codecs>(label: string, fields: F): Codec<ValuesOf<F>> {
   return {
     write: perField(label, fields, 'write') as Codec<ValuesOf<F>>['write'],
@@ -73,7 +80,10 @@ export function codecOf<F extends Codecs>(label: string, fields: F): Codec<Value
   };
 }
 
-/** Combines several fields into one. `hashOrder` overrides the order in which they are hashed, to keep the hash of a released version. */
+/**
+ * Combines several fields into one. `hashOrder` overrides the order in which they are hashed, to keep the
+ * hash of a released version.
+ */
 export function group<F extends Fields>(
   label: string,
   fields: F,
@@ -94,7 +104,10 @@ function inOrder(fields: Fields, names: readonly string[] = Object.keys(fields))
   return Object.fromEntries(Object.entries(fields).sort(([a], [b]) => names.indexOf(a) - names.indexOf(b)));
 }
 
-/** Lists the fields of a group, each with its code. Only fields that are declared with `addedWithDefault` or `added` have a code; the others get 0. */
+/**
+ * Lists the fields of a group, each with its code. Only fields that are declared with `addedWithDefault` or
+ * `added` have a code; the others get 0.
+ */
 function withCodes(fields: Codecs): readonly (readonly [name: string, field: AnyCodec, code: number])[] {
   const entries = Object.entries(fields);
   const first = entries.findIndex(([, field]) => isAdded(field));
@@ -105,7 +118,10 @@ function withCodes(fields: Codecs): readonly (readonly [name: string, field: Any
   });
 }
 
-/** Compiles `(into, it) => { write0(into, it.name0); write1(into, it.name1); … }`, or its equivalent for `hash`. */
+/**
+ * Compiles `(into, it) => { write0(into, it.name0); write1(into, it.name1); …
+ * }`, or its equivalent for `hash`.
+ */
 export function perField(label: string, fields: Codecs, method: 'write' | 'hash'): unknown {
   const source = new FunctionBuilder();
   return source.compile(`${method}_${label}`, `(into, it) { ${statementsOf(fields, method, source)} }`);
@@ -125,7 +141,10 @@ function statementsOf(fields: Codecs, method: 'write' | 'hash', source: Function
   return lines.join('\n');
 }
 
-/** Compiles `(reader) => ({ name0: read0(reader), name1: read1(reader), … })`. Any remaining bytes are read as `addedWithDefault` fields. */
+/**
+ * Compiles `(reader) => ({ name0: read0(reader), name1: read1(reader), …
+ * })`. Any remaining bytes are read as `addedWithDefault` fields.
+ */
 function readerOf(label: string, fields: Codecs): unknown {
   const source = new FunctionBuilder();
   const addedByCode = new Map<number, readonly [name: string, field: AnyCodec & AddedField<unknown>]>();
@@ -154,8 +173,9 @@ function readerOf(label: string, fields: Codecs): unknown {
 type OneOf<Kinds> = { [Kind in keyof Kinds]: { readonly kind: Kind } & ValuesOf<Kinds[Kind]> }[keyof Kinds];
 
 /**
- * A tagged union, written as the index of its kind followed by that kind's fields. Append new kinds at the end. `hashOrder` overrides the order in which
- * a kind's fields are hashed, to keep the hash of a released version.
+ * A tagged union, written as the index of its kind followed by that kind's fields. Append new kinds at the
+ * end. `hashOrder` overrides the order in which a kind's fields are hashed, to keep the hash of a released
+ * version.
  */
 export function oneOf<const Kinds extends Readonly<Record<string, Fields>>>(
   label: string,
@@ -179,8 +199,8 @@ export function oneOf<const Kinds extends Readonly<Record<string, Fields>>>(
 }
 
 /**
- * Compiles `(into, it) => { switch (it.kind) { case kind0: into.byte(0); write0(into, it.name0); … return; … } }`. For `hash`, the kind is hashed as
- * a text.
+ * Compiles `(into, it) => { switch (it.kind) { case kind0: into.byte(0); write0(into, it.name0); … return; …
+ * } }`. For `hash`, the kind is hashed as a text.
  */
 function perKind(
   label: string,

@@ -5,7 +5,10 @@ import { quoteInput } from '../text/visible-text.ts';
 /** A parse error in a request line of the pipe protocol. `fault` is the message for the user who typed it. */
 export interface Fault {
   readonly fault: string;
-  /** Set if the text mentions a feature of a later version of the rules. Before that version, users get the earlier text. */
+  /**
+   * Set if the text mentions a feature of a later version of the rules. Before that version, users get the
+   * earlier text.
+   */
   readonly newer?: NewerFeature;
 }
 
@@ -32,7 +35,9 @@ interface Argument {
   readonly field: string;
   /** Its name in error messages. */
   readonly label: string;
-  /** Where the argument ends: at the next `|`, or at the end of the line. A `rest` argument is not trimmed. */
+  /**
+   * Where the argument ends: at the next `|`, or at the end of the line. A `rest` argument is not trimmed.
+   */
   readonly extent: 'up-to-bar' | 'rest';
   /** Parses the argument. Returns undefined if the text is not valid. */
   readonly read: (typed: string) => unknown;
@@ -90,7 +95,9 @@ const argumentsOf = (line: string): readonly Argument[] =>
 /** The fields that a line template fills. */
 export const fieldsIn = (line: string): readonly string[] => argumentsOf(line).map(({ field }) => field);
 
-/** Builds a parser from a line template, such as `invite|#room|name`. Anything after the last part is ignored. */
+/**
+ * Builds a parser from a line template, such as `invite|#room|name`. Anything after the last part is ignored.
+ */
 export function lineReader(line: string): LineReader<Readonly<Record<string, unknown>>> {
   const parts = argumentsOf(line);
   if (parts.length === 0)

@@ -1,6 +1,6 @@
 /*
- * Declares the record types of the replicated state. Each record has two encodings. Its "item" is its entry in a snapshot. Its "fact" is its
- * contribution to the state's hash (`state-hash.ts`).
+ * Declares the record types of the replicated state. Each record has two encodings. Its "item" is its entry
+ * in a snapshot. Its "fact" is its contribution to the state's hash (`state-hash.ts`).
  */
 
 import { FactDigest, type Fact } from './state-hash.ts';
@@ -14,7 +14,10 @@ export const initially = <Value>(value: Value, field: Field<Value>): WithInitial
   begin: () => value,
 });
 
-/** Declares a field that is neither written nor hashed with its record, because it is derived, or stored as separate items. */
+/**
+ * Declares a field that is neither written nor hashed with its record, because it is derived, or stored as
+ * separate items.
+ */
 export const derived = <Value>(begin: () => Value, copy?: (value: Value) => Value): WithInitial<Value> => ({
   write: nothing,
   read: begin,
@@ -23,13 +26,19 @@ export const derived = <Value>(begin: () => Value, copy?: (value: Value) => Valu
   ...(copy !== undefined && { copy }),
 });
 
-/** Declares a field that is hashed with its record, but not written in its snapshot item, because another item holds it. */
+/**
+ * Declares a field that is hashed with its record, but not written in its snapshot item, because another item
+ * holds it.
+ */
 export const notInItem = <Value>(value: Value, hash: Field<Value>['hash']): WithInitial<Value> => ({
   ...derived(() => value),
   hash,
 });
 
-/** Declares a field that is written in its record's snapshot item, but hashed as a separate fact, because it changes often. */
+/**
+ * Declares a field that is written in its record's snapshot item, but hashed as a separate fact, because it
+ * changes often.
+ */
 export const notInHash = <Value>(value: Value, field: Field<Value>): WithInitial<Value> => ({
   ...initially(value, field),
   hash: nothing,
@@ -51,7 +60,9 @@ export interface RecordType<Value, New = Value> extends Codec<Value> {
   readonly create: (given: New) => Value;
   /** Returns a copy that can be changed without affecting the original. */
   readonly copy: (it: Readonly<Value>) => Value;
-  /** The record's contribution to the state's hash and size. Use it immediately, because the object is reused. */
+  /**
+   * The record's contribution to the state's hash and size. Use it immediately, because the object is reused.
+   */
   readonly fact: (it: Readonly<Value>) => Fact;
 }
 
@@ -75,7 +86,10 @@ interface Codes {
 const scratch = new FactDigest();
 const labels = new Map<string, string>();
 
-/** Reserves a code, and throws if another record type has it. Codes never change, and two types with the same code would be confused. */
+/**
+ * Reserves a code, and throws if another record type has it. Codes never change, and two types with the same
+ * code would be confused.
+ */
 export function claimCode(what: 'item' | 'fact', code: number, label: string): void {
   const other = labels.get(`${what} ${code}`);
   if (other !== undefined) throw new Error(`${other} and ${label} have the same ${what}: ${code}.`);
@@ -83,8 +97,9 @@ export function claimCode(what: 'item' | 'fact', code: number, label: string): v
 }
 
 /**
- * Declares a record type of the state. Its type, snapshot item, hash, `create` and `copy` all derive from its fields. The fields are hashed in the
- * order of their declaration, unless `hashed` gives another order to keep the hash of a released version.
+ * Declares a record type of the state. Its type, snapshot item, hash, `create` and `copy` all derive from its
+ * fields. The fields are hashed in the order of their declaration, unless `hashed` gives another order to
+ * keep the hash of a released version.
  */
 export function record<F extends Fields>(
   label: string,
@@ -105,8 +120,8 @@ export function record<F extends Fields>(
 }
 
 /**
- * Compiles a function that hashes these values, in this order, into a fact. `bytes` is the fact's approximate memory use, besides the characters of
- * its texts.
+ * Compiles a function that hashes these values, in this order, into a fact. `bytes` is the fact's approximate
+ * memory use, besides the characters of its texts.
  */
 export function factOf<const F extends readonly Pick<Field<never>, 'hash'>[]>(
   label: string,
@@ -130,8 +145,8 @@ type HashedBy<F extends readonly unknown[]> = {
 };
 
 /**
- * Compiles `create` or `copy`. Both list the fields in the same order as `read`. V8 would give a spread record another hidden class, and code
- * optimized for one class would meet two after every snapshot.
+ * Compiles `create` or `copy`. Both list the fields in the same order as `read`. V8 would give a spread
+ * record another hidden class, and code optimized for one class would meet two after every snapshot.
  */
 function compileConstructor(label: string, fields: Fields, what: 'create' | 'copy'): unknown {
   const source = new FunctionBuilder();

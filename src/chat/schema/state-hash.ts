@@ -1,6 +1,9 @@
 import type { BytesInPlace } from '../bytes/byte-writer.ts';
 
-/** A fact is one hashed unit of the replicated state, such as an account or a message. It has a 64-bit hash, in two halves, and a size. */
+/**
+ * A fact is one hashed unit of the replicated state, such as an account or a message. It has a 64-bit hash,
+ * in two halves, and a size.
+ */
 export interface Fact {
   readonly low: number;
   readonly high: number;
@@ -20,8 +23,9 @@ function growScratch(bytes: number): void {
 }
 
 /**
- * Hashes one fact into 64 bits, as two 32-bit lanes. The object is reused. Call `begin`, mix in the fields, and pass it to a `StateHash`. Facts of
- * different kinds or fields always mix in different input, because lengths are included.
+ * Hashes one fact into 64 bits, as two 32-bit lanes. The object is reused. Call `begin`, mix in the fields,
+ * and pass it to a `StateHash`. Facts of different kinds or fields always mix in different input, because
+ * lengths are included.
  */
 export class FactDigest implements Fact {
   #a = 0;
@@ -104,7 +108,8 @@ export class FactDigest implements Fact {
         ((value[i + 3] ?? 0) << 24);
       a = Math.imul(a ^ word, 0x9e3779b1);
       b = Math.imul(b ^ word, 0x5f356495);
-      // Multiplications only carry upwards. Without the shifts, two words that differ in their highest bit would cancel out.
+      // Multiplications only carry upwards. Without the shifts, two words that differ in their highest bit
+      // would cancel out.
       a ^= a >>> 15;
       b ^= b >>> 13;
     }
@@ -115,8 +120,9 @@ export class FactDigest implements Fact {
   }
 
   /**
-   * Like `raw`, but assembles the bytes in `to` while hashing them, which saves a pass. The first `head` bytes are already at `start`, and the rest
-   * is copied behind them. The padding up to the next multiple of four must be zero.
+   * Like `raw`, but assembles the bytes in `to` while hashing them, which saves a pass. The first `head`
+   * bytes are already at `start`, and the rest is copied behind them. The padding up to the next multiple of
+   * four must be zero.
    */
   copyAndHash(to: DataView, start: number, head: number, { view, start: first, end }: BytesInPlace): this {
     const length = head + end - first;
@@ -166,7 +172,10 @@ export class FactDigest implements Fact {
     this.#b = b;
   }
 
-  /** Hashes four bytes at a time, because reading a string's characters one by one would cost more than all the rest of a message. */
+  /**
+   * Hashes four bytes at a time, because reading a string's characters one by one would cost more than all
+   * the rest of a message.
+   */
   #mixLongText(value: string): this {
     if (value.length * 3 > scratch.length) growScratch(value.length * 3);
     const { written } = utf8.encodeInto(value, scratch);
@@ -213,8 +222,8 @@ export class FactDigest implements Fact {
 }
 
 /**
- * The hash of a set of facts. It is their sum, lane by lane, so it can be updated as facts are added and removed in any order. The class also sums
- * their bytes.
+ * The hash of a set of facts. It is their sum, lane by lane, so it can be updated as facts are added and
+ * removed in any order. The class also sums their bytes.
  */
 export class StateHash {
   #low = 0;

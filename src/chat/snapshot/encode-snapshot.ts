@@ -24,7 +24,10 @@ import { signed } from '../schema/field.ts';
 import { Pair, Room, block, membershipField } from '../state/conversation.ts';
 import { ConversationScalars, Hour, type FrozenConversations } from '../state/conversation-tables.ts';
 
-/** Encodes a frozen state into snapshot pieces on demand. Each piece is valid until the next is requested. The state must not change meanwhile. */
+/**
+ * Encodes a frozen state into snapshot pieces on demand. Each piece is valid until the next is requested. The
+ * state must not change meanwhile.
+ */
 export function* snapshotPieces(state: FrozenState): Generator<Uint8Array, undefined> {
   const writer = new ByteWriter();
   const filler = new PieceFiller();
@@ -32,7 +35,10 @@ export function* snapshotPieces(state: FrozenState): Generator<Uint8Array, undef
   yield* filler.flush();
 }
 
-/** Writes each item of the snapshot, in the order that `snapshot-format.ts` describes. Yields whenever `writer` holds a complete item. */
+/**
+ * Writes each item of the snapshot, in the order that `snapshot-format.ts` describes. Yields whenever
+ * `writer` holds a complete item.
+ */
 function* writeItems(state: FrozenState, writer: ByteWriter): Generator<void> {
   const begin = (kind: number): void => beginItem(writer, kind);
   begin(ITEM.head);
@@ -198,7 +204,10 @@ function* writeConversations(it: FrozenConversations, writer: ByteWriter): Gener
   }
 }
 
-/** Concatenates items and cuts the result into pieces. One buffer is reused for all pieces, because allocating costs more than filling. */
+/**
+ * Concatenates items and cuts the result into pieces. One buffer is reused for all pieces, because allocating
+ * costs more than filling.
+ */
 class PieceFiller {
   readonly #piece = new Uint8Array(PIECE_BYTES);
   #at = 0;

@@ -20,7 +20,10 @@ import { chatResult, type ChatResult } from '../state/result.ts';
 import type { ClientKey, ConnectionNumber, MessageId, NodeId } from '../ids.ts';
 import { inFlightEntry } from '../state/containers/message-lists.ts';
 
-/** Restores accounts and their mailboxes from a snapshot. Each method reads one kind of item (`snapshot-format.ts`). */
+/**
+ * Restores accounts and their mailboxes from a snapshot. Each method reads one kind of item
+ * (`snapshot-format.ts`).
+ */
 export class AccountBuilder {
   readonly #state: ChatState;
   readonly #messages: MessageBuilder;
@@ -77,12 +80,18 @@ interface PendingHeld {
   readonly messages: MessageId[];
 }
 
-/** Restores clients and their stored results from a snapshot. Each public method but `finishClient` reads one kind of item. */
+/**
+ * Restores clients and their stored results from a snapshot. Each public method but `finishClient` reads one
+ * kind of item.
+ */
 export class ClientBuilder {
   readonly #state: ChatState;
   readonly #messages: MessageBuilder;
   #client: Client | null = null;
-  /** The login of the client that was read last. It is applied once it is clear whether the client is a device. */
+  /**
+   * The login of the client that was read last. It is applied once it is clear whether the client is a
+   * device.
+   */
   #login: Account | null = null;
   /** The messages of the result that was read last, until all of its items have been read. */
   #pendingHeld: PendingHeld | null = null;
@@ -214,7 +223,8 @@ export class ConnectionBuilder {
     nodes.get(ref.node)?.connections.add(ref.number, connection);
     hash.add(Connection.fact(connection));
     hash.add(ordinalFact(connection));
-    // Mark the connection as dirty, because messages may have arrived for it while its node did not apply entries.
+    // Mark the connection as dirty, because messages may have arrived for it while its node did not apply
+    // entries.
     this.#state.markConnectionDirty(ref);
     this.#connection = connection;
     this.#lastInFlight = 0;

@@ -24,7 +24,10 @@ import { countAsUnread } from '../state/changes/lines.ts';
 import { avalanche } from '../schema/state-hash.ts';
 import { nameKey } from '../state/people.ts';
 
-/** Restores conversations, and the lists of their lines, from a snapshot. Most methods read one kind of item (`snapshot-format.ts`). */
+/**
+ * Restores conversations, and the lists of their lines, from a snapshot. Most methods read one kind of item
+ * (`snapshot-format.ts`).
+ */
 export class ConversationBuilder {
   /** The metadata of the restored messages. */
   readonly metadata: RestoredMetadata;
@@ -146,7 +149,10 @@ export class ConversationBuilder {
     }
   }
 
-  /** Checks that metadata and pins refer to stored messages. They precede the messages in a snapshot, so this cannot be checked earlier. */
+  /**
+   * Checks that metadata and pins refer to stored messages. They precede the messages in a snapshot, so this
+   * cannot be checked earlier.
+   */
   *#deriveMetadata(): Generator<undefined, void> {
     const state = this.#state;
     const missing = yield* this.metadata.finish();
@@ -158,7 +164,10 @@ export class ConversationBuilder {
     }
   }
 
-  /** Indexes a conversation, or lists it as ended if nobody can read it. A room's members must have been read first. */
+  /**
+   * Indexes a conversation, or lists it as ended if nobody can read it. A room's members must have been read
+   * first.
+   */
   #index(conversation: Readonly<Conversation>): void {
     const { conversations } = this.#state;
     if (isReadable(this.#state, conversation)) conversations.index(conversation);
@@ -182,18 +191,24 @@ function isReadable(state: ChatState, it: Readonly<Conversation>): boolean {
   return [it.first, it.second].some(({ account }) => state.accounts.get(account) !== undefined);
 }
 
-/** Units of work, where skipping one ID costs 1. A line costs more, because it may have to be read from the disk. */
+/**
+ * Units of work, where skipping one ID costs 1. A line costs more, because it may have to be read from the
+ * disk.
+ */
 const WORK_OF_A_LINE = 100;
 const WORK_OF_A_STEP = 20_000;
 
 /**
- * Stores the messages of a snapshot, and checks the references to undelivered ones. Each undelivered message must have exactly one reference, from a
- * mailbox, an in-flight queue or a client's result.
+ * Stores the messages of a snapshot, and checks the references to undelivered ones. Each undelivered message
+ * must have exactly one reference, from a mailbox, an in-flight queue or a client's result.
  */
 export class MessageBuilder {
   readonly #state: ChatState;
   readonly #conversations: ConversationBuilder;
-  /** `#stored` counts the messages that belong to no conversation. `#referenced` counts the references to such messages. */
+  /**
+   * `#stored` counts the messages that belong to no conversation. `#referenced` counts the references to such
+   * messages.
+   */
   #stored = 0;
   #referenced = 0;
   /** Order-independent checksums over the IDs of the stored messages, and over the referenced IDs. */
@@ -212,8 +227,8 @@ export class MessageBuilder {
   records(reader: ByteReader): void {
     const { messages, hash } = this.#state;
     messages.restoreRun(reader.part(reader.leftBytes), (record, fact) => {
-      // The file's checksums guarantee that the texts are unchanged, and so valid UTF-8. Validating them again would take a tenth of the startup
-      // time.
+      // The file's checksums guarantee that the texts are unchanged, and so valid UTF-8. Validating them
+      // again would take a tenth of the startup time.
       const line = checkMessage(record);
       this.#register(record.id, line);
       hash.add(fact);
@@ -234,8 +249,8 @@ export class MessageBuilder {
   }
 
   /**
-   * Throws unless each message outside a conversation has exactly one reference. The checksums show that the IDs match. Looking up every message
-   * would take longer than the rest of the restore.
+   * Throws unless each message outside a conversation has exactly one reference. The checksums show that the
+   * IDs match. Looking up every message would take longer than the rest of the restore.
    */
   checkReferences(): void {
     if (this.#stored !== this.#referenced)
@@ -245,8 +260,8 @@ export class MessageBuilder {
   }
 
   /**
-   * Moves the undelivered lines from the history's count to the unread count. Iterates by ID, because mailbox order would read each page of the
-   * history file many times.
+   * Moves the undelivered lines from the history's count to the unread count. Iterates by ID, because mailbox
+   * order would read each page of the history file many times.
    */
   *countUnread(): Generator<undefined, void> {
     const { messages, conversations } = this.#state;
@@ -266,14 +281,19 @@ export class MessageBuilder {
     }
   }
 
-  /** Returns the account with this index for writing, and throws if the snapshot lacks it. Use it immediately. */
+  /**
+   * Returns the account with this index for writing, and throws if the snapshot lacks it. Use it immediately.
+   */
   writableAccount(index: number): Account {
     const account = this.#state.accounts.write(accountIndex(index));
     if (account === undefined) throw new SnapshotError(`it names account ${index}, which is not in it`);
     return account;
   }
 
-  /** Interns a text. If it is an account's name, returns the account's own string, so that it is in memory only once. */
+  /**
+   * Interns a text. If it is an account's name, returns the account's own string, so that it is in memory
+   * only once.
+   */
   internName(text: string): string {
     const index = this.#state.accountByNameKey.get(nameKey(text));
     const name = index === undefined ? undefined : this.#state.accounts.get(index)?.name;
@@ -288,7 +308,10 @@ export class MessageBuilder {
     this.#lastWaiting = Math.max(this.#lastWaiting, id);
   }
 
-  /** Validates the ID of a restored message, and adds it to its conversation or to the checksum of stored messages. */
+  /**
+   * Validates the ID of a restored message, and adds it to its conversation or to the checksum of stored
+   * messages.
+   */
   #register(id: MessageId, line: CheckedLine | null): void {
     const { messages } = this.#state;
     if (!Number.isInteger(id) || id < 1 || id > messages.length || messages.has(id))

@@ -4,22 +4,23 @@ import { PeopleScalars } from '../state/people.ts';
 import { Account, Client, Connection } from '../state/records.ts';
 
 /**
- * A snapshot is a stream of items, cut into pieces of 32 KiB regardless of item boundaries. An item is its length in bytes,
- * a kind, and the fields of that kind. Derived data (sessions, indexes, counts) is left out, so that a snapshot can hardly
- * contradict itself. The items come in this order:
+ * A snapshot is a stream of items, cut into pieces of 32 KiB regardless of item boundaries. An item is its
+ * length in bytes, a kind, and the fields of that kind. Derived data (sessions, indexes, counts) is left out,
+ * so that a snapshot can hardly contradict itself. The items come in this order:
  *
  *     head                             format, rules, limits, counters, hash
  *     account*
  *     (conversations clock* hour* blocks* (pair | room membership*)*)?    from format 4 on
- *     (people record*)?                                              from format 5 on; records: those of `StoredTables`
- *     records*                         all stored messages, many per item, unordered, in their memory layout (`state/messages/message-slab.ts`)
+ *     (people record*)?                from format 5 on; records: those of `StoredTables`
+ *     records*                         all stored messages, many per item, unordered, in their memory
+ *                                      layout (`state/messages/message-slab.ts`)
  *     (mailbox kept*)*                 kept, held: IDs, many in an item
  *     (client device? (result held*)*)*    held: what a `collected` result carries
  *     (node (connection inFlight*)*)*
  *     end
  *
- * The head holds the hash of the frozen state, which the restored state must match. A message enters that hash with the digest
- * stored in its record. Its text is covered by the checksums of the pieces.
+ * The head holds the hash of the frozen state, which the restored state must match. A message enters that
+ * hash with the digest stored in its record. Its text is covered by the checksums of the pieces.
  */
 export const FORMAT = 3;
 
@@ -34,7 +35,10 @@ export const WITH_METADATA = 6;
 /** The version of the rules that introduced these items. */
 export const FIRST_WITH_METADATA = 4;
 
-/** The format that adds group conversations, app passwords, single sign-on, email, and the data of imports and room operators. */
+/**
+ * The format that adds group conversations, app passwords, single sign-on, email, and the data of imports and
+ * room operators.
+ */
 export const WITH_APPS = 7;
 /** The version of the rules that introduced the data of `WITH_APPS`. */
 export const FIRST_WITH_APPS = 5;
@@ -94,7 +98,10 @@ const FIRST_CAPACITY = 64 * 1_024;
 /** Reassembles items from pieces that were cut at arbitrary offsets. */
 export class ItemSplitter {
   readonly #visit: ItemVisitor;
-  /** The beginning of an incomplete item, including its length prefix. The buffer is reused, to spare the garbage collector. */
+  /**
+   * The beginning of an incomplete item, including its length prefix. The buffer is reused, to spare the
+   * garbage collector.
+   */
   #buffer = new Uint8Array(FIRST_CAPACITY);
   #bufferedBytes = 0;
   /** How many bytes must be buffered before the item is examined again. */
@@ -149,7 +156,10 @@ export class ItemSplitter {
     } else this.#neededBytes = end ?? bytes + 1;
   }
 
-  /** Appends a copy to the buffer. The buffer grows with the bytes received, not with the length that the item claims. */
+  /**
+   * Appends a copy to the buffer. The buffer grows with the bytes received, not with the length that the item
+   * claims.
+   */
   #append(part: Uint8Array): void {
     const bytes = this.#bufferedBytes + part.length;
     if (bytes > this.#buffer.length) {
@@ -161,7 +171,10 @@ export class ItemSplitter {
     this.#bufferedBytes = bytes;
   }
 
-  /** Reads the length prefix at `at`, and sets `#start`. Returns the item's end offset; null if the prefix is incomplete. */
+  /**
+   * Reads the length prefix at `at`, and sets `#start`. Returns the item's end offset; null if the prefix is
+   * incomplete.
+   */
   #endOf(bytes: Uint8Array, at: number, end: number): number | null {
     let length = 0;
     for (let i = 0; i < 4; i++) {

@@ -19,14 +19,20 @@ import {
   Person,
 } from '../state/people.ts';
 
-/** Builds a new state from the pieces of a snapshot, next to the live one. All the work is done in small steps; `finish` only swaps it in. */
+/**
+ * Builds a new state from the pieces of a snapshot, next to the live one. All the work is done in small
+ * steps; `finish` only swaps it in.
+ */
 export class SnapshotRestore implements StateRestore {
   readonly #splitter: ItemSplitter;
   readonly #install: (state: ChatState) => void;
   #builder: StateBuilder | null;
   #deriving: Generator<undefined, void> | null = null;
 
-  /** `checkRules` throws for a version of the rules that this release lacks. `install` replaces the live state with the restored one. */
+  /**
+   * `checkRules` throws for a version of the rules that this release lacks. `install` replaces the live state
+   * with the restored one.
+   */
   constructor(empty: ChatState, checkRules: (version: number) => void, install: (state: ChatState) => void) {
     const builder = new StateBuilder(empty, checkRules);
     this.#builder = builder;
@@ -98,7 +104,10 @@ const SECTION: Readonly<Record<number, number>> = {
 const RECORDS = 3;
 const LAST_SECTION = 8;
 
-/** Builds a state from the items of a snapshot, with everything that is derived from them. Throws if they are inconsistent. */
+/**
+ * Builds a state from the items of a snapshot, with everything that is derived from them. Throws if they are
+ * inconsistent.
+ */
 class StateBuilder {
   readonly #state: ChatState;
   readonly #reader = new ByteReader();
@@ -123,7 +132,10 @@ class StateBuilder {
     this.#connections = new ConnectionBuilder(this.#state, this.#messages);
   }
 
-  /** Reads the next item, from `start` to `end` (exclusive). Throws a `SnapshotError`, an `UnreadableBytesError`, or what `checkRules` throws. */
+  /**
+   * Reads the next item, from `start` to `end` (exclusive). Throws a `SnapshotError`, an
+   * `UnreadableBytesError`, or what `checkRules` throws.
+   */
   add(bytes: Uint8Array, start: number, end: number): void {
     const reader = this.#reader;
     reader.open(bytes, start, end);
@@ -199,7 +211,10 @@ class StateBuilder {
     reader.end();
   }
 
-  /** Builds the derived data that depends on all items. Yields about every millisecond. Throws a `SnapshotError` if items are missing. */
+  /**
+   * Builds the derived data that depends on all items. Yields about every millisecond. Throws a
+   * `SnapshotError` if items are missing.
+   */
   *derive(): Generator<undefined, void> {
     if (this.#section !== LAST_SECTION) throw new SnapshotError('its end is missing');
     this.#messages.checkReferences();
@@ -267,7 +282,10 @@ function readPeople({ people, messages, conversations }: ChatState, reader: Byte
     throw new SnapshotError('its people begin at a message that cannot be');
 }
 
-/** Checks that a record is consistent with the rest of the state, by item code. Records that refer to nothing else need no check. */
+/**
+ * Checks that a record is consistent with the rest of the state, by item code. Records that refer to nothing
+ * else need no check.
+ */
 const RECORD_CHECKS: Readonly<Record<number, (state: ChatState, record: never) => boolean>> = {
   [Person.item]: ({ accounts }, { account }: Person) => accounts.get(account) !== undefined,
   [AppPassword.item]: ({ accounts }, { account }: AppPassword) => accounts.get(account) !== undefined,

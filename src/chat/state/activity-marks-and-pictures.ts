@@ -8,7 +8,10 @@ import { storedFile, type StoredFile } from './message-metadata.ts';
 
 const messages = initially<readonly MessageId[]>([], list(withMemoryCost(8, message)));
 
-/** What an account has read in Activity, its list of mentions and thread replies. All of its devices share these marks. */
+/**
+ * What an account has read in Activity, its list of mentions and thread replies. All of its devices share
+ * these marks.
+ */
 export type ActivityMarks = ValueOf<typeof ActivityMarks>;
 export const ActivityMarks = record(
   'activityMarks',

@@ -69,8 +69,9 @@ const NO_LIMITS: ChatLimits = {
 };
 
 /**
- * The replicated state of the chat, which consists of its tables and their hash. The hash is the sum of the hashes of all facts, such as an account
- * or a message (`records.ts`). Only the functions that apply a `Change` modify the tables, and they must update the hash.
+ * The replicated state of the chat, which consists of its tables and their hash. The hash is the sum of the
+ * hashes of all facts, such as an account or a message (`records.ts`). Only the functions that apply a
+ * `Change` modify the tables, and they must update the hash.
  */
 export class ChatState {
   limits = NO_LIMITS;
@@ -78,9 +79,14 @@ export class ChatState {
   rules = 1;
   readonly hash = new StateHash();
   readonly accounts = new RecordTable<AccountIndex, Account>(Account.copy);
-  /** Accounts by the key of their name. IDs need no index, because an ID is the name plus a three-digit suffix. */
+  /**
+   * Accounts by the key of their name. IDs need no index, because an ID is the name plus a three-digit
+   * suffix.
+   */
   readonly accountByNameKey = new CowMap<string, AccountIndex>();
-  /** A cache of recent account lookups by name; not part of the state. The code that fills it limits its size. */
+  /**
+   * A cache of recent account lookups by name; not part of the state. The code that fills it limits its size.
+   */
   readonly nameCache = new Map<string, AccountIndex>();
   /** Names in order of creation. An account's name is at position `index - 1`. */
   readonly nameList = new ChunkedList<string>();
@@ -89,9 +95,15 @@ export class ChatState {
   /** The clients that are bound to no account, in no particular order. */
   readonly unboundClients = new Set<ClientKey>();
   readonly nodes = new Map<NodeId, NodeRecord>();
-  /** The nodes with connections that were marked as dirty since the last `takeConcerned`. A hint, not part of the state. */
+  /**
+   * The nodes with connections that were marked as dirty since the last `takeConcerned`. A hint, not part of
+   * the state.
+   */
   readonly dirtyNodes = new Set<NodeId>();
-  /** The rooms with new lines whose readers' connections have not been marked as dirty yet. A hint, not part of the state. */
+  /**
+   * The rooms with new lines whose readers' connections have not been marked as dirty yet. A hint, not part
+   * of the state.
+   */
   readonly roomsWithNewLines = new Set<ConversationIndex>();
   /** A logical clock that counts the uses of clients, so that clients can be ordered by their last use. */
   clientUses = 0;
@@ -175,7 +187,10 @@ export class ChatState {
     this.hash.add(Client.fact(client));
   }
 
-  /** Runs `alter` on the writable connection, updates the hash, and marks the connection as dirty. Creates its record if there is none yet. */
+  /**
+   * Runs `alter` on the writable connection, updates the hash, and marks the connection as dirty. Creates its
+   * record if there is none yet.
+   */
   alterConnection(ref: ConnectionRef, alter: (connection: Connection) => void): void {
     const connection = this.writeConnection(ref) ?? this.#beginConnection(ref);
     if (connection === undefined) return;
@@ -185,7 +200,10 @@ export class ChatState {
     this.markConnectionDirty(ref);
   }
 
-  /** The state's hash, as 16 hex digits. It is the running sum of the facts, plus a few values that are cheaper to add here than to keep updated. */
+  /**
+   * The state's hash, as 16 hex digits. It is the running sum of the facts, plus a few values that are
+   * cheaper to add here than to keep updated.
+   */
   hashHex(): string {
     return withScalars(this.hash, {
       rules: this.rules,
@@ -203,7 +221,10 @@ export class ChatState {
     return this.hash.bytes + this.messages.chunkBytes + this.nameList.chunkBytes;
   }
 
-  /** The part of `bytes` that does not count against `limits.stateBytes`. The index of history and the messages' metadata always count. */
+  /**
+   * The part of `bytes` that does not count against `limits.stateBytes`. The index of history and the
+   * messages' metadata always count.
+   */
   get exemptBytes(): number {
     if (this.rules < VERSION_WITH_HISTORY_ON_DISK) return 0;
     return Math.min(this.conversations.history.lineBytes, MAX_EXEMPT_FACTOR * this.limits.stateBytes);

@@ -39,7 +39,10 @@ export const conversationLimitsFact = factOf(
   conversationLimits,
 );
 
-/** Two account indexes below `TINY` fit into a small integer, which is the fastest key. Below `SMALL`, they fit into one number. */
+/**
+ * Two account indexes below `TINY` fit into a small integer, which is the fastest key. Below `SMALL`, they
+ * fit into one number.
+ */
 const TINY = 2 ** 15;
 const SMALL = 2 ** 26;
 const FIRST_SIZE = 4_096;
@@ -61,13 +64,19 @@ export const ConversationScalars = record(
     firstLine: whole,
     /** How many conversations were ever created. */
     createdCount: whole,
-    /** History is removed up to this message. Earlier messages that still wait for their recipient are removed once received. */
+    /**
+     * History is removed up to this message. Earlier messages that still wait for their recipient are removed
+     * once received.
+     */
     trimmedTo: whole,
     /** The next conversation to shorten after the line limit was lowered; 0: none exceeds the limit. */
     nextToShorten: whole,
     /** Added to cluster time, it gives the wall-clock time that users see. */
     offsetMs: signed,
-    /** From this message on, `MessageMetadata` records hold a message's last edit; 0: the cluster's rules have no metadata yet. */
+    /**
+     * From this message on, `MessageMetadata` records hold a message's last edit; 0: the cluster's rules have
+     * no metadata yet.
+     */
     metadataFrom: addedWithDefault(0, messageOrNone),
   },
 );
@@ -114,18 +123,29 @@ export class ConversationTables implements ConversationScalars {
   readonly #joinedRooms = new Map<AccountIndex, ConversationIndex[]>();
   readonly #joinedGroups = new Map<AccountIndex, number>();
   readonly #ofAccount = new Map<AccountIndex, ConversationIndex[]>();
-  /** Each conversation's position in `#ofAccount`. Built for a long list after many removals, since leaving all would otherwise take quadratic time. */
+  /**
+   * Each conversation's position in `#ofAccount`. Built for a long list after many removals, since leaving
+   * all would otherwise take quadratic time.
+   */
   readonly #positions = new Map<AccountIndex, Map<ConversationIndex, number>>();
   #longScans = 0;
-  /** Each conversation's owner. A scan of this array is a hundred times as fast as a lookup of each record. */
+  /**
+   * Each conversation's owner. A scan of this array is a hundred times as fast as a lookup of each record.
+   */
   #owners = new Float64Array(FIRST_SIZE);
   /** Conversations that nobody can read any more, ascending. Their lines are removed step by step. */
   ended: readonly ConversationIndex[] = [];
 
-  /** Per conversation and sender, the ID up to which all of the sender's messages were received. A cache for views; no decision depends on it. */
+  /**
+   * Per conversation and sender, the ID up to which all of the sender's messages were received. A cache for
+   * views; no decision depends on it.
+   */
   readonly receipts = new Map<ConversationIndex, Map<AccountIndex, MessageId | 0>>();
 
-  /** How often texts of a conversation were changed or deleted. For caches of views; no decision depends on it. */
+  /**
+   * How often texts of a conversation were changed or deleted. For caches of views; no decision depends on
+   * it.
+   */
   readonly rewrites = new Map<ConversationIndex, number>();
 
   cacheReceipt(conversation: ConversationIndex, account: AccountIndex, upTo: MessageId | 0): MessageId | 0 {
@@ -180,7 +200,10 @@ export class ConversationTables implements ConversationScalars {
     else joined.splice(joined.indexOf(room.index), 1);
   }
 
-  /** The conversation of these two accounts, in any order. The last result is cached, because a decision and its changes both look it up. */
+  /**
+   * The conversation of these two accounts, in any order. The last result is cached, because a decision and
+   * its changes both look it up.
+   */
   pairOf(a: AccountIndex, b: AccountIndex): ConversationIndex | undefined {
     const last = this.#lastPair;
     if (last.a === a && last.b === b) return last.index;
@@ -206,7 +229,10 @@ export class ConversationTables implements ConversationScalars {
     return this.#rooms.values();
   }
 
-  /** The account's direct conversations, and the rooms in which it is a member, invited or banned. In no particular order. */
+  /**
+   * The account's direct conversations, and the rooms in which it is a member, invited or banned. In no
+   * particular order.
+   */
   of(account: AccountIndex): readonly ConversationIndex[] {
     return this.#ofAccount.get(account) ?? NONE;
   }
@@ -364,8 +390,8 @@ function pairKey(a: AccountIndex, b: AccountIndex): number | string {
 const DELETED_SEPARATOR = '~';
 
 /**
- * An account's name for a conversation, which is `#room` or the other user's name. If that user's account is deleted, it is `name~number`, because
- * another account may have the name by now.
+ * An account's name for a conversation, which is `#room` or the other user's name. If that user's account is
+ * deleted, it is `name~number`, because another account may have the name by now.
  */
 export function nameFor(
   state: ChatState,
@@ -406,7 +432,10 @@ function deletedAccount(state: ChatState, account: AccountIndex, name: string): 
   return null;
 }
 
-/** Whether the room exists and is visible to the account. Invitation-only rooms are hidden unless it is a member, invited or banned. */
+/**
+ * Whether the room exists and is visible to the account. Invitation-only rooms are hidden unless it is a
+ * member, invited or banned.
+ */
 export function isRoomVisible({ conversations }: ChatState, account: AccountIndex, name: string): boolean {
   const index = conversations.findRoom(name);
   const room = index === undefined ? undefined : conversations.table.get(index);
@@ -419,7 +448,9 @@ export const wallTimeNow = ({ atMs, conversations }: ChatState): number =>
 
 type Clocks = ConversationTables['clocks'];
 
-/** The nodes' clocks after this node reports how far it is ahead of cluster time. `null`: the node has ended. */
+/**
+ * The nodes' clocks after this node reports how far it is ahead of cluster time. `null`: the node has ended.
+ */
 export function withClock(
   { clocks }: Pick<ConversationTables, 'clocks'>,
   node: NodeId,
@@ -431,7 +462,10 @@ export function withClock(
   return updated;
 }
 
-/** The offset from cluster time to wall-clock time. It is the median of the nodes' offsets, so that one wrong clock has no effect. */
+/**
+ * The offset from cluster time to wall-clock time. It is the median of the nodes' offsets, so that one wrong
+ * clock has no effect.
+ */
 export function wallClockOffset(clocks: Clocks): number {
   const sorted = [...clocks.values()].sort((a, b) => a - b);
   return sorted[(sorted.length - 1) >> 1] ?? 0;

@@ -35,8 +35,9 @@ const side = group('side', {
 export type Side = ValueOf<typeof side>;
 
 /**
- * A direct conversation. The account with the lower index is `first`; for notes to oneself, both sides are the same account. It is removed with its
- * last line, or when both accounts are deleted. In snapshots, `second` directly follows `first`, so fields added later belong here and not in `side`.
+ * A direct conversation. The account with the lower index is `first`; for notes to oneself, both sides are
+ * the same account. It is removed with its last line, or when both accounts are deleted. In snapshots,
+ * `second` directly follows `first`, so fields added later belong here and not in `side`.
  */
 export type Pair = MutableRecord<typeof Pair, 'index' | 'kind'>;
 export const Pair = record(
@@ -48,14 +49,20 @@ export const Pair = record(
     kind: constant('pair'),
     first: side,
     second: side,
-    /** From this message on, the other side's messages are marked unread again; 0: only the read mark applies. */
+    /**
+     * From this message on, the other side's messages are marked unread again; 0: only the read mark applies.
+     */
     firstUnreadFrom: addedWithDefault(0, messageOrNone),
     secondUnreadFrom: addedWithDefault(0, messageOrNone),
-    /** The first line that is pushed to devices, if the earlier lines were imported; 0: all lines are pushed. */
+    /**
+     * The first line that is pushed to devices, if the earlier lines were imported; 0: all lines are pushed.
+     */
     shownFrom: addedWithDefault(0, messageOrNone),
     /** The conversation's identity in the export that it was imported from; empty: not imported. */
     origin: addedWithDefault('', text),
-    /** The original time of the last line that an import appended after lines written in this chat; 0: none. */
+    /**
+     * The original time of the last line that an import appended after lines written in this chat; 0: none.
+     */
     lateMs: addedWithDefault(0, whole),
   },
 );
@@ -133,17 +140,30 @@ export const Room = record(
     formerName: addedWithDefault('', text),
     writes: addedWithDefault<RoomWriters>('all', word(...WRITERS)),
     topics: addedWithDefault<TopicSetters>('all', word(...TOPIC_SETTERS)),
-    /** The accounts for which a group conversation was created, ascending. They are its lookup key. Null: a named room. */
+    /**
+     * The accounts for which a group conversation was created, ascending. They are its lookup key. Null: a
+     * named room.
+     */
     groupAccounts: addedWithDefault<readonly AccountIndex[] | null>(null, groupAccountsField),
-    /** The creator of a group conversation. It counts against their limit for as long as it exists. 0: no local account. */
+    /**
+     * The creator of a group conversation. It counts against their limit for as long as it exists. 0: no
+     * local account.
+     */
     createdBy: addedWithDefault<AccountIndex | 0>(0, accountOrNone),
     /** The room's identity in the export, by which imports find it under any name; empty: not imported. */
     origin: addedWithDefault('', text),
-    /** The first line that is pushed to devices, if the earlier lines were imported; 0: all lines are pushed. */
+    /**
+     * The first line that is pushed to devices, if the earlier lines were imported; 0: all lines are pushed.
+     */
     shownFrom: addedWithDefault(0, messageOrNone),
-    /** Shown instead of the name, in any script and without `#`; empty: none. The room can be looked up by it too. */
+    /**
+     * Shown instead of the name, in any script and without `#`; empty: none. The room can be looked up by it
+     * too.
+     */
     displayName: addedWithDefault('', text),
-    /** The original time of the last line that an import appended after lines written in this chat; 0: none. */
+    /**
+     * The original time of the last line that an import appended after lines written in this chat; 0: none.
+     */
     lateMs: addedWithDefault(0, whole),
   },
   // The order in which the fields are hashed, which differs from their order in snapshots.
@@ -170,7 +190,10 @@ export const Room = record(
 export type NewRoom = Pick<Room, 'name' | 'entry' | 'shows' | 'owner'> &
   Partial<Pick<Room, 'topic' | 'writes' | 'groupAccounts' | 'createdBy' | 'origin' | 'displayName'>>;
 
-/** Whether the room is still being imported. It has no members until the import is complete. A room that has ended has no origin any more. */
+/**
+ * Whether the room is still being imported. It has no members until the import is complete. A room that has
+ * ended has no origin any more.
+ */
 export const isBeingImported = ({ origin, members }: Readonly<Room>): boolean =>
   origin !== '' && members === 0;
 
@@ -218,7 +241,10 @@ export const memberOf = (room: Readonly<Room>, account: AccountIndex): Member | 
   return membership?.kind === 'member' ? membership : null;
 };
 
-/** The user who invited this member or invitee; undefined if there was no invitation, or it was before version 6 of the rules. */
+/**
+ * The user who invited this member or invitee; undefined if there was no invitation, or it was before version
+ * 6 of the rules.
+ */
 export function inviterOf(membership: RoomMembership | undefined): AccountIndex | undefined {
   if (membership?.kind === 'member') return membership.invitedBy;
   return membership?.kind === 'invited' ? membership.by : undefined;
@@ -243,7 +269,10 @@ export function marksIn(
   return second.account === account ? { readUpTo: second.readUpTo, unreadFrom: secondUnreadFrom } : null;
 }
 
-/** The first message that a member may read: the lower of the room's bound and the member's own. 0: everything. */
+/**
+ * The first message that a member may read: the lower of the room's bound and the member's own. 0:
+ * everything.
+ */
 export function firstReadable(
   { shows, opensFrom }: Readonly<Room>,
   { since, readsFrom }: Member,
@@ -255,7 +284,9 @@ export function firstReadable(
 /** Which messages of a conversation notify the account: all, mentions, or none. */
 export const LEVELS = ['all', 'mentions', 'none'] as const;
 
-/** An account's notification level and star for a conversation. Only stored if they differ from the default. */
+/**
+ * An account's notification level and star for a conversation. Only stored if they differ from the default.
+ */
 export type Level = ValueOf<typeof Level>;
 export const Level = record(
   'level',
@@ -309,15 +340,19 @@ export function dropLevel(
 }
 
 /**
- * One account's block against another. The blocker gets no direct messages from that account, and does not see its lines in rooms. A block covers a
- * range of message IDs, so whether a line is hidden never changes, on any device.
+ * One account's block against another. The blocker gets no direct messages from that account, and does not
+ * see its lines in rooms. A block covers a range of message IDs, so whether a line is hidden never changes,
+ * on any device.
  */
 export type Block = ValueOf<typeof block>;
 export const block = group('block', {
   blocked: account,
   /** The last message before the block began. */
   after: whole,
-  /** The last message before the block ended; null: it is active. Ended blocks are only kept if they hide a message, so this is never 0. */
+  /**
+   * The last message before the block ended; null: it is active. Ended blocks are only kept if they hide a
+   * message, so this is never 0.
+   */
   upTo: orNone(whole),
 });
 

@@ -3,7 +3,10 @@ import type { ConversationIndex } from '../ids.ts';
 
 const FIRST_SIZE = 4_096;
 
-/** Counts the messages and bytes of history, which is all lines that wait in no mailbox. Derived from the messages. */
+/**
+ * Counts the messages and bytes of history, which is all lines that wait in no mailbox. Derived from the
+ * messages.
+ */
 export class HistoryUsage {
   #messages = 0;
   #bytes = 0;

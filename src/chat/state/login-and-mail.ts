@@ -1,11 +1,17 @@
-/* The configuration of single sign-on and of the mail server. It is stored as settings, because only operators change it. */
+/*
+ * The configuration of single sign-on and of the mail server. It is stored as settings, because only
+ * operators change it.
+ */
 
 import type { ChatState } from './chat-state.ts';
 import type { Change } from './changes/change.ts';
 import type { Person } from './people.ts';
 import type { WithSettings } from './settings-and-hooks.ts';
 
-/** Each service has a setting of this name, whose value is `on`, `off` or `RESTORED`. Its details are settings with the name as a prefix. */
+/**
+ * Each service has a setting of this name, whose value is `on`, `off` or `RESTORED`. Its details are settings
+ * with the name as a prefix.
+ */
 export type Service = 'login' | 'mail';
 
 /** The OpenID Connect provider for single sign-on. */
@@ -65,7 +71,10 @@ export const providerOf = (state: WithSettings): Provider | null =>
 export const mailServerOf = (state: WithSettings): MailServer | null =>
   isOn(state, 'mail') ? configOf(state, 'mail') : null;
 
-/** The changes that turn a service on or off. Null `details` keep the stored ones. Returns null for turning on a service that was never configured. */
+/**
+ * The changes that turn a service on or off. Null `details` keep the stored ones. Returns null for turning on
+ * a service that was never configured.
+ */
 export function switchService<S extends Service>(
   state: WithSettings,
   service: S,
@@ -82,7 +91,10 @@ export function switchService<S extends Service>(
 
 const DAY_MS = 86_400_000;
 
-/** The cluster time at which a user's logins expire; null: never. They are then suspended until the next single sign-on. */
+/**
+ * The cluster time at which a user's logins expire; null: never. They are then suspended until the next
+ * single sign-on.
+ */
 export function loginUntilMs(state: WithSettings, { ssoIdentity, ssoLoginMs }: Person): number | null {
   if (ssoIdentity === '' || !isOn(state, 'login')) return null;
   // Reads only this one setting, because the function is called for every user in turn.
@@ -93,12 +105,17 @@ export function loginUntilMs(state: WithSettings, { ssoIdentity, ssoLoginMs }: P
 export const isSsoExpired = (state: ChatState, person: Person): boolean =>
   (loginUntilMs(state, person) ?? Infinity) <= state.atMs;
 
-/** A plain email address without a display name. The other forms that the standard allows do not occur in practice. */
+/**
+ * A plain email address without a display name. The other forms that the standard allows do not occur in
+ * practice.
+ */
 const ADDRESS = /^[\w.!#$%&'*+/=?^`{}~-]{1,64}@[A-Za-z0-9-]{1,63}(?:\.[A-Za-z0-9-]{1,63}){0,8}$/;
 
 export const isMailAddress = (text: string): boolean => text.length <= 254 && ADDRESS.test(text);
 
-/** Converts an international domain to Punycode, the form that is stored and that every mail server accepts. */
+/**
+ * Converts an international domain to Punycode, the form that is stored and that every mail server accepts.
+ */
 export function asciiAddress(text: string): string {
   const [, user, domain = ''] = /^([^@]{1,64})@([\p{L}\p{M}\p{N}.-]{1,253})$/u.exec(text) ?? [];
   const url = `http://${domain}`;
@@ -107,7 +124,10 @@ export function asciiAddress(text: string): string {
     : `${user}@${new URL(url).hostname}`;
 }
 
-/** The words with an `@` in a list that was typed or pasted, such as `"Lee, Ann" <ann@example.com>; bob@example.com`. */
+/**
+ * The words with an `@` in a list that was typed or pasted, such as
+ * `"Lee, Ann" <ann@example.com>; bob@example.com`.
+ */
 export const addressCandidatesIn = (text: string): readonly string[] =>
   text
     .replaceAll(/"[^"]{0,200}" ?</g, ' ')

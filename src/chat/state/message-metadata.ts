@@ -20,7 +20,10 @@ import { decodeLineHead } from './messages/message-codec.ts';
 import type { ChatState } from './chat-state.ts';
 import { IdList } from './containers/message-lists.ts';
 
-/** Equivalent to `list(withMemoryCost(16, account))`, but hashed in one loop, because each new reaction rehashes all reactions of its message. */
+/**
+ * Equivalent to `list(withMemoryCost(16, account))`, but hashed in one loop, because each new reaction
+ * rehashes all reactions of its message.
+ */
 const reactors: Field<readonly AccountIndex[]> = {
   ...list(account),
   hash: (into, accounts) =>
@@ -56,8 +59,8 @@ export type StoredFile = ValueOf<typeof storedFile>;
 const NO_REACTIONS: readonly Reaction[] = [];
 
 /**
- * What is stored about a message besides its text: its reactions, last edit and file. Most messages have no such record, and pay nothing for it. The
- * record is immutable, and is removed with its message.
+ * What is stored about a message besides its text: its reactions, last edit and file. Most messages have no
+ * such record, and pay nothing for it. The record is immutable, and is removed with its message.
  */
 export type MessageMetadata = ValueOf<typeof MessageMetadata>;
 export const MessageMetadata = record(
@@ -119,7 +122,10 @@ export function dropMetadata(state: ChatState, message: MessageId): void {
 const isEmpty = ({ edit, reactions, file }: MessageMetadata): boolean =>
   edit === 0 && reactions.length === 0 && file === null;
 
-/** Rebuilds what is derived from restored metadata while the messages are loaded. Afterwards, each message would have to be read back from the disk. */
+/**
+ * Rebuilds what is derived from restored metadata while the messages are loaded. Afterwards, each message
+ * would have to be read back from the disk.
+ */
 export class RestoredMetadata {
   readonly #state: ChatState;
   readonly #files: (readonly [MessageId, AccountIndex, StoredFile])[] = [];
@@ -140,7 +146,10 @@ export class RestoredMetadata {
     if (metadata.file !== null) this.#files.push([id, line.sender, metadata.file]);
   }
 
-  /** Yields after each file. Returns a message that has metadata but was not in the snapshot; undefined if there is none. */
+  /**
+   * Yields after each file. Returns a message that has metadata but was not in the snapshot; undefined if
+   * there is none.
+   */
   *finish(): Generator<undefined, MessageId | undefined> {
     const { messageMetadata, messages, files } = this.#state;
     for (const file of this.#files.sort(([a], [b]) => a - b)) {
@@ -187,7 +196,10 @@ const DEFAULT_LIMITS: FileLimits = { file: 25 * 2 ** 20, inAll: 10 * GIGABYTE, o
 /** The maximum number of files that one command removes. */
 const MAX_DROPS = 64;
 
-/** The setting that holds the key for upload tickets. A ticket permits one upload, and any node can check it with this key. */
+/**
+ * The setting that holds the key for upload tickets. A ticket permits one upload, and any node can check it
+ * with this key.
+ */
 export const UPLOAD_KEY = 'files.key';
 
 const settingOf = (limit: keyof FileLimits): string => `files.${limit}`;
@@ -207,8 +219,8 @@ export const hasTooManyFiles = (state: ChatState): boolean =>
   state.files.bytes > 0 && state.files.bytes > fileLimits(state).inAll;
 
 /**
- * Removes the oldest files until both the total and the quota of `sender`, who has just sent one, are within their limits. Their messages stay. A
- * sender that exceeds its quota only displaces its own files.
+ * Removes the oldest files until both the total and the quota of `sender`, who has just sent one, are within
+ * their limits. Their messages stay. A sender that exceeds its quota only displaces its own files.
  */
 export function evictFiles(state: ChatState, { sender }: { sender: AccountIndex | null }): void {
   const { files, messageMetadata } = state;
@@ -230,8 +242,8 @@ interface SenderFiles {
 }
 
 /**
- * The files that were added or removed since the last `takeChanges`. After too many changes it is `everything`, and the caller must check all files. A
- * hint, not part of the state.
+ * The files that were added or removed since the last `takeChanges`. After too many changes it is
+ * `everything`, and the caller must check all files. A hint, not part of the state.
  */
 export type FileChanges =
   | { readonly kind: 'everything' }
@@ -240,7 +252,9 @@ export type FileChanges =
 /** Bounds the list of changes in case it is never read. */
 const MAX_CHANGES = 10_000;
 
-/** Maps files to their messages, and counts what each account has sent. Derived from the messages' metadata. */
+/**
+ * Maps files to their messages, and counts what each account has sent. Derived from the messages' metadata.
+ */
 export class FileIndex {
   #bytes = 0;
   readonly #messages = new IdList();
@@ -316,7 +330,10 @@ export class FileIndex {
     this.recordChange(id, false);
   }
 
-  /** Records that a file was added or removed. Profile pictures are recorded here too, although they are not in the index. */
+  /**
+   * Records that a file was added or removed. Profile pictures are recorded here too, although they are not
+   * in the index.
+   */
   recordChange(id: string, exists: boolean): void {
     this.#changes?.set(id, exists);
     if ((this.#changes?.size ?? 0) > MAX_CHANGES) this.#changes = null;

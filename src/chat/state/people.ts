@@ -27,7 +27,10 @@ const loginCodeFields = group('loginCode', {
 });
 type LoginCode = ValueOf<typeof loginCodeFields>;
 
-/** An optional login code. An absent one takes no bytes, which the reader detects by finding the code of a later field next. */
+/**
+ * An optional login code. An absent one takes no bytes, which the reader detects by finding the code of a
+ * later field next.
+ */
 const optionalLoginCode: Field<LoginCode | null> = {
   write: (writer, value) => value !== null && loginCodeFields.write(writer, value),
   read: (reader) =>
@@ -56,7 +59,10 @@ export const Person = record(
     createdMs: initially(0, whole),
     /** The time of the last login; 0: none recorded. */
     loginMs: initially(0, whole),
-    /** The cluster time at which the one-time password from an operator expires; null: the user chose the password. */
+    /**
+     * The cluster time at which the one-time password from an operator expires; null: the user chose the
+     * password.
+     */
     oneTimePasswordUntilMs: initially(null, timeOrNone),
     /** Why the account is banned; null: it is not. */
     ban: initially(null, optional(text)),
@@ -75,9 +81,14 @@ export const Person = record(
     /** The cluster time of the last single sign-on. */
     ssoLoginMs: addedWithDefault(0, whole),
     mail: addedWithDefault('', text),
-    /** True if an operator or an import set the address, false if the user did. A single sign-on finds the account by its address only if true. */
+    /**
+     * True if an operator or an import set the address, false if the user did. A single sign-on finds the
+     * account by its address only if true.
+     */
     isMailFromOperator: addedWithDefault(false, flag),
-    /** Missed messages up to this one were emailed, and the user has not been back since; 0: no such email. */
+    /**
+     * Missed messages up to this one were emailed, and the user has not been back since; 0: no such email.
+     */
     mailedUpTo: addedWithDefault(0, messageOrNone),
     /** The user in the export for whom an import created the account; empty: not imported. */
     origin: addedWithDefault('', text),
@@ -85,7 +96,10 @@ export const Person = record(
     isUnsubscribed: addedWithDefault(false, flag),
     /** When the status expires, in wall-clock time; 0: never. */
     statusUntilMs: addedWithDefault(0, whole),
-    /** When notifications pause every day, such as `22:00-07:00 Europe/Berlin`; empty: never. Only nodes evaluate it. */
+    /**
+     * When notifications pause every day, such as `22:00-07:00 Europe/Berlin`; empty: never. Only nodes
+     * evaluate it.
+     */
     quietHours: addedWithDefault('', text),
     /** The user whose invitation created the account; 0: none. */
     invitedBy: addedWithDefault<AccountIndex | 0>(0, accountOrNone),
@@ -131,7 +145,10 @@ export const PeopleScalars = record(
   'people',
   { item: 22, fact: 33, bytes: 0 },
   {
-    /** From this message on, unread messages count against their sender's quota; 0: the cluster's rules have no `Person` records yet. */
+    /**
+     * From this message on, unread messages count against their sender's quota; 0: the cluster's rules have
+     * no `Person` records yet.
+     */
     countedFrom: whole,
     registration: word(...REGISTRATIONS),
     /** How many invitations, and how many audit entries, were ever created. */
@@ -271,7 +288,10 @@ export class PeopleTables implements PeopleScalars {
 
 const FIRST_SIZE = 4_096;
 
-/** Counts the unread messages that each account has sent, in total and per recipient. Derived from the messages. */
+/**
+ * Counts the unread messages that each account has sent, in total and per recipient. Derived from the
+ * messages.
+ */
 class UnreadBySender {
   /** Unread messages of each sender. */
   #messages = new Uint32Array(FIRST_SIZE);
@@ -332,12 +352,18 @@ const NAME_CACHE_SIZE = 4_096;
 /** The ID of the account with this name. The pipe protocol defines it as the name followed by `123`. */
 export const idOfName = (name: string): string => name + ID_SUFFIX;
 
-/** The lookup key of a name or ID. Only ASCII letters are lowercased, because a name can contain no other letters. */
+/**
+ * The lookup key of a name or ID. Only ASCII letters are lowercased, because a name can contain no other
+ * letters.
+ */
 export function nameKey(name: string): string {
   return /[A-Z]/.test(name) ? name.replace(/[A-Z]+/g, (letters) => letters.toLowerCase()) : name;
 }
 
-/** The lookup key of an email address. Mail servers may be case-sensitive, but none is in practice. Only ASCII letters are lowercased. */
+/**
+ * The lookup key of an email address. Mail servers may be case-sensitive, but none is in practice. Only ASCII
+ * letters are lowercased.
+ */
 export const mailKey = (address: string): string => nameKey(address);
 
 /** The account with this ID, without regard to case. */
@@ -349,8 +375,8 @@ export function accountWithId(state: ChatState, id: string): Readonly<Account> |
 }
 
 /**
- * The account with this name or ID, ignoring case. Names and IDs share one namespace, so at most one account matches. A name refers to the same
- * account for as long as that exists, so recent lookups can be cached.
+ * The account with this name or ID, ignoring case. Names and IDs share one namespace, so at most one account
+ * matches. A name refers to the same account for as long as that exists, so recent lookups can be cached.
  */
 export function findAccount(state: ChatState, nameOrId: string): Readonly<Account> | undefined {
   const cached = state.nameCache.get(nameOrId);

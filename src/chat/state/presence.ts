@@ -38,7 +38,10 @@ export function onlineConnection(
   return at === null || at === undefined ? undefined : state.connection(at);
 }
 
-/** The `count` clients to evict first. Idle clients come before connected ones, and within each group the least recently used comes first. */
+/**
+ * The `count` clients to evict first. Idle clients come before connected ones, and within each group the
+ * least recently used comes first.
+ */
 export function oldestClients(
   state: ChatState,
   candidateKeys: Iterable<ClientKey>,
@@ -72,7 +75,10 @@ function isOlder(a: Readonly<Client>, b: Readonly<Client>): boolean {
   return aIsIdle === bIsIdle ? a.lastUse < b.lastUse : aIsIdle;
 }
 
-/** An account's unreceived messages, in order. They are in its mailbox, in flight to connections, or held by clients' stored results. */
+/**
+ * An account's unreceived messages, in order. They are in its mailbox, in flight to connections, or held by
+ * clients' stored results.
+ */
 export function unreceivedBy(state: ChatState, index: AccountIndex): readonly MessageId[] {
   const account = state.accounts.get(index);
   if (account === undefined) return [];
@@ -92,8 +98,9 @@ function* outstandingOf(state: ChatState, index: AccountIndex): Generator<Messag
 }
 
 /**
- * Tracks who is online, and in which rooms, so that a line in a room costs nothing for offline members. Derived from logins and connections. Group
- * conversations are not tracked, because they have few members, and a login would have to update thousands of them.
+ * Tracks who is online, and in which rooms, so that a line in a room costs nothing for offline members.
+ * Derived from logins and connections. Group conversations are not tracked, because they have few members,
+ * and a login would have to update thousands of them.
  */
 export class Presence {
   readonly #online = new Set<AccountIndex>();
@@ -165,7 +172,9 @@ function isAccountOnline(state: ChatState, index: AccountIndex): boolean {
   return account.devices.some((key) => (state.clients.get(key)?.connection ?? null) !== null);
 }
 
-/** Marks the connections of the account's devices as dirty, so that their nodes check for something to send. */
+/**
+ * Marks the connections of the account's devices as dirty, so that their nodes check for something to send.
+ */
 export function markDevicesDirty(state: ChatState, account: AccountIndex): void {
   const devices = state.accounts.get(account)?.devices ?? [];
   for (const key of devices) {
@@ -174,7 +183,10 @@ export function markDevicesDirty(state: ChatState, account: AccountIndex): void 
   }
 }
 
-/** Marks all connections that show the account's rooms as dirty. They are those of its devices and of its session. */
+/**
+ * Marks all connections that show the account's rooms as dirty. They are those of its devices and of its
+ * session.
+ */
 export function markReaderDirty(state: ChatState, account: AccountIndex): void {
   markDevicesDirty(state, account);
   const record = state.accounts.get(account);
@@ -182,7 +194,10 @@ export function markReaderDirty(state: ChatState, account: AccountIndex): void {
   if (at !== undefined) state.markConnectionDirty(at.ref);
 }
 
-/** Marks the readers of all rooms with new lines as dirty. Runs once for many commands, so that a line costs the same in a room of any size. */
+/**
+ * Marks the readers of all rooms with new lines as dirty. Runs once for many commands, so that a line costs
+ * the same in a room of any size.
+ */
 export function markReadersDirty(state: ChatState): void {
   if (state.roomsWithNewLines.size === 0) return;
   const readers = new Set<AccountIndex>();
@@ -192,13 +207,22 @@ export function markReadersDirty(state: ChatState): void {
   for (const account of readers) markReaderDirty(state, account);
 }
 
-/** The changes besides new lines that a node may have to push to its connections. A hint, not part of the state. */
+/**
+ * The changes besides new lines that a node may have to push to its connections. A hint, not part of the
+ * state.
+ */
 export interface ChangeSet {
   /** Accounts that went online or offline. */
   readonly presence: ReadonlySet<AccountIndex>;
-  /** Per account, the conversations in which its read mark or membership has changed, or in which others have received its messages. */
+  /**
+   * Per account, the conversations in which its read mark or membership has changed, or in which others have
+   * received its messages.
+   */
   readonly marks: ReadonlyMap<AccountIndex, ReadonlySet<ConversationIndex>>;
-  /** Accounts whose devices must reload their list of conversations, such as after an account was deleted or a room has changed. */
+  /**
+   * Accounts whose devices must reload their list of conversations, such as after an account was deleted or a
+   * room has changed.
+   */
   readonly listChanged: ReadonlySet<AccountIndex>;
   /** Messages whose reactions have changed. */
   readonly reactions: ReadonlySet<MessageId>;
@@ -238,7 +262,9 @@ const emptyChangeSet = (): MutableChangeSet => ({
   everything: false,
 });
 
-/** Collects changes for each node that has called `take` before. That is nearly always just the local node. */
+/**
+ * Collects changes for each node that has called `take` before. That is nearly always just the local node.
+ */
 export class PendingChanges {
   readonly #pending = new Map<NodeId, MutableChangeSet>();
 
@@ -279,7 +305,10 @@ export class PendingChanges {
     for (const it of this.#pending.values()) it.history = true;
   }
 
-  /** Returns and resets the changes since the node's last call; null if there are none. The first call reports that anything may have changed. */
+  /**
+   * Returns and resets the changes since the node's last call; null if there are none. The first call reports
+   * that anything may have changed.
+   */
   take(node: NodeId): ChangeSet | null {
     const before = this.#pending.get(node);
     if (before === undefined) {

@@ -1,12 +1,15 @@
 /*
- * A `record` declares each stored thing once. Its type, copies, snapshot item and hash derive from its fields (`schema/record.ts`).
- * Accounts, clients and connections are here, rooms in `conversation.ts`, people in `people.ts`; single values in `ConversationScalars` and `PeopleScalars`.
+ * A `record` declares each stored thing once. Its type, copies, snapshot item and hash derive from its fields
+ * (`schema/record.ts`). Accounts, clients and connections are here, rooms in `conversation.ts`, people in
+ * `people.ts`; single values in `ConversationScalars` and `PeopleScalars`.
  *
- * To add a field, append it as `addedWithDefault(unset, field)`. While it is unset, it is in neither snapshots nor the hash, so older data stays valid.
- * Set it only in `changes/change.ts`, through `alterAccount` and the like, which update the hash.
+ * To add a field, append it as `addedWithDefault(unset, field)`. While it is unset, it is in neither
+ * snapshots nor the hash, so older data stays valid. Set it only in `changes/change.ts`, through
+ * `alterAccount` and the like, which update the hash.
  *
- * To add a kind of thing, declare a record with new codes and a table: `tables.of(Hook, (it) => it.key)`, with `indexedBy` for other keys. The table
- * maintains the hash and the snapshot. Checks across records go in `RECORD_CHECKS` (`snapshot/snapshot-restore.ts`).
+ * To add a kind of thing, declare a record with new codes and a table: `tables.of(Hook, (it) => it.key)`,
+ * with `indexedBy` for other keys. The table maintains the hash and the snapshot. Checks across records go in
+ * `RECORD_CHECKS` (`snapshot/snapshot-restore.ts`).
  *
  * Released codes, the order of fields, and the words of a `word` never change.
  */
@@ -51,7 +54,9 @@ import { chatResult, type ChatResult } from './result.ts';
 import { FactDigest, type Fact } from '../schema/state-hash.ts';
 import type { BytesInPlace } from '../bytes/byte-writer.ts';
 
-/* Records refer to each other by key, never by reference, because a record may be copied when it is changed. */
+/*
+ * Records refer to each other by key, never by reference, because a record may be copied when it is changed.
+ */
 
 /** The copy-on-write version field that every record in a `RecordTable` has. */
 export const version = derived(() => 0);
@@ -61,10 +66,14 @@ const loggedOutBecause = wordOrNone('elsewhere', 'deleted', 'password', 'operato
 export type LoggedOutBecause = ValueOf<typeof loggedOutBecause>;
 
 const connectionRef = group('connectionRef', { node, number: connectionNumber });
-/** Identifies a connection of its node's current incarnation. The state holds none of earlier incarnations. */
+/**
+ * Identifies a connection of its node's current incarnation. The state holds none of earlier incarnations.
+ */
 export type ConnectionRef = ValueOf<typeof connectionRef>;
 
-/** Where an account is logged in, apart from its devices. A client keeps its login while it has no connection. */
+/**
+ * Where an account is logged in, apart from its devices. A client keeps its login while it has no connection.
+ */
 export type Session =
   | { readonly kind: 'connection'; readonly at: ConnectionRef }
   | { readonly kind: 'client'; readonly client: ClientKey };
@@ -122,7 +131,10 @@ const clientStatus = oneOf('clientStatus', {
   expired: {},
 });
 
-/** A `connectionRef` that is stored without its node, because a snapshot names the node once, before all of its connections. */
+/**
+ * A `connectionRef` that is stored without its node, because a snapshot names the node once, before all of
+ * its connections.
+ */
 const refWithoutNode: Field<ConnectionRef> = {
   ...connectionRef,
   write: (writer, { number }) => connectionNumber.write(writer, number),
@@ -137,7 +149,10 @@ export const Connection = record(
     version,
     ref: refWithoutNode,
     clientStatus: initially<ConnectionStatus>({ kind: 'none' }, clientStatus),
-    /** The account that the connection itself is logged in as. Null for a client's connection, because the client holds the login. */
+    /**
+     * The account that the connection itself is logged in as. Null for a client's connection, because the
+     * client holds the login.
+     */
     account: initially(null, orNone(account)),
     loggedOutBecause: initially(null, loggedOutBecause),
     /** The sequence number of the last message that was put in flight on this connection. */
@@ -153,7 +168,10 @@ export const Connection = record(
   ['ref', 'account', 'loggedOutBecause', 'clientStatus', 'app'],
 );
 
-/** The stored result of a numbered request, so that a retry gets the same reply. A `collected` result is stored without its messages, which are in `held`. */
+/**
+ * The stored result of a numbered request, so that a retry gets the same reply. A `collected` result is
+ * stored without its messages, which are in `held`.
+ */
 export interface StoredResult {
   readonly fingerprint: string;
   readonly result: ChatResult;
@@ -161,22 +179,31 @@ export interface StoredResult {
 
 const held = group('held', { account, messages: list(message) });
 /**
- * The mailbox messages that a numbered request returned. They count as delivered once the client's `floor` passes that number, which proves that the
- * reply arrived.
+ * The mailbox messages that a numbered request returned. They count as delivered once the client's `floor`
+ * passes that number, which proves that the reply arrived.
  */
 export type HeldMessages = ValueOf<typeof held>;
 
-/** The floor of an expired client. All request numbers are below it, so the client is never mistaken for a new one. */
+/**
+ * The floor of an expired client. All request numbers are below it, so the client is never mistaken for a new
+ * one.
+ */
 export const EXPIRED_FLOOR = Number.MAX_SAFE_INTEGER;
 
-/** A client can only be logged in as `boundTo`, so a snapshot stores only a flag. `read` returns account 0 as a placeholder for `boundTo`. */
+/**
+ * A client can only be logged in as `boundTo`, so a snapshot stores only a flag. `read` returns account 0 as
+ * a placeholder for `boundTo`.
+ */
 const login: Field<AccountIndex | null> = {
   ...orNone(account),
   write: (writer, value) => flag.write(writer, value !== null),
   read: (reader) => (flag.read(reader) ? accountIndex(0) : null),
 };
 
-/** A program that identified itself with `hello`. It keeps its login across connections, and numbers its requests so that retries are safe. */
+/**
+ * A program that identified itself with `hello`. It keeps its login across connections, and numbers its
+ * requests so that retries are safe.
+ */
 export type Client = MutableRecord<typeof Client, 'key' | 'results' | 'held'>;
 export const Client = record(
   'client',
@@ -184,7 +211,10 @@ export const Client = record(
   {
     version,
     key: client,
-    /** The lowest request number whose reply the client may still lack. No request with a lower number is ever executed. */
+    /**
+     * The lowest request number whose reply the client may still lack. No request with a lower number is ever
+     * executed.
+     */
     floor: initially(1, whole),
     /** The account that it last logged in to. The client counts against that account's limit of clients. */
     boundTo: initially(null, orNone(account)),
@@ -193,9 +223,14 @@ export const Client = record(
     loggedOutBecause: initially(null, loggedOutBecause),
     /** Not written with the client. In a snapshot, each connection records its client. */
     connection: notInItem<ConnectionRef | null>(null, hashConnection),
-    /** When the client was last used, on a logical clock that counts hellos and ended connections. Unique among clients. */
+    /**
+     * When the client was last used, on a logical clock that counts hellos and ended connections. Unique
+     * among clients.
+     */
     lastUse: initially(0, whole),
-    /** The ID up to which a device has received all of its account's lines; null: the client is not a device. */
+    /**
+     * The ID up to which a device has received all of its account's lines; null: the client is not a device.
+     */
     receivedUpTo: derived<MessageId | null>(() => null),
     /** The stored results of its requests, by request number. */
     results: derived(
@@ -232,8 +267,8 @@ export const sameConnection = (a: ConnectionRef | null, b: ConnectionRef): boole
   a !== null && a.number === b.number && a.node === b.node;
 
 /**
- * The limits that `apply` uses. They are part of the state. They come from the configuration when the cluster is created, and are then the same on
- * every replica.
+ * The limits that `apply` uses. They are part of the state. They come from the configuration when the cluster
+ * is created, and are then the same on every replica.
  */
 export type ChatLimits = ValueOf<typeof limits>;
 export const limits = group('limits', {
@@ -246,19 +281,26 @@ export const limits = group('limits', {
   clientsPerAccount: whole,
   /** Clients that have never logged in, in total. Above this, the oldest idle one is evicted. */
   clientsWithoutAccount: whole,
-  /** Request numbers at or above its floor that one client may have outstanding. The protocol specifies 1,024. */
+  /**
+   * Request numbers at or above its floor that one client may have outstanding. The protocol specifies 1,024.
+   */
   outstandingPerClient: whole,
-  /** Bytes that the whole state may take in memory, as estimated by `ChatState.bytes`. Nothing new is stored above it. */
+  /**
+   * Bytes that the whole state may take in memory, as estimated by `ChatState.bytes`. Nothing new is stored
+   * above it.
+   */
   stateBytes: whole,
 });
 
 /*
- * A fact is one unit of the state's hash, which is the sum of the hashes of all facts. Everything that can affect a later command is either a fact
- * below or the fact of a `record`. Derived values, such as counts and indexes, are not facts.
+ * A fact is one unit of the state's hash, which is the sum of the hashes of all facts. Everything that can
+ * affect a later command is either a fact below or the fact of a `record`. Derived values, such as counts and
+ * indexes, are not facts.
  *
- * In a declaration, `fact` is the fact's code. `bytes` is the memory that it takes besides the characters of its texts: its objects, and its entries
- * in tables and indexes. It was measured on states of a million messages, and rounded up. A message costs the same wherever it is, so that moving it
- * never makes the state larger.
+ * In a declaration, `fact` is the fact's code. `bytes` is the memory that it takes besides the characters of
+ * its texts: its objects, and its entries in tables and indexes. It was measured on states of a million
+ * messages, and rounded up. A message costs the same wherever it is, so that moving it never makes the state
+ * larger.
  */
 
 const MESSAGE = { fact: 2, bytes: 100 };
@@ -266,13 +308,16 @@ claimCode('fact', MESSAGE.fact, 'message');
 
 const scratch = new FactDigest();
 
-/** The fact that a message is stored, whether it is in a mailbox, in flight or held. `bytes` is the output of `encodeMessage`. */
+/**
+ * The fact that a message is stored, whether it is in a mailbox, in flight or held. `bytes` is the output of
+ * `encodeMessage`.
+ */
 export const messageFact = (id: MessageId, bytes: Uint8Array): FactDigest =>
   scratch.begin(MESSAGE.fact, MESSAGE.bytes).whole(id).raw(bytes);
 
 /**
- * Computes `messageFact` while the message is being written. Its first `head` bytes are already in `to`, at offset `start`. `rest` is hashed and
- * copied after them.
+ * Computes `messageFact` while the message is being written. Its first `head` bytes are already in `to`, at
+ * offset `start`. `rest` is hashed and copied after them.
  */
 export const messageFactCopied = (
   id: MessageId,
@@ -296,7 +341,10 @@ const inFlight = [node, connectionNumber, whole, message, account] as const;
 const pushedFact = factOf('pushed', { fact: 4, bytes: 0 }, ...inFlight);
 const collectedFact = factOf('collected', { fact: 5, bytes: 0 }, ...inFlight);
 
-/** The fact of a connection's last ordinal. It is separate from the connection's own fact because it changes with every push. */
+/**
+ * The fact of a connection's last ordinal. It is separate from the connection's own fact because it changes
+ * with every push.
+ */
 export const ordinalFact = ({ ref, lastOrdinal }: Readonly<Connection>): Fact =>
   ordinalOf(ref.node, ref.number, lastOrdinal);
 
@@ -317,7 +365,10 @@ export const nodeFact = factOf('node', { fact: 11, bytes: 20_000 }, node, whole)
 
 export const limitsFact = factOf('limits', { fact: 12, bytes: 0 }, limits);
 
-/** How many accounts, messages and uses of clients there have ever been. The next numbers derive from these counters. */
+/**
+ * How many accounts, messages and uses of clients there have ever been. The next numbers derive from these
+ * counters.
+ */
 export const countersFact = factOf('counters', { fact: 13, bytes: 0 }, whole, whole, whole);
 
 export const rulesFact = factOf('rules', { fact: 14, bytes: 0 }, whole);

@@ -62,11 +62,11 @@ const action: Field<string> = {
 };
 
 /**
- * The result of a command. It is plain data, from which the pipe protocol builds the reply, together with the request line. Append new kinds at the
- * end.
+ * The result of a command. It is plain data, from which the pipe protocol builds the reply, together with the
+ * request line. Append new kinds at the end.
  *
- * The result of a client's numbered command is stored for retries, also in snapshots. It is dropped when the client's floor, the lowest number whose
- * reply it may still lack, passes that number.
+ * The result of a client's numbered command is stored for retries, also in snapshots. It is dropped when the
+ * client's floor, the lowest number whose reply it may still lack, passes that number.
  */
 export const chatResult = oneOf(
   'result',
@@ -77,7 +77,10 @@ export const chatResult = oneOf(
     'logged-in': { name: text },
     /** The ID is unknown or the password is wrong. */
     'not-recognized': { id: text },
-    /** The account has changed since its password was checked, or the password was not checked. Check again and resubmit. Never stored. */
+    /**
+     * The account has changed since its password was checked, or the password was not checked. Check again
+     * and resubmit. Never stored.
+     */
     'check-again': {},
     'logged-out': {},
     sent: {
@@ -91,11 +94,11 @@ export const chatResult = oneOf(
     'mailbox-full': { recipient: text, limit: whole },
     'not-logged-in': {},
     /**
-     * The contents of a mailbox. The messages are in flight to this connection, under ordinals up to `upTo`. The node submits `delivered` with that
-     * value once the socket has accepted the reply.
+     * The contents of a mailbox. The messages are in flight to this connection, under ordinals up to `upTo`.
+     * The node submits `delivered` with that value once the socket has accepted the reply.
      *
-     * For a client's command, `upTo` is 0, and the client's record holds the messages until its floor has passed the command's number. They are
-     * stored separately from the result.
+     * For a client's command, `upTo` is 0, and the client's record holds the messages until its floor has
+     * passed the command's number. They are stored separately from the result.
      */
     collected: { id: text, messages: derived(() => NO_MAIL), upTo: whole },
     /** The mailbox is empty. */
@@ -107,20 +110,29 @@ export const chatResult = oneOf(
     deleted: {},
     'mailbox-not-empty': {},
     hello: {},
-    /** The client was evicted, or is unknown and began with a request number above 1. Nothing that it sends is executed. */
+    /**
+     * The client was evicted, or is unknown and began with a request number above 1. Nothing that it sends is
+     * executed.
+     */
     expired: {},
     /** The number is below the client's floor, so the command is not executed. */
     'below-floor': { floor: whole },
     /** The number was used for another command. */
     conflict: {},
-    /** The request number is too far above the client's floor, so that more results would have to be stored than the limit allows. */
+    /**
+     * The request number is too far above the client's floor, so that more results would have to be stored
+     * than the limit allows.
+     */
     'too-many-outstanding': { limit: whole },
     /** The client has moved to another connection, so this connection may send nothing more for it. */
     replaced: {},
     acknowledged: {},
     /** `6` (acknowledge) came from a connection that has not sent `hello`. */
     'not-a-client': {},
-    /** The cluster's limit on accounts, stored messages or bytes of state is reached. The result for bytes is never stored. */
+    /**
+     * The cluster's limit on accounts, stored messages or bytes of state is reached. The result for bytes is
+     * never stored.
+     */
     full: { what: word('accounts', 'messages', 'bytes'), limit: whole },
     /** This version could not read the command, or a faulty version produced it. */
     unreadable: {},

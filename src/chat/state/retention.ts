@@ -6,21 +6,33 @@ import type { ChatState } from './chat-state.ts';
 
 const HOURS_A_DAY = 24;
 const HOUR_MS = 3_600_000;
-/** The share of the state's message and byte limits that history may use. Above it, the oldest lines are removed. */
+/**
+ * The share of the state's message and byte limits that history may use. Above it, the oldest lines are
+ * removed.
+ */
 export const HISTORY_SHARE = 1 / 2;
-/** Above this share of a limit, mailboxes included, history is removed faster, so that no command is refused because of history. */
+/**
+ * Above this share of a limit, mailboxes included, history is removed faster, so that no command is refused
+ * because of history.
+ */
 export const NEARLY_FULL = 7 / 8;
-/** If the text of history is exempt from the byte limit, imports stop at this share of the limit, well before they would displace other lines. */
+/**
+ * If the text of history is exempt from the byte limit, imports stop at this share of the limit, well before
+ * they would displace other lines.
+ */
 export const IMPORT_SHARE = 3 / 4;
 /**
- * The text of history is exempt from `limits.stateBytes` up to this multiple of it. That bounds the disk space that long messages can take. With
- * messages of usual length, their index reaches the limit first.
+ * The text of history is exempt from `limits.stateBytes` up to this multiple of it. That bounds the disk
+ * space that long messages can take. With messages of usual length, their index reaches the limit first.
  */
 export const MAX_EXEMPT_FACTOR = 8;
 /** The maximum number of lines that one command may examine, and remove. */
 const MAX_SCANNED = 256;
 const MAX_DROPS = 64;
-/** While history exceeds `HISTORY_SHARE`, each command that stores a message removes this many, so history shrinks gradually. */
+/**
+ * While history exceeds `HISTORY_SHARE`, each command that stores a message removes this many, so history
+ * shrinks gradually.
+ */
 const DROPS_FOR_SHARE = 4;
 
 type LimitKind = 'messages' | 'bytes';
@@ -92,8 +104,8 @@ const isNearByteLimit = ({ limitedBytes, limits }: ChatState): boolean =>
   limitedBytes >= limits.stateBytes * NEARLY_FULL;
 
 /**
- * If the conversation with the newest line takes more than its share, its own oldest lines are removed first, so a flood only displaces itself. Returns how
- * many lines were removed. The last line stays.
+ * If the conversation with the newest line takes more than its share, its own oldest lines are removed first,
+ * so a flood only displaces itself. Returns how many lines were removed. The last line stays.
  */
 function trimFloodedConversation(state: ChatState, exceeded: LimitKind, maxDrops: number): number {
   const { people, conversations, messages } = state;
@@ -153,7 +165,8 @@ function isPinnedAnywhere(state: ChatState, id: MessageId): boolean {
 /** Drops the `Hour` records that no kept message needs. */
 function dropOldHours({ conversations, hash }: ChatState): void {
   const { hours, trimmedTo } = conversations;
-  // Keeps the last hour that begins at or before the oldest kept message, so that the message's age stays known.
+  // Keeps the last hour that begins at or before the oldest kept message, so that the message's age stays
+  // known.
   const firstKept = hours.findIndex((_, at) => (hours[at + 1]?.first ?? Infinity) > trimmedTo + 1);
   if (firstKept <= 0) return;
   for (const hour of hours.slice(0, firstKept)) hash.remove(Hour.fact(hour));

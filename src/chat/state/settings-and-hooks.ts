@@ -27,7 +27,10 @@ export const welcomeRooms = (state: WithSettings): readonly string[] =>
 
 /** The prefix of the settings that all nodes share. */
 export const SHARED = 'shared.';
-/** The shared setting that names the node whose file supplied the initial values. Nodes use their own files until it is stored. */
+/**
+ * The shared setting that names the node whose file supplied the initial values. Nodes use their own files
+ * until it is stored.
+ */
 export const MOVED_FROM = 'movedFrom';
 export const MAX_SHARED = 64;
 /** The maximum length of a name and its value together. */
@@ -47,14 +50,20 @@ export const sharedSettings = ({ settings }: WithSettings): ReadonlyMap<string, 
     ),
   );
 
-/* The configuration of push notifications. It is stored as settings, because only operators and nodes change it. */
+/*
+ * The configuration of push notifications. It is stored as settings, because only operators and nodes change
+ * it.
+ */
 
 export const PUSH = 'push';
 export const PUSH_CONTACT = 'push.contact';
 export const PUSH_SERVICES = 'push.services';
 export const PUSH_KEY = 'push.key';
 
-/** Push is off until an operator turns it on, because the browser makers' push services learn who gets messages, and when. */
+/**
+ * Push is off until an operator turns it on, because the browser makers' push services learn who gets
+ * messages, and when.
+ */
 export const isPushOn = ({ settings }: WithSettings): boolean => settings.get(PUSH)?.value === 'on';
 
 /** The contact for push services, a `mailto:` or `https:` address; null: not set. */
@@ -64,7 +73,10 @@ export const pushContact = ({ settings }: WithSettings): string | null =>
 /** Services that nodes may call besides those of the browser makers, as `host:port`. */
 export const pushServices = (state: WithSettings): readonly string[] => wordsOf(state, PUSH_SERVICES) ?? [];
 
-/** The private key with which nodes sign what they send to push services, in base64url; null: no node has made one yet. */
+/**
+ * The private key with which nodes sign what they send to push services, in base64url; null: no node has made
+ * one yet.
+ */
 export const pushKey = ({ settings }: WithSettings): string | null => settings.get(PUSH_KEY)?.value ?? null;
 
 /** A browser's subscription to push notifications, which it receives while no page is open. */
@@ -84,7 +96,10 @@ export const Subscription = record(
   },
 );
 
-/** The maximum number of subscriptions per account. A further one replaces the oldest, as browsers do not unsubscribe when they are removed. */
+/**
+ * The maximum number of subscriptions per account. A further one replaces the oldest, as browsers do not
+ * unsubscribe when they are removed.
+ */
 export const MAX_SUBSCRIPTIONS = 8;
 
 /** A webhook: a URL at which other programs post into a room. It has an account of its own. */
@@ -93,7 +108,9 @@ export const Hook = record(
   'hook',
   { item: 29, fact: 37, bytes: 500 },
   {
-    /** The bot that posts. It is a member of the room for as long as the webhook exists, and cannot log in. */
+    /**
+     * The bot that posts. It is a member of the room for as long as the webhook exists, and cannot log in.
+     */
     account,
     room: conversation,
     /** A digest of the webhook's secret code. Unique. */
@@ -106,7 +123,9 @@ export const Hook = record(
     createdMs: whole,
     /** 0: never. */
     usedMs: initially(0, whole),
-    /** For the rate limit: the cluster time at which all posts so far would have been made at one a second. */
+    /**
+     * For the rate limit: the cluster time at which all posts so far would have been made at one a second.
+     */
     busyUntilMs: initially(0, whole),
   },
 );
@@ -133,9 +152,14 @@ export function busyAfterPost({ busyUntilMs }: Pick<Hook, 'busyUntilMs'>, nowMs:
   return after - nowMs > MAX_BURST * POST_INTERVAL_MS ? null : after;
 }
 
-/* Features that reach outside the cluster, such as push notifications and webhooks. After a restore, they are off until an operator decides. */
+/*
+ * Features that reach outside the cluster, such as push notifications and webhooks. After a restore, they are
+ * off until an operator decides.
+ */
 
-/** After a restore, this replaces the value `on` of a setting. It is also the ban reason of a webhook's bot. */
+/**
+ * After a restore, this replaces the value `on` of a setting. It is also the ban reason of a webhook's bot.
+ */
 export const RESTORED = 'restored from a backup';
 /** The ban reason after `conclave people hooks off`. */
 export const WEBHOOKS_OFF = 'webhooks are off';
@@ -150,7 +174,10 @@ export interface SuspendedFeatures {
   readonly mail?: true;
 }
 
-/** Turns off every such feature that was on. Subscriptions and codes are kept. Only call it on a state outside any cluster, or replicas would differ. */
+/**
+ * Turns off every such feature that was on. Subscriptions and codes are kept. Only call it on a state outside
+ * any cluster, or replicas would differ.
+ */
 export function suspendIntegrations(state: ChatState): void {
   for (const name of [PUSH, 'login', 'mail'])
     if (state.settings.get(name)?.value === 'on') state.settings.set({ name, value: RESTORED });
@@ -173,7 +200,9 @@ export function suspendedFeaturesOf({ settings, hooks, people }: ChatState): Sus
   };
 }
 
-/** The warning text, as the rest of a sentence that begins with `this chat`; null: there is nothing to decide. */
+/**
+ * The warning text, as the rest of a sentence that begins with `this chat`; null: there is nothing to decide.
+ */
 export function suspendedWarning({ push, webhooks, login, mail }: SuspendedFeatures): string | null {
   const hooks = webhooks === 1 ? '1 webhook is off' : `${webhooks} webhooks are off`;
   const parts = [

@@ -1,8 +1,8 @@
 import { isWordChar, visibleBefore } from './letters.ts';
 
 /*
- * Finds code in a text: spans between backticks, and blocks between triple backticks. Markup, mentions and links are ignored inside code, so every
- * text parser uses this.
+ * Finds code in a text: spans between backticks, and blocks between triple backticks. Markup, mentions and
+ * links are ignored inside code, so every text parser uses this.
  */
 
 /** A code span or block. The range includes the backticks. */
@@ -24,7 +24,10 @@ interface BacktickRun {
   /** The number of its line, and of the block quote that contains it (0 for none). */
   readonly line: number;
   readonly quote: number;
-  /** The indexes of the next run of the same length, and of the next that is at least as long. -1 if there is none. */
+  /**
+   * The indexes of the next run of the same length, and of the next that is at least as long. -1 if there is
+   * none.
+   */
   same: number;
   atLeast: number;
 }
@@ -103,7 +106,10 @@ function inlineCodeBetween(text: string, run: BacktickRun, end: BacktickRun): Co
     : { start: run.start, end: end.start + end.length, text: code, kind: 'code' };
 }
 
-/** Returns the code between two fences. It is inline if it has no line break and shares its line with other text. */
+/**
+ * Returns the code between two fences. It is inline if it has no line break and shares its line with other
+ * text.
+ */
 function blockBetween(text: string, run: BacktickRun, end: BacktickRun): Code | null {
   const crossesQuoteEnd = run.quote !== 0 && end.quote !== run.quote;
   const content = crossesQuoteEnd ? '' : text.slice(run.start + run.length, end.start);

@@ -1,6 +1,7 @@
 /**
- * The address of a file, which ends the text of its message: `/files/ID/photo.jpg?bytes=81234&type=image/jpeg&size=800x600`. Clients without support
- * for files show it as text.
+ * The address of a file, which ends the text of its message:
+ * `/files/ID/photo.jpg?bytes=81234&type=image/jpeg&size=800x600`. Clients without support for files show it
+ * as text.
  */
 export interface FileAddress {
   /** 32 hex digits. */
@@ -20,7 +21,10 @@ export interface FileAddress {
 interface FileText {
   /** The text sent with the file. May be empty. */
   readonly caption: string;
-  /** The origin in the address, such as `http://192.0.2.11:8001`. Null in stored texts, because every node serves the file. */
+  /**
+   * The origin in the address, such as `http://192.0.2.11:8001`. Null in stored texts, because every node
+   * serves the file.
+   */
   readonly site: string | null;
   readonly file: FileAddress;
 }
@@ -125,7 +129,10 @@ export function fileSizeText(bytes: number): string {
   return bytes === 1 ? '1 byte' : `${value.toFixed(digits)} ${UNITS[unit]}`;
 }
 
-/** Sanitizes a file name. Removes the path, control characters and line breaks, and shortens a long name but keeps its extension. */
+/**
+ * Sanitizes a file name. Removes the path, control characters and line breaks, and shortens a long name but
+ * keeps its extension.
+ */
 export function sanitizeFileName(raw: string): string {
   const name = (raw.split(/[/\\]/).at(-1) ?? '')
     .replace(/(?!\p{Join_Control}|\p{Variation_Selector})[\p{C}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu, '')

@@ -14,7 +14,10 @@ export type Markup =
   | { readonly type: 'words' | 'code' | 'block'; readonly text: string }
   | { readonly type: 'bold' | 'italic' | 'struck' | 'quote' | 'heading'; readonly content: readonly Markup[] }
   | { readonly type: 'list'; readonly items: readonly ListItem[] }
-  /** The first row is the header. Rows have the cells that were typed, which may be more or fewer than the columns. */
+  /**
+   * The first row is the header. Rows have the cells that were typed, which may be more or fewer than the
+   * columns.
+   */
   | { readonly type: 'table'; readonly columns: readonly Alignment[]; readonly rows: readonly TableRow[] }
   | { readonly type: 'link'; readonly url: string; readonly content: readonly Markup[] }
   /** `@ann` or `#lobby`, including the prefix. The renderer checks whether the user or room exists. */
@@ -45,7 +48,10 @@ const MARKS: Readonly<Record<string, { readonly type: 'bold' | 'italic' | 'struc
 /** Punctuation of Chinese and Japanese, which needs no space beside it. */
 const CJK_PUNCTUATION = /[\u3001-\u303f\uff01-\uff0f\uff1a-\uff20\uff3b-\uff40\uff5b-\uff65]/;
 const EMOJI = /\p{Extended_Pictographic}/u;
-/** Punctuation that may precede an opening mark. It has both kinds of quotation marks, because languages differ in which one opens. */
+/**
+ * Punctuation that may precede an opening mark. It has both kinds of quotation marks, because languages
+ * differ in which one opens.
+ */
 const BEFORE_OPENING_MARK = /[\p{Ps}\p{Pi}\p{Pf}–—]/u;
 /** Punctuation that ends a sentence or clause, in any script. */
 const AFTER_CLOSING_MARK = /[\p{Pe}\p{Pi}\p{Pf},;!?–—]|(?![\0-\u{a0}])\p{Po}/u;
@@ -108,7 +114,8 @@ function mayClose(text: string, start: number, end: number): boolean {
   const edge = skipMarks(text, end, 1);
   const after = visibleAfter(text, edge);
   if (isBoundary(after) || AFTER_CLOSING_MARK.test(after)) return true;
-  // `_config_.yml` and `_posts_/2026` do not close. `**E-mail**-address` does, because file names have no doubled marks.
+  // `_config_.yml` and `_posts_/2026` do not close. `**E-mail**-address` does, because file names have no
+  // doubled marks.
   if (after === '-' && end - start > 1) return true;
   const next = charAt(text, text.indexOf(after, edge) + 1);
   if (after === '/') return MARK.test(next);
@@ -124,7 +131,10 @@ interface Opener {
   readonly end: number;
   /** Its index in `#parts`. */
   readonly partIndex: number;
-  /** A bit set of the marks used between this opener and the next. No mark nests within itself, which limits the depth. */
+  /**
+   * A bit set of the marks used between this opener and the next. No mark nests within itself, which limits
+   * the depth.
+   */
   nestedMarks: number;
 }
 
@@ -206,7 +216,9 @@ class InlineParser {
     }
   }
 
-  /** Reads a run of mark characters. `***` is bold and italic. Runs of an unsupported length are plain text. */
+  /**
+   * Reads a run of mark characters. `***` is bold and italic. Runs of an unsupported length are plain text.
+   */
   #readMark(sign: string): boolean {
     const text = this.#text;
     let end = this.#at + 1;
@@ -273,7 +285,9 @@ class InlineParser {
     this.#openerCounts.set(kind, (this.#openerCounts.get(kind) ?? 0) + 1);
   }
 
-  /** Returns the last opener of these kinds, which must exist. Later openers are dropped and stay plain text. */
+  /**
+   * Returns the last opener of these kinds, which must exist. Later openers are dropped and stay plain text.
+   */
   #unwindTo(kinds: readonly string[]): Opener {
     for (;;) {
       const last = this.#openers.at(-1);

@@ -4,7 +4,10 @@
  */
 
 const WORD = /[\p{L}\p{M}\p{N}]/u;
-/** Scripts that write no spaces between words, so that a word may begin and end at any letter. In Korean, particles follow a word without a space. */
+/**
+ * Scripts that write no spaces between words, so that a word may begin and end at any letter. In Korean,
+ * particles follow a word without a space.
+ */
 const UNSPACED =
   /[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Script=Thai}\p{Script=Lao}\p{Script=Khmer}\p{Script=Myanmar}\p{Script=Tibetan}ー]/u;
 const INVISIBLE = /[\p{Cf}\p{Variation_Selector}]/u;
@@ -66,14 +69,18 @@ const LONGEST_EMOJI = 16;
 const MAX_RAW_EMOJI = 24;
 
 /**
- * Matches one emoji. That is a sequence of joined pictographs, a flag of two letters, or a keycap. Each pictograph may have a variation selector, a
- * skin tone and region tags. Future emoji match too, because Unicode has reserved their code points.
+ * Matches one emoji. That is a sequence of joined pictographs, a flag of two letters, or a keycap. Each
+ * pictograph may have a variation selector, a skin tone and region tags. Future emoji match too, because
+ * Unicode has reserved their code points.
  */
 const EMOJI =
   /(?:\p{Extended_Pictographic}[\u{fe0e}\u{fe0f}]?(?:\p{Emoji_Modifier}\u{fe0f}?)?(?:[\u{e0020}-\u{e007e}]{3,6}\u{e007f})?(?:\u{200d}\p{Extended_Pictographic}[\u{fe0e}\u{fe0f}]?(?:\p{Emoji_Modifier}\u{fe0f}?)?(?:[\u{e0020}-\u{e007e}]{3,6}\u{e007f})?)*|(?:\p{Regional_Indicator}\u{fe0f}?){2}|[0-9#*]\u{fe0f}?\u{20e3}\u{fe0f}?)/uy;
 const EMOJI_SELECTOR = '\u{fe0f}';
 const SELECTORS = /[\u{fe0e}\u{fe0f}]/gu;
-/** Characters that may be shown as text, and so need the emoji variation selector unless they have a skin tone. */
+/**
+ * Characters that may be shown as text, and so need the emoji variation selector unless they have a skin
+ * tone.
+ */
 const NEEDS_SELECTOR = /(?!\p{Emoji_Presentation})\p{Extended_Pictographic}(?!\p{Emoji_Modifier})|[0-9#*]/gu;
 
 /** Returns the end of the emoji that begins at `start`, or -1. */
@@ -82,14 +89,18 @@ function endOfEmoji(text: string, start: number): number {
   return EMOJI.test(text) ? EMOJI.lastIndex : -1;
 }
 
-/** Normalizes a single emoji, so that all keyboards give the same string. Returns undefined for anything else. */
+/**
+ * Normalizes a single emoji, so that all keyboards give the same string. Returns undefined for anything else.
+ */
 export function normalizeEmoji(typed: string): string | undefined {
   if (typed.length > MAX_RAW_EMOJI || endOfEmoji(typed, 0) !== typed.length) return undefined;
   const emoji = typed.replaceAll(SELECTORS, '').replaceAll(NEEDS_SELECTOR, (it) => it + EMOJI_SELECTOR);
   return emoji.length > LONGEST_EMOJI ? undefined : emoji;
 }
 
-/** Counts the emoji in a text that has nothing else. Returns 0 for other texts, or for more than `max` emoji. */
+/**
+ * Counts the emoji in a text that has nothing else. Returns 0 for other texts, or for more than `max` emoji.
+ */
 export function countOnlyEmoji(text: string, max: number): number {
   let at = 0;
   for (let count = 1; count <= max; count += 1) {

@@ -1,8 +1,8 @@
 import { charAt, isWordChar, isUnspaced } from './letters.ts';
 
 /*
- * Finds URLs, email addresses and phone numbers in a text, and decides where they end. It runs in linear time, because a failed match is abandoned
- * within a bounded distance.
+ * Finds URLs, email addresses and phone numbers in a text, and decides where they end. It runs in linear
+ * time, because a failed match is abandoned within a bounded distance.
  */
 
 const SCHEME = /https?:\/\/|www\.(?=[\p{L}\p{N}])/iuy;
@@ -16,8 +16,8 @@ const HOST_CHAR = /[\p{L}\p{M}\p{N}\p{Join_Control}_-]/u;
 const MAX_HOST_LENGTH = 255;
 
 /**
- * Characters that always end a URL: spaces, invisible characters, quotation marks, dashes, and Chinese and Japanese punctuation, which no space
- * follows. Letters of any script may be part of a URL.
+ * Characters that always end a URL: spaces, invisible characters, quotation marks, dashes, and Chinese and
+ * Japanese punctuation, which no space follows. Letters of any script may be part of a URL.
  */
 const URL_TERMINATOR =
   /[\s\p{Cc}\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060-\u206f\ufeff<>"`“”„‟«»‹›…—―\u3001-\u3003\u3008-\u3011\u3014-\u301f\uff01-\uff0f\uff1a-\uff20\uff3b-\uff40\uff5b-\uff64]/u;
@@ -30,7 +30,9 @@ const PLAIN_PATH = /[a-z\d%./?&=+#:!$@-]+/iy;
 const NEXT_URL = /[,;|]https?:\/\//iy;
 /** How far to search for a closing bracket. */
 const MAX_IN_BRACKETS = 200;
-/** Characters that users put around a URL in pairs. A single one may be part of it, as in `Devil's_advocate`. */
+/**
+ * Characters that users put around a URL in pairs. A single one may be part of it, as in `Devil's_advocate`.
+ */
 const ENCLOSING = /['’|]/;
 
 /** A web address in a text. */
@@ -94,7 +96,9 @@ function hostEnd(text: string, start: number): number {
   return end;
 }
 
-/** Returns the end of a URL's path. A closing bracket is included if it was opened in the path, as in `a_(b)`. */
+/**
+ * Returns the end of a URL's path. A closing bracket is included if it was opened in the path, as in `a_(b)`.
+ */
 function pathEnd(text: string, start: number, closers: readonly string[]): number {
   const opened: { readonly bracket: string; readonly at: number }[] = [];
   let at = start + matchLength(PLAIN_PATH, text, start);

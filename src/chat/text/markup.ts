@@ -15,12 +15,16 @@ import {
  * lists, headings, tables), and then the inline markup within them.
  */
 
-/** Parses a message: `**bold**`, `*italic*`, `~~struck~~`, `code`, code blocks, quotes, lists, headings, tables, links and mentions. */
+/**
+ * Parses a message: `**bold**`, `*italic*`, `~~struck~~`, `code`, code blocks, quotes, lists, headings,
+ * tables, links and mentions.
+ */
 export function markup(text: string): readonly Markup[] {
   try {
     if (MAY_HAVE_MARKUP.test(text)) return read(text);
   } catch {
-    // Fall back to plain text. Previews, notifications and titles parse texts too, and a parser error must not crash a page or a node.
+    // Fall back to plain text. Previews, notifications and titles parse texts too, and a parser error must
+    // not crash a page or a node.
   }
   return [{ type: 'words', text }];
 }
@@ -134,7 +138,10 @@ function blockAt(lines: readonly string[], at: number, minItems: number): Block 
   return ITEM.test(first) ? listAt(lines, at, minItems) : tableAt(lines, at);
 }
 
-/** Parses a table. It has a header, a delimiter row such as `|---|--:|` with as many cells, and all following lines that contain a bar. */
+/**
+ * Parses a table. It has a header, a delimiter row such as `|---|--:|` with as many cells, and all following
+ * lines that contain a bar.
+ */
 function tableAt(lines: readonly string[], at: number): Block | null {
   const [header = '', delimiters = ''] = lines.slice(at, at + 2);
   if (!header.includes('|') || !delimiters.includes('|')) return null;
@@ -196,7 +203,10 @@ function itemsOf(lines: readonly string[]): readonly Item[] {
 /** The prefix of a stored action, as in `/me waves`. IRC clients send and receive it as a CTCP ACTION. */
 export const ME = '/me ';
 
-/** Returns a message as one line without markup, for previews and notifications. A file is shown as its name, and an action begins with `*`. */
+/**
+ * Returns a message as one line without markup, for previews and notifications. A file is shown as its name,
+ * and an action begins with `*`.
+ */
 export const plainText = (text: string): string =>
   text.startsWith(ME) ? `* ${withoutMarkup(text.slice(ME.length))}` : withoutMarkup(text);
 

@@ -6,7 +6,10 @@ import { webAddressAt } from './links.ts';
 
 const URL_START = /https?:\/\/|www\./gi;
 
-/** Splits a text into parts that concatenate to it. Prose is at even indexes, and code and URLs are at odd ones. */
+/**
+ * Splits a text into parts that concatenate to it. Prose is at even indexes, and code and URLs are at odd
+ * ones.
+ */
 export function splitProse(text: string): readonly string[] {
   const codes = codeIn(text);
   const nonProse: { readonly start: number; readonly end: number }[] = [];
@@ -36,7 +39,10 @@ const MENTION = /(?:^|[^\w.-])@([\w.-]+)/g;
 
 const LONGEST_NAME = 32;
 
-/** Yields every name that a text may mention, in lower case. Trailing dots and dashes may be part of a name, so each variant is yielded. */
+/**
+ * Yields every name that a text may mention, in lower case. Trailing dots and dashes may be part of a name,
+ * so each variant is yielded.
+ */
 export function* mentionedNames(text: string): Iterable<string> {
   if (!text.includes('@')) return;
   for (const [, typed = ''] of text.matchAll(MENTION)) {
@@ -50,8 +56,9 @@ export function* mentionedNames(text: string): Iterable<string> {
 }
 
 /**
- * Returns a test for whether a text mentions this account, by `@name`, or by `@all` unless it is a bot. A name continues through letters, digits and
- * `_`, and through `.` and `-` between those. Mentions in code and URLs do not count.
+ * Returns a test for whether a text mentions this account, by `@name`, or by `@all` unless it is a bot. A
+ * name continues through letters, digits and `_`, and through `.` and `-` between those. Mentions in code and
+ * URLs do not count.
  */
 export function mentionMatcher(name: string, isBot = false): (text: string) => boolean {
   const names = [name.toLowerCase(), ...(isBot ? [] : ['all'])];
@@ -70,7 +77,10 @@ export function mentionMatcher(name: string, isBot = false): (text: string) => b
   };
 }
 
-/** Whether the text mentions this account, or everyone. `@all` does not include bots, which pass `{ all: false }`. */
+/**
+ * Whether the text mentions this account, or everyone. `@all` does not include bots, which pass
+ * `{ all: false }`.
+ */
 export const mentions = (text: string, name: string, { all = true }: MentionOptions = {}): boolean =>
   mentionMatcher(name, !all)(text);
 
@@ -79,7 +89,10 @@ export interface MentionOptions {
   readonly all?: boolean;
 }
 
-/** How the page sends `@here`. Every client and node reads it as `@all`, but it causes no email or push notification. */
+/**
+ * How the page sends `@here`. Every client and node reads it as `@all`, but it causes no email or push
+ * notification.
+ */
 export const HERE = '@all (here)';
 
 export const withoutHere = (text: string): string => text.replaceAll(HERE, ' ');

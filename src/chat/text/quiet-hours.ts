@@ -14,7 +14,10 @@ interface QuietHours {
   readonly clock: Intl.DateTimeFormat;
 }
 
-/** Formatters by lower-case time zone. The cache is bounded, because only the roughly 600 known zones are stored. */
+/**
+ * Formatters by lower-case time zone. The cache is bounded, because only the roughly 600 known zones are
+ * stored.
+ */
 const clocks = new Map<string, Intl.DateTimeFormat>();
 
 function formatterFor(timeZone: string): Intl.DateTimeFormat | null {
@@ -49,7 +52,10 @@ function minutesLeft({ from, to, clock }: QuietHours, timeMs: number): number {
   return Math.max(0, minutesSinceStart(to) - minutesSinceStart(now));
 }
 
-/** Returns the end of the quiet hours that contain `timeMs`. Returns 0 outside them, or if the text is not valid on this runtime. */
+/**
+ * Returns the end of the quiet hours that contain `timeMs`. Returns 0 outside them, or if the text is not
+ * valid on this runtime.
+ */
 export function endOfQuietHours(text: string, timeMs: number): number {
   const hours = text === '' ? null : parseQuietHours(text);
   const left = hours === null ? 0 : minutesLeft(hours, timeMs);

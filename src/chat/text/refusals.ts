@@ -8,8 +8,9 @@
 import { withoutBrackets } from './read-replies.ts';
 
 /**
- * The codes of tagged replies. They are documented in docs/protocol.md and stable, because clients depend on them. `unavailable` and `busy` guarantee
- * that nothing was done. `unknown` means that the command is in doubt.
+ * The codes of tagged replies. They are documented in docs/protocol.md and stable, because clients depend on
+ * them. `unavailable` and `busy` guarantee that nothing was done. `unknown` means that the command is in
+ * doubt.
  */
 export type ReplyCode =
   | 'ok'
@@ -241,7 +242,10 @@ export const REASON_PREFIX = {
   unknown: 'The service is unavailable, the command may still be carried out: ',
 } as const;
 
-/** Extracts the reason from a reply's text, without the brackets or the standard prefix. A client may have prepended a node's address. */
+/**
+ * Extracts the reason from a reply's text, without the brackets or the standard prefix. A client may have
+ * prepended a node's address.
+ */
 export function reasonText(text: string): string {
   if (text.startsWith('[')) return withoutBrackets(text);
   const before = Object.values(REASON_PREFIX).find((words) => text.includes(words));
@@ -277,7 +281,10 @@ export function refusalIn(text: string): ParsedRefusal | null {
   return null;
 }
 
-/** Returns the values of a template's placeholders in a text, or null if it does not match. The template alternates literal text and placeholder names. */
+/**
+ * Returns the values of a template's placeholders in a text, or null if it does not match. The template
+ * alternates literal text and placeholder names.
+ */
 function matchTemplate(
   [start = '', ...others]: readonly string[],
   text: string,

@@ -49,7 +49,10 @@ export function roomEventIn(text: string): RoomEvent | null {
   return null;
 }
 
-/** The text of the line that reports an operator's purge of a user's messages (kind `clearing`). It is part of the state's hash. */
+/**
+ * The text of the line that reports an operator's purge of a user's messages (kind `clearing`). It is part of
+ * the state's hash.
+ */
 export const clearingText = (name: string, first: number, last: number): string =>
   `removed what ${name} wrote from ${first} to ${last}`;
 

@@ -1,11 +1,14 @@
 /* Normalizes ("folds") texts for search, and parses search queries. */
 
-/** Matches more than 30 combining marks in a row. That is the limit of Unicode's stream-safe format, and more than any language needs. */
+/**
+ * Matches more than 30 combining marks in a row. That is the limit of Unicode's stream-safe format, and more
+ * than any language needs.
+ */
 const EXCESS_MARKS = /(\p{M}{30})\p{M}+/gu;
 
 /**
- * Keeps at most 30 combining marks per letter, so that normalization takes linear time. Normalization sorts each letter's marks, which is quadratic
- * in their number.
+ * Keeps at most 30 combining marks per letter, so that normalization takes linear time. Normalization sorts
+ * each letter's marks, which is quadratic in their number.
  */
 export const limitCombiningMarks = (text: string): string => text.replaceAll(EXCESS_MARKS, '$1');
 
@@ -16,13 +19,17 @@ const NOT_PLAIN = /[^\0-\x7fа-зик-я\u3041-\u3096\u30a1-\u30fa\u30fc\u4e00-\
 /** Combining marks, which belong to the letter before them. */
 const COMBINING = /[\p{M}\u1100-\u11ff\uff9e\uff9f]/u;
 /**
- * Characters that search ignores: accents of Latin, Greek and Cyrillic letters, the points of Hebrew and Arabic, and invisible characters such as
- * joiners and soft hyphens. Marks of other scripts are kept, because they change the letter.
+ * Characters that search ignores: accents of Latin, Greek and Cyrillic letters, the points of Hebrew and
+ * Arabic, and invisible characters such as joiners and soft hyphens. Marks of other scripts are kept, because
+ * they change the letter.
  */
 const IGNORED =
   /[\u0300-\u036f\u0591-\u05c7\u0610-\u061a\u064b-\u065f\u0670\u0640]|\p{Default_Ignorable_Code_Point}/gu;
 
-/** Variants that search treats as equal: quotation marks, dashes, Arabic letters in Persian, and letters that Unicode does not decompose. */
+/**
+ * Variants that search treats as equal: quotation marks, dashes, Arabic letters in Persian, and letters that
+ * Unicode does not decompose.
+ */
 const EQUIVALENTS: ReadonlyMap<string, string> = new Map(
   [
     ['‘’‚‛ʼ′', "'"],
@@ -78,7 +85,10 @@ const fold = (text: string): string =>
 /** Percent-encoded bytes in a URL, as in `M%C3%A4rz`. */
 const PERCENT_ENCODED = /(?:%[0-9a-f]{2})+/gi;
 
-/** Returns the folded text that a search scans. If it has percent-encoding, as file names do, a decoded copy is appended. */
+/**
+ * Returns the folded text that a search scans. If it has percent-encoding, as file names do, a decoded copy
+ * is appended.
+ */
 export function searchableText(text: string): string {
   const decodedText = text.includes('%') ? text.replaceAll(PERCENT_ENCODED, percentDecode) : text;
   return foldForSearch(decodedText === text ? text : `${text}\n${decodedText}`);
@@ -110,8 +120,9 @@ const DAY = /^(\d{4})-(\d{1,2})-(\d{1,2})$/;
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?(Z|[+-]\d\d:\d\d)?$/i;
 
 /**
- * Parses a query such as `tea from:ann after:2026-03-01 before:2026-04-01 has:file`. Days are in UTC. `after:` includes its day, and `before:` does
- * not. A malformed filter is treated as a word.
+ * Parses a query such as `tea from:ann after:2026-03-01 before:2026-04-01
+ * has:file`. Days are in UTC. `after:` includes its day, and `before:` does not. A malformed filter is
+ * treated as a word.
  */
 export function searchTerms(typed: string): SearchTerms {
   const words = new Set<string>();

@@ -20,8 +20,8 @@ const LANGUAGES: ReadonlySet<string> = new Set(
 export const breakAfterFences = (text: string): string => withBreaks(text, new Set());
 
 /**
- * Like `breakAfterFences`, for a text in either Slack's markup or Markdown. Only a known language stays hidden,
- * because a stray word does less harm than a missing line.
+ * Like `breakAfterFences`, for a text in either Slack's markup or Markdown. Only a known language stays
+ * hidden, because a stray word does less harm than a missing line.
  */
 export const breakAfterFencesExceptLanguages = (text: string): string => withBreaks(text, LANGUAGES);
 

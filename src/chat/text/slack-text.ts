@@ -67,11 +67,17 @@ export function slackText(message: Fields, maxCharacters: number, context?: Slac
   return new SlackReader(maxCharacters, context, false).textOf([message]);
 }
 
-/** The text of the messages in a webhook's body, which share one budget. They may be in another format than Slack's. */
+/**
+ * The text of the messages in a webhook's body, which share one budget. They may be in another format than
+ * Slack's.
+ */
 export const webhookText = (messages: readonly unknown[], maxCharacters: number): string =>
   new SlackReader(maxCharacters, undefined, true).textOf(messages);
 
-/** Converts Slack messages to lines of text. Budgets for parts and characters bound its work, whatever the shape of the message. */
+/**
+ * Converts Slack messages to lines of text. Budgets for parts and characters bound its work, whatever the
+ * shape of the message.
+ */
 class SlackReader {
   readonly #maxCharacters: number;
   readonly #importContext: SlackContext | undefined;
@@ -130,7 +136,10 @@ class SlackReader {
     }
   }
 
-  /** Returns the lines of a message's `text` and `blocks`. With blocks, Slack shows `text` only in notifications, so it is kept only if it adds something. */
+  /**
+   * Returns the lines of a message's `text` and `blocks`. With blocks, Slack shows `text` only in
+   * notifications, so it is kept only if it adds something.
+   */
   #body({ text, blocks, bot_id: bot }: Fields): readonly string[] {
     const textLines = this.takeWithinLimit(this.#textLines(text));
     // An export stores a plain message twice: as `text`, and as `rich_text` blocks.
@@ -151,7 +160,10 @@ class SlackReader {
     return addsNothing ? blockLines : [...textLines, ...blockLines];
   }
 
-  /** The fallback for a message without text in the usual fields. It can include unknown fields, because an odd-looking alert is better than a lost one. */
+  /**
+   * The fallback for a message without text in the usual fields. It can include unknown fields, because an
+   * odd-looking alert is better than a lost one.
+   */
   *#fallbackLines(message: Fields): Lines {
     yield* this.#controls(message['blocks'], 0);
     for (const attachment of this.#objects(message['attachments'])) {
@@ -344,7 +356,10 @@ const joinLines = (lines: Lines): string => [...lines].join(' ');
 /** Removes formatting characters and white space, for comparing lines. */
 const withoutMarks = (line: string): string => line.replace(/[*_~`\s]/g, '');
 
-/** Whether `first` contains all words of `second`, apart from list numbers and the names that Slack gives to controls. */
+/**
+ * Whether `first` contains all words of `second`, apart from list numbers and the names that Slack gives to
+ * controls.
+ */
 function containsAllWords(first: readonly string[], second: readonly string[]): boolean {
   const wordsIn = (lines: readonly string[]): readonly string[] =>
     lines
@@ -368,7 +383,10 @@ type Lines = Generator<string, void>;
 const MAX_CHARACTERS = 40_000;
 /** Further links of one line are left out. */
 const MAX_LINKS = 20;
-/** `<` starts a link or mention only if the rest looks like one, because many senders do not escape their text. */
+/**
+ * `<` starts a link or mention only if the rest looks like one, because many senders do not escape their
+ * text.
+ */
 const MARKUP =
   /<((?:[@#](?=\w)|!(?=(?:all|here|channel|everyone|group|subteam|date)\b)|[a-z][a-z0-9+.-]{0,20}:\/\/|mailto:|tel:)[^<>\n]*)>|&(?:lt|gt|amp);/gi;
 const ENTITIES: Readonly<Record<string, string>> = { '&lt;': '<', '&gt;': '>', '&amp;': '&' };
@@ -386,7 +404,10 @@ const withBold = (text: string): string =>
 const cleanWebhookText = (text: string): string =>
   breakAfterFencesExceptLanguages(withoutTerminalCodes(text).replaceAll(/\r\n?/g, '\n'));
 
-/** Strips Slack's markup from a line, and appends the URLs of its links. @param shownLinks collects up to `MAX_LINKS` of these URLs. */
+/**
+ * Strips Slack's markup from a line, and appends the URLs of its links. @param shownLinks collects up to
+ * `MAX_LINKS` of these URLs.
+ */
 function plainLine(line: string, shownLinks: Set<string> | undefined): string {
   if (!/[<&]/.test(line)) return line;
   const links = new Set<string>();
@@ -399,7 +420,10 @@ function plainLine(line: string, shownLinks: Set<string> | undefined): string {
   return [words, ...shown].join(' ');
 }
 
-/** Whether a link is a prefix of another, in whole path segments. Senders often link to both an item and its project. */
+/**
+ * Whether a link is a prefix of another, in whole path segments. Senders often link to both an item and its
+ * project.
+ */
 const isPrefixOfAnother = (link: string, links: ReadonlySet<string>): boolean =>
   [...links].some(
     (other) =>

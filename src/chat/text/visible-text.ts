@@ -23,10 +23,16 @@ const escaped = (character: string): string => `\\u{${(character.codePointAt(0) 
 export const visibleText = (text: string): string =>
   PLAIN.test(text) ? text : text.replace(UNPRINTABLE, escaped);
 
-/** Matches an unprintable character, or a whole regional flag. Flags such as Scotland's are a black flag followed by invisible tag letters. */
+/**
+ * Matches an unprintable character, or a whole regional flag. Flags such as Scotland's are a black flag
+ * followed by invisible tag letters.
+ */
 const FLAG_OR_UNPRINTABLE =
   /\u{1f3f4}[\u{e0030}-\u{e0039}\u{e0061}-\u{e007a}]{3,6}\u{e007f}|(?!\p{Join_Control}|\p{Variation_Selector})[\p{Cc}\p{Default_Ignorable_Code_Point}\p{Bidi_Control}\u{2028}\u{2029}\u{fff9}-\u{fffb}]/gu;
-/** Soft hyphens, zero-width spaces, direction marks and the like. Phones, contact lists and web pages insert them silently. */
+/**
+ * Soft hyphens, zero-width spaces, direction marks and the like. Phones, contact lists and web pages insert
+ * them silently.
+ */
 const HARMLESS = /[\u{34f}\u{ad}\u{61c}\u{180e}\u{200b}\u{200e}\u{200f}\u{2060}-\u{2064}\u{feff}]/u;
 /** Matches the unprintable characters that `safeLines` does not keep everywhere. Few texts have one. */
 const SUSPECT = new RegExp(`${UNPRINTABLE.source}(?<![\\n\\t]|${HARMLESS.source})`, 'u');
@@ -44,7 +50,10 @@ export const safeLines = (text: string): string =>
         .map((line) => escapeLine(line, '\t'))
         .join('\n');
 
-/** Escapes unprintable characters, except for regional flags (the only long matches), the character `kept`, and harmless ones. */
+/**
+ * Escapes unprintable characters, except for regional flags (the only long matches), the character `kept`,
+ * and harmless ones.
+ */
 function escapeLine(line: string, kept: string): string {
   if (PLAIN.test(line)) return line;
   const directions = harmlessBidiControls(line);
@@ -61,9 +70,10 @@ const POP_ISOLATE = '\u{2069}';
 const ISOLATES = '\u{2066}\u{2067}\u{2068}';
 
 /**
- * Returns the offsets of harmless bidi controls. A control applies until its terminator or the end of the line. Left-to-right embeddings move
- * nothing. Right-to-left ones must be terminated, or characters after the text would move. Overrides reorder letters, and are escaped. The exception
- * is a left-to-right override without letters, which often comes with phone numbers.
+ * Returns the offsets of harmless bidi controls. A control applies until its terminator or the end of the
+ * line. Left-to-right embeddings move nothing. Right-to-left ones must be terminated, or characters after the
+ * text would move. Overrides reorder letters, and are escaped. The exception is a left-to-right override
+ * without letters, which often comes with phone numbers.
  */
 function harmlessBidiControls(line: string): ReadonlySet<number> {
   const harmless = new Set<number>();
@@ -72,7 +82,10 @@ function harmlessBidiControls(line: string): ReadonlySet<number> {
   /** No letter so far is at or after this offset. */
   let lettersEnd = 0;
   let from = 0;
-  /** Closes the innermost `count` controls, and records the harmless ones. `open` means that the line ended without their terminator. */
+  /**
+   * Closes the innermost `count` controls, and records the harmless ones. `open` means that the line ended
+   * without their terminator.
+   */
   const closeControls = (count: number, how: 'ended' | 'open'): void => {
     for (const { sign, at } of open.splice(open.length - count)) {
       if (ISOLATES.includes(sign)) isolates -= 1;
@@ -107,7 +120,10 @@ export const quoteInput = (text: string): string => {
   return `${visibleText(characters.slice(0, ECHO_CHARACTERS).join(''))}…`;
 };
 
-/* Devices (clients that sync a whole account) may use newlines and tabs. A protocol line cannot hold them, so they are escaped in both directions. */
+/*
+ * Devices (clients that sync a whole account) may use newlines and tabs. A protocol line cannot hold them, so
+ * they are escaped in both directions.
+ */
 
 const ESCAPED = /[\\\n\t\u2028\u2029]/g;
 /** U+2028 and U+2029 become newlines, because some programs end lines with them. */
@@ -172,7 +188,10 @@ export function profileFault(field: ProfileText, text: string): string | null {
 
 const NOT_ASCII = /[^\n\x20-\x7e]/gu;
 
-/** Replaces each character except printable ASCII and newlines with `?`. The original client decodes as ASCII, and any other byte crashes its receiver. */
+/**
+ * Replaces each character except printable ASCII and newlines with `?`. The original client decodes as ASCII,
+ * and any other byte crashes its receiver.
+ */
 export const asciiOnly = (text: string): string => text.replace(NOT_ASCII, '?');
 
 const MAX_CHARACTERS = 32;
@@ -195,7 +214,8 @@ const LETTERS: Readonly<Record<string, string>> = {
 };
 
 /**
- * Derives a valid account or room name from an external one: `Zoë Weiß` becomes `Zoe.Weiss`, or `Zoe.Weiss2` if that is taken.
+ * Derives a valid account or room name from an external one: `Zoë Weiß` becomes `Zoe.Weiss`, or `Zoe.Weiss2`
+ * if that is taken.
  * @param candidates the candidates, best first. The last one must be a valid name.
  * @param from the first number to append to a name that is taken.
  */
@@ -212,7 +232,10 @@ export function accountName(
   }
 }
 
-/** Returns why a room's display name is invalid, or null. `~` is reserved for the names of group conversations. */
+/**
+ * Returns why a room's display name is invalid, or null. `~` is reserved for the names of group
+ * conversations.
+ */
 export const displayNameFault = (text: string): string | null =>
   text.includes('~') ? 'the name of a room cannot have a ~' : profileFault('name', text);
 

@@ -46,7 +46,9 @@ const NAMED_COLORS = new Map([
   ['danger', 'f00'],
 ]);
 
-/** Shows an attachment's color as a red, yellow or green circle. Other colors state no result, and get none. */
+/**
+ * Shows an attachment's color as a red, yellow or green circle. Other colors state no result, and get none.
+ */
 export function colorMark(color: string): string {
   const [, hex = ''] = /^#?([\da-f]{3}|[\da-f]{6})$/i.exec(NAMED_COLORS.get(color) ?? color) ?? [];
   const [red = 0, green = 0, blue = 0] = Buffer.from(
@@ -60,7 +62,9 @@ export function colorMark(color: string): string {
   return hue < 70 ? '🟡' : '🟢';
 }
 
-/** Matches a terminal's control sequences (such as colors), links and titles, and character set selections. */
+/**
+ * Matches a terminal's control sequences (such as colors), links and titles, and character set selections.
+ */
 // oxlint-disable-next-line no-control-regex
 const TERMINAL_CODE = /\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b\n]*(?:\x07|\x1b\\)|\([0-B])/g;
 

@@ -19,7 +19,9 @@ export const scanCost = (text: string): number => 1 + Math.floor(text.length / C
 
 /** Lines read in one turn of the event loop. */
 const LINES_PER_TURN = 250;
-/** An index begins this many lines before the newest one, which bounds its memory and the time to build it. */
+/**
+ * An index begins this many lines before the newest one, which bounds its memory and the time to build it.
+ */
 const INDEXED_LINES = 1_000_000;
 /** An index is rebuilt at this size. A line takes 44 to 108 bytes, so `INDEXED_LINES` always fit. */
 const MAX_BYTES = 128 * 2 ** 20;
@@ -53,8 +55,8 @@ export class ActivityIndexer {
   }
 
   /**
-   * Indexes the new lines and returns the index, without blocking on the history file. Does not yield if they are few and in memory. All callers
-   * share the progress.
+   * Indexes the new lines and returns the index, without blocking on the history file. Does not yield if they
+   * are few and in memory. All callers share the progress.
    * @returns null if `isLate` stopped it.
    */
   *current(
@@ -91,7 +93,10 @@ export class ActivityIndexer {
   }
 }
 
-/** Returns the ID just before the newest `lines` stored lines, by binary search. Returns 0 if no more than that many are stored. */
+/**
+ * Returns the ID just before the newest `lines` stored lines, by binary search. Returns 0 if no more than
+ * that many are stored.
+ */
 function lastBefore({ messages }: ChatState, lines: number): number {
   if (messages.live <= lines) return 0;
   const countAfter = (id: number): number => messages.countBetween(id + 1, messages.length + 1);
@@ -125,8 +130,8 @@ export function* loadWithParents({ messages }: ChatState, ids: readonly MessageI
 }
 
 /**
- * Indexes the mentions and threads in all rooms, for Activity (a user's feed of mentions and thread replies). It is not part of the replicated state.
- * A node builds it on first use, and then adds new lines.
+ * Indexes the mentions and threads in all rooms, for Activity (a user's feed of mentions and thread replies).
+ * It is not part of the replicated state. A node builds it on first use, and then adds new lines.
  *
  * Each text has one row of a fixed size, however many people it names, and an edit overwrites that row. The
  * names are a Bloom filter of 64 bits, so callers must check each candidate's text. Rights are checked during
@@ -173,7 +178,9 @@ export class ActivityIndex {
     this.upTo = after;
   }
 
-  /** Indexes these lines in order. Stops early once one turn's work is done, which happens if they are long. */
+  /**
+   * Indexes these lines in order. Stops early once one turn's work is done, which happens if they are long.
+   */
   read(state: ChatState, ids: readonly MessageId[]): void {
     let scanned = 0;
     for (const id of ids) {

@@ -20,13 +20,19 @@ import { mayRead, visibleLine, seesText, viewerIn, type LastEdits } from './visi
 const LINES_PER_TURN = 50;
 /** After this many lines, the scan stops and returns a cursor to continue from. */
 const MAX_SCANNED = 100_000;
-/** A scan that stops early continues down to a multiple of this ID. An exact cursor could reveal the ID of a message that is hidden from the account. */
+/**
+ * A scan that stops early continues down to a multiple of this ID. An exact cursor could reveal the ID of a
+ * message that is hidden from the account.
+ */
 const CURSOR_STEP = 1_024;
 const MAX_LINES = 50;
 /** Replies that are listed with each thread, and how many are checked to find them. */
 const LAST_REPLIES = 3;
 const REPLIES_CHECKED = 10;
-/** Counting mentions waits at most this many turns for the index. The index keeps its progress for the next request. */
+/**
+ * Counting mentions waits at most this many turns for the index. The index keeps its progress for the next
+ * request.
+ */
 const MAX_INDEX_TURNS = 1_000;
 /** The most candidate mentions checked in one room. Only quoted ones and long lists of names can reach it. */
 const MAX_CANDIDATES = 2_000;
@@ -44,7 +50,10 @@ export interface Activity {
 }
 
 export interface ActivityQuery {
-  /** `entries`: mentions, and replies in threads in which the account had written. `threads`: those threads, each with its first and its last lines. */
+  /**
+   * `entries`: mentions, and replies in threads in which the account had written. `threads`: those threads,
+   * each with its first and its last lines.
+   */
   readonly of: 'entries' | 'threads';
   /** Only lines below this ID. */
   readonly below: number;
@@ -151,7 +160,10 @@ class ActivityReader {
     return thread !== 0 && activityMarksOf(this.#state, this.#account).muted.includes(thread);
   }
 
-  /** Returns the line if another user wrote it, and it mentions the account or replies in one of its unmuted threads. Otherwise returns nothing. */
+  /**
+   * Returns the line if another user wrote it, and it mentions the account or replies in one of its unmuted
+   * threads. Otherwise returns nothing.
+   */
   entry(id: MessageId): readonly ActivityEntry[] {
     const relevance = this.#index.relevanceTo(this.#account, id);
     const isFromOtherUser = relevance !== 'no' && this.#state.messages.lineHead(id)?.sender !== this.#account;
@@ -169,7 +181,10 @@ class ActivityReader {
     return lastReplies.length === 0 ? [] : [...this.#text(first, first), ...lastReplies];
   }
 
-  /** Returns the line if it is a text that the account may see. Skips continuation lines, which carry a message's additional files. */
+  /**
+   * Returns the line if it is a text that the account may see. Skips continuation lines, which carry a
+   * message's additional files.
+   */
   #text(id: MessageId, thread: MessageId | 0): readonly ActivityEntry[] {
     const line = textSeenBy(this.#state, this.#edits, this.#account, id);
     this.#work += scanCost(line?.text ?? '');
@@ -177,7 +192,10 @@ class ActivityReader {
   }
 }
 
-/** Thread-only replies and continuation lines (additional files) have flags. They do not count as unread in the room. */
+/**
+ * Thread-only replies and continuation lines (additional files) have flags. They do not count as unread in
+ * the room.
+ */
 const countsInRoom = ({ flags = 0 }: Line): boolean => flags === 0;
 
 /** Adds older mentions to the summary of a room that has more than `MAX_UNREAD_COUNT` unread texts. */

@@ -9,22 +9,26 @@ import type { ChatState } from '../state/chat-state.ts';
 import type { InFlightEntry } from '../state/containers/message-lists.ts';
 import { currentClient } from '../state/presence.ts';
 
-/** What a node may read of the chat state to serve its own connections. Everything here is derived from the state. */
+/**
+ * What a node may read of the chat state to serve its own connections. Everything here is derived from the
+ * state.
+ */
 export interface ChatViews {
   /** The cluster's current version of the rules, the code that decides commands. */
   readonly rulesVersion: number;
   /** Returns a connection's state. Undefined if it has never logged in or sent `hello`, or has ended. */
   connection(node: NodeId, connection: ConnectionNumber): ConnectionView | undefined;
   /**
-   * Returns the connections of this node's current incarnation whose view may have changed since the last call. This saves checking all of them.
-   * After a snapshot, it returns all. Deliveries and acknowledgements that the node itself reported do not count as changes.
+   * Returns the connections of this node's current incarnation whose view may have changed since the last
+   * call. This saves checking all of them. After a snapshot, it returns all. Deliveries and acknowledgements
+   * that the node itself reported do not count as changes.
    */
   takeChangedConnections(node: NodeId): readonly ConnectionNumber[];
   /** Returns the key of the client that uses this connection, if it has sent `hello` (protocol part 2). */
   clientAt(node: NodeId, connection: ConnectionNumber): ClientKey | undefined;
   /**
-   * Returns the stored result of a client's numbered command, if exactly that command has taken effect. A node needs this if its replica skipped
-   * ahead, and so did not apply the command itself.
+   * Returns the stored result of a client's numbered command, if exactly that command has taken effect. A
+   * node needs this if its replica skipped ahead, and so did not apply the command itself.
    */
   storedResult(client: ClientKey, request: ClientRequest): ChatResult | undefined;
   /** Returns a client's state, or undefined if there never was one with this key. */
@@ -104,9 +108,13 @@ export class ConnectionView {
   readonly loggedOutBecause: LoggedOutBecause;
   /** The name of the app password that it logged in with, or empty. */
   readonly app: string;
-  /** `current`: the connection belongs to a client. `replaced`: that client has moved to another connection. */
+  /**
+   * `current`: the connection belongs to a client. `replaced`: that client has moved to another connection.
+   */
   readonly client: 'none' | 'current' | 'replaced';
-  /** For a device, the ID up to which it has received all of its account's lines. Null for other connections. */
+  /**
+   * For a device, the ID up to which it has received all of its account's lines. Null for other connections.
+   */
   readonly receivedUpTo: MessageId | null;
   readonly #state: ChatState;
   readonly #connection: Readonly<Connection>;
@@ -129,8 +137,9 @@ export class ConnectionView {
   }
 
   /**
-   * Returns at most `max` messages in flight above this ordinal, in order. Those marked `collect` are carried by that command's reply. Messages that
-   * a client collects are held by its numbered result, and are not included.
+   * Returns at most `max` messages in flight above this ordinal, in order. Those marked `collect` are carried
+   * by that command's reply. Messages that a client collects are held by its numbered result, and are not
+   * included.
    */
   inFlightAfter(ordinal: number, max: number): readonly InFlight[] {
     const found: InFlight[] = [];

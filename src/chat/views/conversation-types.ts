@@ -13,7 +13,10 @@ import type { LineKind } from '../state/messages/message-codec.ts';
 /** One item of a conversation's history, a message or an event, as one account sees it. */
 export interface Line {
   readonly id: MessageId;
-  /** The conversation's name for this account: `#room`, the other user's name, or `name~number` if that user is deleted. */
+  /**
+   * The conversation's name for this account: `#room`, the other user's name, or `name~number` if that user
+   * is deleted.
+   */
   readonly conversation: string;
   readonly from: string;
   readonly wallTimeMs: number;
@@ -30,7 +33,10 @@ export interface Page {
   readonly lines: readonly Line[];
   /** Whether there are more lines in this direction. */
   readonly more: boolean;
-  /** Set if the scan limit was reached and all lines up to this one are hidden from the account. Continue from here. */
+  /**
+   * Set if the scan limit was reached and all lines up to this one are hidden from the account. Continue from
+   * here.
+   */
   readonly hiddenTo?: number;
 }
 
@@ -140,7 +146,10 @@ export interface ReactionPage {
   readonly next: number;
 }
 
-/** One step of a scan for reactions. `from` is the message to continue from. `scanBudget` is the maximum number of lines to scan, 1,000 by default. */
+/**
+ * One step of a scan for reactions. `from` is the message to continue from. `scanBudget` is the maximum
+ * number of lines to scan, 1,000 by default.
+ */
 export interface ReactionStep {
   readonly from?: number;
   readonly scanBudget?: number;

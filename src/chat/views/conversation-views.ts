@@ -117,7 +117,9 @@ export class ConversationViews {
     return needsTrimming(this.#state);
   }
 
-  /** Whether the leader should submit a `depart` command, which continues the cleanup after deleted accounts. */
+  /**
+   * Whether the leader should submit a `depart` command, which continues the cleanup after deleted accounts.
+   */
   get hasDepartures(): boolean {
     return this.#state.people.departures.size > 0;
   }
@@ -132,12 +134,17 @@ export class ConversationViews {
     return this.#state.pendingChanges.take(node);
   }
 
-  /** Returns the next lines above `after` that the account may read, in order. `rooms` limits them to rooms. */
+  /**
+   * Returns the next lines above `after` that the account may read, in order. `rooms` limits them to rooms.
+   */
   linesAfter(account: AccountIndex, after: number, max: number, of: 'all' | 'rooms'): readonly Line[] {
     return this.nextLines(account, after, { max, of, scanBudget: Infinity }).lines;
   }
 
-  /** Like `linesAfter`, but scans at most `query.scanBudget` lines, including those that the account may not see. */
+  /**
+   * Like `linesAfter`, but scans at most `query.scanBudget` lines, including those that the account may not
+   * see.
+   */
   nextLines(account: AccountIndex, after: number, query: LinesQuery): NextLines {
     return this.#linesOf(account).after(after, query);
   }
@@ -147,12 +154,18 @@ export class ConversationViews {
     return this.#linesOf(account).load(after, query);
   }
 
-  /** Runs `view`, a function that calls this class's synchronous methods, and yields while they need the disk. `view` may run several times. */
+  /**
+   * Runs `view`, a function that calls this class's synchronous methods, and yields while they need the disk.
+   * `view` may run several times.
+   */
   read<Result>(view: () => Result): Generator<Pause, Result> {
     return this.#state.messages.cold.read(view);
   }
 
-  /** Whether more than `max` visible lines follow `after`, or more than five times as many including hidden ones. */
+  /**
+   * Whether more than `max` visible lines follow `after`, or more than five times as many including hidden
+   * ones.
+   */
   isBehind(account: AccountIndex, after: number, max: number): Generator<Pause, boolean> {
     return this.#linesOf(account).isBehind(after, max);
   }
@@ -162,7 +175,10 @@ export class ConversationViews {
     return unreceivedBy(this.#state, account);
   }
 
-  /** Returns at most `max` unreceived direct messages above `after` and up to `upTo`, in order. Stops once their texts have this many `characters`. */
+  /**
+   * Returns at most `max` unreceived direct messages above `after` and up to `upTo`, in order. Stops once
+   * their texts have this many `characters`.
+   */
   unreceivedLines(
     account: AccountIndex,
     after: number,
@@ -220,7 +236,8 @@ export class ConversationViews {
 
   /**
    * Like `loadChat`, but also counts the mentions before the newest 100 unread texts.
-   * @param counts `unseen` is for email reminders. It adds mentions in comments, and leaves out `@here` and messages that were marked as unread again.
+   * @param counts `unseen` is for email reminders. It adds mentions in comments, and leaves out `@here` and
+   *   messages that were marked as unread again.
    */
   *fullChat(
     account: AccountIndex,
@@ -246,7 +263,10 @@ export class ConversationViews {
     return typeof it === 'string' ? null : this.marks(account, it.index);
   }
 
-  /** Returns the conversation's first message at or after this time, even if the account may not see it. If there is none, the result is above all IDs. */
+  /**
+   * Returns the conversation's first message at or after this time, even if the account may not see it. If
+   * there is none, the result is above all IDs.
+   */
   firstSince(account: AccountIndex, conversation: string, wallTimeMs: number): number {
     return firstSince(this.#state, account, conversation, wallTimeMs);
   }
@@ -324,12 +344,18 @@ export class ConversationViews {
     return threadOf(this.#state, this.#caches.edits, account, query);
   }
 
-  /** Lists the account's Activity (mentions and thread replies) in all its rooms. Yields about every millisecond. */
+  /**
+   * Lists the account's Activity (mentions and thread replies) in all its rooms. Yields about every
+   * millisecond.
+   */
   activity(account: AccountIndex, query: ActivityQuery): Generator<Pause, Activity> {
     return activityOf(this.#state, this.#caches, account, query);
   }
 
-  /** Whether one line belongs to the account's Activity. Yields only if the node has to read other lines first. */
+  /**
+   * Whether one line belongs to the account's Activity. Yields only if the node has to read other lines
+   * first.
+   */
   activityMatch(account: AccountIndex, id: MessageId): Generator<Pause, ActivityMatch> {
     return activityMatchOf(this.#state, this.#caches, account, id);
   }
@@ -347,7 +373,10 @@ export class ConversationViews {
     return buildSearchQuery(this.#state, account, terms, conversation);
   }
 
-  /** The next lines that may match, read from the disk, so that `search` does not block. Undefined if all are in memory. */
+  /**
+   * The next lines that may match, read from the disk, so that `search` does not block. Undefined if all are
+   * in memory.
+   */
   shortlist(account: AccountIndex, query: SearchQuery): Generator<Pause, Shortlist | undefined> {
     return shortlistFor(this.#state, this.#caches, account, query);
   }
@@ -386,7 +415,10 @@ export class ConversationViews {
     return message === undefined ? null : (this.#state.messageMetadata.get(message)?.file ?? null);
   }
 
-  /** Returns the encoding with which an emoji is stored in a message's reactions. `account` is the user who reacts. */
+  /**
+   * Returns the encoding with which an emoji is stored in a message's reactions. `account` is the user who
+   * reacts.
+   */
   storedEmoji(account: AccountIndex | null, message: MessageId, emoji: string): string {
     return storedEmoji(this.#state, account, message, emoji);
   }

@@ -34,7 +34,9 @@ export interface PersonForExport {
   readonly isBot: boolean;
   readonly isWebhook: boolean;
   readonly isBanned: boolean;
-  /** The email address that an operator or an import set. Empty if there is none, or if the user entered it. */
+  /**
+   * The email address that an operator or an import set. Empty if there is none, or if the user entered it.
+   */
   readonly givenMail: string;
 }
 
@@ -53,7 +55,10 @@ export interface ImportFacts {
   readonly takes: boolean;
   /** Present if the text of history does not count against `stateBytes`. */
   readonly isTextExempt?: true;
-  /** Present if the cluster supports late lines (messages that a repeated import adds), revocations, display names and reactions without an account. */
+  /**
+   * Present if the cluster supports late lines (messages that a repeated import adds), revocations, display
+   * names and reactions without an account.
+   */
   readonly takesUpdates?: true;
   readonly people: readonly KnownPerson[];
   readonly rooms: readonly KnownRoom[];
@@ -99,8 +104,8 @@ export interface RoomAccess extends Pick<Room, 'entry' | 'writes'> {
   readonly members: readonly number[];
   readonly invited: readonly number[];
   /**
-   * The users who were invited in this chat rather than by the import, with their inviters. Like `operators` and `speakers`, it is missing before
-   * version 6 of the rules.
+   * The users who were invited in this chat rather than by the import, with their inviters. Like `operators`
+   * and `speakers`, it is missing before version 6 of the rules.
    */
   readonly invitedBy?: readonly (readonly [account: number, by: number])[];
   readonly operators?: readonly number[];
@@ -131,8 +136,8 @@ export interface KnownRoom {
   /** The time of the last imported line, or 0. */
   readonly broughtMs: number;
   /**
-   * The original time of the last imported line. A repeated import adds the lines after it. Missing if the cluster does not support that, or if the
-   * line is gone.
+   * The original time of the last imported line. A repeated import adds the lines after it. Missing if the
+   * cluster does not support that, or if the line is gone.
    */
   readonly lateMs?: number;
   readonly displayName?: string;
@@ -144,7 +149,10 @@ export interface KnownRoom {
   readonly access?: RoomAccess;
 }
 
-/** Read-only access to everything that is stored, regardless of what an account may see. For exports and imports. */
+/**
+ * Read-only access to everything that is stored, regardless of what an account may see. For exports and
+ * imports.
+ */
 export class ExportViews {
   readonly #state: ChatState;
 
@@ -210,7 +218,10 @@ export class ExportViews {
     return this.#state.conversations.lines.size(conversation);
   }
 
-  /** Maps the first message of each thread to all its direct and indirect replies. A reply whose parent is gone starts a new thread. */
+  /**
+   * Maps the first message of each thread to all its direct and indirect replies. A reply whose parent is
+   * gone starts a new thread.
+   */
   threadsIn(conversation: ConversationIndex): ReadonlyMap<MessageId, readonly MessageId[]> {
     const { conversations, messages } = this.#state;
     const threads = new Map<MessageId, MessageId[]>();
@@ -287,7 +298,10 @@ export class ExportViews {
     };
   }
 
-  /** Yields each account, or undefined for a deleted one. The caller may pause between items, while the state changes. */
+  /**
+   * Yields each account, or undefined for a deleted one. The caller may pause between items, while the state
+   * changes.
+   */
   *knownPeople(): Generator<KnownPerson | undefined> {
     const { accounts, people } = this.#state;
     for (let index = 1; index < this.#state.nextAccount; index += 1) {
@@ -297,7 +311,10 @@ export class ExportViews {
     }
   }
 
-  /** Yields each conversation, or undefined for deleted ones and for direct messages that were not imported. The caller may pause between items. */
+  /**
+   * Yields each conversation, or undefined for deleted ones and for direct messages that were not imported.
+   * The caller may pause between items.
+   */
   *knownRooms(): Generator<KnownRoom | undefined> {
     const { conversations } = this.#state;
     for (let index = 1; index < conversations.next; index += 1) {

@@ -11,7 +11,10 @@ import type { AppPassword } from '../state/people.ts';
 import type { PrivateProfile, PublicProfile } from './people-views.ts';
 import { safeLine, encodeDeviceText } from '../text/visible-text.ts';
 
-/* Formats the results of views as lines of the pipe protocol. Programs get `|`-separated fields, and people get readable text, mostly in brackets. */
+/*
+ * Formats the results of views as lines of the pipe protocol. Programs get `|`-separated fields, and people
+ * get readable text, mostly in brackets.
+ */
 const isoTime = (timeMs: number): string => new Date(timeMs).toISOString();
 /** Formats a text as one line for a person. */
 const singleLineText = (text: string): string =>
@@ -30,8 +33,8 @@ export const fieldsOf = (it: Line, withFlags = false): string =>
 export const devicePushLine = (it: Line, withFlags = false): string => `@${fieldsOf(it, withFlags)}\n`;
 
 /**
- * Formats a room's line for a person, as in `mason in #room: hello`. The form is unambiguous, because a direct message begins with a name and a
- * colon, and all other lines begin with a bracket.
+ * Formats a room's line for a person, as in `mason in #room: hello`. The form is unambiguous, because a
+ * direct message begins with a name and a colon, and all other lines begin with a bracket.
  */
 export const roomPushLine = (it: Line): string =>
   isMessage(it) ? `${it.from} in ${it.conversation}: ${singleLineText(it.text)}\n` : `[${eventText(it)}]\n`;
@@ -86,7 +89,10 @@ function eventText({ kind, from, conversation, about, text }: Line): string {
   }
 }
 
-/** Formats a message's reactions for programs: `👍 3 ann,bob,zoe|🎉 1 ann`. Emoji and names never contain the separators. */
+/**
+ * Formats a message's reactions for programs: `👍 3 ann,bob,zoe|🎉 1 ann`. Emoji and names never contain the
+ * separators.
+ */
 export const reactionFields = ({ reactions }: MessageReactions): string =>
   reactions.map(({ emoji, count, names }) => `${emoji} ${count} ${names.join(',')}`).join('|');
 

@@ -9,17 +9,26 @@ const HOURS_A_DAY = 24;
 const GROWTH_DAYS = 3;
 /** The assumed size of a line of about 90 characters, used while there are too few lines to measure. */
 const USUAL_LINE_BYTES = 210;
-/** The assumed size of a line's index entry. From version 6 of the rules on, only this counts against the memory limit, and the text is exempt. */
+/**
+ * The assumed size of a line's index entry. From version 6 of the rules on, only this counts against the
+ * memory limit, and the text is exempt.
+ */
 const USUAL_INDEX_BYTES = 24;
 const ENOUGH_LINES = 1_000;
 /** The most lines counted in conversations that are at their limit. */
 const MAX_COUNTED = 200_000;
 
-/** Statistics on the size of history, and on what its limits delete. They are estimates for operators, and no command depends on them. */
+/**
+ * Statistics on the size of history, and on what its limits delete. They are estimates for operators, and no
+ * command depends on them.
+ */
 export interface HistoryStats {
   /** Stored lines, except for undelivered direct messages. */
   readonly lines: number;
-  /** Roughly how many more lines fit before the oldest are deleted. `limitedBy` is the limit that is reached first. */
+  /**
+   * Roughly how many more lines fit before the oldest are deleted. `limitedBy` is the limit that is reached
+   * first.
+   */
   readonly linesLeft: number;
   readonly limitedBy: 'memoryMB' | 'storedMessages';
   readonly historyDays: number;
@@ -68,8 +77,9 @@ export function historyStats(state: ChatState): HistoryStats {
 }
 
 /**
- * Estimates how many more lines fit below each threshold at which history is trimmed (`exceededLimit` in state/retention.ts), and returns the lowest.
- * Space for less than 0.1% more lines counts as none, because a full chat hovers just below its limit.
+ * Estimates how many more lines fit below each threshold at which history is trimmed (`exceededLimit` in
+ * state/retention.ts), and returns the lowest. Space for less than 0.1% more lines counts as none, because a
+ * full chat hovers just below its limit.
  */
 function spaceLeft(state: ChatState): Pick<HistoryStats, 'linesLeft' | 'limitedBy'> {
   const { limits, messages, exemptBytes } = state;

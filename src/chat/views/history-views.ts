@@ -27,7 +27,10 @@ export class ViewCaches {
   readonly activity = new ActivityIndexer();
 }
 
-/** Returns a page of history before or after a message. Gives up after skipping about `scanBudget` hidden lines. */
+/**
+ * Returns a page of history before or after a message. Gives up after skipping about `scanBudget` hidden
+ * lines.
+ */
 export function pageOf(
   state: ChatState,
   { edits }: ViewCaches,
@@ -153,7 +156,10 @@ export function marksOf(state: ChatState, account: AccountIndex, index: Conversa
   return { name: nameFor(state, account, conversation), readUpTo, receivedUpTo: received };
 }
 
-/** Returns the message up to which all of the account's direct messages in this conversation have been received. */
+/**
+ * Returns the message up to which all of the account's direct messages in this conversation have been
+ * received.
+ */
 function receivedUpTo(
   state: ChatState,
   account: AccountIndex,
@@ -176,7 +182,10 @@ function receivedUpTo(
   return state.conversations.cacheReceipt(index, account, upTo);
 }
 
-/** Converts a direct message from before version 2 of the rules to a line. The conversation is assumed to be the one with its sender. */
+/**
+ * Converts a direct message from before version 2 of the rules to a line. The conversation is assumed to be
+ * the one with its sender.
+ */
 export function readLegacyMessage(state: ChatState, id: MessageId): Line | null {
   const message = state.messages.get(id);
   if (message === undefined) return null;
@@ -184,13 +193,19 @@ export function readLegacyMessage(state: ChatState, id: MessageId): Line | null 
   return { id, conversation: from, from, wallTimeMs, kind: 'text', about: 0, text };
 }
 
-/** Up to this many new messages per conversation, scanning all messages is faster than merging the conversations. */
+/**
+ * Up to this many new messages per conversation, scanning all messages is faster than merging the
+ * conversations.
+ */
 const FULL_SCAN_THRESHOLD = 2;
 /** The first and the largest batch of IDs read from a conversation. */
 const FIRST_BATCH = 4;
 const MAX_BATCH = 32;
 
-/** Yields candidate IDs above `after` for the account's conversations, in order. The caller must check that the account may read each. */
+/**
+ * Yields candidate IDs above `after` for the account's conversations, in order. The caller must check that
+ * the account may read each.
+ */
 export function* idsAfter(
   state: ChatState,
   account: AccountIndex,
@@ -226,7 +241,8 @@ export function* mergeConversationIds(
 ): Generator<MessageId> {
   const sign = direction === 'after' ? 1 : -1;
   const sources: Source[] = [];
-  // Only the first ID of each list is read now, because a caller needs few of an account's thousands of lists.
+  // Only the first ID of each list is read now, because a caller needs few of an account's thousands of
+  // lists.
   for (const index of indexes) {
     if (direction === 'after' && state.conversations.lines.lastId(index) <= from) continue;
     const span = spanOf?.(index);
@@ -328,8 +344,8 @@ export interface Thread {
 }
 
 /**
- * Finds a thread by scanning the lines after its first message, because threads are not stored. Returns null if the account does not see that
- * message. The state may change at each `yield`, so access is checked again.
+ * Finds a thread by scanning the lines after its first message, because threads are not stored. Returns null
+ * if the account does not see that message. The state may change at each `yield`, so access is checked again.
  */
 export function* threadOf(
   state: ChatState,
@@ -390,7 +406,10 @@ class ThreadMembership {
     return this.#known.get(id) === true;
   }
 
-  /** Follows a message's reply chain for at most `LINES_PER_TURN` steps. Returns false if it must be called again. */
+  /**
+   * Follows a message's reply chain for at most `LINES_PER_TURN` steps. Returns false if it must be called
+   * again.
+   */
   resolve(id: MessageId): boolean {
     if (this.#path.length === 0) this.#path.push(id);
     for (let steps = 0; steps < LINES_PER_TURN; steps += 1) {
@@ -410,6 +429,9 @@ class ThreadMembership {
   }
 }
 
-/** The message that a line replies to, or 0. A deleted reply still counts, because others may have replied to it. */
+/**
+ * The message that a line replies to, or 0. A deleted reply still counts, because others may have replied to
+ * it.
+ */
 const parentOf = (head: LineHead | undefined): MessageId | 0 =>
   head !== undefined && (isText(head.kind) || head.kind === 'deleted') ? head.about : 0;

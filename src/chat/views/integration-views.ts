@@ -144,7 +144,10 @@ function pushCandidates(state: ChatState, subscribers: Subscribers, id: MessageI
   return subscribers.in(state, conversation).filter((it) => it !== head.sender);
 }
 
-/** Builds the push notification for an account. Returns null if it has read the message, cannot see it, or does not want to be notified. */
+/**
+ * Builds the push notification for an account. Returns null if it has read the message, cannot see it, or
+ * does not want to be notified.
+ */
 function buildNotification(
   state: ChatState,
   account: AccountIndex,
@@ -176,7 +179,10 @@ function buildNotification(
 /** How far up a chain of replies a muted thread is looked for. */
 const MAX_DEPTH = 100;
 
-/** Returns the account's notification level for a line. The conversation's level is lowered for thread-only replies, additional files, and muted threads. */
+/**
+ * Returns the account's notification level for a line. The conversation's level is lowered for thread-only
+ * replies, additional files, and muted threads.
+ */
 function levelForLine(
   state: ChatState,
   conversation: Readonly<Conversation>,
@@ -200,8 +206,8 @@ function levelForLine(
 }
 
 /**
- * Whether the account has read the line. Writing in a conversation marks earlier messages as read, and replying marks only that thread. A room's read
- * mark does not cover thread-only replies.
+ * Whether the account has read the line. Writing in a conversation marks earlier messages as read, and
+ * replying marks only that thread. A room's read mark does not cover thread-only replies.
  */
 function hasRead(
   state: ChatState,
@@ -235,7 +241,10 @@ interface CachedSubscribers {
 /** The most new lines scanned for joins. With more, the room's list is rebuilt. */
 const MAX_LINES = 64;
 
-/** Caches the members of each room who have push subscriptions, so that a message needs no scan of all members. Some may have left since. */
+/**
+ * Caches the members of each room who have push subscriptions, so that a message needs no scan of all
+ * members. Some may have left since.
+ */
 class Subscribers {
   readonly #cache = new Map<ConversationIndex, CachedSubscribers>();
 
@@ -302,7 +311,10 @@ export class FileViews {
     for (const { file } of this.#state.pictures.values()) yield file;
   }
 
-  /** Returns when the file's message was sent, in milliseconds since 1970. Returns 0 if no message has the file. */
+  /**
+   * Returns when the file's message was sent, in milliseconds since 1970. Returns 0 if no message has the
+   * file.
+   */
   sentMs(id: string): number {
     const message = this.#state.files.messageWith(id);
     return message === undefined ? 0 : (this.#state.messages.line(message)?.wallTimeMs ?? 0);

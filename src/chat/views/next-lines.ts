@@ -80,7 +80,10 @@ export class AccountLines {
     }
   }
 
-  /** Whether more than `max` visible lines follow `after`. It decodes no texts, because a thousand long ones would take a whole turn. */
+  /**
+   * Whether more than `max` visible lines follow `after`. It decodes no texts, because a thousand long ones
+   * would take a whole turn.
+   */
   *isBehind(after: number, max: number): Generator<Pause, boolean> {
     const { messages } = this.#state;
     if (messages.length - after <= max) return false;

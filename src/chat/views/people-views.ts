@@ -50,7 +50,10 @@ import { isAuthoredBy, isText } from './visibility.ts';
 /** A webhook, for an operator. */
 export interface WebhookSummary extends HookSummary {
   readonly room: string;
-  /** `nobody-there` means that its creator is deleted, banned or no longer in the room, so nobody maintains it. */
+  /**
+   * `nobody-there` means that its creator is deleted, banned or no longer in the room, so nobody maintains
+   * it.
+   */
   readonly madeBy: 'operator' | 'member' | 'nobody-there';
   /** The reason for the ban, if its bot is banned. */
   readonly ban?: string;
@@ -79,7 +82,10 @@ export interface PersonSummary extends Person {
   readonly activityMarks?: ActivityMarks | undefined;
 }
 
-/** Read-only access to accounts, invitations, webhooks and the audit log, for operators. Use the results before the next command is applied. */
+/**
+ * Read-only access to accounts, invitations, webhooks and the audit log, for operators. Use the results
+ * before the next command is applied.
+ */
 export class PeopleViews {
   readonly #state: ChatState;
 
@@ -171,10 +177,16 @@ export class PeopleViews {
     return owner === undefined ? null : this.at(owner.account);
   }
 
-  /** Accounts that may get an email about missed messages. They are offline, and have had no such email since they were last online. */
+  /**
+   * Accounts that may get an email about missed messages. They are offline, and have had no such email since
+   * they were last online.
+   */
   emailCandidates(
     wallTimeMs: number,
-    /** Returns the `mailedUpTo` value that the caller has recorded for an email that it could not send yet, or null. */
+    /**
+     * Returns the `mailedUpTo` value that the caller has recorded for an email that it could not send yet, or
+     * null.
+     */
     unsent: (account: AccountIndex) => number | null = () => null,
   ): readonly AccountIndex[] {
     const { people, presence } = this.#state;
@@ -291,7 +303,10 @@ export function privateProfile(state: ChatState, account: AccountIndex): Private
 }
 
 export interface PeopleQuery {
-  /** Normalized by `folded`. Matches a part of any of a user's names. With a leading `@`, it is the full name of one account. */
+  /**
+   * Normalized by `folded`. Matches a part of any of a user's names. With a leading `@`, it is the full name
+   * of one account.
+   */
   readonly words: string;
   /** Only accounts with a higher index than this. */
   readonly after: number;
@@ -376,8 +391,8 @@ interface WrittenQuery {
 }
 
 /**
- * Finds the lines that an account wrote, even in rooms that it has left. There is no index for this, so it scans all lines of the room or of the
- * chat. Yields about every millisecond.
+ * Finds the lines that an account wrote, even in rooms that it has left. There is no index for this, so it
+ * scans all lines of the room or of the chat. Yields about every millisecond.
  */
 export function* writtenBy(
   state: ChatState,

@@ -26,12 +26,18 @@ export interface QueryContext {
   readonly watchActivity: () => void;
 }
 
-/** A reply or a refusal. `words` is the reply's closing summary for people. If `end` is set, programs get it instead, because they parse it. */
+/**
+ * A reply or a refusal. `words` is the reply's closing summary for people. If `end` is set, programs get it
+ * instead, because they parse it.
+ */
 export type Answer =
   | { readonly lines: Iterable<string>; readonly words: string; readonly end?: string }
   | { readonly refused: Refusal; readonly subject: string };
 
-/** An answer that may take over a millisecond is a generator. It yields about that often, so that other work can run. */
+/**
+ * An answer that may take over a millisecond is a generator. It yields about that often, so that other work
+ * can run.
+ */
 export type AnswerOrGenerator = Answer | Generator<Pause, Answer>;
 
 type QueryHandler<Args> = (context: QueryContext, args: Args) => AnswerOrGenerator;
@@ -46,11 +52,15 @@ interface QueryOptions<Args> {
   readonly sinceVersion: number;
   readonly help: Help;
   readonly slashCommand: SlashCommands;
-  /** `by-node` if the answer needs more than the chat's state. `transport/pipe/answers.ts` then produces it. */
+  /**
+   * `by-node` if the answer needs more than the chat's state. `transport/pipe/answers.ts` then produces it.
+   */
   readonly answer: QueryHandler<Args> | 'by-node';
 }
 
-/** A request that only reads. A node answers it from its own copy of the state, and it never enters the log. */
+/**
+ * A request that only reads. A node answers it from its own copy of the state, and it never enters the log.
+ */
 export interface Query<Args = unknown> {
   readonly kind: string;
   readonly sinceVersion: number;
@@ -116,7 +126,10 @@ export const namesAnswer = (
     ? { lines: [], words: `${label}: ${names.length === 0 ? 'nobody' : names.join(', ')}` }
     : { lines: names, words: counted(names.length, 'name') };
 
-/** Formats lines of conversations, with all fields for programs. With `withConversation`, lines for people name their conversation. */
+/**
+ * Formats lines of conversations, with all fields for programs. With `withConversation`, lines for people
+ * name their conversation.
+ */
 export const linesFor = (
   { reader, readable, wantsFlags }: Pick<QueryContext, 'reader' | 'readable' | 'wantsFlags'>,
   lines: readonly Line[],

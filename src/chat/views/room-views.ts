@@ -162,7 +162,9 @@ export const participantsIn = (
     ? null
     : groupAccounts.flatMap((it) => (it === account ? [] : (accounts.get(it)?.name ?? []))).toSorted();
 
-/** Whether two accounts share a room. It scans the rooms of the account that has fewer, and no member lists. */
+/**
+ * Whether two accounts share a room. It scans the rooms of the account that has fewer, and no member lists.
+ */
 export function shareRoom(state: ChatState, account: AccountIndex, other: AccountIndex): boolean {
   const ours = state.conversations.of(account);
   const theirs = state.conversations.of(other);
@@ -251,7 +253,10 @@ export function hooksIn(
 
 const OUTSIDER_STATUS = { invited: 'invited', barred: 'removed', banned: 'banned' } as const;
 
-/** Users who are invited to a room, or were removed or banned. Only operators see the last two, because only they can lift bans. */
+/**
+ * Users who are invited to a room, or were removed or banned. Only operators see the last two, because only
+ * they can lift bans.
+ */
 export function outsidersOf(
   state: ChatState,
   account: AccountIndex,
@@ -355,13 +360,19 @@ function reactionsFor(viewer: Viewer, id: MessageId, maxNames: number): MessageR
 /** A placeholder for each person who reacted in an imported chat and has no account here. */
 const WITHOUT_ACCOUNT = 0 as AccountIndex;
 
-/** A cache keyed by a message's immutable array of reactions. `deleted` is the number of deleted accounts when the entry was computed. */
+/**
+ * A cache keyed by a message's immutable array of reactions. `deleted` is the number of deleted accounts when
+ * the entry was computed.
+ */
 const reactionCache = new WeakMap<
   readonly Reaction[],
   { readonly deleted: number; readonly reactions: readonly Reaction[] }
 >();
 
-/** Drops the reactions of deleted accounts. Cached, because each device in a room is sent the reactions whenever they change. */
+/**
+ * Drops the reactions of deleted accounts. Cached, because each device in a room is sent the reactions
+ * whenever they change.
+ */
 function withoutDeletedAccounts(
   { accounts, nameList }: ChatState,
   stored: readonly Reaction[],
@@ -389,7 +400,10 @@ function mergeEncodings(reactions: readonly Reaction[]): readonly Reaction[] {
   return Array.from(accountsByEmoji, ([emoji, by]) => ({ emoji, by }));
 }
 
-/** Returns the encoding with which an emoji is stored on a message, so that the rules find it. The account's own reaction is preferred. */
+/**
+ * Returns the encoding with which an emoji is stored on a message, so that the rules find it. The account's
+ * own reaction is preferred.
+ */
 export function storedEmoji(
   state: ChatState,
   account: AccountIndex | null,
@@ -416,7 +430,10 @@ export function pinnedLines(
   return viewer === null ? 'not-a-member' : pinnedFor(viewer);
 }
 
-/** The IDs of the pinned messages that the account sees, by the conversation's index. Null if it does not take part in the conversation. */
+/**
+ * The IDs of the pinned messages that the account sees, by the conversation's index. Null if it does not take
+ * part in the conversation.
+ */
 export function pinnedIn(
   state: ChatState,
   edits: LastEdits,

@@ -23,8 +23,8 @@ export interface SearchQuery {
   /** Only lines below this ID. */
   readonly below: number;
   /**
-   * Only lines from one of these lower-case names. An account's name maps to null. Any other name maps to the literal `from:name`, and lines that
-   * contain that text match too.
+   * Only lines from one of these lower-case names. An account's name maps to null. Any other name maps to the
+   * literal `from:name`, and lines that contain that text match too.
    */
   readonly from?: ReadonlyMap<string, string | null>;
   readonly hasFile?: boolean;
@@ -44,7 +44,9 @@ export interface SearchStep {
 /** How many conversations have their time range resolved in one turn. */
 const CONVERSATIONS_PER_TURN = 25;
 
-/** Builds a search query from parsed terms. Times are resolved once, to a range of IDs in each conversation. */
+/**
+ * Builds a search query from parsed terms. Times are resolved once, to a range of IDs in each conversation.
+ */
 export function* buildSearchQuery(
   state: ChatState,
   account: AccountIndex,
@@ -87,7 +89,10 @@ function linesToSearch(
   });
 }
 
-/** Preselects the next candidates by one word of the query, and loads them from the disk. Returns undefined if all messages are in memory. */
+/**
+ * Preselects the next candidates by one word of the query, and loads them from the disk. Returns undefined if
+ * all messages are in memory.
+ */
 export function* shortlistFor(
   state: ChatState,
   { edits }: ViewCaches,
@@ -107,7 +112,10 @@ export function* shortlistFor(
 /** Searching this many characters for one word costs one unit of work, the same as visiting a line. */
 const CHARACTERS_PER_UNIT = 200;
 
-/** Finds lines that contain all words, newest first. Stops after `scanBudget` units of work, and returns a cursor. */
+/**
+ * Finds lines that contain all words, newest first. Stops after `scanBudget` units of work, and returns a
+ * cursor.
+ */
 export function searchStep(
   state: ChatState,
   { edits }: ViewCaches,

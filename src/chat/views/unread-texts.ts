@@ -20,7 +20,10 @@ const MAX_BATCH = 128;
 const LINES_PER_TURN = 500;
 /** Finding the mentions in this many characters can take a few milliseconds. */
 const CHARACTERS_PER_TURN = 16_000;
-/** The most cached counts, one per account and conversation, each with up to 100 texts. Evicted ones are counted again. */
+/**
+ * The most cached counts, one per account and conversation, each with up to 100 texts. Evicted ones are
+ * counted again.
+ */
 const MAX_CACHED = 100_000;
 
 /** An account's unread counts in one conversation. */
@@ -60,9 +63,14 @@ interface CachedCount {
   readonly blocks: readonly Block[];
   /** Unread texts of others, the newest first. */
   readonly texts: readonly MessageId[];
-  /** `more` means that the scan stopped early, so there may be unread texts older than the last of `texts`. */
+  /**
+   * `more` means that the scan stopped early, so there may be unread texts older than the last of `texts`.
+   */
   readonly below: 'more' | 'nothing';
-  /** The account's own last text. While it exists, nothing below it is unread. 0 if the scan stopped at the read mark or at `MAX_UNREAD_COUNT`. */
+  /**
+   * The account's own last text. While it exists, nothing below it is unread. 0 if the scan stopped at the
+   * read mark or at `MAX_UNREAD_COUNT`.
+   */
   readonly ownLastText: MessageId | 0;
 }
 
@@ -82,8 +90,8 @@ interface CacheEntry {
 }
 
 /**
- * Counts each account's unread texts. Counts are cached, so only new lines are scanned, however many older ones are hidden or are not texts. The
- * cache is not part of the state.
+ * Counts each account's unread texts. Counts are cached, so only new lines are scanned, however many older
+ * ones are hidden or are not texts. The cache is not part of the state.
  */
 export class UnreadTexts {
   /** In least-recently-used order, with the most recent account last. */
@@ -96,8 +104,9 @@ export class UnreadTexts {
   }
 
   /**
-   * Counts other users' texts after both the read mark and the account's own last text. If the account marked a message as unread, it counts from
-   * there. Also returns the last visible line. Lines that arrive while it yields are left to the next call.
+   * Counts other users' texts after both the read mark and the account's own last text. If the account marked
+   * a message as unread, it counts from there. Also returns the last visible line. Lines that arrive while it
+   * yields are left to the next call.
    */
   *count(viewer: Viewer, marks: Marks): Generator<Pause, Unread> {
     const ofAccount = this.#countsOf(viewer.account);
@@ -117,7 +126,10 @@ export class UnreadTexts {
     if (entry?.running !== undefined) yield* finish(state, entry, entry.running);
   }
 
-  /** Returns the account's cached counts and marks them as recently used. Evicts the least recently used accounts while the cache is full. */
+  /**
+   * Returns the account's cached counts and marks them as recently used. Evicts the least recently used
+   * accounts while the cache is full.
+   */
   #countsOf(account: AccountIndex): Map<ConversationIndex, CacheEntry> {
     const known = this.#cache.get(account) ?? new Map<ConversationIndex, CacheEntry>();
     this.#cache.delete(account);
@@ -251,7 +263,8 @@ function* scanUnread(
     }
     return downTo > readUpTo ? 'more' : 'nothing';
   }
-  // Scan the new lines first, then recheck the cached texts, and scan older lines only if the count is still incomplete.
+  // Scan the new lines first, then recheck the cached texts, and scan older lines only if the count is still
+  // incomplete.
   let below = yield* scan(lastLine + 1, previous?.inputs.lastLine ?? 0);
   if (previous !== undefined && below === 'more' && unread.length < MAX_UNREAD_COUNT) {
     yield previous.texts;

@@ -16,13 +16,16 @@ import type { ChatState } from '../state/chat-state.ts';
 import { parseFileText, withFileGone } from '../text/file-address.ts';
 
 /**
- * Decides who sees what, for everything that shows messages: live lines, history, search, lists of conversations, unread counts and reactions. From
- * version 4 on, the rules also use it to decide who may reply, react or pin.
+ * Decides who sees what, for everything that shows messages: live lines, history, search, lists of
+ * conversations, unread counts and reactions. From version 4 on, the rules also use it to decide who may
+ * reply, react or pin.
  *
- * 1. Membership: the line is in the account's direct messages, or in a room that it is in and within the history that it may read there.
- * 2. Blocks, in rooms: the account was not blocking the author when the message was written, or last edited. An edit that hides a message looks like
- * a deletion.
- * 3. Subject: an edit, a deletion, a reaction or a pin is visible if the message that it refers to is. Its own ID does not matter.
+ * 1. Membership: the line is in the account's direct messages, or in a room that it is in and within the
+ *    history that it may read there.
+ * 2. Blocks, in rooms: the account was not blocking the author when the message was written, or last edited.
+ *    An edit that hides a message looks like a deletion.
+ * 3. Subject: an edit, a deletion, a reaction or a pin is visible if the message that it refers to is. Its
+ *    own ID does not matter.
  */
 
 /** One account's view of one conversation. */
@@ -79,7 +82,9 @@ export function viewerIn(
   return conversation === undefined ? null : viewerOf(state, edits, account, conversation);
 }
 
-/** `hidden-by-edit` means that the message was edited while its author was blocked, so it appears as deleted. */
+/**
+ * `hidden-by-edit` means that the message was edited while its author was blocked, so it appears as deleted.
+ */
 type Visibility = 'whole' | 'hidden-by-edit' | 'unseen';
 
 /** Returns how much the viewer sees of a message's current text. */
@@ -92,7 +97,10 @@ function visibilityOf(viewer: Viewer, message: MessageId, sender: AccountIndex):
   return lastEdit !== 0 && isHidden(blocks, sender, lastEdit) ? 'hidden-by-edit' : 'whole';
 }
 
-/** Returns the line of a message's last edit, or 0 if it is unedited. The message's metadata has it, except for edits under versions 2 and 3 of the rules. */
+/**
+ * Returns the line of a message's last edit, or 0 if it is unedited. The message's metadata has it, except
+ * for edits under versions 2 and 3 of the rules.
+ */
 function lastEditOf({ state, edits, conversation }: Viewer, message: MessageId): MessageId | 0 {
   const { metadataFrom } = state.conversations;
   const edit = state.messageMetadata.get(message)?.edit ?? 0;
@@ -100,7 +108,10 @@ function lastEditOf({ state, edits, conversation }: Viewer, message: MessageId):
   return edits.of(state, conversation.index, message);
 }
 
-/** Whether the viewer was shown the message when it was written, or may look it up. This never changes while the viewer stays in the conversation. */
+/**
+ * Whether the viewer was shown the message when it was written, or may look it up. This never changes while
+ * the viewer stays in the conversation.
+ */
 export const wasVisibleTo = (
   { readsFrom, blocks }: Viewer,
   message: MessageId,
@@ -215,8 +226,9 @@ interface CachedEdits {
 }
 
 /**
- * Caches the line of each message's last edit, by scanning `edit` lines on demand. It is not part of the state, and replicas may have scanned
- * different parts. From version 4 of the rules on, message metadata records edits, so only earlier ones are looked up here.
+ * Caches the line of each message's last edit, by scanning `edit` lines on demand. It is not part of the
+ * state, and replicas may have scanned different parts. From version 4 of the rules on, message metadata
+ * records edits, so only earlier ones are looked up here.
  */
 export class LastEdits {
   readonly #cache = new Map<ConversationIndex, CachedEdits>();

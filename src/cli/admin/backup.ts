@@ -26,11 +26,15 @@ export interface BackupOptions extends ClusterOptions {
   readonly verify?: boolean;
 }
 
-/** The timeout for the first byte and for each later pause. It is long, because the node first writes a snapshot. */
+/**
+ * The timeout for the first byte and for each later pause. It is long, because the node first writes a
+ * snapshot.
+ */
 const TIMEOUT_MS = 120_000;
 
 /**
- * `conclave backup FILE`: saves the whole chat. The file gets its final name only once it is complete and verified.
+ * `conclave backup FILE`: saves the whole chat. The file gets its final name only once it is complete and
+ * verified.
  * @throws {CliError} if nothing was saved.
  */
 export async function backupCommand(file: string, options: BackupOptions): Promise<number> {
@@ -145,7 +149,10 @@ async function backupSources(
   );
 }
 
-/** Ranks a node as a backup source; lower is better. It needs disk space for the snapshot, and the leader is already busy. */
+/**
+ * Ranks a node as a backup source; lower is better. It needs disk space for the snapshot, and the leader is
+ * already busy.
+ */
 function sourcePenalty({ diskFull, folderGone, role }: NodeStatus): number {
   return (diskFull || folderGone ? 2 : 0) + (role === 'leader' ? 1 : 0);
 }
@@ -161,8 +168,9 @@ const FILE_TIMEOUT_MS = 60_000;
 export const backupFilesFolder = (backup: string): string => `${backup}.files`;
 
 /**
- * Saves the chat's uploaded files next to its backup. Files that an earlier backup in the same folder has are reused, and not downloaded or stored
- * twice. Files that are no longer in the chat are removed from the folder.
+ * Saves the chat's uploaded files next to its backup. Files that an earlier backup in the same folder has are
+ * reused, and not downloaded or stored twice. Files that are no longer in the chat are removed from the
+ * folder.
  */
 export async function backupFiles(
   address: string,

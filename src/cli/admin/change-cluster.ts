@@ -1,8 +1,10 @@
 /* The subcommands that change a running cluster: `members`, `transfer`, `upgrade` and `snapshot`. */
 /*
  * To add a subcommand, follow `snapshotCommand`:
- * 1. Declare it in `buildProgram` (`commands.ts`) with `CONFIG_OPTION` and `ASK_OPTION`, and import its code lazily, so that others start quickly.
- * 2. Use `queryCluster` for the nodes' status and `runRequest` for a route. Print with `printLines`, return an `EXIT` code, and throw a `CliError` with the fix.
+ * 1. Declare it in `buildProgram` (`commands.ts`) with `CONFIG_OPTION` and `ASK_OPTION`, and import its code
+ *    lazily, so that others start quickly.
+ * 2. Use `queryCluster` for the nodes' status and `runRequest` for a route. Print with `printLines`, return
+ *    an `EXIT` code, and throw a `CliError` with the fix.
  * 3. Build its text in a pure function such as `renderStatus`, and document it in docs/running.md.
  */
 import { existsSync } from 'node:fs';
@@ -35,7 +37,10 @@ import { checkedNodeId, howToStop, stillRunning } from '../node/preflight.ts';
 import type { MemberStatus } from '../../status/node-status.ts';
 import type { NodeAnswer } from '../api/query-node.ts';
 
-/** The addresses of a new node, each as `host:port`. Omitted ones come from the configuration, if it lists the node. */
+/**
+ * The addresses of a new node, each as `host:port`. Omitted ones come from the configuration, if it lists the
+ * node.
+ */
 interface NewNodeOptions extends ClusterOptions {
   readonly peer?: string;
   readonly client?: string;
@@ -73,7 +78,9 @@ export function removeMember(id: string, options: ClusterOptions): Promise<numbe
   return runRequest(options, { method: 'DELETE', path: `/members/${checkedNodeId(id)}` });
 }
 
-/** `conclave members replace OLD NEW`: adds the new node, and removes the old one once the new one is a voter. */
+/**
+ * `conclave members replace OLD NEW`: adds the new node, and removes the old one once the new one is a voter.
+ */
 export function replaceMember(old: string, id: string, options: NewNodeOptions): Promise<number> {
   const path = `/members/${checkedNodeId(old)}/replace`;
   return runRequest(options, { method: 'POST', path, body: newNodeBody(checkedNodeId(id), options) });
@@ -137,7 +144,9 @@ function memberRow(member: MemberStatus, answers: readonly NodeAnswer[]): readon
   ];
 }
 
-/** Returns a member's match index according to the leader. For the leader itself, returns its durable index. */
+/**
+ * Returns a member's match index according to the leader. For the leader itself, returns its durable index.
+ */
 function matchIndexText(id: string, answers: readonly NodeAnswer[]): string {
   const leader = leaderOf(answers);
   if (leader === undefined) return '-';
@@ -171,7 +180,10 @@ export function transferCommand(id: string | undefined, options: ClusterOptions)
   return runRequest(options, { method: 'POST', path: '/transfer', body: { to: id ?? null } });
 }
 
-/** `conclave upgrade`: switches the cluster to the newest version that all its nodes can read. This cannot be undone. */
+/**
+ * `conclave upgrade`: switches the cluster to the newest version that all its nodes can read. This cannot be
+ * undone.
+ */
 export async function upgradeCommand(options: ClusterOptions): Promise<number> {
   const before = await settingsOfNodes(await queryCluster(options), null);
   refuseDifferentFiles(before);
@@ -187,7 +199,10 @@ export async function upgradeCommand(options: ClusterOptions): Promise<number> {
 const SHARE_POLL_MS = 100;
 const SHARE_TIMEOUT_MS = 5_000;
 
-/** Waits until the leader has copied its shared settings into the log, so that `conclave settings` works as the next command. */
+/**
+ * Waits until the leader has copied its shared settings into the log, so that `conclave settings` works as
+ * the next command.
+ */
 async function untilSettingsShared(cluster: ClusterAnswers): Promise<void> {
   const hasShared = ({ settings }: SettingsReport): boolean => Object.hasOwn(Object(settings), 'shared');
   const endMs = performance.now() + SHARE_TIMEOUT_MS;
@@ -195,7 +210,10 @@ async function untilSettingsShared(cluster: ClusterAnswers): Promise<void> {
     await sleep(SHARE_POLL_MS);
 }
 
-/** Throws if the nodes' shared settings differ. The upgrade copies the leader's values into the log, which must not change another node's behaviour. */
+/**
+ * Throws if the nodes' shared settings differ. The upgrade copies the leader's values into the log, which
+ * must not change another node's behaviour.
+ */
 function refuseDifferentFiles(reports: readonly SettingsReport[]): void {
   const different = differentSettings(reports, [], isShared);
   if (different.length > 0)
@@ -204,7 +222,10 @@ function refuseDifferentFiles(reports: readonly SettingsReport[]): void {
     );
 }
 
-/** Returns the steps needed before an upgrade: start or remove nodes that are down, and update nodes with older versions. Pure. */
+/**
+ * Returns the steps needed before an upgrade: start or remove nodes that are down, and update nodes with
+ * older versions. Pure.
+ */
 export function stepsBeforeUpgrade(answers: readonly NodeAnswer[]): readonly string[] {
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
   const newestFormat = Math.max(...up.map(({ versions }) => versions.highestReadable));

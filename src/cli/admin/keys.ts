@@ -93,7 +93,10 @@ export async function revokeKey(name: string, options: SecretOptions): Promise<n
   return EXIT.ok;
 }
 
-/** Writes the secret file with these operators. Prints `summary`, the commands that copy the file, and the `next` steps. */
+/**
+ * Writes the secret file with these operators. Prints `summary`, the commands that copy the file, and the
+ * `next` steps.
+ */
 function saveOperators(
   { file, keys }: LocalKeys,
   nodes: readonly MemberAddresses[],
@@ -134,7 +137,10 @@ export function showSecret({ config }: SecretOptions): number {
   );
 }
 
-/** `conclave secret new`: creates the cluster's first secret, or rotates it. Nodes accept the previous credentials until `finish`. */
+/**
+ * `conclave secret new`: creates the cluster's first secret, or rotates it. Nodes accept the previous
+ * credentials until `finish`.
+ */
 export async function makeSecret(options: SecretOptions): Promise<number> {
   const config = loadLocalConfig(options.config);
   await refuseIfSecretLost(config);
@@ -144,7 +150,10 @@ export async function makeSecret(options: SecretOptions): Promise<number> {
     : changeSecret(config, config.secretFile, nodes);
 }
 
-/** Throws if the secret file is missing but nodes still use it. A new secret would cut this machine off from them. */
+/**
+ * Throws if the secret file is missing but nodes still use it. A new secret would cut this machine off from
+ * them.
+ */
 async function refuseIfSecretLost({ secretFile, nodes }: ClusterConfig): Promise<void> {
   if (!secretFile || existsSync(secretFile)) return;
   const { answers } = await queryFromSeeds(nodes);
@@ -268,7 +277,10 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
 /** The number of status requests before giving up. Each times out after a second. */
 const MAX_ATTEMPTS = 10;
 
-/** Fetches the nodes' status, and retries while a node times out, because it may be running with the old secret. */
+/**
+ * Fetches the nodes' status, and retries while a node times out, because it may be running with the old
+ * secret.
+ */
 async function queryWithRetries(
   { file }: ClusterConfig,
   without: readonly string[],
@@ -343,7 +355,10 @@ function loadLocalKeys(option: string | undefined): LocalKeys {
 /** The addresses of a node. */
 type MemberAddresses = Pick<NodeConfig, 'peer' | 'http'>;
 
-/** Returns the members' addresses, from the cluster if it runs, because the file may list a replaced machine. Call it before the keys change. */
+/**
+ * Returns the members' addresses, from the cluster if it runs, because the file may list a replaced machine.
+ * Call it before the keys change.
+ */
 async function memberAddresses(config: ClusterConfig): Promise<readonly MemberAddresses[]> {
   const { members } = await queryCluster({ config: config.file });
   if (members.length === 0) return config.nodes;
@@ -374,6 +389,9 @@ export function copyCommands(nodes: readonly MemberAddresses[], files: readonly 
 
 const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
-/** Whether root is copying another user's file. `scp` would make root its owner, and the node could not read it. */
+/**
+ * Whether root is copying another user's file. `scp` would make root its owner, and the node could not read
+ * it.
+ */
 const isOwnedByAnotherUser = (file: string): boolean =>
   existsSync(file) && process.getuid?.() === 0 && statSync(file).uid !== 0;

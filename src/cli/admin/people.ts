@@ -34,7 +34,10 @@ const textMode = ({ json }: ListOptions): 'for a terminal' | 'exact' =>
 const PAGE_SIZE = 1_000;
 const NUMERIC_COLUMNS = new Set(['LOGINS', 'KEPT', 'UNREAD', 'LEFT', 'NO']);
 
-/** `conclave people list`: prints all accounts, or those whose names contain a text. Each page is printed as it arrives. */
+/**
+ * `conclave people list`: prints all accounts, or those whose names contain a text. Each page is printed as
+ * it arrives.
+ */
 export async function listPeople(name: string, options: ListOptions): Promise<number> {
   let after: number | null = 0;
   let isFirst = true;
@@ -158,10 +161,15 @@ function print(lines: readonly string[]): void {
   if (lines.length > 0) process.stdout.write(`${lines.join('\n')}\n`);
 }
 
-/** Whether a webhook is off because all were turned off, by an operator or a restore, and not by an individual ban. */
+/**
+ * Whether a webhook is off because all were turned off, by an operator or a restore, and not by an individual
+ * ban.
+ */
 const isTurnedOffWithAll = ({ ban }: WebhookSummary): boolean => ban === RESTORED || ban === WEBHOOKS_OFF;
 
-/** `conclave people hooks on` and `off`. A webhook is turned off by banning its bot. @returns the exit code. */
+/**
+ * `conclave people hooks on` and `off`. A webhook is turned off by banning its bot. @returns the exit code.
+ */
 export async function setWebhooksEnabled(state: 'on' | 'off', options: ClusterOptions): Promise<number> {
   const { webhooks } = await readAsOperator<{ readonly webhooks: readonly WebhookSummary[] }>(
     options,
@@ -272,7 +280,10 @@ async function showRegistration(options: ClusterOptions): Promise<number> {
   return EXIT.ok;
 }
 
-/** Prints all of one user's data, one JSON object per line. It is fetched in pages, because it may not fit into memory. */
+/**
+ * Prints all of one user's data, one JSON object per line. It is fetched in pages, because it may not fit
+ * into memory.
+ */
 async function printUserData(name: string, options: ClusterOptions): Promise<number> {
   let after: number | null = 0;
   while (after !== null) {
@@ -343,7 +354,10 @@ export function printReply({ code, message }: PeopleReply): number {
   return code === 'done' ? EXIT.ok : EXIT.failed;
 }
 
-/** Sends a GET request with operator credentials, trying the nodes in turn. Throws a `CliError` with the last refusal if none serves it. */
+/**
+ * Sends a GET request with operator credentials, trying the nodes in turn. Throws a `CliError` with the last
+ * refusal if none serves it.
+ */
 export async function readAsOperator<Answer>(
   options: ClusterOptions,
   path: string,

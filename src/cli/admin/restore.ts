@@ -164,13 +164,19 @@ const locationArguments = (config: ClusterConfig, { data }: StartOptions): strin
   configArgument(config, process.cwd()) +
   (data === undefined ? '' : ` --data ${shellPath(config.dataDir, process.cwd())}`);
 
-/** The reminder that is printed after a restore. It omits operator keys and node settings, which are in separate files that a restore does not touch. */
+/**
+ * The reminder that is printed after a restore. It omits operator keys and node settings, which are in
+ * separate files that a restore does not touch.
+ */
 const ACCESS_RIGHTS_REMINDER = [
   'Access rights are as of the backup. Before users connect, repeat any later changes:',
   '  bans, deleted accounts, password changes, sign-outs, removals from rooms, revoked invitations and webhooks, closed registration.',
 ];
 
-/** Whether a folder has ever been part of a cluster. A node that only waited for its peers has a folder, but no cluster. */
+/**
+ * Whether a folder has ever been part of a cluster. A node that only waited for its peers has a folder, but
+ * no cluster.
+ */
 function belongsToCluster({ path }: NodeFolder): boolean {
   const identity = readIdentity(new NodeDisk(path));
   return identity !== null && (identity.clusterId !== null || identity.forgotCluster);
@@ -183,7 +189,8 @@ export interface RecoverOptions extends StartOptions {
 }
 
 /**
- * `conclave recover [ID]`: creates a new cluster from one node's data. Without `--yes`, it only reports what that data holds and what may be missing.
+ * `conclave recover [ID]`: creates a new cluster from one node's data. Without `--yes`, it only reports what
+ * that data holds and what may be missing.
  * @throws {CliError} if the old cluster still works, or this machine has no data.
  */
 export async function recoverCommand(id: string | undefined, options: RecoverOptions): Promise<number> {
@@ -267,8 +274,9 @@ const isBefore = (a: FolderEnd, b: FolderEnd): boolean =>
   a.term === b.term ? a.index < b.index : a.term < b.term;
 
 /**
- * Reports up to what time the data is complete. Everything that was acknowledged before the last entry was written precedes that entry in the log.
- * The reported time is earlier than that entry's, because a partitioned leader may have kept writing for an election timeout after another took over.
+ * Reports up to what time the data is complete. Everything that was acknowledged before the last entry was
+ * written precedes that entry in the log. The reported time is earlier than that entry's, because a
+ * partitioned leader may have kept writing for an election timeout after another took over.
  */
 function describeLoss({ atMs, problem }: FolderChat, { timings }: ClusterConfig): readonly string[] {
   const lost = problem === null ? [] : [`Anything later is lost from its disk: ${problem}`];
@@ -303,7 +311,10 @@ function withoutFlagWarning(survivors: readonly Survivor[]): readonly string[] {
   ];
 }
 
-/** Returns the addresses of members that were not queried yet, because they joined later and are not in the local configuration. */
+/**
+ * Returns the addresses of members that were not queried yet, because they joined later and are not in the
+ * local configuration.
+ */
 const unqueriedMembers = (
   queried: readonly NodeAnswer[],
   members: readonly ClusterMember[],
@@ -315,7 +326,10 @@ const unqueriedMembers = (
       return address === undefined ? [] : [{ id, http: address }];
     });
 
-/** Fetches the nodes' status, and throws if there is a leader. Such a cluster needs no recovery, because it readmits emptied nodes by itself. */
+/**
+ * Fetches the nodes' status, and throws if there is a leader. Such a cluster needs no recovery, because it
+ * readmits emptied nodes by itself.
+ */
 async function queryLeaderlessNodes(
   addresses: readonly NodeAddress[],
   file: string | undefined,
@@ -331,7 +345,10 @@ async function queryLeaderlessNodes(
   );
 }
 
-/** A voter of the old cluster that may still have its data, and so could keep the old cluster running next to the new one. */
+/**
+ * A voter of the old cluster that may still have its data, and so could keep the old cluster running next to
+ * the new one.
+ */
 interface Survivor {
   readonly node: NodeId;
   /** The node's state, as the end of a sentence that begins with its name. */
@@ -339,8 +356,9 @@ interface Survivor {
 }
 
 /**
- * Returns the voters that might continue the old cluster. Nodes that do not respond count too, because they may only be cut off from this machine and
- * still serve users. `localNodes` lists the nodes whose folders are on this machine and not in use. Pure.
+ * Returns the voters that might continue the old cluster. Nodes that do not respond count too, because they
+ * may only be cut off from this machine and still serve users. `localNodes` lists the nodes whose folders are
+ * on this machine and not in use. Pure.
  */
 export function possibleSurvivors(
   members: readonly ClusterMember[],
@@ -363,7 +381,10 @@ export function possibleSurvivors(
     });
 }
 
-/** Whether an address belongs to this machine. A local node that neither responds nor has a data folder is gone for good. */
+/**
+ * Whether an address belongs to this machine. A local node that neither responds nor has a data folder is
+ * gone for good.
+ */
 const isLocalAddress = (http: Address | undefined): boolean => http !== undefined && isThisMachine(http.host);
 
 /** A node's data folder on this machine. */
@@ -403,7 +424,10 @@ function renameToOld(path: string): string {
   }
 }
 
-/** Returns the first node of the new cluster: the named one, or else the first configured node on this machine. */
+/**
+ * Returns the first node of the new cluster: the named one, or else the first configured node on this
+ * machine.
+ */
 function chooseBootstrapNode(config: ClusterConfig, requestedId: string | undefined): NodeId {
   const nodes = config.nodes.map(({ id }) => id).join(', ');
   const node =

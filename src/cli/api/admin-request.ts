@@ -35,9 +35,11 @@ const ELECTION_WAIT_MS = 3_000;
 const RETRY_AFTER_MS = 100;
 
 /**
- * Sends an admin request to the node at this address, and follows redirects to the leader. Retries during an election.
+ * Sends an admin request to the node at this address, and follows redirects to the leader. Retries during an
+ * election.
  * @param credentials the credentials to connect with; see `operatorCredentials`.
- * @throws {CliError} if a node cannot be reached. The message states whether the request may have taken effect.
+ * @throws {CliError} if a node cannot be reached. The message states whether the request may have taken
+ *   effect.
  */
 export async function sendAdminRequest(
   http: string,
@@ -53,7 +55,10 @@ export async function sendAdminRequest(
   }
 }
 
-/** Sends the request and follows redirects. If the named leader is unreachable, returns `no-leader` so that the caller retries, unless `isLastAttempt` is set. */
+/**
+ * Sends the request and follows redirects. If the named leader is unreachable, returns `no-leader` so that
+ * the caller retries, unless `isLastAttempt` is set.
+ */
 async function sendToLeader(
   http: string,
   request: AdminRequest,

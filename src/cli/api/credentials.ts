@@ -59,8 +59,9 @@ export function keyFromEnvironment(): OperatorKeyFile | null {
 }
 
 /**
- * Returns the credentials for requests that change the cluster. It uses the key in `CONCLAVE_KEY`, or else the secret file named in the
- * configuration. A cluster without a secret uses the keys in the local nodes' data folders.
+ * Returns the credentials for requests that change the cluster. It uses the key in `CONCLAVE_KEY`, or else
+ * the secret file named in the configuration. A cluster without a secret uses the keys in the local nodes'
+ * data folders.
  * @throws {CliError} or {ConfigError} if a named file cannot be used.
  */
 export function operatorCredentials(options: StartOptions): readonly Credentials[] {
@@ -71,8 +72,8 @@ export function operatorCredentials(options: StartOptions): readonly Credentials
 }
 
 /**
- * Returns the credentials for status requests. They are an operator's if possible, so that responses are authenticated. A user who cannot read the
- * secret gets unauthenticated responses and a warning.
+ * Returns the credentials for status requests. They are an operator's if possible, so that responses are
+ * authenticated. A user who cannot read the secret gets unauthenticated responses and a warning.
  * @param ask a node's address, if the cluster is not found through the configuration.
  * @throws {CliError} if `CONCLAVE_KEY` names a file that cannot be used.
  */
@@ -123,7 +124,10 @@ function credentialsForSecret(secretFile: string | null, options: StartOptions):
   return credentialsFor(plainPeers === 'taken' ? [...keys, ...folderKeys(options)] : keys, plainPeers);
 }
 
-/** Returns the keys that local nodes store in their data folders while the cluster has no secret. Skips folders that this user cannot read. */
+/**
+ * Returns the keys that local nodes store in their data folders while the cluster has no secret. Skips
+ * folders that this user cannot read.
+ */
 function folderKeys(options: StartOptions): readonly SharedKey[] {
   try {
     const { dataDir } = configToRun(options, process.cwd());

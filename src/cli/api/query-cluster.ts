@@ -36,8 +36,8 @@ export interface NodeAddress {
 }
 
 /**
- * Fetches the status of every node. It starts from the configuration, and discovers other members from the responses. Configured nodes that are no
- * longer members are left out, unless they still run.
+ * Fetches the status of every node. It starts from the configuration, and discovers other members from the
+ * responses. Configured nodes that are no longer members are left out, unless they still run.
  * @throws {CliError} if `ask` is not an address, or no node responds there.
  */
 export async function queryCluster(
@@ -56,8 +56,8 @@ export async function queryCluster(
 }
 
 /**
- * Fetches the status of these nodes, and of every member that their responses list. A node that does not respond at its configured address is retried
- * at the address that the cluster has for it. Never fails.
+ * Fetches the status of these nodes, and of every member that their responses list. A node that does not
+ * respond at its configured address is retried at the address that the cluster has for it. Never fails.
  */
 export async function queryFromSeeds(
   seeds: readonly NodeAddress[],
@@ -69,7 +69,8 @@ export async function queryFromSeeds(
   const queried = new Set(seeds.map(({ id, http }) => `${id} ${formatAddress(http)}`));
   for (;;) {
     const members = membersOf(answers);
-    // Query each member that is not up and was not yet tried at this address. A member without an address is reported once.
+    // Query each member that is not up and was not yet tried at this address. A member without an address is
+    // reported once.
     const untried = members.filter(
       ({ id, http }) =>
         !isUp(id, answers) && !queried.has(`${id} ${http}`) && !(http === '' && hasAnswerFrom(id, answers)),
@@ -118,7 +119,10 @@ function shouldReport(answer: NodeAnswer, members: readonly MemberStatus[]): boo
   return answer.kind === 'up' || members.length === 0 || members.some(({ id }) => id === answer.node);
 }
 
-/** Returns the nodes to start from. An operator key lists node addresses, so no configuration is needed with one. */
+/**
+ * Returns the nodes to start from. An operator key lists node addresses, so no configuration is needed with
+ * one.
+ */
 async function seedNodes(
   { config, onFault = printFault }: ClusterOptions,
   credentials: readonly Credentials[],
@@ -138,7 +142,10 @@ async function seedNodes(
   );
 }
 
-/** Resolves `--ask`. A node that rejects the key may belong to another cluster, so it is queried without the key, with a warning. */
+/**
+ * Resolves `--ask`. A node that rejects the key may belong to another cluster, so it is queried without the
+ * key, with a warning.
+ */
 async function resolveAskOption(
   text: string,
   credentials: readonly Credentials[],

@@ -36,7 +36,10 @@ const TIMEOUT_MS = 1_000;
 const TIMEOUT_REASON = 'does not answer';
 const OK = 200;
 
-/** Defaults for the status fields that version 0.1.0 lacks. Such nodes are still queried during a rolling upgrade. */
+/**
+ * Defaults for the status fields that version 0.1.0 lacks. Such nodes are still queried during a rolling
+ * upgrade.
+ */
 const STATUS_DEFAULTS: Partial<NodeStatus> = { time: '', wrongClocks: [], unreached: [], folderGone: false };
 
 /**
@@ -103,7 +106,10 @@ export function failureReason(error: unknown): string {
   return error instanceof RequestError ? error.message : 'cannot be queried';
 }
 
-/** Returns the members as listed by the most up-to-date node: the leader, or else the one that is furthest ahead. Empty if no node lists any. Pure. */
+/**
+ * Returns the members as listed by the most up-to-date node: the leader, or else the one that is furthest
+ * ahead. Empty if no node lists any. Pure.
+ */
 export function membersOf(answers: readonly NodeAnswer[]): readonly MemberStatus[] {
   const best = answers
     .flatMap((answer) => (answer.kind === 'up' && answer.status.members.length > 0 ? [answer.status] : []))
@@ -127,17 +133,24 @@ interface HttpRequest {
   /** A longer response is aborted. */
   readonly maxBytes?: number;
   /**
-   * Opens the stream that receives the body of a reply with status 200. Only a silence of `timeoutMs` ends that transfer.
-   * It is called when the reply arrives, because `pipeline` throws from Node 24 on if its destination has already failed.
+   * Opens the stream that receives the body of a reply with status 200. Only a silence of `timeoutMs` ends
+   * that transfer. It is called when the reply arrives, because `pipeline` throws from Node 24 on if its
+   * destination has already failed.
    */
   readonly openDestination?: () => Writable;
-  /** The credentials to try, in order; none by default. The next is tried only if the node fails to authenticate with the current one. */
+  /**
+   * The credentials to try, in order; none by default. The next is tried only if the node fails to
+   * authenticate with the current one.
+   */
   readonly credentials?: readonly Credentials[];
   /** A pool for reusing connections. By default, each request opens its own. */
   readonly pool?: ConnectionPool;
 }
 
-/** A pool of keep-alive connections. It saves the authentication handshake, which costs both ends some milliseconds. */
+/**
+ * A pool of keep-alive connections. It saves the authentication handshake, which costs both ends some
+ * milliseconds.
+ */
 export class ConnectionPool {
   /** One agent per credential. */
   readonly #agents = new Map<string, Agent>();
@@ -159,7 +172,10 @@ export class ConnectionPool {
 
 export interface HttpReply {
   readonly status: number;
-  /** Parses the body, and makes terminal control characters in its strings harmless. @throws {RequestError} if it is not JSON. */
+  /**
+   * Parses the body, and makes terminal control characters in its strings harmless. @throws {RequestError} if
+   * it is not JSON.
+   */
   json(): unknown;
   /** Parses the body with its strings unchanged, for data that is stored and not printed. */
   exactJson(): unknown;
@@ -194,8 +210,8 @@ export class RequestError extends Error {
 class NodeAuthError extends RequestError {}
 
 /**
- * Sends an HTTP request to the node at `host:port`. It avoids `fetch`, which refuses the ports that browsers block (such as 6669), and does not
- * report whether a failed request was sent.
+ * Sends an HTTP request to the node at `host:port`. It avoids `fetch`, which refuses the ports that browsers
+ * block (such as 6669), and does not report whether a failed request was sent.
  * @throws {RequestError}
  */
 export async function requestHttp(
@@ -218,7 +234,10 @@ export async function requestHttp(
   }
 }
 
-/** Sends one request with one credential. On failure, the `RequestError` records whether the request may have reached the node. */
+/**
+ * Sends one request with one credential. On failure, the `RequestError` records whether the request may have
+ * reached the node.
+ */
 function sendOnce(
   address: string,
   path: string,
@@ -260,7 +279,8 @@ function sendOnce(
           resolve(createReply(reply.statusCode ?? 0, Buffer.concat(parts).toString()));
         });
     });
-    // Count ticks instead of using one timer, so that a pause of this process does not count against the node.
+    // Count ticks instead of using one timer, so that a pause of this process does not count against the
+    // node.
     const timer = setInterval(() => {
       ticks += 1;
       if (ticks === TIMEOUT_TICKS) outgoing.destroy(new Error('timed out'));
@@ -286,7 +306,9 @@ function sendOnce(
   });
 }
 
-/** Returns a connection factory that makes the node prove that it holds the key before any request is sent. */
+/**
+ * Returns a connection factory that makes the node prove that it holds the key before any request is sent.
+ */
 function connectWithKey(key: SharedKey, timeoutMs: number): NonNullable<RequestOptions['createConnection']> {
   return ({ host, port }, done) => {
     const socket = connect({ host: host ?? '', port: Number(port) });
@@ -340,7 +362,10 @@ function createReply(status: number, text: string): HttpReply {
   return { status, exactJson, json };
 }
 
-/** Makes control characters in all strings visible, because the server may not be a node at all. Newlines are kept for multi-line messages. */
+/**
+ * Makes control characters in all strings visible, because the server may not be a node at all. Newlines are
+ * kept for multi-line messages.
+ */
 function sanitized(value: unknown): unknown {
   if (typeof value === 'string') return value.split('\n').map(visibleText).join('\n');
   if (Array.isArray(value)) return value.map(sanitized);

@@ -1,6 +1,6 @@
 /*
- * `conclave doctor --bundle` writes a diagnostic file for support requests. It reads only sources that hold no messages, and `redacted` removes any
- * secrets and personal data that remain.
+ * `conclave doctor --bundle` writes a diagnostic file for support requests. It reads only sources that hold
+ * no messages, and `redacted` removes any secrets and personal data that remain.
  */
 
 import { execFileSync } from 'node:child_process';
@@ -59,7 +59,9 @@ export async function bundleCommand(file: string, options: DoctorOptions): Promi
 
 interface Contents {
   readonly sections: readonly (readonly [title: string, body: string])[];
-  /** The recordings (recent inputs of each node's Raft core), in the form that `conclave replay --from` reads. */
+  /**
+   * The recordings (recent inputs of each node's Raft core), in the form that `conclave replay --from` reads.
+   */
   readonly attachment: string;
 }
 
@@ -83,7 +85,10 @@ async function collect(options: DoctorOptions): Promise<Contents> {
   };
 }
 
-/** Returns the parsed settings. The file's text is not used, because a comment or a misspelled key in it could hold anything. */
+/**
+ * Returns the parsed settings. The file's text is not used, because a comment or a misspelled key in it could
+ * hold anything.
+ */
 function localSettings(config: ClusterConfig): object {
   const { dataDir, secretFile, tls } = config;
   const nodes = config.nodes.map((node) => ({
@@ -148,7 +153,10 @@ function orEmpty<T>(read: () => readonly T[]): readonly T[] {
   }
 }
 
-/** Formats a log line with its date in UTC. An error contributes only its stack, because its message may quote user input. */
+/**
+ * Formats a log line with its date in UTC. An error contributes only its stack, because its message may quote
+ * user input.
+ */
 function logLine(line: string): string {
   try {
     const { time, err, ...rest } = JSON.parse(line) as {
@@ -171,7 +179,10 @@ function logLine(line: string): string {
   }
 }
 
-/** Fetches the recordings of running nodes. For other nodes, reads the newest one that an invariant error left in a local data folder. */
+/**
+ * Fetches the recordings of running nodes. For other nodes, reads the newest one that an invariant error left
+ * in a local data folder.
+ */
 async function collectRecordings(
   options: DoctorOptions,
   { config, cluster }: Diagnosis,

@@ -70,7 +70,10 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
   };
 }
 
-/** Returns a summary of the nodes that failed authentication, or null if none did. They were not queried, and may be healthy. */
+/**
+ * Returns a summary of the nodes that failed authentication, or null if none did. They were not queried, and
+ * may be healthy.
+ */
 export function rejectedKeyLine(answers: readonly NodeAnswer[]): string | null {
   const nodes = answers.flatMap((answer) =>
     answer.kind === 'down' && answer.isUnproved === true ? [answer.node] : [],
@@ -85,7 +88,10 @@ function clusterTimeHint(up: readonly NodeStatus[]): readonly string[] {
   return reporter === undefined ? [] : [`the cluster's time, used for messages, is ${reporter.time}`];
 }
 
-/** Detects several clusters with a leader each, whose chats can never be merged. Returns advice, or null if there is at most one. */
+/**
+ * Detects several clusters with a leader each, whose chats can never be merged. Returns advice, or null if
+ * there is at most one.
+ */
 export function splitClusterAdvice(up: readonly NodeStatus[]): string | null {
   const leaders = new Map(
     up.filter(({ role }) => role === 'leader').map(({ clusterId, node }) => [clusterId, node]),
@@ -111,7 +117,10 @@ export function votersAmong(answers: readonly NodeAnswer[]): ReadonlySet<string>
   return new Set(voters.length > 0 ? voters.map(({ id }) => id) : answers.map(({ node }) => node));
 }
 
-/** Checks the copies of uploaded files on all running members, including learners. A node that has lost its folder has no files. */
+/**
+ * Checks the copies of uploaded files on all running members, including learners. A node that has lost its
+ * folder has no files.
+ */
 function copiesAmong(answers: readonly NodeAnswer[]): Copies {
   const members = new Set(membersOf(answers).map(({ id }) => id));
   return assessCopies(
@@ -123,7 +132,10 @@ function copiesAmong(answers: readonly NodeAnswer[]): Copies {
   );
 }
 
-/** Formats how many more nodes can be lost. File copies count as well as votes, so that an operator does not remove a file's last copy. */
+/**
+ * Formats how many more nodes can be lost. File copies count as well as votes, so that an operator does not
+ * remove a file's last copy.
+ */
 function toleranceText(spareVotes: number, copies: Copies): string {
   const spare = countSpareNodes(spareVotes, copies);
   const loss =
@@ -131,7 +143,9 @@ function toleranceText(spareVotes: number, copies: Copies): string {
   return isLimitedByFileCopies(spareVotes, copies) ? `${loss}: ${lackingText(copies)}` : loss;
 }
 
-/** Whether missing file copies limit how many nodes can be lost, in which case the summary line mentions them. */
+/**
+ * Whether missing file copies limit how many nodes can be lost, in which case the summary line mentions them.
+ */
 const isLimitedByFileCopies = (spareVotes: number, { spare, lacking }: Copies): boolean =>
   lacking.length > 0 && spare !== null && (spare < spareVotes || (spare === 0 && spareVotes === 0));
 
@@ -197,7 +211,10 @@ function collectWarnings(up: readonly NodeStatus[]): readonly string[] {
   ];
 }
 
-/** Filters out the nodes' own warnings about a second cluster. Each side advises emptying the other, and following both would delete everything. */
+/**
+ * Filters out the nodes' own warnings about a second cluster. Each side advises emptying the other, and
+ * following both would delete everything.
+ */
 const isNotAboutSplit = (alarm: string): boolean => !alarm.includes('belongs to another cluster');
 
 const uploadSpaceWarnings = ({ disk, diskFull }: NodeStatus): readonly string[] =>
@@ -208,8 +225,8 @@ const uploadSpaceWarnings = ({ disk, diskFull }: NodeStatus): readonly string[] 
       ];
 
 /**
- * Collects the nodes' messages, and prefixes each distinct one with the nodes that report it. Nodes with the same configuration file report the same
- * errors.
+ * Collects the nodes' messages, and prefixes each distinct one with the nodes that report it. Nodes with the
+ * same configuration file report the same errors.
  */
 export function groupByMessage(
   up: readonly NodeStatus[],
@@ -222,7 +239,10 @@ export function groupByMessage(
   return [...nodesByMessage].map(([sentence, nodes]) => `${joinWithAnd(nodes)}: ${sentence}`);
 }
 
-/** Returns why this node cannot reach peers that are up. Peers that are down already show as such in the table. */
+/**
+ * Returns why this node cannot reach peers that are up. Peers that are down already show as such in the
+ * table.
+ */
 function unreachablePeerWarnings({ unreached }: NodeStatus, up: readonly NodeStatus[]): readonly string[] {
   return unreached.filter(({ node }) => up.some((other) => other.node === node)).map(({ why }) => why);
 }
@@ -247,7 +267,10 @@ function differentClusters(up: readonly NodeStatus[]): readonly string[] {
   ];
 }
 
-/** Warns if replicas differ at the same applied index. One of them is wrong, but this check cannot determine which. */
+/**
+ * Warns if replicas differ at the same applied index. One of them is wrong, but this check cannot determine
+ * which.
+ */
 function differentStates(up: readonly NodeStatus[]): readonly string[] {
   const byIndex = new Map<number, NodeStatus[]>();
   // The hash is only sent to operators, and a node without a cluster has none to compare.

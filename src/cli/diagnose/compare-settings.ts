@@ -20,15 +20,22 @@ export interface SettingsReport {
   readonly settings: unknown;
 }
 
-/** Keys that are not compared. Logging may differ between nodes, and the other two describe the settings stored in the log. */
+/**
+ * Keys that are not compared. Logging may differ between nodes, and the other two describe the settings
+ * stored in the log.
+ */
 const NOT_COMPARED = new Set(['log', 'shared', 'ignored']);
-/** Limits that are not compared. Their defaults differ between versions, and they have no effect once the cluster exists. */
+/**
+ * Limits that are not compared. Their defaults differ between versions, and they have no effect once the
+ * cluster exists.
+ */
 const CHANGED_DEFAULTS = new Set(Object.keys(KEEP_HISTORY).map((name) => `limits.${name}`));
 const NOT_SET = 'not set';
 
 /**
- * Lists each setting that differs between nodes, with each node's value. A node is skipped for settings that its version lacks. Settings that wait
- * for a restart are skipped too, because they are reported elsewhere. Pure.
+ * Lists each setting that differs between nodes, with each node's value. A node is skipped for settings that
+ * its version lacks. Settings that wait for a restart are skipped too, because they are reported elsewhere.
+ * Pure.
  */
 export function differentSettings(
   all: readonly SettingsReport[],
@@ -142,7 +149,10 @@ export async function fetchJson(
 /** Whether a group of settings holds one advertised address per node, such as `publicUrl`. */
 const isAdvertised = (group: string): boolean => (ADVERTISED as readonly string[]).includes(group);
 
-/** Whether a node's version would report the setting if it were set. `httpProxies` has been reported for as long as `publicUrl`. */
+/**
+ * Whether a node's version would report the setting if it were set. `httpProxies` has been reported for as
+ * long as `publicUrl`.
+ */
 function wouldReport(values: ReadonlyMap<string, string>, path: string): boolean {
   const [group = ''] = path === 'strangers.httpProxies' ? ['publicUrl'] : path.split('.');
   return isAdvertised(group) && [...values.keys()].some((it) => it.startsWith(`${group}.`));

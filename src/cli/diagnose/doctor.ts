@@ -122,7 +122,9 @@ function localConfig(
   return loadLeniently(configFilePath(config, process.cwd()), onFault);
 }
 
-/** Fetches all webhooks. Empty if the cluster's version has none, or if it rejects this command's credentials. */
+/**
+ * Fetches all webhooks. Empty if the cluster's version has none, or if it rejects this command's credentials.
+ */
 async function fetchWebhooks(options: ClusterOptions): Promise<readonly WebhookSummary[]> {
   try {
     return (await readAsOperator<{ readonly webhooks: readonly WebhookSummary[] }>(options, '/webhooks'))
@@ -147,7 +149,10 @@ export interface Examination {
   readonly nowMs: number;
 }
 
-/** The results of the checks, one sentence each. `toDo` has the problems to fix, `unknown` what cannot be checked yet, and `known` plain information. */
+/**
+ * The results of the checks, one sentence each. `toDo` has the problems to fix, `unknown` what cannot be
+ * checked yet, and `known` plain information.
+ */
 export interface Findings {
   readonly toDo: readonly string[];
   readonly unknown: readonly string[];
@@ -347,7 +352,9 @@ function fullInMs(freeBytes: number, { bytes, inMs }: DiskStatus['shrunk']): num
 const OVERSHOOT = 1 / 8;
 const MEGABYTE = 2 ** 20;
 
-/** Checks that all nodes have all uploaded files, and reports their size and the remaining allowance. Pure. */
+/**
+ * Checks that all nodes have all uploaded files, and reports their size and the remaining allowance. Pure.
+ */
 function checkFiles(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): Findings {
   const fileStatuses = up.flatMap(({ files: fileStatus }) => (fileStatus === undefined ? [] : [fileStatus]));
   const [first] = fileStatuses;
@@ -435,7 +442,10 @@ function missingIrcPorts(config: ClusterConfig | null): readonly string[] {
   });
 }
 
-/** Lists webhooks whose creator is deleted, locked out, or no longer in the room, and still knows the URL. Pure. */
+/**
+ * Lists webhooks whose creator is deleted, locked out, or no longer in the room, and still knows the URL.
+ * Pure.
+ */
 const abandonedWebhooks = (webhooks: readonly WebhookSummary[]): readonly string[] =>
   webhooks
     .filter(({ madeBy }) => madeBy === 'nobody-there')

@@ -15,7 +15,10 @@ const KEEP_COMMAND = 'npx --no conclave limits history=keep';
 const formatCount = (value: number): string => value.toLocaleString('en');
 const approximate = (value: number): string => formatCount(Number(value.toPrecision(2)));
 
-/** Returns the status with the highest applied index. Undefined if all nodes run a release that does not report history. */
+/**
+ * Returns the status with the highest applied index. Undefined if all nodes run a release that does not
+ * report history.
+ */
 function mostUpToDate(
   up: readonly NodeStatus[],
 ): (NodeStatus & { readonly history: HistoryStatus }) | undefined {
@@ -39,7 +42,9 @@ export function historySize(up: readonly NodeStatus[]): readonly string[] {
   ];
 }
 
-/** What `historyDays` and `historyLines` delete, and the command that stops it. Empty if they keep everything. */
+/**
+ * What `historyDays` and `historyLines` delete, and the command that stops it. Empty if they keep everything.
+ */
 export function historyRetention(up: readonly NodeStatus[]): readonly string[] {
   const history = mostUpToDate(up)?.history;
   if (history === undefined) return [];
@@ -83,7 +88,9 @@ export function historyFull(up: readonly NodeStatus[], days = WARN_DAYS): readon
   ];
 }
 
-/** Returns the lines about history that `status` prints. `upgrade` passes `deletions`, which omits the size. */
+/**
+ * Returns the lines about history that `status` prints. `upgrade` passes `deletions`, which omits the size.
+ */
 export function historyReport(
   answers: readonly NodeAnswer[],
   size: 'with-size' | 'deletions' = 'with-size',
@@ -92,7 +99,10 @@ export function historyReport(
   return [...(size === 'with-size' ? historySize(up) : []), ...historyRetention(up), ...historyFull(up, 0)];
 }
 
-/** Expands `limits history=keep` into changes to the current limits. It never lowers a limit, and omits those that the cluster cannot change yet. */
+/**
+ * Expands `limits history=keep` into changes to the current limits. It never lowers a limit, and omits those
+ * that the cluster cannot change yet.
+ */
 export function keepChanges(inForce: Readonly<Record<string, unknown>>): Readonly<Record<string, number>> {
   return Object.fromEntries(
     Object.entries(KEEP_HISTORY).flatMap(([name, limit]) => {

@@ -1,4 +1,7 @@
-/** The last day on which each major version of Node.js gets security fixes (https://nodejs.org/en/about/previous-releases). */
+/**
+ * The last day on which each major version of Node.js gets security fixes
+ * (https://nodejs.org/en/about/previous-releases).
+ */
 const END_OF_LIFE: ReadonlyMap<number, string> = new Map([
   [20, '2026-04-30'],
   [22, '2027-04-30'],
@@ -11,7 +14,10 @@ const DAY_MS = 24 * 3_600_000;
 /** How long before that day an upgrade is recommended. */
 const NOTICE_MS = 90 * DAY_MS;
 
-/** Recommends an upgrade if this version of Node.js gets no security fixes, or will soon get none. Empty for a version that is not listed. Pure. */
+/**
+ * Recommends an upgrade if this version of Node.js gets no security fixes, or will soon get none. Empty for a
+ * version that is not listed. Pure.
+ */
 export function nodeJsAdvice(version: string, nowMs: number): readonly string[] {
   const major = Number.parseInt(version, 10);
   const lastDay = END_OF_LIFE.get(major);

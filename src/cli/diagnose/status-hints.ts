@@ -1,4 +1,7 @@
-/* Hints about the next step of a change in progress: a new secret, a setting that needs a restart, an upgrade. */
+/*
+ * Hints about the next step of a change in progress: a new secret, a setting that needs a restart, an
+ * upgrade.
+ */
 
 import { parseAddress } from '../../config/address.ts';
 import { isLoopback } from '../../transport/http/admin/admin-guard.ts';
@@ -8,7 +11,10 @@ import type { KeysStatus, NodeStatus, WaitingSetting } from '../../status/node-s
 import { membersOf, type NodeAnswer } from '../api/query-node.ts';
 import { commandToRestart } from '../output.ts';
 
-/** The result of comparing the nodes' secret files. A rotation that can be finished is a hint, and differing files are a warning. */
+/**
+ * The result of comparing the nodes' secret files. A rotation that can be finished is a hint, and differing
+ * files are a warning.
+ */
 interface KeysVerdict {
   readonly hints: readonly string[];
   readonly warnings: readonly string[];
@@ -19,8 +25,8 @@ const NO_SECRET =
   'the cluster has no secret, so traffic between nodes is not encrypted. To create one: npx --no conclave secret new';
 
 /**
- * Whether a node has remote peers and no secret, but reports no warning about that. Version 0.3.0 behaves this way. Earlier versions do not support
- * secrets, and warn once they are upgraded.
+ * Whether a node has remote peers and no secret, but reports no warning about that. Version 0.3.0 behaves
+ * this way. Earlier versions do not support secrets, and warn once they are upgraded.
  */
 const lacksSecretWarning = ({ keys, members, alarms }: NodeStatus): boolean =>
   keys === null &&
@@ -63,7 +69,10 @@ function secretMismatchText(nodesByFingerprint: ReadonlyMap<string, readonly str
   return `cluster.secret.json differs between machines (${[...nodesByFingerprint.values()].map((nodes) => joinWithAnd(nodes)).join('; ')}). Copy the newest to the others; running nodes reload it`;
 }
 
-/** Suggests which way to copy the secret if nodes reject this command's key: from the majority to the others. Pure. */
+/**
+ * Suggests which way to copy the secret if nodes reject this command's key: from the majority to the others.
+ * Pure.
+ */
 export function secretHints(answers: readonly NodeAnswer[]): readonly string[] {
   const rejecting = answers
     .filter((it) => it.kind === 'down' && it.isUnproved === true)
@@ -116,11 +125,15 @@ function restartReason(waiting: readonly WaitingSetting[], node: string): string
   ].join('; ');
 }
 
-/** Reports an upgrade's progress and its next step; empty if no node supports a newer format than the one in use. Pure. */
+/**
+ * Reports an upgrade's progress and its next step; empty if no node supports a newer format than the one in
+ * use. Pure.
+ */
 export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] {
   const members = membersOf(answers);
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
-  // Skip nodes that have just started, because they have not yet read the cluster's data format from their log.
+  // Skip nodes that have just started, because they have not yet read the cluster's data format from their
+  // log.
   const current = up.filter(({ incarnation }) => incarnation !== null);
   if (current.length === 0) return [];
   const formatInUse = Math.max(...current.map(({ versions }) => versions.writes));

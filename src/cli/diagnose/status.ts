@@ -83,7 +83,10 @@ export function renderStatus(answers: readonly NodeAnswer[], verdict: Verdict, p
 
 const STYLES = { ok: 'green', degraded: 'yellow', down: 'red', unknown: 'red' } as const;
 
-/** Returns the first word of the summary. `degraded` means that the cluster works, but tolerates fewer failures than its size allows, or has a member that stores nothing. */
+/**
+ * Returns the first word of the summary. `degraded` means that the cluster works, but tolerates fewer
+ * failures than its size allows, or has a member that stores nothing.
+ */
 function overallState(
   answers: readonly NodeAnswer[],
   { healthy, spare, followers, leader }: Verdict,

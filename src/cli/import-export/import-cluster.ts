@@ -43,7 +43,10 @@ const MAX_READ_FAILURES = 3;
 /** The number of accounts imported per request. */
 const BATCH_SIZE = 100;
 
-/** The client through which an import writes to the running cluster. Any node will do, and a failed request is retried on the next one. */
+/**
+ * The client through which an import writes to the running cluster. Any node will do, and a failed request is
+ * retried on the next one.
+ */
 export class ImportCluster implements ImportTarget, RightsTarget {
   /** Identifies the chat that the export came from. */
   readonly #origin: string;
@@ -74,7 +77,10 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     this.#credentials = credentials;
   }
 
-  /** Finds the cluster's nodes and creates the client. @param from the export, or only its origin, which identifies the source chat. */
+  /**
+   * Finds the cluster's nodes and creates the client. @param from the export, or only its origin, which
+   * identifies the source chat.
+   */
   static async connect(
     from: Archive | string,
     options: ClusterOptions & { readonly files?: boolean },
@@ -205,13 +211,19 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     await this.#request(`/people/${encodeURIComponent(name)}/ban`, { reason });
   }
 
-  /** Removes these imported conversations, unless they have been posted to since. Returns how many were removed. */
+  /**
+   * Removes these imported conversations, unless they have been posted to since. Returns how many were
+   * removed.
+   */
   async undo(from: string, origins: readonly string[]): Promise<number> {
     const { count } = (await this.#request('/import/undo', { from, origins })) as { readonly count: number };
     return count;
   }
 
-  /** Uploads a file; null if it is skipped. Its ID is derived from the export, so a retried upload is the same file. */
+  /**
+   * Uploads a file; null if it is skipped. Its ID is derived from the export, so a retried upload is the same
+   * file.
+   */
   async upload(file: ArchiveFile, account: number): Promise<UploadedFile | null> {
     if (file.bytes > this.#maxFileBytes || (this.#links === null && file.from === 'web')) return null;
     const id = createHash('sha256').update(`${this.#origin} ${file.id}`).digest('hex').slice(0, 32);
@@ -245,12 +257,16 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     return this.#nodes[this.#nodeIndex % this.#nodes.length] ?? '';
   }
 
-  /** Sends a request, and retries on other nodes until one serves it. Requests are idempotent, so retries are safe. */
+  /**
+   * Sends a request, and retries on other nodes until one serves it. Requests are idempotent, so retries are
+   * safe.
+   */
   async #request(path: string, body?: Readonly<Record<string, unknown>>): Promise<unknown> {
     const untilMs = performance.now() + RETRY_FOR_MS;
     for (;;) {
       const outcome = await this.#requestOnce(path, body);
-      // A string is a network error. Return a success or a refusal that has a reason code, retry 403 and 5xx, and throw for the rest.
+      // A string is a network error. Return a success or a refusal that has a reason code, retry 403 and 5xx,
+      // and throw for the rest.
       if (typeof outcome !== 'string') {
         if (outcome.status === 200 || (outcome.exactJson() as { why?: unknown }).why !== undefined)
           return outcome.exactJson();
@@ -345,7 +361,10 @@ export async function writeWelcome(rows: readonly string[], folder: string): Pro
 /** Captures the account name in a row of `welcome.csv`. */
 const ACCOUNT_IN_ROW = /,([\w.-]+),[a-z0-9]{4}-[a-z0-9]{4}-[a-z0-9]{4},[^,]*$/;
 
-/** Returns the file's text with these rows added. They replace rows that an interrupted import left for the same accounts. */
+/**
+ * Returns the file's text with these rows added. They replace rows that an interrupted import left for the
+ * same accounts.
+ */
 export function welcomeText(before: string, rows: readonly string[]): string {
   const accountIn = (row: string): string | undefined => ACCOUNT_IN_ROW.exec(row)?.[1];
   const accounts = new Set(rows.map(accountIn));
@@ -355,7 +374,10 @@ export function welcomeText(before: string, rows: readonly string[]): string {
   return `${[WELCOME_HEADINGS, ...kept, ...rows].join('\n')}\n`;
 }
 
-/** Formats a CSV field without control characters. Formulas are escaped, whether the spreadsheet splits at commas or at semicolons. */
+/**
+ * Formats a CSV field without control characters. Formulas are escaped, whether the spreadsheet splits at
+ * commas or at semicolons.
+ */
 export function csvField(text: string): string {
   const plain = visibleText(text).replaceAll(/(^|;)(?=[ "]*[=+@-])/g, "$1'");
   return /[",;]/.test(plain) ? `"${plain.replaceAll('"', '""')}"` : plain;

@@ -64,7 +64,8 @@ const IMPORTS_UNSUPPORTED =
 
 /**
  * `conclave import FILE`: a dry run, or with `--yes` an import.
- * @throws {CliError} or {ArchiveError} if the export cannot be read, or the operator has to decide something first.
+ * @throws {CliError} or {ArchiveError} if the export cannot be read, or the operator has to decide something
+ *   first.
  */
 export async function importCommand(file: string, options: ImportOptions): Promise<number> {
   if (options.undo === true && options.restrict !== undefined)
@@ -348,7 +349,9 @@ async function restrict({ archive, plan, options, commands }: Job, cluster: Impo
   return after.size === 0 ? EXIT.ok : EXIT.unusable;
 }
 
-/** Fetches the cluster's limits, accounts and rooms. On failure, returns the reason as the end of a sentence. */
+/**
+ * Fetches the cluster's limits, accounts and rooms. On failure, returns the reason as the end of a sentence.
+ */
 export async function fetchImportFacts(options: ClusterOptions): Promise<ImportFacts | string> {
   try {
     return await readAsOperator<ImportFacts>(options, '/import', 'exact');

@@ -37,7 +37,8 @@ export class LinkedFiles {
   }
 
   /**
-   * Starts a download. Returns null if the file is gone, or is larger than `maxBytes`. The stream fails if the download is cut short.
+   * Starts a download. Returns null if the file is gone, or is larger than `maxBytes`. The stream fails if
+   * the download is cut short.
    * @throws {CliError} if the server stays unavailable, which does not mean that the file is missing.
    */
   async open(link: string, maxBytes: number): Promise<Readable | null> {
@@ -63,7 +64,9 @@ export class LinkedFiles {
     }
   }
 
-  /** Fetches a link, following redirects. Returns null for an invalid or untrusted URL, or too many redirects. */
+  /**
+   * Fetches a link, following redirects. Returns null for an invalid or untrusted URL, or too many redirects.
+   */
   async #follow(link: string): Promise<Download | null> {
     let url = parseUrl(link);
     for (let hops = 0; hops <= MAX_REDIRECTS; hops += 1) {

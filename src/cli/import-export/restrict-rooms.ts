@@ -14,8 +14,9 @@ const TEMPORARY_ORIGIN = 'temporary restrict';
 const GIVE_UP_AFTER_MS = 30_000;
 
 /**
- * Makes rooms invitation-only, archives them, and removes outsiders, as each `Exposure` requires. Only a room operator can do that, so a temporary
- * account joins each room with that rank. Members see its actions. It cannot remove the owner or another room operator.
+ * Makes rooms invitation-only, archives them, and removes outsiders, as each `Exposure` requires. Only a room
+ * operator can do that, so a temporary account joins each room with that rank. Members see its actions. It
+ * cannot remove the owner or another room operator.
  * @throws {CliError} if the cluster cannot be reached.
  */
 export async function restrictRooms(

@@ -64,7 +64,10 @@ export async function undoImport(
   }
 }
 
-/** Removes the conversations, repeating because long ones are removed in parts. One that gets a new message meanwhile is kept. */
+/**
+ * Removes the conversations, repeating because long ones are removed in parts. One that gets a new message
+ * meanwhile is kept.
+ */
 async function removeAll(
   cluster: ImportCluster,
   from: string,

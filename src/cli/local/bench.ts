@@ -20,12 +20,15 @@ export interface BenchOptions {
 
 const TEXT_LENGTH = 100;
 const WARM_UP_MS = 1_000;
-/** The number of offline recipients. It spreads the messages, so that each mailbox stays well below the default limit. */
+/**
+ * The number of offline recipients. It spreads the messages, so that each mailbox stays well below the
+ * default limit.
+ */
 const OFFLINE_RECIPIENTS = 256;
 
 /**
- * `conclave bench`: puts load on a running cluster, and prints throughput and latency. The benchmark's accounts and their stored messages stay in the
- * cluster.
+ * `conclave bench`: puts load on a running cluster, and prints throughput and latency. The benchmark's
+ * accounts and their stored messages stay in the cluster.
  * @returns the exit code: 0 if everything was acknowledged, else 1.
  */
 export async function benchCommand(options: BenchOptions): Promise<number> {
@@ -52,7 +55,10 @@ export async function benchCommand(options: BenchOptions): Promise<number> {
   return result.refused + result.unanswered === 0 ? EXIT.ok : EXIT.failed;
 }
 
-/** Returns the nodes to connect to: the leader, or with `--spread` all nodes, leader first. Throws a `CliError` if there is no leader. */
+/**
+ * Returns the nodes to connect to: the leader, or with `--spread` all nodes, leader first. Throws a
+ * `CliError` if there is no leader.
+ */
 async function nodesToLoad(config: ClusterConfig, options: BenchOptions): Promise<readonly NodeConfig[]> {
   const credentials = readerCredentials(options);
   const answers = await Promise.all(config.nodes.map(({ id, http }) => queryNode(id, http, credentials)));
@@ -118,7 +124,9 @@ export interface LoadResult {
   /** The latency from send to arrival at the recipient's connection; null if no recipient is online. */
   readonly pushed: Quantiles | null;
   readonly refused: number;
-  /** All acknowledged messages, including those outside the measurement. The cluster must hold all of them. */
+  /**
+   * All acknowledged messages, including those outside the measurement. The cluster must hold all of them.
+   */
   readonly acknowledgedInAll: number;
   /** Messages that got no reply. They may or may not be stored. */
   readonly unanswered: number;

@@ -63,7 +63,8 @@ export function buildButtonsApp({
     const why = rejectionReason(request);
     if (why !== null) await reply.code(403).send({ code: 'not-allowed', message: why });
   });
-  // Only operators may see recordings. A link cannot carry a header and must not expose the session, so the path has its own secret.
+  // Only operators may see recordings. A link cannot carry a header and must not expose the session, so the
+  // path has its own secret.
   const replayPath = `/replay/${randomUUID()}`;
   app.get('/', (_request, reply) => reply.redirect('/cluster'));
   const relay = (output: RelayOutput): (() => void) => relayStreams({ controls, streams }, output);
@@ -121,7 +122,9 @@ function serveEvents(reply: FastifyReply, relay: (output: RelayOutput) => () => 
   raw.once('close', stopRelay);
 }
 
-/** Serves the merged stream over WebSockets, which do not count against a browser's limit of six connections. */
+/**
+ * Serves the merged stream over WebSockets, which do not count against a browser's limit of six connections.
+ */
 function serveWebSockets(app: FastifyInstance, relay: (output: RelayOutput) => () => void): void {
   const sockets = new Set<WebSocket>();
   const handler: SocketHandler = (socket, tcp) => {
@@ -150,7 +153,10 @@ function upgradeRefusal({ headers, method = '' }: IncomingMessage): Refusal | nu
   return why === null ? null : [403, why];
 }
 
-/** Relays the streams of all nodes as one, together with the state of their buttons. @returns a function that stops it. */
+/**
+ * Relays the streams of all nodes as one, together with the state of their buttons. @returns a function that
+ * stops it.
+ */
 function relayStreams(
   { controls, streams }: Pick<ButtonsServerOptions, 'controls' | 'streams'>,
   output: RelayOutput,
@@ -167,8 +173,8 @@ function relayStreams(
 }
 
 /**
- * Returns why a request is rejected, or null. The Host header must name this machine, which prevents DNS rebinding. The Origin header must be this
- * server's own, which keeps out other pages.
+ * Returns why a request is rejected, or null. The Host header must name this machine, which prevents DNS
+ * rebinding. The Origin header must be this server's own, which keeps out other pages.
  */
 export function rejectionReason({
   headers,
@@ -190,8 +196,8 @@ interface RelayOutput {
 }
 
 /**
- * Merges the streams of all nodes into one, because browsers open only six connections per address. For a slow reader it pauses the nodes' streams,
- * and the nodes handle the backpressure.
+ * Merges the streams of all nodes into one, because browsers open only six connections per address. For a
+ * slow reader it pauses the nodes' streams, and the nodes handle the backpressure.
  */
 class StreamRelay {
   readonly #output: RelayOutput;

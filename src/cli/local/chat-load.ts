@@ -13,7 +13,10 @@ import { GREETING } from '../../chat/protocol/replies.ts';
 interface ChatLoadOptions {
   /** The nodes that senders connect to, round-robin. The rotation continues across runs. */
   readonly nodes: readonly Address[];
-  /** `offline`: all messages go to mailboxes. `online`: each sender has its own recipient, logged in at the next node. */
+  /**
+   * `offline`: all messages go to mailboxes. `online`: each sender has its own recipient, logged in at the
+   * next node.
+   */
   readonly recipients: 'offline' | 'online';
   /** The number of offline recipients, which get messages round-robin. */
   readonly mailboxes: number;
@@ -21,7 +24,10 @@ interface ChatLoadOptions {
   readonly textLength: number;
 }
 
-/** Classifies the replies to command `3`, which sends a direct message. Anything but an acknowledgement is a refusal. */
+/**
+ * Classifies the replies to command `3`, which sends a direct message. Anything but an acknowledgement is a
+ * refusal.
+ */
 const classifyReply = classifyByPrefix([
   ['message from ', 'acknowledged'],
   ['Sender ', 'acknowledged'],
@@ -41,7 +47,10 @@ const PASSWORD_ATTEMPTS = 5;
 const FILLER_TEXT =
   'the quick brown fox jumps over the lazy dog and then types one more line of chat to the other user ';
 
-/** Creates the accounts and connections of a benchmark. Account names have a random prefix, so runs do not collide. */
+/**
+ * Creates the accounts and connections of a benchmark. Account names have a random prefix, so runs do not
+ * collide.
+ */
 export class ChatLoad {
   readonly #options: ChatLoadOptions;
   /** The prefix of all its account names. */
@@ -108,8 +117,9 @@ export class ChatLoad {
   }
 
   /**
-   * Returns an account name. Its last letter is `t` for a sender, `l` for an online recipient, and `m` for an offline one. A last digit would not do,
-   * because a name like `x1123` collides with the ID of the account `x1`.
+   * Returns an account name. Its last letter is `t` for a sender, `l` for an online recipient, and `m` for an
+   * offline one. A last digit would not do, because a name like `x1123` collides with the ID of the account
+   * `x1`.
    */
   #accountName(index: number, role: 't' | 'l' | 'm'): string {
     return `${this.prefix}n${index}${role}`;
@@ -156,8 +166,8 @@ interface SenderEvents {
 const DELAY_AFTER_REFUSAL_MS = 5;
 
 /**
- * One sender of a closed-loop benchmark. It keeps a fixed number of messages in flight. For each chunk of replies, it sends as many new messages in
- * one write.
+ * One sender of a closed-loop benchmark. It keeps a fixed number of messages in flight. For each chunk of
+ * replies, it sends as many new messages in one write.
  */
 export class LoadSender {
   readonly #connection: SenderConnection;

@@ -18,8 +18,8 @@ const TIMEOUT_MS = 180_000;
 const KEPT_LINES = 40;
 
 /**
- * `conclave demo`: kills the leader of a cluster under load, and checks that no acknowledged message was lost or duplicated. It removes the cluster
- * afterwards.
+ * `conclave demo`: kills the leader of a cluster under load, and checks that no acknowledged message was lost
+ * or duplicated. It removes the cluster afterwards.
  * @returns the exit code: 0 if the check passed, else 1.
  */
 export async function demoCommand(): Promise<number> {
@@ -103,7 +103,8 @@ interface DemoContext {
 }
 
 /**
- * Starts the cluster, sends messages, kills the leader, sends more, restarts the node, and verifies the messages.
+ * Starts the cluster, sends messages, kills the leader, sends more, restarts the node, and verifies the
+ * messages.
  * @returns whether no acknowledged message was lost or duplicated.
  */
 async function runDemo({ config, cluster, say, signal }: DemoContext): Promise<boolean> {
@@ -158,7 +159,10 @@ async function createUsers(config: ClusterConfig): Promise<readonly DemoSender[]
   return senders;
 }
 
-/** Sends a final marker message, reads the recipient's mailbox up to it, and compares the result with what was sent. */
+/**
+ * Sends a final marker message, reads the recipient's mailbox up to it, and compares the result with what was
+ * sent.
+ */
 async function verifyDelivery(
   senders: readonly DemoSender[],
   nodes: readonly ClientNode[],
@@ -308,7 +312,10 @@ export function isClean(report: DeliveryReport): boolean {
   return report.lost.length + report.doubled.length + report.invented.length === 0;
 }
 
-/** Returns the longest time without an acknowledgement since `from`, including the wait for the first one. Infinity if there was none. */
+/**
+ * Returns the longest time without an acknowledgement since `from`, including the wait for the first one.
+ * Infinity if there was none.
+ */
 export function longestGap(acknowledgedAt: readonly number[], from: number): number {
   const later = acknowledgedAt.filter((time) => time >= from).sort((a, b) => a - b);
   if (later.length === 0) return Infinity;

@@ -82,13 +82,16 @@ export class LocalCluster {
     return judgeCluster((await this.#queryNodes()).answers);
   }
 
-  /** Returns the started nodes that are not members according to the log; empty while the members are unknown. */
+  /**
+   * Returns the started nodes that are not members according to the log; empty while the members are unknown.
+   */
   async unlistedNodes(): Promise<readonly UnlistedNode[]> {
     return unlistedAmong([...this.#processes.keys()], await this.#queryNodes());
   }
 
   /**
-   * Waits until a majority follows a leader, all running local nodes listen, and those that are members are ready and follow that leader.
+   * Waits until a majority follows a leader, all running local nodes listen, and those that are members are
+   * ready and follow that leader.
    * @throws if the signal aborts.
    */
   async untilReady(signal: AbortSignal): Promise<Verdict> {
@@ -115,7 +118,9 @@ export class LocalCluster {
     return this.processes.filter((process) => !process.hasExited);
   }
 
-  /** Fetches the status of the configured nodes at their actual addresses, and of the cluster's other members. */
+  /**
+   * Fetches the status of the configured nodes at their actual addresses, and of the cluster's other members.
+   */
   #queryNodes(): Promise<ClusterAnswers> {
     return queryFromSeeds(
       this.#options.config.nodes.map(({ id, http }) => ({
@@ -263,7 +268,10 @@ function killAll(processes: readonly NodeProcess[]): void {
 /** A node that is in the configuration, but is not a member according to the log. */
 export interface UnlistedNode {
   readonly id: NodeId;
-  /** `removed` if the node has a cluster ID, and so was once a member. Otherwise it may be a new node that was not added yet. */
+  /**
+   * `removed` if the node has a cluster ID, and so was once a member. Otherwise it may be a new node that was
+   * not added yet.
+   */
   readonly past: 'removed' | 'unknown';
 }
 

@@ -21,7 +21,10 @@ export type ControlAnswer =
 const DONE: ControlAnswer = { kind: 'done' };
 const refused = (why: string): ControlAnswer => ({ kind: 'refused', why });
 
-/** Implements the cluster page's buttons, which kill, pause, disconnect and restore nodes. It controls only the nodes that `conclave up` started. */
+/**
+ * Implements the cluster page's buttons, which kill, pause, disconnect and restore nodes. It controls only
+ * the nodes that `conclave up` started.
+ */
 export class NodeControls {
   readonly #options: NodeControlsOptions;
   /** The processes that are paused or cut off. */
@@ -148,7 +151,8 @@ export class NodeControls {
 const MAX_KEPT = 16;
 
 /**
- * Authorizes the cluster page's buttons. Each link has a one-time token, which the page exchanges for a session.
+ * Authorizes the cluster page's buttons. Each link has a one-time token, which the page exchanges for a
+ * session.
  * @param makeSecret returns a new random secret.
  */
 export class LinkTokens {

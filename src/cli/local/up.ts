@@ -41,8 +41,8 @@ export async function upCommand(options: StartOptions): Promise<number> {
   await preflight(config, config.nodes);
   // In a terminal, the routine lines of a start would push the summary off the screen.
   const startupLog = process.stdout.isTTY && config.log.level === 'info' ? 'warnings' : 'all';
-  // Nodes log the notices about a configured data folder themselves. Print them here if the folder was set otherwise, or if those log lines are
-  // hidden.
+  // Nodes log the notices about a configured data folder themselves. Print them here if the folder was set
+  // otherwise, or if those log lines are hidden.
   if (config.dataDirSource !== 'file' || startupLog === 'warnings')
     for (const notice of config.notices ?? []) process.stdout.write(`${notice}\n`);
   const launched = launchCluster({
@@ -75,7 +75,10 @@ interface LaunchOptions {
   readonly folder: string;
   readonly paint: Colours;
   readonly write: (text: string) => void;
-  /** Log lines are buffered during startup. This selects which of them are printed after the summary. Default: all. */
+  /**
+   * Log lines are buffered during startup. This selects which of them are printed after the summary. Default:
+   * all.
+   */
   readonly startupLog?: 'all' | 'warnings';
   /** A script to run instead of Conclave, for tests. */
   readonly program?: string;
@@ -207,7 +210,8 @@ class TerminalCluster implements LaunchedCluster {
 
   #onExit(ended: NodeProcess, { code, signal }: NodeExit): void {
     this.#clusterPage.controls.notifyChange();
-    // A node that was killed from the cluster page can be restarted there, so keep running even if it was the last one.
+    // A node that was killed from the cluster page can be restarted there, so keep running even if it was the
+    // last one.
     if (this.#finalOutcome !== null || this.#clusterPage.controls.hasKilled(ended)) return;
     const { failure } = ended;
     if (code === EXIT.unusable && failure !== null) return this.#cannotStart(ended, failure.sentence);
@@ -219,7 +223,10 @@ class TerminalCluster implements LaunchedCluster {
     });
   }
 
-  /** Prints how to restart a node that has exited, or that it need not be restarted because it is not a member. */
+  /**
+   * Prints how to restart a node that has exited, or that it need not be restarted because it is not a
+   * member.
+   */
   async #printRestartAdvice(node: NodeId): Promise<void> {
     const nonMembers = await this.#cluster.unlistedNodes();
     if (this.#finalOutcome !== null) return;
@@ -232,7 +239,10 @@ class TerminalCluster implements LaunchedCluster {
     );
   }
 
-  /** Reports a node that cannot start. The others are stopped only if they lack a majority, so one damaged folder does not keep the cluster down. */
+  /**
+   * Reports a node that cannot start. The others are stopped only if they lack a majority, so one damaged
+   * folder does not keep the cluster down.
+   */
   #cannotStart(ended: NodeProcess, sentence: string): void {
     const { nodes } = this.#options.config;
     const runningCount = this.#cluster.processes.filter((process) => !process.hasExited).length;
@@ -261,7 +271,9 @@ interface BannerInput {
   readonly folder: string;
 }
 
-/** Renders the startup summary: the leader, how to chat, how to kill a node, and where data is stored. Pure. */
+/**
+ * Renders the startup summary: the leader, how to chat, how to kill a node, and where data is stored. Pure.
+ */
 export function renderBanner(input: BannerInput, paint: Colours): string {
   const config = configArgument(input.config, input.folder);
   const data = shellPath(input.config.dataDir, input.folder);
@@ -323,7 +335,10 @@ const COLOURS: readonly Style[] = ['cyan', 'magenta', 'yellow', 'blue', 'green',
 
 const MAX_BUFFERED_LINES = 1_000;
 
-/** Merges the nodes' logs, and prefixes each line with its node's name. Lines are buffered until startup has succeeded or failed. */
+/**
+ * Merges the nodes' logs, and prefixes each line with its node's name. Lines are buffered until startup has
+ * succeeded or failed.
+ */
 class NodeOutput {
   readonly #nodes: readonly NodeId[];
   readonly #paint: Colours;
@@ -348,7 +363,9 @@ class NodeOutput {
     else if (this.#buffered.push([node, line]) >= MAX_BUFFERED_LINES) this.flush();
   }
 
-  /** Prints the buffered warnings, and from now on buffers only routine lines. Called when startup is slow. */
+  /**
+   * Prints the buffered warnings, and from now on buffers only routine lines. Called when startup is slow.
+   */
   stopBufferingWarnings(): void {
     this.#passesWarnings = true;
     for (const [node, line] of this.#buffered?.splice(0) ?? []) this.nodeLine(node, line);
@@ -437,7 +454,10 @@ class ClusterPage {
     return server;
   }
 
-  /** Returns a new link. The token is in the URL fragment, which browsers do not send, so it appears in no log. */
+  /**
+   * Returns a new link. The token is in the URL fragment, which browsers do not send, so it appears in no
+   * log.
+   */
   #link({ port }: ButtonsServer): string {
     return `http://localhost:${port}/cluster#${this.#tokens.newToken()}`;
   }

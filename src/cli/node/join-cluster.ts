@@ -48,9 +48,10 @@ interface LocalEnvironment {
 const TIMEOUT_MS = 3_000;
 
 /**
- * Prepares a new node to join. It fetches the members and settings, and asks the cluster to add the node as a learner. It saves the result in the
- * node's folder, so that the next start needs no `--join`. Idempotent.
- * @throws {CliError} if the cluster is unreachable, is not formed yet, uses an unsupported data format, or refuses the node.
+ * Prepares a new node to join. It fetches the members and settings, and asks the cluster to add the node as a
+ * learner. It saves the result in the node's folder, so that the next start needs no `--join`. Idempotent.
+ * @throws {CliError} if the cluster is unreachable, is not formed yet, uses an unsupported data format, or
+ *   refuses the node.
  */
 export async function joinCluster(
   self: NodeId,
@@ -100,7 +101,10 @@ export async function joinCluster(
   };
 }
 
-/** Returns an error message if this process's heap is too small for the chat's current memory limit; else null. */
+/**
+ * Returns an error message if this process's heap is too small for the chat's current memory limit; else
+ * null.
+ */
 function heapTooSmallText(
   self: NodeId,
   { room: memory, versions }: NodeStatus,
@@ -115,7 +119,10 @@ function heapTooSmallText(
   return `${self} has too little memory to join: the chat may use ${limitMB} MB, but this process can hold only ${capacityMB} MB. ${heapAdvice(memory.limitBytes)}, or lower the limit first: npx --no conclave limits memoryMB=${capacityMB}`;
 }
 
-/** Returns the node's addresses as saved by an earlier `--join`. An unreadable file is only reported, because it will be rewritten. */
+/**
+ * Returns the node's addresses as saved by an earlier `--join`. An unreadable file is only reported, because
+ * it will be rewritten.
+ */
 function earlierJoin(
   dataDir: string,
   self: NodeId,
@@ -169,7 +176,10 @@ async function fetchSettings(
   }
 }
 
-/** Asks the cluster to add the node. If that is not allowed from here, returns a command for the leader's machine that works in any folder. */
+/**
+ * Asks the cluster to add the node. If that is not allowed from here, returns a command for the leader's
+ * machine that works in any folder.
+ */
 async function requestMembership(
   memberAddress: Address,
   status: NodeStatus,
@@ -249,8 +259,8 @@ const ENDPOINTS = ['peer', 'client', 'http'] as const;
 export type AddressOptions = Partial<Readonly<Record<(typeof ENDPOINTS)[number], string>>>;
 
 /**
- * Returns the addresses of a joining node. Each comes from the options, or else from `known`. Failing that, a cluster that is entirely on this
- * machine gets free local ports.
+ * Returns the addresses of a joining node. Each comes from the options, or else from `known`. Failing that, a
+ * cluster that is entirely on this machine gets free local ports.
  * @throws {CliError} if an address is invalid, or is missing and cannot be chosen.
  */
 export async function ownAddresses(

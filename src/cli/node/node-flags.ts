@@ -4,15 +4,20 @@ import { setFlagsFromString } from 'node:v8';
 
 /**
  * The V8 flags of a node's process.
- * - A small young generation makes scavenges frequent but short. Messages in transit are still garbage before V8 would copy them. Scavenges use one
- *   thread, because more would compete for the cores that the nodes need.
- * - A full collection runs when the heap is four times its size after the last one, or halfway to its limit. Messages are stored off-heap, so the
- *   heap is usually small. By default V8 would collect after every 8 MiB, which is almost constantly on a follower under load. The cost is more memory
- *   in a chat with many accounts.
- * - V8 gets one worker thread instead of four, because their marking and compiling takes cores from the main thread.
- * - Objects always start in the young generation. By default, a line of code whose objects once survived allocates in the old one from then on. Log
- *   entries survive during a start and not afterwards, and their garbage would hold its buffers until a full collection.
- * - Bytecode is never flushed. By default V8 discards it for functions that have not been called for a long time.
+ * - A small young generation makes scavenges frequent but short. Messages in transit are still garbage before
+ *   V8 would copy them. Scavenges use one thread, because more would compete for the cores that the nodes
+ *   need.
+ * - A full collection runs when the heap is four times its size after the last one, or halfway to its limit.
+ *   Messages are stored off-heap, so the heap is usually small. By default V8 would collect after every 8
+ *   MiB, which is almost constantly on a follower under load. The cost is more memory in a chat with many
+ *   accounts.
+ * - V8 gets one worker thread instead of four, because their marking and compiling takes cores from the main
+ *   thread.
+ * - Objects always start in the young generation. By default, a line of code whose objects once survived
+ *   allocates in the old one from then on. Log entries survive during a start and not afterwards, and their
+ *   garbage would hold its buffers until a full collection.
+ * - Bytecode is never flushed. By default V8 discards it for functions that have not been called for a long
+ *   time.
  */
 export const NODE_FLAGS: readonly string[] = [
   '--max-semi-space-size=8',
@@ -31,19 +36,21 @@ export function runtimeFlags(): readonly string[] {
 }
 
 /**
- * Makes V8 optimize functions after an eighth of the default number of calls. With few messages in flight, a function runs only a few hundred times a
- * second. By default it would stay slow for minutes, with the compiler busy throughout. Node.js 20 has V8 11, and later versions use another counter.
+ * Makes V8 optimize functions after an eighth of the default number of calls. With few messages in flight, a
+ * function runs only a few hundred times a second. By default it would stay slow for minutes, with the
+ * compiler busy throughout. Node.js 20 has V8 11, and later versions use another counter.
  */
 export const OPTIMIZE_EARLY = process.versions.v8.startsWith('11.')
   ? '--interrupt-budget=8000'
   : '--invocation-count-for-turbofan=375';
 
 /**
- * Tunes glibc's allocator. It uses 2 MB pages (from glibc 2.35 on). It serves allocations up to 32 MB from its own heap, so freed blocks are reused.
- * It returns memory to the system only once 64 MiB are free at the top of that heap.
+ * Tunes glibc's allocator. It uses 2 MB pages (from glibc 2.35 on). It serves allocations up to 32 MB from
+ * its own heap, so freed blocks are reused. It returns memory to the system only once 64 MiB are free at the
+ * top of that heap.
  *
- * By default, each slab would be faulted in page by page. Where page faults are slow, as in some virtual machines, that took a fifth of all work, and
- * half of the startup time with much data.
+ * By default, each slab would be faulted in page by page. Where page faults are slow, as in some virtual
+ * machines, that took a fifth of all work, and half of the startup time with much data.
  */
 export const NODE_VARIABLES: Readonly<Record<string, string>> = {
   MALLOC_MMAP_THRESHOLD_: '33554432',
@@ -52,9 +59,9 @@ export const NODE_VARIABLES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Makes V8 compile each file completely when it is loaded. Otherwise a function is compiled at its first call, and a new leader would compile its
- * code while all other nodes wait. It is set after the packages are loaded, because a node calls little of them, and compiling them takes longer than
- * all of our code.
+ * Makes V8 compile each file completely when it is loaded. Otherwise a function is compiled at its first
+ * call, and a new leader would compile its code while all other nodes wait. It is set after the packages are
+ * loaded, because a node calls little of them, and compiling them takes longer than all of our code.
  */
 export const COMPILE_ALL = '--no-lazy';
 
@@ -70,8 +77,9 @@ export interface ExecProcess {
 }
 
 /**
- * Re-executes this process with the V8 flags and environment variables of a node, as `conclave up` sets them. Its pid, terminal and parent stay the
- * same. Without `execve`, it sets the flags that V8 accepts at runtime. Does nothing if the process already has the flags.
+ * Re-executes this process with the V8 flags and environment variables of a node, as `conclave up` sets them.
+ * Its pid, terminal and parent stay the same. Without `execve`, it sets the flags that V8 accepts at runtime.
+ * Does nothing if the process already has the flags.
  */
 export function applyNodeFlags(self: ExecProcess = process, setV8Flag = setFlagsFromString): void {
   // An IPC channel would not survive the exec, and that parent has chosen the flags.
@@ -89,8 +97,8 @@ export function applyNodeFlags(self: ExecProcess = process, setV8Flag = setFlags
 }
 
 /**
- * Sets `OPTIMIZE_EARLY`, unless a parent has chosen other flags. Call it once the node has applied its log. During the start, the flag would make V8
- * compile hundreds of functions that hardly matter.
+ * Sets `OPTIMIZE_EARLY`, unless a parent has chosen other flags. Call it once the node has applied its log.
+ * During the start, the flag would make V8 compile hundreds of functions that hardly matter.
  */
 export function optimizeEarly(self: ExecProcess = process, setV8Flag = setFlagsFromString): void {
   if (hasNodeFlags(self) || self.send === undefined) setV8Flag(OPTIMIZE_EARLY);

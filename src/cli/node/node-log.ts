@@ -11,7 +11,8 @@ import { journalPrefix } from './systemd.ts';
 const MAX_WAITING_BYTES = 1_048_576;
 
 /**
- * Opens a node's log on standard output. If the reader stalls or exits, lines are dropped, and the node never blocks.
+ * Opens a node's log on standard output. If the reader stalls or exits, lines are dropped, and the node never
+ * blocks.
  * @param form `lines`: readable, for a terminal. `json`: one JSON object a line, for programs.
  */
 export function openNodeLog(
@@ -34,7 +35,10 @@ export function openNodeLog(
   });
 }
 
-/** Formats a JSON log line. Control characters are escaped, because `journalctl` omits lines that contain them. */
+/**
+ * Formats a JSON log line. Control characters are escaped, because `journalctl` omits lines that contain
+ * them.
+ */
 const jsonLogLine = (line: string): string =>
   journalPrefix(Number(/^\{"level":(\d+)/.exec(line)?.[1]), 1) + visibleJson(rewriteCommands(line));
 
@@ -46,7 +50,10 @@ export function writeIfRoom(stream: Writable, text: string): void {
 /** Fields that are not printed as `key=value`. The node's name is clear from the prefix or the terminal. */
 const HIDDEN_FIELDS = new Set(['level', 'time', 'pid', 'hostname', 'msg', 'node', 'name']);
 
-/** Formats a JSON log line for reading. Fields whose values already appear in the message are omitted. Any other line is only sanitized. */
+/**
+ * Formats a JSON log line for reading. Fields whose values already appear in the message are omitted. Any
+ * other line is only sanitized.
+ */
 export function formatLogLine(line: string, paint: Colours): string {
   const record = parseRecord(line);
   if (record === null) return sanitized(line);

@@ -40,7 +40,8 @@ export interface NodeOptions extends AddressOptions {
 /**
  * `conclave node ID`: runs one node in this process until it is asked to stop.
  * @param release the version to run. Another one can be passed to simulate the next version.
- * @returns the exit code: 0 after a clean stop, 1 if a restart may help, 2 if the operator has to change something first.
+ * @returns the exit code: 0 after a clean stop, 1 if a restart may help, 2 if the operator has to change
+ *   something first.
  */
 export async function nodeCommand(
   id: string,
@@ -64,8 +65,9 @@ export async function nodeCommand(
 }
 
 /**
- * Throws if `dataDir` seems mistyped, because the node has data in another folder. Nodes that all start in empty folders would create a new chat,
- * without the old one's bans and sign-up rules. The old folder is not used automatically, because it may be an outdated copy.
+ * Throws if `dataDir` seems mistyped, because the node has data in another folder. Nodes that all start in
+ * empty folders would create a new chat, without the old one's bans and sign-up rules. The old folder is not
+ * used automatically, because it may be an outdated copy.
  */
 function refuseMisspelledDataDir(config: ClusterConfig, node: NodeId): void {
   const abandoned = config.dataDirSource === 'file' ? abandonedFolder(config, node) : null;
@@ -116,7 +118,10 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
   return setupFrom(saved === null ? config : { ...saved, dataDirSource }, id, notices);
 }
 
-/** Falls back to the last valid settings if the file has changed the path of the secret or the certificate to an unusable one. */
+/**
+ * Falls back to the last valid settings if the file has changed the path of the secret or the certificate to
+ * an unusable one.
+ */
 function withUsableKeyFiles(config: ClusterConfig, node: string): ClusterConfig {
   const saved = savedConfig(config, node);
   const fault = saved?.origin === 'file' ? movedKeyFileError(saved, config) : null;
@@ -125,7 +130,10 @@ function withUsableKeyFiles(config: ClusterConfig, node: string): ClusterConfig 
     : { ...saved, dataDirSource: config.dataDirSource, fault: fault.message };
 }
 
-/** Returns the saved settings of a node that the file does not list, because it joined later or its id is misspelled there. */
+/**
+ * Returns the saved settings of a node that the file does not list, because it joined later or its id is
+ * misspelled there.
+ */
 function savedSettings({ file, dataDir }: ClusterConfig, node: NodeId): ClusterConfig | null {
   try {
     return loadJoined(dataDir, node) ?? lastValidConfig(missingNodeError(file, node), { node, dataDir });
@@ -201,7 +209,10 @@ async function runNode(context: RunContext, parent: ParentChannel | null): Promi
   return code;
 }
 
-/** Starts the node. If it cannot listen on an address, the error names that address's key in the configuration. */
+/**
+ * Starts the node. If it cannot listen on an address, the error names that address's key in the
+ * configuration.
+ */
 async function startConfiguredNode({
   config,
   node,
@@ -237,8 +248,9 @@ async function reportFailure(
 }
 
 /**
- * Whether a startup error may be transient, so that the supervisor should restart the node. After a power cut, a machine may boot before its network,
- * DNS or volumes are ready, and another process may still be exiting.
+ * Whether a startup error may be transient, so that the supervisor should restart the node. After a power
+ * cut, a machine may boot before its network, DNS or volumes are ready, and another process may still be
+ * exiting.
  */
 export function isTransient(error: unknown): boolean {
   if (error instanceof NotYetError) return true;
@@ -300,12 +312,18 @@ function openParentChannel(): ParentChannel | null {
   };
 }
 
-/** A socket with the undocumented `parser` field of Node.js's HTTP server. It is null after an upgrade, such as to WebSocket. */
+/**
+ * A socket with the undocumented `parser` field of Node.js's HTTP server. It is null after an upgrade, such
+ * as to WebSocket.
+ */
 interface HttpSocket extends Socket {
   readonly parser?: object | null;
 }
 
-/** Sockets are polled during an outage, because a connection to the exempt HTTP port may upgrade to WebSocket, and must then be paused. */
+/**
+ * Sockets are polled during an outage, because a connection to the exempt HTTP port may upgrade to WebSocket,
+ * and must then be paused.
+ */
 const POLL_EVERY_MS = 50;
 
 type CableState =
@@ -313,9 +331,10 @@ type CableState =
   | { readonly kind: 'unplugged'; readonly exemptPort: number; readonly pollTimer: NodeJS.Timeout };
 
 /**
- * Simulates unplugging this process from the network, without the privileges that a firewall needs. While it is unplugged, no connection reads or
- * writes, whether old or new. The system still accepts connections, clients get no error, and pending data arrives if the outage ends in time. HTTP
- * on one port is exempt, so that the node can be watched.
+ * Simulates unplugging this process from the network, without the privileges that a firewall needs. While it
+ * is unplugged, no connection reads or writes, whether old or new. The system still accepts connections,
+ * clients get no error, and pending data arrives if the outage ends in time. HTTP on one port is exempt, so
+ * that the node can be watched.
  */
 class NetworkCable {
   readonly #sockets = new Set<HttpSocket>();

@@ -1,4 +1,7 @@
-/** Preloads a node's dependencies and the configuration loader, before eager compilation is turned on. See `COMPILE_ALL`. */
+/**
+ * Preloads a node's dependencies and the configuration loader, before eager compilation is turned on. See
+ * `COMPILE_ALL`.
+ */
 export { default as fastify } from 'fastify';
 export { RE2JS } from 're2js';
 export { WebSocketServer } from 'ws';

@@ -1,4 +1,7 @@
-/* Startup checks for the commands that run nodes: finding the configuration and data folder, and testing folders and ports. */
+/*
+ * Startup checks for the commands that run nodes: finding the configuration and data folder, and testing
+ * folders and ports.
+ */
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { createServer } from 'node:net';
@@ -34,10 +37,12 @@ export interface StartOptions {
 }
 
 /**
- * Loads the configuration for a command that runs in `folder` and starts `nodes` (by default all). The data folder comes from `--data` or from the
- * user's configuration. With the built-in configuration, it is `data` in the current folder.
+ * Loads the configuration for a command that runs in `folder` and starts `nodes` (by default all). The data
+ * folder comes from `--data` or from the user's configuration. With the built-in configuration, it is `data`
+ * in the current folder.
  * @throws {ConfigError}
- * @throws {CliError} if an older version left these nodes' data inside an installed package, and there is none here.
+ * @throws {CliError} if an older version left these nodes' data inside an installed package, and there is
+ *   none here.
  */
 export function configToStart(
   options: StartOptions,
@@ -49,14 +54,18 @@ export function configToStart(
   if (options.data !== undefined) return { ...config, ...resolveDataOption(options.data, folder) };
   const isExplicit = options.config !== undefined || Boolean(process.env['CONCLAVE_CONFIG']);
   const isBuiltIn = !isExplicit && file === programFile('cluster.config.json');
-  // Keep the configured folder when running inside a clone, or if the clone's file was edited to point elsewhere.
+  // Keep the configured folder when running inside a clone, or if the clone's file was edited to point
+  // elsewhere.
   if (!isBuiltIn || isWithin(folder, PROGRAM_FOLDER) || !isWithin(config.dataDir, PROGRAM_FOLDER))
     return config;
   const localFolder = resolve(folder, relative(PROGRAM_FOLDER, config.dataDir));
   return withLegacyDataFolder(config, localFolder, folder, nodes ?? config.nodes.map(({ id }) => id));
 }
 
-/** Like `configToStart`, but if the file has an error, returns the last valid settings of `node`, or of any node of this machine. */
+/**
+ * Like `configToStart`, but if the file has an error, returns the last valid settings of `node`, or of any
+ * node of this machine.
+ */
 export function configToRun(options: StartOptions, folder: string, node?: string): ClusterConfig {
   try {
     return configToStart(options, folder, node === undefined ? undefined : [node]);
@@ -114,7 +123,8 @@ export function checkedNodeId(id: string): string {
 
 /**
  * Checks that these nodes can start here, with usable data folders and free ports.
- * @throws {ConfigError} with the file and the key; {CliError} for a bad option of a node that is not configured yet, or if the nodes already run.
+ * @throws {ConfigError} with the file and the key; {CliError} for a bad option of a node that is not
+ *   configured yet, or if the nodes already run.
  */
 export async function preflight(config: ClusterConfig, nodes: readonly NodeConfig[]): Promise<void> {
   for (const node of nodes) checkDataFolder(config, nodeDataDir(config, node.id));
@@ -139,7 +149,10 @@ async function alreadyRunningError(error: unknown, nodes: readonly NodeConfig[])
   return new CliError(howToStop(running), { cause: error });
 }
 
-/** Adds the configuration file and key, or the option, to a `ListenError`. Other errors are returned unchanged. */
+/**
+ * Adds the configuration file and key, or the option, to a `ListenError`. Other errors are returned
+ * unchanged.
+ */
 export function withConfigKey(error: unknown, config: ClusterConfig, node: NodeConfig): unknown {
   if (!(error instanceof ListenError)) return error;
   const endpoint = ENDPOINTS.find((candidate) => {
@@ -174,7 +187,10 @@ export async function nodeOfThisMachine(nodes: readonly NodeConfig[]): Promise<N
   return nodes[areLocal.indexOf(true)];
 }
 
-/** Checks a data folder without changing anything. If it does not exist yet, checks its nearest existing ancestor. */
+/**
+ * Checks a data folder without changing anything. If it does not exist yet, checks its nearest existing
+ * ancestor.
+ */
 function checkDataFolder(config: ClusterConfig, folder: string): void {
   const existing = nearestExisting(folder);
   const refuse = (what: string, cause?: unknown): never => {
@@ -199,7 +215,8 @@ function checkDataFolder(config: ClusterConfig, folder: string): void {
     accessSync(existing, constants.R_OK | constants.W_OK | constants.X_OK);
   } catch (cause) {
     const code = (cause as NodeJS.ErrnoException).code ?? 'unknown error';
-    // A file system is often remounted read-only after an error. The node's supervisor should keep trying until it is repaired.
+    // A file system is often remounted read-only after an error. The node's supervisor should keep trying
+    // until it is repaired.
     if (code === 'EROFS')
       throw new NotYetError(
         `the data folder ${existing} is on a read-only file system. Check the disk (dmesg) and remount it, or correct dataDir. Under systemd, a folder outside /var/lib/conclave needs ReadWritePaths=.`,
@@ -217,7 +234,10 @@ function nearestExisting(path: string): string {
   return candidate;
 }
 
-/** Whether the path exists. Returns false if it is inaccessible, and the check of its parent then reports the reason. */
+/**
+ * Whether the path exists. Returns false if it is inaccessible, and the check of its parent then reports the
+ * reason.
+ */
 function pathExists(path: string): boolean {
   try {
     statSync(path);
@@ -235,7 +255,10 @@ interface RunningProcess {
   readonly unit?: string;
 }
 
-/** Whether the host is certainly this machine. DNS aliases are not recognized; the slower `canListenOn` handles those. */
+/**
+ * Whether the host is certainly this machine. DNS aliases are not recognized; the slower `canListenOn`
+ * handles those.
+ */
 export function isThisMachine(host: string): boolean {
   const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
   const name = hostname().toLowerCase();
@@ -250,7 +273,10 @@ export function isThisMachine(host: string): boolean {
   );
 }
 
-/** Returns those of the nodes that run on this machine, however they were started. Remote nodes are left out, because their PIDs are meaningless here. */
+/**
+ * Returns those of the nodes that run on this machine, however they were started. Remote nodes are left out,
+ * because their PIDs are meaningless here.
+ */
 export async function stillRunning(nodes: readonly NodeConfig[]): Promise<readonly RunningProcess[]> {
   const answers = await Promise.all(
     nodes.map(async ({ id, peer, http }) => ((await canListenOn(peer.host)) ? queryNode(id, http) : null)),

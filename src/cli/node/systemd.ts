@@ -8,8 +8,9 @@ import type { RunningNode } from '../../node/start-node.ts';
 import { untilStarted } from './until-started.ts';
 
 /**
- * Makes `systemctl start` and `restart` return once this node votes, so that a rolling restart never has two nodes down. It runs `systemd-notify`,
- * because Node.js cannot open systemd's datagram socket. Does nothing unless systemd is waiting. Never rejects.
+ * Makes `systemctl start` and `restart` return once this node votes, so that a rolling restart never has two
+ * nodes down. It runs `systemd-notify`, because Node.js cannot open systemd's datagram socket. Does nothing
+ * unless systemd is waiting. Never rejects.
  */
 export async function notifyReady(
   node: Pick<RunningNode, 'status'>,
@@ -32,8 +33,9 @@ export async function notifyReady(
 const KEEP_ALIVES_PER_TIMEOUT = 4;
 
 /**
- * Sends keep-alives from the event loop, so that systemd restarts a node that hangs. Does nothing without `WatchdogSec=`. Call it before the node
- * loads its data, because spawning blocks the event loop longer as the heap grows. One shell is started now, and sends all keep-alives.
+ * Sends keep-alives from the event loop, so that systemd restarts a node that hangs. Does nothing without
+ * `WatchdogSec=`. Call it before the node loads its data, because spawning blocks the event loop longer as
+ * the heap grows. One shell is started now, and sends all keep-alives.
  * @returns a function that stops them.
  */
 export function feedWatchdog(logger: Pick<Logger, 'error'>): () => void {
@@ -58,7 +60,10 @@ export function feedWatchdog(logger: Pick<Logger, 'error'>): () => void {
 /** Maps pino's log levels to syslog priorities. */
 const PRIORITIES: Readonly<Record<number, number>> = { 10: 7, 20: 7, 30: 6, 40: 4, 50: 3, 60: 2 };
 
-/** The prefix from which the journal reads a line's priority, so that `journalctl -p warning` finds it. Empty if `fd` is not the journal. */
+/**
+ * The prefix from which the journal reads a line's priority, so that `journalctl -p warning` finds it. Empty
+ * if `fd` is not the journal.
+ */
 export function journalPrefix(level: number, fd: number): string {
   const journal = process.env['JOURNAL_STREAM'];
   if (journal === undefined) return '';

@@ -3,7 +3,10 @@ import type { RunningNode } from '../../node/start-node.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 
 const POLL_EVERY_MS = 100;
-/** After this time, a node counts as started even without a majority, because only other machines can change that. */
+/**
+ * After this time, a node counts as started even without a majority, because only other machines can change
+ * that.
+ */
 const READY_TIMEOUT_MS = 30_000;
 
 /** Resolves once the node is ready, or after `timeoutMs`. It does not keep the process alive. */
@@ -17,8 +20,9 @@ export async function untilStarted(
 }
 
 /**
- * The first node of a new cluster counts as ready while it waits, because the others are started after it. A restarted node is ready once it has
- * applied the log entry that records this run (its incarnation). Before that, its commit index may be stale.
+ * The first node of a new cluster counts as ready while it waits, because the others are started after it. A
+ * restarted node is ready once it has applied the log entry that records this run (its incarnation). Before
+ * that, its commit index may be stale.
  */
 const isReady = ({ standing, leader, incarnation }: NodeStatus): boolean =>
   standing === 'starting' || (standing === 'voting' && leader !== null && incarnation !== null);

@@ -44,7 +44,10 @@ export interface Row extends StepExplanation {
   readonly verdict: 'legal' | 'illegal' | 'not judged';
 }
 
-/** A message in the diagram. `from` and `to` are lane indexes. `sent` and `arrived` are row indexes, or null if that step is not shown. */
+/**
+ * A message in the diagram. `from` and `to` are lane indexes. `sent` and `arrived` are row indexes, or null
+ * if that step is not shown.
+ */
 interface Arrow {
   readonly from: number;
   readonly to: number;
@@ -64,7 +67,10 @@ const FIRST_ROWS = 10;
 const LAST_ROWS = 40;
 const STEPS_BEFORE_FAILURE = 12;
 
-/** Selects what to show: the last steps of a node that failed or broke a rule, or else the last election. Null if there is neither. */
+/**
+ * Selects what to show: the last steps of a node that failed or broke a rule, or else the last election. Null
+ * if there is neither.
+ */
 export function buildDiagram(
   replays: readonly ReplayedRecording[],
   checkResult: CheckResult,
@@ -202,7 +208,8 @@ function lastElection(recorded: readonly Stretch[], checkResult: CheckResult): D
 
   let explainedSteps = orderedSteps.slice(beginIndex).flatMap((step, at): ExplainedStep[] => {
     const explained = step.after.term > term ? null : explain(step, noopIndex);
-    // Skip pre-votes after the campaign has begun, which have no effect, and all steps after the first commit.
+    // Skip pre-votes after the campaign has begun, which have no effect, and all steps after the first
+    // commit.
     const isIrrelevant =
       (explained?.phase === 'pre-vote' && beginIndex + at > campaignIndex) || step.before.commit >= noopIndex;
     if (explained === null || isIrrelevant) return [];
@@ -341,7 +348,10 @@ function arrowOf(
   };
 }
 
-/** Returns the arrows to draw: messages that led to a row, responses that a row sent, and vote messages to nodes without a recording. */
+/**
+ * Returns the arrows to draw: messages that led to a row, responses that a row sent, and vote messages to
+ * nodes without a recording.
+ */
 function buildArrows(
   { deliveries }: TimeLine,
   rowByStep: ReadonlyMap<Step, number>,

@@ -16,7 +16,10 @@ export interface StepExplanation {
   readonly what: string;
   /** The reason, in whole sentences. */
   readonly why: string;
-  /** The source of the rule, such as `§5.2` (Raft paper) or `D §9.6` (Ongaro's dissertation). Empty if there is none. */
+  /**
+   * The source of the rule, such as `§5.2` (Raft paper) or `D §9.6` (Ongaro's dissertation). Empty if there
+   * is none.
+   */
   readonly section: string;
 }
 
@@ -45,7 +48,10 @@ const explanation = (phase: Phase, section: string, what: string, why: string): 
   why,
 });
 
-/** Explains a step of an election; null for any other step. `noopIndex` is the index of the new leader's first entry. */
+/**
+ * Explains a step of an election; null for any other step. `noopIndex` is the index of the new leader's first
+ * entry.
+ */
 export function explain(step: Step, noopIndex: number): StepExplanation | null {
   const { input, before, after } = step;
   const change = roleChangeOf(step);

@@ -41,7 +41,10 @@ function parseRecording(json: unknown): Recording | string {
     : 'it is not a valid recording';
 }
 
-/** Fetches the recording of every node. A node that cannot provide one is listed in `missing`, and never fails the command. */
+/**
+ * Fetches the recording of every node. A node that cannot provide one is listed in `missing`, and never fails
+ * the command.
+ */
 export async function fetchRecordings(options: ClusterOptions): Promise<Recordings> {
   const credentials = operatorCredentials(options);
   const { answers, members } = await queryCluster(options, credentials);
@@ -76,7 +79,10 @@ export async function fetchRecordings(options: ClusterOptions): Promise<Recordin
 
 const EMBEDDED_RECORDINGS = /<script type="text\/plain" id="recordings">([\w+/=]*)<\/script>/;
 
-/** Returns the HTML element that embeds the recordings in a replay page, so that the page alone reproduces a bug. */
+/**
+ * Returns the HTML element that embeds the recordings in a replay page, so that the page alone reproduces a
+ * bug.
+ */
 export const recordingsElement = (recordings: readonly Recording[]): string =>
   `<script type="text/plain" id="recordings">${gzipSync(JSON.stringify(recordings)).toString('base64')}</script>`;
 

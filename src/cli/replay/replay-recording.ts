@@ -14,7 +14,10 @@ import type { Recording, Segment } from '../../raft/driver/flight-recorder.ts';
 import { nodeOf } from '../../raft/driver/node-core.ts';
 import { TapeReader, readRecordedMembership } from '../../raft/driver/tape.ts';
 
-/** One step of a node's core. Its inherited fields use server IDs (`n1@0c1f…`), while `node` is the plain node ID. */
+/**
+ * One step of a node's core. Its inherited fields use server IDs (`n1@0c1f…`), while `node` is the plain node
+ * ID.
+ */
 export interface Step extends CoreStep {
   readonly node: NodeId;
   /** The time on this node's wall clock. */
@@ -33,16 +36,25 @@ export interface Stretch {
 export interface ReplayedRecording {
   readonly node: NodeId;
   readonly server: NodeId;
-  /** The steps of the segments that reached their recorded end state. Other segments do not show what really happened. */
+  /**
+   * The steps of the segments that reached their recorded end state. Other segments do not show what really
+   * happened.
+   */
   readonly stretches: readonly Stretch[];
   readonly segments: number;
   /** An error message for each segment that was not reproduced. */
   readonly disagreements: readonly string[];
-  /** The error that stopped the node, and the input that made the core throw it again in the replay. Null if the node did not fail. */
+  /**
+   * The error that stopped the node, and the input that made the core throw it again in the replay. Null if
+   * the node did not fail.
+   */
   readonly failure: { readonly error: string; readonly input: Input | null } | null;
 }
 
-/** Runs the real Raft core on the recorded inputs. A recording consists of segments, each with a start state, a tape of inputs and an end state. */
+/**
+ * Runs the real Raft core on the recorded inputs. A recording consists of segments, each with a start state,
+ * a tape of inputs and an end state.
+ */
 export function replayRecording(recording: Recording): ReplayedRecording {
   const { server, segments, error } = recording;
   const node = nodeOf(server);

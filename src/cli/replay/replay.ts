@@ -29,7 +29,10 @@ export interface Replay {
   readonly violations: readonly string[];
 }
 
-/** `conclave replay`: reruns the recorded inputs of each node's Raft core, and writes a page that shows the last election step by step. */
+/**
+ * `conclave replay`: reruns the recorded inputs of each node's Raft core, and writes a page that shows the
+ * last election step by step.
+ */
 export async function replayCommand(file: string, options: ReplayOptions): Promise<number> {
   if (options.link === true && options.from !== undefined)
     throw new CliError('--link is for the running cluster, and cannot be combined with --from.');
@@ -50,7 +53,10 @@ export async function replayCommand(file: string, options: ReplayOptions): Promi
   return violations.length === 0 ? EXIT.ok : EXIT.failed;
 }
 
-/** Prints a link to the replay page of each node. All nodes get the same token, so that a link also works through a proxy that picks any node. */
+/**
+ * Prints a link to the replay page of each node. All nodes get the same token, so that a link also works
+ * through a proxy that picks any node.
+ */
 async function printLinks(options: ClusterOptions): Promise<number> {
   const credentials = operatorCredentials(options);
   const { answers, members } = await queryCluster(options, credentials);
@@ -82,7 +88,10 @@ async function printLinks(options: ClusterOptions): Promise<number> {
 export const replayPage = async (options: ClusterOptions): Promise<string> =>
   replay(await fetchRecordings(options)).page;
 
-/** Replays the recordings, and builds the page. Throws `CliError` if they hold neither an election nor a failure. */
+/**
+ * Replays the recordings, and builds the page. Throws `CliError` if they hold neither an election nor a
+ * failure.
+ */
 export function replay({ recordings, missing }: Recordings): Replay {
   const replays = recordings.map(replayRecording);
   const checkResult = checkSteps(replays);

@@ -38,7 +38,10 @@ export function buildTimeLine(stretches: readonly Stretch[]): TimeLine {
   return { steps: causalOrder(stretches, deliveries, offsets), deliveries, offsets };
 }
 
-/** All sends and arrivals of identical messages from one node to another, such as the heartbeats of an idle cluster. */
+/**
+ * All sends and arrivals of identical messages from one node to another, such as the heartbeats of an idle
+ * cluster.
+ */
 interface EqualMessages {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -69,8 +72,9 @@ function groupEqualMessages(stretches: readonly Stretch[]): readonly EqualMessag
 }
 
 /**
- * Pairs the arrivals of identical messages with their sends in order, because connections preserve order. An arrival before the next recorded send
- * stays unpaired. Its message came from an earlier process, or predates the recording.
+ * Pairs the arrivals of identical messages with their sends in order, because connections preserve order. An
+ * arrival before the next recorded send stays unpaired. Its message came from an earlier process, or predates
+ * the recording.
  */
 function pairDeliveries(
   { from, to, sent, arrived }: EqualMessages,
@@ -90,14 +94,14 @@ function pairDeliveries(
 }
 
 /**
- * A send and an arrival are ignored if their delay is this far below the median. They are a false pair, caused by an identical message from an
- * earlier process.
+ * A send and an arrival are ignored if their delay is this far below the median. They are a false pair,
+ * caused by an identical message from an earlier process.
  */
 const OUTLIER_MS = 1_000;
 
 /**
- * Estimates each node's clock offset. A message arrives after it is sent, so the two directions give an upper and a lower bound for the offset. Only
- * unique messages count, because equal ones cannot be paired.
+ * Estimates each node's clock offset. A message arrives after it is sent, so the two directions give an upper
+ * and a lower bound for the offset. Only unique messages count, because equal ones cannot be paired.
  */
 function estimateOffsets(
   nodes: readonly NodeId[],
@@ -121,7 +125,8 @@ function estimateOffsets(
   };
   const [first] = nodes;
   const offsets = new Map<NodeId, Offset>(first === undefined ? [] : [[first, { ms: 0, errorMs: 0 }]]);
-  // Not all pairs of nodes exchange messages. So align one node at a time, choosing the one with the smallest error against an aligned node.
+  // Not all pairs of nodes exchange messages. So align one node at a time, choosing the one with the smallest
+  // error against an aligned node.
   while (offsets.size < nodes.length) {
     const candidates = nodes.flatMap((node) =>
       offsets.has(node)

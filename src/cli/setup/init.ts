@@ -24,7 +24,10 @@ import { clusterJsonSchema } from '../../config/cluster-schema.ts';
 export interface InitOptions {
   /** Where the nodes store data, on every machine. */
   readonly data?: string;
-  /** The path of the TLS certificate, which is the same on every machine. With `key`, it enables TLS for clients. */
+  /**
+   * The path of the TLS certificate, which is the same on every machine. With `key`, it enables TLS for
+   * clients.
+   */
   readonly cert?: string;
   readonly key?: string;
   /** Runs the commands instead of printing them. */
@@ -36,7 +39,10 @@ const SUBFOLDER = 'cluster';
 const PUSH_STEP = 'Once the page has HTTPS, turn on push notifications for phones:';
 const PUSH_COMMAND = 'npx --no conclave people push on --contact you@example.com';
 
-/** `conclave init HOST…`: writes the configuration and the secret for a new cluster, and prints the next steps. */
+/**
+ * `conclave init HOST…`: writes the configuration and the secret for a new cluster, and prints the next
+ * steps.
+ */
 export async function initCommand(hosts: readonly string[], options: InitOptions): Promise<number> {
   const unit = systemdTemplate();
   if (options.start === true) requireUnit('--start', 'Run init without --start.');
@@ -96,7 +102,10 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
 const chatPageUrl = ({ http, https }: NodeConfig): string =>
   https === undefined ? `http://${formatAddress(http)}/` : `https://${formatAddress(https)}/`;
 
-/** Returns the current folder, or a subfolder if it holds the trial cluster of `npm start` (a clone's configuration, or nodes in `./data`). */
+/**
+ * Returns the current folder, or a subfolder if it holds the trial cluster of `npm start` (a clone's
+ * configuration, or nodes in `./data`).
+ */
 function folderFor({ data }: InitOptions): string {
   const isClone = resolve(CONFIG_FILE) === programFile(CONFIG_FILE);
   const hasTrialData =
@@ -104,7 +113,10 @@ function folderFor({ data }: InitOptions): string {
   return isClone || hasTrialData ? resolve(SUBFOLDER) : process.cwd();
 }
 
-/** Makes paths absolute. On the command line they are relative to the current folder, but in a configuration they are relative to the file. */
+/**
+ * Makes paths absolute. On the command line they are relative to the current folder, but in a configuration
+ * they are relative to the file.
+ */
 function withFullPaths({ data, cert, key }: InitOptions): InitOptions {
   const given = Object.entries({ data, cert, key }).flatMap(([name, path]) =>
     path === undefined ? [] : [[name, /^[~$]/.test(path) ? path : resolve(path)] as const],
@@ -112,7 +124,10 @@ function withFullPaths({ data, cert, key }: InitOptions): InitOptions {
   return Object.fromEntries(given);
 }
 
-/** Checks that the other machines are reachable, have Conclave, and have no cluster files that copying would overwrite. @throws {CliError} */
+/**
+ * Checks that the other machines are reachable, have Conclave, and have no cluster files that copying would
+ * overwrite. @throws {CliError}
+ */
 function checkMachines(nodes: readonly NodeConfig[], files: readonly string[]): void {
   const probeCommand = `command -v conclave; ls ${files.map(shellQuote).join(' ')} 2> /dev/null; true`;
   for (const host of nodes.map(({ peer }) => peer.host).filter((host) => !isThisMachine(host))) {

@@ -43,8 +43,9 @@ const PROMOTION_TIMEOUT_MS = 600_000;
 const RESUME_ADVICE = 'To continue, run the same command again.';
 
 /**
- * `conclave join HOST [--replace ID]`: makes this machine a voter of a running cluster. The node starts before the membership changes, so a failure up to
- * then leaves neither the cluster nor this machine changed. After that, the same command resumes.
+ * `conclave join HOST [--replace ID]`: makes this machine a voter of a running cluster. The node starts
+ * before the membership changes, so a failure up to then leaves neither the cluster nor this machine changed.
+ * After that, the same command resumes.
  */
 export async function joinCommand(hostArgument: string, options: JoinOptions): Promise<number> {
   const template = requireUnit('join', 'Without it, run: npx --no conclave node ID --join ADDRESS');
@@ -116,7 +117,10 @@ async function startNode(host: string, template: string, options: JoinOptions, u
   return { file, node };
 }
 
-/** Waits until the cluster is healthy, long enough for an election. @throws {CliError} if it still has no leader with a majority. */
+/**
+ * Waits until the cluster is healthy, long enough for an election. @throws {CliError} if it still has no
+ * leader with a majority.
+ */
 async function healthyCluster(options: JoinOptions): Promise<ClusterAnswers> {
   const credentials = operatorCredentials(options);
   const deadlineMs = performance.now() + LEADER_TIMEOUT_MS;
@@ -132,7 +136,10 @@ async function healthyCluster(options: JoinOptions): Promise<ClusterAnswers> {
   }
 }
 
-/** Asks the leader to add the node, unless it is a member. A request whose outcome is unknown, as after an election, is checked and repeated. */
+/**
+ * Asks the leader to add the node, unless it is a member. A request whose outcome is unknown, as after an
+ * election, is checked and repeated.
+ */
 async function addMember(
   node: NodeConfig,
   replacedId: string | undefined,
@@ -172,8 +179,8 @@ function copyIfMissing(host: string, file: string, mode: number, undo: Undo): vo
 }
 
 /**
- * Returns the configuration entry for this machine's node. It may exist already, if the machine has the old one's address, or if the operator or an
- * earlier `join` wrote it.
+ * Returns the configuration entry for this machine's node. It may exist already, if the machine has the old
+ * one's address, or if the operator or an earlier `join` wrote it.
  * @throws {CliError} if the options contradict the cluster, or the certificate does not name this machine.
  */
 export async function planNode(
@@ -192,7 +199,8 @@ export async function planNode(
   const member = cluster.members.find(({ id }) => id === listed?.id);
   if (replace !== undefined && !ids.includes(replace) && member === undefined)
     throw new CliError(`unknown node ${replace} (nodes: ${ids.join(', ')}).`);
-  // This machine already has the address of a member. Unless that is an earlier attempt of this join, it must be the replaced node, and be down.
+  // This machine already has the address of a member. Unless that is an earlier attempt of this join, it must
+  // be the replaced node, and be down.
   if (member !== undefined && replace !== undefined && ids.includes(replace) && member.replaces !== replace) {
     if (isUp(member.id, cluster))
       throw new CliError(`this machine already runs ${member.id}. Run the command on the new machine.`);
@@ -268,7 +276,10 @@ function stageOf(
   return members.some((member) => member.id === replacedId) ? `Removing ${replacedId}` : null;
 }
 
-/** Adds the node to another machine's configuration, and preserves its other settings. @returns whether that file lists the node now. */
+/**
+ * Adds the node to another machine's configuration, and preserves its other settings. @returns whether that
+ * file lists the node now.
+ */
 function updateRemoteConfig(
   host: string,
   file: string,

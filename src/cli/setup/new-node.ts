@@ -140,7 +140,10 @@ export const entryOf = (node: NodeConfig): Readonly<Record<string, string>> => (
   ...(node.publicUrl === undefined ? {} : { publicUrl: node.publicUrl }),
 });
 
-/** Edits the text of a valid configuration to add `node` and remove `replaced`. All other text is preserved, including comments. */
+/**
+ * Edits the text of a valid configuration to add `node` and remove `replaced`. All other text is preserved,
+ * including comments.
+ */
 export function withNode(text: string, node: NodeConfig, replaced: string | undefined): string {
   const nodesIn = (json: string) => (parse(json) as { nodes: readonly { id: string }[] }).nodes;
   const indexIn = (json: string, id: string | undefined): number =>
@@ -152,7 +155,8 @@ export function withNode(text: string, node: NodeConfig, replaced: string | unde
     );
   const ownIndex = indexIn(text, node.id);
   const entry = entryOf(node);
-  // Overwrite the node's own entry, or else the replaced node's. If neither exists, the index is -1, which appends.
+  // Overwrite the node's own entry, or else the replaced node's. If neither exists, the index is -1, which
+  // appends.
   const added = isDeepStrictEqual(nodesIn(text)[ownIndex], entry)
     ? text
     : set(text, ownIndex === -1 ? indexIn(text, replaced) : ownIndex, entry);

@@ -27,11 +27,17 @@ export interface RestartCluster {
 }
 
 const POLL_EVERY_MS = 500;
-/** Leaders of 0.5.3 and earlier issue no restart permits. Nodes then restart this far apart, in the order of the members. */
+/**
+ * Leaders of 0.5.3 and earlier issue no restart permits. Nodes then restart this far apart, in the order of
+ * the members.
+ */
 const STAGGER_MS = 10_000;
 const NOT_ITS_TURN = 'The nodes before it go first.';
 
-/** `conclave restart [ID]`: restarts a node of this machine without interrupting the chat. @returns 1 if it was not restarted, or did not start. */
+/**
+ * `conclave restart [ID]`: restarts a node of this machine without interrupting the chat. @returns 1 if it
+ * was not restarted, or did not start.
+ */
 export async function restartCommand(
   idArgument: string | undefined,
   options: RestartOptions,
@@ -92,10 +98,10 @@ function connectToCluster(options: RestartOptions): RestartCluster {
 }
 
 /**
- * Makes one attempt to get the leader's restart permit, which lets only one node restart at a time. A leader first transfers leadership, because the
- * permit would not survive its restart.
- * @param waitedMs how long the cluster has been able to spare the node. If this were the total wait, one slow restart would make all later nodes due
- * at once.
+ * Makes one attempt to get the leader's restart permit, which lets only one node restart at a time. A leader
+ * first transfers leadership, because the permit would not survive its restart.
+ * @param waitedMs how long the cluster has been able to spare the node. If this were the total wait, one slow
+ *   restart would make all later nodes due at once.
  * @returns null if the node may restart now, or else a sentence about what it waits for.
  * @throws {CliError} if the node is unknown, or would not start again.
  */

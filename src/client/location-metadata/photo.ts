@@ -1,9 +1,9 @@
 import { cleanXmp } from './xmp.ts';
 
 /*
- * Cameras store a photo's location in Exif (which uses the TIFF layout), in IPTC, and in XMP (which is text). JPEG, PNG, WebP and HEIC each embed
- * these differently, so the whole file is searched for their signatures. Locations are overwritten in place, so no offset changes and the image stays
- * intact.
+ * Cameras store a photo's location in Exif (which uses the TIFF layout), in IPTC, and in XMP (which is text).
+ * JPEG, PNG, WebP and HEIC each embed these differently, so the whole file is searched for their signatures.
+ * Locations are overwritten in place, so no offset changes and the image stays intact.
  */
 
 /** The Exif tag that points to the GPS table. */
@@ -20,10 +20,15 @@ const TIFF_LITTLE_ENDIAN = [0x49, 0x49, 0x2a, 0];
 const TIFF_BIG_ENDIAN = [0x4d, 0x4d, 0, 0x2a];
 /** The signature of the Photoshop resource that holds IPTC data. */
 const IPTC = [0x38, 0x42, 0x49, 0x4d, 4, 4];
-/** The IPTC fields for city, sublocation, state, country code and name, and content location code and name. */
+/**
+ * The IPTC fields for city, sublocation, state, country code and name, and content location code and name.
+ */
 const IPTC_LOCATION_FIELDS = new Set([90, 92, 95, 100, 101, 26, 27]);
 const PNG = [0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a];
-/** Keywords of PNG text chunks in which programs encode Exif, IPTC and XMP. The XMP keyword is followed by a compression flag. */
+/**
+ * Keywords of PNG text chunks in which programs encode Exif, IPTC and XMP. The XMP keyword is followed by a
+ * compression flag.
+ */
 const RAW_PROFILE = 'Raw profile type ';
 const XMP = 'XML:com.adobe.xmp\0';
 const COMMENT = 'Comment\0';
@@ -54,8 +59,9 @@ export function removePhotoLocation(bytes: Uint8Array): boolean {
 }
 
 /**
- * Erases the Exif GPS table, which an entry of the first table points to. A table is a 2-byte count followed by entries. An entry has a tag
- * (2 bytes), a type (2), a number of values (4), and the value or its offset (4).
+ * Erases the Exif GPS table, which an entry of the first table points to. A table is a 2-byte count followed
+ * by entries. An entry has a tag (2 bytes), a type (2), a number of values (4), and the value or its offset
+ * (4).
  * @param tiff starts at the TIFF header, which all offsets are relative to.
  */
 function cleanExif(tiff: Uint8Array, isLittle: boolean, budget: { left: number }): boolean {
@@ -83,7 +89,10 @@ function cleanExif(tiff: Uint8Array, isLittle: boolean, budget: { left: number }
   return false;
 }
 
-/** Blanks the IPTC location fields. The resource has a name padded to an even length, a data length, and then fields (0x1c, 2, field number, length, value). */
+/**
+ * Blanks the IPTC location fields. The resource has a name padded to an even length, a data length, and then
+ * fields (0x1c, 2, field number, length, value).
+ */
 function cleanIptc(bytes: Uint8Array, nameOffset: number): boolean {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const start = nameOffset + 2 * Math.floor(((bytes[nameOffset] ?? 0) + 2) / 2);

@@ -16,7 +16,10 @@ interface Box extends Range {
 }
 
 const BOX_HEADER_BYTES = 8;
-/** The track types that are always kept: video, audio and timecode. Any other type except subtitles holds metadata. */
+/**
+ * The track types that are always kept: video, audio and timecode. Any other type except subtitles holds
+ * metadata.
+ */
 const KEPT_TRACKS = new Set(['vide', 'soun', 'tmcd']);
 const SUBTITLE_TRACKS = new Set(['text', 'sbtl', 'subt', 'clcp']);
 /** Matches the locations that drones write into subtitles. */
@@ -82,19 +85,24 @@ class Boxes {
     return String.fromCharCode(...this.#bytes.subarray(at, at + 4));
   }
 
-  /** Returns the file ranges of a track's chunks. Tables give each chunk's offset and sample count, and each sample's size. */
+  /**
+   * Returns the file ranges of a track's chunks. Tables give each chunk's offset and sample count, and each
+   * sample's size.
+   */
   chunks(media: Box): readonly Range[] {
     const [information] = this.children(media, 'minf');
     const [samples] = information === undefined ? [] : this.children(information, 'stbl');
     if (samples === undefined) return [];
-    // `stsz` has the sample sizes, `stsc` the samples per chunk, and `stco` or `co64` the 32-bit or 64-bit chunk offsets.
+    // `stsz` has the sample sizes, `stsc` the samples per chunk, and `stco` or `co64` the 32-bit or 64-bit
+    // chunk offsets.
     const sizes = this.#table(samples, 'stsz', 8);
     const counts = this.#table(samples, 'stsc', 4);
     const [co64] = this.children(samples, 'co64');
     const offsets = this.#table(samples, co64 === undefined ? 'stco' : 'co64', 4);
     if (sizes === null || counts === null || offsets === null) return [];
     const width = co64 === undefined ? 4 : 8;
-    // If all samples have the same size, `stsz` states it once. Otherwise it has 0 here, followed by a list of sizes.
+    // If all samples have the same size, `stsz` states it once. Otherwise it has 0 here, followed by a list
+    // of sizes.
     const uniformSize = this.#uint32(sizes.content + 4);
     const ranges: Range[] = [];
     let sample = 0;
@@ -102,7 +110,8 @@ class Boxes {
     for (let chunk = 0; chunk < this.#uint32(offsets.content + 4); chunk++) {
       const at = offsets.content + 8 + chunk * width;
       if (at + width > offsets.end) break;
-      // A row of `stsc` has 12 bytes, and starts with its first chunk (counted from 1) and the samples per chunk. It applies up to the next row's first chunk.
+      // A row of `stsc` has 12 bytes, and starts with its first chunk (counted from 1) and the samples per
+      // chunk. It applies up to the next row's first chunk.
       while (this.#uint32(counts.content + 8 + (row + 1) * 12, counts.end) - 1 === chunk) row += 1;
       const count = this.#uint32(counts.content + 8 + row * 12 + 4, counts.end);
       const start = width === 4 ? this.#uint32(at) : Number(this.#view.getBigUint64(at));

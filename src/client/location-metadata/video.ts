@@ -20,7 +20,10 @@ const MAX_MOOV_BYTES = 64 * 2 ** 20;
 
 const ZEROS = new Uint8Array(64 * 1_024);
 
-/** Returns the video without its location metadata. Returns the same Blob if there is none, or if the format is not recognized. */
+/**
+ * Returns the video without its location metadata. Returns the same Blob if there is none, or if the format
+ * is not recognized.
+ */
 export async function withoutVideoLocation(video: Blob): Promise<Blob> {
   const moovRange = await findMoov(video);
   if (moovRange === null) return video;
@@ -59,7 +62,8 @@ async function findMoov(video: Blob): Promise<Range | null> {
     const header = new DataView(await video.slice(start, start + HEADER_BYTES).arrayBuffer());
     const name = header.getUint32(4);
     const length32 = header.getUint32(0);
-    // A length of 1 means that a 64-bit length follows. A length of 0 means that the box extends to the end of the file.
+    // A length of 1 means that a 64-bit length follows. A length of 0 means that the box extends to the end
+    // of the file.
     const isLong = length32 === 1 && header.byteLength === HEADER_BYTES;
     const shortLength = length32 === 0 ? video.size - start : length32;
     const length = isLong ? Number(header.getBigUint64(8)) : shortLength;

@@ -1,6 +1,6 @@
 /**
- * Runs one job per key at a time, and merges all requests that arrive meanwhile into one more run. A burst of lines then causes two commands instead of one
- * per line, which would overflow the outbox.
+ * Runs one job per key at a time, and merges all requests that arrive meanwhile into one more run. A burst of
+ * lines then causes two commands instead of one per line, which would overflow the outbox.
  */
 export class Coalescer {
   /** The keys of running jobs, and whether each must run again. */

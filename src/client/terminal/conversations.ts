@@ -26,7 +26,9 @@ type ShownLine = Pick<ConversationLine, 'id' | 'conversation' | 'from' | 'time' 
 /** The kinds of lines that can be replied to. */
 const MESSAGE_KINDS: ReadonlySet<string> = new Set(['text', 'edited', 'notice']);
 
-/** The terminal's conversation state: the current conversation, unread messages, and the user's last message. */
+/**
+ * The terminal's conversation state: the current conversation, unread messages, and the user's last message.
+ */
 export class Conversations {
   /** The open conversation, a room or a user name, to which typed text is sent. */
   currentName: string | null = null;
@@ -40,7 +42,10 @@ export class Conversations {
   lastSent: { readonly id: number; readonly text: string } | null = null;
   /** The account's name in its original case. */
   accountName: string | null = null;
-  /** The displayed lines by ID, with their latest text. They are cached because an edit does not repeat the old text. */
+  /**
+   * The displayed lines by ID, with their latest text. They are cached because an edit does not repeat the
+   * old text.
+   */
   readonly #shown = new Map<number, ShownLine>();
   /** For each message, the reactions that were last shown, such as `ann 👍`. */
   readonly #shownReactions = new Map<number, ReadonlySet<string>>();
@@ -56,7 +61,9 @@ export class Conversations {
     );
   }
 
-  /** Returns whether an incoming line belongs to the current conversation. If not, a message counts as unread. */
+  /**
+   * Returns whether an incoming line belongs to the current conversation. If not, a message counts as unread.
+   */
   recordIncoming(
     { id, conversation, kind, from }: ConversationLine,
     me: string | null,
@@ -113,8 +120,9 @@ export class Conversations {
   }
 
   /**
-   * Finds the ID of a displayed message. `word` is a message ID, or a time or an author in the current conversation. If it is null, that
-   * conversation's last message is selected. With `others`, the last message by another user is preferred.
+   * Finds the ID of a displayed message. `word` is a message ID, or a time or an author in the current
+   * conversation. If it is null, that conversation's last message is selected. With `others`, the last
+   * message by another user is preferred.
    */
   find(verb: string | null, by: 'anybody' | 'others', me: string | null): number | undefined {
     if (verb !== null && this.#shown.has(Number(verb))) return Number(verb);
@@ -155,7 +163,10 @@ export class Conversations {
     return this.#muted.has(conversation.toLowerCase());
   }
 
-  /** Clears the unread count if the conversation was read up to its last unread line, here or on another device. */
+  /**
+   * Clears the unread count if the conversation was read up to its last unread line, here or on another
+   * device.
+   */
   clearUnread(conversation: string, upTo = Infinity): void {
     for (const [name, { lastSent }] of this.#unread)
       if (isSameName(name, conversation) && lastSent <= upTo) this.#unread.delete(name);
@@ -166,7 +177,10 @@ export class Conversations {
     this.#firstUnread.set(conversation.toLowerCase(), firstUnread);
   }
 
-  /** The line up to which a conversation may be marked as read; 0 while an unread line has not been on the screen. */
+  /**
+   * The line up to which a conversation may be marked as read; 0 while an unread line has not been on the
+   * screen.
+   */
   seenUpTo(conversation: string): number {
     const { oldest = 0, newest = 0 } = this.#shownRanges.get(conversation.toLowerCase()) ?? {};
     return oldest <= (this.#firstUnread.get(conversation.toLowerCase()) || Infinity) ? newest : 0;
@@ -218,7 +232,9 @@ function forgetOldest(map: Map<number, unknown>): void {
   for (const oldest of map.keys()) if (map.size > MAX_SHOWN) map.delete(oldest);
 }
 
-/** Formats the delivery status of a sent message. For a thread reply, quotes the message that it replies to. */
+/**
+ * Formats the delivery status of a sent message. For a thread reply, quotes the message that it replies to.
+ */
 export function formatDelivery(reply: ClientReply, conversations: Conversations): string {
   const [verb, to = ''] = reply.line.split('|');
   if (verb !== 'reply') return formatDeliveryStatus(reply, to);

@@ -16,9 +16,9 @@ const PHOTO = /\.(?:jpe?g|png|webp|avif|hei[cf]|tiff?|dng)$/i;
 const VIDEO = /\.(?:mp4|m4v|mov|3gp)$/i;
 
 /**
- * Resolves text that was typed, or dropped on the terminal, to file paths. Terminals insert a path verbatim, in single or double quotes, with
- * backslash escapes, or as a file URL. A file name can itself contain those characters, so each reading is checked on disk. If no file exists,
- * returns the likeliest path.
+ * Resolves text that was typed, or dropped on the terminal, to file paths. Terminals insert a path verbatim,
+ * in single or double quotes, with backslash escapes, or as a file URL. A file name can itself contain those
+ * characters, so each reading is checked on disk. If no file exists, returns the likeliest path.
  */
 export async function resolveTypedPaths(typed: string): Promise<readonly string[]> {
   const words = shellWords(typed);
@@ -74,7 +74,10 @@ function shellWords(typed: string): readonly string[] {
   return word === '' ? words : [...words, word];
 }
 
-/** Returns the path or content to upload. Location metadata is removed from photos and videos. Throws `ClientError` if that fails. */
+/**
+ * Returns the path or content to upload. Location metadata is removed from photos and videos. Throws
+ * `ClientError` if that fails.
+ */
 export async function fileToSend(path: string): Promise<string | FileContent> {
   try {
     if (VIDEO.test(path)) {

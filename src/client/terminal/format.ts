@@ -57,7 +57,10 @@ export function formatMessage({ from, text }: PushedMessage): string {
   return safeLine(`${from}: ${plainFileText(text)}`);
 }
 
-/** Formats a message's time in the local zone: `14:05` for today, otherwise `Sat 19 Dec 14:05`. Empty if the time is invalid. */
+/**
+ * Formats a message's time in the local zone: `14:05` for today, otherwise `Sat 19 Dec 14:05`. Empty if the
+ * time is invalid.
+ */
 export function formatMessageTime({ time }: PushedMessage, now = new Date()): string {
   return formatLocalTime(time, now);
 }
@@ -71,12 +74,18 @@ export function formatLocalTime(time: string, now = new Date()): string {
   return `${weekday} ${Number(day)} ${month}${at.getFullYear() === now.getFullYear() ? '' : ` ${year}`} ${clock}`;
 }
 
-/** Whether the cluster answered the command. False for the codes that the client sets itself when it is in doubt or gives up. */
+/**
+ * Whether the cluster answered the command. False for the codes that the client sets itself when it is in
+ * doubt or gives up.
+ */
 export function isAnswered({ code }: ClientReply): boolean {
   return !['unavailable', 'unknown', 'expired', 'kept'].includes(code);
 }
 
-/** Whether a reply line is the machine-readable delivery status. In a mailbox listing (command `4`), such a line is message text. */
+/**
+ * Whether a reply line is the machine-readable delivery status. In a mailbox listing (command `4`), such a
+ * line is message text.
+ */
 function isDeliveryStatus(reply: ClientReply, line: string): boolean {
   return reply.code === 'ok' && !reply.line.startsWith('4|') && DELIVERY_STATUS.test(line);
 }
@@ -107,7 +116,10 @@ export interface LineContext {
 
 const NO_CONTEXT: LineContext = { textOf: () => undefined, reactionsTo: () => '', numbers: 'hidden' };
 
-/** Formats the machine-readable lines of a reply for a person; null for a refusal, or a command without such lines. */
+/**
+ * Formats the machine-readable lines of a reply for a person; null for a refusal, or a command without such
+ * lines.
+ */
 export function formatReplyFields(reply: ClientReply, context: LineContext = NO_CONTEXT): string | null {
   const [command = ''] = reply.line.split('|');
   const format = FORMATTERS[command];
@@ -174,7 +186,9 @@ const FORMATTERS: Readonly<Record<string, (fields: string, context: LineContext)
   },
 };
 
-/** Formats `name (display name)`. The account name comes first, because anyone can choose any display name. */
+/**
+ * Formats `name (display name)`. The account name comes first, because anyone can choose any display name.
+ */
 export const withDisplayName = (name: string, displayName: string): string =>
   displayName === '' || displayName === name ? name : `${name} (${safeLine(displayName)})`;
 
@@ -216,8 +230,8 @@ function formatLine(
 }
 
 /**
- * Formats a conversation line, such as `14:05 ann: hello`. `anywhere` adds the conversation's name. `referencedText` is the text of the message that the line
- * refers to.
+ * Formats a conversation line, such as `14:05 ann: hello`. `anywhere` adds the conversation's name.
+ * `referencedText` is the text of the message that the line refers to.
  */
 export function formatConversationLine(
   line: ConversationLine,
@@ -238,11 +252,16 @@ export function formatConversationLine(
   return `${when} to ${conversation}, ${description}`;
 }
 
-/** Returns the part after the author that marks a reply, as in `ann on "lunch at 12?": yes`. Empty if the line is not a reply. */
+/**
+ * Returns the part after the author that marks a reply, as in `ann on "lunch at 12?": yes`. Empty if the line
+ * is not a reply.
+ */
 const replyMarker = ({ about: topicSuffix }: ConversationLine, referencedText: string | undefined): string =>
   topicSuffix === 0 ? '' : referencedText === undefined ? ' in reply' : ` on ${quoted(referencedText)}`;
 
-/** Formats a message's text. Continuation lines are indented, so that none can pass for a separate message. */
+/**
+ * Formats a message's text. Continuation lines are indented, so that none can pass for a separate message.
+ */
 const shownText = (text: string, { paint }: LineStyle): string =>
   (paint === undefined ? safeLines(plainFileText(text)) : styledText(text, paint)).replaceAll('\n', '\n  ');
 

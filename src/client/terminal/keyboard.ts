@@ -12,9 +12,9 @@ import { lastWord } from './slash-commands.ts';
 const CLEAR_BELOW = '\u001b[J';
 
 /**
- * Returns the terminal output that prints a text above the line being typed. `rowsAbove` is the number of prompt and input rows above the cursor. The
- * output erases the line and leaves the cursor that many rows below the text. Readline expects it there, because `prompt(true)` moves up and clears
- * before it redraws.
+ * Returns the terminal output that prints a text above the line being typed. `rowsAbove` is the number of
+ * prompt and input rows above the cursor. The output erases the line and leaves the cursor that many rows
+ * below the text. Readline expects it there, because `prompt(true)` moves up and clears before it redraws.
  */
 export function insertAbove(text: string, rowsAbove: number): string {
   const up = rowsAbove > 0 ? `\u001b[${rowsAbove}A` : '';
@@ -29,7 +29,10 @@ type HiddenInput =
 
 export const emptyHiddenInput: HiddenInput = { kind: 'typing', typed: '' };
 
-/** Applies one chunk of keyboard input. Handles characters, Enter, Backspace and Ctrl-U. Ctrl-C, Ctrl-D and Escape cancel. Other keys are ignored. */
+/**
+ * Applies one chunk of keyboard input. Handles characters, Enter, Backspace and Ctrl-U. Ctrl-C, Ctrl-D and
+ * Escape cancel. Other keys are ignored.
+ */
 export function typeHidden(input: HiddenInput, keys: string): HiddenInput {
   if (input.kind !== 'typing') return input;
   if (keys === '\u001b') return { kind: 'cancelled' };

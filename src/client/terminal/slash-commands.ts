@@ -69,7 +69,10 @@ const verbOf = ({ usage }: Pick<SlashCommand, 'usage'>): string => usage.split('
 /** The words of all slash commands, in alphabetical order. */
 export const SLASH_WORDS: readonly string[] = [...new Set(FORMS.map(verbOf))].toSorted();
 
-/** Looks up a command such as `/create`; undefined if it is unknown. `rest` distinguishes `/create ann` from `/create #den`. */
+/**
+ * Looks up a command such as `/create`; undefined if it is unknown. `rest` distinguishes `/create ann` from
+ * `/create #den`.
+ */
 export function findForm(verb: string, rest: string): KnownForm | undefined {
   const forms = FORMS.filter((it) => verbOf(it) === (ALIASES[verb] ?? verb));
   return forms.find(({ usage }) => usage.includes(' #') === rest.startsWith('#')) ?? forms[0];
@@ -142,7 +145,10 @@ const MAX_NAMES = 50;
 /** Returns the word being typed; empty after a space. */
 export const lastWord = (line: string): string => line.split(/\s/).at(-1) ?? '';
 
-/** Completes the last word of a line as a command, a room or a user name, with or without `@`. Queries the cluster for names. */
+/**
+ * Completes the last word of a line as a command, a room or a user name, with or without `@`. Queries the
+ * cluster for names.
+ */
 export async function completions(
   line: string,
   partner: string | null,

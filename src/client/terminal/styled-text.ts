@@ -8,12 +8,17 @@ export type TextStyle = 'bold' | 'dim' | 'italic' | 'strikethrough' | 'underline
 /** Wraps a text in the escape sequences of a style. */
 export type Paint = (style: TextStyle, text: string) => string;
 
-/** The maximum width of a table column. Longer cells are not aligned, so that one of them cannot multiply the size of the output. */
+/**
+ * The maximum width of a table column. Longer cells are not aligned, so that one of them cannot multiply the
+ * size of the output.
+ */
 const MAX_COLUMN = 30;
 
 const STYLES = { bold: 'bold', italic: 'italic', struck: 'strikethrough' } as const;
 
-/** A message with its markup rendered for a terminal. The only escape sequences in it are those of `paint`. */
+/**
+ * A message with its markup rendered for a terminal. The only escape sequences in it are those of `paint`.
+ */
 export function styledText(text: string, paint: Paint): string {
   // The name and address of a file are not markup.
   const { caption = text } = parseFileText(text) ?? {};

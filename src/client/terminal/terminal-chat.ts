@@ -49,7 +49,10 @@ export async function interactiveChat(
 ): Promise<boolean> {
   const quit = new AbortController();
   const conversations = new Conversations();
-  /** The account's own lines that arrive while a command is pending. They are held until the reply shows whether they were typed here. */
+  /**
+   * The account's own lines that arrive while a command is pending. They are held until the reply shows
+   * whether they were typed here.
+   */
   const heldOwnLines: (() => void)[] = [];
   let pendingTypedLines = 0;
   let queueTail: Promise<unknown> = Promise.resolve();
@@ -121,7 +124,10 @@ export async function interactiveChat(
 
   showPrompt();
 
-  /** Runs an action after all earlier ones, because the meaning of a line depends on the outcome of earlier lines. */
+  /**
+   * Runs an action after all earlier ones, because the meaning of a line depends on the outcome of earlier
+   * lines.
+   */
   function enqueue(action: () => Promise<LineOutcome>): Promise<LineOutcome> {
     pendingTypedLines += 1;
     const outcome = queueTail.then(action).finally(() => (pendingTypedLines -= 1));
@@ -156,7 +162,8 @@ export async function interactiveChat(
       );
       return 'not-sent';
     }
-    // Resolves with null if there is no such account, and with undefined if the lookup fails. An ID is the name followed by `123`.
+    // Resolves with null if there is no such account, and with undefined if the lookup fails. An ID is the
+    // name followed by `123`.
     const idLookup = chat.accountId(name);
     const answer = await keyboard.askHidden(
       idLookup.then((id) =>
@@ -205,7 +212,8 @@ export async function interactiveChat(
 
   /** Prints a line, unless it was typed here and so is on the screen already. */
   function showLine(line: ConversationLine, where: 'here' | 'elsewhere'): void {
-    // Skip the user's own removals and joins. A removal also appears in the room, and the reply to a join has confirmed it.
+    // Skip the user's own removals and joins. A removal also appears in the room, and the reply to a join has
+    // confirmed it.
     const isAlreadyReported = ['removal', 'joined'].includes(line.kind) && isSameName(line.from, me());
     const isKnown = conversations.wasSentHere(line.id) || isAlreadyReported;
     const isUnwanted = where === 'elsewhere' && conversations.isMuted(line.conversation);
@@ -263,8 +271,8 @@ export interface Streams {
 }
 
 /**
- * Runs the chat for a script. Each input line is a command, and is sent after the previous reply. At the first command without a reply, it stops and
- * reports that the remaining lines were not sent.
+ * Runs the chat for a script. Each input line is a command, and is sent after the previous reply. At the
+ * first command without a reply, it stops and reports that the remaining lines were not sent.
  * @returns true if all lines were sent and succeeded.
  */
 export async function pipedChat(

@@ -215,7 +215,9 @@ export class TypedChat {
     return (await this.#lookUpName(name))?.code !== 'not-found';
   }
 
-  /** Returns the ID of the account with this name or ID; null if there is none, undefined if the lookup fails. */
+  /**
+   * Returns the ID of the account with this name or ID; null if there is none, undefined if the lookup fails.
+   */
   async accountId(name: string): Promise<string | null | undefined> {
     const reply = await this.#lookUpName(name);
     if (reply?.code !== 'ok') return reply?.code === 'not-found' ? null : undefined;
@@ -227,7 +229,10 @@ export class TypedChat {
     return this.#request(`2|(?i)${name.replace(/123$/, '').replaceAll('.', '\\.')}(123)?`);
   }
 
-  /** Shows the latest lines and the unread ones, unless they are on the screen. Returns the refusal if the user is not in the room. */
+  /**
+   * Shows the latest lines and the unread ones, unless they are on the screen. Returns the refusal if the
+   * user is not in the room.
+   */
   async #showContext(name: string): Promise<ClientReply | null> {
     const firstUnread = await this.#firstUnread(name);
     const reply = await this.#request(`history|${name}|${firstUnread === 0 ? CONTEXT_LINES : UNREAD_LINES}`);
@@ -298,7 +303,10 @@ export class TypedChat {
     );
   }
 
-  /** Fetches the context for showing lines to a person, who may need their IDs to reply. Scripts get the lines without it. */
+  /**
+   * Fetches the context for showing lines to a person, who may need their IDs to reply. Scripts get the lines
+   * without it.
+   */
   async #loadContext(
     reply: ClientReply | null,
     numbers: LineContext['numbers'],
@@ -401,7 +409,10 @@ export class TypedChat {
     return outcome;
   }
 
-  /** Prints the unread counts. They include messages that another device has received but the account has not read. */
+  /**
+   * Prints the unread counts. They include messages that another device has received but the account has not
+   * read.
+   */
   async #printUnread(): Promise<void> {
     const unread = (await this.#chats())
       .filter((it) => it.unread > 0 && it.notify !== 'none')
@@ -487,7 +498,10 @@ export class TypedChat {
     return reply.code === 'ok' ? 'answered' : 'refused';
   }
 
-  /** Whether to print a delivery status. A person sees it only for thread replies, and once when the recipient is offline. */
+  /**
+   * Whether to print a delivery status. A person sees it only for thread replies, and once when the recipient
+   * is offline.
+   */
   #shouldShowDelivery(delivery: ClientReply): boolean {
     const [word, to = ''] = delivery.line.split('|', 2);
     if (this.#output.mode === 'script' || word === 'reply') return true;

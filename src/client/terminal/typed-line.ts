@@ -19,7 +19,10 @@ export type TypedLine =
   | { readonly kind: 'login'; readonly id: string; readonly password: string }
   /** Permanently delete the account with this ID. */
   | { readonly kind: 'delete'; readonly id: string }
-  /** Open this conversation, and send `text` unless it is empty. `first` is a command to run beforehand, such as joining the room. */
+  /**
+   * Open this conversation, and send `text` unless it is empty. `first` is a command to run beforehand, such
+   * as joining the room.
+   */
   | {
       readonly kind: 'partner';
       readonly name: string;
@@ -28,7 +31,10 @@ export type TypedLine =
     }
   /** Show older lines of the conversation. */
   | { readonly kind: 'history'; readonly conversation: string; readonly count: number }
-  /** Edit or delete the last message sent from here, using the command in `line`. `text` is the new text, or null for a deletion. */
+  /**
+   * Edit or delete the last message sent from here, using the command in `line`. `text` is the new text, or
+   * null for a deletion.
+   */
   | { readonly kind: 'rewrite'; readonly line: string; readonly text: string | null }
   /** Send a file to the current conversation. `typed` is its path, possibly quoted or escaped. */
   | { readonly kind: 'file'; readonly typed: string }
@@ -43,7 +49,9 @@ export interface ParseContext extends Omit<ArgumentContext, 'find'>, Partial<Pic
   readonly isRepeated?: boolean;
 }
 
-/** Returns the password prompt that must immediately follow this line, or null if the line needs no password. */
+/**
+ * Returns the password prompt that must immediately follow this line, or null if the line needs no password.
+ */
 export function passwordPromptFor(
   typed: string,
   context: Pick<ParseContext, 'login' | 'isRepeated'>,
@@ -53,7 +61,10 @@ export function passwordPromptFor(
   return parsed.kind === 'login' ? `Password for ${parsed.id.replace(/123$/, '')} (Enter: none): ` : null;
 }
 
-/** Whether `/create NAME` is probably a mistake. A person who is logged in more likely wants a room, and has left out the `#`. */
+/**
+ * Whether `/create NAME` is probably a mistake. A person who is logged in more likely wants a room, and has
+ * left out the `#`.
+ */
 const mayMeanRoom = ({ login, isRepeated = false }: Pick<ParseContext, 'login' | 'isRepeated'>): boolean =>
   login !== null && !isRepeated;
 
@@ -61,8 +72,8 @@ const mayMeanRoom = ({ login, isRepeated = false }: Pick<ParseContext, 'login' |
 const PROTOCOL_LINE = /^[0-5]\|/;
 
 /**
- * Parses a typed line as a slash command or a message. In an open conversation, any other line from a person is a message, even if it looks like a
- * protocol line. A script may also send protocol lines.
+ * Parses a typed line as a slash command or a message. In an open conversation, any other line from a person
+ * is a message, even if it looks like a protocol line. A script may also send protocol lines.
  */
 export function readTypedLine(typed: string, context: ParseContext): TypedLine {
   const { mode, currentConversation } = context;
@@ -172,7 +183,9 @@ export type FindMessage = (word: string | null, by: 'anybody' | 'others') => num
 /** Either the fields of the protocol line, to be joined by `|`, or an error message for the user. */
 export type FormResult = { readonly parts: readonly string[] } | { readonly explain: string };
 
-/** An error for a missing argument. The command's usage is appended to `missing`, while `explain` is complete. */
+/**
+ * An error for a missing argument. The command's usage is appended to `missing`, while `explain` is complete.
+ */
 type MissingArgument = { readonly missing: string } | { readonly explain: string };
 
 /** Reads the value for one placeholder of a command's template; undefined if nothing was typed for it. */
@@ -200,14 +213,20 @@ const ONE_WORD_PROMPTS: Readonly<Record<string, string>> = {
   PAGE: 'Which page',
 };
 
-/** The placeholders that take the rest of the line. For the WORDS placeholder, a typed `-` means an empty text. */
+/**
+ * The placeholders that take the rest of the line. For the WORDS placeholder, a typed `-` means an empty
+ * text.
+ */
 const TEXT_PLACEHOLDERS = new Set(['TEXT', 'WORDS']);
 
 /** The placeholders that need no typed argument. */
 const IMPLICIT_PLACEHOLDERS: Readonly<Record<string, ReadPlaceholder>> = {
   WITH: (_, { currentConversation }) =>
     currentConversation ?? { missing: 'No conversation is open. Type /to NAME first, then' },
-  /** The default notification level is `mentions` in rooms, and otherwise `all`. Only group conversations have a `~` in their names. */
+  /**
+   * The default notification level is `mentions` in rooms, and otherwise `all`. Only group conversations have
+   * a `~` in their names.
+   */
   USUAL: (_, { currentConversation }) => (/^#[^~]*$/.test(currentConversation ?? '') ? 'mentions' : 'all'),
   ID: (args, { login }) =>
     args.take() ?? login ?? { missing: 'You are not logged in. Type /login NAME, or name the account:' },
@@ -262,7 +281,10 @@ const PLACEHOLDERS: Readonly<Record<string, ReadPlaceholder>> = {
 const DEFAULT_COUNT = 20;
 const isCount = (word: string): boolean => /^[1-9][0-9]{0,2}$/.test(word);
 
-/** Builds a protocol line from a command's template and arguments. For example, `/invite ann` in #den becomes `invite|#den|ann`. */
+/**
+ * Builds a protocol line from a command's template and arguments. For example, `/invite ann` in #den becomes
+ * `invite|#den|ann`.
+ */
 function readForm(
   { usage, line }: Pick<SlashCommand, 'usage' | 'line'>,
   rest: string,
@@ -338,7 +360,8 @@ function readMessage(
   nextPlaceholders: readonly string[],
   by: 'anybody' | 'others',
 ): string | MissingArgument {
-  // The first word names a message only if enough words remain for the later arguments. `/reply ann` replies with the text "ann".
+  // The first word names a message only if enough words remain for the later arguments. `/reply ann` replies
+  // with the text "ann".
   const referencedId = args.count > nextPlaceholders.length ? find(args.first, by) : undefined;
   if (referencedId !== undefined) args.take();
   else if (args.count > 0 && nextPlaceholders.length === 0)
@@ -432,6 +455,9 @@ const EMOJI_BY_NAME: Readonly<Record<string, string>> = {
   no: '❌',
 };
 
-/** Resolves an emoji name such as `+1` or `:tada:`. Other input is passed on unchanged, for the cluster to validate. */
+/**
+ * Resolves an emoji name such as `+1` or `:tada:`. Other input is passed on unchanged, for the cluster to
+ * validate.
+ */
 const typedEmoji = (typed: string | undefined): string | undefined =>
   typed === undefined ? undefined : (EMOJI_BY_NAME[typed.toLowerCase().replaceAll(':', '')] ?? typed);

@@ -9,7 +9,10 @@ export type OpenedBackup =
   | { readonly kind: 'opened'; readonly file: SnapshotFile }
   | { readonly kind: 'refused'; readonly why: string };
 
-/** How long a backup waits for this node to catch up with the leader. It is shorter than the client's timeout for the first byte. */
+/**
+ * How long a backup waits for this node to catch up with the leader. It is shorter than the client's timeout
+ * for the first byte.
+ */
 const CATCH_UP_TIMEOUT_MS = 5_000;
 
 /**

@@ -57,7 +57,10 @@ export async function sizeOf(file: string): Promise<number | null> {
   }
 }
 
-/** Creates a hard link, which takes no space, and falls back to a copy. Links are safe because files are never modified. */
+/**
+ * Creates a hard link, which takes no space, and falls back to a copy. Links are safe because files are never
+ * modified.
+ */
 export async function linkOrCopy(source: string, target: string): Promise<void> {
   try {
     await link(source, target);

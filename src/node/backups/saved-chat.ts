@@ -1,4 +1,6 @@
-/* Loads a chat from a backup or a data folder without running a node, and bootstraps a new cluster from it. */
+/*
+ * Loads a chat from a backup or a data folder without running a node, and bootstraps a new cluster from it.
+ */
 
 import { basename, dirname, resolve } from 'node:path';
 import type { NodeId } from '../../base/ordered-log.ts';
@@ -46,7 +48,10 @@ export interface FolderEnd {
   readonly index: number;
 }
 
-/** Returns the last entry of a data folder, or null if it is empty. Read-only. Throws the errors of `readFolder`. */
+/**
+ * Returns the last entry of a data folder, or null if it is empty. Read-only. Throws the errors of
+ * `readFolder`.
+ */
 export async function endOfFolder(path: string): Promise<FolderEnd | null> {
   return withDisk(path, (disk) => {
     const contents = readFolder(disk);
@@ -55,7 +60,10 @@ export async function endOfFolder(path: string): Promise<FolderEnd | null> {
   });
 }
 
-/** Loads the chat from a data folder, or returns null if it is empty. Read-only. Throws the errors of `readFolder` and `replay`. */
+/**
+ * Loads the chat from a data folder, or returns null if it is empty. Read-only. Throws the errors of
+ * `readFolder` and `replay`.
+ */
 export async function readNodeFolder(path: string): Promise<FolderChat | null> {
   return withDisk(path, async (disk) => {
     const contents = readFolder(disk);
@@ -81,7 +89,10 @@ export async function verifyBackup(file: string): Promise<Verification> {
     : { kind: 'intact', bytes: stored.bytes };
 }
 
-/** Verifies and loads a backup as a node would. Throws `BackupError`, `DiskError` if it is unreadable, or `VersionError` if a later release wrote it. */
+/**
+ * Verifies and loads a backup as a node would. Throws `BackupError`, `DiskError` if it is unreadable, or
+ * `VersionError` if a later release wrote it.
+ */
 export async function readBackup(file: string): Promise<SavedChat> {
   const path = resolve(file);
   return withDisk(dirname(path), async (disk) => {

@@ -10,7 +10,10 @@ const MAX_UNWRITTEN_BYTES = 2 * 2 ** 20;
 
 export interface HistoryKeeperParts {
   readonly file: Pick<HistoryFile, 'retry' | 'sweep' | 'status'>;
-  /** Returns the cold messages, which are those stored in the history file. It is a function because a snapshot can replace the state. */
+  /**
+   * Returns the cold messages, which are those stored in the history file. It is a function because a
+   * snapshot can replace the state.
+   */
   readonly messages: () => ColdMessages;
   readonly prepare: PrepareSearch;
   readonly sweepEveryMs: number;
@@ -19,8 +22,9 @@ export interface HistoryKeeperParts {
 }
 
 /**
- * Runs the background work on the history file. It retries writes, erases deleted text, and prepares searches. It works on one slab (a block of
- * messages) at a time. A periodic *sweep* frees the file's space that the state no longer uses.
+ * Runs the background work on the history file. It retries writes, erases deleted text, and prepares
+ * searches. It works on one slab (a block of messages) at a time. A periodic *sweep* frees the file's space
+ * that the state no longer uses.
  */
 export class HistoryKeeper {
   readonly #parts: HistoryKeeperParts;
@@ -35,7 +39,10 @@ export class HistoryKeeper {
     this.#parts = parts;
   }
 
-  /** Call this about once a second. A busy node prepares no searches, because that would take CPU time from messages. */
+  /**
+   * Call this about once a second. A busy node prepares no searches, because that would take CPU time from
+   * messages.
+   */
   poll(nowMs: number, load: 'idle' | 'busy'): void {
     const { file, messages, sweepEveryMs, isSnapshotOpen } = this.#parts;
     this.#load = load;

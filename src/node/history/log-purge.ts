@@ -3,7 +3,9 @@ import type { DiskLogStore } from '../../raft/storage/stores.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-/** The time between purges. Deleted text must be gone within a week, and this allows two purges in that time. */
+/**
+ * The time between purges. Deleted text must be gone within a week, and this allows two purges in that time.
+ */
 const PURGE_INTERVAL_MS = 72 * HOUR_MS;
 /** The time for followers to get the last entries of the ended segment, so that they need no snapshot. */
 const FOLLOWER_CATCH_UP_MS = 10 * MINUTE_MS;
@@ -11,13 +13,17 @@ const FOLLOWER_CATCH_UP_MS = 10 * MINUTE_MS;
 interface LogPurgeParts {
   readonly store: Pick<DiskLogStore, 'endSegment'>;
   readonly node: Pick<ClusterNode<unknown>, 'administer'>;
-  /** A random number in [0, 1), so that nodes that start together don't write their snapshots at the same time. */
+  /**
+   * A random number in [0, 1), so that nodes that start together don't write their snapshots at the same
+   * time.
+   */
   readonly jitter: number;
 }
 
 /**
- * Removes deleted text from the log and the snapshot of a quiet chat, which would otherwise keep it for months. A purge ends the current log segment, takes a
- * snapshot, and removes all ended segments. A node does not remember its last purge, so it purges one to two hours after each start.
+ * Removes deleted text from the log and the snapshot of a quiet chat, which would otherwise keep it for
+ * months. A purge ends the current log segment, takes a snapshot, and removes all ended segments. A node does
+ * not remember its last purge, so it purges one to two hours after each start.
  */
 export class LogPurge {
   readonly #parts: LogPurgeParts;

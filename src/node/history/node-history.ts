@@ -15,7 +15,10 @@ import type { Alarms } from '../monitoring/operator-log.ts';
 const SECOND_MS = 1_000;
 const HOUR_MS = 3_600_000;
 const LARGE_CHAT_MESSAGES = 100_000;
-/** A node that stores more messages than this between two polls is busy. Preparing searches takes a whole core, which slows even a single sender. */
+/**
+ * A node that stores more messages than this between two polls is busy. Preparing searches takes a whole
+ * core, which slows even a single sender.
+ */
 const BUSY_MESSAGES = 50;
 const THREAD_IDLE_MS = 10_000;
 const LOG_RESERVE_BYTES = 128 * 2 ** 20;
@@ -30,8 +33,9 @@ export const openHistoryFile = (folder: string, onFailure: (error: HistoryReadEr
   );
 
 /**
- * Throws unless the disk keeps space for the log, and for a snapshot as large as the history file. A node works without the history file, but stores nothing
- * without its log, and the disks of all nodes fill at the same pace.
+ * Throws unless the disk keeps space for the log, and for a snapshot as large as the history file. A node
+ * works without the history file, but stores nothing without its log, and the disks of all nodes fill at the
+ * same pace.
  */
 export function checkReserve(fileBytes: number, freeBytes: number): void {
   if (freeBytes < fileBytes + LOG_RESERVE_BYTES)
@@ -46,7 +50,10 @@ interface NodeHistoryParts {
   readonly halt: (error: Error) => void;
 }
 
-/** The history file of a running node, which stores old messages, with its background work and the thread that prepares searches. */
+/**
+ * The history file of a running node, which stores old messages, with its background work and the thread that
+ * prepares searches.
+ */
 export class NodeHistory {
   readonly file: HistoryFile;
   readonly failures: HistoryFailures;
@@ -110,13 +117,16 @@ export class NodeHistory {
     this.#hasFailed = true;
     this.#parts.machine().poison(error);
     this.#parts.halt(error);
-    // Until the process has reported the error and exited, every timer and socket that uses the state throws it.
+    // Until the process has reported the error and exited, every timer and socket that uses the state throws
+    // it.
     process.on('uncaughtException', () => undefined);
     this.failures.record(Date.now());
   }
 }
 
-/** Runs `search-thread.ts` while there is work for it. It processes one slab (a block of messages) at a time. */
+/**
+ * Runs `search-thread.ts` while there is work for it. It processes one slab (a block of messages) at a time.
+ */
 class SearchThread {
   #worker: Worker | null = null;
   #idleTimer: NodeJS.Timeout | undefined;

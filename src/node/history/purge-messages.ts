@@ -68,7 +68,10 @@ export async function purgeMessages(
   return ['done', { ...purgeResult, count }];
 }
 
-/** Returns the number of removed texts, or null if the cluster does not respond. The command is idempotent, so it is retried across leader changes. */
+/**
+ * Returns the number of removed texts, or null if the cluster does not respond. The command is idempotent, so
+ * it is retried across leader changes.
+ */
 async function remove(parts: Parts, command: RemovalCommand): Promise<number | null> {
   for (let tries = 0; tries < MAX_TRIES; tries += 1) {
     if (tries > 0) await sleep(parts.pauseMs ?? PAUSE_MS);
@@ -108,7 +111,8 @@ export function* removalCommands(
   const kind = 'unsay';
   let messages: MessageId[] = [];
   let ended: PurgeNotice[] = [];
-  // `waiting` lists the undelivered messages, and `received` the others. `texts` counts those that are neither events nor deleted.
+  // `waiting` lists the undelivered messages, and `received` the others. `texts` counts those that are
+  // neither events nor deleted.
   for (const group of ['waiting', 'received'] as const) {
     for (const lines of authored) {
       const { conversation, texts, received } = lines;
@@ -116,7 +120,8 @@ export function* removalCommands(
       const isLast = group === 'received' || received.length === 0;
       for (const [index, id] of ids.entries()) {
         messages.push(id);
-        // Add the history line with the conversation's final ID. A later round that only finds leftovers of in-flight messages adds no second line.
+        // Add the history line with the conversation's final ID. A later round that only finds leftovers of
+        // in-flight messages adds no second line.
         if (isLast && (texts > 0 || round === 1) && index === ids.length - 1) {
           const first = messageId(Math.min(id, lines.waiting[0] ?? id));
           ended.push({ conversation, first, last, isSeen: received.length > 0 });

@@ -1,4 +1,7 @@
-/* The worker thread that prepares messages for searching. It receives a slab (a block of messages), and posts back its search texts. */
+/*
+ * The worker thread that prepares messages for searching. It receives a slab (a block of messages), and posts
+ * back its search texts.
+ */
 
 import { parentPort } from 'node:worker_threads';
 import { searchTextsOf } from '../../chat/state/messages/search-texts.ts';

@@ -11,7 +11,10 @@ interface AggregatorParts {
   readonly countCommands: (payload: Uint8Array) => number;
 }
 
-/** Aggregates the Raft events that are too frequent to send individually on `/events`. It exists only while that stream has subscribers. */
+/**
+ * Aggregates the Raft events that are too frequent to send individually on `/events`. It exists only while
+ * that stream has subscribers.
+ */
 export class EventAggregator {
   readonly meters: Meters;
   readonly traffic = new Traffic();
@@ -149,7 +152,10 @@ function spreadOf(values: readonly number[]): Spread | null {
 
 const roundToTenths = (ms: number): number => Math.round(ms * 10) / 10;
 
-/** Counts the messages sent to each node between two samples. There may be thousands per second, and the page draws only a few. */
+/**
+ * Counts the messages sent to each node between two samples. There may be thousands per second, and the page
+ * draws only a few.
+ */
 class Traffic {
   #counts = new Map<string, { readonly line: StreamTraffic; messages: number; entries: number }>();
 

@@ -171,7 +171,10 @@ export class ClusterEvents implements EventStream {
   }
 }
 
-/** Votes have their own limit, because a node without a majority requests them endlessly, which would evict all other events. */
+/**
+ * Votes have their own limit, because a node without a majority requests them endlessly, which would evict
+ * all other events.
+ */
 const MAX_VOTES = 200;
 const MAX_OTHERS = 300;
 
@@ -192,7 +195,10 @@ export class RecentEvents {
   }
 }
 
-/** The times of the last leader message and the last commit, which are tracked only while there are subscribers. */
+/**
+ * The times of the last leader message and the last commit, which are tracked only while there are
+ * subscribers.
+ */
 interface LastActivity {
   readonly leaderHeardAtMs: number | null;
   readonly committedAtMs: number | null;

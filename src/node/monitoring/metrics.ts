@@ -61,7 +61,10 @@ function setLabelled(
   for (const [value, count] of read(inputs)) metric.inc({ [label]: value }, count);
 }
 
-/** Wraps existing bucket counts as a histogram, because the library's histogram only accepts single observations. */
+/**
+ * Wraps existing bucket counts as a histogram, because the library's histogram only accepts single
+ * observations.
+ */
 function histogramFromCounts(name: string, help: string, { bounds, counts, sum }: BucketCounts): Metric {
   let cumulative = 0;
   const buckets = [...bounds, '+Inf'].map((le, bucket) => {

@@ -197,7 +197,9 @@ function memoryWarning(views: ChatViews, { versions }: NodeSnapshot): readonly s
 
 const wholeMB = (bytes: number): number => Math.floor(bytes / 2 ** 20);
 
-/** Warns while push notifications, webhooks, single sign-on or email are off and await an operator's decision. */
+/**
+ * Warns while push notifications, webhooks, single sign-on or email are off and await an operator's decision.
+ */
 function suspensionWarning(views: ChatViews): readonly string[] {
   const outside = views.integrations();
   const text = outside === null ? null : suspendedWarning(outside.undecided);
@@ -205,8 +207,8 @@ function suspensionWarning(views: ChatViews): readonly string[] {
 }
 
 /**
- * Warns about long event loop pauses. A blocked process neither sends nor receives heartbeats, and after two election timeouts all peers have timed
- * out (§5.2).
+ * Warns about long event loop pauses. A blocked process neither sends nor receives heartbeats, and after two
+ * election timeouts all peers have timed out (§5.2).
  */
 function pauseWarning({ watch, electionTimeoutMs }: StatusParts): readonly string[] {
   const pauseMs = watch.longestPauseMs;

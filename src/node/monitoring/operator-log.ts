@@ -35,7 +35,10 @@ const NO_SECRET =
 
 const MAX_PROXIES = 4;
 
-/** The active warnings for the operator. Each is logged when it begins and ends, and listed in the status in between. */
+/**
+ * The active warnings for the operator. Each is logged when it begins and ends, and listed in the status in
+ * between.
+ */
 export class Alarms {
   readonly #logger: Logger;
   readonly #active = new Map<string, string>();
@@ -101,27 +104,38 @@ export class Alarms {
     this.#ignored = [...warnings.keys()];
   }
 
-  /** Clears the proxy warnings after the trusted proxies changed. Those that still apply will be raised again. */
+  /**
+   * Clears the proxy warnings after the trusted proxies changed. Those that still apply will be raised again.
+   */
   proxiesChanged(): void {
     for (const proxy of this.#proxies)
       this.#clear(`http-proxy ${proxy}`, `the proxy settings changed; checking ${proxy} again`);
     this.#proxies.clear();
   }
 
-  /** Updates the warning for a cluster without a secret. `isOpen` means that its configured addresses are reachable from other machines. */
+  /**
+   * Updates the warning for a cluster without a secret. `isOpen` means that its configured addresses are
+   * reachable from other machines.
+   */
   withoutSecret(isOpen: boolean): void {
     if (isOpen) this.#raise('no-secret', NO_SECRET);
     else if (!this.#isProxied)
       this.#clear('no-secret', 'the cluster is no longer reachable from other machines');
   }
 
-  /** Warns that requests come through a proxy although the cluster has no secret. The warning lasts until the node restarts. */
+  /**
+   * Warns that requests come through a proxy although the cluster has no secret. The warning lasts until the
+   * node restarts.
+   */
   proxiedWithoutSecret(): void {
     this.#isProxied = true;
     this.#raise('no-secret', NO_SECRET);
   }
 
-  /** Warns that all clients of an HTTP proxy count as one address. `why` completes a sentence whose subject is the proxy. */
+  /**
+   * Warns that all clients of an HTTP proxy count as one address. `why` completes a sentence whose subject is
+   * the proxy.
+   */
   httpProxy(proxy: string, why: string): void {
     // Any client can pretend to be a proxy.
     if (this.#proxies.size >= MAX_PROXIES) return;
@@ -143,7 +157,10 @@ export class Alarms {
   }
 }
 
-/** How many refused peers are tracked. No cluster is this large, so further names are not real peers, and warnings about them could fill the disk. */
+/**
+ * How many refused peers are tracked. No cluster is this large, so further names are not real peers, and
+ * warnings about them could fill the disk.
+ */
 const MAX_REFUSED = 16;
 
 /** Logs the events of peer connections, and raises a warning while a peer refuses this node. */
@@ -257,7 +274,10 @@ export class UnreachedPeers {
     this.#connectedInbound.add(peer);
   }
 
-  /** Records that a peer's process has ended, so its earlier incoming connection no longer suggests a wrong address. */
+  /**
+   * Records that a peer's process has ended, so its earlier incoming connection no longer suggests a wrong
+   * address.
+   */
   gone(peer: NodeId): void {
     this.#connectedInbound.delete(peer);
   }
@@ -435,7 +455,8 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
       logger.debug({ incarnation: event.incarnation }, 'this process is registered in the log');
       return;
     case 'incarnation-ended':
-      // Only `debug`, because every start replays this for each past incarnation. The leader's `node-silent` warning reports new ones.
+      // Only `debug`, because every start replays this for each past incarnation. The leader's `node-silent`
+      // warning reports new ones.
       logger.debug(
         { of: event.node, incarnation: event.incarnation },
         `the client sessions on ${event.node} have ended`,

@@ -16,15 +16,19 @@ const MIN_MEASURE_INTERVAL_MS = 5;
 const WINDOW_MS = 60_000;
 
 /**
- * Measures how long the event loop is blocked, which delays heartbeats. It has no timer, so it never wakes an idle process.
- * Instead, active code calls `measure`. The loop's active time since the previous call is an upper bound for the longest pause.
+ * Measures how long the event loop is blocked, which delays heartbeats. It has no timer, so it never wakes an
+ * idle process. Instead, active code calls `measure`. The loop's active time since the previous call is an
+ * upper bound for the longest pause.
  */
 export class EventLoopWatch {
   #measuredAtMs = performance.now();
   #activeMs = activeMs();
   #window = { sinceMs: this.#measuredAtMs, longestMs: 0, beforeMs: 0 };
 
-  /** Call this whenever the node has done work. `lateMs` is how late its timer fired because the process was stalled. */
+  /**
+   * Call this whenever the node has done work. `lateMs` is how late its timer fired because the process was
+   * stalled.
+   */
   measure(lateMs = 0): void {
     const nowMs = performance.now();
     if (nowMs - this.#measuredAtMs < MIN_MEASURE_INTERVAL_MS && lateMs === 0) return;
@@ -54,9 +58,15 @@ export class EventLoopWatch {
 /** The event loop's total active time. */
 const activeMs = (): number => performance.eventLoopUtilization().active;
 
-/** File descriptors reserved for the log, snapshots, peers and the process itself. With a low limit, a quarter is reserved. */
+/**
+ * File descriptors reserved for the log, snapshots, peers and the process itself. With a low limit, a quarter
+ * is reserved.
+ */
 const RESERVED_FILES = 512;
-/** The limit for HTTP connections, which serve monitors and operators. With a low file limit, they get an eighth of it. */
+/**
+ * The limit for HTTP connections, which serve monitors and operators. With a low file limit, they get an
+ * eighth of it.
+ */
 const HTTP_CONNECTIONS = 512;
 
 /** Connection limits that leave enough file descriptors for the log. */
@@ -113,8 +123,8 @@ export function ownUnit(): string | null {
 }
 
 /**
- * Extracts the systemd unit from a control group. Only template instances match, because only they imply the unit names of other nodes. A process
- * started from a terminal is in a scope, and does not match. Pure.
+ * Extracts the systemd unit from a control group. Only template instances match, because only they imply the
+ * unit names of other nodes. A process started from a terminal is in a scope, and does not match. Pure.
  */
 export const unitIn = (cgroup: string): string | null =>
   /\/([A-Za-z0-9:_.-]+@[A-Za-z0-9:_.-]+\.service)$/m.exec(cgroup)?.[1] ?? null;
@@ -149,7 +159,10 @@ async function openFiles(): Promise<number | null> {
 
 const DISK_SAMPLE_EVERY_MS = 1_000;
 const KEEP_EVERY_MS = 600_000;
-/** Samples are ignored for this long after a start, because rebuilding the history file would distort the trend. */
+/**
+ * Samples are ignored for this long after a start, because rebuilding the history file would distort the
+ * trend.
+ */
 const REBUILDING_MS = 600_000;
 const KEPT_FOR_MS = 24 * 3_600_000;
 

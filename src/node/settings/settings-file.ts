@@ -27,12 +27,16 @@ const CHECK_EVERY_MS = 5_000;
 type FileAlarms = Pick<Alarms, 'file' | 'restart' | 'ignored'>;
 
 /**
- * A node's effective configuration. The file is reloaded when it changes. Settings that can change at run time apply immediately, and the rest at the
- * next start.
- * A file with an error changes nothing, even across a restart, because the last valid text is saved in the data folder.
+ * A node's effective configuration. The file is reloaded when it changes. Settings that can change at run
+ * time apply immediately, and the rest at the next start.
+ * A file with an error changes nothing, even across a restart, because the last valid text is saved in the
+ * data folder.
  */
 export class SettingsFile {
-  /** The effective settings. The object is updated in place, so code that does not cache its values sees each reload. */
+  /**
+   * The effective settings. The object is updated in place, so code that does not cache its values sees each
+   * reload.
+   */
   readonly inForce: ClusterConfig;
   /** The configuration at startup. */
   readonly started: ClusterConfig;
@@ -94,7 +98,9 @@ export class SettingsFile {
     return this.#fileConfig;
   }
 
-  /** Overrides the file's settings with the shared settings from the log. Null means that the log has none. */
+  /**
+   * Overrides the file's settings with the shared settings from the log. Null means that the log has none.
+   */
   applyShared(shared: SharedValues | null, how?: 'silently'): void {
     if (shared === null && this.#shared === null) return;
     this.#shared = shared;
@@ -110,7 +116,10 @@ export class SettingsFile {
     this.#listeners.push(listener);
   }
 
-  /** Call once the node has started. Saves the settings, and keeps the saved copy up to date. Also checks periodically that a restart would work. */
+  /**
+   * Call once the node has started. Saves the settings, and keeps the saved copy up to date. Also checks
+   * periodically that a restart would work.
+   */
   begin(): void {
     if (this.#watched === null) return;
     const saved = savedSettingsFile(nodeDataDir(this.started, this.#self));
@@ -216,7 +225,8 @@ export class SettingsFile {
   #apply(fileConfig: ClusterConfig): void {
     const next = effectiveConfig(this.inForce, fileConfig, this.#self);
     const changes = differences(this.inForce, next, this.#self);
-    // Other nodes' addresses are not reported as pending. They are only held back while a change of this node's own address is pending.
+    // Other nodes' addresses are not reported as pending. They are only held back while a change of this
+    // node's own address is pending.
     const waiting = differences(next, fileConfig, this.#self).filter(
       ({ key }) => !isOtherNodesKey(key, next, this.#self),
     );
@@ -244,7 +254,10 @@ export class SettingsFile {
     for (const listener of this.#listeners) listener(keys);
   }
 
-  /** Reports an unreadable file from the second failure on, because some programs remove a file for a moment when they replace it. */
+  /**
+   * Reports an unreadable file from the second failure on, because some programs remove a file for a moment
+   * when they replace it.
+   */
   #onReadFailure(error: Error): void {
     this.#readFailures += 1;
     const { file, origin } = this.inForce;
@@ -287,8 +300,8 @@ function effectiveConfig(current: ClusterConfig, fileConfig: ClusterConfig, self
 }
 
 /**
- * This node's listen addresses change only at startup. While such a change is pending, the other nodes keep their old addresses too. They were
- * probably edited together, and nothing listens at the new ones yet.
+ * This node's listen addresses change only at startup. While such a change is pending, the other nodes keep
+ * their old addresses too. They were probably edited together, and nothing listens at the new ones yet.
  */
 function effectiveNodes(
   current: ClusterConfig,

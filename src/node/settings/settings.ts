@@ -58,7 +58,10 @@ export function raftSettings({ timings, limits, storage }: ClusterConfig): RaftS
   };
 }
 
-/** How many passwords are hashed concurrently. Node's thread pool has four threads unless the operator sets its size, and two are left for disk I/O. */
+/**
+ * How many passwords are hashed concurrently. Node's thread pool has four threads unless the operator sets
+ * its size, and two are left for disk I/O.
+ */
 export const passwordsAtOnce = (poolSize = ''): number =>
   Math.max(2, Math.min(1_024, Number.parseInt(poolSize, 10) || 4) - 2);
 
@@ -84,7 +87,8 @@ export function pipeOptions(
     connectionsPerAddress: limits.connectionsPerAddress,
     ownMachine: limits.connectionsPerAddress === CONNECTIONS_PER_ADDRESS ? 'any-number' : 'as-others',
     clientLimits: abuseLimits,
-    // Each node counts wrong passwords separately, and an attacker may try all nodes, so the allowance is divided among them.
+    // Each node counts wrong passwords separately, and an attacker may try all nodes, so the allowance is
+    // divided among them.
     freeGuesses: Math.ceil(abuseLimits.wrongPasswords / Math.max(1, nodes.length)),
     passwordsAtOnce: passwordsAtOnce(process.env['UV_THREADPOOL_SIZE']),
     commandsPerSecond: limits.commandsPerSecond,
@@ -106,8 +110,8 @@ export const conversationLimits = ({ limits }: ClusterConfig): ConversationLimit
 const OUTSTANDING_PER_CLIENT = 1_024;
 
 /**
- * The chat limits for a new cluster. The configured share of `heapBytes`, this process's heap limit, is converted to bytes once, and all replicas use
- * that number.
+ * The chat limits for a new cluster. The configured share of `heapBytes`, this process's heap limit, is
+ * converted to bytes once, and all replicas use that number.
  */
 export function chatLimits({ limits }: ClusterConfig, heapBytes: number): ChatLimits {
   const { mailboxMessages, storedMessages, accounts, clientsPerAccount, clientsWithoutAccount } = limits;
@@ -131,7 +135,9 @@ const CHANGEABLE_CHAT_LIMITS = ['mailboxMessages', 'storedMessages', 'accounts']
 const CONVERSATION_LIMITS = ['historyDays', 'historyLines', 'rooms', 'roomMembers'] as const;
 
 const DEFAULT_LIMITS = LimitsSchema.parse({});
-/** The defaults of release 0.5.2 and earlier. Nodes that joined under those releases have them in their files. */
+/**
+ * The defaults of release 0.5.2 and earlier. Nodes that joined under those releases have them in their files.
+ */
 const EARLIER_DEFAULTS = {
   ...DEFAULT_LIMITS,
   historyDays: 365,
@@ -149,8 +155,8 @@ const NEW_CLUSTER_KEYS = new Set(
 export const isForNewClustersOnly = (key: string): boolean => NEW_CLUSTER_KEYS.has(key);
 
 /**
- * Returns a sentence with the command that applies the limits edited in the file; null if none is needed. `inForce` holds the current limits, as far
- * as they are known. Pure.
+ * Returns a sentence with the command that applies the limits edited in the file; null if none is needed.
+ * `inForce` holds the current limits, as far as they are known. Pure.
  */
 export function limitsCommandHint(
   { file, limits }: Pick<ClusterConfig, 'file' | 'limits'>,
@@ -160,7 +166,8 @@ export function limitsCommandHint(
   const keys = [...CONVERSATION_LIMITS, ...CHANGEABLE_CHAT_LIMITS].filter((key) => {
     const inFile = limits[key];
     const actual = inForce[key] ?? inFile;
-    // After a restart, `atStart` includes the edit. It then shows only as a value that is not a default and exceeds the limit in force.
+    // After a restart, `atStart` includes the edit. It then shows only as a value that is not a default and
+    // exceeds the limit in force.
     const isRaised = inFile !== DEFAULT_LIMITS[key] && inFile !== EARLIER_DEFAULTS[key] && inFile > actual;
     return inFile !== actual && (inFile !== atStart[key] || isRaised);
   });
@@ -170,9 +177,10 @@ export function limitsCommandHint(
 }
 
 /**
- * Describes configured limits that differ from those fixed when the cluster was created; null if there are none.
- * The memory limit is excluded, because it does not depend on the file alone, and has its own warning when it is nearly reached.
- * `canChange` means that `conclave limits` can change most of them. Pure.
+ * Describes configured limits that differ from those fixed when the cluster was created; null if there are
+ * none.
+ * The memory limit is excluded, because it does not depend on the file alone, and has its own warning when it
+ * is nearly reached. `canChange` means that `conclave limits` can change most of them. Pure.
  */
 export function ignoredLimitsWarning(
   { file, limits }: Pick<ClusterConfig, 'file' | 'limits'>,
@@ -216,8 +224,8 @@ interface HeapSources {
 }
 
 /**
- * Checks that every node can hold a chat of this size. Returns the problem as a sentence without a full stop, or null. All nodes must respond,
- * because a missing one may be the smallest.
+ * Checks that every node can hold a chat of this size. Returns the problem as a sentence without a full stop,
+ * or null. All nodes must respond, because a missing one may be the smallest.
  */
 export async function validateMemoryLimit(
   chatBytes: number,

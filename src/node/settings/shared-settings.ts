@@ -22,7 +22,9 @@ import type { Replication } from '../replication.ts';
 import type { SettingsFile } from './settings-file.ts';
 
 const COPY_RETRY_MS = 1_000;
-/** The longer retry interval after the log has rejected the settings, because the file must be edited first. */
+/**
+ * The longer retry interval after the log has rejected the settings, because the file must be edited first.
+ */
 const RETRY_AFTER_REFUSAL_MS = 60_000;
 const SAVE_RETRY_MS = 5_000;
 
@@ -54,7 +56,10 @@ export const settingsReplica = ({ machine, node, service }: Replication): Settin
   operate: (operatorName, command, done) => service.nodeCommands.operate(operatorName, command, done),
 });
 
-/** The two settings methods of `AdminSource`. They read the replica, which can briefly be ahead of the effective settings. */
+/**
+ * The two settings methods of `AdminSource`. They read the replica, which can briefly be ahead of the
+ * effective settings.
+ */
 export function settingsSource(
   file: Pick<SettingsFile, 'inForce' | 'written'>,
   replication: Replication,
@@ -79,7 +84,10 @@ export function settingsSource(
   };
 }
 
-/** Parses the stored settings; null while they still come from the files. The key `MOVED_FROM` exists once a leader has copied them into the log. */
+/**
+ * Parses the stored settings; null while they still come from the files. The key `MOVED_FROM` exists once a
+ * leader has copied them into the log.
+ */
 export function valuesOfStored(stored: SettingsReplica['stored']): SharedValues | null {
   if (stored?.has(MOVED_FROM) !== true) return null;
   const texts = [...stored].toSorted(([a], [b]) => (a < b ? -1 : 1));
@@ -95,10 +103,11 @@ function parseOrNull(text: string): unknown {
 }
 
 /**
- * Applies the shared settings, which are stored in the Raft log and override each node's configuration file. If the cluster has none yet, the leader
- * copies them into the log from its file.
+ * Applies the shared settings, which are stored in the Raft log and override each node's configuration file.
+ * If the cluster has none yet, the leader copies them into the log from its file.
  *
- * At startup a copy in the data folder is used. Until the node has caught up, its log has older values or none, which might be less restrictive.
+ * At startup a copy in the data folder is used. Until the node has caught up, its log has older values or
+ * none, which might be less restrictive.
  */
 export class SharedSettings {
   readonly #parts: SharedSettingsParts;

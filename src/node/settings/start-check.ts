@@ -26,7 +26,10 @@ export function tryToListen(address: Address): Promise<void> {
   });
 }
 
-/** Returns an error if `next` changes the secret or certificate path to an unusable file, for example by a typo. Otherwise null. */
+/**
+ * Returns an error if `next` changes the secret or certificate path to an unusable file, for example by a
+ * typo. Otherwise null.
+ */
 export function movedKeyFileError(before: ClusterConfig, next: ClusterConfig): ConfigError | null {
   const errorOf = (key: string, check: () => unknown): ConfigError | null => {
     try {
@@ -45,7 +48,10 @@ export function movedKeyFileError(before: ClusterConfig, next: ClusterConfig): C
   return secretError ?? (hasTlsMoved ? errorOf('tls', () => checkCertificate(tls)) : null);
 }
 
-/** Tests whether the running node could start with `next`, using its own permissions. Resolves with a warning, or null if a restart would work. */
+/**
+ * Tests whether the running node could start with `next`, using its own permissions. Resolves with a warning,
+ * or null if a restart would work.
+ */
 export async function restartAlarm(
   started: ClusterConfig,
   next: ClusterConfig,

@@ -39,14 +39,20 @@ export class ClusterModel {
     this.#leaders.set(term, leader);
   }
 
-  /** Records an election, and checks Leader Completeness. Each commit repeats the check, so the order of different nodes' steps does not matter. */
+  /**
+   * Records an election, and checks Leader Completeness. Each commit repeats the check, so the order of
+   * different nodes' steps does not matter.
+   */
   recordElection({ log, term }: NodeModel, line: TraceLine): void {
     this.#logsAtElection.set(term, log);
     for (const [inTerm, entry] of this.#lastCommittedInTerm)
       if (inTerm < term) assertLeaderHasEntry(line, term, log, entry);
   }
 
-  /** Checks Log Matching. One leader appends all entries of a term, so it is enough that each term starts at the same position in all logs. */
+  /**
+   * Checks Log Matching. One leader appends all entries of a term, so it is enough that each term starts at
+   * the same position in all logs.
+   */
   checkLogMatching({ log }: NodeModel, line: TraceLine): void {
     for (const [position, [term]] of log.runs.entries()) {
       const previousRun = log.runs[position - 1];
@@ -59,15 +65,16 @@ export class ClusterModel {
   }
 
   /**
-   * Records the commit of the entries after `after` up to the node's commit index, and checks State Machine Safety. `inTerm` is the term in which
-   * they were committed, or null if unknown.
+   * Records the commit of the entries after `after` up to the node's commit index, and checks State Machine
+   * Safety. `inTerm` is the term in which they were committed, or null if unknown.
    */
   recordCommit({ log, commit }: NodeModel, line: TraceLine, after: number, inTerm: number | null): void {
     let from = Math.max(after + 1, log.base);
     for (const [term, end] of log.runs) {
       const upTo = Math.min(end, commit);
       if (upTo < from) continue;
-      // Terms never decrease along a log, so committed ranges of earlier terms must end before this one, and later ones must start after it.
+      // Terms never decrease along a log, so committed ranges of earlier terms must end before this one, and
+      // later ones must start after it.
       for (const [other, known] of this.#committedRanges)
         if ((other < term && known.upTo >= from) || (other > term && known.from <= upTo))
           reject(
@@ -92,7 +99,10 @@ export class ClusterModel {
     if (!known.includes(terms)) this.#sent.set(key, [...known, terms]);
   }
 
-  /** Whether the message was sent. A prefix of the sent entries also matches, because a receiver with a full disk may accept only the first ones. */
+  /**
+   * Whether the message was sent. A prefix of the sent entries also matches, because a receiver with a full
+   * disk may accept only the first ones.
+   */
   wasSent(message: TraceMessage): boolean {
     const [key, terms] = splitMessage(message);
     return this.#sent.get(key)?.some((sent) => sent.startsWith(terms)) === true;

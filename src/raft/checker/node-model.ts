@@ -48,7 +48,9 @@ export class NodeModel {
   readonly match: Map<string, number>;
   /** The index up to which its log is known to match that of the leader of `term`. */
   verified: number;
-  /** Vote requests, as `type/candidate@term`, from candidates whose log was at least as up-to-date as its own. */
+  /**
+   * Vote requests, as `type/candidate@term`, from candidates whose log was at least as up-to-date as its own.
+   */
   readonly upToDate: Set<string>;
   /** The disk's content after the confirmed writes, or null if it is unknown. */
   #disk: OnDisk | null;
@@ -105,7 +107,10 @@ export class NodeModel {
     return this.#termWriteSeq === 0;
   }
 
-  /** The possible disk contents after a crash: all confirmed writes plus any prefix of the others. Null stands for an unknown state. */
+  /**
+   * The possible disk contents after a crash: all confirmed writes plus any prefix of the others. Null stands
+   * for an unknown state.
+   */
   get possibleDisks(): readonly (OnDisk | null)[] {
     return [this.#disk, ...this.#writes.map(({ disk }) => disk)];
   }

@@ -7,7 +7,10 @@ import type { Resumed } from './trace-file.ts';
 import type { Raft } from '../core/raft.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 
-/** The observable state of a Raft core between two steps. `Tracer` turns it into the trace that `TraceChecker` verifies. */
+/**
+ * The observable state of a Raft core between two steps. `Tracer` turns it into the trace that `TraceChecker`
+ * verifies.
+ */
 export interface ObservedState {
   readonly term: number;
   readonly vote: NodeId | null;
@@ -57,7 +60,9 @@ export interface CoreStart {
   readonly resumes?: Resumed;
 }
 
-/** Captures a core's state for the start of a trace. `age` is `running` if the core has already taken steps. */
+/**
+ * Captures a core's state for the start of a trace. `age` is `running` if the core has already taken steps.
+ */
 export function captureCoreStart(core: Raft, age: 'new' | 'running'): CoreStart {
   // `gate` holds the outgoing messages that wait for a disk write, and `durability` the unconfirmed writes.
   const { settings, log, membership, role, durability, gate } = JSON.parse(

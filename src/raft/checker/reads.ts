@@ -23,8 +23,9 @@ interface ReadRequest {
 }
 
 /**
- * Models the reads of one node in one term (ReadIndex, dissertation §6.4). A leader may serve a read once a majority has confirmed a *round* of
- * heartbeats that began after the read arrived. Reads from before the trace began are not checked.
+ * Models the reads of one node in one term (ReadIndex, dissertation §6.4). A leader may serve a read once a
+ * majority has confirmed a *round* of heartbeats that began after the read arrived. Reads from before the
+ * trace began are not checked.
  */
 export class ReadModel {
   /** The received reads, keyed by `node/id`. A repeated request counts from its first arrival. */
@@ -51,7 +52,10 @@ export class ReadModel {
       );
   }
 
-  /** Checks one event that followed from `cause`. `leads` is true if the node is the leader at some moment of this step. */
+  /**
+   * Checks one event that followed from `cause`. `leads` is true if the node is the leader at some moment of
+   * this step.
+   */
   checkEvent(node: NodeState, line: TraceLine, cause: TraceLine, leads: boolean): void {
     const { name, msg } = line;
     if (name === 'SendHeartbeatRequest') this.#round = Math.max(this.#round, msg?.readSeq ?? 0);

@@ -9,8 +9,8 @@ import { TermLog } from './term-log.ts';
 import { reject, type TraceLine, type TraceMessage } from './trace-file.ts';
 
 /**
- * Records what a node receives. Called after its term is updated and before its log changes. Returns the log that the node must have after the step,
- * or null if this input must not change a follower's log.
+ * Records what a node receives. Called after its term is updated and before its log changes. Returns the log
+ * that the node must have after the step, or null if this input must not change a follower's log.
  */
 export function checkReceive(node: NodeModel, line: TraceLine): TermLog | null {
   const { name, msg } = line;
@@ -53,7 +53,10 @@ export function checkReceive(node: NodeModel, line: TraceLine): TermLog | null {
   }
 }
 
-/** Returns the log after AppendEntries (Figure 2, rules 2 to 4). Entries that a snapshot covers are committed, so they match. */
+/**
+ * Returns the log after AppendEntries (Figure 2, rules 2 to 4). Entries that a snapshot covers are committed,
+ * so they match.
+ */
 function logAfterAppend(node: NodeModel, { index = 0, logTerm = 0, entries = [] }: TraceMessage): TermLog {
   const { log, base } = node;
   if (index >= base && log.termAt(index) !== logTerm) return log;

@@ -6,7 +6,10 @@
 import type { NodeModel } from './node-model.ts';
 import { reject, type TraceLine, type TraceMessage } from './trace-file.ts';
 
-/** Checks a message that a node sends against Raft's rules. `leads` is true if the node is the leader at some moment of this step. */
+/**
+ * Checks a message that a node sends against Raft's rules. `leads` is true if the node is the leader at some
+ * moment of this step.
+ */
 export function checkSend(node: NodeModel, line: TraceLine, msg: TraceMessage, leads: boolean): void {
   if (msg.from !== node.nid) reject(line, `it sends as ${msg.from}`);
   if (msg.term !== node.term) reject(line, `it sends for term ${msg.term}`);
@@ -38,7 +41,8 @@ export function checkSend(node: NodeModel, line: TraceLine, msg: TraceMessage, l
       if (commit > node.commit) reject(line, `it announces commit index ${commit}, and has ${node.commit}`);
       // The leader's log must hold the entry at prevLogIndex (position 0), and each entry that it sends.
       for (const [position, entry] of [{ index, term: logTerm }, ...(msg.entries ?? [])].entries()) {
-        // After sending a snapshot, a leader may probe at its last index, even if it has compacted that entry away since.
+        // After sending a snapshot, a leader may probe at its last index, even if it has compacted that entry
+        // away since.
         if (position === 0 && index < node.base && msg.entries?.length === 0) continue;
         if (entry.index !== index + position || log.termAt(entry.index) !== entry.term)
           reject(line, `its log has no entry ${entry.index} of term ${entry.term}`);

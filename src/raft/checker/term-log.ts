@@ -1,7 +1,10 @@
 /** Consecutive entries of one term, with the index of the last one. */
 type Run = readonly [term: number, upTo: number];
 
-/** A log reduced to the terms of its entries, from `base` on. It is immutable, and run-length encoded, so its size grows only with the number of terms. */
+/**
+ * A log reduced to the terms of its entries, from `base` on. It is immutable, and run-length encoded, so its
+ * size grows only with the number of terms.
+ */
 export class TermLog {
   /** Terms before this index are not known. */
   readonly base: number;

@@ -18,7 +18,10 @@ export class TraceChecker {
   readonly #cluster = new ClusterModel();
   readonly #isComplete: boolean;
 
-  /** In a `partial` trace, nodes or periods are missing, so a message or a snapshot may come from a step that is not in it. */
+  /**
+   * In a `partial` trace, nodes or periods are missing, so a message or a snapshot may come from a step that
+   * is not in it.
+   */
   constructor(trace: 'complete' | 'partial') {
     this.#isComplete = trace === 'complete';
   }
@@ -59,7 +62,10 @@ export class TraceChecker {
     }
   }
 
-  /** Handles `InitState`. Either a process starts from its disk, or the trace begins while it runs and its state is taken as given. */
+  /**
+   * Handles `InitState`. Either a process starts from its disk, or the trace begins while it runs and its
+   * state is taken as given.
+   */
   #checkStart(line: TraceLine): void {
     const node = new NodeModel(line);
     const before = this.#nodes.get(line.nid);
@@ -121,7 +127,10 @@ export class TraceChecker {
     this.#cluster.recordElection(node, line);
   }
 
-  /** Checks and records the step's log changes. `expected` is the log that Raft's rules for receivers require, see `checkReceive`. */
+  /**
+   * Checks and records the step's log changes. `expected` is the log that Raft's rules for receivers require,
+   * see `checkReceive`.
+   */
   #checkLogChange(node: NodeModel, { cause, events }: TraceStep, expected: TermLog | null): void {
     const changes = events.filter(({ name }) => LOG_CHANGE_EVENTS.has(name));
     for (const change of changes) {
@@ -142,7 +151,10 @@ export class TraceChecker {
       reject(cause, `its voters are ${cause.conf[0].join()}, and the latest in its log are ${voters.join()}`);
   }
 
-  /** Checks a new commit index. A leader needs a majority, and a follower needs a snapshot or the leader's announcement. */
+  /**
+   * Checks a new commit index. A leader needs a majority, and a follower needs a snapshot or the leader's
+   * announcement.
+   */
   #checkCommit(node: NodeModel, cause: TraceLine, leads: boolean): void {
     const { commit } = cause.state;
     const { log, voters, commit: before } = node;
@@ -217,7 +229,10 @@ function checkAppend(node: NodeModel, change: TraceLine): void {
   node.log = node.log.truncatedAndAppended(keep, terms);
 }
 
-/** One voter at a time, one change at a time, and none before an entry of the leader's term is committed (dissertation §4.1). */
+/**
+ * One voter at a time, one change at a time, and none before an entry of the leader's term is committed
+ * (dissertation §4.1).
+ */
 function checkVoterChange(node: NodeModel, line: TraceLine, voters: readonly string[]): void {
   if (!node.isConfCommitted) reject(line, 'it changes the membership before the last change is committed');
   if (node.log.termAt(node.commit) !== node.term)
@@ -229,8 +244,8 @@ function checkVoterChange(node: NodeModel, line: TraceLine, voters: readonly str
 }
 
 /**
- * Whether a restarted node's state matches a possible disk of its previous process. A received snapshot may become durable before the writes that
- * follow from it. It then replaces the log, and may raise the term.
+ * Whether a restarted node's state matches a possible disk of its previous process. A received snapshot may
+ * become durable before the writes that follow from it. It then replaces the log, and may raise the term.
  */
 function couldRestart({ possibleDisks }: NodeModel, { log, term, vote, commit }: NodeModel): boolean {
   return possibleDisks.some((disk) => {

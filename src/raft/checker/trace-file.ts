@@ -53,7 +53,10 @@ export interface Resumed {
   readonly granted: readonly string[];
 }
 
-/** One event of a step. It carries the node's state after the whole step. `nid` is the node's name, and `log` is its last log index. */
+/**
+ * One event of a step. It carries the node's state after the whole step. `nid` is the node's name, and `log`
+ * is its last log index.
+ */
 export interface TraceLine {
   readonly step: number;
   readonly name: string;

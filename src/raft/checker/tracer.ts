@@ -51,7 +51,10 @@ export class Tracer {
     return step;
   }
 
-  /** Traces a step in this order: cause, state changes, sent messages. Returns null for a tick or request that had no effect. */
+  /**
+   * Traces a step in this order: cause, state changes, sent messages. Returns null for a tick or request that
+   * had no effect.
+   */
   step(nid: string, { input, effects, after }: CoreStep): TraceStep | null {
     const before = this.#lastStates.get(nid) ?? after;
     const events: TraceEvent[] = [];

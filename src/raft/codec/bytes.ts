@@ -2,7 +2,9 @@
 
 import { crc32 } from 'node:zlib';
 
-/** Data cannot be encoded or decoded, because it is cut short, damaged, of an unknown kind, or out of range. */
+/**
+ * Data cannot be encoded or decoded, because it is cut short, damaged, of an unknown kind, or out of range.
+ */
 export class CodecError extends Error {
   override readonly name = 'CodecError';
   readonly code = 'CODEC';
@@ -10,7 +12,10 @@ export class CodecError extends Error {
 
 const TWO_TO_32 = 0x1_0000_0000;
 
-/** Writes a whole number from 0 to 2^53 - 1 as 8 bytes, little-endian. Throws `CodecError` for any other number. */
+/**
+ * Writes a whole number from 0 to 2^53 - 1 as 8 bytes, little-endian. Throws `CodecError` for any other
+ * number.
+ */
 export function putU64(view: DataView, offset: number, value: number): void {
   if (!Number.isSafeInteger(value) || value < 0)
     throw new CodecError(`${value} is not a whole number from 0 to 2^53 - 1`);
@@ -18,12 +23,16 @@ export function putU64(view: DataView, offset: number, value: number): void {
   view.setUint32(offset + 4, Math.floor(value / TWO_TO_32), true);
 }
 
-/** Reads 8 bytes, little-endian. Throws `CodecError` above 2^53 - 1, which no valid term, index or count reaches. */
+/**
+ * Reads 8 bytes, little-endian. Throws `CodecError` above 2^53 - 1, which no valid term, index or count
+ * reaches.
+ */
 export function getU64(view: DataView, offset: number): number {
   const high = view.getUint32(offset + 4, true);
   if (high > 0x1f_ffff) throw new CodecError(`the number at byte ${offset} is above 2^53 - 1`);
   const low = view.getUint32(offset, true);
-  // V8 stores the result of the multiplication as a heap number even if it is small, which would enlarge every log entry.
+  // V8 stores the result of the multiplication as a heap number even if it is small, which would enlarge
+  // every log entry.
   return high === 0 ? low : high * TWO_TO_32 + low;
 }
 
@@ -107,7 +116,10 @@ export class ByteWriter {
   }
 }
 
-/** Reads what `ByteWriter` wrote. Every method throws `CodecError` if the data is cut short or invalid. Lengths are checked before anything is allocated. */
+/**
+ * Reads what `ByteWriter` wrote. Every method throws `CodecError` if the data is cut short or invalid.
+ * Lengths are checked before anything is allocated.
+ */
 export class ByteReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
@@ -198,7 +210,9 @@ export function continueChecksum(checksum: number, bytes: Uint8Array): number {
 
 const POLYNOMIAL = 0xedb8_8320;
 
-/** Multiplies two remainders as polynomials over GF(2), modulo the CRC-32 polynomial. The highest bit is x^0. */
+/**
+ * Multiplies two remainders as polynomials over GF(2), modulo the CRC-32 polynomial. The highest bit is x^0.
+ */
 function multiplyModPolynomial(a: number, b: number): number {
   let sum = 0;
   let shifted = b;
@@ -218,7 +232,10 @@ const ZERO_BYTE_FACTORS: readonly number[] = Array.from({ length: 52 }).reduce<n
   [0x0080_0000],
 );
 
-/** Returns the CRC-32 of two concatenated blocks from their CRCs, without reading them again. `bytes` is the second block's length. */
+/**
+ * Returns the CRC-32 of two concatenated blocks from their CRCs, without reading them again. `bytes` is the
+ * second block's length.
+ */
 export function joinChecksums(first: number, second: number, bytes: number): number {
   let shifted = first;
   for (let rest = bytes, power = 0; rest > 0; rest = Math.floor(rest / 2), power += 1)
@@ -233,7 +250,10 @@ const CRC_TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
   return remainder;
 });
 
-/** CRC-32 of a few dozen bytes. It runs for every record of a log, and a call into Node's crc32 would cost more than the computation. */
+/**
+ * CRC-32 of a few dozen bytes. It runs for every record of a log, and a call into Node's crc32 would cost
+ * more than the computation.
+ */
 export function shortChecksum(bytes: Uint8Array, from: number, to: number): number {
   let remainder = 0xffff_ffff;
   for (let at = from; at < to; at += 1)

@@ -33,13 +33,22 @@ const kindOfCode: ReadonlyMap<number, EntryKind> = new Map(
   (Object.keys(codeOfKind) as EntryKind[]).map((kind) => [codeOfKind[kind], kind]),
 );
 
-/** Memory for the entries that this node encodes as the leader. Slab allocation suits them, because the log drops entries in order. */
+/**
+ * Memory for the entries that this node encodes as the leader. Slab allocation suits them, because the log
+ * drops entries in order.
+ */
 const ownEntries = new SlabAllocator();
 
-/** Encodes a proposal as the entry with this term and index. This is the only time that the leader copies the payload. */
+/**
+ * Encodes a proposal as the entry with this term and index. This is the only time that the leader copies the
+ * payload.
+ */
 export const sealEntry: SealEntry = (term, index, proposal) => seal(ownEntries, term, index, proposal);
 
-/** Returns a `SealEntry` that allocates commands in `memory`. Other entries do not use it, because they are rare and widely referenced. */
+/**
+ * Returns a `SealEntry` that allocates commands in `memory`. Other entries do not use it, because they are
+ * rare and widely referenced.
+ */
 export const sealEntryIn =
   (memory: Allocator): SealEntry =>
   (term, index, proposal) =>
@@ -63,8 +72,8 @@ function seal(memory: Allocator, term: Term, index: LogIndex, proposal: Proposal
 }
 
 /**
- * Reads and verifies the entry that begins at `offset`. Its `bytes` and `payload` are views: they keep the whole buffer
- * alive, so bytes from a socket must have been copied out before. Throws `CodecError`.
+ * Reads and verifies the entry that begins at `offset`. Its `bytes` and `payload` are views: they keep the
+ * whole buffer alive, so bytes from a socket must have been copied out before. Throws `CodecError`.
  */
 export function decodeEntry(bytes: Uint8Array, offset: number): Entry {
   return decodeEntryIn(bytes, viewOf(bytes), offset);
@@ -118,8 +127,8 @@ function isTime(ms: number): boolean {
 }
 
 /*
- * A message is one byte for its kind, then its fields in the order of core/messages.ts, terms and indexes as u64.
- * Both ends have agreed on the version of this encoding in their greeting, so no message repeats it.
+ * A message is one byte for its kind, then its fields in the order of core/messages.ts, terms and indexes as
+ * u64. Both ends have agreed on the version of this encoding in their greeting, so no message repeats it.
  */
 const KIND = {
   'request-vote': 1,
@@ -143,7 +152,10 @@ const SMALL_MESSAGE_BYTES = 40;
 /** Memory for received entries. Slab allocation suits them, because the log drops entries in order. */
 const receivedEntries = new SlabAllocator();
 
-/** Encodes a message. Entries are copied unchanged, because their leader has already encoded and checksummed them. */
+/**
+ * Encodes a message. Entries are copied unchanged, because their leader has already encoded and checksummed
+ * them.
+ */
 export function encodeMessage(message: Message): Uint8Array {
   return writeMessage(new ByteWriter(maxMessageBytes(message)), message).finish();
 }
@@ -198,8 +210,9 @@ export function writeMessage(writer: ByteWriter, message: Message): ByteWriter {
 }
 
 /**
- * Decodes one untrusted frame. Entries are verified and copied out together, so that they do not keep a socket's buffer alive. For any input, it
- * throws only `CodecError`, and allocates no more than the frame's length.
+ * Decodes one untrusted frame. Entries are verified and copied out together, so that they do not keep a
+ * socket's buffer alive. For any input, it throws only `CodecError`, and allocates no more than the frame's
+ * length.
  * @param memory Holds the commands. Entries of other kinds are widely referenced, and get their own memory.
  */
 export function decodeMessage(frame: Uint8Array, memory: Allocator = receivedEntries): Message {

@@ -11,9 +11,10 @@ export interface AlignedLog {
 }
 
 /**
- * Reconciles the log found on disk with the newest snapshot. A power failure may have left a durable snapshot and a log that was not reset yet. The
- * log is discarded if it ends before the snapshot, or has a different term at the snapshot's index (Figure 13, steps 6 and 7). Throws
- * `RaftInvariantError` if entries are missing between the two.
+ * Reconciles the log found on disk with the newest snapshot. A power failure may have left a durable snapshot
+ * and a log that was not reset yet. The log is discarded if it ends before the snapshot, or has a different
+ * term at the snapshot's index (Figure 13, steps 6 and 7). Throws `RaftInvariantError` if entries are missing
+ * between the two.
  */
 export function alignLogWithSnapshot(
   snapshot: LogPosition | null,

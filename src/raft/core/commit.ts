@@ -4,11 +4,12 @@ import type { Leader } from './role.ts';
 import type { RaftState } from './state.ts';
 
 /**
- * Commits what a majority of the voters has on disk. Only an entry of the leader's own term is committed by counting replicas. Earlier entries are
- * committed with it (§5.4.2, Figure 8).
+ * Commits what a majority of the voters has on disk. Only an entry of the leader's own term is committed by
+ * counting replicas. Earlier entries are committed with it (§5.4.2, Figure 8).
  *
- * The leader counts only its own durable entries, so its followers may commit an entry before its own write finishes (dissertation §10.2.1). A leader
- * that is no longer a voter does not count itself (dissertation §4.2.2).
+ * The leader counts only its own durable entries, so its followers may commit an entry before its own write
+ * finishes (dissertation §10.2.1). A leader that is no longer a voter does not count itself (dissertation
+ * §4.2.2).
  */
 export function advanceCommitIndex(state: RaftState, role: Leader): void {
   const durableIndexes = state.membership.inForce.voters.map((voter) => {

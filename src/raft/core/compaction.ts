@@ -2,7 +2,10 @@ import { invariantViolated } from './errors.ts';
 import type { Input } from './input.ts';
 import type { RaftState } from './state.ts';
 
-/** Handles a local snapshot that has become durable. The entries that it covers may be dropped from the log (§7). */
+/**
+ * Handles a local snapshot that has become durable. The entries that it covers may be dropped from the log
+ * (§7).
+ */
 export function onSnapshotTaken(
   state: RaftState,
   { meta, dropUpTo }: Extract<Input, { kind: 'snapshot-taken' }>,

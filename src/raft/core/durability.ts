@@ -123,7 +123,10 @@ export class Durability {
     staged.hardState = hardState;
   }
 
-  /** Stages a truncation. Entries from `from` on stop counting as durable immediately, though the disk still holds them. */
+  /**
+   * Stages a truncation. Entries from `from` on stop counting as durable immediately, though the disk still
+   * holds them.
+   */
   stageTruncation(from: LogIndex): void {
     const staged = this.#stage();
     if (staged.entries.length > 0) invariantViolated('one step appended entries and then cut the log');
@@ -131,7 +134,10 @@ export class Durability {
     this.#capDurableAt(logIndex(from - 1));
   }
 
-  /** Stages a reset of the log (Figure 13, step 7). No entry counts as durable until this write is confirmed. Then the log is durable up to `base`. */
+  /**
+   * Stages a reset of the log (Figure 13, step 7). No entry counts as durable until this write is confirmed.
+   * Then the log is durable up to `base`.
+   */
   stageReset(base: LogPosition): void {
     const staged = this.#stage();
     if (staged.entries.length > 0 || staged.truncateFrom !== null)

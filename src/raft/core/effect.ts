@@ -5,7 +5,10 @@ import type { Membership, VotingStatus } from './membership.ts';
 import type { Message } from './messages.ts';
 import type { LogPosition, SnapshotMeta } from './snapshot-meta.ts';
 
-/** Term and vote (§5.1, §5.2). They are written together, and are durable before any response that depends on them is sent. */
+/**
+ * Term and vote (§5.1, §5.2). They are written together, and are durable before any response that depends on
+ * them is sent.
+ */
 export interface HardState {
   readonly term: Term;
   readonly votedFor: NodeId | null;
@@ -88,9 +91,15 @@ export type Effect =
   | { readonly kind: 'change-refused'; readonly reason: ChangeRefusal }
   /** The current membership changed by an append or a rollback, or it is now committed. */
   | { readonly kind: 'membership-changed'; readonly membership: Membership; readonly committed: boolean }
-  /** Send the newest snapshot to this follower, as the leader of `term`. The follower needs entries that were dropped (§7). */
+  /**
+   * Send the newest snapshot to this follower, as the leader of `term`. The follower needs entries that were
+   * dropped (§7).
+   */
   | { readonly kind: 'send-snapshot'; readonly to: NodeId; readonly term: Term; readonly meta: SnapshotMeta }
-  /** Replace the state machine's state with this durable snapshot. This node never had the entries that it covers (Figure 13, step 8). */
+  /**
+   * Replace the state machine's state with this durable snapshot. This node never had the entries that it
+   * covers (Figure 13, step 8).
+   */
   | { readonly kind: 'install-snapshot'; readonly meta: SnapshotMeta }
   | {
       readonly kind: 'role-changed';

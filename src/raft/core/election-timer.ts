@@ -6,7 +6,10 @@ export interface ElectionTimer {
   readonly timeoutTicks: number;
 }
 
-/** Returns a new timer with a random timeout in [electionTicks, 2 * electionTicks), so that split votes are rare (§5.2). */
+/**
+ * Returns a new timer with a random timeout in [electionTicks, 2 * electionTicks), so that split votes are
+ * rare (§5.2).
+ */
 export function drawElectionTimer({ electionTicks, random }: RaftOptions): ElectionTimer {
   return { elapsedTicks: 0, timeoutTicks: electionTicks + random.below(electionTicks) };
 }
@@ -20,8 +23,9 @@ const RETRY_TICKS = 2;
 const QUICK_ROUNDS = 4;
 
 /**
- * Returns the timer for retrying a pre-vote while the leader is suspected. The first retries are quick, because other nodes may not suspect the
- * leader yet. After that there is probably no majority, so the wait doubles with each round, up to an election timeout.
+ * Returns the timer for retrying a pre-vote while the leader is suspected. The first retries are quick,
+ * because other nodes may not suspect the leader yet. After that there is probably no majority, so the wait
+ * doubles with each round, up to an election timeout.
  */
 export function drawRetryTimer(options: RaftOptions, roundsBefore: number): ElectionTimer {
   const ticks = RETRY_TICKS * 2 ** Math.max(0, roundsBefore - QUICK_ROUNDS);
@@ -30,8 +34,9 @@ export function drawRetryTimer(options: RaftOptions, roundsBefore: number): Elec
 }
 
 /**
- * Returns a candidate's timer while the leader is suspected to be down. It starts short, so that a split vote between two candidates is retried
- * quickly. Each failed election doubles it, up to an election timeout, because with distant voters or slow disks a short election is never won.
+ * Returns a candidate's timer while the leader is suspected to be down. It starts short, so that a split vote
+ * between two candidates is retried quickly. Each failed election doubles it, up to an election timeout,
+ * because with distant voters or slow disks a short election is never won.
  */
 export function drawSuspicionTimer(options: RaftOptions, electionsBefore: number): ElectionTimer {
   const { heartbeatTicks, electionTicks, random } = options;

@@ -10,7 +10,10 @@ import { isElectedBy, mayCampaign } from './voters.ts';
 
 /** Elections (§5.2, §5.4.1). The pre-vote phase is in `pre-vote.ts`. */
 
-/** Starts an election. The node enters the next term and votes for itself. That vote is counted, and the requests are sent, only once it is durable. */
+/**
+ * Starts an election. The node enters the next term and votes for itself. That vote is counted, and the
+ * requests are sent, only once it is durable.
+ */
 export function campaign(state: RaftState, reason: RequestVote['reason']): void {
   state.enterTerm(term(state.term + 1), state.id);
   const role: Candidate = {
@@ -36,14 +39,18 @@ export function onTimeoutNow(state: RaftState, role: Follower, from: NodeId): vo
   if (mayCampaign(state)) campaign(state, 'transfer');
 }
 
-/** A node with a live leader refuses a vote request without adopting its term, unless the request comes from a leadership transfer. */
+/**
+ * A node with a live leader refuses a vote request without adopting its term, unless the request comes from a
+ * leadership transfer.
+ */
 export function ignoresVoteRequest(state: RaftState, from: NodeId, { reason }: RequestVote): boolean {
   return reason === 'timeout' && hasLiveLeader(state, from);
 }
 
 /**
- * Grants one vote per term, to the first candidate whose log is at least as up-to-date (§5.2, §5.4.1). The grant is sent once it is durable. A
- * repeated request from that candidate is granted again. A learner votes too, because it may have been promoted without knowing it yet.
+ * Grants one vote per term, to the first candidate whose log is at least as up-to-date (§5.2, §5.4.1). The
+ * grant is sent once it is durable. A repeated request from that candidate is granted again. A learner votes
+ * too, because it may have been promoted without knowing it yet.
  */
 export function onRequestVote(state: RaftState, from: NodeId, message: RequestVote): void {
   const free = state.votedFor === null && state.leader === null;
@@ -70,12 +77,16 @@ export function onRequestVoteResponse(
 /** Counts the candidate's own vote once it is durable. */
 export function countOwnVote(state: RaftState, role: Candidate): void {
   if (role.votes.has(state.id) || !state.durability.isConfirmed(state.durability.voteTicket)) return;
-  // The requests are sent only now. Restart the timer, so that the local write does not use up the voters' time.
+  // The requests are sent only now. Restart the timer, so that the local write does not use up the voters'
+  // time.
   role.timer = drawCampaignTimer(state);
   countVote(state, role, state.id);
 }
 
-/** Stops campaigning if this node's removal is committed. A snapshot from an earlier leader can cause that during a campaign. */
+/**
+ * Stops campaigning if this node's removal is committed. A snapshot from an earlier leader can cause that
+ * during a campaign.
+ */
 export function giveUpIfRemoved(state: RaftState, role: Follower | PreCandidate | Candidate): void {
   if (role.kind !== 'follower' && !mayCampaign(state)) becomeFollower(state, state.term, null, 'removed');
 }

@@ -14,8 +14,9 @@ interface Chunk {
 }
 
 /**
- * Stores consecutive entries by index. Entries are appended and truncated at the end, and dropped at the front. Dropping frees their memory, and
- * takes time proportional to the chunks dropped, not the entries kept.
+ * Stores consecutive entries by index. Entries are appended and truncated at the end, and dropped at the
+ * front. Dropping frees their memory, and takes time proportional to the chunks dropped, not the entries
+ * kept.
  */
 export class EntryChunks {
   readonly #chunks: Chunk[] = [];
@@ -75,7 +76,10 @@ export class EntryChunks {
     return this.#released;
   }
 
-  /** Releases the bytes of command entries up to and including `index`. Other entries are kept, because they are few and small, and some are read again. */
+  /**
+   * Releases the bytes of command entries up to and including `index`. Other entries are kept, because they
+   * are few and small, and some are read again.
+   */
   release(index: number): void {
     for (let next = this.#released + 1; next <= index; next += 1) {
       const { entries } = this.#chunkOf(next);

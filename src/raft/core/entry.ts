@@ -5,12 +5,16 @@ import type { LogIndex, Term } from './ids.ts';
  * - `noop`: the first entry of a leader's term (§8).
  * - `commands`: a batch of numbered commands from one node.
  * - `incarnation`: records the start or end of one run of a node.
- * - `members`: the cluster's membership (dissertation §4). Every log starts with such an entry. It is the only kind whose payload the core reads.
+ * - `members`: the cluster's membership (dissertation §4). Every log starts with such an entry. It is the
+ *   only kind whose payload the core reads.
  * - `version`: from here on, the cluster uses a later version of the data format or the rules.
  */
 export type EntryKind = 'noop' | 'commands' | 'incarnation' | 'members' | 'version';
 
-/** An immutable log entry. In a running node, old command entries have an empty `payload` and `bytes`, because their content is only on disk (`isStored`). */
+/**
+ * An immutable log entry. In a running node, old command entries have an empty `payload` and `bytes`, because
+ * their content is only on disk (`isStored`).
+ */
 export interface Entry {
   /** The term of the leader that appended it. */
   readonly term: Term;
@@ -22,7 +26,10 @@ export interface Entry {
   readonly clusterTimeMs: number;
   /** A view into `bytes`. */
   readonly payload: Uint8Array;
-  /** The encoded entry, including its checksum. The same bytes are written to every disk and sent to every peer. */
+  /**
+   * The encoded entry, including its checksum. The same bytes are written to every disk and sent to every
+   * peer.
+   */
   readonly bytes: Uint8Array;
   /** The length of `bytes` before they were released from memory. */
   readonly storedBytes?: number;

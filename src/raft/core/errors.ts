@@ -5,14 +5,15 @@ export class RaftInvariantError extends Error {
 }
 
 /**
- * A peer's message proves that this node's disk lost something that it had confirmed: an entry, a term or a vote. The node must stop, and must not
- * trust its folder at the next start.
+ * A peer's message proves that this node's disk lost something that it had confirmed: an entry, a term or a
+ * vote. The node must stop, and must not trust its folder at the next start.
  */
 export class DiskForgotError extends RaftInvariantError {}
 
 /**
- * This log may differ from the cluster's at the same index and term, or has entries that the cluster lost. A difference arises when a disk loses a
- * vote, or a term that its node had led. The node must stop, and restart with an empty log.
+ * This log may differ from the cluster's at the same index and term, or has entries that the cluster lost. A
+ * difference arises when a disk loses a vote, or a term that its node had led. The node must stop, and
+ * restart with an empty log.
  */
 export class DifferentHistoryError extends DiskForgotError {}
 

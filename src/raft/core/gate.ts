@@ -2,7 +2,10 @@ import type { Durability } from './durability.ts';
 import type { NodeId, WriteSeq } from './ids.ts';
 import type { Message } from './messages.ts';
 
-/** Above this many withheld messages, read requests and responses are dropped, as a network might drop them. The reader retries. */
+/**
+ * Above this many withheld messages, read requests and responses are dropped, as a network might drop them.
+ * The reader retries.
+ */
 const MAX_WITHHELD_WITH_READS = 10_000;
 
 /**
@@ -16,8 +19,9 @@ interface Withheld {
 }
 
 /**
- * Withholds outgoing messages until the write that they depend on is durable (dissertation §3.8). This is inside the core, so that no driver can send
- * a message too early. All withheld messages belong to the current term, and a new term discards them.
+ * Withholds outgoing messages until the write that they depend on is durable (dissertation §3.8). This is
+ * inside the core, so that no driver can send a message too early. All withheld messages belong to the
+ * current term, and a new term discards them.
  */
 export class Gate {
   #withheld: Withheld[] = [];
@@ -40,7 +44,10 @@ export class Gate {
       };
   }
 
-  /** Returns the withheld messages. They contain no entries, because a leader's term is durable and its messages never wait. */
+  /**
+   * Returns the withheld messages. They contain no entries, because a leader's term is durable and its
+   * messages never wait.
+   */
   toJSON(): readonly Withheld[] {
     return this.#withheld;
   }
@@ -54,7 +61,10 @@ export class Gate {
     this.#withheld = [];
   }
 
-  /** Removes and returns the messages whose write is confirmed. Of several acceptances it returns only the highest, which implies the others. */
+  /**
+   * Removes and returns the messages whose write is confirmed. Of several acceptances it returns only the
+   * highest, which implies the others.
+   */
   release(durability: Durability): readonly Withheld[] {
     if (this.#withheld.length === 0) return this.#withheld;
     const released = this.#withheld.filter((held) => durability.isConfirmed(held.ticket));
@@ -95,7 +105,9 @@ export function requiredWriteSeq(message: Message, durability: Durability): Writ
   }
 }
 
-/** Read requests and responses have IDs, so each one matters. For other kinds, the newest message is enough. */
+/**
+ * Read requests and responses have IDs, so each one matters. For other kinds, the newest message is enough.
+ */
 const isReadMessage = ({ kind }: Message): boolean =>
   kind === 'read-index-request' || kind === 'read-index-response';
 

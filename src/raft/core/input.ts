@@ -9,9 +9,15 @@ export type Input =
   /** One tick of the driver's clock has passed. All of the core's timings are counted in ticks. */
   | { readonly kind: 'tick' }
   | { readonly kind: 'receive'; readonly from: NodeId; readonly message: Message }
-  /** Part of a long message has arrived, and this peer's heartbeats or responses are queued behind it. This only prevents timeouts. */
+  /**
+   * Part of a long message has arrived, and this peer's heartbeats or responses are queued behind it. This
+   * only prevents timeouts.
+   */
   | { readonly kind: 'arriving'; readonly from: NodeId }
-  /** Append these if this node leads, otherwise emit `proposal-refused`. `awaited` is `here` if no client of another node waits for them. */
+  /**
+   * Append these if this node leads, otherwise emit `proposal-refused`. `awaited` is `here` if no client of
+   * another node waits for them.
+   */
   | {
       readonly kind: 'propose';
       readonly proposals: readonly Proposal[];
@@ -29,11 +35,20 @@ export type Input =
   | { readonly kind: 'read'; readonly id: ReadId }
   /** Transfer leadership to this peer, or with null to the first voter that has the whole log. */
   | { readonly kind: 'transfer'; readonly to: NodeId | null }
-  /** Append this as a `members` entry if this node leads and the change is allowed now, otherwise emit `change-refused`. */
+  /**
+   * Append this as a `members` entry if this node leads and the change is allowed now, otherwise emit
+   * `change-refused`.
+   */
   | { readonly kind: 'change-members'; readonly payload: Uint8Array; readonly clusterTimeMs: number }
-  /** A local snapshot is durable. The log may be dropped up to and including `dropUpTo`, which the snapshot covers (§7). */
+  /**
+   * A local snapshot is durable. The log may be dropped up to and including `dropUpTo`, which the snapshot
+   * covers (§7).
+   */
   | { readonly kind: 'snapshot-taken'; readonly meta: SnapshotMeta; readonly dropUpTo: LogIndex }
-  /** A complete snapshot from the leader of `term` is durable. The core performs steps 6 to 8 of InstallSnapshot (Figure 13). */
+  /**
+   * A complete snapshot from the leader of `term` is durable. The core performs steps 6 to 8 of
+   * InstallSnapshot (Figure 13).
+   */
   | {
       readonly kind: 'snapshot-received';
       readonly from: NodeId;
@@ -44,10 +59,14 @@ export type Input =
   | { readonly kind: 'snapshot-not-sent'; readonly to: NodeId }
   /** This leader cannot commit, because its disk does not return entries that a follower needs. */
   | { readonly kind: 'log-reads-stalled' }
-  /** Replicate the log to these guests (future members) too, until they are omitted from this list or become members. */
+  /**
+   * Replicate the log to these guests (future members) too, until they are omitted from this list or become
+   * members.
+   */
   | { readonly kind: 'guests'; readonly ids: readonly NodeId[] }
   /**
-   * A hint that the leader's process is down, because its connection was reset and a new one was refused. Until the leader's next message, this node
-   * treats it as dead, both for its own pre-vote and when answering others.
+   * A hint that the leader's process is down, because its connection was reset and a new one was refused.
+   * Until the leader's next message, this node treats it as dead, both for its own pre-vote and when
+   * answering others.
    */
   | { readonly kind: 'leader-suspected'; readonly leader: NodeId };

@@ -5,10 +5,11 @@ import type { SnapshotMeta } from './snapshot-meta.ts';
 import type { RaftState } from './state.ts';
 
 /**
- * Handles a complete, durable snapshot from a leader (InstallSnapshot RPC, Figure 13). The driver handles the chunks (steps 1 to 5).
+ * Handles a complete, durable snapshot from a leader (InstallSnapshot RPC, Figure 13). The driver handles the
+ * chunks (steps 1 to 5).
  *
- * A snapshot from an earlier term's leader gets no response (step 1), but is still installed. Its entries were committed, so the current leader has
- * them too (§5.4.3).
+ * A snapshot from an earlier term's leader gets no response (step 1), but is still installed. Its entries
+ * were committed, so the current leader has them too (§5.4.3).
  */
 export function onSnapshotReceived(
   state: RaftState,
@@ -26,7 +27,8 @@ function install(state: RaftState, meta: SnapshotMeta): void {
   if (meta.index <= state.commitIndex) return;
   if (state.log.termAt(meta.index) === meta.term) {
     // 6. "If existing log entry has same index and term as snapshot's last included entry, retain log entries
-    //    following it and reply": those before it are the same too (Log Matching), so they are applied from the log.
+    //    following it and reply": those before it are the same too (Log Matching), so they are applied from
+    //    the log.
     state.commitTo(meta.index);
   } else {
     // 7. "Discard the entire log"

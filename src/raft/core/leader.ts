@@ -33,7 +33,10 @@ import { countResponsive } from './voters.ts';
  */
 const ABSTAIN_TIMEOUTS = 4;
 
-/** Becomes leader, appends the term's noop (§8) and sends it to all peers, which also announces the new leader. */
+/**
+ * Becomes leader, appends the term's noop (§8) and sends it to all peers, which also announces the new
+ * leader.
+ */
 export function becomeLeader(state: RaftState, votes: ReadonlySet<NodeId>): void {
   const next = logIndex(state.log.lastIndex + 1);
   const peerOf = (id: NodeId): Peer => (votes.has(id) ? newOptimisticPeer(id, next) : newPeer(id, next));
@@ -95,7 +98,10 @@ export function recordContact(role: Leader, from: NodeId): Peer | undefined {
   return peer;
 }
 
-/** Counts a heartbeat response toward confirming pending reads. It also shows that the link works, so replication resumes in case messages were lost. */
+/**
+ * Counts a heartbeat response toward confirming pending reads. It also shows that the link works, so
+ * replication resumes in case messages were lost.
+ */
 export function onHeartbeatResponse(
   state: RaftState,
   role: Leader,
@@ -114,7 +120,10 @@ export function onHeartbeatResponse(
   else replicateTo(state, role, peer);
 }
 
-/** Runs once per heartbeat interval. Sends heartbeats, and probes followers whose entries have gone unacknowledged for two intervals. */
+/**
+ * Runs once per heartbeat interval. Sends heartbeats, and probes followers whose entries have gone
+ * unacknowledged for two intervals.
+ */
 function onHeartbeatInterval(state: RaftState, role: Leader): void {
   role.ticksSinceHeartbeat = 0;
   beginWaitingRound(role);
@@ -136,8 +145,8 @@ function hasQuorum(state: RaftState, role: Leader): boolean {
 }
 
 /**
- * Whether a write has been pending for the longest election timeout. The leader then steps down, because its heartbeats would keep a healthy node
- * from leading. A sole voter stays leader.
+ * Whether a write has been pending for the longest election timeout. The leader then steps down, because its
+ * heartbeats would keep a healthy node from leading. A sole voter stays leader.
  */
 function isDiskStalled(state: RaftState): boolean {
   return (

@@ -15,9 +15,15 @@ export interface LogView {
   readonly lastClusterTimeMs: number;
   /** Returns the term of the entry or base at this index, or undefined if it is unknown. */
   termAt(index: LogIndex): Term | undefined;
-  /** Throws if the entry does not exist or was dropped. The bytes of old commands are only on disk, see `isStored`. */
+  /**
+   * Throws if the entry does not exist or was dropped. The bytes of old commands are only on disk, see
+   * `isStored`.
+   */
   entryAt(index: LogIndex): Entry;
-  /** Returns the total size of the entries in (after, upTo], whether or not they are in memory. Dropped entries count as 0. */
+  /**
+   * Returns the total size of the entries in (after, upTo], whether or not they are in memory. Dropped
+   * entries count as 0.
+   */
   bytesBetween(after: LogIndex, upTo: LogIndex): number;
   /** Returns the entries from `from` to `to` inclusive, as many as fit in `maxBytes`, but at least one. */
   slice(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[];

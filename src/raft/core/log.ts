@@ -10,8 +10,9 @@ import type { LogPosition } from './snapshot-meta.ts';
 export const ORIGIN: LogPosition = { index: NO_INDEX, term: NO_TERM };
 
 /**
- * The in-memory log (§5.3). Indexes have no gaps, and terms never decrease. It starts after its base, which is index 0 in term 0, or the last entry
- * that was dropped because a snapshot covers it (§7). The base's index and term are kept.
+ * The in-memory log (§5.3). Indexes have no gaps, and terms never decrease. It starts after its base, which
+ * is index 0 in term 0, or the last entry that was dropped because a snapshot covers it (§7). The base's
+ * index and term are kept.
  */
 export class Log implements LogView {
   #base: LogPosition;
@@ -109,8 +110,8 @@ export class Log implements LogView {
   }
 
   /**
-   * Releases the bytes of command entries up to and including `upTo`, but keeps at least the last `keepBytes` of that range. Their indexes, terms and
-   * sizes stay known.
+   * Releases the bytes of command entries up to and including `upTo`, but keeps at least the last `keepBytes`
+   * of that range. Their indexes, terms and sizes stay known.
    * @returns the oldest command entry that is still in memory.
    */
   release(upTo: LogIndex, keepBytes: number): Entry | null {
@@ -159,8 +160,8 @@ export class Log implements LogView {
   }
 
   /**
-   * Returns the index of the first given entry that this log lacks or has with a different term, or null if it has them all. Entries covered by a
-   * snapshot count as matching, because they are committed.
+   * Returns the index of the first given entry that this log lacks or has with a different term, or null if
+   * it has them all. Entries covered by a snapshot count as matching, because they are committed.
    */
   findConflict(entries: readonly Entry[]): LogIndex | null {
     const differs = ({ index, term }: Entry): boolean =>

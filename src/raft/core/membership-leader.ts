@@ -34,8 +34,9 @@ export function changeMembers(
 }
 
 /**
- * Sets the guests: future members that receive the log in advance, so that a node with an empty log never becomes a voter. Like a learner, a guest
- * counts in no majority. Unlike a learner, it is not in the membership.
+ * Sets the guests: future members that receive the log in advance, so that a node with an empty log never
+ * becomes a voter. Like a learner, a guest counts in no majority. Unlike a learner, it is not in the
+ * membership.
  */
 export function setGuests(state: RaftState, ids: readonly NodeId[]): void {
   const { role } = state;
@@ -66,8 +67,8 @@ export function dropRemovedPeers(state: RaftState, role: Leader): void {
 }
 
 /**
- * A removed leader keeps leading, without counting itself, until its removal is committed (dissertation §4.2.2). Then it steps down, and asks the
- * most up-to-date voter, if any, to take over.
+ * A removed leader keeps leading, without counting itself, until its removal is committed (dissertation
+ * §4.2.2). Then it steps down, and asks the most up-to-date voter, if any, to take over.
  */
 export function stepDownIfRemoved(state: RaftState, role: Leader): void {
   if (!state.membershipCommitted || state.membership.isVoter(state.id)) return;
@@ -95,12 +96,16 @@ function changeRefusalReason(state: RaftState, role: Leader, payload: Uint8Array
   if (changedVoters.length > 1) return 'too-many-at-once';
   const needed = majorityOf(after.length);
   if (countResponsive(state, role, after) < needed) return 'too-few-would-count';
-  // A new leader counts every peer as recently seen, even one that was down before the election. So require an actual response.
+  // A new leader counts every peer as recently seen, even one that was down before the election. So require
+  // an actual response.
   const responsiveVoters = after.filter((id) => id === state.id || role.peers.get(id)?.hasAnswered === true);
   return responsiveVoters.length < needed ? 'leader-too-new' : null;
 }
 
-/** Updates the peers after a membership change. Removed nodes stay peers until they have learned of their removal. */
+/**
+ * Updates the peers after a membership change. Removed nodes stay peers until they have learned of their
+ * removal.
+ */
 function updatePeers(state: RaftState, role: Leader): void {
   // Forget which voters formed the last majority, because the voters have changed.
   role.quickest = [];

@@ -13,8 +13,9 @@ export interface Configuration extends Membership {
 const NO_MEMBERS: Configuration = { index: NO_INDEX, members: [], voters: [] };
 
 /**
- * Tracks the current membership, which is the latest one in the log, committed or not (dissertation §4.1). It depends only on the snapshot and the
- * log. So it rolls back when the log is truncated, and is the same after a restart.
+ * Tracks the current membership, which is the latest one in the log, committed or not (dissertation §4.1). It
+ * depends only on the snapshot and the log. So it rolls back when the log is truncated, and is the same after
+ * a restart.
  */
 export class MembershipTracker {
   readonly #self: NodeId;
@@ -47,7 +48,10 @@ export class MembershipTracker {
     return this.#configurations.at(-1) ?? NO_MEMBERS;
   }
 
-  /** The previous membership, while the current one is uncommitted and could still be rolled back. Otherwise null. */
+  /**
+   * The previous membership, while the current one is uncommitted and could still be rolled back. Otherwise
+   * null.
+   */
   get fallback(): Configuration | null {
     return this.#configurations.at(-2) ?? null;
   }

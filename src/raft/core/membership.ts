@@ -1,6 +1,9 @@
 import type { NodeId } from './ids.ts';
 
-/** One server of the cluster. A voter counts in every majority; a learner is sent the log and counts in none (dissertation §4.2.1). */
+/**
+ * One server of the cluster. A voter counts in every majority; a learner is sent the log and counts in none
+ * (dissertation §4.2.1).
+ */
 export interface Member {
   /** Its name. */
   readonly id: NodeId;
@@ -10,7 +13,10 @@ export interface Member {
   readonly role: 'voter' | 'learner';
 }
 
-/** The cluster's members (dissertation §4). A membership takes effect once its entry is in the log, committed or not. */
+/**
+ * The cluster's members (dissertation §4). A membership takes effect once its entry is in the log, committed
+ * or not.
+ */
 export interface Membership {
   readonly members: readonly Member[];
 }

@@ -2,13 +2,18 @@ import type { Entry } from './entry.ts';
 import type { LogIndex, Term } from './ids.ts';
 import type { VotingStatus } from './membership.ts';
 
-/** Asks for a vote in a real election (§5.2, Figure 2). Sent only once the candidate's own vote is durable. */
+/**
+ * Asks for a vote in a real election (§5.2, Figure 2). Sent only once the candidate's own vote is durable.
+ */
 export interface RequestVote {
   readonly kind: 'request-vote';
   readonly term: Term;
   readonly lastLogIndex: LogIndex;
   readonly lastLogTerm: Term;
-  /** Why the sender campaigns. A voter with a live leader considers only a `transfer` (dissertation §4.2.3, §3.10). */
+  /**
+   * Why the sender campaigns. A voter with a live leader considers only a `transfer` (dissertation §4.2.3,
+   * §3.10).
+   */
   readonly reason: 'timeout' | 'transfer';
 }
 
@@ -33,11 +38,15 @@ export interface PreVote {
 
 export interface PreVoteResponse {
   readonly kind: 'pre-vote-response';
-  /** The responder's current term. A request with a stale term is refused, not ignored, so that its sender learns this term. */
+  /**
+   * The responder's current term. A request with a stale term is refused, not ignored, so that its sender
+   * learns this term.
+   */
   readonly term: Term;
   /**
-   * Echoes the request's `nextTerm`, so that responses for other terms are ignored. A late response to an earlier round for the same term does count.
-   * At worst it starts an election that nodes with a live leader refuse.
+   * Echoes the request's `nextTerm`, so that responses for other terms are ignored. A late response to an
+   * earlier round for the same term does count. At worst it starts an election that nodes with a live leader
+   * refuse.
    */
   readonly nextTerm: Term;
   readonly granted: boolean;
@@ -60,15 +69,19 @@ export interface AppendEntriesAccepted {
   readonly kind: 'append-entries-accepted';
   readonly term: Term;
   /**
-   * The request's prevLogIndex plus its number of entries. That is the verified prefix, not the follower's last index. If a snapshot covers those
-   * entries, or in response to a snapshot, it is the follower's commit index.
+   * The request's prevLogIndex plus its number of entries. That is the verified prefix, not the follower's
+   * last index. If a snapshot covers those entries, or in response to a snapshot, it is the follower's commit
+   * index.
    */
   readonly matchIndex: LogIndex;
   /** The sender's voting status in earlier releases. Obsolete: neither set nor read. */
   readonly standing?: VotingStatus;
 }
 
-/** The consistency check failed (§5.3). The conflict fields let the leader skip back a whole term at once (end of §5.3). */
+/**
+ * The consistency check failed (§5.3). The conflict fields let the leader skip back a whole term at once (end
+ * of §5.3).
+ */
 export interface AppendEntriesRejected {
   readonly kind: 'append-entries-rejected';
   readonly term: Term;
@@ -80,7 +93,10 @@ export interface AppendEntriesRejected {
   readonly conflictIndex: LogIndex;
 }
 
-/** Keeps a follower from starting an election, confirms leadership for reads, and passes the commit index on. Never waits for a disk. */
+/**
+ * Keeps a follower from starting an election, confirms leadership for reads, and passes the commit index on.
+ * Never waits for a disk.
+ */
 export interface Heartbeat {
   readonly kind: 'heartbeat';
   readonly term: Term;
@@ -96,7 +112,10 @@ export interface HeartbeatResponse {
   readonly readSeq: number;
 }
 
-/** A follower asks the leader for a ReadIndex (dissertation §6.4). `id` is the follower's own number, used once. */
+/**
+ * A follower asks the leader for a ReadIndex (dissertation §6.4). `id` is the follower's own number, used
+ * once.
+ */
 export interface ReadIndexRequest {
   readonly kind: 'read-index-request';
   readonly term: Term;
@@ -107,7 +126,10 @@ export interface ReadIndexResponse {
   readonly kind: 'read-index-response';
   readonly term: Term;
   readonly id: number;
-  /** The index that the follower must apply before it reads. Null if the request was refused and should be retried. */
+  /**
+   * The index that the follower must apply before it reads. Null if the request was refused and should be
+   * retried.
+   */
   readonly readIndex: LogIndex | null;
 }
 

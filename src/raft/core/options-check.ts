@@ -2,7 +2,10 @@ import { invariantViolated } from './errors.ts';
 import { NO_INDEX } from './ids.ts';
 import type { RaftOptions } from './options.ts';
 
-/** Throws `RaftInvariantError` for options that indicate a bug in the driver. User input is validated much earlier. */
+/**
+ * Throws `RaftInvariantError` for options that indicate a bug in the driver. User input is validated much
+ * earlier.
+ */
 export function assertOptions(options: RaftOptions): void {
   const { electionTicks, heartbeatTicks, hardState, log } = options;
   if (!Number.isSafeInteger(heartbeatTicks) || heartbeatTicks < 1) {
@@ -22,7 +25,10 @@ export function assertOptions(options: RaftOptions): void {
   assertSnapshotFits(options);
 }
 
-/** Throws unless the log continues from the snapshot or overlaps it. `alignLogWithSnapshot` ensures that beforehand. */
+/**
+ * Throws unless the log continues from the snapshot or overlaps it. `alignLogWithSnapshot` ensures that
+ * beforehand.
+ */
 function assertSnapshotFits({ snapshot, base, log }: RaftOptions): void {
   const snapshotIndex = snapshot?.index ?? NO_INDEX;
   if (base.index > snapshotIndex)

@@ -10,11 +10,13 @@ import type { StateCopy } from './state.ts';
 /** The settings and initial state of a Raft core. Times are in ticks of the caller's clock. */
 export interface RaftOptions {
   /**
-   * The ID of this server, which is tied to the contents of its disk. A server that has lost any confirmed data must return under a new ID, and be
-   * added like any new server.
+   * The ID of this server, which is tied to the contents of its disk. A server that has lost any confirmed
+   * data must return under a new ID, and be added like any new server.
    */
   readonly id: NodeId;
-  /** An election timeout is drawn from [electionTicks, 2 * electionTicks) (§5.2). At least 3 * heartbeatTicks. */
+  /**
+   * An election timeout is drawn from [electionTicks, 2 * electionTicks) (§5.2). At least 3 * heartbeatTicks.
+   */
   readonly electionTicks: number;
   /** The longest interval between a leader's heartbeats (§5.2). */
   readonly heartbeatTicks: number;
@@ -28,7 +30,10 @@ export interface RaftOptions {
   readonly hardState: HardState;
   /** The newest snapshot, if there is one; the state machine is loaded from it before the core is made. */
   readonly snapshot: SnapshotMeta | null;
-  /** The position before the first entry of `log`. It is index 0 in term 0, unless a snapshot covers it. The entries follow without a gap. */
+  /**
+   * The position before the first entry of `log`. It is index 0 in term 0, unless a snapshot covers it. The
+   * entries follow without a gap.
+   */
   readonly base: LogPosition;
   /** The entries after `base`, as found on disk. */
   readonly log: readonly Entry[];
@@ -50,6 +55,9 @@ export interface RaftOptions {
   readonly maxAppendBytes: number;
   /** The limit for entry bytes sent to one follower and not yet acknowledged. */
   readonly maxInflightBytes: number;
-  /** Entry bytes that may be deferred until the next tick for a follower that the majority does not need. The default, 0, defers nothing. */
+  /**
+   * Entry bytes that may be deferred until the next tick for a follower that the majority does not need. The
+   * default, 0, defers nothing.
+   */
   readonly putOffBytes?: number;
 }

@@ -9,9 +9,14 @@ import type { RaftState } from './state.ts';
 import { hasLiveLeader } from './stickiness.ts';
 import { isElectedBy, mayCampaign } from './voters.ts';
 
-/** Pre-vote checks whether an election could be won (dissertation §9.6). It changes no term, no vote and no other node's timer. */
+/**
+ * Pre-vote checks whether an election could be won (dissertation §9.6). It changes no term, no vote and no
+ * other node's timer.
+ */
 
-/** Counts down the election timer of a node that does not lead; when it runs out, a round of pre-votes begins. */
+/**
+ * Counts down the election timer of a node that does not lead; when it runs out, a round of pre-votes begins.
+ */
 export function tickElectionTimer(state: RaftState, role: Follower | PreCandidate | Candidate): void {
   if (role.kind === 'follower') tickForwardedReads(state, role);
   role.timer.elapsedTicks += 1;
@@ -21,9 +26,9 @@ export function tickElectionTimer(state: RaftState, role: Follower | PreCandidat
 }
 
 /**
- * Handles the hint that the leader's process is down (its connection was reset, and a new one refused). Until a leader's next message, this node
- * starts pre-votes immediately, retries them quickly, and does not refuse others' pre-votes for that leader's sake. The hint changes no vote, no term
- * and no rule about logs.
+ * Handles the hint that the leader's process is down (its connection was reset, and a new one refused). Until
+ * a leader's next message, this node starts pre-votes immediately, retries them quickly, and does not refuse
+ * others' pre-votes for that leader's sake. The hint changes no vote, no term and no rule about logs.
  */
 export function onLeaderSuspected(state: RaftState, leader: NodeId): void {
   const { role } = state;
@@ -34,8 +39,8 @@ export function onLeaderSuspected(state: RaftState, leader: NodeId): void {
 }
 
 /**
- * Responds whether this node would vote for the sender in `nextTerm`. The response carries the current term, so that a sender that is behind adopts
- * it and retries with the following term.
+ * Responds whether this node would vote for the sender in `nextTerm`. The response carries the current term,
+ * so that a sender that is behind adopts it and retries with the following term.
  */
 export function onPreVote(state: RaftState, from: NodeId, message: PreVote): void {
   const granted =
@@ -55,14 +60,18 @@ export function onPreVote(state: RaftState, from: NodeId, message: PreVote): voi
   else if (winsTie(state, from, message)) becomeFollower(state, state.term, null, 'election-lost');
 }
 
-/** Repeats the pre-vote request to a voter that has started its own pre-vote. That voter has given up on its leader, so it may now agree. */
+/**
+ * Repeats the pre-vote request to a voter that has started its own pre-vote. That voter has given up on its
+ * leader, so it may now agree.
+ */
 function repeatPreVoteRequest(state: RaftState, role: PreCandidate, voter: NodeId): void {
   if (!role.votes.has(voter)) requestPreVote(state, role, voter);
 }
 
 /**
- * Whether the sender wins the tie between two simultaneous pre-candidates, which would otherwise both campaign and split the votes. The more
- * up-to-date log wins, or the lower ID if the logs are equal. The other node waits for its timer.
+ * Whether the sender wins the tie between two simultaneous pre-candidates, which would otherwise both
+ * campaign and split the votes. The more up-to-date log wins, or the lower ID if the logs are equal. The
+ * other node waits for its timer.
  * Called only after the pre-vote was granted, so a log that differs from this node's is more up to date.
  */
 function winsTie(state: RaftState, from: NodeId, { lastLogTerm, lastLogIndex }: PreVote): boolean {
@@ -112,7 +121,10 @@ function countPreVote(state: RaftState, role: PreCandidate, voter: NodeId): void
   if (isElectedBy(state, role.votes)) campaign(state, 'timeout');
 }
 
-/** Handles the election timeout of a node that may not campaign. The node clears its leader, and restarts the timer. */
+/**
+ * Handles the election timeout of a node that may not campaign. The node clears its leader, and restarts the
+ * timer.
+ */
 function clearLeaderAndRestartTimer(state: RaftState, role: Follower | PreCandidate | Candidate): void {
   const idle = role.kind === 'follower' && role.leader === null;
   const follower = idle ? role : becomeFollower(state, state.term, null, 'leader-lost');
@@ -122,8 +134,8 @@ function clearLeaderAndRestartTimer(state: RaftState, role: Follower | PreCandid
 const hasExpired = (timer: ElectionTimer): boolean => timer.elapsedTicks >= timer.timeoutTicks;
 
 /**
- * Whether this node's vote is durable, and no write has been pending for an election timeout. A node with a stalled disk could not lead, so it waits
- * instead of raising the term again and again.
+ * Whether this node's vote is durable, and no write has been pending for an election timeout. A node with a
+ * stalled disk could not lead, so it waits instead of raising the term again and again.
  */
 function isDiskResponsive(state: RaftState): boolean {
   const { durability } = state;

@@ -6,10 +6,12 @@ import type { LogPosition } from './snapshot-meta.ts';
 /**
  * How a leader replicates to one follower.
  * - `probe`: the point where the logs diverge is unknown. One AppendEntries is sent at a time.
- * - `optimistic`: that point is unknown, but the follower has just voted for this leader, so its log probably matches up to `from`. Entries are
- * pipelined as in `replicate`, and a rejection leads to `probe` (dissertation §10.2.2).
+ * - `optimistic`: that point is unknown, but the follower has just voted for this leader, so its log probably
+ *   matches up to `from`. Entries are pipelined as in `replicate`, and a rejection leads to `probe`
+ *   (dissertation §10.2.2).
  * - `replicate`: the logs match. Entries are pipelined, up to a limit in bytes.
- * - `snapshot`: the follower needs dropped entries. The driver sends it a snapshot, and no entries are sent (§7).
+ * - `snapshot`: the follower needs dropped entries. The driver sends it a snapshot, and no entries are sent
+ *   (§7).
  */
 export type Progress =
   | { readonly kind: 'probe'; awaitsAnswer: boolean }
@@ -28,7 +30,10 @@ export interface Peer {
   /** The next entry to send. Always above matchIndex. */
   nextIndex: LogIndex;
   progress: Progress;
-  /** The index of the entry that removed the follower, or null. It keeps receiving the log until it has learned of its removal. */
+  /**
+   * The index of the entry that removed the follower, or null. It keeps receiving the log until it has
+   * learned of its removal.
+   */
   leavingAt: LogIndex | null;
   /** True for a "guest", which is a node that receives the log before it becomes a member. */
   isGuest: boolean;
@@ -47,10 +52,15 @@ export interface Peer {
   vainRounds: number;
 }
 
-/** One failed round may be a lost connection. Two suggest that the follower's disk is full, which may last for days. */
+/**
+ * One failed round may be a lost connection. Two suggest that the follower's disk is full, which may last for
+ * days.
+ */
 const MAX_FAILED_ROUNDS = 2;
 
-/** Whether the follower keeps accepting nothing. It is then sent one entry at a time, until it accepts one. */
+/**
+ * Whether the follower keeps accepting nothing. It is then sent one entry at a time, until it accepts one.
+ */
 export const isStalled = ({ vainRounds }: Peer): boolean => vainRounds >= MAX_FAILED_ROUNDS;
 
 export function newPeer(
@@ -102,8 +112,9 @@ export function tickPeer(peer: Peer): void {
 }
 
 /**
- * Records that the follower has everything up to `matchIndex`. A late, lower acknowledgement changes nothing. The `snapshot` state ends once the
- * follower has reached the snapshot that was sent, or the base of the leader's log.
+ * Records that the follower has everything up to `matchIndex`. A late, lower acknowledgement changes nothing.
+ * The `snapshot` state ends once the follower has reached the snapshot that was sent, or the base of the
+ * leader's log.
  */
 export function acknowledge(peer: Peer, matchIndex: LogIndex, base: LogIndex): void {
   const { progress } = peer;
@@ -125,8 +136,9 @@ export function acknowledge(peer: Peer, matchIndex: LogIndex, base: LogIndex): v
 }
 
 /**
- * Moves `nextIndex` back to where the logs may agree, skipping a whole term at once (end of §5.3). Returns false, and changes nothing, for a late or
- * duplicate rejection: one of an index that is already matched, or of an outdated probe.
+ * Moves `nextIndex` back to where the logs may agree, skipping a whole term at once (end of §5.3). Returns
+ * false, and changes nothing, for a late or duplicate rejection: one of an index that is already matched, or
+ * of an outdated probe.
  */
 export function backtrack(peer: Peer, rejection: AppendEntriesRejected, log: Log): boolean {
   const { prevLogIndex } = rejection;
@@ -141,8 +153,9 @@ export function backtrack(peer: Peer, rejection: AppendEntriesRejected, log: Log
 }
 
 /**
- * Estimates `nextIndex` from a rejection. All the follower's entries from `conflictIndex` to `prevLogIndex` have `conflictTerm`. If the leader has
- * entries of that term there too, the logs may match up to the last of them. Otherwise they match at best up to the entry before `conflictIndex`.
+ * Estimates `nextIndex` from a rejection. All the follower's entries from `conflictIndex` to `prevLogIndex`
+ * have `conflictTerm`. If the leader has entries of that term there too, the logs may match up to the last of
+ * them. Otherwise they match at best up to the entry before `conflictIndex`.
  */
 function guessNextIndex({ conflictTerm, conflictIndex }: AppendEntriesRejected, log: Log): number {
   const lastOfTerm = log.lastIndexOfTerm(conflictTerm);

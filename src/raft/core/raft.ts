@@ -40,8 +40,9 @@ export interface PeerProgress {
 }
 
 /**
- * One server of a Raft group (Figure 2), with no I/O, clock or randomness of its own. Each step takes one input and returns its effects. The same
- * inputs always give the same effects. The constructor has no side effects.
+ * One server of a Raft group (Figure 2), with no I/O, clock or randomness of its own. Each step takes one
+ * input and returns its effects. The same inputs always give the same effects. The constructor has no side
+ * effects.
  */
 export class Raft {
   readonly #state: RaftState;
@@ -52,14 +53,17 @@ export class Raft {
     this.#state = new RaftState(options);
   }
 
-  /** Returns all state that later steps depend on as JSON, except the contents and sizes of entries. Equal cores give equal strings. */
+  /**
+   * Returns all state that later steps depend on as JSON, except the contents and sizes of entries. Equal
+   * cores give equal strings.
+   */
   copy(): string {
     return JSON.stringify(this.#state, jsonReplacer);
   }
 
   /**
-   * Processes one input. Perform the returned effects in order. At most one of them is a `persist`. Throws `RaftInvariantError` if an invariant is
-   * violated, and the node must then stop.
+   * Processes one input. Perform the returned effects in order. At most one of them is a `persist`. Throws
+   * `RaftInvariantError` if an invariant is violated, and the node must then stop.
    */
   step(input: Input): readonly Effect[] {
     const state = this.#state;
@@ -75,11 +79,12 @@ export class Raft {
   }
 
   /**
-   * Releases the bytes of old commands from memory, up to `upTo` except for the last `keepBytes`. Only committed, locally durable entries are
-   * released. A driver that releases unapplied entries must read them from disk itself.
+   * Releases the bytes of old commands from memory, up to `upTo` except for the last `keepBytes`. Only
+   * committed, locally durable entries are released. A driver that releases unapplied entries must read them
+   * from disk itself.
    *
-   * Afterwards an AppendEntries may contain entries without bytes (`isStored`), which the driver must read from disk before sending. A driver that
-   * never calls this gets no such entries.
+   * Afterwards an AppendEntries may contain entries without bytes (`isStored`), which the driver must read
+   * from disk before sending. A driver that never calls this gets no such entries.
    * @returns the oldest command entry that is still in memory.
    */
   release(upTo: LogIndex, keepBytes: number): Entry | null {

@@ -2,7 +2,9 @@ import type { ReadId } from '../../base/ordered-log.ts';
 import { invariantViolated } from './errors.ts';
 import type { LogIndex, NodeId } from './ids.ts';
 
-/** Who requested a ReadIndex from the leader: its own driver, or a follower with that follower's request ID. */
+/**
+ * Who requested a ReadIndex from the leader: its own driver, or a follower with that follower's request ID.
+ */
 export type Reader =
   | { readonly kind: 'local'; readonly id: ReadId }
   | { readonly kind: 'remote'; readonly peer: NodeId; readonly id: number };
@@ -18,9 +20,9 @@ export interface PendingRead {
 const MAX_PENDING_READS = 10_000;
 
 /**
- * The read rounds of one leader's term (dissertation §6.4). A round is a numbered heartbeat broadcast that confirms leadership. Numbers are never
- * reused, so a response to an earlier round cannot confirm a later read. At most one round is in progress, and reads that arrive meanwhile share the
- * next.
+ * The read rounds of one leader's term (dissertation §6.4). A round is a numbered heartbeat broadcast that
+ * confirms leadership. Numbers are never reused, so a response to an earlier round cannot confirm a later
+ * read. At most one round is in progress, and reads that arrive meanwhile share the next.
  */
 export class ReadRounds {
   #newestSeq = 0;

@@ -50,7 +50,9 @@ export function refuseReadIndexRequest(state: RaftState, to: NodeId, { id }: Rea
   respondToFollower(state, { kind: 'remote', peer: to, id }, null);
 }
 
-/** Handles the leader's response to a forwarded read. A response to a read that has already failed is ignored. */
+/**
+ * Handles the leader's response to a forwarded read. A response to a read that has already failed is ignored.
+ */
 export function onReadIndexResponse(state: RaftState, from: NodeId, response: ReadIndexResponse): void {
   const { role } = state;
   if (role.kind !== 'follower' || role.leader !== from) return;
@@ -61,7 +63,10 @@ export function onReadIndexResponse(state: RaftState, from: NodeId, response: Re
   else state.emit({ kind: 'read-ready', id: waiting.id, index: response.readIndex });
 }
 
-/** Serves the reads whose round a majority has confirmed. Then starts the next round, if reads are waiting for one. */
+/**
+ * Serves the reads whose round a majority has confirmed. Then starts the next round, if reads are waiting for
+ * one.
+ */
 export function confirmReads(state: RaftState, role: Leader): void {
   while (role.reads.isUnderWay) {
     const confirmed = role.reads.confirm(confirmedByMajority(state, role));
@@ -94,7 +99,9 @@ export function tickForwardedReads(state: RaftState, role: Follower): void {
   }
 }
 
-/** Fails all pending reads when the role changes, because the leader that they depend on may no longer lead. */
+/**
+ * Fails all pending reads when the role changes, because the leader that they depend on may no longer lead.
+ */
 export function abandonReads(state: RaftState, role: Role): void {
   if (role.kind === 'follower') {
     for (const { id } of role.reads.values()) fail(state, id, 'leadership-lost');
@@ -116,7 +123,10 @@ function startRead(state: RaftState, role: Leader, reader: Reader): void {
   confirmReads(state, role);
 }
 
-/** A new leader knows the commit index only once an entry of its own term is committed (§8). Until then, reads wait for its noop. */
+/**
+ * A new leader knows the commit index only once an entry of its own term is committed (§8). Until then, reads
+ * wait for its noop.
+ */
 const readIndexOf = (state: RaftState, role: Leader): LogIndex =>
   state.commitIndex > role.noopIndex ? state.commitIndex : role.noopIndex;
 

@@ -18,8 +18,9 @@ import { answerStale } from './stale-term.ts';
 import type { RaftState } from './state.ts';
 
 /**
- * Applies the rules for all servers (Figure 2). A higher term is adopted immediately, and a lower one is answered with the current term. Messages
- * from non-members are processed too, because this node may lag and the sender may be the leader (dissertation §4.1).
+ * Applies the rules for all servers (Figure 2). A higher term is adopted immediately, and a lower one is
+ * answered with the current term. Messages from non-members are processed too, because this node may lag and
+ * the sender may be the leader (dissertation §4.1).
  */
 export function receive(state: RaftState, from: NodeId, message: Message): void {
   if (from === state.id) return;
@@ -40,8 +41,9 @@ export function receive(state: RaftState, from: NodeId, message: Message): void 
 }
 
 /**
- * Treats a partly received message as a sign of life, on both leaders and followers. A follower whose heartbeat is overdue responds as if it had
- * arrived, so that the leader's check-quorum passes. That response confirms no read round.
+ * Treats a partly received message as a sign of life, on both leaders and followers. A follower whose
+ * heartbeat is overdue responds as if it had arrived, so that the leader's check-quorum passes. That response
+ * confirms no read round.
  */
 export function onArriving(state: RaftState, from: NodeId): void {
   const { role, term, options } = state;
@@ -54,8 +56,9 @@ export function onArriving(state: RaftState, from: NodeId): void {
 }
 
 /**
- * Throws if a message with a higher term proves that this node's disk lost that term. Acceptances go only to a term's leader, which made the term
- * durable before it led. So an acceptance with a higher term is such a proof, and this node must not vote in that term.
+ * Throws if a message with a higher term proves that this node's disk lost that term. Acceptances go only to
+ * a term's leader, which made the term durable before it led. So an acceptance with a higher term is such a
+ * proof, and this node must not vote in that term.
  * A vote received for a lost term is harmless, because that candidacy is over.
  */
 function assertTermNotLost(state: RaftState, from: NodeId, message: Message): void {

@@ -7,12 +7,16 @@ import { becomeFollower } from './role-change.ts';
 import type { Follower } from './role.ts';
 import type { RaftState } from './state.ts';
 
-/** The follower's side of replication (§5.3, AppendEntries RPC in Figure 2). All messages here are of the current term. */
+/**
+ * The follower's side of replication (§5.3, AppendEntries RPC in Figure 2). All messages here are of the
+ * current term.
+ */
 
 export function onAppendEntries(state: RaftState, from: NodeId, message: AppendEntries): void {
   const follower = followLeader(state, from);
   const { prevLogIndex, prevLogTerm, entries, leaderCommit } = message;
-  // Entries covered by a snapshot are committed, so they match every leader's, even though their terms are no longer known.
+  // Entries covered by a snapshot are committed, so they match every leader's, even though their terms are no
+  // longer known.
   const isCovered = prevLogIndex < state.log.baseIndex;
   if (!isCovered && state.log.termAt(prevLogIndex) !== prevLogTerm) {
     assertNoEntriesLost(follower, prevLogIndex);
@@ -25,7 +29,8 @@ export function onAppendEntries(state: RaftState, from: NodeId, message: AppendE
     assertNoEntriesLost(follower, conflict);
     overwriteFrom(state, conflict, entries);
   }
-  // Commit only as far as this message verified the log. Later entries may be left over from an earlier leader.
+  // Commit only as far as this message verified the log. Later entries may be left over from an earlier
+  // leader.
   const verified = logIndex(prevLogIndex + entries.length);
   if (verified > follower.comparedIndex) follower.comparedIndex = verified;
   state.commitTo(leaderCommit < verified ? leaderCommit : verified);
@@ -39,8 +44,9 @@ export function accept(state: RaftState, leader: NodeId, matchIndex: LogIndex): 
 }
 
 /**
- * A heartbeat has no consistency check, so it commits an entry only if that is certainly the leader's. The entry must have been compared with this
- * leader's log, or be of the current term. A disk that was rolled back may hold an entry that has since been truncated.
+ * A heartbeat has no consistency check, so it commits an entry only if that is certainly the leader's. The
+ * entry must have been compared with this leader's log, or be of the current term. A disk that was rolled
+ * back may hold an entry that has since been truncated.
  */
 export function onHeartbeat(state: RaftState, from: NodeId, { commitIndex, readSeq }: Heartbeat): void {
   const follower = followLeader(state, from);
@@ -75,7 +81,10 @@ function followerOf(state: RaftState, from: NodeId): Follower {
   return role;
 }
 
-/** Truncates the log at `conflict`, and appends the leader's entries from there. Matching and committed entries are never changed. */
+/**
+ * Truncates the log at `conflict`, and appends the leader's entries from there. Matching and committed
+ * entries are never changed.
+ */
 function overwriteFrom(state: RaftState, conflict: LogIndex, entries: readonly Entry[]): void {
   if (conflict <= state.commitIndex && !state.membership.isVoter(state.id))
     throwLeaderLacksCommitted(state, conflict);
@@ -83,7 +92,10 @@ function overwriteFrom(state: RaftState, conflict: LogIndex, entries: readonly E
   state.append(entries.filter((entry) => entry.index >= conflict));
 }
 
-/** Throws if the log differs at an index that this node had already acknowledged to this leader. That means that the disk was rolled back. */
+/**
+ * Throws if the log differs at an index that this node had already acknowledged to this leader. That means
+ * that the disk was rolled back.
+ */
 function assertNoEntriesLost({ leader, knownIndex }: Follower, differsAt: LogIndex): void {
   if (differsAt > knownIndex) return;
   throwDiskForgot(
@@ -106,8 +118,9 @@ function rejectionOf(state: RaftState, { prevLogIndex }: AppendEntries): AppendE
 }
 
 /**
- * Throws because the leader lacks a committed entry. That is impossible (§5.4) unless disks have lost the entry, as when a sole voter keeps leading
- * after data loss. A learner that still has the entry restarts from scratch, because no majority depends on it. A voter stops permanently.
+ * Throws because the leader lacks a committed entry. That is impossible (§5.4) unless disks have lost the
+ * entry, as when a sole voter keeps leading after data loss. A learner that still has the entry restarts from
+ * scratch, because no majority depends on it. A voter stops permanently.
  */
 function throwLeaderLacksCommitted({ term, log, membership, id }: RaftState, index: LogIndex): never {
   const what = `the leader of term ${term} lacks the committed entry ${index} of term ${log.termAt(index)}`;

@@ -12,21 +12,28 @@ import { continueTransfer } from './transfer.ts';
 /*
  * The leader's side of replication (§5.3).
  *
- * Each message wakes a follower, its disk and the leader, but a commit needs only a majority. So under load, new entries go immediately to the voters
- * that formed the last majority. For the other followers they are deferred ("put off") until the next tick:
+ * Each message wakes a follower, its disk and the leader, but a commit needs only a majority. So under load,
+ * new entries go immediately to the voters that formed the last majority. For the other followers they are
+ * deferred ("put off") until the next tick:
  *
- * 1. After each tick, the next entries go to all. So a lone command is never deferred, and a slow disk costs at most one tick.
- * 2. If the leader's disk was not in that majority, or the leader is being removed, one more follower is needed.
+ * 1. After each tick, the next entries go to all. So a lone command is never deferred, and a slow disk costs
+ *    at most one tick.
+ * 2. If the leader's disk was not in that majority, or the leader is being removed, one more follower is
+ *    needed.
  * 3. If there is no majority after a millisecond, the deferred entries are sent to all (`CoreRunner.hedge`).
  * 4. Only commands that no other node waits for are deferred.
- * 5. A follower gets its entries immediately when there is output for its clients (`hurry`), when it requests a read, before a leadership transfer,
- * when the membership changes, and when more than `putOffBytes` have accumulated.
+ * 5. A follower gets its entries immediately when there is output for its clients (`hurry`), when it requests
+ *    a read, before a leadership transfer, when the membership changes, and when more than `putOffBytes` have
+ *    accumulated.
  *
- * A deferred entry is equivalent to a slow message. The cost is that if two nodes are lost at once, the remaining follower may lack the newest tick
- * of the log.
+ * A deferred entry is equivalent to a slow message. The cost is that if two nodes are lost at once, the
+ * remaining follower may lack the newest tick of the log.
  */
 
-/** Appends the driver's proposals, either all of them or none. `awaited` is `here` if no client of another node waits for them. */
+/**
+ * Appends the driver's proposals, either all of them or none. `awaited` is `here` if no client of another
+ * node waits for them.
+ */
 export function propose(
   state: RaftState,
   proposals: readonly Proposal[],
@@ -87,8 +94,9 @@ function isWindowFull({ log, options }: RaftState, peer: Peer): boolean {
 }
 
 /**
- * Sends the missing entries and the commit index immediately to a follower whose clients are waiting. It may apply committed entries before its own
- * write finishes (§5.3). With `null`, sends the deferred entries to all followers.
+ * Sends the missing entries and the commit index immediately to a follower whose clients are waiting. It may
+ * apply committed entries before its own write finishes (§5.3). With `null`, sends the deferred entries to
+ * all followers.
  */
 export function hurry(state: RaftState, to: NodeId | null): void {
   const { role } = state;
@@ -145,8 +153,9 @@ export function replicateTo(state: RaftState, role: Leader, peer: Peer): void {
 }
 
 /**
- * Sends an empty AppendEntries to check that the follower has everything sent so far. If a message was lost, the rejection shows where its log ends.
- * If its disk is just slow, the response is delayed and nothing is sent twice.
+ * Sends an empty AppendEntries to check that the follower has everything sent so far. If a message was lost,
+ * the rejection shows where its log ends. If its disk is just slow, the response is delayed and nothing is
+ * sent twice.
  */
 export function probeAgain(state: RaftState, role: Leader, peer: Peer): void {
   if (needsSnapshot(state, peer)) sendSnapshot(state, role, peer);
@@ -179,19 +188,28 @@ export function onAppendEntriesRejected(
   if (backtrack(peer, rejection, state.log)) replicateTo(state, role, peer);
 }
 
-/** Probes whether the follower has installed the snapshot, because its acknowledgement may have been lost. A rejection is ignored. */
+/**
+ * Probes whether the follower has installed the snapshot, because its acknowledgement may have been lost. A
+ * rejection is ignored.
+ */
 export function probeAfterSnapshot(state: RaftState, role: Leader, peer: Peer): void {
   const { progress } = peer;
   if (progress.kind === 'snapshot') sendAppend(state, role, peer, progress.sent, []);
 }
 
-/** Handles a snapshot transfer that the driver abandoned. It is retried after the follower's next heartbeat response, not immediately. */
+/**
+ * Handles a snapshot transfer that the driver abandoned. It is retried after the follower's next heartbeat
+ * response, not immediately.
+ */
 export function onSnapshotNotSent(state: RaftState, to: NodeId): void {
   const peer = state.role.kind === 'leader' ? state.role.peers.get(to) : undefined;
   if (peer?.progress.kind === 'snapshot') peer.progress = { kind: 'probe', awaitsAnswer: true };
 }
 
-/** Whether the entry before the next one to send was dropped, so that the consistency check is no longer possible (§7). */
+/**
+ * Whether the entry before the next one to send was dropped, so that the consistency check is no longer
+ * possible (§7).
+ */
 export const needsSnapshot = (state: RaftState, peer: Peer): boolean => peer.nextIndex <= state.log.baseIndex;
 
 function sendSnapshot(state: RaftState, role: Leader, peer: Peer): void {

@@ -15,8 +15,9 @@ export function changeRole(state: RaftState, role: Role, reason: RoleChangeReaso
 }
 
 /**
- * Becomes a follower in the current or a later term (§5.1). The vote is cleared only if the term is new. The election timer keeps running, so that a
- * candidate that keeps raising the term cannot hold off a better one (§5.2).
+ * Becomes a follower in the current or a later term (§5.1). The vote is cleared only if the term is new. The
+ * election timer keeps running, so that a candidate that keeps raising the term cannot hold off a better one
+ * (§5.2).
  */
 export function becomeFollower(
   state: RaftState,

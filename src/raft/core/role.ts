@@ -19,7 +19,10 @@ export interface Follower {
   readonly reads: Map<number, ForwardedRead>;
   /** The index up to which this log was verified to match the leader's. */
   comparedIndex: LogIndex;
-  /** The highest commit index from this leader's heartbeats. It never exceeds what this node has acknowledged, so a mismatch up to there proves data loss. */
+  /**
+   * The highest commit index from this leader's heartbeats. It never exceeds what this node has acknowledged,
+   * so a mismatch up to there proves data loss.
+   */
   knownIndex: LogIndex;
 }
 
@@ -53,9 +56,15 @@ export interface Leader {
   readonly kind: 'leader';
   /** The term that it was elected in. All its entries get this term. */
   readonly term: Term;
-  /** The first entry of its term (§8). The leader does not know the commit index until this entry is committed. */
+  /**
+   * The first entry of its term (§8). The leader does not know the commit index until this entry is
+   * committed.
+   */
   readonly noopIndex: LogIndex;
-  /** All other members, the guests (see `Peer.isGuest`), and the removed nodes that have not been notified yet. */
+  /**
+   * All other members, the guests (see `Peer.isGuest`), and the removed nodes that have not been notified
+   * yet.
+   */
   readonly peers: Map<NodeId, Peer>;
   readonly reads: ReadRounds;
   /**

@@ -14,6 +14,8 @@ export interface SnapshotMeta {
   readonly term: Term;
   /** Cluster time of the entry at `index`, in milliseconds. */
   readonly clusterTimeMs: number;
-  /** Payload of the last `members` entry up to `index`: the membership as of the snapshot (dissertation §5.1). */
+  /**
+   * Payload of the last `members` entry up to `index`: the membership as of the snapshot (dissertation §5.1).
+   */
   readonly members: Uint8Array;
 }

@@ -6,9 +6,9 @@ import { refuseReadIndexRequest } from './reads.ts';
 import type { RaftState } from './state.ts';
 
 /**
- * Handles a message from an earlier term (§5.1). A request always gets a response with the current term, because its sender might otherwise wait
- * forever. Stale responses and TimeoutNow are ignored. The exception is a pre-vote response, which counts for its `nextTerm` even if its sender is
- * still in an earlier term.
+ * Handles a message from an earlier term (§5.1). A request always gets a response with the current term,
+ * because its sender might otherwise wait forever. Stale responses and TimeoutNow are ignored. The exception
+ * is a pre-vote response, which counts for its `nextTerm` even if its sender is still in an earlier term.
  */
 export function answerStale(
   state: RaftState,
@@ -30,7 +30,8 @@ export function answerStale(
       });
       return;
     case 'heartbeat':
-      // Do not echo the round. Each term numbers its rounds anew, and the sender may lead our term by the time this arrives.
+      // Do not echo the round. Each term numbers its rounds anew, and the sender may lead our term by the
+      // time this arrives.
       state.send(from, { kind: 'heartbeat-response', term, readSeq: 0 });
       return;
     case 'read-index-request':

@@ -66,7 +66,8 @@ export class RaftState {
     this.role = newFollower(null, drawElectionTimer(options));
     this.#announced = { role: this.role.kind, term: this.#term, leader: null };
     this.#announcedMembership = { inForce: this.membership.inForce, committed: this.membershipCommitted };
-    // Start at a random ID, so that a late response to a request from before a restart cannot confirm a new read.
+    // Start at a random ID, so that a late response to a request from before a restart cannot confirm a new
+    // read.
     this.#nextReadRequest = options.random.below(2 ** 31) * 2 ** 21;
     // A leader's snapshot may have become durable before its term did.
     if (snapshot !== null && snapshot.term > this.#term) this.enterTerm(snapshot.term, null);
@@ -209,7 +210,10 @@ export class RaftState {
     return this.#nextReadRequest;
   }
 
-  /** Returns and clears this step's effects. `persist` comes first, because it takes longest and no other effect waits for it. */
+  /**
+   * Returns and clears this step's effects. `persist` comes first, because it takes longest and no other
+   * effect waits for it.
+   */
   takeEffects(): readonly Effect[] {
     const persist = this.durability.takeStaged();
     const effects = this.#effects;
@@ -219,11 +223,14 @@ export class RaftState {
     return effects;
   }
 
-  /** Updates a message that waited for the disk to the current state. Returns null if it should be dropped. */
+  /**
+   * Updates a message that waited for the disk to the current state. Returns null if it should be dropped.
+   */
   #refreshWithheld(to: NodeId, message: Message): Message | null {
     if (message.kind === 'request-vote') return this.role.kind === 'candidate' ? message : null;
     if (message.kind !== 'pre-vote-response' || !hasLiveLeader(this, to)) return message;
-    // A leader has appeared since the pre-vote was granted. Sending the grant now would help to unseat it (dissertation §4.2.3).
+    // A leader has appeared since the pre-vote was granted. Sending the grant now would help to unseat it
+    // (dissertation §4.2.3).
     return { ...message, granted: false };
   }
 

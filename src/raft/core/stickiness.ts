@@ -2,9 +2,10 @@ import type { NodeId } from './ids.ts';
 import type { RaftState } from './state.ts';
 
 /**
- * Whether this node has a live leader, and so refuses to support `campaigner` (leader stickiness, dissertation §4.2.3). True if this node leads, or
- * had a message from its leader within the shortest election timeout. False if that leader is suspected to be down, or is the campaigner and so has
- * stepped down.
+ * Whether this node has a live leader, and so refuses to support `campaigner` (leader stickiness,
+ * dissertation §4.2.3). True if this node leads, or had a message from its leader within the shortest
+ * election timeout. False if that leader is suspected to be down, or is the campaigner and so has stepped
+ * down.
  */
 export function hasLiveLeader(state: RaftState, campaigner: NodeId): boolean {
   const { role } = state;

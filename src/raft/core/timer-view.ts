@@ -1,7 +1,10 @@
 import { hasDeferred } from './replication-leader.ts';
 import type { RaftState } from './state.ts';
 
-/** A server's current timer, in ticks. A follower or candidate waits for its election timeout, and a leader for its next heartbeat (§5.2). */
+/**
+ * A server's current timer, in ticks. A follower or candidate waits for its election timeout, and a leader
+ * for its next heartbeat (§5.2).
+ */
 export interface TimerView {
   readonly elapsedTicks: number;
   readonly timeoutTicks: number;
@@ -16,8 +19,8 @@ export function timerOf({ role, options }: Pick<RaftState, 'role' | 'options'>):
 }
 
 /**
- * Returns the number of ticks, at least 1, until this server may have work to do. Earlier ticks only advance counters, so a driver may sleep and then
- * deliver them together. Every input may change the result.
+ * Returns the number of ticks, at least 1, until this server may have work to do. Earlier ticks only advance
+ * counters, so a driver may sleep and then deliver them together. Every input may change the result.
  */
 export function ticksUntilDue(state: RaftState): number {
   const { role, options, durability } = state;
@@ -29,8 +32,8 @@ export function ticksUntilDue(state: RaftState): number {
     return Math.max(1, Math.min(role.timer.timeoutTicks - role.timer.elapsedTicks, readTicks));
   }
   for (const peer of role.peers.values()) if (hasDeferred(state, peer)) return 1;
-  // A leader's deadlines are the next heartbeat, the transfer timeout, a stalled disk write, and each follower's silence reaching an election
-  // timeout.
+  // A leader's deadlines are the next heartbeat, the transfer timeout, a stalled disk write, and each
+  // follower's silence reaching an election timeout.
   const ticksUntilSilent = [...role.peers.values()]
     .map(({ ticksSinceHeard }) => electionTicks - ticksSinceHeard)
     .filter((ticks) => ticks > 0);

@@ -3,7 +3,10 @@ import type { Peer } from './progress.ts';
 import type { Leader } from './role.ts';
 import type { RaftState } from './state.ts';
 
-/** Leadership transfer (dissertation §3.10): refuse proposals, bring the target up to date, then send it TimeoutNow. */
+/**
+ * Leadership transfer (dissertation §3.10): refuse proposals, bring the target up to date, then send it
+ * TimeoutNow.
+ */
 
 /** Starts a transfer. Does nothing if this node does not lead, or if `to` is not another voter. */
 export function startTransfer(state: RaftState, to: NodeId | null): void {
@@ -29,7 +32,10 @@ export function continueTransfer(state: RaftState, role: Leader): void {
   state.send(transfer.target, { kind: 'timeout-now', term: role.term });
 }
 
-/** Aborts the transfer after an election timeout, so that proposals are accepted again. The target may be down, or the message lost. */
+/**
+ * Aborts the transfer after an election timeout, so that proposals are accepted again. The target may be
+ * down, or the message lost.
+ */
 export function tickTransfer(state: RaftState, role: Leader): void {
   if (role.transfer === null) return;
   role.transfer.elapsedTicks += 1;

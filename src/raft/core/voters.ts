@@ -9,8 +9,8 @@ export function isElectedBy({ membership: { inForce } }: RaftState, votes: Reado
 }
 
 /**
- * Whether this node may campaign. Voters may. So may a voter whose removal is not committed yet, because it may be the only node that has that entry
- * (dissertation §4.2.2, Figure 4.6).
+ * Whether this node may campaign. Voters may. So may a voter whose removal is not committed yet, because it
+ * may be the only node that has that entry (dissertation §4.2.2, Figure 4.6).
  */
 export function mayCampaign({ membership, membershipCommitted, id }: RaftState): boolean {
   return (

@@ -57,8 +57,8 @@ interface ComparableState {
 }
 
 /**
- * Applies committed entries to the replicated state, each command exactly once. That state consists of the state machine, the cluster's versions, and
- * the sessions, which record each node's last applied command.
+ * Applies committed entries to the replicated state, each command exactly once. That state consists of the
+ * state machine, the cluster's versions, and the sessions, which record each node's last applied command.
  */
 export class Applier<Result> {
   readonly #machine: StateMachine<Result>;
@@ -68,7 +68,10 @@ export class Applier<Result> {
   #versions: Versions = FIRST_VERSIONS;
   #lastApplied = NOTHING_APPLIED;
   #bytesSinceSnapshot = 0;
-  /** Milliseconds spent applying since the last snapshot, as counted by `ApplyTurn`. A restart would need about as long to replay those entries. */
+  /**
+   * Milliseconds spent applying since the last snapshot, as counted by `ApplyTurn`. A restart would need
+   * about as long to replay those entries.
+   */
   msSinceSnapshot = 0;
   /** The state at `appliedIndex` while the next entry is partly applied. Null otherwise. */
   #beforeEntry: ComparableState | null = null;
@@ -114,7 +117,10 @@ export class Applier<Result> {
     return this.#bytesSinceSnapshot;
   }
 
-  /** Returns the nodes that have output for their clients since the last call. See `StateMachine.takeConcerned`. */
+  /**
+   * Returns the nodes that have output for their clients since the last call. See
+   * `StateMachine.takeConcerned`.
+   */
   takeConcerned(): Iterable<NodeId> {
     return this.#machine.takeConcerned?.() ?? [];
   }
@@ -182,7 +188,10 @@ export class Applier<Result> {
     this.msSinceSnapshot = 0;
   }
 
-  /** Applies a batch's new commands until `time` runs out. The session records how far it got, so the next call skips those commands as duplicates. */
+  /**
+   * Applies a batch's new commands until `time` runs out. The session records how far it got, so the next
+   * call skips those commands as duplicates.
+   */
   #applyCommands(entry: Entry, visitor: ApplyVisitor<Result>, time: Budget | null): void {
     const batch = this.#program.batches.decode(entry.payload);
     const position = this.#sessions.classify(batch);
@@ -214,7 +223,10 @@ export class Applier<Result> {
     this.#sessions.advance({ ...batch, count: stopAt - batch.firstSeq });
   }
 
-  /** Interns a node's name. It is a lookup key for every command, and lookups are faster with the identical string. */
+  /**
+   * Interns a node's name. It is a lookup key for every command, and lookups are faster with the identical
+   * string.
+   */
   #intern(node: NodeId): NodeId {
     const known = this.#internedNames.get(node);
     if (known !== undefined) return known;
@@ -259,7 +271,10 @@ function* headFirst(
   yield* storedPieces(pieces);
 }
 
-/** Bytes of entries that one turn applies at most, so that heartbeats and sockets are not starved. A larger entry is applied alone. */
+/**
+ * Bytes of entries that one turn applies at most, so that heartbeats and sockets are not starved. A larger
+ * entry is applied alone.
+ */
 const APPLY_BYTES_PER_TURN = 256 * 1024;
 
 /** A read that may be served once `index` has been applied here. */
@@ -269,7 +284,10 @@ interface ReadyRead {
   waitedTicks: number;
 }
 
-/** The apply step of a turn. Applies committed entries or installs a snapshot, and releases the reads that waited for them. */
+/**
+ * The apply step of a turn. Applies committed entries or installs a snapshot, and releases the reads that
+ * waited for them.
+ */
 export class ApplyTurn<Result> {
   readonly #parts: ReplicaParts<Result>;
   readonly #ownSession: OwnSession<Result>;
@@ -290,7 +308,10 @@ export class ApplyTurn<Result> {
     this.#readsReady.push({ id, index, waitedTicks: 0 });
   }
 
-  /** Times out waiting reads. A node with a full disk keeps following but applies nothing new, so they could wait forever. */
+  /**
+   * Times out waiting reads. A node with a full disk keeps following but applies nothing new, so they could
+   * wait forever.
+   */
   tick(): void {
     const { listener, settings } = this.#parts;
     for (const read of this.#readsReady) read.waitedTicks += 1;
@@ -301,7 +322,10 @@ export class ApplyTurn<Result> {
     for (const { id } of timedOut) listener.readFailed(id, 'timed-out');
   }
 
-  /** Fails the waiting reads so that they are retried. A new leader may have a shorter log that never reaches their index. */
+  /**
+   * Fails the waiting reads so that they are retried. A new leader may have a shorter log that never reaches
+   * their index.
+   */
   failReads(): void {
     for (const { id } of this.#readsReady.splice(0)) this.#parts.listener.readFailed(id, 'leadership-lost');
   }
@@ -314,7 +338,8 @@ export class ApplyTurn<Result> {
     if (entries.length === 0) return;
     const time = settings.splitsEntries === true ? this.#time : null;
     const beganMs = settings.snapshots.everyApplyMs === undefined ? null : nowMs();
-    // A turn that finishes a partly applied entry starts no other. Otherwise a busy node would never be between entries, where snapshots are taken.
+    // A turn that finishes a partly applied entry starts no other. Otherwise a busy node would never be
+    // between entries, where snapshots are taken.
     const resumesEntry = applier.isMidEntry;
     for (const entry of entries) {
       applier.apply(memory === null ? entry : this.#copies.copy(entry), this.#ownSession, time);
@@ -330,7 +355,10 @@ export class ApplyTurn<Result> {
       schedule();
   }
 
-  /** Installs a snapshot in one step (Figure 13, rule 8). Notifies the callers that wait for results of the skipped entries. */
+  /**
+   * Installs a snapshot in one step (Figure 13, rule 8). Notifies the callers that wait for results of the
+   * skipped entries.
+   */
   installSnapshot(loaded: LoadedSnapshot): void {
     const { applier, observer, listener, schedule } = this.#parts;
     const { meta, bytes } = loaded.stored;
@@ -366,7 +394,10 @@ export class CommandCopies {
     return { term, index, kind, clusterTimeMs, payload: this.#copy(payload), bytes };
   }
 
-  /** Short payloads share a slab, which is never overwritten. A buffer for each would cost more than applying it. */
+  /**
+   * Short payloads share a slab, which is never overwritten. A buffer for each would cost more than applying
+   * it.
+   */
   #copy(payload: Uint8Array): Uint8Array {
     if (payload.length > SLAB_BYTES / 16) return new Uint8Array(payload);
     if (this.#used + payload.length > this.#slab.length) {

@@ -8,9 +8,15 @@ import type { SupportedVersions } from './versions.ts';
 
 /** Bytes of entries that are read ahead of being applied. */
 const READ_AHEAD_BYTES = 1024 * 1024;
-/** The most entries that are read ahead. More would wait so long that V8 moves them to its old generation, which it rarely collects. */
+/**
+ * The most entries that are read ahead. More would wait so long that V8 moves them to its old generation,
+ * which it rarely collects.
+ */
 const READ_AHEAD_ENTRIES = 1_024;
-/** The most entries that `next` returns. A turn applies only a few hundred, so listing more would be wasted work. */
+/**
+ * The most entries that `next` returns. A turn applies only a few hundred, so listing more would be wasted
+ * work.
+ */
 const MAX_ENTRIES = 256;
 /** Attempts for one read, because a disk error may be transient. */
 const MAX_READ_ATTEMPTS = 4;
@@ -89,8 +95,8 @@ export class Backlog {
   }
 
   /**
-   * Returns the next entries to apply, up to `maxBytes` or a single larger one. Returns none while they are being read. Throws `DiskError` if they
-   * cannot be read.
+   * Returns the next entries to apply, up to `maxBytes` or a single larger one. Returns none while they are
+   * being read. Throws `DiskError` if they cannot be read.
    */
   next(maxBytes: number): readonly Entry[] {
     const { core, applier } = this.#parts;
@@ -139,8 +145,9 @@ export class Backlog {
 }
 
 /**
- * Entries that were read from disk and are not applied yet, in a ring by index. They never collide, because reads end at most `READ_AHEAD_ENTRIES`
- * after the applied index. A `Map` would keep applied entries alive until a full garbage collection, through the hash tables that it has outgrown.
+ * Entries that were read from disk and are not applied yet, in a ring by index. They never collide, because
+ * reads end at most `READ_AHEAD_ENTRIES` after the applied index. A `Map` would keep applied entries alive
+ * until a full garbage collection, through the hash tables that it has outgrown.
  */
 class ReadBackEntries {
   readonly #ring = Array.from<Entry | undefined>({ length: READ_AHEAD_ENTRIES });

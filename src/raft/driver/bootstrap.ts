@@ -123,7 +123,10 @@ function configurationMismatch(self: NodeSelf, { members }: MembersPayload): str
 
 export type Admission = { readonly kind: 'admitted' } | { readonly kind: 'refused'; readonly why: string };
 
-/** Decides whether a node with an empty folder admits a peer. It admits its configured nodes and the nodes of any existing cluster. */
+/**
+ * Decides whether a node with an empty folder admits a peer. It admits its configured nodes and the nodes of
+ * any existing cluster.
+ */
 export function admitToBootstrap(self: NodeSelf, greeting: Greeting): Admission {
   if (greeting.clusterId !== null) return { kind: 'admitted' };
   if (self.forgotCluster) return { kind: 'refused', why: cannotBootstrapReason(self) };
@@ -133,9 +136,9 @@ export function admitToBootstrap(self: NodeSelf, greeting: Greeting): Admission 
 }
 
 /**
- * Decides whether a node of an existing cluster admits a peer. A peer with this cluster's ID is always admitted, because it is or was a member. It
- * may have been added or removed by an entry that one of the two nodes still lacks. Whether its vote counts depends on its folder ID, and is decided
- * elsewhere.
+ * Decides whether a node of an existing cluster admits a peer. A peer with this cluster's ID is always
+ * admitted, because it is or was a member. It may have been added or removed by an entry that one of the two
+ * nodes still lacks. Whether its vote counts depends on its folder ID, and is decided elsewhere.
  * A refusal is shown on both nodes. `members` is the membership in force, or null if there is none yet.
  */
 export function admitToCluster(
@@ -246,7 +249,10 @@ interface Duplicate {
   ticksLeft: number;
 }
 
-/** Remembers for a while under which names a second process tried to connect while the member of that name was connected. */
+/**
+ * Remembers for a while under which names a second process tried to connect while the member of that name was
+ * connected.
+ */
 export class DuplicateNodes {
   readonly #rememberTicks: number;
   readonly #seen = new Map<NodeId, Duplicate>();

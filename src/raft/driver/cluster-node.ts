@@ -157,7 +157,9 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return this.#replica?.core ?? null;
   }
 
-  /** The last inputs of the core, as JSON for `conclave replay`; null before this node has joined a cluster. */
+  /**
+   * The last inputs of the core, as JSON for `conclave replay`; null before this node has joined a cluster.
+   */
   get recording(): string | null {
     return this.#replica === null ? null : this.#recordingOf(this.#replica, null);
   }
@@ -261,7 +263,10 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#runTicks(this.#passedTicks.takeDue(this.#parts.nowMs()));
   }
 
-  /** When `tick` is to be called next, by the clock of `nowMs`; null without `tickMs`. Each turn may change it. */
+  /**
+   * When `tick` is to be called next, by the clock of `nowMs`; null without `tickMs`. Each turn may change
+   * it.
+   */
   get nextTickMs(): number | null {
     return this.#passedTicks.nextMs;
   }
@@ -297,7 +302,10 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#enqueue({ kind: 'transfer', to });
   }
 
-  /** Runs an operator's request. `done` is called once, in a later turn, when the request is committed or refused, or when a long one has started. */
+  /**
+   * Runs an operator's request. `done` is called once, in a later turn, when the request is committed or
+   * refused, or when a long one has started.
+   */
   administer(request: AdminRequest, done: AdminDone): void {
     if (this.#phase.kind === 'running') this.#phase.replica.enqueue({ kind: 'administer', request, done });
     else done({ kind: 'refused', why: 'this node does not belong to a cluster yet' });
@@ -318,8 +326,9 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   /**
-   * Runs one turn. Throws `RaftInvariantError`, `CodecError`, `VersionError` or `DiskError` when the node must stop. After a `DiskForgotError`, a
-   * kind of `RaftInvariantError`, it may be restarted, because the folder records the problem.
+   * Runs one turn. Throws `RaftInvariantError`, `CodecError`, `VersionError` or `DiskError` when the node
+   * must stop. After a `DiskForgotError`, a kind of `RaftInvariantError`, it may be restarted, because the
+   * folder records the problem.
    */
   turn(): void {
     if (this.#startFailure !== null) throw this.#startFailure;
@@ -379,8 +388,9 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   /**
-   * Refuses a second process while the member of that name is connected. Otherwise the two would displace each other forever. A leader treats a
-   * long-silent member as gone, even if its connection is still open. If two processes run on copies of one folder, the newer process wins.
+   * Refuses a second process while the member of that name is connected. Otherwise the two would displace
+   * each other forever. A leader treats a long-silent member as gone, even if its connection is still open.
+   * If two processes run on copies of one folder, the newer process wins.
    */
   #admitUnlessDuplicate(replica: Replica<Result>, greeting: Greeting): Admission {
     const { from, folderId } = greeting;
@@ -419,7 +429,10 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     );
   }
 
-  /** Handles a frame that arrives while the folder is empty. The frame may identify the cluster that this node is to join. */
+  /**
+   * Handles a frame that arrives while the folder is empty. The frame may identify the cluster that this node
+   * is to join.
+   */
   #onFrameWhileBootstrapping(from: NodeId, bytes: Uint8Array): void {
     try {
       const cluster = discoverCluster(this.#parts.self, bytes);
@@ -462,7 +475,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       try {
         this.#parts.rememberCluster(clusterId);
       } catch (error) {
-        // This process cannot rely on its disk, so it stops. The first record is durable, and the next start stores the cluster ID.
+        // This process cannot rely on its disk, so it stops. The first record is durable, and the next start
+        // stores the cluster ID.
         this.#startFailure = error;
         this.#parts.schedule();
         return;

@@ -7,7 +7,9 @@ import { nodeId, type Incarnation, type NodeId } from '../../base/ordered-log.ts
 import { CodecError } from '../codec/bytes.ts';
 import { PAYLOAD_FORMAT, checkFormat, writePrefix } from './payload-prefix.ts';
 
-/** A batch of numbered commands of one node: the payload of a `commands` entry, and of a forwarded proposal. */
+/**
+ * A batch of numbered commands of one node: the payload of a `commands` entry, and of a forwarded proposal.
+ */
 export interface CommandBatch {
   readonly node: NodeId;
   readonly incarnation: Incarnation;
@@ -15,7 +17,10 @@ export interface CommandBatch {
   readonly firstSeq: number;
   readonly count: number;
   readonly payload: Uint8Array;
-  /** The offset of the first command in `payload`. From there on, all formats store each command as u32 length and bytes. */
+  /**
+   * The offset of the first command in `payload`. From there on, all formats store each command as u32 length
+   * and bytes.
+   */
   readonly bodyOffset: number;
   readonly format: BatchFormat;
 }
@@ -24,7 +29,10 @@ export interface CommandBatch {
 export interface BatchFormat {
   /** The first byte of a payload of this format. */
   readonly id: number;
-  /** `body` holds `count` commands, each as u32 length and bytes, in any number of pieces. The pieces are valid only during the call. */
+  /**
+   * `body` holds `count` commands, each as u32 length and bytes, in any number of pieces. The pieces are
+   * valid only during the call.
+   */
   encode(
     node: NodeId,
     incarnation: Incarnation,
@@ -36,7 +44,10 @@ export interface BatchFormat {
   decode(payload: Uint8Array): CommandBatch;
 }
 
-/** Reads four bytes, little-endian. A `Buffer` or `DataView` for each batch would cost more than applying a short command. */
+/**
+ * Reads four bytes, little-endian. A `Buffer` or `DataView` for each batch would cost more than applying a
+ * short command.
+ */
 const u32At = (bytes: Uint8Array, at: number): number =>
   ((bytes[at] ?? 0) |
     ((bytes[at + 1] ?? 0) << 8) |
@@ -92,7 +103,10 @@ export const FIRST_BATCH_FORMAT: BatchFormat = {
   decode: decodeCommandBatch,
 };
 
-/** Throws `CodecError` unless the batch holds exactly the commands that its head announces. Reads only their lengths. */
+/**
+ * Throws `CodecError` unless the batch holds exactly the commands that its head announces. Reads only their
+ * lengths.
+ */
 export function checkCommandBatch(batch: CommandBatch): void {
   const bytes = batch.payload;
   let at = batch.bodyOffset;
@@ -118,7 +132,10 @@ export function forEachCommand(batch: CommandBatch, visit: CommandVisitor): void
   }
 }
 
-/** Returns the batch's commands from sequence number `from`, which must be in the batch. Throws `CodecError` if the batch is cut short before it. */
+/**
+ * Returns the batch's commands from sequence number `from`, which must be in the batch. Throws `CodecError`
+ * if the batch is cut short before it.
+ */
 export function trimCommandBatch(batch: CommandBatch, from: number): CommandBatch {
   const bytes = batch.payload;
   let at = batch.bodyOffset;
@@ -148,7 +165,10 @@ export class BatchFormats {
     return FIRST_BATCH_FORMAT;
   }
 
-  /** Reads the head of a batch in whatever format it is; the commands are read by `forEachCommand`. Throws `CodecError`. */
+  /**
+   * Reads the head of a batch in whatever format it is; the commands are read by `forEachCommand`. Throws
+   * `CodecError`.
+   */
   decode(payload: Uint8Array): CommandBatch {
     for (const format of this.#byVersion.values())
       if (format.id === payload[0]) return format.decode(payload);

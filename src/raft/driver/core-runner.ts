@@ -12,7 +12,10 @@ import type { ReplicaParts } from './make-replica.ts';
 import { PersistBatcher, type Persist } from './persist-batcher.ts';
 import type { Replica } from './replica.ts';
 
-/** How long a leader waits for its fastest followers before it sends to all. A majority usually responds several times sooner. */
+/**
+ * How long a leader waits for its fastest followers before it sends to all. A majority usually responds
+ * several times sooner.
+ */
 const HEDGE_AFTER_MS = 1;
 
 /** Copying this many bytes can take 10 ms. */
@@ -22,8 +25,9 @@ const LONG_COPY_BYTES = 8 * 1024 * 1024;
 export type OtherEffect = Exclude<Effect, { kind: 'send' | 'persist' | 'commit' }>;
 
 /**
- * Passes inputs to the Raft core and carries out its effects. It collects the writes and messages of a turn (one pass over the queued inputs), and
- * `Replica` ends each turn with `flush` and `persist`. So a turn costs one disk batch and one socket write per peer.
+ * Passes inputs to the Raft core and carries out its effects. It collects the writes and messages of a turn
+ * (one pass over the queued inputs), and `Replica` ends each turn with `flush` and `persist`. So a turn costs
+ * one disk batch and one socket write per peer.
  */
 export class CoreRunner<Result> {
   readonly #replica: Replica<Result>;
@@ -37,7 +41,9 @@ export class CoreRunner<Result> {
   #hasWrittenSinceTick = false;
   /** Followers whose clients wait for what this turn has applied. They are sent the commit index at once. */
   readonly #nodesToNotify = new Set<NodeId>();
-  /** When `hedge` stops waiting for a commit beyond `commitIndex`. Null if no follower has deferred entries. */
+  /**
+   * When `hedge` stops waiting for a commit beyond `commitIndex`. Null if no follower has deferred entries.
+   */
   #hedgeDeadline: { readonly commitIndex: LogIndex; readonly endsAtMs: number } | null = null;
   /**
    * Memory of evicted commands that waits to be reused. Writes up to the sequence number `afterSeq` may still
@@ -72,7 +78,10 @@ export class CoreRunner<Result> {
     this.#outbox.flush(this.#parts.network);
   }
 
-  /** Resends a leader's heartbeats if `bytes` is large. A large command is copied several times within one turn, and no tick passes meanwhile. */
+  /**
+   * Resends a leader's heartbeats if `bytes` is large. A large command is copied several times within one
+   * turn, and no tick passes meanwhile.
+   */
   heartbeatIfLargeCopy(bytes: number): void {
     const { core, network } = this.#parts;
     if (bytes >= LONG_COPY_BYTES && core.role === 'leader') this.#outbox.repeatHeartbeats(network, core.term);
@@ -108,14 +117,18 @@ export class CoreRunner<Result> {
     this.#diskBackedSends.tick(core, settings.electionTicks, () => this.step({ kind: 'log-reads-stalled' }));
   }
 
-  /** Whether the next tick has work. It sends held-back frames. After a write, it also records how far the log is durable, and reads the cluster time. */
+  /**
+   * Whether the next tick has work. It sends held-back frames. After a write, it also records how far the log
+   * is durable, and reads the cluster time.
+   */
   get waitsForTick(): boolean {
     return this.#hasWrittenSinceTick || this.#outbox.hasHeldBack;
   }
 
   /**
-   * Hedges against a slow follower. A leader sends new entries first to the followers that formed the last majority, and defers ("puts off") the
-   * others. If nothing is committed within `HEDGE_AFTER_MS`, this sends the deferred entries too.
+   * Hedges against a slow follower. A leader sends new entries first to the followers that formed the last
+   * majority, and defers ("puts off") the others. If nothing is committed within `HEDGE_AFTER_MS`, this sends
+   * the deferred entries too.
    */
   hedge(): void {
     const { core, nowMs, scheduleLater } = this.#parts;
@@ -129,7 +142,10 @@ export class CoreRunner<Result> {
     else this.step({ kind: 'hurry', to: null });
   }
 
-  /** Marks a node that must learn of this turn's commits at once, because they include its commands or updates for its connections. */
+  /**
+   * Marks a node that must learn of this turn's commits at once, because they include its commands or updates
+   * for its connections.
+   */
   notifyAfterApply(node: NodeId): void {
     if (node !== this.#parts.id) this.#nodesToNotify.add(node);
   }
@@ -192,7 +208,9 @@ export class CoreRunner<Result> {
   }
 }
 
-/** Replaces the core's server ID in `votedFor`, such as `n1@0c1f…`, with the node name that observers expect. */
+/**
+ * Replaces the core's server ID in `votedFor`, such as `n1@0c1f…`, with the node name that observers expect.
+ */
 function withNodeName(effect: Persist): Persist {
   const { hardState } = effect;
   if (hardState === null || hardState.votedFor === null) return effect;

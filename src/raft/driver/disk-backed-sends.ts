@@ -34,7 +34,10 @@ export class DiskBackedSends {
   /** How often this node has stepped down as leader since a read last succeeded. */
   #stepDowns = 0;
 
-  /** `send` sends a complete message in the next turn. `onUnreadable` reports that some entry up to that index is permanently unreadable. */
+  /**
+   * `send` sends a complete message in the next turn. `onUnreadable` reports that some entry up to that index
+   * is permanently unreadable.
+   */
   constructor(
     store: Pick<ReplicaStore, 'readEntries'>,
     send: (to: NodeId, message: AppendEntries) => void,

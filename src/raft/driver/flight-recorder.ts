@@ -23,7 +23,10 @@ export interface Segment {
   readonly end: string;
 }
 
-/** The last inputs of one node's core. It holds times, sizes and the names of members, but no content of entries. */
+/**
+ * The last inputs of one node's core. It holds times, sizes and the names of members, but no content of
+ * entries.
+ */
 export interface Recording {
   readonly format: number;
   readonly server: NodeId;
@@ -35,7 +38,10 @@ export interface Recording {
   readonly segments: readonly Segment[];
 }
 
-/** How many segments are kept: the newest ones, and those before and after the last change of term, however long ago that was. */
+/**
+ * How many segments are kept: the newest ones, and those before and after the last change of term, however
+ * long ago that was.
+ */
 const NEWEST_SEGMENTS = 8;
 const SEGMENTS_BEFORE_TERM_CHANGE = 1;
 const SEGMENTS_AFTER_TERM_CHANGE = 2;
@@ -96,7 +102,10 @@ export class FlightRecorder {
     this.#stepTape = tape;
   };
 
-  /** Records and returns a number that the core gets from outside during a step, such as a random draw or a size. */
+  /**
+   * Records and returns a number that the core gets from outside during a step, such as a random draw or a
+   * size.
+   */
   readonly recordValue = (value: number): number => {
     this.#stepTape?.number(value);
     return value;

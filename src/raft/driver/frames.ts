@@ -129,8 +129,8 @@ export function encodeFrame(frame: Frame): Uint8Array {
 }
 
 /**
- * Whether a frame may be sent ahead of queued ones. True for all Raft messages except AppendEntries, because they are short and independent of
- * earlier ones.
+ * Whether a frame may be sent ahead of queued ones. True for all Raft messages except AppendEntries, because
+ * they are short and independent of earlier ones.
  */
 export const mayOvertake = (frame: Uint8Array): boolean =>
   frame[0] === TAGS.raft && !isAppendEntries(frame[1]);
@@ -186,8 +186,8 @@ export function decodeFrame(
 }
 
 /**
- * Decodes a peer's frame. Validates payloads that become entries, because a bad entry would stop every node at every start. Throws `CodecError`, also
- * if the payload names another node as its sender.
+ * Decodes a peer's frame. Validates payloads that become entries, because a bad entry would stop every node
+ * at every start. Throws `CodecError`, also if the payload names another node as its sender.
  */
 export function decodePeerFrame(
   from: NodeId,
@@ -207,7 +207,10 @@ function senderOf(frame: Frame): NodeId | null {
   return frame.kind === 'incarnation' ? frame.payload.node : null;
 }
 
-/** A part of a leader's snapshot, sent to a follower (InstallSnapshot RPC, Figure 13). The last chunk ends at `file.bytes`. */
+/**
+ * A part of a leader's snapshot, sent to a follower (InstallSnapshot RPC, Figure 13). The last chunk ends at
+ * `file.bytes`.
+ */
 export interface SnapshotChunk {
   /** The leader's term. */
   readonly term: Term;
@@ -216,7 +219,10 @@ export interface SnapshotChunk {
   readonly bytes: Uint8Array;
 }
 
-/** A follower's acknowledgement of the first `received` bytes of a file. If that is all of them, the file is complete and durable. */
+/**
+ * A follower's acknowledgement of the first `received` bytes of a file. If that is all of them, the file is
+ * complete and durable.
+ */
 export interface SnapshotProgress {
   /** The follower's term, for a leader that has been deposed (Figure 13, rule 1). */
   readonly term: Term;
@@ -323,7 +329,9 @@ export class Outbox {
     if (frames !== undefined) this.#send(network, to, frames);
   }
 
-  /** Sends the last heartbeat of this term again, at once. To Raft this is a duplicate made by the network. */
+  /**
+   * Sends the last heartbeat of this term again, at once. To Raft this is a duplicate made by the network.
+   */
   repeatHeartbeats(network: PeerNetwork, currentTerm: Term): void {
     for (const [to, message] of this.#lastHeartbeats)
       if (message.term === currentTerm) network.send(to, [encodeFrame({ kind: 'raft', message })]);
@@ -357,14 +365,17 @@ export class Outbox {
   }
 
   /**
-   * Whether these frames wait for the next frame or tick. Nothing is held back in a turn with a tick, because that turn's heartbeat checks that the
-   * peer is alive. A heartbeat is answered at once, whereas an AppendEntries that replaced it would wait for the peer's disk.
+   * Whether these frames wait for the next frame or tick. Nothing is held back in a turn with a tick, because
+   * that turn's heartbeat checks that the peer is alive. A heartbeat is answered at once, whereas an
+   * AppendEntries that replaced it would wait for the peer's disk.
    */
   #isHeldBack(to: NodeId, frames: readonly Frame[]): boolean {
     return this.#nextFlush === 'all-but-held-back' && this.#isCommitOnlyHeartbeat(to, frames);
   }
 
-  /** Whether the only queued frame is a heartbeat that differs from the last one at most in its commit index. */
+  /**
+   * Whether the only queued frame is a heartbeat that differs from the last one at most in its commit index.
+   */
   #isCommitOnlyHeartbeat(to: NodeId, [first, second]: readonly Frame[]): boolean {
     if (second !== undefined || first?.kind !== 'raft' || first.message.kind !== 'heartbeat') return false;
     const lastSent = this.#lastHeartbeats.get(to);
@@ -385,7 +396,10 @@ function supersedes(newer: Message, older: Message): boolean {
   );
 }
 
-/** Whether two messages are equal. All entries of a term come from one log, so comparing the first entry and the count is enough. */
+/**
+ * Whether two messages are equal. All entries of a term come from one log, so comparing the first entry and
+ * the count is enough.
+ */
 function isSameAppend(one: AppendEntries, other: AppendEntries): boolean {
   return (
     one.term === other.term &&
@@ -397,7 +411,10 @@ function isSameAppend(one: AppendEntries, other: AppendEntries): boolean {
   );
 }
 
-/** An AppendEntries that starts after a heartbeat's commit index replaces it, because it lets the follower commit at least as far. */
+/**
+ * An AppendEntries that starts after a heartbeat's commit index replaces it, because it lets the follower
+ * commit at least as far.
+ */
 function carriesCommit(newer: Message, older: Message): boolean {
   return (
     newer.kind === 'append-entries' &&

@@ -11,14 +11,20 @@ declare const nonceBrand: unique symbol;
 /** 8 random bytes in hex that uniquely identify one process of a node. */
 export type Nonce = string & { readonly [nonceBrand]: true };
 
-/** The nonce that marks an ended incarnation. It belongs to no process, and stays until the node's next incarnation begins. */
+/**
+ * The nonce that marks an ended incarnation. It belongs to no process, and stays until the node's next
+ * incarnation begins.
+ */
 export const ENDED = '0000000000000000' as Nonce;
 
 export function nonceOf(bytes: Uint8Array): Nonce {
   return Buffer.from(bytes).toString('hex') as Nonce;
 }
 
-/** Starts an incarnation with the process's own `nonce`, or ends one with `ENDED`. It takes effect only if `replaces` is the node's current incarnation. */
+/**
+ * Starts an incarnation with the process's own `nonce`, or ends one with `ENDED`. It takes effect only if
+ * `replaces` is the node's current incarnation.
+ */
 export interface IncarnationPayload {
   readonly node: NodeId;
   readonly replaces: Incarnation;

@@ -44,7 +44,10 @@ export class LeaderDuties<Result> {
   #intake: LeaderIntake | null = null;
   /** The scan that computes the sessions at the end of the log, which `#intake` needs. */
   #logEndScan: LogEndSessions | null = null;
-  /** Each node's latest incarnation request that arrived while `#intake` was null. Its sender would repeat it only after an election timeout. */
+  /**
+   * Each node's latest incarnation request that arrived while `#intake` was null. Its sender would repeat it
+   * only after an election timeout.
+   */
   readonly #earlyRequests = new Map<NodeId, IncarnationPayload>();
   /** Nodes that sent commands or requested an incarnation while `#intake` was null. */
   readonly #readyNodes = new Set<NodeId>();
@@ -58,7 +61,10 @@ export class LeaderDuties<Result> {
   /** The operator's `raise-version` request whose entry has not been applied yet. */
   #pendingRaise: { readonly writes: number; readonly done: AdminDone } | null = null;
   #ticksUntilTransfer = 0;
-  /** How long this leader has been unable to accept commands, because its state machine is loading or far behind. */
+  /**
+   * How long this leader has been unable to accept commands, because its state machine is loading or far
+   * behind.
+   */
   #ticksUnready = 0;
 
   constructor(replica: Replica<Result>, parts: ReplicaParts<Result>) {
@@ -97,7 +103,10 @@ export class LeaderDuties<Result> {
     this.#failureDetector.recordSnapshotProgress(peer);
   }
 
-  /** Called when this node's role changes. The reason `removed` means that the leader has committed its own removal. */
+  /**
+   * Called when this node's role changes. The reason `removed` means that the leader has committed its own
+   * removal.
+   */
   roleChanged(reason: RoleChangeReason): void {
     if (reason === 'removed') this.#policy?.committed();
     this.#policy?.end(this.#parts.core.leader);
@@ -181,7 +190,10 @@ export class LeaderDuties<Result> {
     else this.#policy.request(request, done);
   }
 
-  /** Proposes all accepted payloads in one append. If the core refuses them, sends the reason to each submitting node. */
+  /**
+   * Proposes all accepted payloads in one append. If the core refuses them, sends the reason to each
+   * submitting node.
+   */
   proposeAccepted(): void {
     if (this.#logEndScan !== null) this.#scanToLogEnd();
     const intake = this.#readyIntake();
@@ -211,7 +223,10 @@ export class LeaderDuties<Result> {
     this.#changeRefusal = reason;
   }
 
-  /** Returns the intake if this node leads, is not loading a snapshot, and knows the sessions at the log's end. */
+  /**
+   * Returns the intake if this node leads, is not loading a snapshot, and knows the sessions at the log's
+   * end.
+   */
   #readyIntake(): LeaderIntake | null {
     if (this.#policy === null || this.#isLoading) return null;
     // Scan the first slice at once, which covers most logs. Each further slice takes a turn.
@@ -236,7 +251,9 @@ export class LeaderDuties<Result> {
     }
   }
 
-  /** True while the state machine is behind the start of the log, because it is being loaded from a snapshot. */
+  /**
+   * True while the state machine is behind the start of the log, because it is being loaded from a snapshot.
+   */
   get #isLoading(): boolean {
     const { core, applier } = this.#parts;
     return applier.appliedIndex < core.log.baseIndex;
@@ -250,7 +267,9 @@ export class LeaderDuties<Result> {
       this.#parts.observer({ kind: 'node-silent', node });
   }
 
-  /** Ends the incarnations of nodes that are no longer members, which also ends their clients' connections. */
+  /**
+   * Ends the incarnations of nodes that are no longer members, which also ends their clients' connections.
+   */
   #endNonMembers(intake: LeaderIntake): void {
     const { core } = this.#parts;
     if (!core.membershipCommitted) return;
@@ -302,7 +321,10 @@ export class LeaderDuties<Result> {
     else policy.refused(refusal);
   }
 
-  /** Whether the change may be proposed. Before a sole voter adds another, its folder must record that it no longer votes alone. See `rememberVoters`. */
+  /**
+   * Whether the change may be proposed. Before a sole voter adds another, its folder must record that it no
+   * longer votes alone. See `rememberVoters`.
+   */
   #recordVotersBeforeGrowing(current: MembersPayload, wanted: MembersPayload): boolean {
     const voters = votersOf(wanted);
     if (votersOf(current).length > 1 || voters.length === 1) return true;
@@ -320,14 +342,18 @@ export class LeaderDuties<Result> {
     const { id: self, nodes, peers } = this.#parts;
     if (member.id === self) {
       const own = nodes.find(({ id }) => id === self);
-      // A program that embeds Raft may leave the addresses to its network. A missing address is therefore not a change.
+      // A program that embeds Raft may leave the addresses to its network. A missing address is therefore not
+      // a change.
       return own === undefined || own.peer === '' ? member : own;
     }
     const greeting = peers.greetings.get(member.id);
     return greeting === undefined ? member : withAnnouncedAddresses(member, greeting);
   }
 
-  /** True if the policy has nothing to do. No member awaits promotion or replaces another, and all folders and addresses match the log. */
+  /**
+   * True if the policy has nothing to do. No member awaits promotion or replaces another, and all folders and
+   * addresses match the log.
+   */
   #areSettled({ members }: MembersPayload): boolean {
     const { id: self, folderId, peers } = this.#parts;
     const isSettled = (member: ClusterMember): boolean => {
@@ -340,8 +366,8 @@ export class LeaderDuties<Result> {
   }
 
   /**
-   * Whether the batch would exceed `maxUncommittedBytes`. This turn's accepted bytes count too, because all nodes may send at once. One batch always
-   * fits, however low the limit.
+   * Whether the batch would exceed `maxUncommittedBytes`. This turn's accepted bytes count too, because all
+   * nodes may send at once. One batch always fits, however low the limit.
    */
   #exceedsUncommittedLimit(intake: LeaderIntake, { payload }: CommandBatch): boolean {
     const { core, settings } = this.#parts;
@@ -356,8 +382,9 @@ export class LeaderDuties<Result> {
   /**
    * Transfers leadership if this leader cannot accept commands, because its disk is full or it is still
    * starting. The target is a voter with disk space, and a majority must have space. A starting leader waits
-   * until some node is ready, and prefers that node. The target may still be unable to lead, so ties go to the
-   * next voter in membership order. Otherwise two nodes could transfer to each other and never to the third.
+   * until some node is ready, and prefers that node. The target may still be unable to lead, so ties go to
+   * the next voter in membership order. Otherwise two nodes could transfer to each other and never to the
+   * third.
    */
   #transferIfUnable(): void {
     this.#ticksUntilTransfer -= 1;

@@ -21,8 +21,9 @@ interface PendingPayload {
 }
 
 /**
- * Collects the nodes' commands for the leader's log, and accepts only each node's next sequence numbers. Resent batches are dropped here so that
- * retries do not grow the log. A duplicate that slips through has no effect when applied. One instance lasts for one leadership.
+ * Collects the nodes' commands for the leader's log, and accepts only each node's next sequence numbers.
+ * Resent batches are dropped here so that retries do not grow the log. A duplicate that slips through has no
+ * effect when applied. One instance lasts for one leadership.
  */
 export class LeaderIntake {
   /** Each node's session, including the payloads that are not appended yet. */
@@ -54,7 +55,10 @@ export class LeaderIntake {
     this.#enqueue(from, 'version', encodeVersions(versions));
   }
 
-  /** Accepts the new commands of a batch. If there is a gap before it, returns the first missing sequence number. */
+  /**
+   * Accepts the new commands of a batch. If there is a gap before it, returns the first missing sequence
+   * number.
+   */
   acceptCommands(from: NodeId, batch: CommandBatch): number | null {
     const position = this.#sessions.classify(batch);
     switch (position.kind) {
@@ -95,7 +99,10 @@ export class LeaderIntake {
     return this.#pendingBytes;
   }
 
-  /** Removes the accepted payloads, and returns them as timestamped proposals for one append, with the nodes that sent them. */
+  /**
+   * Removes the accepted payloads, and returns them as timestamped proposals for one append, with the nodes
+   * that sent them.
+   */
   take(nowMs: number): { readonly proposals: readonly Proposal[]; readonly from: ReadonlySet<NodeId> } {
     const pending = this.#pending;
     this.#pending = [];
@@ -133,8 +140,9 @@ interface PeerLiveness {
 }
 
 /**
- * The leader's failure detector. A node counts as silent if it sends nothing, sends only pre-votes, or its log stalls behind the commit index. Time
- * is counted in ticks. A leader whose process was paused counts few of them (see `PassedTicks`), so it does not mistake its own pause for silence.
+ * The leader's failure detector. A node counts as silent if it sends nothing, sends only pre-votes, or its
+ * log stalls behind the commit index. Time is counted in ticks. A leader whose process was paused counts few
+ * of them (see `PassedTicks`), so it does not mistake its own pause for silence.
  */
 export class FailureDetector {
   readonly #limitTicks: number;
@@ -158,7 +166,10 @@ export class FailureDetector {
     if (node !== undefined) node.ticksUnheard = 0;
   }
 
-  /** Called when the peer has received a snapshot chunk. That counts as progress although its log has not grown. */
+  /**
+   * Called when the peer has received a snapshot chunk. That counts as progress although its log has not
+   * grown.
+   */
   recordSnapshotProgress(peer: NodeId): void {
     const node = this.#nodes.get(peer);
     if (node !== undefined) node.ticksStalled = 0;
@@ -207,9 +218,10 @@ export interface AppliedSessions {
 }
 
 /**
- * Computes the sessions at the end of a new leader's log, from the applied sessions and the unapplied entries. After a restart of the whole cluster
- * there may be many of those, so they are scanned in slices while the log is being applied and compacted. Unapplied entries are never dropped from
- * the log, but may have been evicted from memory.
+ * Computes the sessions at the end of a new leader's log, from the applied sessions and the unapplied
+ * entries. After a restart of the whole cluster there may be many of those, so they are scanned in slices
+ * while the log is being applied and compacted. Unapplied entries are never dropped from the log, but may
+ * have been evicted from memory.
  */
 export class LogEndSessions implements AppliedSessions {
   #sessions: Sessions;
@@ -263,15 +275,19 @@ export class LogEndSessions implements AppliedSessions {
 }
 
 /**
- * Tracks cluster time on every node as the log's timestamps plus the monotonic time elapsed since. Jumps of the wall clock have no effect. The next
- * leader continues from its own estimate, so time without writes counts too.
+ * Tracks cluster time on every node as the log's timestamps plus the monotonic time elapsed since. Jumps of
+ * the wall clock have no effect. The next leader continues from its own estimate, so time without writes
+ * counts too.
  */
 export class ClusterClock {
   /** The reference timestamp, and the monotonic time at which it was observed. */
   #reference: { readonly stampMs: number; readonly atMs: number } | null = null;
   #latestMs = 0;
 
-  /** Observes the log's last timestamp. Timestamps arrive with a delay, so an existing estimate that is further ahead is more accurate and is kept. */
+  /**
+   * Observes the log's last timestamp. Timestamps arrive with a delay, so an existing estimate that is
+   * further ahead is more accurate and is kept.
+   */
   observe(stampMs: number, monotonicMs: number): void {
     if (this.#reference === null || stampMs > this.#estimate(monotonicMs))
       this.#reference = { stampMs, atMs: monotonicMs };

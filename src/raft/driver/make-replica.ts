@@ -103,15 +103,24 @@ export interface RaftSettings extends ReplicaTimings {
    */
   readonly putOffBytes?: number;
   /**
-   * Bytes of applied commands kept in memory for followers that are slightly behind. Default 4 MiB. Usage may reach twice this value. Followers that
-   * are further behind are served from disk.
+   * Bytes of applied commands kept in memory for followers that are slightly behind. Default 4 MiB. Usage may
+   * reach twice this value. Followers that are further behind are served from disk.
    */
   readonly keptLogBytes?: number;
-  /** Bytes of committed commands that wait in memory to be applied. Default 64 MiB. The excess is read back from disk when needed. */
+  /**
+   * Bytes of committed commands that wait in memory to be applied. Default 64 MiB. The excess is read back
+   * from disk when needed.
+   */
   readonly waitingLogBytes?: number;
-  /** Whether the memory of evicted commands is reused. Entries that an observer keeps may then be empty or overwritten. Default false. */
+  /**
+   * Whether the memory of evicted commands is reused. Entries that an observer keeps may then be empty or
+   * overwritten. Default false.
+   */
   readonly reusesMemory?: boolean;
-  /** Whether a turn may end between two commands of an entry. The machine's `stateHash` is then called before each batch. Default false. */
+  /**
+   * Whether a turn may end between two commands of an entry. The machine's `stateHash` is then called before
+   * each batch. Default false.
+   */
   readonly splitsEntries?: boolean;
   /** The size of the slabs that `reusesMemory` uses. Default 2 MiB. */
   readonly slabBytes?: number;
@@ -147,7 +156,10 @@ export interface ClusterNodeParts<Result> {
   readonly observer: Observer;
   /** Times and sizes. */
   readonly settings: RaftSettings;
-  /** Milliseconds per tick. If set, the node sleeps until `nextTickMs` while nothing is due. If not, `tick` must be called for every tick. */
+  /**
+   * Milliseconds per tick. If set, the node sleeps until `nextTickMs` while nothing is due. If not, `tick`
+   * must be called for every tick.
+   */
   readonly tickMs?: number;
   /** The versions of the data format and the rules that this node supports. Default: version 1 of both. */
   readonly program?: SupportedVersions;
@@ -158,8 +170,9 @@ export interface ClusterNodeParts<Result> {
   /** Durably stores the cluster ID in the folder. Called once the log's first record is durable. */
   readonly rememberCluster: (clusterId: string) => void;
   /**
-   * Durably stores the voters' names in the folder, if there is space. They are needed at startup, because only a sole voter may continue from a log
-   * that has lost its tail. Without this callback, the folder takes the voters from its log.
+   * Durably stores the voters' names in the folder, if there is space. They are needed at startup, because
+   * only a sole voter may continue from a log that has lost its tail. Without this callback, the folder takes
+   * the voters from its log.
    */
   readonly rememberVoters?: (voters: readonly NodeId[]) => 'noted' | 'no-room';
   /**
@@ -168,7 +181,10 @@ export interface ClusterNodeParts<Result> {
    * `DiskError`. Without this callback the node still stops, but restarts as the same server.
    */
   readonly noteForgotten?: (what: string, log: ForgottenLog) => void;
-  /** Stores the core's recording when the node stops with a `RaftInvariantError`. Returns the file, or null if it could not be written. */
+  /**
+   * Stores the core's recording when the node stops with a `RaftInvariantError`. Returns the file, or null if
+   * it could not be written.
+   */
   readonly keepRecording?: ((json: string) => string | null) | undefined;
   /** Called if a peer has another election timeout or heartbeat interval. Needs `tickMs`. */
   readonly timingsDiffer?: (message: string) => void;
@@ -178,7 +194,10 @@ export interface ClusterNodeParts<Result> {
   readonly schedule: () => void;
   /** Schedules a turn with the next input, or after a short delay if none comes. */
   readonly scheduleLater: () => void;
-  /** A monotonic clock in milliseconds. Used only for timestamps, reported durations, the turn's time budget, and the delay before sending to all followers. */
+  /**
+   * A monotonic clock in milliseconds. Used only for timestamps, reported durations, the turn's time budget,
+   * and the delay before sending to all followers.
+   */
   readonly nowMs: () => number;
 }
 
@@ -229,7 +248,10 @@ export interface ReplicaParts<Result> extends Pick<
   readonly program: SupportedVersions;
   /** Bytes of applied commands that stay in memory, for followers that are a little behind. */
   readonly keptLogBytes: number;
-  /** The memory that holds commands until they are evicted. Null if it is not reused, since other code may still refer to it. */
+  /**
+   * The memory that holds commands until they are evicted. Null if it is not reused, since other code may
+   * still refer to it.
+   */
   readonly memory: ReusedSlabs | null;
   readonly newNonce: () => Nonce;
 }

@@ -24,7 +24,10 @@ export interface ClusterMember extends Member, MemberAddresses {
   readonly replaces: NodeId | null;
 }
 
-/** The payload of a `members` entry, which lists the members and their folders. Every log begins with such an entry. */
+/**
+ * The payload of a `members` entry, which lists the members and their folders. Every log begins with such an
+ * entry.
+ */
 export interface MembersPayload extends Membership {
   readonly clusterId: string;
   readonly members: readonly ClusterMember[];
@@ -40,7 +43,9 @@ export function initialMember(addresses: MemberAddresses, folderId: string): Clu
   return { ...addresses, folderId, role: 'voter', promote: false, replaces: null };
 }
 
-/** Layout: format u8, head length u32, head as JSON, genesis. It is written rarely, so it need not be compact. */
+/**
+ * Layout: format u8, head length u32, head as JSON, genesis. It is written rarely, so it need not be compact.
+ */
 export function encodeMembers({ clusterId, members, genesis }: MembersPayload): Uint8Array {
   const head = Buffer.from(JSON.stringify({ clusterId, members }), 'utf8');
   const payload = Buffer.alloc(HEAD_OFFSET + head.length + genesis.length);

@@ -4,14 +4,20 @@ import type { ChangeRefusal } from '../core/effect.ts';
 import { nodeNameProblem } from './node-name.ts';
 import { movedMembers } from './peers.ts';
 
-/** A node to add to the cluster. `folderId` identifies its data folder. If it is null, the ID is taken from the node's greeting. */
+/**
+ * A node to add to the cluster. `folderId` identifies its data folder. If it is null, the ID is taken from
+ * the node's greeting.
+ */
 export interface NewMember extends MemberAddresses {
   readonly folderId: string | null;
 }
 
 /** A requested membership change. The public API calls this type `MembersWish`. */
 export type MembershipRequest =
-  /** The node joins as a learner, and votes once it has caught up. With `voter: false` it stays a learner until a later `add-member` promotes it. */
+  /**
+   * The node joins as a learner, and votes once it has caught up. With `voter: false` it stays a learner
+   * until a later `add-member` promotes it.
+   */
   | { readonly kind: 'add-member'; readonly member: NewMember; readonly voter?: boolean }
   | { readonly kind: 'remove-member'; readonly id: NodeId }
   /** The new node joins as a learner. Once it votes, the old one is removed. */
@@ -27,7 +33,10 @@ export type AdminRequest =
   | { readonly kind: 'transfer'; readonly to: NodeId | null }
   /** Switch the cluster to the newest format and rules that this release supports. This cannot be undone. */
   | { readonly kind: 'raise-version' }
-  /** Take a snapshot of this node's own state now. `dropLogUpTo`: then drop the log up to this index, even if it would be kept for slow followers. */
+  /**
+   * Take a snapshot of this node's own state now. `dropLogUpTo`: then drop the log up to this index, even if
+   * it would be kept for slow followers.
+   */
   | { readonly kind: 'take-snapshot'; readonly dropLogUpTo?: number };
 
 /** The outcome of an operator's request. `what` and `why` are messages for the operator. */
@@ -51,7 +60,9 @@ export interface PolicyInput {
   readonly folders: ReadonlyMap<NodeId, string>;
   /** The addresses that the members announce. */
   readonly addresses: ReadonlyMap<NodeId, MemberAddresses>;
-  /** Voters that came back with a new folder, and whose old folder keeps its vote for now. See `NewFolders`. */
+  /**
+   * Voters that came back with a new folder, and whose old folder keeps its vote for now. See `NewFolders`.
+   */
   readonly stillCopying?: ReadonlySet<NodeId>;
 }
 
@@ -63,7 +74,9 @@ interface PendingRequest {
 /** The limit of queued requests. Each takes a round trip, or waits as long as there is no majority. */
 const MAX_WAITING_REQUESTS = 64;
 
-/** Messages for the refusals that fail a request. All other refusals are transient, and the change is retried. */
+/**
+ * Messages for the refusals that fail a request. All other refusals are transient, and the change is retried.
+ */
 const FINAL_REFUSALS: ReadonlyMap<ChangeRefusal, string> = new Map([
   ['too-many-at-once', 'only one voter can be added or removed at a time'],
   ['nobody-left', 'no voter would be left'],
@@ -71,9 +84,10 @@ const FINAL_REFUSALS: ReadonlyMap<ChangeRefusal, string> = new Map([
 ]);
 
 /**
- * Chooses the leader's next membership change, one at a time (dissertation §4.1). In order of priority: members with a new data folder, operators'
- * requests, promotion of learners, removal of replaced members, and new addresses. The core refuses unsafe changes, which are then retried later. One
- * instance lasts for one leadership.
+ * Chooses the leader's next membership change, one at a time (dissertation §4.1). In order of priority:
+ * members with a new data folder, operators' requests, promotion of learners, removal of replaced members,
+ * and new addresses. The core refuses unsafe changes, which are then retried later. One instance lasts for
+ * one leadership.
  */
 export class MembershipPolicy {
   readonly #retryTicks: number;
@@ -96,7 +110,10 @@ export class MembershipPolicy {
     this.#catchUp = new CatchUpTracker(electionTicks);
   }
 
-  /** Learners that used up their catch-up rounds. They are not promoted, because they would slow the cluster down (dissertation §4.2.1). */
+  /**
+   * Learners that used up their catch-up rounds. They are not promoted, because they would slow the cluster
+   * down (dissertation §4.2.1).
+   */
   laggingLearners({ members }: MembersPayload): readonly NodeId[] {
     const learners = members.filter(({ role, promote }) => role === 'learner' && promote);
     return learners.map(({ id }) => id).filter((id) => this.#catchUp.lagging.has(id));
@@ -112,7 +129,10 @@ export class MembershipPolicy {
     return this.#waiting.length === 0 && this.#uncommitted === null && this.#ticksUntilRetry === 0;
   }
 
-  /** Called once per tick. Returns the membership to propose, or null. The caller reports the outcome with `appended` or `refused`. */
+  /**
+   * Called once per tick. Returns the membership to propose, or null. The caller reports the outcome with
+   * `appended` or `refused`.
+   */
   tick(input: PolicyInput): MembersPayload | null {
     const promoted = this.#promotion(input);
     const moved = this.#relocation(input);
@@ -138,7 +158,9 @@ export class MembershipPolicy {
     this.#proposed = null;
   }
 
-  /** Called when the last proposal was refused. Most reasons are transient, and the change is proposed again. */
+  /**
+   * Called when the last proposal was refused. Most reasons are transient, and the change is proposed again.
+   */
   refused(reason: ChangeRefusal): void {
     this.#ticksUntilRetry = this.#retryTicks;
     const proposed = this.#proposed;
@@ -182,8 +204,9 @@ export class MembershipPolicy {
   }
 
   /**
-   * Demotes a member that reconnected with a different data folder to a learner, one member at a time. It has lost its log, so Raft must treat it as
-   * a new node. The majority is not harmed, because the old folder's vote is missing anyway.
+   * Demotes a member that reconnected with a different data folder to a learner, one member at a time. It has
+   * lost its log, so Raft must treat it as a new node. The majority is not harmed, because the old folder's
+   * vote is missing anyway.
    */
   #demotion({ members, folders, stillCopying }: PolicyInput): MembersPayload | null {
     const withNewFolder = members.members.filter(
@@ -236,8 +259,8 @@ export class MembershipPolicy {
   }
 
   /**
-   * Updates the addresses of members that have moved, once the addresses have been stable for a while. Two processes with copies of one folder would
-   * otherwise take turns changing them.
+   * Updates the addresses of members that have moved, once the addresses have been stable for a while. Two
+   * processes with copies of one folder would otherwise take turns changing them.
    */
   #relocation({ members, folders, addresses }: PolicyInput): MembersPayload | null {
     const known = members.members.filter(({ id, folderId }) => folders.get(id) === folderId);
@@ -403,9 +426,9 @@ interface Followers {
 
 /**
  * Tracks voters that reconnected with a different data folder, and delays their demotion to learners.
- * With an even number of voters there is no delay, because removing one lowers the majority. With an odd number, removing one gains nothing, so the
- * old folder keeps its vote until the new one has copied the log. Meanwhile the old folder may return, for example if its volume only failed to
- * mount.
+ * With an even number of voters there is no delay, because removing one lowers the majority. With an odd
+ * number, removing one gains nothing, so the old folder keeps its vote until the new one has copied the log.
+ * Meanwhile the old folder may return, for example if its volume only failed to mount.
  */
 export class NewFolders {
   readonly #copying = new Map<NodeId, CopyingFolder>();
@@ -432,7 +455,10 @@ export class NewFolders {
   }
 }
 
-/** Slow rounds after which a learner counts as lagging (dissertation §4.2.1: "a fixed number of rounds (such as 10)"). */
+/**
+ * Slow rounds after which a learner counts as lagging (dissertation §4.2.1: "a fixed number of rounds (such
+ * as 10)").
+ */
 export const MAX_CATCH_UP_ROUNDS = 10;
 
 /**
@@ -451,8 +477,9 @@ interface Round {
 }
 
 /**
- * Decides whether a learner has caught up (dissertation §4.2.1). Entries are replicated in rounds, each up to the leader's last index at the start of
- * the round. A learner that finishes a round within an election timeout would not slow the cluster down as a voter.
+ * Decides whether a learner has caught up (dissertation §4.2.1). Entries are replicated in rounds, each up to
+ * the leader's last index at the start of the round. A learner that finishes a round within an election
+ * timeout would not slow the cluster down as a voter.
  */
 export class CatchUpTracker {
   readonly #electionTicks: number;

@@ -19,7 +19,10 @@ import type { ForgottenLog } from '../storage/folder-identity.ts';
 import { majorityOf } from '../core/quorum.ts';
 import type { ClusterMember } from './members-payload.ts';
 
-/** Looks up the folder IDs of connected peers. Both methods return undefined for a peer without such a connection. */
+/**
+ * Looks up the folder IDs of connected peers. Both methods return undefined for a peer without such a
+ * connection.
+ */
 export interface PeerFolders {
   /** The folder of the process that sends frames to this node. */
   incomingFolder(peer: NodeId): string | undefined;
@@ -33,10 +36,11 @@ interface NodeCoreOptions extends RaftOptions {
 }
 
 /**
- * Wraps the Raft core, and translates between node names and the core's server IDs. A server ID is a node name plus a data folder ID, because a
- * server's votes and acknowledgements are stored in its folder. A node that comes back with another folder is a new server, which has neither voted
- * nor acknowledged anything.
- * The driver, the network and operators use only names. Messages for a folder that is no longer connected are dropped.
+ * Wraps the Raft core, and translates between node names and the core's server IDs. A server ID is a node
+ * name plus a data folder ID, because a server's votes and acknowledgements are stored in its folder. A node
+ * that comes back with another folder is a new server, which has neither voted nor acknowledged anything.
+ * The driver, the network and operators use only names. Messages for a folder that is no longer connected are
+ * dropped.
  */
 export class NodeCore extends Raft {
   readonly #folders: PeerFolders;
@@ -108,7 +112,10 @@ export class NodeCore extends Raft {
     return this.#membershipByName;
   }
 
-  /** A node with a new folder, or one that was added again, may briefly appear as several servers. Only the newest is returned. */
+  /**
+   * A node with a new folder, or one that was added again, may briefly appear as several servers. Only the
+   * newest is returned.
+   */
   override get peers(): readonly PeerProgress[] {
     const { guests } = this;
     const peers = super.peers.map(withName).filter(({ id }) => !guests.some((guest) => guest.id === id));
@@ -162,8 +169,8 @@ export class NodeCore extends Raft {
   }
 
   /**
-   * Cancels a snapshot transfer to a server whose node is now connected with another folder, and returns whether it did. The core retries when that
-   * server responds.
+   * Cancels a snapshot transfer to a server whose node is now connected with another folder, and returns
+   * whether it did. The core retries when that server responds.
    */
   #cancelIfStale(effect: Effect): boolean {
     if (effect.kind !== 'send-snapshot' || this.#usesSameFolder(effect.to)) return false;
@@ -178,7 +185,10 @@ export class NodeCore extends Raft {
     return connected === null || connected === server;
   }
 
-  /** Replaces the server IDs in an effect with node names. Drops a message to a folder that is no longer connected. */
+  /**
+   * Replaces the server IDs in an effect with node names. Drops a message to a folder that is no longer
+   * connected.
+   */
   #withNames(effect: Effect): readonly Effect[] {
     switch (effect.kind) {
       case 'send':
@@ -235,7 +245,10 @@ const withServerIds = ({ members }: Membership): Membership => ({
   members: members.map(({ id, folderId, role }) => ({ id: serverOf(id, folderId), folderId, role })),
 });
 
-/** Builds a server ID such as `n1@0c1f…`. Votes store this ID, also on disk. Earlier releases stored only the name, which now matches no server. */
+/**
+ * Builds a server ID such as `n1@0c1f…`. Votes store this ID, also on disk. Earlier releases stored only the
+ * name, which now matches no server.
+ */
 const serverOf = (node: NodeId, folderId: string): NodeId => nodeId(`${node}@${folderId}`);
 
 /** Cache for `nodeOf`. There are few servers, and every message needs lookups. */
@@ -274,9 +287,11 @@ interface TermView {
 }
 
 /**
- * Detects two leaders of one term. Raft relies on one leader per term (§5.2), so that an index and a term identify an entry (§5.3). A disk that loses
- * a vote can cause two leaders, whose different entries Raft would treat as equal.
- * To detect that, each term's no-op names its leader. A server that holds another leader's entries stops, because its log is not the cluster's.
+ * Detects two leaders of one term. Raft relies on one leader per term (§5.2), so that an index and a term
+ * identify an entry (§5.3). A disk that loses a vote can cause two leaders, whose different entries Raft
+ * would treat as equal.
+ * To detect that, each term's no-op names its leader. A server that holds another leader's entries stops,
+ * because its log is not the cluster's.
  */
 class TermLeaders {
   #log: LogView | null = null;
@@ -308,9 +323,10 @@ class TermLeaders {
   }
 
   /**
-   * Whether the core should receive this message. While this server has a leader, possibly itself, it ignores any other leader of that term. The
-   * leader without a majority then steps down through check-quorum.
-   * Once this server has no leader, throws `DifferentHistoryError` if its entries of that term came from another leader than the sender.
+   * Whether the core should receive this message. While this server has a leader, possibly itself, it ignores
+   * any other leader of that term. The leader without a majority then steps down through check-quorum.
+   * Once this server has no leader, throws `DifferentHistoryError` if its entries of that term came from
+   * another leader than the sender.
    */
   accepts(from: NodeId, message: Message, { term, leader, log }: TermView): boolean {
     if (message.kind !== 'append-entries' && message.kind !== 'heartbeat' && message.kind !== 'timeout-now')
@@ -350,7 +366,10 @@ function encodeLeaders(self: NodeId, log: LogView): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(before === null ? [self] : [self, log.lastTerm, before]));
 }
 
-/** Returns the leader that this term's no-op names. Null if the no-op is not in the log, or is an empty one from an earlier release. */
+/**
+ * Returns the leader that this term's no-op names. Null if the no-op is not in the log, or is an empty one
+ * from an earlier release.
+ */
 function leaderNamedIn(log: LogView, term: Term): NodeId | null {
   let low: number = log.firstIndex;
   let high = log.lastIndex + 1;
@@ -443,7 +462,10 @@ export function recordDataLoss(
 /** A lost majority is reported only after this many election timeouts without a leader. */
 const REPORT_AFTER_CHECKS = 3;
 
-/** Detects that a cluster can no longer elect a leader, because a majority of its voters came back without their data. */
+/**
+ * Detects that a cluster can no longer elect a leader, because a majority of its voters came back without
+ * their data.
+ */
 export class LostMajorityWatch {
   readonly #recoveryAdvice: string;
   #consecutiveChecks = 0;
@@ -460,8 +482,8 @@ export class LostMajorityWatch {
   }
 
   /**
-   * Called once per election timeout. `folderOf` returns a connected node's folder ID, and undefined for other nodes. Returns the message when it is
-   * new, and otherwise null.
+   * Called once per election timeout. `folderOf` returns a connected node's folder ID, and undefined for
+   * other nodes. Returns the message when it is new, and otherwise null.
    */
   check(
     leader: NodeId | null,

@@ -20,7 +20,10 @@ import type { Sessions } from './sessions.ts';
 
 /** The events that a node reports to its observer. Logs, metrics, traces and tests read the same stream. */
 export type RaftEvent =
-  /** The role, term or known leader changed; an append, truncation, term or vote is being written; or the commit index advanced. */
+  /**
+   * The role, term or known leader changed; an append, truncation, term or vote is being written; or the
+   * commit index advanced.
+   */
   | Extract<Effect, { kind: 'role-changed' | 'persist' | 'commit' }>
   /** The membership in force changed, or was committed. */
   | Extract<Effect, { kind: 'membership-changed' }>
@@ -52,7 +55,9 @@ export type RaftEvent =
   | { readonly kind: 'member-added' | 'member-removed' | 'member-promoted'; readonly node: NodeId }
   /** A learner was too slow in all its catch-up rounds. It is not promoted until it keeps up. */
   | { readonly kind: 'member-lags'; readonly node: NodeId }
-  /** Two processes run under this name, each with its own data folder. `what` is a human-readable description. */
+  /**
+   * Two processes run under this name, each with its own data folder. `what` is a human-readable description.
+   */
   | { readonly kind: 'twins-seen'; readonly node: NodeId; readonly what: string }
   | {
       readonly kind: 'snapshot-taken';
@@ -68,13 +73,22 @@ export type RaftEvent =
       readonly bytes: number;
       readonly tookMs: number;
     }
-  /** The newest snapshot on this node's disk turned out to be damaged when it was to be sent. A new one is taken. */
+  /**
+   * The newest snapshot on this node's disk turned out to be damaged when it was to be sent. A new one is
+   * taken.
+   */
   | { readonly kind: 'snapshot-damaged'; readonly index: number; readonly why: string }
-  /** An entry up to `index` that a follower needs cannot be read from this node's disk. A snapshot is sent instead. */
+  /**
+   * An entry up to `index` that a follower needs cannot be read from this node's disk. A snapshot is sent
+   * instead.
+   */
   | { readonly kind: 'log-damaged'; readonly index: number }
   /** Taking, sending or receiving a snapshot failed, and is retried. */
   | { readonly kind: 'snapshot-failed'; readonly why: string }
-  /** The state machine was loaded from a snapshot, at startup or because the log did not reach back far enough. */
+  /**
+   * The state machine was loaded from a snapshot, at startup or because the log did not reach back far
+   * enough.
+   */
   | {
       readonly kind: 'snapshot-installed';
       readonly index: number;
@@ -133,19 +147,27 @@ export interface NodeSnapshot {
   readonly snapshot: { readonly index: number; readonly bytes: number } | null;
   /** The index of the newest snapshot, if it was damaged after it was stored. A new one is being taken. */
   readonly damagedSnapshotAt: number | null;
-  /** Set if, since this process started, a follower needed an entry up to this index that could not be read from disk. */
+  /**
+   * Set if, since this process started, a follower needed an entry up to this index that could not be read
+   * from disk.
+   */
   readonly unreadableLogAt: number | null;
   /** The cluster's format and rules versions, and the newest version that this release reads. */
   readonly versions: Versions & { readonly highestReadable: number };
   /** Nodes whose disks are full, as far as is known. */
   readonly shortOfRoom: readonly NodeId[];
-  /** On a leader, the learners that used up their catch-up rounds. They are not promoted until they keep up. */
+  /**
+   * On a leader, the learners that used up their catch-up rounds. They are not promoted until they keep up.
+   */
   readonly lagging: readonly NodeId[];
   /** The other members, as this node sees them. */
   readonly peers: readonly PeerSnapshot[];
   /** One message for each name under which this node has seen two processes (duplicates). */
   readonly twins: readonly string[];
-  /** A human-readable description of what it waits for, if it has no cluster yet or too few other nodes still have their data. */
+  /**
+   * A human-readable description of what it waits for, if it has no cluster yet or too few other nodes still
+   * have their data.
+   */
   readonly waitingFor: string | null;
 }
 

@@ -41,12 +41,21 @@ export interface Greeting {
   readonly process?: string | undefined;
   /** The random ID of the sender's cluster, 32 hex digits. Null while its folder is empty. */
   readonly clusterId: string | null;
-  /** The sender's `host:port` for peers, or null if not announced. Used to reach a node that is not in any member list yet. */
+  /**
+   * The sender's `host:port` for peers, or null if not announced. Used to reach a node that is not in any
+   * member list yet.
+   */
   readonly address: string | null;
-  /** The sender's `host:port` for clients and for HTTP. Empty if it binds any free port, and undefined if not announced. */
+  /**
+   * The sender's `host:port` for clients and for HTTP. Empty if it binds any free port, and undefined if not
+   * announced.
+   */
   readonly client?: string | undefined;
   readonly http?: string | undefined;
-  /** The sender's election timeout and heartbeat interval as text, only for comparison. Undefined if not announced. */
+  /**
+   * The sender's election timeout and heartbeat interval as text, only for comparison. Undefined if not
+   * announced.
+   */
   readonly timings?: string | undefined;
 }
 
@@ -72,30 +81,46 @@ export interface PeerAddress {
 }
 
 /**
- * Carries frames between nodes, and reconnects for ever. It may lose, delay, duplicate and reorder frames. Safety depends on these rules:
+ * Carries frames between nodes, and reconnects for ever. It may lose, delay, duplicate and reorder frames.
+ * Safety depends on these rules:
  *
  * - Frames arrive unaltered, and are attributed to the peer whose greeting was admitted.
- * - Before any frame, each side sends its `greetingFor`. Each checks that `to` is itself, that `from` is the peer it dialled and that the
- *   `versions` overlap, and then calls `admit`. The connection stands only if both admit. After a refusal, try again later.
- * - Call `accepted` when a peer has connected. From then on, deliver only what arrives on that peer's newest connection: an older one may
- *   belong to a former process with another folder.
- * - Call `connected` when frames can be sent to a peer, and `disconnected` when they no longer can. `unreachable` is an optional hint.
- * - Never call the listener from within `send` or `setPeers`, except for `mayOvertake`. Frames may be kept until they are written, but not changed.
+ * - Before any frame, each side sends its `greetingFor`. Each checks that `to` is itself, that `from` is the
+ *   peer it dialled and that the `versions` overlap, and then calls `admit`. The connection stands only if
+ *   both admit. After a refusal, try again later.
+ * - Call `accepted` when a peer has connected. From then on, deliver only what arrives on that peer's newest
+ *   connection: an older one may belong to a former process with another folder.
+ * - Call `connected` when frames can be sent to a peer, and `disconnected` when they no longer can.
+ *   `unreachable` is an optional hint.
+ * - Never call the listener from within `send` or `setPeers`, except for `mayOvertake`. Frames may be kept
+ *   until they are written, but not changed.
  *
  * A frame has about 1 MiB at most, unless a single entry is larger: see `ReplicaNetwork.maxCommandBytes`.
  */
 export interface PeerNetwork {
-  /** Queues frames for a peer and sends them with one write. Drops them if there is no connection or the queue is full. */
+  /**
+   * Queues frames for a peer and sends them with one write. Drops them if there is no connection or the queue
+   * is full.
+   */
   send(to: NodeId, frames: readonly Uint8Array[]): void;
-  /** Sets the peers. Dials new and moved ones, silently disconnects removed ones, and leaves the other connections alone. */
+  /**
+   * Sets the peers. Dials new and moved ones, silently disconnects removed ones, and leaves the other
+   * connections alone.
+   */
   setPeers(peers: readonly PeerAddress[]): void;
 }
 
-/** Receives a peer network's events. Each call is one input. Only `mayOvertake` may be called from within `send` or `setPeers`. */
+/**
+ * Receives a peer network's events. Each call is one input. Only `mayOvertake` may be called from within
+ * `send` or `setPeers`.
+ */
 export interface PeerNetworkListener {
   /** Returns the greeting to send on a new connection to this peer. */
   greetingFor(peer: NodeId): Greeting;
-  /** Validates a peer's greeting. On a refusal, both nodes log `why`, and the connection is closed and retried later. */
+  /**
+   * Validates a peer's greeting. On a refusal, both nodes log `why`, and the connection is closed and retried
+   * later.
+   */
   admit(
     greeting: Greeting,
   ): { readonly kind: 'admitted' } | { readonly kind: 'refused'; readonly why: string };
@@ -104,20 +129,23 @@ export interface PeerNetworkListener {
   /** Frames can no longer be sent to this peer. `why` is a human-readable reason. */
   disconnected(peer: NodeId, why: string): void;
   /**
-   * The peer has opened a new connection. All frames `received` from now on come from the process and folder in this greeting. Frames left on an
-   * older connection are never delivered.
+   * The peer has opened a new connection. All frames `received` from now on come from the process and folder
+   * in this greeting. Frames left on an older connection are never delivered.
    */
   accepted(peer: NodeId, greeting: Greeting): void;
   /** The peer refused this node's connection, which is retried later. Called once for each new reason. */
   refused(peer: NodeId, why: string): void;
   /**
-   * A hint that the peer's process is gone, because its connection closed and a reconnect was refused at once. Called after a random delay of a few
-   * milliseconds, unless the peer is reached again first.
+   * A hint that the peer's process is gone, because its connection closed and a reconnect was refused at
+   * once. Called after a random delay of a few milliseconds, unless the peer is reached again first.
    */
   unreachable(peer: NodeId): void;
   /** Delivers frames from this peer, usually in the order sent. Some may be missing or repeated. */
   received(from: NodeId, frames: readonly Uint8Array[]): void;
-  /** Bytes of an unfinished frame have arrived. Without this sign of life, a frame that takes longer than an election timeout causes an election. */
+  /**
+   * Bytes of an unfinished frame have arrived. Without this sign of life, a frame that takes longer than an
+   * election timeout causes an election.
+   */
   arriving?(from: NodeId): void;
   /**
    * Whether this outgoing frame is short and urgent, like a heartbeat. A network may send a copy ahead of its
@@ -127,7 +155,10 @@ export interface PeerNetworkListener {
   mayOvertake?(frame: Uint8Array): boolean;
 }
 
-/** What this process knows about its peers outside the log, such as their connections, greetings and disk space. */
+/**
+ * What this process knows about its peers outside the log, such as their connections, greetings and disk
+ * space.
+ */
 export class Peers implements PeerFolders {
   /** The greetings of the nodes that are connected. */
   readonly #greetings = new Map<NodeId, Greeting>();
@@ -169,10 +200,13 @@ export class Peers implements PeerFolders {
     if (greeting?.clusterId === null) this.#greetings.set(peer, { ...greeting, clusterId });
   }
 
-  /** Records a new incoming connection. From now on the peer's frames come from the process with this folder. */
+  /**
+   * Records a new incoming connection. From now on the peer's frames come from the process with this folder.
+   */
   recordIncoming(peer: NodeId, folderId: string): void {
     this.#incomingFolders.set(peer, folderId);
-    // A peer whose disk is still full reports that first on each connection, so the old report can be dropped.
+    // A peer whose disk is still full reports that first on each connection, so the old report can be
+    // dropped.
     this.#withFullDisk.delete(peer);
   }
 
@@ -197,7 +231,10 @@ export class Peers implements PeerFolders {
 
 type AnnouncedAddresses = Pick<Greeting, 'address' | 'client' | 'http'>;
 
-/** Overrides the known addresses with those that the node announces. The node listens on them, so it is the best source. */
+/**
+ * Overrides the known addresses with those that the node announces. The node listens on them, so it is the
+ * best source.
+ */
 export function withAnnouncedAddresses(
   known: MemberAddresses,
   { address, client, http }: AnnouncedAddresses,
@@ -293,8 +330,9 @@ export class MembershipNotifier<Result> {
   }
 
   /**
-   * True if this node was removed, so its commands and reads will never be answered. A node that joins or rejoins first copies older memberships that
-   * lack it. That does not count, because such a node was never a member or has a leader.
+   * True if this node was removed, so its commands and reads will never be answered. A node that joins or
+   * rejoins first copies older memberships that lack it. That does not count, because such a node was never a
+   * member or has a leader.
    */
   get isLeftOut(): boolean {
     const { core, applier } = this.#parts;
@@ -303,8 +341,8 @@ export class MembershipNotifier<Result> {
   }
 
   /**
-   * This node's voting status, as input for `recoveringReason`. A joining node copies older memberships that lack it, but has a leader, so it does not
-   * count as removed.
+   * This node's voting status, as input for `recoveringReason`. A joining node copies older memberships that
+   * lack it, but has a leader, so it does not count as removed.
    */
   get votingStatus(): {
     readonly standing: VotingStatus;
@@ -328,7 +366,9 @@ export class MembershipNotifier<Result> {
     this.#reported = members;
   }
 
-  /** Sends the committed membership to a connected non-member, which cannot learn of its removal from the log. */
+  /**
+   * Sends the committed membership to a connected non-member, which cannot learn of its removal from the log.
+   */
   informPeer(peer: NodeId): void {
     const { core } = this.#parts;
     const { payload, inForce } = this.#members;
@@ -340,7 +380,9 @@ export class MembershipNotifier<Result> {
     });
   }
 
-  /** Handles a peer's membership report. Ignores it unless the peer's commit index is ahead of this node's. */
+  /**
+   * Handles a peer's membership report. Ignores it unless the peer's commit index is ahead of this node's.
+   */
   onReport(from: NodeId, { commitIndex, members }: MembershipReport): void {
     const { core, observer } = this.#parts;
     if (commitIndex <= core.commitIndex) return;
@@ -381,14 +423,16 @@ export class MembershipNotifier<Result> {
       if (id !== self)
         peers.set(id, { id, address: peer === '' ? (candidates[0] ?? '') : peer, places: candidates });
     }
-    // If no address is known, keep the network's own list. A cluster of one is the exception, because it really has no peers.
+    // If no address is known, keep the network's own list. A cluster of one is the exception, because it
+    // really has no peers.
     const isAnyKnown = [...peers.values()].some(({ address }) => address !== '');
     if (isAnyKnown || members.length === 1) network.setPeers([...peers.values()]);
   }
 
   /**
-   * Orders a peer's candidate addresses. The log is stale if all nodes moved while stopped, and the configuration is stale if it was not updated
-   * here. An address that entered the log after this process read its configuration is certainly newer.
+   * Orders a peer's candidate addresses. The log is stale if all nodes moved while stopped, and the
+   * configuration is stale if it was not updated here. An address that entered the log after this process
+   * read its configuration is certainly newer.
    */
   #candidateAddresses(id: NodeId, inLog: string): readonly string[] {
     const configured = this.#parts.nodes.find((node) => node.id === id)?.peer ?? '';
@@ -426,10 +470,16 @@ export class MembershipNotifier<Result> {
   }
 }
 
-/** Each node repeats its disk status after this many election timeouts, because an old message may have overtaken the newest. */
+/**
+ * Each node repeats its disk status after this many election timeouts, because an old message may have
+ * overtaken the newest.
+ */
 const REPORT_EVERY_TIMEOUTS = 10;
 
-/** Tracks the nodes' disk space. Checks this node's disk every tick, and reports to the peers on every change and periodically. */
+/**
+ * Tracks the nodes' disk space. Checks this node's disk every tick, and reports to the peers on every change
+ * and periodically.
+ */
 export class DiskSpace<Result> {
   readonly #parts: ReplicaParts<Result>;
   readonly #runner: CoreRunner<Result>;
@@ -451,14 +501,17 @@ export class DiskSpace<Result> {
     return voters.filter(({ id }) => !peers.withFullDisk.has(id)).length < majorityOf(voters.length);
   }
 
-  /** True if this node's log has been unwritable for an election timeout, because the disk is full or too many files are open. */
+  /**
+   * True if this node's log has been unwritable for an election timeout, because the disk is full or too many
+   * files are open.
+   */
   get isFull(): boolean {
     return this.#ticksFull >= this.#parts.settings.electionTicks;
   }
 
   /**
-   * Trims a leader's message to the entries that fit on disk, as if the leader had sent no more. Returns null if none fits. Votes, no-ops and
-   * memberships use reserved space.
+   * Trims a leader's message to the entries that fit on disk, as if the leader had sent no more. Returns null
+   * if none fits. Votes, no-ops and memberships use reserved space.
    */
   trimToFit(message: Message): Message | null {
     if (message.kind !== 'append-entries') return message;
@@ -476,8 +529,9 @@ export class DiskSpace<Result> {
   }
 
   /**
-   * Whether the entry can be stored, and if so reserves its space. A node with a full disk accepts commands only from before the leader's term. They
-   * precede the leader's no-op, and no read is answered until that is committed (§8). They go into the rest of the last segment while it has space.
+   * Whether the entry can be stored, and if so reserves its space. A node with a full disk accepts commands
+   * only from before the leader's term. They precede the leader's no-op, and no read is answered until that
+   * is committed (§8). They go into the rest of the last segment while it has space.
    */
   #fits({ kind, index, term, bytes: { byteLength } }: Entry, leaderTerm: Term): boolean {
     if (kind !== 'commands' || this.reserve(byteLength) === 'taken') return true;
@@ -496,7 +550,8 @@ export class DiskSpace<Result> {
   /** Checks this node's disk, and reports its status if that has changed or a report is due. */
   tick(): void {
     const { id, peers, store, settings } = this.#parts;
-    // Space is also short while a slow disk preallocates the next segment. Commands wait then, but that is temporary.
+    // Space is also short while a slow disk preallocates the next segment. Commands wait then, but that is
+    // temporary.
     this.#ticksFull = store.lacks === 'nothing' ? 0 : this.#ticksFull + 1;
     const status = this.isFull && store.lacks !== 'files' ? 'short' : 'enough';
     const hasChanged = peers.recordDiskSpace(id, status);
@@ -507,7 +562,9 @@ export class DiskSpace<Result> {
     for (const peer of peers.greetings.keys()) this.#runner.send(peer, { kind: 'room', room: status });
   }
 
-  /** Reports a full disk to a newly connected peer. Without a report, the peer assumes that there is space. */
+  /**
+   * Reports a full disk to a newly connected peer. Without a report, the peer assumes that there is space.
+   */
   informPeer(peer: NodeId): void {
     const { id, peers } = this.#parts;
     if (peers.withFullDisk.has(id)) this.#runner.send(peer, { kind: 'room', room: 'short' });

@@ -56,7 +56,8 @@ export class PersistBatcher {
       this.#entries = this.#entries.filter((entry) => entry.index < from);
       return;
     }
-    // All collected entries are truncated. Any earlier ones are already in the store, which must truncate them.
+    // All collected entries are truncated. Any earlier ones are already in the store, which must truncate
+    // them.
     this.#entries = [];
     this.#truncateFrom = this.#truncateFrom === null || from < this.#truncateFrom ? from : this.#truncateFrom;
   }

@@ -14,12 +14,16 @@ import { OwnSession, type LeaderMessage } from './sessions.ts';
 import type { ReplicaInput, ReplicaParts } from './make-replica.ts';
 import { Snapshots } from './snapshots.ts';
 
-/** A leader counts as late after this fraction of the shortest election timeout without a message. It sends at least three heartbeats per timeout. */
+/**
+ * A leader counts as late after this fraction of the shortest election timeout without a message. It sends at
+ * least three heartbeats per timeout.
+ */
 const ON_TIME_SHARE = 2 / 3;
 
 /**
- * Runs one node's Raft core by feeding it inputs and carrying out its effects. Each turn steps the queued inputs and merges their effects into one
- * disk batch, one write per peer and one pass of applying. It does no I/O itself. The disk, the network and the clock are injected.
+ * Runs one node's Raft core by feeding it inputs and carrying out its effects. Each turn steps the queued
+ * inputs and merges their effects into one disk batch, one write per peer and one pass of applying. It does
+ * no I/O itself. The disk, the network and the clock are injected.
  */
 export class Replica<Result> {
   readonly #parts: ReplicaParts<Result>;
@@ -69,8 +73,9 @@ export class Replica<Result> {
   }
 
   /**
-   * Ticks until the next possible work. The process may sleep until then, and deliver the elapsed ticks together. A follower whose leader is late
-   * wakes for every tick, so that it counts the leader's silence only while it is running itself.
+   * Ticks until the next possible work. The process may sleep until then, and deliver the elapsed ticks
+   * together. A follower whose leader is late wakes for every tick, so that it counts the leader's silence
+   * only while it is running itself.
    */
   get ticksUntilDue(): number {
     if (this.#needsNextTick) return 1;
@@ -86,19 +91,27 @@ export class Replica<Result> {
     this.#parts.schedule();
   }
 
-  /** Called on a new connection to this peer. Discards the frames queued for the old one, because the peer may have another data folder now. */
+  /**
+   * Called on a new connection to this peer. Discards the frames queued for the old one, because the peer may
+   * have another data folder now.
+   */
   connected(peer: NodeId): void {
     this.runner.forget(peer);
     this.enqueue({ kind: 'peer-connected', peer });
   }
 
-  /** Starts a graceful stop. `stopped` becomes true some turns later, at the latest when every phase has timed out. */
+  /**
+   * Starts a graceful stop. `stopped` becomes true some turns later, at the latest when every phase has timed
+   * out.
+   */
   stop(): void {
     this.#stopping ??= new GracefulStop(this.#parts.settings.stopPhaseTicks);
     this.#parts.schedule();
   }
 
-  /** Runs one turn. Throws `RaftInvariantError` if a Raft invariant is violated, and the node must then stop. */
+  /**
+   * Runs one turn. Throws `RaftInvariantError` if a Raft invariant is violated, and the node must then stop.
+   */
   turn(): void {
     this.#core.recorder.beginTurn(this.time.begin());
     this.#processInbox();
@@ -130,8 +143,8 @@ export class Replica<Result> {
   }
 
   /**
-   * True on a leader while no follower has acknowledged an uncommitted entry. Its own write then needs no turn, because nothing can commit before a
-   * follower's response, which starts a turn anyway.
+   * True on a leader while no follower has acknowledged an uncommitted entry. Its own write then needs no
+   * turn, because nothing can commit before a follower's response, which starts a turn anyway.
    */
   get #waitsForFollowers(): boolean {
     const { peers, commitIndex } = this.#core;
@@ -168,7 +181,9 @@ export class Replica<Result> {
     this.#parts.store.markEnd();
   }
 
-  /** Processes queued inputs in order until the turn's time is used up. The rest stay ahead of newer inputs. */
+  /**
+   * Processes queued inputs in order until the turn's time is used up. The rest stay ahead of newer inputs.
+   */
   #processInbox(): void {
     const inbox = this.#inbox;
     this.#inbox = [];
@@ -287,14 +302,20 @@ export class Replica<Result> {
     }
   }
 
-  /** Passes a Raft message to the core, without the entries that do not fit on disk. Frees the memory of entries that were not appended. */
+  /**
+   * Passes a Raft message to the core, without the entries that do not fit on disk. Frees the memory of
+   * entries that were not appended.
+   */
   #handleMessage(from: NodeId, received: Message): void {
     const message = this.diskSpace.trimToFit(received);
     if (message !== null) this.runner.step({ kind: 'receive', from, message });
     if (received.kind === 'append-entries' && !this.#hasAppended(message)) this.#parts.memory?.undoLast();
   }
 
-  /** Whether the log now ends with this message's entries. A node with a full disk accepts none, and may receive them again for days. */
+  /**
+   * Whether the log now ends with this message's entries. A node with a full disk accepts none, and may
+   * receive them again for days.
+   */
   #hasAppended(message: Message | null): boolean {
     const last = message?.kind === 'append-entries' ? message.entries.at(-1) : undefined;
     const { log } = this.#core;
@@ -344,7 +365,10 @@ export class Replica<Result> {
     }
   }
 
-  /** Stores the voters' names in the folder. A sole voter must keep its identity even after data loss, or no node would be left to lead. */
+  /**
+   * Stores the voters' names in the folder. A sole voter must keep its identity even after data loss, or no
+   * node would be left to lead.
+   */
   #storeVoters(membership: Membership): void {
     const voters = votersOf(membership);
     if (voters.length > 0) this.#parts.rememberVoters?.(voters);
@@ -400,7 +424,10 @@ export class Replica<Result> {
   }
 }
 
-/** The phases of a graceful stop. The node transfers leadership, waits for its commands to settle, and ends its incarnation. */
+/**
+ * The phases of a graceful stop. The node transfers leadership, waits for its commands to settle, and ends
+ * its incarnation.
+ */
 type StopPhase = 'handing-over' | 'settling' | 'ending' | 'stopped';
 
 /** The progress of a stopping node. */
@@ -418,7 +445,10 @@ type StopAction = 'transfer' | 'end-incarnation' | 'nothing';
 
 const STOP_PHASES: readonly StopPhase[] = ['handing-over', 'settling', 'ending', 'stopped'];
 
-/** Tracks the phases of a graceful stop. Each phase has a deadline in ticks, so a node that cannot stop cleanly still stops. */
+/**
+ * Tracks the phases of a graceful stop. Each phase has a deadline in ticks, so a node that cannot stop
+ * cleanly still stops.
+ */
 class GracefulStop {
   readonly #ticksPerPhase: number;
   #phase: StopPhase = 'handing-over';

@@ -19,8 +19,8 @@ import type { Submitter } from './submitter.ts';
 /** The replicated record of one node that makes each of its commands take effect exactly once. */
 export interface Session {
   /**
-   * The number of the node's current run. It increases by one when a new process of the node starts, and when the other nodes end its incarnation. 0
-   * before the first.
+   * The number of the node's current run. It increases by one when a new process of the node starts, and when
+   * the other nodes end its incarnation. 0 before the first.
    */
   readonly incarnation: Incarnation;
   /** The random nonce of the process that holds the incarnation, or `ENDED`. */
@@ -41,8 +41,8 @@ type BatchPosition =
   | { readonly kind: 'wrong-incarnation'; readonly current: Session };
 
 /**
- * The sessions of all nodes. One table is part of the replicated state and reflects the applied entries. A leader keeps a second one in
- * `LeaderIntake`, which also reflects the entries that are not applied yet.
+ * The sessions of all nodes. One table is part of the replicated state and reflects the applied entries. A
+ * leader keeps a second one in `LeaderIntake`, which also reflects the entries that are not applied yet.
  */
 export class Sessions {
   readonly #byNode = new Map<NodeId, Session>();
@@ -62,7 +62,10 @@ export class Sessions {
     return batch.firstSeq + batch.count > expected ? { kind: 'overlaps', from: expected } : { kind: 'known' };
   }
 
-  /** Advances the session to the batch's last command. Does nothing unless the batch contains the next expected command. */
+  /**
+   * Advances the session to the batch's last command. Does nothing unless the batch contains the next
+   * expected command.
+   */
   advance(batch: CommandBatch): void {
     const position = this.classify(batch);
     if (position.kind !== 'next' && position.kind !== 'overlaps') return;
@@ -70,7 +73,10 @@ export class Sessions {
     this.#byNode.set(batch.node, { incarnation, nonce, lastSeq: batch.firstSeq + batch.count - 1 });
   }
 
-  /** Compare-and-set. Starts a new incarnation only if `payload.replaces` is the current one, and returns whether it did. */
+  /**
+   * Compare-and-set. Starts a new incarnation only if `payload.replaces` is the current one, and returns
+   * whether it did.
+   */
   replace(payload: IncarnationPayload): boolean {
     const session = this.get(payload.node);
     if (session.incarnation !== payload.replaces) return false;
@@ -215,12 +221,16 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#nextBackoffTicks = Math.min(this.#resendTicks, this.#nextBackoffTicks * 2);
   }
 
-  /** Sends pending commands and incarnation requests to the leader. A node that is `leaving` requests no new incarnation. */
+  /**
+   * Sends pending commands and incarnation requests to the leader. A node that is `leaving` requests no new
+   * incarnation.
+   */
   sendPending(state: 'staying' | 'leaving'): void {
     const { core, applier, program, scheduleLater } = this.#parts;
     const { leader } = core;
     if (leader === null) return;
-    // A lagging replica would ask to replace an outdated incarnation. Without an incarnation, it has no commands to send either.
+    // A lagging replica would ask to replace an outdated incarnation. Without an incarnation, it has no
+    // commands to send either.
     if (this.incarnation === null && (this.#mayLag || state === 'leaving' || !this.#hasValidName)) return;
     const nonce = this.#ownIncarnation.takeRequestNonce();
     if (nonce !== null) {
@@ -281,7 +291,10 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#reportChange(change, incarnation);
   }
 
-  /** Called for every applied command. Marks the submitting node to be sent the commit index at once, and reports this node's own results to the listener. */
+  /**
+   * Called for every applied command. Marks the submitting node to be sent the commit index at once, and
+   * reports this node's own results to the listener.
+   */
   command(node: NodeId, incarnation: Incarnation, seq: number, index: LogIndex, result: Result): void {
     this.#replica.runner.notifyAfterApply(node);
     if (node !== this.#id || incarnation !== this.#ownIncarnation.current) return;
@@ -329,8 +342,9 @@ type IncarnationPhase =
 type OwnChange = 'began' | 'ended' | 'not-ours';
 
 /**
- * Tracks this process's incarnation. Requests one until it is granted, and again after the other nodes end it. Each new incarnation has its own
- * nonce, so a request from an earlier process is never mistaken for this one's.
+ * Tracks this process's incarnation. Requests one until it is granted, and again after the other nodes end
+ * it. Each new incarnation has its own nonce, so a request from an earlier process is never mistaken for this
+ * one's.
  */
 class OwnIncarnation {
   readonly #retryTicks: number;
@@ -359,7 +373,10 @@ class OwnIncarnation {
     if (this.#phase.kind === 'wanted') this.#phase = { kind: 'wanted', ticksUntilRequest: 0 };
   }
 
-  /** Returns the nonce to request an incarnation with, or null if none is needed or the last request has not timed out. */
+  /**
+   * Returns the nonce to request an incarnation with, or null if none is needed or the last request has not
+   * timed out.
+   */
   takeRequestNonce(): Nonce | null {
     if (this.#phase.kind !== 'wanted' || this.#phase.ticksUntilRequest > 0) return null;
     this.#phase = { kind: 'wanted', ticksUntilRequest: this.#retryTicks };
@@ -382,7 +399,10 @@ class OwnIncarnation {
     return 'ended';
   }
 
-  /** Updates the state from this node's incarnation in an installed snapshot. This process did not observe the changes that the snapshot covers. */
+  /**
+   * Updates the state from this node's incarnation in an installed snapshot. This process did not observe the
+   * changes that the snapshot covers.
+   */
   onSnapshotInstalled(incarnation: Incarnation, nonce: Nonce): OwnChange | 'still-ours' {
     const { current } = this;
     if (nonce === this.#nonce) return current === null ? this.changed(incarnation, nonce) : 'still-ours';

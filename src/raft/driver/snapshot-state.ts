@@ -15,7 +15,10 @@ import { MAX_PIECE_BYTES } from '../storage/snapshot-file.ts';
 import { Sessions, type Session } from './sessions.ts';
 import { describeValue } from '../../base/arguments.ts';
 
-/** Bytes of snapshot pieces produced per turn, if time allows. With one piece per turn, the turns would cost more than the pieces. */
+/**
+ * Bytes of snapshot pieces produced per turn, if time allows. With one piece per turn, the turns would cost
+ * more than the pieces.
+ */
 const WRITE_BYTES_PER_TURN = 256 * 1024;
 
 /** The replicated state at one moment, as a sequence of pieces. The driver's `SnapshotHead` comes first. */
@@ -76,7 +79,10 @@ export class SnapshotTaker {
     this.#catchMachineError(() => this.#writeNext(current));
   }
 
-  /** Runs `work`, and fails only the snapshot if the state machine throws. The replica can continue, because the log is still complete. */
+  /**
+   * Runs `work`, and fails only the snapshot if the state machine throws. The replica can continue, because
+   * the log is still complete.
+   */
   #catchMachineError(work: () => void): void {
     try {
       work();
@@ -170,13 +176,16 @@ interface Loading {
   head: SnapshotHead | null;
   /** Pieces that wait to be processed. */
   waiting: Uint8Array[];
-  /** The result of the read-ahead, or null while it is pending. Null `pieces` without an error mean the end of the file. */
+  /**
+   * The result of the read-ahead, or null while it is pending. Null `pieces` without an error mean the end of
+   * the file.
+   */
   readAhead: { readonly error: Error | null; readonly pieces: readonly Uint8Array[] | null } | null;
 }
 
 /**
- * Loads a stored snapshot a few pieces per turn, so that heartbeats continue. The new state is built beside the current one, and replaces it in one
- * step (Figure 13, rule 8).
+ * Loads a stored snapshot a few pieces per turn, so that heartbeats continue. The new state is built beside
+ * the current one, and replaces it in one step (Figure 13, rule 8).
  */
 export class SnapshotLoader<Result> {
   readonly #parts: SnapshotLoaderParts<Result>;
@@ -209,8 +218,8 @@ export class SnapshotLoader<Result> {
   }
 
   /**
-   * Processes the next pieces, and returns the snapshot once it is complete. Throws if it cannot be read (`VersionError` if a later release wrote
-   * it), and the node must then stop.
+   * Processes the next pieces, and returns the snapshot once it is complete. Throws if it cannot be read
+   * (`VersionError` if a later release wrote it), and the node must then stop.
    */
   turn(): LoadedSnapshot | null {
     const loading = this.#loading;
@@ -243,7 +252,10 @@ export class SnapshotLoader<Result> {
     } while (this.#parts.time.hasTimeLeft);
   }
 
-  /** Runs at least one step of `restore.derive`, and more while the turn has time. That is the work after the last piece, such as building indexes. */
+  /**
+   * Runs at least one step of `restore.derive`, and more while the turn has time. That is the work after the
+   * last piece, such as building indexes.
+   */
   #derive({ head, restore }: Loading): 'more' | 'done' {
     if (head === null) return 'done';
     while (restore.derive?.() === 'more') {
@@ -255,8 +267,8 @@ export class SnapshotLoader<Result> {
   }
 
   /**
-   * Parses a piece of the head, and returns the head once it is complete. Checks the versions first, because the state machine could misread a later
-   * release's data.
+   * Parses a piece of the head, and returns the head once it is complete. Checks the versions first, because
+   * the state machine could misread a later release's data.
    */
   #readHead({ headReader }: Loading, piece: Uint8Array): SnapshotHead | null {
     const { versions, whole } = headReader.add(piece);
@@ -296,7 +308,10 @@ const HEAD_FORMAT = 1;
 /** The most bytes of sessions in one piece, including separators. The margin is for the other fields. */
 const MAX_SESSION_BYTES_PER_PIECE = MAX_PIECE_BYTES - 1_024;
 
-/** Encodes the head as JSON. It takes about 100 bytes per past or present member, so one piece holds hundreds of nodes. */
+/**
+ * Encodes the head as JSON. It takes about 100 bytes per past or present member, so one piece holds hundreds
+ * of nodes.
+ */
 export function encodeSnapshotHead({ versions, sessions }: SnapshotHead): readonly Uint8Array[] {
   const groups = splitSessions(sessions.entries());
   return groups.map((sessions, position) => {
@@ -370,8 +385,9 @@ const isCount = (value: unknown): value is number => Number.isSafeInteger(value)
 const isNonce = (value: unknown): value is Nonce => typeof value === 'string' && NONCE.test(value);
 
 /*
- * A state machine yields pieces of any size, but a stored piece has at most 64 KiB. A larger piece is stored as a header with its length, followed by
- * its parts. A piece that happens to look like such a header is stored that way too. All other pieces are stored unchanged, as in earlier releases.
+ * A state machine yields pieces of any size, but a stored piece has at most 64 KiB. A larger piece is stored
+ * as a header with its length, followed by its parts. A piece that happens to look like such a header is
+ * stored that way too. All other pieces are stored unchanged, as in earlier releases.
  */
 const SPLIT_MAGIC = new TextEncoder().encode('conclave: parts\n');
 const SPLIT_HEADER_BYTES = SPLIT_MAGIC.byteLength + 8;
@@ -402,7 +418,10 @@ export function* storedPieces(pieces: Iterator<Uint8Array, unknown>): Generator<
 export class PieceJoiner {
   #large: { readonly bytes: Uint8Array; filled: number } | null = null;
 
-  /** Adds the next stored piece. Returns a state machine piece, or null if more parts follow. Throws `CodecError`. */
+  /**
+   * Adds the next stored piece. Returns a state machine piece, or null if more parts follow. Throws
+   * `CodecError`.
+   */
   add(stored: Uint8Array): Uint8Array | null {
     const large = this.#large;
     if (large === null) {

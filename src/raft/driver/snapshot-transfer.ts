@@ -42,13 +42,21 @@ interface SnapshotOutboxParts {
   readonly isDamaged: (stored: StoredSnapshot) => boolean;
 }
 
-/** Sends a leader's snapshots to followers (§7). Each follower has at most one transfer, which reads from disk as it is acknowledged. */
+/**
+ * Sends a leader's snapshots to followers (§7). Each follower has at most one transfer, which reads from disk
+ * as it is acknowledged.
+ */
 export class SnapshotOutbox {
   readonly #parts: SnapshotOutboxParts;
   readonly #transfers = new Map<NodeId, Transfer>();
-  /** Followers that have received their snapshot, with the ticks for which the log is still kept for them to catch up. */
+  /**
+   * Followers that have received their snapshot, with the ticks for which the log is still kept for them to
+   * catch up.
+   */
   readonly #catchingUp = new Map<NodeId, number>();
-  /** Followers whose last transfer timed out. This is reported once, however often the transfer is retried. */
+  /**
+   * Followers whose last transfer timed out. This is reported once, however often the transfer is retried.
+   */
   readonly #timedOut = new Set<NodeId>();
 
   constructor(parts: SnapshotOutboxParts) {
@@ -79,8 +87,9 @@ export class SnapshotOutbox {
   }
 
   /**
-   * Returns the index up to which the log may be dropped, at most `wanted`. The entries after a snapshot are kept during its transfer and for a while
-   * afterwards. Otherwise a follower under load would need one snapshot after another.
+   * Returns the index up to which the log may be dropped, at most `wanted`. The entries after a snapshot are
+   * kept during its transfer and for a while afterwards. Otherwise a follower under load would need one
+   * snapshot after another.
    */
   droppableUpTo(wanted: number, peers: Raft['peers']): number {
     const sent = [...this.#transfers.values()].map(({ sender }) => sender.index);
@@ -102,7 +111,10 @@ export class SnapshotOutbox {
     this.#parts.schedule();
   }
 
-  /** Advances the timers. `caughtUp` returns whether a follower has all committed entries. Due resends are sent by the `turn` that processes this tick. */
+  /**
+   * Advances the timers. `caughtUp` returns whether a follower has all committed entries. Due resends are
+   * sent by the `turn` that processes this tick.
+   */
   tick(caughtUp: (peer: NodeId) => boolean): void {
     for (const { sender } of this.#transfers.values()) sender.tick();
     for (const [peer, ticks] of this.#catchingUp) {
@@ -184,8 +196,8 @@ interface ChunkRange {
 }
 
 /**
- * Tracks one snapshot transfer to one follower (§7), without I/O. Decides which bytes to send and when to give up. It sends a single file, so chunks
- * of two files never mix. A newer snapshot needs a new transfer.
+ * Tracks one snapshot transfer to one follower (§7), without I/O. Decides which bytes to send and when to
+ * give up. It sends a single file, so chunks of two files never mix. A newer snapshot needs a new transfer.
  */
 export class SnapshotSender {
   readonly to: NodeId;
@@ -225,7 +237,10 @@ export class SnapshotSender {
     return range;
   }
 
-  /** Records the follower's progress. A lower value than before means that it has restarted, so sending rewinds too. */
+  /**
+   * Records the follower's progress. A lower value than before means that it has restarted, so sending
+   * rewinds too.
+   */
   progress({ file, received }: SnapshotProgress): void {
     if (!isSameFile(file, this.file)) return;
     if (received > this.#received) {
@@ -255,7 +270,10 @@ export class SnapshotSender {
     return this.#received === this.file.bytes;
   }
 
-  /** True if the transfer has stalled or taken too long. Restarting it with the newest snapshot releases the log that was kept for it. */
+  /**
+   * True if the transfer has stalled or taken too long. Restarting it with the newest snapshot releases the
+   * log that was kept for it.
+   */
   get isOverdue(): boolean {
     return this.#ticksStalled >= this.#settings.stallTicks || this.#ticks >= this.#settings.transferTicks;
   }
@@ -292,8 +310,9 @@ interface IncomingSnapshot {
 }
 
 /**
- * Receives a leader's snapshot (InstallSnapshot RPC, Figure 13). Writes the chunks of one file at a time, in order, to a temporary file. A partial
- * file survives a lost connection, and a new leader that sends the identical file.
+ * Receives a leader's snapshot (InstallSnapshot RPC, Figure 13). Writes the chunks of one file at a time, in
+ * order, to a temporary file. A partial file survives a lost connection, and a new leader that sends the
+ * identical file.
  */
 export class SnapshotReceiver {
   readonly #parts: SnapshotReceiverParts;
@@ -319,12 +338,14 @@ export class SnapshotReceiver {
   /** Handles a chunk from the leader. The numbered rules in this class are those of Figure 13. */
   chunk(from: NodeId, chunk: SnapshotChunk, current: TermView): void {
     const { file } = chunk;
-    // Rule 1: reply immediately if term < currentTerm. The reply shows the sender that it is no longer the leader.
+    // Rule 1: reply immediately if term < currentTerm. The reply shows the sender that it is no longer the
+    // leader.
     if (chunk.term < current.term) {
       this.#parts.sendProgress(from, { term: current.term, file, received: 0 });
       return;
     }
-    // Accept chunks only from the current leader. Only the core's messages start a new term, and chunks of a later term will be resent.
+    // Accept chunks only from the current leader. Only the core's messages start a new term, and chunks of a
+    // later term will be resent.
     if (chunk.term > current.term || from !== current.leader) return;
     this.#from = from;
     this.#term = chunk.term;
@@ -340,7 +361,8 @@ export class SnapshotReceiver {
       this.#parts.sendProgress(from, { term: current.term, file, received: 0 });
       return;
     }
-    // Rule 3: write data into the snapshot file at the given offset. Only appends are accepted, so there can be no gap.
+    // Rule 3: write data into the snapshot file at the given offset. Only appends are accepted, so there can
+    // be no gap.
     const isNextChunk = chunk.offset === partial.nextOffset;
     if (isNextChunk && partial.queuedBytes < MAX_QUEUED_BYTES) {
       // Copy the bytes, because the frame is a view of the socket's buffer.
@@ -351,7 +373,9 @@ export class SnapshotReceiver {
     } else this.#sendProgress(partial);
   }
 
-  /** Abandons a stalled transfer, so that a silent leader cannot keep this node from taking its own snapshots. */
+  /**
+   * Abandons a stalled transfer, so that a silent leader cannot keep this node from taking its own snapshots.
+   */
   tick(stallTicks: number): void {
     this.#idleTicks += 1;
     if (this.#ticksSinceFailure !== null) this.#ticksSinceFailure += 1;
@@ -374,7 +398,10 @@ export class SnapshotReceiver {
     return true;
   }
 
-  /** Rule 2: create a new snapshot file on the first chunk (offset is 0). Chunks of another file never go into this one. */
+  /**
+   * Rule 2: create a new snapshot file on the first chunk (offset is 0). Chunks of another file never go into
+   * this one.
+   */
   #fileFor({ file, offset }: SnapshotChunk): IncomingSnapshot | null {
     if (this.#partial !== null && isSameFile(this.#partial.file, file)) return this.#partial;
     if (offset !== 0) return null;

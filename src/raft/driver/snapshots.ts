@@ -22,7 +22,10 @@ const JITTER_STEPS = 1_024;
 /** The largest overhead of an entry in the log on disk. */
 const ENTRY_OVERHEAD_BYTES = recordBytes(1);
 
-/** Coordinates a replica's snapshots. Takes them, sends them to followers, receives them from the leader, and loads them (§7). */
+/**
+ * Coordinates a replica's snapshots. Takes them, sends them to followers, receives them from the leader, and
+ * loads them (§7).
+ */
 export class Snapshots<Result> {
   readonly #parts: ReplicaParts<Result>;
   readonly #replica: Replica<Result>;
@@ -112,9 +115,9 @@ export class Snapshots<Result> {
   }
 
   /**
-   * Replaces an unreadable part of the log with a snapshot. Called when a follower needs an entry up to `upTo` that cannot be read from disk. This
-   * node's state includes the entry's effect. Once a snapshot covers the entry, the log is dropped up to there, and the follower is sent the
-   * snapshot.
+   * Replaces an unreadable part of the log with a snapshot. Called when a follower needs an entry up to
+   * `upTo` that cannot be read from disk. This node's state includes the entry's effect. Once a snapshot
+   * covers the entry, the log is dropped up to there, and the follower is sent the snapshot.
    */
   replaceUnreadableLog(upTo: LogIndex): void {
     const { core, snapshots, observer, schedule } = this.#parts;
@@ -155,7 +158,8 @@ export class Snapshots<Result> {
   tick(): void {
     const { guests, peers, commitIndex } = this.#parts.core;
     this.#outbox.tick((peer) => peers.some(({ id, matchIndex }) => id === peer && matchIndex >= commitIndex));
-    // The core may wait for a transfer that has ended, because the node connected with another folder meanwhile.
+    // The core may wait for a transfer that has ended, because the node connected with another folder
+    // meanwhile.
     for (const { id, progress } of [...guests, ...peers])
       if (progress === 'snapshot' && !this.#outbox.isSendingTo(id))
         this.#replica.enqueue({ kind: 'snapshot-not-sent', to: id });
@@ -228,8 +232,9 @@ export class Snapshots<Result> {
   }
 
   /**
-   * A snapshot is due if enough was applied since the last one, the last one failed or is damaged, or an operator asked. It is never due while
-   * another is being taken, received or loaded, or while an entry is partly applied.
+   * A snapshot is due if enough was applied since the last one, the last one failed or is damaged, or an
+   * operator asked. It is never due while another is being taken, received or loaded, or while an entry is
+   * partly applied.
    */
   get #isDue(): boolean {
     const { applier, snapshots } = this.#parts;
@@ -243,7 +248,8 @@ export class Snapshots<Result> {
     if (this.#requests.length > 0) return true;
     if (this.#ticksUntilRetry !== null) return this.#ticksUntilRetry === 0;
     if (isDamaged) return true;
-    // A leader may be far behind with applying. A snapshot can replace the unreadable entry only once that is applied.
+    // A leader may be far behind with applying. A snapshot can replace the unreadable entry only once that is
+    // applied.
     if (this.#hasUncoveredLogDamage && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)) return true;
     const factor = this.#isCatchingUp ? CATCH_UP_FACTOR : 1;
     if (applier.bytesSinceSnapshot >= this.#logBytesThreshold * factor) return true;
@@ -257,24 +263,36 @@ export class Snapshots<Result> {
     return (this.#unreadableLogAt ?? 0) > (this.#parts.snapshots.newest?.meta.index ?? 0);
   }
 
-  /** True while many entries wait to be applied, usually after a start. A snapshot would slow that down, and cover less than a later one. */
+  /**
+   * True while many entries wait to be applied, usually after a start. A snapshot would slow that down, and
+   * cover less than a later one.
+   */
   get #isCatchingUp(): boolean {
     return this.#parts.core.commitIndex - this.#parts.applier.appliedIndex > CATCHING_UP_ENTRIES;
   }
 
-  /** True until this node serves clients. A start applies its log in several parts, and a snapshot between them would delay the rest. */
+  /**
+   * True until this node serves clients. A start applies its log in several parts, and a snapshot between
+   * them would delay the rest.
+   */
   get #isStarting(): boolean {
     return this.#replica.ownSession.incarnation === null;
   }
 
-  /** The log size that triggers a snapshot. It is proportional to the size of the last one, which may have come from a leader. */
+  /**
+   * The log size that triggers a snapshot. It is proportional to the size of the last one, which may have
+   * come from a leader.
+   */
   get #logBytesThreshold(): number {
     const { snapshots, settings } = this.#parts;
     const { everyLogBytes, logPerSnapshotByte } = settings.snapshots;
     return (1 + this.#jitter) * Math.max(everyLogBytes, logPerSnapshotByte * (snapshots.newest?.bytes ?? 0));
   }
 
-  /** True if applying has taken long enough for a snapshot. That is at least the last snapshot's duration, so a slow machine is not kept busy with them. */
+  /**
+   * True if applying has taken long enough for a snapshot. That is at least the last snapshot's duration, so
+   * a slow machine is not kept busy with them.
+   */
   get #isApplyTimeReached(): boolean {
     const { applier, settings } = this.#parts;
     const { everyApplyMs = Infinity } = settings.snapshots;
@@ -334,7 +352,10 @@ export class Snapshots<Result> {
   }
 }
 
-/** Returns the index up to which to drop the log, so that at most `trailingBytes` on disk remain up to `index`. */
+/**
+ * Returns the index up to which to drop the log, so that at most `trailingBytes` on disk remain up to
+ * `index`.
+ */
 function dropIndexKeeping(log: LogView, index: LogIndex, trailingBytes: number): LogIndex {
   let low: number = log.baseIndex;
   let high: number = index;
@@ -347,7 +368,10 @@ function dropIndexKeeping(log: LogView, index: LogIndex, trailingBytes: number):
   return logIndex(low);
 }
 
-/** Returns the newer of a received snapshot and the folder's newest. A second one may arrive, and delete the first, before the core has seen either. */
+/**
+ * Returns the newer of a received snapshot and the folder's newest. A second one may arrive, and delete the
+ * first, before the core has seen either.
+ */
 export function newestOf(received: SnapshotMeta, inFolder: SnapshotMeta | null): SnapshotMeta {
   return inFolder !== null && inFolder.index > received.index ? inFolder : received;
 }
@@ -357,21 +381,25 @@ export interface SnapshotSettings {
   /** A snapshot is due after at least this many bytes of entries have been applied since the last one. */
   readonly everyLogBytes: number;
   /**
-   * Raises `everyLogBytes` to at least this many bytes per byte of the last snapshot. With 1/4, snapshots write four times as much as the log,
-   * whatever the state's size. The log to replay at a start is then about a quarter of the state at most. With 0, the size does not matter.
+   * Raises `everyLogBytes` to at least this many bytes per byte of the last snapshot. With 1/4, snapshots
+   * write four times as much as the log, whatever the state's size. The log to replay at a start is then
+   * about a quarter of the state at most. With 0, the size does not matter.
    */
   readonly logPerSnapshotByte: number;
   /**
-   * A snapshot is also due after this many milliseconds spent applying, because a restart has to replay the same entries. Small entries and costly
-   * commands reach this long before `everyLogBytes`. Default: never.
+   * A snapshot is also due after this many milliseconds spent applying, because a restart has to replay the
+   * same entries. Small entries and costly commands reach this long before `everyLogBytes`. Default: never.
    */
   readonly everyApplyMs?: number;
   /**
-   * Raises the thresholds of each snapshot by a random fraction up to this value. Otherwise nodes with the same log would write their snapshots at
-   * the same time, and every majority would be busy.
+   * Raises the thresholds of each snapshot by a random fraction up to this value. Otherwise nodes with the
+   * same log would write their snapshots at the same time, and every majority would be busy.
    */
   readonly jitter: number;
-  /** Bytes of entries kept in the log although a snapshot covers them, so that a briefly slow follower needs no snapshot. */
+  /**
+   * Bytes of entries kept in the log although a snapshot covers them, so that a briefly slow follower needs
+   * no snapshot.
+   */
   readonly trailingBytes: number;
   /** Bytes of the file in one message; at most `MAX_CHUNK_BYTES`. */
   readonly chunkBytes: number;
@@ -381,6 +409,8 @@ export interface SnapshotSettings {
   readonly resendTicks: number;
   /** After this long without progress, a transfer is abandoned. */
   readonly stallTicks: number;
-  /** A transfer that takes longer than this is abandoned, so that the log kept for it does not grow forever. */
+  /**
+   * A transfer that takes longer than this is abandoned, so that the log kept for it does not grow forever.
+   */
   readonly transferTicks: number;
 }

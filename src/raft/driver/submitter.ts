@@ -12,7 +12,10 @@ import { Deque } from '../../base/deque.ts';
 export interface SubmitterLimits extends BatchLimits {
   /** The most commands that may wait for a sequence number. */
   readonly waitingCommands: number;
-  /** The byte limit for waiting commands, and separately for numbered ones. Above it no more are accepted or numbered. */
+  /**
+   * The byte limit for waiting commands, and separately for numbered ones. Above it no more are accepted or
+   * numbered.
+   */
   readonly waitingBytes: number;
   /** The most commands that may be numbered and not applied yet. */
   readonly windowCommands: number;
@@ -150,8 +153,8 @@ export class Submitter {
   }
 
   /**
-   * Called when an installed snapshot covers this node's commands up to `seq`. They were applied, but their results are unknown here. Returns their
-   * submissions in order.
+   * Called when an installed snapshot covers this node's commands up to `seq`. They were applied, but their
+   * results are unknown here. Returns their submissions in order.
    */
   skipTo(seq: number): readonly SubmissionId[] {
     const unseen: SubmissionId[] = [];
@@ -165,8 +168,8 @@ export class Submitter {
   }
 
   /**
-   * Returns the next batch for the leader in `format`, or null. Returns `next-input` if the batch should wait for one more input. Numbers waiting
-   * commands while the window has room.
+   * Returns the next batch for the leader in `format`, or null. Returns `next-input` if the batch should wait
+   * for one more input. Numbers waiting commands while the window has room.
    */
   nextBatch(format: BatchFormat = FIRST_BATCH_FORMAT): CommandBatch | 'next-input' | null {
     if (this.#incarnation === null) return null;
@@ -192,7 +195,10 @@ export class Submitter {
     return format.encode(this.#node, this.#incarnation, firstSeq, pieces.commands, pieces.finish());
   }
 
-  /** Moves the oldest waiting command into the window, which gives it a sequence number. Returns undefined if none waits or the window is full. */
+  /**
+   * Moves the oldest waiting command into the window, which gives it a sequence number. Returns undefined if
+   * none waits or the window is full.
+   */
   #moveToWindow(): QueuedCommand | undefined {
     if (this.#window.length >= this.#limits.windowCommands) return undefined;
     if (this.#windowBytes >= this.#limits.waitingBytes) return undefined;
@@ -215,16 +221,19 @@ export class Submitter {
 }
 
 /**
- * While this many batches are in flight, commands accumulate for the next one. Even a small batch costs every node a write, a sync and two messages,
- * and sending earlier makes batches smaller.
+ * While this many batches are in flight, commands accumulate for the next one. Even a small batch costs every
+ * node a write, a sync and two messages, and sending earlier makes batches smaller.
  */
 const MAX_BATCHES_IN_FLIGHT = 1;
-/** This many commands are sent without waiting. They justify a batch's cost, and the nodes process them while the last batch is synced. */
+/**
+ * This many commands are sent without waiting. They justify a batch's cost, and the nodes process them while
+ * the last batch is synced.
+ */
 const ENOUGH_COMMANDS = 128;
 
 /**
- * Whether to send a batch. `go` sends now. `gather` waits until a batch is applied or more commands arrive. `next-input` waits for one more input of
- * any kind.
+ * Whether to send a batch. `go` sends now. `gather` waits until a batch is applied or more commands arrive.
+ * `next-input` waits for one more input of any kind.
  */
 type Pace = 'go' | 'gather' | 'next-input';
 
@@ -242,15 +251,18 @@ interface InFlightBatch {
 }
 
 /**
- * Decides when a node sends its next batch, which is as soon as none is in flight or it is large enough. Clients often send their next command right
- * after a response, and a batch sent before those arrive would be half as large. So if fewer commands wait than expected, the batch waits for one
- * more input of any kind.
+ * Decides when a node sends its next batch, which is as soon as none is in flight or it is large enough.
+ * Clients often send their next command right after a response, and a batch sent before those arrive would be
+ * half as large. So if fewer commands wait than expected, the batch waits for one more input of any kind.
  */
 export class BatchPacing {
   readonly #limits: BatchLimits;
   /** The batches in flight. */
   #inFlight: InFlightBatch[] = [];
-  /** How many commands the next batch is expected to have: those waiting, plus one per command of the last batch. Reset to 0 after waiting for them once. */
+  /**
+   * How many commands the next batch is expected to have: those waiting, plus one per command of the last
+   * batch. Reset to 0 after waiting for them once.
+   */
   #expected = 0;
 
   constructor(limits: BatchLimits) {
@@ -314,8 +326,8 @@ interface QueuedCommand {
 const bytesOf = ({ from, to }: QueuedCommand): number => to - from - LENGTH_BYTES;
 
 /**
- * Stores commands consecutively in large slabs, so that consecutive submissions go into a batch as one piece. A slab is reused once all its commands
- * are released, because fresh memory is slow.
+ * Stores commands consecutively in large slabs, so that consecutive submissions go into a batch as one piece.
+ * A slab is reused once all its commands are released, because fresh memory is slow.
  */
 export class CommandPool {
   readonly #spare: CommandSlab[] = [];

@@ -42,7 +42,10 @@ const FIELDS: Fields = {
 /** The word that precedes a timestamp. */
 const TIME = 'time';
 const INITIAL_LENGTH = 16_384;
-/** The free slots at which a tape counts as full. They are usually enough for one step, and a tape grows if they are not. */
+/**
+ * The free slots at which a tape counts as full. They are usually enough for one step, and a tape grows if
+ * they are not.
+ */
 const FULL_MARGIN = 1_024;
 const NO_BYTES = new Uint8Array();
 
@@ -125,7 +128,10 @@ export class Tape {
     return { numbers: [...this.#numbers.subarray(0, this.#used)], words };
   }
 
-  /** Copies the payload, because its memory may be reused. Only the members reach the recording, without addresses or initial state. */
+  /**
+   * Copies the payload, because its memory may be reused. Only the members reach the recording, without
+   * addresses or initial state.
+   */
   #members(payload: Uint8Array): void {
     this.#word(new Uint8Array(payload));
   }

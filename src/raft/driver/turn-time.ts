@@ -6,10 +6,16 @@
 const TURN_MS = 8;
 /** The part of `TURN_MS` for processing inputs. The rest is for the work that they cause. */
 const INPUT_MS = 4;
-/** The minimum for each later part of a turn. Without it, a process that competes for a CPU could take in more than it applies. */
+/**
+ * The minimum for each later part of a turn. Without it, a process that competes for a CPU could take in more
+ * than it applies.
+ */
 const MIN_PART_MS = 2;
 
-/** The time budget that the parts of a turn share. Each part does some work before it checks the budget, so all of them make progress. */
+/**
+ * The time budget that the parts of a turn share. Each part does some work before it checks the budget, so
+ * all of them make progress.
+ */
 export class TurnTime {
   readonly #nowMs: () => number;
   #beganMs = 0;

@@ -14,7 +14,10 @@ interface MemberVersions {
   readonly greetings: ReadonlyMap<NodeId, Greeting>;
 }
 
-/** Explains why the cluster cannot be raised to `version` now. Returns null if every member, including learners, announces that it reads it. */
+/**
+ * Explains why the cluster cannot be raised to `version` now. Returns null if every member, including
+ * learners, announces that it reads it.
+ */
 export function raiseRefusalReason(
   version: number,
   { self, membership: { members }, greetings }: MemberVersions,
@@ -29,7 +32,10 @@ export function raiseRefusalReason(
   return null;
 }
 
-/** Explains that the leader cannot raise the version because it runs an older release than other members. Returns null if it does not. */
+/**
+ * Explains that the leader cannot raise the version because it runs an older release than other members.
+ * Returns null if it does not.
+ */
 export function outdatedLeaderReason(
   highest: number,
   { self, membership, greetings }: MemberVersions,

@@ -1,14 +1,17 @@
 /*
- * The versions that a cluster uses (`Versions`), and those that a release supports (`SupportedVersions`). There
- * are two kinds. The *format version* determines how log entries are encoded, and the *rules version* how the state
- * machine applies commands. Their fields, `writes` and `behaviour`, are stored and public.
+ * The versions that a cluster uses (`Versions`), and those that a release supports (`SupportedVersions`).
+ * There are two kinds. The *format version* determines how log entries are encoded, and the *rules version*
+ * how the state machine applies commands. Their fields, `writes` and `behaviour`, are stored and public.
  */
 
 import { CodecError } from '../codec/bytes.ts';
 import { BatchFormats, FIRST_BATCH_FORMAT } from './command-batch.ts';
 import type { VersionRange } from './peers.ts';
 
-/** The cluster's format and rules versions. They are agreed in the log, and raised only when every member supports them. */
+/**
+ * The cluster's format and rules versions. They are agreed in the log, and raised only when every member
+ * supports them.
+ */
 export interface Versions {
   /** The format version, in which entries' payloads are written. */
   readonly writes: number;
@@ -22,7 +25,10 @@ export const FIRST_VERSIONS: Versions = { writes: 1, behaviour: 1 };
 const VERSIONS_FORMAT = 1;
 const VERSIONS_BYTES = 9;
 
-/** Encodes the payload of a `version` log entry. Layout: format u8, writes u32, behaviour u32. It must never change, because it determines how the rest of the log is read. */
+/**
+ * Encodes the payload of a `version` log entry. Layout: format u8, writes u32, behaviour u32. It must never
+ * change, because it determines how the rest of the log is read.
+ */
 export function encodeVersions({ writes, behaviour }: Versions): Uint8Array {
   const payload = Buffer.alloc(VERSIONS_BYTES);
   payload[0] = VERSIONS_FORMAT;
@@ -39,9 +45,14 @@ export function decodeVersions(payload: Uint8Array): Versions {
   return { writes: bytes.readUInt32LE(1), behaviour: bytes.readUInt32LE(5) };
 }
 
-/** The versions that a release can read, and would raise a cluster to. The public API calls this type `Program`. */
+/**
+ * The versions that a release can read, and would raise a cluster to. The public API calls this type
+ * `Program`.
+ */
 export interface SupportedVersions {
-  /** The format versions that it can read, as announced to its peers. It writes the cluster's current version. */
+  /**
+   * The format versions that it can read, as announced to its peers. It writes the cluster's current version.
+   */
   readonly reads: VersionRange;
   /** The newest rules version that it supports. A cluster is raised to it together with `reads.highest`. */
   readonly behaviour: number;

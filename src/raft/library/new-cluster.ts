@@ -37,12 +37,13 @@ export interface RecoveredReplica {
 }
 
 /**
- * Starts a new cluster from one node's data, after a majority has permanently lost its data. Stop every node of the old cluster first, or two
- * clusters could continue from the same state. Call this on one node, with a fresh state machine. Then start that node as usual, and the others with
- * empty folders.
+ * Starts a new cluster from one node's data, after a majority has permanently lost its data. Stop every node
+ * of the old cluster first, or two clusters could continue from the same state. Call this on one node, with a
+ * fresh state machine. Then start that node as usual, and the others with empty folders.
  *
- * Changes nothing unless the folder can be read and replayed. The old folder is renamed and kept beside the new one. Throws `ReplicaOptionsError`,
- * `DiskError` (`locked` if a process uses the folder), `IdentityError`, `LogFormatError`, and whatever the state machine throws.
+ * Changes nothing unless the folder can be read and replayed. The old folder is renamed and kept beside the
+ * new one. Throws `ReplicaOptionsError`, `DiskError` (`locked` if a process uses the folder),
+ * `IdentityError`, `LogFormatError`, and whatever the state machine throws.
  */
 export async function recoverReplica<Result>(options: RecoverOptions<Result>): Promise<RecoveredReplica> {
   const { id, nodes, machine } = options;

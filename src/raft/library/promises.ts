@@ -12,8 +12,8 @@ import type { AdminAnswer, AdminDone, AdminRequest, NewMember } from '../driver/
 import { MAX_NAME_CHARACTERS, classifyNodeName } from '../driver/node-name.ts';
 
 /**
- * `NOT_DONE`: the command was not applied and never will be. `IN_DOUBT`: it may have been applied, or may still be. `BAD_ARGUMENT`: the command or
- * signal is invalid, so nothing was done and a retry will fail too.
+ * `NOT_DONE`: the command was not applied and never will be. `IN_DOUBT`: it may have been applied, or may
+ * still be. `BAD_ARGUMENT`: the command or signal is invalid, so nothing was done and a retry will fail too.
  */
 export type ProposalErrorCode = 'NOT_DONE' | 'IN_DOUBT' | 'BAD_ARGUMENT';
 
@@ -45,8 +45,9 @@ const afterRealTime: After = (ms, callback) => {
 /** How long to wait for an answer. */
 export interface WaitOptions {
   /**
-   * Aborts the wait: `AbortSignal.timeout(2_000)`, or the signal of an `AbortController`. The promise then rejects with a `ProposalError`. Its code
-   * shows whether the command may have been applied, and its `cause` is the signal's reason.
+   * Aborts the wait: `AbortSignal.timeout(2_000)`, or the signal of an `AbortController`. The promise then
+   * rejects with a `ProposalError`. Its code shows whether the command may have been applied, and its `cause`
+   * is the signal's reason.
    */
   readonly signal?: AbortSignalLike | undefined;
 }
@@ -93,7 +94,10 @@ class Waiters<Id, T> {
   }
 }
 
-/** A promise-based wrapper around `OrderedLog`. It allocates a promise per command, so avoid it where microseconds matter. */
+/**
+ * A promise-based wrapper around `OrderedLog`. It allocates a promise per command, so avoid it where
+ * microseconds matter.
+ */
 export class PromisedLog<Result> implements LogListener<Result> {
   readonly #log: OrderedLog;
   readonly #maxCommandBytes: () => number;
@@ -126,7 +130,10 @@ export class PromisedLog<Result> implements LogListener<Result> {
     );
   }
 
-  /** Resolves when a linearizable read of the local state is safe. Unlike `read`, it retries until a leader can confirm that. */
+  /**
+   * Resolves when a linearizable read of the local state is safe. Unlike `read`, it retries until a leader
+   * can confirm that.
+   */
   async readWhenSafe(options: WaitOptions = {}): Promise<void> {
     for (;;) {
       try {
@@ -139,7 +146,10 @@ export class PromisedLog<Result> implements LogListener<Result> {
     }
   }
 
-  /** Resolves when a linearizable read of the local state is safe (ReadIndex). Rejects if no leader can confirm that now. */
+  /**
+   * Resolves when a linearizable read of the local state is safe (ReadIndex). Rejects if no leader can
+   * confirm that now.
+   */
   read({ signal }: WaitOptions = {}): Promise<void> {
     const refused = this.#refuse(signal);
     if (refused !== null) return Promise.reject(refused);
@@ -151,7 +161,10 @@ export class PromisedLog<Result> implements LogListener<Result> {
     this.#refuseAll(HAS_STOPPED, 'The replica stopped');
   }
 
-  /** Sets whether the cluster has removed this replica. If so, pending and new requests are rejected until it is added again. */
+  /**
+   * Sets whether the cluster has removed this replica. If so, pending and new requests are rejected until it
+   * is added again.
+   */
   setLeftOut(isLeftOut: boolean): void {
     if (this.#refusalReason === HAS_STOPPED || isLeftOut === (this.#refusalReason !== null)) return;
     if (isLeftOut) this.#refuseAll(WAS_REMOVED, 'The replica was removed from its cluster');
@@ -243,7 +256,10 @@ export class PromisedLog<Result> implements LogListener<Result> {
     });
   }
 
-  /** Tries to withdraw an abandoned command. Returns a `NOT_DONE` error if that worked, otherwise an `IN_DOUBT` error. */
+  /**
+   * Tries to withdraw an abandoned command. Returns a `NOT_DONE` error if that worked, otherwise an
+   * `IN_DOUBT` error.
+   */
   #abandon(id: SubmissionId, why: string, options?: { readonly cause?: unknown }): ProposalError {
     return this.#log.withdraw(id) === 'withdrawn'
       ? new ProposalError('NOT_DONE', `${why} before the command was sent. It will not be applied.`, options)
@@ -277,7 +293,8 @@ function refuseCommand(command: unknown, maxBytes: number): ProposalError | null
 
 /**
  * - `NOT_LEADER`: only the leader can do this. Retry on the replica that `leader` names.
- * - `REFUSED`: it is not possible now, and the message gives the reason. If leadership has just changed, it may have been done.
+ * - `REFUSED`: it is not possible now, and the message gives the reason. If leadership has just changed, it
+ *   may have been done.
  * - `STOPPED`: the replica has stopped, and the outcome is unknown.
  */
 export type AdminErrorCode = 'NOT_LEADER' | 'REFUSED' | 'STOPPED';
@@ -298,14 +315,21 @@ export class AdminError extends Error {
 }
 
 export interface MemberOptions {
-  /** With `false`, the node copies everything and serves commands and reads, but never votes or leads. Add it again to make it a voter. */
+  /**
+   * With `false`, the node copies everything and serves commands and reads, but never votes or leads. Add it
+   * again to make it a voter.
+   */
   readonly voter?: boolean;
 }
 
-/** The administrative operations of a replica. All except `takeSnapshot` must be called on the leader. All reject with `AdminError`. */
+/**
+ * The administrative operations of a replica. All except `takeSnapshot` must be called on the leader. All
+ * reject with `AdminError`.
+ */
 export interface ReplicaAdmin {
   /**
-   * Adds a node to the cluster. It starts as a learner, and becomes a voter once it has caught up. Start it afterwards, with the option `joining`.
+   * Adds a node to the cluster. It starts as a learner, and becomes a voter once it has caught up. Start it
+   * afterwards, with the option `joining`.
    * @param id its name, 1 to 255 Latin-1 characters.
    * @param address its peer address, `host:port`. Required over TCP.
    */

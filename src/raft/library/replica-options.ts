@@ -41,18 +41,28 @@ export interface ReplicaOptions<Result> {
   readonly joining?: boolean;
   /** This node's data folder. Created if it is missing. */
   readonly folder: string;
-  /** The state machine to replicate. Give each replica its own new instance, which is then restored from the folder. */
+  /**
+   * The state machine to replicate. Give each replica its own new instance, which is then restored from the
+   * folder.
+   */
   readonly machine: ReplicaMachine<Result>;
-  /** The initial data for a new cluster's state machine. All nodes use the value of the node whose name sorts first. Empty by default. */
+  /**
+   * The initial data for a new cluster's state machine. All nodes use the value of the node whose name sorts
+   * first. Empty by default.
+   */
   readonly genesis?: Uint8Array;
   /**
-   * Creates the network, given the listener for incoming events: `tcpNetwork` of `conclave/raft/tcp`, or your own. A network with
-   * `Symbol.asyncDispose` is closed with the replica. Close any other yourself after the replica has stopped.
+   * Creates the network, given the listener for incoming events: `tcpNetwork` of `conclave/raft/tcp`, or your
+   * own. A network with `Symbol.asyncDispose` is closed with the replica. Close any other yourself after the
+   * replica has stopped.
    */
   readonly network: (listener: PeerNetworkListener) => ReplicaNetwork | Promise<ReplicaNetwork>;
   /** Called synchronously with every event. It must neither throw nor call the replica. */
   readonly observer?: Observer;
-  /** Called when disk writes fail temporarily, and when they work again. By default, a process warning is emitted. */
+  /**
+   * Called when disk writes fail temporarily, and when they work again. By default, a process warning is
+   * emitted.
+   */
   readonly onDiskAlarm?: (alarm: DiskAlarm) => void;
   /**
    * Called with the new leader, or with null when none is known. It is never called from inside the replica,
@@ -64,15 +74,20 @@ export interface ReplicaOptions<Result> {
   /** The resolution of all timers, in milliseconds. At least 1. Default: 10. */
   readonly tickMs?: number;
   /**
-   * A follower starts an election after a random time between one and two such timeouts without a message from its leader. At least three heartbeats,
-   * and six by default. Make it ten round trips or more, and the same on all nodes.
+   * A follower starts an election after a random time between one and two such timeouts without a message
+   * from its leader. At least three heartbeats, and six by default. Make it ten round trips or more, and the
+   * same on all nodes.
    */
   readonly electionTimeoutMs?: number;
-  /** The time between a leader's heartbeats: a sixth of `electionTimeoutMs` if that is given, otherwise five ticks. The same on all nodes. */
+  /**
+   * The time between a leader's heartbeats: a sixth of `electionTimeoutMs` if that is given, otherwise five
+   * ticks. The same on all nodes.
+   */
   readonly heartbeatMs?: number;
   /**
-   * A snapshot is taken after this many bytes of log, or after a quarter of the last snapshot's size if that is more. At least 1. Default: 64 MiB. A
-   * quarter of this value stays in the log after each snapshot. A command larger than a log file (16 MiB) gets its own file.
+   * A snapshot is taken after this many bytes of log, or after a quarter of the last snapshot's size if that
+   * is more. At least 1. Default: 64 MiB. A quarter of this value stays in the log after each snapshot. A
+   * command larger than a log file (16 MiB) gets its own file.
    */
   readonly snapshotEveryBytes?: number;
 }
@@ -180,8 +195,10 @@ const SNAPSHOT_EVERY_BYTES = 64 * 1024 * 1024;
 export const SEGMENT_BYTES = 16 * 1024 * 1024;
 
 /**
- * Returns the settings that `startReplica` uses, for ticks of 10 ms. Use them as a basis for your own `ClusterNode`.
- * @param snapshotEveryBytes bytes of log after which a snapshot is taken, unless a quarter of the last snapshot's size is more.
+ * Returns the settings that `startReplica` uses, for ticks of 10 ms. Use them as a basis for your own
+ * `ClusterNode`.
+ * @param snapshotEveryBytes bytes of log after which a snapshot is taken, unless a quarter of the last
+ *   snapshot's size is more.
  */
 export const replicaSettings = (snapshotEveryBytes: number = SNAPSHOT_EVERY_BYTES): RaftSettings => ({
   electionTicks: 30,
@@ -225,8 +242,9 @@ export interface ReplicaMachine<Result>
     Omit<StateMachine<Result>, OptionalMethod | 'takeSnapshot'>,
     Partial<Pick<StateMachine<Result>, OptionalMethod>> {
   /**
-   * Returns a point-in-time snapshot for `beginRestore` on any replica, as an array, generator or other iterator of pieces of any size. Commands
-   * applied during the iteration must not appear in it. A piece must stay valid until the next one is requested.
+   * Returns a point-in-time snapshot for `beginRestore` on any replica, as an array, generator or other
+   * iterator of pieces of any size. Commands applied during the iteration must not appear in it. A piece must
+   * stay valid until the next one is requested.
    */
   takeSnapshot(): Iterable<Uint8Array> | Iterator<Uint8Array, unknown>;
 }
@@ -256,7 +274,10 @@ export function assertReplicaMachine(machine: unknown): void {
       throw new ReplicaOptionsError(`machine.${name} must be a method, not ${describeValue(methods[name])}.`);
 }
 
-/** Wraps a machine, adding no-op defaults for its missing methods. `onAsyncApply` is called whenever `apply` returns a promise. */
+/**
+ * Wraps a machine, adding no-op defaults for its missing methods. `onAsyncApply` is called whenever `apply`
+ * returns a promise.
+ */
 export function withDefaultMethods<Result>(
   machine: ReplicaMachine<Result>,
   onAsyncApply = (): void => undefined,
@@ -279,7 +300,10 @@ export function withDefaultMethods<Result>(
     : { ...withDefaults, takeConcerned: () => machine.takeConcerned?.() ?? [] };
 }
 
-/** Requests the first piece immediately. A generator starts only then, and it must start before another command is applied. */
+/**
+ * Requests the first piece immediately. A generator starts only then, and it must start before another
+ * command is applied.
+ */
 function startIteration(
   snapshot: Iterable<Uint8Array> | Iterator<Uint8Array, unknown>,
 ): Iterator<Uint8Array, undefined> {
@@ -300,7 +324,10 @@ function* continueIteration(
 
 /** A network for one replica. */
 export interface ReplicaNetwork extends PeerNetwork {
-  /** The size of the largest command that it can carry, slightly below its frame limit. `propose` refuses larger ones. Unlimited by default. */
+  /**
+   * The size of the largest command that it can carry, slightly below its frame limit. `propose` refuses
+   * larger ones. Unlimited by default.
+   */
   readonly maxCommandBytes?: number;
   /** Whether this address is valid for a new node of this name. By default, all addresses are. */
   readonly takesAddress?: (id: string, address: string) => boolean;
@@ -308,7 +335,9 @@ export interface ReplicaNetwork extends PeerNetwork {
   readonly [Symbol.asyncDispose]?: () => PromiseLike<void>;
 }
 
-/** A proxy for the real network, which is created after the node because it needs the node as its listener. */
+/**
+ * A proxy for the real network, which is created after the node because it needs the node as its listener.
+ */
 export class DeferredNetwork implements PeerNetwork {
   #network: ReplicaNetwork | null = null;
   #peers: readonly PeerAddress[] | null = null;

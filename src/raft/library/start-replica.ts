@@ -59,15 +59,19 @@ const MAINTENANCE_INTERVAL_MS = 1_000;
 /** A replica that runs in this process. */
 export interface RunningReplica<Result> extends ReplicaAdmin {
   /**
-   * Resolves with the result of applying the command on this replica. Rejects with `ProposalError` (not done, or in doubt). Without a majority it
-   * waits indefinitely, unless you pass a signal: `propose(command, { signal: AbortSignal.timeout(2_000) })`.
+   * Resolves with the result of applying the command on this replica. Rejects with `ProposalError` (not done,
+   * or in doubt). Without a majority it waits indefinitely, unless you pass a signal: `propose(command, {
+   * signal: AbortSignal.timeout(2_000) })`.
    */
   propose(command: Uint8Array, options?: WaitOptions): Promise<Result>;
-  /** Resolves once the local state may be read linearizably. Waits for a leader as `propose` does. Rejects with `ProposalError`. */
+  /**
+   * Resolves once the local state may be read linearizably. Waits for a leader as `propose` does. Rejects
+   * with `ProposalError`.
+   */
   read(options?: WaitOptions): Promise<void>;
   /**
-   * How full the queue of this replica's own commands is, from 0 to 1. At 1 `propose` rejects with `NOT_DONE`. If you propose faster than the cluster commits,
-   * wait for `drained()` from time to time.
+   * How full the queue of this replica's own commands is, from 0 to 1. At 1 `propose` rejects with
+   * `NOT_DONE`. If you propose faster than the cluster commits, wait for `drained()` from time to time.
    */
   readonly pressure: number;
   /** Resolves as soon as `pressure` is at most one half, or the replica has stopped. */
@@ -77,8 +81,8 @@ export interface RunningReplica<Result> extends ReplicaAdmin {
   /** Returns its counters since it started, for metrics. */
   counters(): ReplicaCounters;
   /**
-   * Transfers leadership, lets pending commands finish, and closes the folder. Takes at most ten election timeouts or 300 ticks, whichever is more,
-   * plus the time for disk I/O.
+   * Transfers leadership, lets pending commands finish, and closes the folder. Takes at most ten election
+   * timeouts or 300 ticks, whichever is more, plus the time for disk I/O.
    */
   stop(): Promise<void>;
   /** Ends at once, as if the process had died, and closes the folder. */
@@ -86,8 +90,9 @@ export interface RunningReplica<Result> extends ReplicaAdmin {
   /** An alias of `stop`, for `await using`. */
   [Symbol.asyncDispose](): Promise<void>;
   /**
-   * Resolves with the error when the replica has failed: its disk failed, a Raft invariant was violated, or the state machine threw. Pending requests
-   * have been rejected by then. Call `stop` or `kill` to release the folder.
+   * Resolves with the error when the replica has failed: its disk failed, a Raft invariant was violated, or
+   * the state machine threw. Pending requests have been rejected by then. Call `stop` or `kill` to release
+   * the folder.
    */
   readonly failed: Promise<Error>;
 }
@@ -124,8 +129,9 @@ class Failure {
 }
 
 /**
- * Starts one replica of a state machine. Every replica applies each committed command once, in the same order. Throws `ReplicaOptionsError`,
- * `VersionError`, and the errors of `openRaftFolder` and of the `network` function.
+ * Starts one replica of a state machine. Every replica applies each committed command once, in the same
+ * order. Throws `ReplicaOptionsError`, `VersionError`, and the errors of `openRaftFolder` and of the
+ * `network` function.
  */
 export function startReplica<Result>(options: ReplicaOptions<Result>): Promise<RunningReplica<Result>> {
   return startOn(THIS_PROCESS, options);
@@ -354,7 +360,10 @@ class Drain {
 /** The advice that error messages give to library users after a majority is lost. */
 const RECOVERY_ADVICE = 'call recoverReplica of conclave/raft';
 
-/** Rewrites a folder error for library users, so that it names `recoverReplica` instead of the chat server's command. */
+/**
+ * Rewrites a folder error for library users, so that it names `recoverReplica` instead of the chat server's
+ * command.
+ */
 function forLibraryCallers(error: unknown): unknown {
   if (error instanceof Error)
     error.message = error.message.replace(

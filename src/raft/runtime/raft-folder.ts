@@ -48,7 +48,10 @@ import { startLog } from '../storage/log-writer.ts';
 import { recoverLog } from '../storage/recover-log.ts';
 import { SnapshotFolder } from '../storage/snapshot-folder.ts';
 
-/** An open data folder. It is locked against other processes, its identity is checked, and its log and snapshot are recovered. */
+/**
+ * An open data folder. It is locked against other processes, its identity is checked, and its log and
+ * snapshot are recovered.
+ */
 export interface RaftFolder extends OpenedFolder {
   /** The newest membership that the folder knows, committed or not; null if it knows none. */
   readonly members: MembersPayload | null;
@@ -66,7 +69,10 @@ export interface RaftFolder extends OpenedFolder {
    * `ClusterNodeParts.keepRecording`.
    */
   readonly keepRecording?: (json: string) => string | null;
-  /** Closes the files and releases the lock. The log's remaining operations are refused without calling `onFailure`. */
+  /**
+   * Closes the files and releases the lock. The log's remaining operations are refused without calling
+   * `onFailure`.
+   */
   close(): Promise<void>;
 }
 
@@ -119,7 +125,10 @@ export async function openRaftFolder(
   }
 }
 
-/** Writes a recording, and returns its path or null. A node that fails at every start keeps its first two recordings and its latest. */
+/**
+ * Writes a recording, and returns its path or null. A node that fails at every start keeps its first two
+ * recordings and its latest.
+ */
 function writeRecording(folder: string, json: string): string | null {
   const fileOf = (number: number): string => join(folder, `recording-${number}.json`);
   const file = [1, 2].map(fileOf).find((path) => !existsSync(path)) ?? fileOf(3);
@@ -138,7 +147,10 @@ function membersOf({ recovered, snapshots }: OpenedFolder): MembersPayload | nul
   return payload === undefined ? null : decodeMembers(payload);
 }
 
-/** Releases the recovered entries. Call it once the node has its own copy of the log, or they stay in memory for the life of the process. */
+/**
+ * Releases the recovered entries. Call it once the node has its own copy of the log, or they stay in memory
+ * for the life of the process.
+ */
 export function releaseRecoveredLog({ recovered }: Pick<RaftFolder, 'recovered'>): void {
   (recovered.entries as Entry[]).length = 0;
 }
@@ -195,7 +207,10 @@ class FolderMonitor {
     this.#options.onAlarm({ code: 'folder-there-again', about: 'folder', state: 'over', message });
   }
 
-  /** Returns the folder's state. If another process now writes there, reports a failure and returns null, because continuing would damage the data of both. */
+  /**
+   * Returns the folder's state. If another process now writes there, reports a failure and returns null,
+   * because continuing would damage the data of both.
+   */
   #checkFolder(): FolderState | null {
     try {
       return this.#options.disk.checkFolder();
@@ -207,7 +222,10 @@ class FolderMonitor {
   }
 }
 
-/** Reports that a replica temporarily cannot write something, or can again. It retries automatically, and loses nothing meanwhile. */
+/**
+ * Reports that a replica temporarily cannot write something, or can again. It retries automatically, and
+ * loses nothing meanwhile.
+ */
 export interface DiskAlarm {
   /** A machine-readable code for the event. */
   readonly code: LogStoreAlarm | 'folder-gone' | 'folder-there-again';
@@ -294,8 +312,8 @@ export const IGNORE_RESULTS: ApplyVisitor<unknown> = {
 };
 
 /**
- * Restores a state machine without a node, by loading the snapshot and applying the entries after it. Throws the machine's errors, and `VersionError`
- * if a later release wrote the state.
+ * Restores a state machine without a node, by loading the snapshot and applying the entries after it. Throws
+ * the machine's errors, and `VersionError` if a later release wrote the state.
  */
 export async function replay<Result>(
   saved: SavedState,

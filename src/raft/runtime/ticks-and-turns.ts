@@ -19,7 +19,10 @@ export class Ticker {
   #state: 'idle' | 'due' | 'stopped' = 'idle';
   #lateMs = 0;
 
-  /** `nextMs` returns when the next tick is needed, by `performance.now`, or null for every `tickMs`. Call `look` when its result may have changed. */
+  /**
+   * `nextMs` returns when the next tick is needed, by `performance.now`, or null for every `tickMs`. Call
+   * `look` when its result may have changed.
+   */
   constructor(tickMs: number, tick: () => void, nextMs: () => number | null = () => null) {
     this.#tickMs = tickMs;
     this.#tick = tick;
@@ -75,8 +78,8 @@ export class Ticker {
 const MAX_DELAY_MS = 1;
 
 /**
- * Schedules turns, in which a node processes its queued inputs. Any number of requests lead to one turn, which runs after the inputs that are already
- * waiting.
+ * Schedules turns, in which a node processes its queued inputs. Any number of requests lead to one turn,
+ * which runs after the inputs that are already waiting.
  */
 export class Turns {
   readonly #turn: () => void;
@@ -100,8 +103,9 @@ export class Turns {
   };
 
   /**
-   * Runs the scheduled turn at once, if there is one. For callers that already run after the waiting inputs, such as a tick. A turn that the last one
-   * has scheduled is not moved forward, because two long turns would then run without I/O between them.
+   * Runs the scheduled turn at once, if there is one. For callers that already run after the waiting inputs,
+   * such as a tick. A turn that the last one has scheduled is not moved forward, because two long turns would
+   * then run without I/O between them.
    */
   runNow(): void {
     if (this.#immediate !== null && this.#immediate !== this.#continuation) this.#run();

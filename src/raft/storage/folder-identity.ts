@@ -14,7 +14,10 @@ import { majorityOf } from '../core/quorum.ts';
 import { isSnapshotFileName } from './snapshot-file.ts';
 import type { FolderOptions } from './open-folder.ts';
 
-/** The format of identity.json. `format` and `check` keep their meaning in all future formats, so that a flipped digit is not mistaken for a later format. */
+/**
+ * The format of identity.json. `format` and `check` keep their meaning in all future formats, so that a
+ * flipped digit is not mistaken for a later format.
+ */
 const FORMAT = 2;
 const RESTORE_ADVICE = `Nothing was changed. Restore the file; ${UNKNOWN_OWNER_ADVICE}`;
 const HEX_ID = /^[0-9a-f]{32}$/;
@@ -22,11 +25,16 @@ const HEX_ID = /^[0-9a-f]{32}$/;
 /** The contents of identity.json, which records the folder's node and cluster. */
 export interface Identity {
   readonly nodeId: string;
-  /** The folder's random ID, 32 hex digits. A folder gets a new one when it is emptied, or may have lost acknowledged data. */
+  /**
+   * The folder's random ID, 32 hex digits. A folder gets a new one when it is emptied, or may have lost
+   * acknowledged data.
+   */
   readonly folderId: string;
   /** The folder's earlier IDs, oldest first. Segments written under them are still accepted. */
   readonly pastFolderIds: readonly string[];
-  /** Random identity of the cluster, 32 hex digits, or null until the cluster's first entry is durable here. */
+  /**
+   * Random identity of the cluster, 32 hex digits, or null until the cluster's first entry is durable here.
+   */
   readonly clusterId: string | null;
   /** The names of the last known voters, or empty if unknown. */
   readonly voters: readonly string[];
@@ -39,7 +47,10 @@ export interface Identity {
   readonly doubt: StoredDoubt | null;
 }
 
-/** What other nodes have proved about a log. It lacks entries (`incomplete`), or none of it can be trusted (`useless`). */
+/**
+ * What other nodes have proved about a log. It lacks entries (`incomplete`), or none of it can be trusted
+ * (`useless`).
+ */
 export type ForgottenLog = 'incomplete' | 'useless';
 
 /** A doubt as stored in identity.json. `aside` is the number under which its files are set aside. */
@@ -47,7 +58,10 @@ export interface StoredDoubt extends Doubt {
   readonly aside: number;
   /** The term of the last entry that is lost, if that is known. */
   readonly lostTerm?: number;
-  /** True while the whole log and all snapshots still have to be set aside, so that the node starts with an empty log. */
+  /**
+   * True while the whole log and all snapshots still have to be set aside, so that the node starts with an
+   * empty log.
+   */
   readonly setsAllAside?: boolean;
 }
 
@@ -60,8 +74,8 @@ export function newFolderId(randomBytes: (count: number) => Uint8Array): string 
 }
 
 /**
- * The identity of the folder, or null if it has none. Throws `IdentityError` if the file cannot be understood,
- * `LogFormatError` for an unknown version.
+ * The identity of the folder, or null if it has none. Throws `IdentityError` if the file cannot be
+ * understood, `LogFormatError` for an unknown version.
  */
 export function readIdentity(disk: DiskReader): Identity | null {
   let bytes: Uint8Array;
@@ -106,7 +120,10 @@ function parseIdentity(path: string, text: string): Identity {
   return { nodeId, folderId, pastFolderIds, clusterId, voters, forgotCluster, doubt };
 }
 
-/** The checksum of all other fields, in file order. It is needed because a name or number with a flipped bit may still look valid. */
+/**
+ * The checksum of all other fields, in file order. It is needed because a name or number with a flipped bit
+ * may still look valid.
+ */
 function checksumOf(fields: Readonly<Record<string, unknown>>): number {
   return crc32(JSON.stringify(fields));
 }
@@ -140,7 +157,10 @@ function isStoredDoubt(value: unknown): value is StoredDoubt {
  */
 export type DoubtKind = 'suspect' | 'damaged' | 'lost' | 'foreign';
 
-/** A sign of lost data that was found when a folder was opened. The folder has since been made usable, without deleting anything. */
+/**
+ * A sign of lost data that was found when a folder was opened. The folder has since been made usable, without
+ * deleting anything.
+ */
 export interface Doubt {
   readonly kind: DoubtKind;
   /** A message for the operator with the problem, how far the log is intact, and what was set aside. */
@@ -154,11 +174,13 @@ export interface Doubt {
 const DOUBT_KINDS: readonly DoubtKind[] = ['suspect', 'damaged', 'lost', 'foreign'];
 
 /**
- * Returns the folder's identity, and creates one if the folder is empty. If the folder belongs to another or an unknown node, its files are set
- * aside. This node then starts empty and with a `Doubt`, because any data that it acknowledged is missing. Throws `IdentityError` instead if the
- * other configured nodes are not a majority. Throws `LogFormatError` for an identity of an unknown version.
+ * Returns the folder's identity, and creates one if the folder is empty. If the folder belongs to another or
+ * an unknown node, its files are set aside. This node then starts empty and with a `Doubt`, because any data
+ * that it acknowledged is missing. Throws `IdentityError` instead if the other configured nodes are not a
+ * majority. Throws `LogFormatError` for an identity of an unknown version.
  *
- * The identity is replaced last. After a crash, the next start finds the old identity again, and sets aside the remaining files.
+ * The identity is replaced last. After a crash, the next start finds the old identity again, and sets aside
+ * the remaining files.
  */
 export function identifyFolder(options: FolderOptions): Identity {
   const { disk, nodeId, configured, randomBytes } = options;
@@ -186,7 +208,10 @@ export function identifyFolder(options: FolderOptions): Identity {
   return identity;
 }
 
-/** Whether the other voters form a majority without this node. They can then restore everything that it acknowledged. */
+/**
+ * Whether the other voters form a majority without this node. They can then restore everything that it
+ * acknowledged.
+ */
 export function areMajorityWithout(nodeId: string, voters: readonly string[]): boolean {
   return voters.filter((voter) => voter !== nodeId).length >= majorityOf(voters.length);
 }
@@ -247,7 +272,10 @@ export function isLogOrSnapshot(name: string): boolean {
   return sequenceOf(name) !== null || isSnapshotFileName(name);
 }
 
-/** Whether the folder has a snapshot or a segment with records, in place or set aside. A merely reserved segment does not count. */
+/**
+ * Whether the folder has a snapshot or a segment with records, in place or set aside. A merely reserved
+ * segment does not count.
+ */
 function holdsRecords(disk: Disk): boolean {
   return disk.list().some((name) => {
     const original = nameBeforeAside(name);
@@ -274,9 +302,10 @@ function newIdentity(
 }
 
 /*
- * Repairing a folder never deletes data. Files that are truncated or no longer belong to the log are "set aside". They stay in the folder under names
- * such as `aside-0001-damaged-log-0000000003.seg`, and a running node ignores them. All files of one repair share a number. The operator removes them
- * when they are no longer needed.
+ * Repairing a folder never deletes data. Files that are truncated or no longer belong to the log are "set
+ * aside". They stay in the folder under names such as `aside-0001-damaged-log-0000000003.seg`, and a running
+ * node ignores them. All files of one repair share a number. The operator removes them when they are no
+ * longer needed.
  */
 const ASIDE_NUMBER = /^aside-(\d{4,})-/;
 
@@ -297,7 +326,10 @@ function isAside(name: string): boolean {
   return ASIDE_NUMBER.test(name);
 }
 
-/** Returns a reader for the `suspect` files set aside under this number, which presents them under their original names. */
+/**
+ * Returns a reader for the `suspect` files set aside under this number, which presents them under their
+ * original names.
+ */
 export function asideReader(disk: DiskReader, number: number): DiskReader {
   const prefix = asideName(number, 'suspect', '');
   return {
@@ -327,8 +359,9 @@ export function moveAside(disk: Disk, number: number, reason: DoubtKind, name: s
 }
 
 /**
- * Durably sets aside a copy of a file's first bytes. An existing copy from an earlier attempt is complete, and is kept even if parts of the file have
- * been zeroed since. Any other difference means new damage, and then both copies are kept.
+ * Durably sets aside a copy of a file's first bytes. An existing copy from an earlier attempt is complete,
+ * and is kept even if parts of the file have been zeroed since. Any other difference means new damage, and
+ * then both copies are kept.
  */
 export function copyAside(
   disk: Disk,
@@ -356,7 +389,10 @@ export interface AsideFiles {
   readonly bytes: number;
 }
 
-/** Counts the aside files afresh, because an operator may have removed some. An unreadable folder counts as having none. */
+/**
+ * Counts the aside files afresh, because an operator may have removed some. An unreadable folder counts as
+ * having none.
+ */
 export function asideFilesIn(path: string): AsideFiles {
   let files = 0;
   let bytes = 0;

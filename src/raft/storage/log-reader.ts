@@ -29,7 +29,10 @@ import { shortageOf, type Disk, type DiskError, type DiskReader } from '../../di
 /** The position before entry 1. */
 export const BEGINNING: LogPosition = { index: NO_INDEX, term: NO_TERM };
 
-/** The terms of a log's entries after its base. They are run-length encoded, so even a long log needs few numbers. */
+/**
+ * The terms of a log's entries after its base. They are run-length encoded, so even a long log needs few
+ * numbers.
+ */
 export class TermRuns {
   readonly #runs: { readonly from: LogIndex; readonly term: Term }[] = [];
   #base: LogPosition;
@@ -150,7 +153,10 @@ export class LogReplay {
   }
 }
 
-/** Copies an entry that is not `commands`. Such entries stay in memory, and would otherwise keep their segment's whole buffer alive. */
+/**
+ * Copies an entry that is not `commands`. Such entries stay in memory, and would otherwise keep their
+ * segment's whole buffer alive.
+ */
 const detached = (entry: Entry): Entry =>
   entry.kind === 'commands' ? entry : decodeEntry(entry.bytes.slice(), 0);
 
@@ -184,7 +190,10 @@ export class ReusedFileBuffer {
   }
 }
 
-/** One complete batch, as found in a segment. A batch is the records of one synced write, and batches have increasing numbers. */
+/**
+ * One complete batch, as found in a segment. A batch is the records of one synced write, and batches have
+ * increasing numbers.
+ */
 export interface FoundBatch {
   readonly batch: number;
   readonly previousBatch: number;
@@ -285,16 +294,21 @@ function noBatch(why: string): BatchReading {
   return { kind: 'none', stopReason: why };
 }
 
-/** Identifies an entry. The term is needed because truncations can leave several records with the same index on disk. */
+/**
+ * Identifies an entry. The term is needed because truncations can leave several records with the same index
+ * on disk.
+ */
 export type EntryId = Pick<Entry, 'index' | 'term'>;
 /**
- * Receives the entries, or null if they cannot be read. The failure is temporary (`for-now`) if they were dropped meanwhile, or if the disk lacks a
- * resource. Otherwise the entries are permanently damaged.
+ * Receives the entries, or null if they cannot be read. The failure is temporary (`for-now`) if they were
+ * dropped meanwhile, or if the disk lacks a resource. Otherwise the entries are permanently damaged.
  */
 export type EntriesRead = (entries: readonly Entry[] | null, transient?: 'for-now') => void;
 
 const BLOCK_BYTES = 256 * 1024;
-/** How many read positions are cached, so that each follower's next read continues where its last one ended. */
+/**
+ * How many read positions are cached, so that each follower's next read continues where its last one ended.
+ */
 const MAX_CACHED_POSITIONS = 16;
 const TERM_OFFSET = 8;
 const INDEX_OFFSET = 16;
@@ -403,7 +417,10 @@ export class EntryReader {
   }
 }
 
-/** Reports a failed read. A missing file counts as temporary, because it was dropped or will return with its folder. */
+/**
+ * Reports a failed read. A missing file counts as temporary, because it was dropped or will return with its
+ * folder.
+ */
 function failRead(done: EntriesRead, error: DiskError | null): void {
   const isTransient = error !== null && (shortageOf(error) !== null || error.code === 'closed');
   if (isTransient) done(null, 'for-now');

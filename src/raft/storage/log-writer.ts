@@ -40,8 +40,9 @@ export interface OpenedLog {
 }
 
 /**
- * Recovers the log of a folder and opens it for appending. In an empty folder the first segments are reserved in the background, and
- * the first batch waits for them. Throws what `recoverLog` throws, before anything was changed.
+ * Recovers the log of a folder and opens it for appending. In an empty folder the first segments are reserved
+ * in the background, and the first batch waits for them. Throws what `recoverLog` throws, before anything was
+ * changed.
  */
 export function openLog(options: LogOptions): OpenedLog {
   const { disk, folderId, pastFolderIds, snapshot } = options;
@@ -61,8 +62,9 @@ interface RepairOptions {
 const NO_REPAIR: RepairOptions = { isInDoubt: false, termAbove: NO_TERM, done: () => undefined };
 
 /**
- * Opens a recovered log for appending. The returned state is durable, or follows from durable data. A log that does not match the snapshot is reset.
- * That reset, and any term that the log lacks, are written before all later appends.
+ * Opens a recovered log for appending. The returned state is durable, or follows from durable data. A log
+ * that does not match the snapshot is reset. That reset, and any term that the log lacks, are written before
+ * all later appends.
  */
 export function startLog(options: LogOptions, found: FoundLog, repair: RepairOptions = NO_REPAIR): OpenedLog {
   const { snapshot, disk } = options;
@@ -74,7 +76,8 @@ export function startLog(options: LogOptions, found: FoundLog, repair: RepairOpt
   const store = new LogWriter(options, settled);
   const { hardState, tornTail } = settled.log;
   const { base, log, reset } = alignLogWithSnapshot(snapshot, settled.log.base, settled.log.entries);
-  // The snapshot's term may be newer than the log's. That term had a leader, and this node did not vote in it, or the vote would be on disk.
+  // The snapshot's term may be newer than the log's. That term had a leader, and this node did not vote in
+  // it, or the vote would be on disk.
   const latestKnownTerm = term(Math.max(snapshot?.term ?? 0, repair.termAbove));
   const isBehind = hardState.term < latestKnownTerm;
   const state: HardState = isBehind
@@ -96,7 +99,10 @@ function rewriteUnmarked(disk: Disk, name: string, { from, to }: FoundLog['unmar
   }
 }
 
-/** Writes a mark. Returns false if there is no space for it, which does not affect the durability of its records. */
+/**
+ * Writes a mark. Returns false if there is no space for it, which does not affect the durability of its
+ * records.
+ */
 function tryWriteMark(disk: Disk, name: string, { offset, bytes }: NextMark): boolean {
   try {
     disk.writeDurably(name, offset, bytes);
@@ -108,8 +114,8 @@ function tryWriteMark(disk: Disk, name: string, { offset, bytes }: NextMark): bo
 }
 
 /**
- * Makes the recovered log durable before anything relies on it. A killed process may have left its last batch unsynced and unmarked, so a loss of
- * that batch would go unnoticed.
+ * Makes the recovered log durable before anything relies on it. A killed process may have left its last batch
+ * unsynced and unmarked, so a loss of that batch would go unnoticed.
  */
 function makeDurable(disk: Disk, found: FoundLog): FoundLog {
   const { current, unsealed, end } = found;
@@ -135,26 +141,33 @@ interface QueuedBatch {
   readonly done: () => void;
 }
 
-/** A write that failed for lack of space despite preallocation. Copy-on-write file systems need new space for each write. */
+/**
+ * A write that failed for lack of space despite preallocation. Copy-on-write file systems need new space for
+ * each write.
+ */
 interface RefusedWrite {
   readonly lack: Lack;
   /** Retries the write. Null while a retry is in progress. */
   readonly retry: (() => void) | null;
 }
 
-/** The space that the last available segment keeps for votes, no-ops, memberships and resets. The smaller of the two values applies. */
+/**
+ * The space that the last available segment keeps for votes, no-ops, memberships and resets. The smaller of
+ * the two values applies.
+ */
 const ESSENTIAL_RESERVE = { bytes: 1024 * 1024, ofSegment: 1 / 4 };
 
 /**
- * Writes batches in order, with one sync per write. Batches that arrive meanwhile are written together with the next one. The mark records how far
- * the log is durable, and never more. It is written after the sync, and becomes durable with the next one. When a segment is full, the log
- * continues in the next one.
+ * Writes batches in order, with one sync per write. Batches that arrive meanwhile are written together with
+ * the next one. The mark records how far the log is durable, and never more. It is written after the sync,
+ * and becomes durable with the next one. When a segment is full, the log continues in the next one.
  *
- * After a failed sync the system may drop the unwritten pages and still show them as written, even to the next process. So a start rewrites
- * everything that no mark covers before it relies on it.
+ * After a failed sync the system may drop the unwritten pages and still show them as written, even to the
+ * next process. So a start rewrites everything that no mark covers before it relies on it.
  *
- * The next segment is reserved as soon as one is begun, so a full disk is known with a whole segment left. That reserve takes votes, no-ops,
- * memberships, resets, and commands of earlier terms (`DiskSpace`). A write that fails for lack of space or of file descriptors is kept and repeated.
+ * The next segment is reserved as soon as one is begun, so a full disk is known with a whole segment left.
+ * That reserve takes votes, no-ops, memberships, resets, and commands of earlier terms (`DiskSpace`). A write
+ * that fails for lack of space or of file descriptors is kept and repeated.
  */
 class LogWriter implements DiskLogStore {
   readonly #disk: Disk;
@@ -254,7 +267,10 @@ class LogWriter implements DiskLogStore {
     });
   }
 
-  /** Deletes the covered segments. Waits until the current segment has a batch, because the term and vote must remain in the log. */
+  /**
+   * Deletes the covered segments. Waits until the current segment has a batch, because the term and vote must
+   * remain in the log.
+   */
   #dropCovered(): void {
     const { position = 0 } = this.#segment ?? {};
     if (this.#state === 'failed' || position <= RECORDS_START) return;
@@ -382,7 +398,10 @@ class LogWriter implements DiskLogStore {
     });
   }
 
-  /** Starts a segment. First its header is made durable, then the previous segment's seal, and only then are records written. */
+  /**
+   * Starts a segment. First its header is made durable, then the previous segment's seal, and only then are
+   * records written.
+   */
   #beginSegment(reserved: ReservedSegment): void {
     const { name, sequence, bytes } = reserved;
     const identity = this.#options.randomBytes(SEGMENT_IDENTITY_BYTES);
@@ -403,7 +422,8 @@ class LogWriter implements DiskLogStore {
       this.#segment = begun;
       this.#isMarked = true;
       this.#state = 'idle';
-      // Reserve now, so that a full disk is detected with a whole segment left. Sooner is unsafe, because only the last segment may lack a header.
+      // Reserve now, so that a full disk is detected with a whole segment left. Sooner is unsafe, because
+      // only the last segment may lack a header.
       this.#reserver.prepare(0);
       this.#writeNext();
     };
@@ -414,7 +434,10 @@ class LogWriter implements DiskLogStore {
     });
   }
 
-  /** Writes these parts durably. If there is no space, the identical write is retried later, and all other writes wait. */
+  /**
+   * Writes these parts durably. If there is no space, the identical write is retried later, and all other
+   * writes wait.
+   */
   #write(name: string, parts: readonly FilePart[], next: () => void): void {
     const write = (): void => {
       const refused = (lack: Lack): void => this.#setRefusedWrite({ lack, retry: write });
@@ -423,7 +446,10 @@ class LogWriter implements DiskLogStore {
     write();
   }
 
-  /** Returns a write callback. It calls `next` on success and `refused` on a resource shortage. Any other error fails the log. */
+  /**
+   * Returns a write callback. It calls `next` on success and `refused` on a resource shortage. Any other
+   * error fails the log.
+   */
   #onWriteDone(next: () => void, refused: (lack: Lack) => void): DiskDone {
     return (error) => {
       if (this.#state === 'failed') return;
@@ -449,7 +475,10 @@ class LogWriter implements DiskLogStore {
     this.#options.onAlarm(lacks === 'nothing' ? 'room-again' : `no-${lacks}`);
   }
 
-  /** Stops all writes and acknowledgements after an I/O error other than a lack of resources, because the disk's contents are then unknown. */
+  /**
+   * Stops all writes and acknowledgements after an I/O error other than a lack of resources, because the
+   * disk's contents are then unknown.
+   */
   #fail(error: DiskError): void {
     if (this.#state === 'failed') return;
     this.#state = 'failed';

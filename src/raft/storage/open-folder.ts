@@ -71,8 +71,8 @@ export interface OpenedFolder {
   /** Durably stores the voters, if there is disk space. */
   rememberVoters(voters: readonly string[]): 'noted' | 'no-room';
   /**
-   * Durably records that this disk lost acknowledged data, as other nodes have proved. The next start treats the folder as in doubt, and sets the log
-   * aside if `log` is `useless`. Throws `DiskError`.
+   * Durably records that this disk lost acknowledged data, as other nodes have proved. The next start treats
+   * the folder as in doubt, and sets the log aside if `log` is `useless`. Throws `DiskError`.
    */
   noteForgotten(what: string, log?: ForgottenLog): void;
 }
@@ -114,7 +114,8 @@ export function openFolder(options: FolderOptions): OpenedFolder {
     for (const { name } of snapshots.invalid) moveAside(disk, aside, 'damaged', name);
     return openCheckedFolder(options, identity, snapshots, finding.found);
   }
-  // If a process died during a repair, the recorded doubt describes the problem better than the half-repaired files do.
+  // If a process died during a repair, the recorded doubt describes the problem better than the half-repaired
+  // files do.
   const doubt = identity.doubt ?? finding.doubt;
   const identityWithDoubt = withDoubt(options, identity, doubt);
   writeIdentity(disk, identityWithDoubt);
@@ -130,8 +131,9 @@ export function openFolder(options: FolderOptions): OpenedFolder {
 }
 
 /**
- * Deletes the log segments that the newest snapshot covers, in an unopened folder whose disk is too full even for the lock. A process that takes the
- * folder meanwhile does not need them either. If anything is wrong, this changes nothing and leaves the problem to `openFolder`.
+ * Deletes the log segments that the newest snapshot covers, in an unopened folder whose disk is too full even
+ * for the lock. A process that takes the folder meanwhile does not need them either. If anything is wrong,
+ * this changes nothing and leaves the problem to `openFolder`.
  */
 export function dropCoveredLog(disk: Disk, nodeId: string): void {
   try {
@@ -162,7 +164,10 @@ const votersOf = ({ voters }: Identity, { configured }: FolderOptions): readonly
 const isSoleVoter = (identity: Identity, options: FolderOptions): boolean =>
   votersOf(identity, options).every((voter) => voter === options.nodeId);
 
-/** Returns the identity with the doubt recorded. The folder also gets a new ID, unless this node is the sole voter. */
+/**
+ * Returns the identity with the doubt recorded. The folder also gets a new ID, unless this node is the sole
+ * voter.
+ */
 function withDoubt(options: FolderOptions, identity: Identity, doubt: StoredDoubt): Identity {
   if (isSoleVoter(identity, options)) return { ...identity, doubt };
   const { folderId, pastFolderIds } = identity;
@@ -182,7 +187,10 @@ type Finding =
    */
   | { readonly kind: 'doubted'; readonly doubt: StoredDoubt; readonly kept?: ValidPrefix | null };
 
-/** Checks the log and the snapshots together, without changing them. Throws the problem if no other nodes can restore the lost data. */
+/**
+ * Checks the log and the snapshots together, without changing them. Throws the problem if no other nodes can
+ * restore the lost data.
+ */
 function examine(options: FolderOptions, identity: Identity, snapshots: FoundSnapshots): Finding {
   const { disk, nodeId } = options;
   const { newest } = snapshots;
@@ -195,7 +203,8 @@ function examine(options: FolderOptions, identity: Identity, snapshots: FoundSna
   const canOthersRestore = areMajorityWithout(nodeId, votersOf(identity, options));
   if (recovery.kind === 'broken') {
     const { problem, kept } = recovery;
-    // A sole voter may continue after losing its log's tail. Any other problem needs nodes that can restore the data.
+    // A sole voter may continue after losing its log's tail. Any other problem needs nodes that can restore
+    // the data.
     const isSoleVotersLostTail =
       problem instanceof LogSuspectError && kept !== null && isSoleVoter(identity, options);
     if (!canOthersRestore && !isSoleVotersLostTail) throw problem;
@@ -311,7 +320,10 @@ function openCheckedFolder(
   };
 }
 
-/** Skips the write if disk space or another resource is short. The next start then detects the same state again, or is more cautious than necessary. */
+/**
+ * Skips the write if disk space or another resource is short. The next start then detects the same state
+ * again, or is more cautious than necessary.
+ */
 function writeIfPossible(persist: () => void): 'noted' | 'no-room' {
   try {
     persist();
@@ -334,7 +346,9 @@ export interface FolderOptions {
   /** Bytes of one preallocated file of the log; more than 4,096. */
   readonly segmentBytes: number;
   readonly randomBytes: (count: number) => Uint8Array;
-  /** The configured nodes. They count as the voters while the folder records none, or its owner is unknown. */
+  /**
+   * The configured nodes. They count as the voters while the folder records none, or its owner is unknown.
+   */
   readonly configured: readonly string[];
   /** Receives disk alarms. `message` gives details and advice, if there are any beyond the alarm's code. */
   readonly onAlarm: (alarm: LogStoreAlarm, message?: string) => void;
@@ -371,9 +385,10 @@ function namesSetAsideByTruncation(
 }
 
 /**
- * Truncates a broken log to its readable prefix. It moves later segments aside, last one first, and copies the segment to be cut. Then it zeroes that
- * segment's remainder, and writes a mark (the record of how far the log is durable) for the new end. After a crash between any two steps, the log is
- * still found broken and is cut at the same offset.
+ * Truncates a broken log to its readable prefix. It moves later segments aside, last one first, and copies
+ * the segment to be cut. Then it zeroes that segment's remainder, and writes a mark (the record of how far
+ * the log is durable) for the new end. After a crash between any two steps, the log is still found broken and
+ * is cut at the same offset.
  */
 function truncateLog(disk: Disk, prefix: ValidPrefix | null, { number, why }: AsideLabel): void {
   for (const sequence of segmentsBeyond(disk, prefix?.segment.sequence ?? 0).toReversed())
@@ -390,7 +405,10 @@ function truncateLog(disk: Disk, prefix: ValidPrefix | null, { number, why }: As
   disk.writeDurably(segment.name, mark.offset, mark.bytes);
 }
 
-/** Reads the prefix's last segment. `end` is the offset after its last nonzero byte, and at least the end of the prefix within the file. */
+/**
+ * Reads the prefix's last segment. `end` is the offset after its last nonzero byte, and at least the end of
+ * the prefix within the file.
+ */
 function readLastSegment(
   disk: Disk,
   { segment }: ValidPrefix,

@@ -12,8 +12,8 @@ import { decodeEntryIn, entryChecksum } from '../codec/entries-and-messages.ts';
 import type { LogBatch } from './stores.ts';
 
 /*
- * The header of a record, little-endian. The checksum covers the segment and batch that it names, so leftovers from an
- * earlier use of the file, or of a torn batch that was cut, never parse as part of the log:
+ * The header of a record, little-endian. The checksum covers the segment and batch that it names, so
+ * leftovers from an earlier use of the file, or of a torn batch that was cut, never parse as part of the log:
  *
  *    0  u32      CRC-32 of bytes 4 to 39
  *    4  u32      length of the body
@@ -26,9 +26,9 @@ import type { LogBatch } from './stores.ts';
  *   32  u64      number of the batch before it
  *   40  ...      body, then zeros up to a multiple of 8
  *
- * Batch numbers increase through the whole log, and skip those of torn batches. So each record also names the previous
- * batch. Only a batch that follows the last complete one can belong to the log. A record whose previous batch is later
- * than that proves that a later batch was once complete.
+ * Batch numbers increase through the whole log, and skip those of torn batches. So each record also names the
+ * previous batch. Only a batch that follows the last complete one can belong to the log. A record whose
+ * previous batch is later than that proves that a later batch was once complete.
  */
 export const RECORD_HEADER_BYTES = 40;
 const IDENTITY_OFFSET = 16;
@@ -55,7 +55,9 @@ export function recordBytes(bodyBytes: number): number {
   return Math.ceil((RECORD_HEADER_BYTES + bodyBytes) / ALIGNMENT) * ALIGNMENT;
 }
 
-/** Writes a header at an offset of `target`, which must hold zeros there. `view` is a view of all of `target`. */
+/**
+ * Writes a header at an offset of `target`, which must hold zeros there. `view` is a view of all of `target`.
+ */
 function putRecordHeader(
   target: Uint8Array,
   view: DataView,
@@ -73,7 +75,10 @@ function putRecordHeader(
   view.setUint32(offset, crc32(target.subarray(offset + 4, offset + RECORD_HEADER_BYTES)), true);
 }
 
-/** Returns the header at this offset if it is valid and belongs to this segment, or else null. The body is not checked. */
+/**
+ * Returns the header at this offset if it is valid and belongs to this segment, or else null. The body is not
+ * checked.
+ */
 export function readRecordHeader(
   { bytes, view }: RecordFile,
   offset: number,
@@ -122,8 +127,8 @@ export type LogRecord =
   | { readonly kind: 'entry'; readonly entry: Entry }
   | { readonly kind: 'hard-state'; readonly hardState: HardState }
   /**
-   * Every entry from this index on is dropped. `previousTerm` is the term of the entry before it, which may lie in a segment that
-   * is gone by the time this is read.
+   * Every entry from this index on is dropped. `previousTerm` is the term of the entry before it, which may
+   * lie in a segment that is gone by the time this is read.
    */
   | { readonly kind: 'truncate'; readonly from: LogIndex; readonly previousTerm: Term }
   /** Every entry is dropped. The log continues after `base`, which a snapshot covers. */
@@ -150,7 +155,10 @@ const MAX_NODE_ID_BYTES = 1024;
 /** Whether the record with this header is an entry. */
 export const isEntry = ({ kindCode }: Pick<RecordHeader, 'kindCode'>): boolean => kindCode === ENTRY;
 
-/** Converts a batch to records, in the order in which they take effect. `previousTerm` is the term of the last entry that its truncation keeps. */
+/**
+ * Converts a batch to records, in the order in which they take effect. `previousTerm` is the term of the last
+ * entry that its truncation keeps.
+ */
 export function recordsOf(batch: LogBatch, previousTerm: Term): LogRecord[] {
   const records: LogRecord[] = [];
   if (batch.hardState !== null) records.push({ kind: 'hard-state', hardState: batch.hardState });
@@ -160,7 +168,10 @@ export function recordsOf(batch: LogBatch, previousTerm: Term): LogRecord[] {
   return records;
 }
 
-/** Encodes a record's body. An entry reuses its own bytes and checksum, so nothing is copied or checksummed again. */
+/**
+ * Encodes a record's body. An entry reuses its own bytes and checksum, so nothing is copied or checksummed
+ * again.
+ */
 export function encodeBody(record: LogRecord): RecordBody {
   switch (record.kind) {
     case 'entry':
@@ -195,7 +206,10 @@ export interface RecordFile {
   readonly view: DataView;
 }
 
-/** Reads and verifies the body at `start`, which must lie completely within the file. Throws `CodecError` if it does not match its header. */
+/**
+ * Reads and verifies the body at `start`, which must lie completely within the file. Throws `CodecError` if
+ * it does not match its header.
+ */
 export function decodeBody(
   { bytes, view }: RecordFile,
   start: number,
@@ -269,8 +283,8 @@ export function bytesOf(bodies: readonly RecordBody[]): number {
 }
 
 /**
- * Lays out the records of one batch. Headers, paddings and small bodies are gathered in one buffer; large bodies go in by
- * reference.
+ * Lays out the records of one batch. Headers, paddings and small bodies are gathered in one buffer; large
+ * bodies go in by reference.
  */
 export function encodeBatch(bodies: readonly RecordBody[], stamp: BatchStamp): EncodedBatch {
   const bytes = bytesOf(bodies);
@@ -299,7 +313,10 @@ export function encodeBatch(bodies: readonly RecordBody[], stamp: BatchStamp): E
   return { chunks, bytes };
 }
 
-/** Whether a body is too large to copy. Up to about a page, copying costs less than one more chunk in a vectored write. */
+/**
+ * Whether a body is too large to copy. Up to about a page, copying costs less than one more chunk in a
+ * vectored write.
+ */
 function isLarge(body: RecordBody): boolean {
   return body.bytes.byteLength > 4096;
 }

@@ -46,7 +46,10 @@ import {
   type TermRuns,
 } from './log-reader.ts';
 
-/** The most files that a short log has: one that the snapshot covers, the one being written, and the reserved next one. */
+/**
+ * The most files that a short log has: one that the snapshot covers, the one being written, and the reserved
+ * next one.
+ */
 const SHORT_LOG_SEGMENTS = 3;
 
 /** A problem that makes a log unusable as it is. */
@@ -97,13 +100,15 @@ export function tryRecoverLog(options: RecoverOptions): Recovery {
   const { disk } = options;
   const runs = runsOf(disk.list()).map((run) => ({ run, needed: firstNeededIndex(options, run) }));
   const [last = { run: [], needed: -1 }] = runs.slice(-1);
-  // Gaps in the segment numbers split the log into runs. If the last run continues from the snapshot, earlier runs are leftovers of a
-  // deletion that a crash interrupted. Only reading the run may reveal this, because a truncation in it can reach back before its start.
+  // Gaps in the segment numbers split the log into runs. If the last run continues from the snapshot, earlier
+  // runs are leftovers of a deletion that a crash interrupted. Only reading the run may reveal this, because
+  // a truncation in it can reach back before its start.
   const leftovers = runs.slice(0, -1).flatMap(({ run }) => run);
   const newest = recoverRun(options, last.run, last.needed, leftovers);
   const isUsable = newest.kind === 'sound' && newest.found.current !== null;
   if (last.needed >= 0 || runs.length <= 1 || isUsable) return newest;
-  // A needed segment is missing. Keep the last run that continues from the snapshot, and report the gap after it.
+  // A needed segment is missing. Keep the last run that continues from the snapshot, and report the gap after
+  // it.
   const keptRunIndex = runs.findLastIndex(({ needed }) => needed >= 0);
   const keptRun = runs[keptRunIndex];
   const [firstAfterGap = 0] = runs[keptRunIndex + 1]?.run ?? [];
@@ -121,8 +126,9 @@ const entriesOf = (recovery: Recovery | null): readonly Entry[] =>
   (recovery?.kind === 'sound' ? recovery.found.log.entries : recovery?.entries) ?? [];
 
 /**
- * Returns the index in `run` of the first needed segment, or -1 if the run is unusable. That is the last segment whose first entry is at most the
- * snapshot's index + 1. Everything written after the snapshot is in it or in later segments.
+ * Returns the index in `run` of the first needed segment, or -1 if the run is unusable. That is the last
+ * segment whose first entry is at most the snapshot's index + 1. Everything written after the snapshot is in
+ * it or in later segments.
  */
 function firstNeededIndex({ disk, folderIds, snapshot }: RecoverOptions, run: readonly number[]): number {
   return run.findLastIndex((sequence) => {
@@ -159,7 +165,10 @@ function recoverRun(
   return minimal.kept === null ? recovery : minimal;
 }
 
-/** Reads the segments of `run` from index `start` on. `leftovers` are the segments of earlier runs, which the snapshot covers. */
+/**
+ * Reads the segments of `run` from index `start` on. `leftovers` are the segments of earlier runs, which the
+ * snapshot covers.
+ */
 function readSegments(
   { disk, folderIds, snapshot, keptCommands = 'all' }: RecoverOptions,
   run: readonly number[],
@@ -190,7 +199,8 @@ function readSegments(
       };
     }
     const skipped = [...leftovers, ...run.slice(0, start)].map(coveredSegment);
-    // Skipped segments are deletable only once a mark covers the current segment's first batch. Until then they may hold the only durable vote.
+    // Skipped segments are deletable only once a mark covers the current segment's first batch. Until then
+    // they may hold the only durable vote.
     const covered = found.unmarked.from > RECORDS_START ? skipped.map(({ name }) => name) : [];
     return {
       kind: 'sound',
@@ -235,7 +245,10 @@ export interface FoundLog {
   readonly spare: { readonly sequence: number; readonly bytes: number } | null;
   /** Segments before the current one, oldest first. */
   readonly older: readonly OlderSegment[];
-  /** The names of segments that the snapshot covers. They were not read, and may be deleted before anything is written. */
+  /**
+   * The names of segments that the snapshot covers. They were not read, and may be deleted before anything is
+   * written.
+   */
   readonly covered: readonly string[];
   /** Whether any term and vote were found. */
   readonly hasHardState: boolean;
@@ -338,13 +351,19 @@ class LogWalk {
     };
   }
 
-  /** Returns the previous segment if the current one has no records. A crash may then have happened before the previous one was sealed. */
+  /**
+   * Returns the previous segment if the current one has no records. A crash may then have happened before the
+   * previous one was sealed.
+   */
   #unsealed(): OpenSegment | null {
     if (this.#previous === null || this.#current?.reading.end !== RECORDS_START) return null;
     return this.#previous.segment;
   }
 
-  /** Accepts a headerless segment as an unused spare. It must be the last one, hold no data, and not follow a sealed segment. */
+  /**
+   * Accepts a headerless segment as an unused spare. It must be the last one, hold no data, and not follow a
+   * sealed segment.
+   */
   #acceptSpare(sequence: number, bytes: Uint8Array, rank: 'inner' | 'last', why: string): void {
     const at = { file: this.#disk.pathOf(segmentFileName(sequence)), offset: 0 };
     if (rank === 'inner') throw new LogDamagedError(at, `${why}, though later segments exist`);
@@ -503,7 +522,9 @@ class LogWalk {
   }
 }
 
-/** Returns the byte range that no mark confirms as synced. In a segment without records, that is the header. */
+/**
+ * Returns the byte range that no mark confirms as synced. In a segment without records, that is the header.
+ */
 function unmarkedOf(current: VisitedSegment | null): FoundLog['unmarked'] {
   if (current === null || current.reading.end === RECORDS_START) return { from: 0, to: RECORDS_START };
   return { from: current.mark?.position ?? RECORDS_START, to: current.reading.end };

@@ -10,16 +10,17 @@ import type { LogRecord } from './records.ts';
 import { shortageOf, type Disk, type DiskError, type Lack } from '../../disk/disk.ts';
 
 /*
- * A segment is one preallocated file. Its first 4096 bytes are the header block. Parts of it that are written at
- * different times lie in separate sectors of 512 bytes:
+ * A segment is one preallocated file. Its first 4096 bytes are the header block. Parts of it that are written
+ * at different times lie in separate sectors of 512 bytes:
  *
  *       0  header, written once and synced before the first record
  *     512  mark slot 0
  *    1024  mark slot 1
  *    4096  records, each beginning at a multiple of 8
  *
- * The header, little-endian. Magic, version and checksum keep their offsets in all future versions. From version 3 on the checksum covers bytes
- * 8 to 11 and 16 to 511, so that a program can distinguish an unknown version from a flipped bit.
+ * The header, little-endian. Magic, version and checksum keep their offsets in all future versions. From
+ * version 3 on the checksum covers bytes 8 to 11 and 16 to 511, so that a program can distinguish an unknown
+ * version from a flipped bit.
  *
  *    0  8 bytes  magic
  *    8  u32      format version
@@ -149,7 +150,10 @@ export interface OpenSegment {
   readonly position: number;
   /** The counter of the newest mark, or 0 before the first. */
   readonly markCounter: number;
-  /** The end offset of an incompletely written batch that was discarded when the log was opened; 0 if there was none. */
+  /**
+   * The end offset of an incompletely written batch that was discarded when the log was opened; 0 if there
+   * was none.
+   */
   readonly cutTo: number;
 }
 
@@ -187,8 +191,9 @@ export function withAdvancedPosition(segment: OpenSegment, bytes: number): OpenS
 }
 
 /*
- * A mark records how far the records are durable. It is written after their sync, into the slot that does not hold the newest mark, and becomes
- * durable with the next sync. So a power cut may lose the newest mark, but never leaves a mark ahead of its records. Little-endian:
+ * A mark records how far the records are durable. It is written after their sync, into the slot that does not
+ * hold the newest mark, and becomes durable with the next sync. So a power cut may lose the newest mark, but
+ * never leaves a mark ahead of its records. Little-endian:
  *
  *    0  u32      CRC-32 of bytes 4 to 63
  *    4  u32      1 if the log continues in the next segment, else 0
@@ -264,13 +269,16 @@ function decodeMark(bytes: Uint8Array, identity: Uint8Array): Mark | null {
 export interface OlderSegment {
   readonly name: string;
   readonly sequence: number;
-  /** The segment can be deleted once a snapshot covers this index. It is the highest index of a current entry in this segment or an earlier one. */
+  /**
+   * The segment can be deleted once a snapshot covers this index. It is the highest index of a current entry
+   * in this segment or an earlier one.
+   */
   readonly neededUpTo: number;
 }
 
 /**
- * Tracks the segments before the current one, oldest first, and the entries for which each is still needed. Segments are deleted only whole, from the
- * front, once a snapshot covers all their entries.
+ * Tracks the segments before the current one, oldest first, and the entries for which each is still needed.
+ * Segments are deleted only whole, from the front, once a snapshot covers all their entries.
  */
 export class OlderSegments {
   #segments: OlderSegment[];
@@ -283,7 +291,10 @@ export class OlderSegments {
     return this.#segments;
   }
 
-  /** Returns the name of the segment that holds this entry, or undefined if the entry comes after all older segments. */
+  /**
+   * Returns the name of the segment that holds this entry, or undefined if the entry comes after all older
+   * segments.
+   */
   fileNameFor(index: number): string | undefined {
     return this.#segments.find(({ neededUpTo }) => neededUpTo >= index)?.name;
   }
@@ -334,7 +345,10 @@ interface ReserverOptions {
   readonly onFailure: (error: DiskError) => void;
 }
 
-/** Preallocates the next segment. A full disk or too many open files is not fatal. The reserver reports it once, and tries again on each `retry`. */
+/**
+ * Preallocates the next segment. A full disk or too many open files is not fatal. The reserver reports it
+ * once, and tries again on each `retry`.
+ */
 export class SegmentReserver {
   readonly #options: ReserverOptions;
   #sequence: number;
@@ -349,7 +363,10 @@ export class SegmentReserver {
     this.#spareBytes = options.spareBytes;
   }
 
-  /** The resource that the last attempt ran out of, such as disk space. It stays set during retries, until a segment is reserved. */
+  /**
+   * The resource that the last attempt ran out of, such as disk space. It stays set during retries, until a
+   * segment is reserved.
+   */
   get lacks(): Lack {
     return this.#shortage;
   }
@@ -359,13 +376,19 @@ export class SegmentReserver {
     return this.#state === 'reserving' ? 0 : this.#spareBytes;
   }
 
-  /** Reserves a next segment of at least `bytes` in the background, unless that is done, in progress or waiting for `retry`. */
+  /**
+   * Reserves a next segment of at least `bytes` in the background, unless that is done, in progress or
+   * waiting for `retry`.
+   */
   prepare(bytes: number): void {
     this.#wantedBytes = Math.max(this.#wantedBytes, this.#options.segmentBytes, bytes);
     if (this.#state === 'idle' && this.#spareBytes < this.#wantedBytes) this.#reserve();
   }
 
-  /** Takes the next segment if one of at least `bytes` is ready. Otherwise prepares it and returns null, and `onReady` follows. */
+  /**
+   * Takes the next segment if one of at least `bytes` is ready. Otherwise prepares it and returns null, and
+   * `onReady` follows.
+   */
   take(bytes: number): ReservedSegment | null {
     if (this.#spareBytes < bytes || this.#state === 'reserving') {
       this.prepare(bytes);

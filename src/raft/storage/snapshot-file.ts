@@ -13,9 +13,10 @@ import {
 import { DiskError, type Disk, type DiskReadDone, type DiskReader } from '../../disk/disk.ts';
 
 /*
- * A snapshot is one file, identical on the node that took it and on those that received it. Little-endian. Magic, version, checksum and head
- * length keep their offsets in all future versions. From version 2 on the checksum covers bytes 8 to 11 and the head, so that a program
- * can distinguish an unknown version from a flipped bit.
+ * A snapshot is one file, identical on the node that took it and on those that received it. Little-endian.
+ * Magic, version, checksum and head length keep their offsets in all future versions. From version 2 on the
+ * checksum covers bytes 8 to 11 and the head, so that a program can distinguish an unknown version from a
+ * flipped bit.
  *
  *    0  8 bytes  magic
  *    8  u32      format version
@@ -54,7 +55,10 @@ const META_BYTES = 24;
 const MAX_HEAD_BYTES = 16 * 1024 * 1024;
 const FILE_NAME = /^snapshot-(\d{16})-(\d{16})-([0-9a-f]{8})\.snap$/;
 
-/** `snapshot-0000000000001000-0000000000000003-89abcdef.snap` has index, term and checksum, so names sort by index. */
+/**
+ * `snapshot-0000000000001000-0000000000000003-89abcdef.snap` has index, term and checksum, so names sort by
+ * index.
+ */
 export function snapshotFileName({ index, term, checksum }: Omit<SnapshotFileId, 'bytes'>): string {
   const digits = (n: number): string => String(n).padStart(16, '0');
   return `snapshot-${digits(index)}-${digits(term)}-${checksum.toString(16).padStart(8, '0')}.snap`;
@@ -172,8 +176,8 @@ function readPieceHeader(bytes: Uint8Array): NextPiece {
 }
 
 /**
- * The size of one disk read, large enough to make its latency negligible. The caller decides how many pieces to process per turn. It fits 32 pieces
- * of the usual size, half the maximum, with their headers.
+ * The size of one disk read, large enough to make its latency negligible. The caller decides how many pieces
+ * to process per turn. It fits 32 pieces of the usual size, half the maximum, with their headers.
  */
 const BLOCK_BYTES = 16 * MAX_PIECE_BYTES + 32 * PIECE_HEADER_BYTES;
 
@@ -183,7 +187,10 @@ export class PieceReader implements SnapshotReader {
   readonly #name: string;
   readonly #fileBytes: number;
   readonly #onClose: () => void;
-  /** One buffer is filled while the caller processes the other. Allocating one per block would cost more than the read. */
+  /**
+   * One buffer is filled while the caller processes the other. Allocating one per block would cost more than
+   * the read.
+   */
   #reading: Uint8Array;
   #processing: Uint8Array;
   /** Where the next piece begins; 0 before the head was read. */
@@ -280,9 +287,10 @@ function isCutOff(bytes: Uint8Array): boolean {
 }
 
 /**
- * Reads a snapshot file for a follower and checksums it on the way, because it may have been corrupted since it was last verified. If so, reading
- * from start to end gives an error instead of the last bytes. Ranges may be read again. A transfer that resumes mid-file is not checked here, but the
- * follower verifies the whole file.
+ * Reads a snapshot file for a follower and checksums it on the way, because it may have been corrupted since
+ * it was last verified. If so, reading from start to end gives an error instead of the last bytes. Ranges may
+ * be read again. A transfer that resumes mid-file is not checked here, but the follower verifies the whole
+ * file.
  */
 export class VerifiedFile implements SnapshotFile {
   readonly stored: StoredSnapshot;
@@ -315,7 +323,10 @@ export class VerifiedFile implements SnapshotFile {
     this.#onClose();
   }
 
-  /** Extends the checksum if the bytes continue the checked range. Returns false if the file's checksum is complete and does not match. */
+  /**
+   * Extends the checksum if the bytes continue the checked range. Returns false if the file's checksum is
+   * complete and does not match.
+   */
   #verifyChunk(offset: number, bytes: Uint8Array): boolean {
     if (offset === 0) {
       this.#summedBytes = 0;
@@ -359,8 +370,8 @@ export interface FoundSnapshots {
 }
 
 /**
- * Looks for the newest valid snapshot of a folder and verifies the whole of it; changes nothing. Throws `LogFormatError` for an
- * unknown version, `DiskError` if a file cannot be read.
+ * Looks for the newest valid snapshot of a folder and verifies the whole of it; changes nothing. Throws
+ * `LogFormatError` for an unknown version, `DiskError` if a file cannot be read.
  */
 export function scanSnapshots(disk: DiskReader): FoundSnapshots {
   const invalid: InvalidSnapshot[] = [];
@@ -380,7 +391,10 @@ function verifySnapshot(disk: DiskReader, name: string): StoredSnapshot | string
   return 'its content does not match its file name';
 }
 
-/** Verifies a snapshot file of any name. Returns the snapshot, or the reason why it is invalid. Throws `LogFormatError` for an unknown version. */
+/**
+ * Verifies a snapshot file of any name. Returns the snapshot, or the reason why it is invalid. Throws
+ * `LogFormatError` for an unknown version.
+ */
 export function readSnapshotFile(disk: DiskReader, name: string): StoredSnapshot | string {
   const start = readStart(disk.readRange(name, 0, new Uint8Array(HEAD_START)));
   if (start.kind === 'unreadable') return start.why;
@@ -408,7 +422,9 @@ export function readSnapshotFile(disk: DiskReader, name: string): StoredSnapshot
   return isIntact ? stored : 'it does not match its checksum';
 }
 
-/** Computes the CRC-32 of a file without its last 4 bytes. Reads in blocks, because a snapshot may be large. */
+/**
+ * Computes the CRC-32 of a file without its last 4 bytes. Reads in blocks, because a snapshot may be large.
+ */
 function checksumFile(
   disk: DiskReader,
   name: string,
@@ -420,7 +436,8 @@ function checksumFile(
   for (;;) {
     const block = disk.readRange(name, bytes, memory);
     bytes += block.byteLength;
-    // The last 4 bytes read are held back, because they may be the stored checksum. They are data if at least 4 more bytes follow.
+    // The last 4 bytes read are held back, because they may be the stored checksum. They are data if at least
+    // 4 more bytes follow.
     const hasFourMoreBytes = block.byteLength >= CHECKSUM_BYTES;
     if (hasFourMoreBytes) checksum = continueChecksum(checksum, tailBytes);
     const all = hasFourMoreBytes ? block : Buffer.concat([tailBytes, block]);

@@ -110,7 +110,10 @@ export class SnapshotFolder implements SnapshotStore {
     return new PieceReader(this.#disk, name, stored.bytes, this.#pin(name));
   }
 
-  /** Creates a `PartFile` with an unused number, because an abandoned or leftover file may still be being deleted. */
+  /**
+   * Creates a `PartFile` with an unused number, because an abandoned or leftover file may still be being
+   * deleted.
+   */
   #newPartFile(name: string): PartFile {
     this.#lastPartNumber += 1;
     return new PartFile(this.#disk, `${name}-${this.#lastPartNumber}`);
@@ -178,7 +181,9 @@ function storedFileName({ meta, checksum }: StoredSnapshot): string {
   return snapshotFileName({ ...meta, checksum });
 }
 
-/** Is notified of each snapshot that fails or becomes durable, even if it was abandoned at the last moment. */
+/**
+ * Is notified of each snapshot that fails or becomes durable, even if it was abandoned at the last moment.
+ */
 interface SnapshotListener {
   published(stored: StoredSnapshot): void;
   failed(error: DiskError): void;
@@ -342,7 +347,8 @@ class ReceivedSnapshot implements SnapshotReceiver {
     const summed = Math.max(0, Math.min(bytes.byteLength, this.file.bytes - CHECKSUM_BYTES - at));
     this.#checksum = continueChecksum(this.#checksum, bytes.subarray(0, summed));
     this.#last = Buffer.concat([this.#last, bytes.subarray(summed)]);
-    // The head's length is only known once the first `HEAD_START` bytes are there, so the head is collected in two steps.
+    // The head's length is only known once the first `HEAD_START` bytes are there, so the head is collected
+    // in two steps.
     const wanted = this.#headEnd() - this.#start.byteLength;
     if (wanted > 0) this.#start = Buffer.concat([this.#start, bytes.subarray(0, wanted)]);
     const more = this.#headEnd() - this.#start.byteLength;
@@ -420,7 +426,10 @@ class PartFile {
     });
   }
 
-  /** Deletes the file once no operation is in progress. Has no effect after the rename has begun, whose result is reported as usual. */
+  /**
+   * Deletes the file once no operation is in progress. Has no effect after the rename has begun, whose result
+   * is reported as usual.
+   */
   abandon(): void {
     const before = this.#state;
     if (before === 'publishing') return;

@@ -14,7 +14,10 @@ import type { Mark } from './segments.ts';
 /** A set of log changes that is made durable atomically, with one write and one sync. */
 export interface LogBatch {
   readonly hardState: HardState | null;
-  /** Drops every entry, and continues the log after this position, which a durable snapshot covers. Applied before `truncateFrom` and `entries`. */
+  /**
+   * Drops every entry, and continues the log after this position, which a durable snapshot covers. Applied
+   * before `truncateFrom` and `entries`.
+   */
   readonly reset: LogPosition | null;
   readonly truncateFrom: LogIndex | null;
   readonly entries: readonly Entry[];
@@ -31,10 +34,14 @@ export interface RecoveredLog {
 }
 
 /**
- * Alarms about writes that fail temporarily. `no-space` means a full disk, `no-files` too many open files, and `no-folder` a missing folder.
- * - Without a suffix, the log's next segment cannot be reserved. The space kept for votes remains. `room-again` ends the alarm.
- * - With `-for-note`, identity.json cannot be written. Nothing that depends on it is acknowledged. `noted-again` ends the alarm.
- * - With `-for-snapshot`, a snapshot cannot be written. The next snapshot tries again. `snapshot-written-again` ends the alarm.
+ * Alarms about writes that fail temporarily. `no-space` means a full disk, `no-files` too many open files,
+ * and `no-folder` a missing folder.
+ * - Without a suffix, the log's next segment cannot be reserved. The space kept for votes remains.
+ *   `room-again` ends the alarm.
+ * - With `-for-note`, identity.json cannot be written. Nothing that depends on it is acknowledged.
+ *   `noted-again` ends the alarm.
+ * - With `-for-snapshot`, a snapshot cannot be written. The next snapshot tries again.
+ *   `snapshot-written-again` ends the alarm.
  */
 export type LogStoreAlarm =
   | `no-${Exclude<Lack, 'nothing'>}${'' | '-for-note' | '-for-snapshot'}`
@@ -45,42 +52,53 @@ export type LogStoreAlarm =
 /** The open log on disk. */
 export interface LogStore {
   /**
-   * Appends a batch. Batches that arrive during a sync are written together with the next one, in order. `done` is called once this batch and all
-   * earlier ones are durable. If no new segment can be reserved, batches wait (`onAlarm('no-space')`) until one can. After a failed write or sync,
-   * `onFailure` is called once, `done` is never called again, and the node must stop.
+   * Appends a batch. Batches that arrive during a sync are written together with the next one, in order.
+   * `done` is called once this batch and all earlier ones are durable. If no new segment can be reserved,
+   * batches wait (`onAlarm('no-space')`) until one can. After a failed write or sync, `onFailure` is called
+   * once, `done` is never called again, and the node must stop.
    */
   append(batch: LogBatch, done: () => void): void;
 }
 
 /** A log store whose space is bounded. */
 export interface DiskLogStore extends LogStore {
-  /** Deletes the segments that hold only entries up to and including `index`. A durable snapshot must cover those. */
+  /**
+   * Deletes the segments that hold only entries up to and including `index`. A durable snapshot must cover
+   * those.
+   */
   dropUpTo(index: LogIndex): void;
   /**
-   * Continues the log in a new segment, so that `dropUpTo` can remove all that was written so far. Calls back with the last index in the ended segments.
-   * Does nothing, and does not call back, if no segment is reserved.
+   * Continues the log in a new segment, so that `dropUpTo` can remove all that was written so far. Calls back
+   * with the last index in the ended segments. Does nothing, and does not call back, if no segment is
+   * reserved.
    */
   endSegment?(done: (lastIndex: number) => void): void;
   /**
-   * Bytes of `commands` entries that may be appended now, or 0 while the next segment cannot be reserved. It excludes the space kept for votes,
-   * no-ops, memberships and resets, which may always be appended. A larger append may wait for space, and so may all later ones.
+   * Bytes of `commands` entries that may be appended now, or 0 while the next segment cannot be reserved. It
+   * excludes the space kept for votes, no-ops, memberships and resets, which may always be appended. A larger
+   * append may wait for space, and so may all later ones.
    */
   readonly roomBytes: number;
   /**
-   * Bytes of `commands` entries of earlier terms that may be appended now, at least `roomBytes`. They get more space, because a new leader's entries
-   * cannot be accepted without them. While the disk is full, this is the rest of the last segment.
+   * Bytes of `commands` entries of earlier terms that may be appended now, at least `roomBytes`. They get
+   * more space, because a new leader's entries cannot be accepted without them. While the disk is full, this
+   * is the rest of the last segment.
    */
   readonly reserveBytes: number;
-  /** The resource whose shortage blocks the log's last reservation or write, such as disk space. It is `nothing` if the disk is merely slow. */
+  /**
+   * The resource whose shortage blocks the log's last reservation or write, such as disk space. It is
+   * `nothing` if the disk is merely slow.
+   */
   readonly lacks: Lack;
   /**
-   * Records how far the log is durable, if no batch is being written. Records before that mark that go missing later were lost by the disk. It is
-   * cheap, because it has no sync of its own and nothing waits for it. Call it periodically, after all other work.
+   * Records how far the log is durable, if no batch is being written. Records before that mark that go
+   * missing later were lost by the disk. It is cheap, because it has no sync of its own and nothing waits for
+   * it. Call it periodically, after all other work.
    */
   markEnd(): void;
   /**
-   * Reads back consecutive durable entries. On failure, `done` gets null and whether the failure is temporary. If a store lacks this method, all
-   * entries stay in memory.
+   * Reads back consecutive durable entries. On failure, `done` gets null and whether the failure is
+   * temporary. If a store lacks this method, all entries stay in memory.
    */
   readEntries?(wanted: readonly EntryId[], done: EntriesRead): void;
   /** Retries reserving a segment after a lack of space, and otherwise does nothing. Call it periodically. */
@@ -110,7 +128,10 @@ export interface StoredSnapshot {
   readonly meta: SnapshotMeta;
   /** The size of its file, which a leader sends unchanged. */
   readonly bytes: number;
-  /** CRC-32 of the file except its last 4 bytes, which store this value. With index and term, it identifies the snapshot. */
+  /**
+   * CRC-32 of the file except its last 4 bytes, which store this value. With index and term, it identifies
+   * the snapshot.
+   */
   readonly checksum: number;
 }
 
@@ -123,21 +144,29 @@ export interface SnapshotFileId {
 }
 
 /**
- * Writes a snapshot to a temporary file. Each call must wait for the previous call's `done`. An error abandons the snapshot. A `no-space` error also
- * raises an alarm, and a later snapshot may succeed. No callback runs after `abandon`.
+ * Writes a snapshot to a temporary file. Each call must wait for the previous call's `done`. An error
+ * abandons the snapshot. A `no-space` error also raises an alarm, and a later snapshot may succeed. No
+ * callback runs after `abandon`.
  */
 export interface SnapshotWriter {
   /**
-   * Appends pieces of at most 64 KiB each, which a reader gets back unchanged. Copies each piece before it requests the next. Throws `RangeError` for
-   * a larger piece. Each call must wait for the previous call's `done`.
+   * Appends pieces of at most 64 KiB each, which a reader gets back unchanged. Copies each piece before it
+   * requests the next. Throws `RangeError` for a larger piece. Each call must wait for the previous call's
+   * `done`.
    */
   add(pieces: Iterable<Uint8Array>, done: DiskDone): void;
-  /** Makes the snapshot durable under its final name, as the newest. The previous one is deleted only after that. */
+  /**
+   * Makes the snapshot durable under its final name, as the newest. The previous one is deleted only after
+   * that.
+   */
   finish(done: (error: DiskFailure, stored: StoredSnapshot | null) => void): void;
   abandon(): void;
 }
 
-/** Writes a leader's snapshot file byte for byte to a temporary file. It survives a lost connection but not a restart. Errors are as in `SnapshotWriter`. */
+/**
+ * Writes a leader's snapshot file byte for byte to a temporary file. It survives a lost connection but not a
+ * restart. Errors are as in `SnapshotWriter`.
+ */
 export interface SnapshotReceiver {
   readonly file: SnapshotFileId;
   /** The number of bytes written so far, which is the offset to continue from. */
@@ -145,8 +174,8 @@ export interface SnapshotReceiver {
   /** Appends the bytes that follow `received`. Each call must wait for the previous call's `done`. */
   add(bytes: Uint8Array, done: DiskDone): void;
   /**
-   * Verifies the complete file, and makes it durable under its final name. `null` without an error means that it is not the announced file, and was
-   * dropped.
+   * Verifies the complete file, and makes it durable under its final name. `null` without an error means that
+   * it is not the announced file, and was dropped.
    */
   finish(done: (error: DiskFailure, stored: StoredSnapshot | null) => void): void;
   abandon(): void;
@@ -166,13 +195,19 @@ export interface SnapshotStore {
   hasRoomFor?(file: SnapshotFileId): boolean;
   /** Starts receiving a leader's snapshot. Abandons any earlier unfinished one. */
   receive(file: SnapshotFileId): SnapshotReceiver;
-  /** Opens a snapshot's file for sending to a follower. A read error means that the file is missing, unreadable or corrupt. */
+  /**
+   * Opens a snapshot's file for sending to a follower. A read error means that the file is missing,
+   * unreadable or corrupt.
+   */
   open(stored: StoredSnapshot): SnapshotFile;
   /** Reads the verified pieces of a stored snapshot in order, a few at a time. */
   read(stored: StoredSnapshot): SnapshotReader;
 }
 
-/** A snapshot file that is open for sending. It is not deleted before `close`, even if a newer snapshot replaces it. */
+/**
+ * A snapshot file that is open for sending. It is not deleted before `close`, even if a newer snapshot
+ * replaces it.
+ */
 export interface SnapshotFile {
   readonly stored: StoredSnapshot;
   read(offset: number, bytes: number, done: (error: DiskFailure, bytes: Uint8Array | null) => void): void;
@@ -181,8 +216,9 @@ export interface SnapshotFile {
 
 export interface SnapshotReader {
   /**
-   * Reads at least one more piece, or null after the last. Each call must wait for the previous call's `done`. Pieces stay valid during the next
-   * call, and are overwritten by the one after it. So the next pieces can be read while these are processed.
+   * Reads at least one more piece, or null after the last. Each call must wait for the previous call's
+   * `done`. Pieces stay valid during the next call, and are overwritten by the one after it. So the next
+   * pieces can be read while these are processed.
    */
   next(done: PiecesDone): void;
   close(): void;
@@ -204,8 +240,8 @@ export const RECOVERY_ADVICE =
 const UNCHANGED_ADVICE = `Nothing was changed. Keep the folder as it is and check the disk. ${RECOVERY_ADVICE}`;
 
 /**
- * The log has damage that no crash can explain. A record, header or file is damaged or missing, but later data is still there. Truncating the log
- * here would lose data that this node promised to keep.
+ * The log has damage that no crash can explain. A record, header or file is damaged or missing, but later
+ * data is still there. Truncating the log here would lose data that this node promised to keep.
  */
 export class LogDamagedError extends Error {
   override readonly name = 'LogDamagedError';
@@ -224,8 +260,9 @@ export class LogDamagedError extends Error {
 }
 
 /**
- * The log ends before its mark (the record of how far it was durable), so the disk has lost synced records. A power cut cannot cause that. This node
- * may have acknowledged those records, so it must not vote based on the remaining log.
+ * The log ends before its mark (the record of how far it was durable), so the disk has lost synced records. A
+ * power cut cannot cause that. This node may have acknowledged those records, so it must not vote based on
+ * the remaining log.
  */
 export class LogSuspectError extends Error {
   override readonly name = 'LogSuspectError';
@@ -281,7 +318,10 @@ export class LogForeignError extends Error {
   }
 }
 
-/** The end of an error message about a folder whose owner is unknown. It names the alternative to a repair by hand. */
+/**
+ * The end of an error message about a folder whose owner is unknown. It names the alternative to a repair by
+ * hand.
+ */
 export const UNKNOWN_OWNER_ADVICE =
   'or, only if the other nodes are running without this one, list them in the configuration so that this node copies their data.';
 

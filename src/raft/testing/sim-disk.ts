@@ -11,7 +11,10 @@ import { SimFile, type KeepSector } from './sim-file.ts';
 export type { KeepSector } from './sim-file.ts';
 export type PendingKind = 'write' | 'sync' | 'reserve' | 'read' | 'create' | 'publish' | 'remove';
 
-/** Thrown out of a blocking call during which the power failed, so that the simulated process does not continue. */
+/**
+ * Thrown out of a blocking call during which the power failed, so that the simulated process does not
+ * continue.
+ */
 export class SimPowerCut extends Error {
   override readonly name = 'SimPowerCut';
 }
@@ -33,7 +36,10 @@ interface Operation extends PendingOperation {
   readonly finish: () => void;
   /** Applies the effect of a failure, after a full disk or a failed sync. */
   readonly fail: () => void;
-  /** Applies the effect that may survive if the process dies before completion. Called only if `KeepSector` returns true. */
+  /**
+   * Applies the effect that may survive if the process dies before completion. Called only if `KeepSector`
+   * returns true.
+   */
   readonly interrupt: (() => void) | null;
   readonly done: DiskDone;
 }
@@ -43,11 +49,12 @@ type SideEffects = Pick<Operation, 'spaceBytes' | 'fail' | 'interrupt'>;
 const NO_SIDE_EFFECTS: SideEffects = { spaceBytes: 0, fail: () => undefined, interrupt: null };
 
 /**
- * A deterministic in-memory disk that loses what a real one may lose. Nothing completes by itself. The simulator completes the `pending` calls in any
- * order, and simulates slowness by waiting.
+ * A deterministic in-memory disk that loses what a real one may lose. Nothing completes by itself. The
+ * simulator completes the `pending` calls in any order, and simulates slowness by waiting.
  *
- * Writes are visible to reads immediately, and durable after the next sync. In a crash, a `KeepSector` function decides for each unsynced sector
- * whether it survives. It also decides for each file that was created but not published, or was recently removed.
+ * Writes are visible to reads immediately, and durable after the next sync. In a crash, a `KeepSector`
+ * function decides for each unsynced sector whether it survives. It also decides for each file that was
+ * created but not published, or was recently removed.
  */
 export class SimDisk implements Disk {
   /** Free space. Lower it to simulate a full disk, and raise it to recover. */
@@ -102,14 +109,17 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * Makes the next completion of this kind fail. The bytes of a failed write may or may not persist, as on a real disk. The bytes of a failed sync
-   * stay readable, but a power failure loses them unless they are written again.
+   * Makes the next completion of this kind fail. The bytes of a failed write may or may not persist, as on a
+   * real disk. The bytes of a failed sync stay readable, but a power failure loses them unless they are
+   * written again.
    */
   failNext(kind: PendingKind, code: DiskErrorCode = 'io'): void {
     this.#failures.push({ kind, code });
   }
 
-  /** Simulates a power failure. `keep` decides which unsynced sectors survive. Pending calls never complete. */
+  /**
+   * Simulates a power failure. `keep` decides which unsynced sectors survive. Pending calls never complete.
+   */
   crash(keep: KeepSector): void {
     this.#dropPending(keep);
     for (const file of this.#files.values()) file.losePower(keep);
@@ -120,15 +130,19 @@ export class SimDisk implements Disk {
     this.#syncFolder();
   }
 
-  /** Simulates a killed process. Completed writes stay in the page cache. `keep` decides which sectors of pending writes survive. */
+  /**
+   * Simulates a killed process. Completed writes stay in the page cache. `keep` decides which sectors of
+   * pending writes survive.
+   */
   kill(keep: KeepSector): void {
     this.#dropPending(keep);
     for (const file of this.#files.values()) file.loseUnfinished(keep);
   }
 
   /**
-   * Schedules a power failure during the `call`th blocking call from now that changes something, where 1 is the next. `keep` decides which sectors of
-   * a write survive, or whether any other operation happens. That call throws `SimPowerCut`. Call `crash` afterwards.
+   * Schedules a power failure during the `call`th blocking call from now that changes something, where 1 is
+   * the next. `keep` decides which sectors of a write survive, or whether any other operation happens. That
+   * call throws `SimPowerCut`. Call `crash` afterwards.
    */
   cutPowerAt(call: number, keep: KeepSector): void {
     this.#scheduledPowerCut = { call: this.blockingCalls + call, keep };
@@ -310,7 +324,10 @@ export class SimDisk implements Disk {
     this.#pending = [];
   }
 
-  /** Runs a blocking call. If `cutPowerAt` scheduled a power failure for this call, runs `cut` instead and throws `SimPowerCut`. */
+  /**
+   * Runs a blocking call. If `cutPowerAt` scheduled a power failure for this call, runs `cut` instead and
+   * throws `SimPowerCut`.
+   */
   #runBlocking(complete: () => void, cut: (keep: KeepSector) => void): void {
     this.blockingCalls += 1;
     if (this.#scheduledPowerCut?.call !== this.blockingCalls) {
@@ -367,7 +384,10 @@ export class SimDisk implements Disk {
   }
 }
 
-/** Implements `Disk.writeInOrder` as sequential calls, so that a crash or power failure can happen between any two of them. */
+/**
+ * Implements `Disk.writeInOrder` as sequential calls, so that a crash or power failure can happen between any
+ * two of them.
+ */
 export function writeStepByStep(
   disk: Pick<Disk, 'write' | 'sync'>,
   name: string,

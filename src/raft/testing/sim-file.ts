@@ -15,11 +15,17 @@ export interface SimWrite {
   complete(): void;
 }
 
-/** One file of a simulated disk. It consists of the durable content and the unsynced writes, in the order in which they were issued. */
+/**
+ * One file of a simulated disk. It consists of the durable content and the unsynced writes, in the order in
+ * which they were issued.
+ */
 export class SimFile {
   readonly #name: string;
   #durable: Uint8Array;
-  /** After a failed sync, the content that the page cache treats as clean. Reads return it, but a power failure reverts to `#durable`. */
+  /**
+   * After a failed sync, the content that the page cache treats as clean. Reads return it, but a power
+   * failure reverts to `#durable`.
+   */
   #cached: Uint8Array | null = null;
   /** The content that reads return, including unsynced writes. */
   #visible: Uint8Array;
@@ -67,7 +73,10 @@ export class SimFile {
     this.#unsynced = this.#unsynced.filter((write) => !writes.has(write));
   }
 
-  /** Simulates a failed sync. The system marks these writes as clean anyway, so no later sync makes them durable. */
+  /**
+   * Simulates a failed sync. The system marks these writes as clean anyway, so no later sync makes them
+   * durable.
+   */
   failSync(writes: ReadonlySet<object>): void {
     this.#cached ??= this.#durable.slice();
     for (const write of this.#unsynced) {
@@ -82,7 +91,10 @@ export class SimFile {
     this.#visible = this.#cleanContent();
   }
 
-  /** Simulates a power failure during `writeDurably`. All earlier writes survive, and `keep` selects the sectors of this one. */
+  /**
+   * Simulates a power failure during `writeDurably`. All earlier writes survive, and `keep` selects the
+   * sectors of this one.
+   */
   writeTorn(offset: number, bytes: Uint8Array, keep: KeepSector): void {
     this.makeDurable(new Set(this.#unsynced));
     for (const piece of this.#survivingParts({ offset, bytes, completed: false }, keep)) {

@@ -35,8 +35,9 @@ interface Process<Machine extends ReplicaMachine<unknown>> {
 }
 
 /**
- * Real replicas on a simulated network, disks and clock. Nothing happens except within `advance`, `until` and `settle`, so wrap each promise of
- * a replica: `await cluster.until(replica.propose(command))`. These three throw if a replica fails for any reason but its disk.
+ * Real replicas on a simulated network, disks and clock. Nothing happens except within `advance`, `until` and
+ * `settle`, so wrap each promise of a replica: `await cluster.until(replica.propose(command))`. These three
+ * throw if a replica fails for any reason but its disk.
  */
 export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   readonly clock = new TestClock();
@@ -60,7 +61,10 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     this.network = new TestNetwork(this.clock, this.random);
   }
 
-  /** Resolves when all nodes run and have elected a leader. It holds no files, sockets or timers, so there is nothing to close. */
+  /**
+   * Resolves when all nodes run and have elected a leader. It holds no files, sockets or timers, so there is
+   * nothing to close.
+   */
   static async start<Machine extends ReplicaMachine<unknown>>(
     options: TestClusterOptions<Machine>,
   ): Promise<TestCluster<Machine>> {
@@ -93,7 +97,10 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     return this.#process(id).machine;
   }
 
-  /** Returns a node's disk. Use `failNext('sync')` for an I/O error, which stops the node, and `freeBytes` for a full disk. */
+  /**
+   * Returns a node's disk. Use `failNext('sync')` for an I/O error, which stops the node, and `freeBytes` for
+   * a full disk.
+   */
   disk(id: string): SimDisk {
     const disk = this.#disks.get(id) ?? new SimDisk(`/${id}`);
     this.#disks.set(id, disk);
@@ -114,7 +121,10 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     this.#disks.delete(id);
   }
 
-  /** Starts a node from its disk with a new state machine. A running node is crashed first. A new name joins once the leader has added it. */
+  /**
+   * Starts a node from its disk with a new state machine. A running node is crashed first. A new name joins
+   * once the leader has added it.
+   */
   async restart(id: string, options: TestReplicaOptions = {}): Promise<void> {
     await this.crash(id);
     const machine = this.#options.machine(id);
@@ -145,7 +155,10 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     await this.until(() => this.clock.nowMs >= endMs, Infinity);
   }
 
-  /** Advances time until the promise settles or the condition holds. Throws after `withinMs` simulated milliseconds, by default a minute. */
+  /**
+   * Advances time until the promise settles or the condition holds. Throws after `withinMs` simulated
+   * milliseconds, by default a minute.
+   */
   until<T>(promise: PromiseLike<T>, withinMs?: number): Promise<T>;
   until(condition: () => boolean, withinMs?: number): Promise<void>;
   async until<T>(
@@ -172,8 +185,8 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   }
 
   /**
-   * Advances time until there is a leader, and all running members have applied its whole log. Throws if their `stateHash` then differs. State
-   * machines without that method are not compared.
+   * Advances time until there is a leader, and all running members have applied its whole log. Throws if
+   * their `stateHash` then differs. State machines without that method are not compared.
    */
   async settle(withinMs?: number): Promise<void> {
     let hashes: readonly string[] = [];

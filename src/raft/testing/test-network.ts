@@ -82,7 +82,10 @@ export class TestNetwork {
       if (peers.get(id) === port && peers.delete(id)) listener.disconnected(nodeId(id), 'its process ended');
   }
 
-  /** Periodically connects all nodes that can reach each other, with the same exchange of greetings as the real network. */
+  /**
+   * Periodically connects all nodes that can reach each other, with the same exchange of greetings as the
+   * real network.
+   */
   #dial(): void {
     this.#clock.after(DIAL_EVERY_MS, () => this.#dial());
     for (const [from, port] of this.#ports)

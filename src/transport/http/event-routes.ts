@@ -15,7 +15,10 @@ export interface EventStream {
   subscribe(listener: StreamListener): () => void;
 }
 
-/** Receives a `StreamMessage` as JSON. A `replaceable` message may be dropped, because the next of its kind supersedes it. */
+/**
+ * Receives a `StreamMessage` as JSON. A `replaceable` message may be dropped, because the next of its kind
+ * supersedes it.
+ */
 export type StreamListener = (json: string, priority: 'needed' | 'replaceable') => void;
 
 /** How long a browser waits before it reconnects. */
@@ -28,7 +31,8 @@ export function addEventsRoute(
   addresses = new ClientAddresses(),
 ): void {
   app.get('/events', { ...admits('anyone'), exposeHeadRoute: false }, async (request, reply) => {
-    // The CORS header is already set for allowed origins. Other pages could not read the stream, but would occupy a slot.
+    // The CORS header is already set for allowed origins. Other pages could not read the stream, but would
+    // occupy a slot.
     if (request.headers.origin !== undefined && !reply.hasHeader('access-control-allow-origin'))
       return refuse(reply, 403, 'not-allowed', 'Only pages of the nodes of this cluster may read this.');
     const releaseSlot = takeSlot(stream, addresses.of(request.raw), () => reply.raw.destroy());
@@ -61,8 +65,8 @@ function serve(reply: FastifyReply, stream: EventStream, onClose: () => void): v
 const TRY_AGAIN_LATER = 1013;
 
 /**
- * Serves the messages of `GET /events` over a WebSocket, `ws://HOST:PORT/events`. A browser allows only six HTTP connections per server, and each
- * open page would otherwise use one.
+ * Serves the messages of `GET /events` over a WebSocket, `ws://HOST:PORT/events`. A browser allows only six
+ * HTTP connections per server, and each open page would otherwise use one.
  */
 export class EventSockets {
   readonly #stream: EventStream;
@@ -121,7 +125,8 @@ export function takeSlot(stream: EventStream, address: string, end: () => void):
   if (slots.isFull) {
     const evictable = slots.nextToEvict();
     const ownCount = slots.countOf(owner);
-    // Evict only if the other address holds at least two more slots than this one, or if a reserved slot is due to the node's own machine.
+    // Evict only if the other address holds at least two more slots than this one, or if a reserved slot is
+    // due to the node's own machine.
     const hasReservedSlot =
       isOwnMachine(owner) && ownCount < RESERVED_LOCAL_SLOTS && evictable?.owner !== owner;
     if (evictable === undefined || (evictable.count <= ownCount + 1 && !hasReservedSlot)) return null;
@@ -139,7 +144,10 @@ interface StreamOutput {
   destroy(): void;
 }
 
-/** The limit of bytes buffered for one reader. A slower reader is disconnected, and gets the current state when it reconnects. */
+/**
+ * The limit of bytes buffered for one reader. A slower reader is disconnected, and gets the current state
+ * when it reconnects.
+ */
 const MAX_WAITING_BYTES = 256 * 1_024;
 /** While more than this is buffered, a reader skips replaceable messages. */
 const SLOW_BYTES = 16 * 1_024;

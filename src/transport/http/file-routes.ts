@@ -23,9 +23,14 @@ export interface FileRouteSource {
   readonly store: FileStore;
   /** Null before version 4 of the rules. */
   readonly views: () => FileViews | null;
-  /** Whether an account may still upload. An upload ticket is valid for hours, so the account may have been closed since it was issued. */
+  /**
+   * Whether an account may still upload. An upload ticket is valid for hours, so the account may have been
+   * closed since it was issued.
+   */
   readonly mayUpload?: (account: number) => boolean;
-  /** Resolves when this node has applied everything acknowledged anywhere before the call, or after a timeout. */
+  /**
+   * Resolves when this node has applied everything acknowledged anywhere before the call, or after a timeout.
+   */
   readonly untilCurrent?: () => Promise<unknown>;
   /** Whether the request comes from one of this cluster's pages, or not from a web page at all. */
   readonly isFromUs: (request: FastifyRequest) => boolean;
@@ -58,8 +63,9 @@ const INLINE_TYPES = new Set([
   'audio/x-flac',
 ]);
 /**
- * The Content Security Policy, which keeps an opened file from running scripts or loading anything else. Video and audio keep their origin, because
- * the browser's player requests the file again, which works only from the same origin.
+ * The Content Security Policy, which keeps an opened file from running scripts or loading anything else.
+ * Video and audio keep their origin, because the browser's player requests the file again, which works only
+ * from the same origin.
  */
 const policyFor = (type: string): string =>
   `default-src 'none'; img-src 'self'; media-src 'self'; sandbox${/^(?:video|audio)\//.test(type) ? ' allow-same-origin' : ''}`;
@@ -138,7 +144,10 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
   );
 }
 
-/** Looks up a file. On a miss it catches up and retries, because this node may not have applied the file's message yet. */
+/**
+ * Looks up a file. On a miss it catches up and retries, because this node may not have applied the file's
+ * message yet.
+ */
 async function find(
   views: FileRouteSource['views'],
   untilCurrent: () => Promise<unknown>,
@@ -150,7 +159,10 @@ async function find(
   return views()?.find(id) ?? null;
 }
 
-/** Wraps `run` so that only one call runs at a time, because anybody can request nonexistent files. Calls during a run share the next run. */
+/**
+ * Wraps `run` so that only one call runs at a time, because anybody can request nonexistent files. Calls
+ * during a run share the next run.
+ */
 function coalesced(run: () => Promise<unknown>): () => Promise<unknown> {
   let running: Promise<unknown> = Promise.resolve();
   let next: Promise<unknown> | null = null;
@@ -181,7 +193,8 @@ async function sendBytes(
 ): Promise<FastifyReply> {
   const { raw } = request;
   const { range, 'if-range': ifRange = etag } = raw.headers;
-  // Our ETag is the same on all nodes. The plug-in would derive its own from the local modification time, so remove the conditional headers.
+  // Our ETag is the same on all nodes. The plug-in would derive its own from the local modification time, so
+  // remove the conditional headers.
   raw.headers = ifRange === etag && range !== undefined ? { range } : {};
   const { statusCode, headers, stream } = await fastifySend(raw, `/${id}`, {
     root: store.path,
@@ -220,7 +233,8 @@ async function receive(
   const { server } = request.server;
   server.emit(TRANSFER_STARTED, socket);
   try {
-    // Keep the request open after an error, because the client reads the response only when it has sent everything.
+    // Keep the request open after an error, because the client reads the response only when it has sent
+    // everything.
     const wholeBody = { name: '', body: request.raw.iterator({ destroyOnReturn: false }) };
     const file = isForm(request.raw) ? await fileInForm(request.raw) : wholeBody;
     if (file === null) throw new UploadError('broken-off', 'there is no file in this form');
@@ -248,7 +262,10 @@ async function receive(
   }
 }
 
-/** Events on the HTTP server. `TRANSFER_STARTED` exempts a connection from eviction during a long transfer, and `TRANSFER_ENDED` ends the exemption. */
+/**
+ * Events on the HTTP server. `TRANSFER_STARTED` exempts a connection from eviction during a long transfer,
+ * and `TRANSFER_ENDED` ends the exemption.
+ */
 export const TRANSFER_STARTED = 'conclave.busy';
 export const TRANSFER_ENDED = 'conclave.free';
 
@@ -259,7 +276,10 @@ function refuse(reply: FastifyReply, status: number, code: string, message: stri
   return reply.code(status).send({ code, message });
 }
 
-/** Sets CORS headers for the pages of all nodes, because a page fails over to another node when its own goes down. */
+/**
+ * Sets CORS headers for the pages of all nodes, because a page fails over to another node when its own goes
+ * down.
+ */
 function setUploadCors(request: FastifyRequest, reply: FastifyReply, source: FileRouteSource): void {
   const { origin } = request.headers;
   if (origin === undefined || !source.isFromUs(request)) return;
@@ -284,7 +304,10 @@ const FORM_LIMITS = { files: 1, fields: 0, parts: 20, headerPairs: 20, headerSiz
 const isForm = ({ headers }: Pick<IncomingMessage, 'headers'>): boolean =>
   /^multipart\/form-data/i.test(headers['content-type'] ?? '');
 
-/** Returns the file in a form, as `curl -F file=@photo.jpg` sends it; null if there is none. Its body throws if the form is truncated or malformed. */
+/**
+ * Returns the file in a form, as `curl -F file=@photo.jpg` sends it; null if there is none. Its body throws
+ * if the form is truncated or malformed.
+ */
 export function fileInForm(request: IncomingMessage): Promise<FormFile | null> {
   return new Promise((resolve) => {
     let parser: BusboyInstance;
@@ -317,7 +340,10 @@ export function fileInForm(request: IncomingMessage): Promise<FormFile | null> {
   });
 }
 
-/** Yields the file's bytes, and finishes only when the whole form has been parsed. Otherwise a truncated file would look complete. */
+/**
+ * Yields the file's bytes, and finishes only when the whole form has been parsed. Otherwise a truncated file
+ * would look complete.
+ */
 async function* bodyOf(
   file: AsyncIterable<Uint8Array>,
   formParsed: Promise<void>,
@@ -332,7 +358,10 @@ async function* bodyOf(
   await Promise.race([formParsed, formFailed]);
 }
 
-/** A signed permission to upload one file. A client requests it over the chat connection, and presents it to `POST /files`. */
+/**
+ * A signed permission to upload one file. A client requests it over the chat connection, and presents it to
+ * `POST /files`.
+ */
 interface UploadTicket {
   readonly id: string;
   /** The number of the account that may upload. */

@@ -13,7 +13,10 @@ import type { MemberStatus } from '../../status/node-status.ts';
 import { Networks } from '../../config/limits-schema.ts';
 import { isLoopback, isThroughProxy } from './admin/admin-guard.ts';
 
-/** Decides which browser requests a node accepts. It checks `Host` against DNS rebinding, and `Origin` against pages of other sites. */
+/**
+ * Decides which browser requests a node accepts. It checks `Host` against DNS rebinding, and `Origin` against
+ * pages of other sites.
+ */
 export class HttpGate {
   readonly #ownHosts: readonly string[];
   readonly #nodes: () => readonly SiteNode[];
@@ -33,14 +36,19 @@ export class HttpGate {
     this.#origins = origins;
   }
 
-  /** Whether `Host` names this node: a loopback name, its configured host, a public name, or the socket's local address. */
+  /**
+   * Whether `Host` names this node: a loopback name, its configured host, a public name, or the socket's
+   * local address.
+   */
   hasAllowedHost({ headers, socket }: IncomingMessage): boolean {
     const { localAddress } = socket;
     const known = localAddress === undefined ? this.#ownHosts : [...this.#ownHosts, localAddress];
     return isAllowedHost(headers.host, known) || isAllowedHost(headers.host, this.#publicHosts());
   }
 
-  /** Whether the request comes from a page that a node of this cluster served, or not from a web page at all. */
+  /**
+   * Whether the request comes from a page that a node of this cluster served, or not from a web page at all.
+   */
   hasAllowedOrigin({ headers }: IncomingMessage): boolean {
     const { origin, host } = headers;
     if (origin === undefined) return true;
@@ -64,7 +72,10 @@ export class HttpGate {
   }
 }
 
-/** Whether the Host header is a loopback name or one of `own`, ignoring the port. This blocks DNS rebinding, where a page sends its own host name. */
+/**
+ * Whether the Host header is a loopback name or one of `own`, ignoring the port. This blocks DNS rebinding,
+ * where a page sends its own host name.
+ */
 export function isAllowedHost(header: string | undefined, own: readonly string[]): boolean {
   if (header === undefined) return false;
   const host = hostOf(header);
@@ -107,7 +118,10 @@ export const siteNodes = (
     return http === '' ? [] : [{ id, url: `http://${http}` }];
   });
 
-/** Returns the public URLs by node ID. For `members` that the configuration file lacks, they come from the shared settings in the log. */
+/**
+ * Returns the public URLs by node ID. For `members` that the configuration file lacks, they come from the
+ * shared settings in the log.
+ */
 export const publicUrls = (
   { nodes, shared = {} }: Pick<ClusterConfig, 'nodes' | 'shared'>,
   members: readonly { readonly id: string }[] = [],
@@ -135,13 +149,19 @@ function normalizeOrigin(url: string): string | null {
 
 /** The proxy settings. They can change at run time, so don't cache them. */
 export interface ProxyRules {
-  /** Addresses and networks of the operator's HTTP proxies. A proxy on the node's own machine is always trusted. */
+  /**
+   * Addresses and networks of the operator's HTTP proxies. A proxy on the node's own machine is always
+   * trusted.
+   */
   readonly httpProxies?: readonly string[] | undefined;
   /** Where browsers reach nodes through a proxy, such as `https://chat.example.com`. */
   readonly publicUrls?: readonly string[] | undefined;
   /** Whether these settings come from the log instead of the configuration file. */
   readonly isShared?: () => boolean;
-  /** Called when a proxy's clients cannot be told apart, and so share one address. `why` completes a sentence whose subject is the proxy. */
+  /**
+   * Called when a proxy's clients cannot be told apart, and so share one address. `why` completes a sentence
+   * whose subject is the proxy.
+   */
   readonly onTrouble?: (proxy: string, why: string) => void;
 }
 
@@ -166,9 +186,14 @@ export interface Sender {
   readonly names: readonly string[];
 }
 
-/** `X-Forwarded-For` stays in memory while a WebSocket is open. Only its end is kept, because only the last entries can be trusted. */
+/**
+ * `X-Forwarded-For` stays in memory while a WebSocket is open. Only its end is kept, because only the last
+ * entries can be trusted.
+ */
 const MAX_FORWARDED = 1_000;
-/** Returns the last `MAX_FORWARDED` characters as a copy, because a slice would keep the whole text in memory. */
+/**
+ * Returns the last `MAX_FORWARDED` characters as a copy, because a slice would keep the whole text in memory.
+ */
 const tailOf = (text: string): string =>
   text.length <= MAX_FORWARDED ? text : Buffer.from(text.slice(-MAX_FORWARDED)).toString();
 
@@ -185,10 +210,16 @@ export function senderOf(request: RequestHead): Sender {
   };
 }
 
-/** The address used for clients behind a local proxy that does not forward their addresses. They get the limits of remote clients. */
+/**
+ * The address used for clients behind a local proxy that does not forward their addresses. They get the
+ * limits of remote clients.
+ */
 const UNKNOWN = 'unknown';
 
-/** Finds the client's address, for limits. Only the operator's own proxies are trusted to name it in `X-Forwarded-For`. */
+/**
+ * Finds the client's address, for limits. Only the operator's own proxies are trusted to name it in
+ * `X-Forwarded-For`.
+ */
 export class ClientAddresses {
   readonly #rules: ProxyRules;
   readonly #trustedProxies: Networks;
@@ -241,7 +272,10 @@ export class ClientAddresses {
 
 const nameInUrl = (url: string): string => (URL.canParse(url) ? new URL(url).hostname : '');
 
-/** Strips the port, brackets and quotes that some proxies add to an address. Text that is no address is only trimmed and unquoted. */
+/**
+ * Strips the port, brackets and quotes that some proxies add to an address. Text that is no address is only
+ * trimmed and unquoted.
+ */
 function normalizeAddress(text: string): string {
   const bare = text.trim().replace(/^"(.*)"$/, '$1');
   const [, inBrackets = '', withPort = ''] = /^(?:\[([^\]]+)\](?::\d+)?|([\d.]+):\d+)$/.exec(bare) ?? [];

@@ -9,7 +9,10 @@ import { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
 import { TokenBucket, type RateLimit } from '../pipe/rate-limits.ts';
 
-/** If a response is sent before the request's body is read, the client gets this much time, and may send this many more bytes. */
+/**
+ * If a response is sent before the request's body is read, the client gets this much time, and may send this
+ * many more bytes.
+ */
 const GRACE_MS = 2_000;
 const GRACE_BYTES = 64 * 1_024;
 
@@ -41,7 +44,10 @@ export function boundBodies(app: FastifyInstance, timeoutMs: number): void {
 /** The time budget of all handlers per iteration of the event loop. */
 const TURN_MS = 5;
 
-/** Defers requests to a later iteration once handlers have used up the budget. Otherwise a burst of requests would block the event loop. */
+/**
+ * Defers requests to a later iteration once handlers have used up the budget. Otherwise a burst of requests
+ * would block the event loop.
+ */
 export function limitHandlerTime(app: FastifyInstance): void {
   let untilMs: number | null = null;
   const admit = (handle: () => void): void => {
@@ -58,7 +64,10 @@ export function limitHandlerTime(app: FastifyInstance): void {
 const hasBody = ({ headers }: IncomingMessage): boolean =>
   (headers['content-length'] ?? '0') !== '0' || headers['transfer-encoding'] !== undefined;
 
-/** Sends the payload, then keeps the connection open briefly. After an immediate close, many clients would report an error instead of the response. */
+/**
+ * Sends the payload, then keeps the connection open briefly. After an immediate close, many clients would
+ * report an error instead of the response.
+ */
 async function* sendThenLinger(
   payload: string | Buffer,
   raw: IncomingMessage,
@@ -80,8 +89,8 @@ async function* sendThenLinger(
 }
 
 /**
- * A fixed number of slots, shared fairly. An owner can take any number while some are free. When all are taken, the owner with the most loses one, so
- * one address cannot lock out the others.
+ * A fixed number of slots, shared fairly. An owner can take any number while some are free. When all are
+ * taken, the owner with the most loses one, so one address cannot lock out the others.
  */
 export class FairSlots<Holder> {
   readonly #capacity: number;
@@ -115,7 +124,10 @@ export class FairSlots<Holder> {
     if (holders.size === 0) this.#byOwner.delete(owner);
   }
 
-  /** Returns the slot to evict, which is the oldest one of the owner with the most slots; undefined if none is taken. */
+  /**
+   * Returns the slot to evict, which is the oldest one of the owner with the most slots; undefined if none is
+   * taken.
+   */
   nextToEvict(): { readonly holder: Holder; readonly owner: string; readonly count: number } | undefined {
     let owner = '';
     let largest: ReadonlySet<Holder> = new Set();

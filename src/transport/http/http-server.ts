@@ -50,7 +50,10 @@ export interface HttpServerOptions {
   readonly events?: EventStream;
   /** Where browsers reach the nodes, this one included. */
   readonly nodes?: () => readonly SiteNode[];
-  /** Other origins of the nodes' pages, such as `http://192.0.2.11:8001` beside a public URL. A page may have been opened there before that URL was set. */
+  /**
+   * Other origins of the nodes' pages, such as `http://192.0.2.11:8001` beside a public URL. A page may have
+   * been opened there before that URL was set.
+   */
   readonly origins?: () => readonly string[];
   /** The operators' keys. */
   readonly findOperator?: FindOperator | undefined;
@@ -58,9 +61,15 @@ export interface HttpServerOptions {
   readonly operatorKeySource?: OperatorRules['keySource'];
   /** The operator's proxies in front of this server. */
   readonly proxies?: ProxyRules;
-  /** Called when a request comes through a proxy although the cluster has no secret. May be called for each request. */
+  /**
+   * Called when a request comes through a proxy although the cluster has no secret. May be called for each
+   * request.
+   */
   readonly onProxied?: () => void;
-  /** Beyond this limit, the address with the most connections loses its oldest one, so that idle connections cannot block new requests. */
+  /**
+   * Beyond this limit, the address with the most connections loses its oldest one, so that idle connections
+   * cannot block new requests.
+   */
   readonly maxConnections: number;
   /** Incoming webhooks. */
   readonly hooks?: HookSource;
@@ -90,7 +99,9 @@ const MAX_HEADER_BYTES = 16 * 1_024;
 const MAX_BODY_BYTES = 16 * 1_024;
 /** The limit of requests per connection. The last response has `Connection: close`. */
 const MAX_REQUESTS = 100;
-/** The routes that need no valid `Host` header from old monitoring programs. They reveal nothing to web pages. */
+/**
+ * The routes that need no valid `Host` header from old monitoring programs. They reveal nothing to web pages.
+ */
 const HEALTH_PATHS = new Set(['/healthz', '/readyz']);
 
 /**
@@ -248,7 +259,8 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
 
   app.get('/status', admits('anyone'), (request) => {
     const status = source.status();
-    // The hash covers all messages. By comparing it before and after a message, a caller could test guesses of its text.
+    // The hash covers all messages. By comparing it before and after a message, a caller could test guesses
+    // of its text.
     return guard.isTrusted(request) ? status : { ...status, stateHash: '', nodeJs: undefined };
   });
   app.get('/healthz', admits('anyone'), () => ({ alive: true }));
@@ -312,15 +324,18 @@ function boundConnections(server: Server, maxConnections: number): void {
   server.on('upgrade', (_request: IncomingMessage, socket: Socket) => leave(socket));
 }
 
-/** Whether this is a health check without a Host header, or in HTTP/1.0. No browser sends those, so it cannot be DNS rebinding. */
+/**
+ * Whether this is a health check without a Host header, or in HTTP/1.0. No browser sends those, so it cannot
+ * be DNS rebinding.
+ */
 function isOldMonitor({ headers, raw, routeOptions }: FastifyRequest): boolean {
   const isNonBrowser = (headers.host ?? '') === '' || raw.httpVersion === '1.0';
   return isNonBrowser && HEALTH_PATHS.has(routeOptions.url ?? '');
 }
 
 /**
- * Whether another site's page is loading this URL as an image or script. It could not read the response, but would use up connections and cause work.
- * Our own pages never send such requests.
+ * Whether another site's page is loading this URL as an image or script. It could not read the response, but
+ * would use up connections and cause work. Our own pages never send such requests.
  */
 const isCrossSiteEmbed = ({ headers }: FastifyRequest): boolean =>
   headers['sec-fetch-mode'] === 'no-cors' &&
@@ -348,8 +363,8 @@ export interface MetricsSource {
 }
 
 /**
- * `GET /metrics/targets` lists all nodes for Prometheus' `http_sd_configs`. A node whose member list may be stale responds with 503, so that
- * Prometheus keeps its previous list.
+ * `GET /metrics/targets` lists all nodes for Prometheus' `http_sd_configs`. A node whose member list may be
+ * stale responds with 503, so that Prometheus keeps its previous list.
  */
 function addTargetsRoute(app: FastifyInstance, source: StatusSource): void {
   app.get('/metrics/targets', admits('anyone'), async (_request, reply) => {
@@ -364,7 +379,8 @@ function addTargetsRoute(app: FastifyInstance, source: StatusSource): void {
 /** `GET /metrics` is open to anyone, like `/status`. */
 function addMetricsRoute(app: FastifyInstance, metrics: MetricsSource): void {
   app.addHook('onResponse', async (_request, reply) => metrics.countResponse(reply.statusCode));
-  // Requests that arrive during a scrape share its result. Otherwise each would compute its own, and together they would block the event loop.
+  // Requests that arrive during a scrape share its result. Otherwise each would compute its own, and together
+  // they would block the event loop.
   let scraping: ReturnType<MetricsSource['scrape']> | null = null;
   app.get('/metrics', admits('anyone'), async (_request, reply) => {
     const { type, text } = await (scraping ??= metrics.scrape().finally(() => (scraping = null)));

@@ -15,7 +15,9 @@ import { withCallbackTimeout } from './timeouts.ts';
 const COOKIE = 'conclave-login';
 /** The format of `for=HASH`, which is the hash of a code that the chat page generates for one sign-in. */
 const HASH = /^[A-Za-z0-9_-]{43}$/;
-/** The rate limit for attempts per address, because each one calls the provider with the chat's credentials. */
+/**
+ * The rate limit for attempts per address, because each one calls the provider with the chat's credentials.
+ */
 const BURST = 20;
 const PER_SECOND = 0.2;
 
@@ -24,13 +26,17 @@ const FALLBACK_ADVICE =
   'People who are signed in stay signed in. To sign in now, ask an operator for a password.';
 
 /**
- * Adds the single sign-on routes. `GET /login?for=HASH` redirects to the provider. With `ask=who`, the provider shows its account chooser.
- * `GET /login/done` is the callback, which redirects to the chat page with a login ticket. Any node can handle the callback.
+ * Adds the single sign-on routes. `GET /login?for=HASH` redirects to the provider. With `ask=who`, the
+ * provider shows its account chooser. `GET /login/done` is the callback, which redirects to the chat page
+ * with a login ticket. Any node can handle the callback.
  */
 export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addresses: ClientAddresses): void {
   const attemptLimiter = new KeyedRateLimiter(BURST, PER_SECOND);
 
-  /** Runs one rate-limited step of a sign-in, and redirects to the URL that it returns. A provider error becomes an error page. */
+  /**
+   * Runs one rate-limited step of a sign-in, and redirects to the URL that it returns. A provider error
+   * becomes an error page.
+   */
   const attempt = async (
     request: FastifyRequest,
     reply: FastifyReply,
@@ -129,8 +135,9 @@ interface TicketInQuery {
 }
 
 /**
- * Adds `/mail/confirm?ticket=…` and `/mail/end?ticket=…`, the targets of links in emails. `GET` only asks for confirmation, because scanners open
- * links too. Mail programs post directly to `/mail/end` to unsubscribe (RFC 8058).
+ * Adds `/mail/confirm?ticket=…` and `/mail/end?ticket=…`, the targets of links in emails. `GET` only asks for
+ * confirmation, because scanners open links too. Mail programs post directly to `/mail/end` to unsubscribe
+ * (RFC 8058).
  */
 export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
   const confirmLimiter = new KeyedRateLimiter(CONFIRM_BURST, CONFIRMS_PER_SECOND);

@@ -30,7 +30,10 @@ import { parseAddress } from '../../config/address.ts';
 import { connectPsk, type Credentials } from '../../secrets/cluster-keys.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 
-/** Carries the cluster ID, which the receiver checks. Web pages cannot send this header, because it requires a CORS preflight. */
+/**
+ * Carries the cluster ID, which the receiver checks. Web pages cannot send this header, because it requires a
+ * CORS preflight.
+ */
 const CLUSTER_HEADER = 'conclave-cluster';
 /** Carries a file's metadata, as a trailer if that is only known at the end. */
 const UPLOAD_HEADER = 'conclave-upload';
@@ -42,14 +45,18 @@ const HEAP_HEADER = 'conclave-heap';
 const HEAP_TIMEOUT_MS = 3_000;
 /** Long enough for a password hash on an overloaded machine, which would otherwise be computed twice. */
 const CONFIDENTIAL_TIMEOUT_MS = 20_000;
-/** The idle timeout between nodes. It is long, because a file is relayed while a client uploads it, and that client may pause. */
+/**
+ * The idle timeout between nodes. It is long, because a file is relayed while a client uploads it, and that
+ * client may pause.
+ */
 const PEER_IDLE_TIMEOUT_MS = 60_000;
 
 const PATH = /^\/([0-9a-f]{32})$/;
 
 /**
- * Serves files to the other nodes over HTTP on the peer port, secured like all connections there. `PUT /ID` stores a file, and `GET /ID` fetches it.
- * `HEAD /ID` checks for an upload that no message refers to yet. `GET /heap` returns this node's heap limit.
+ * Serves files to the other nodes over HTTP on the peer port, secured like all connections there. `PUT /ID`
+ * stores a file, and `GET /ID` fetches it. `HEAD /ID` checks for an upload that no message refers to yet.
+ * `GET /heap` returns this node's heap limit.
  */
 export class PeerFilesServer {
   readonly #store: FileStore;
@@ -168,7 +175,10 @@ interface HttpPeersOptions {
 
 const CONNECT_TIMEOUT_MS = 3_000;
 
-/** Copies files to and from the other nodes. Each transfer has its own connection, so it never delays log replication. */
+/**
+ * Copies files to and from the other nodes. Each transfer has its own connection, so it never delays log
+ * replication.
+ */
 export class HttpPeers implements FilePeers {
   readonly #options: HttpPeersOptions;
   readonly #sockets = new Set<Socket>();
@@ -184,7 +194,9 @@ export class HttpPeers implements FilePeers {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  /** Streams a file to another node. Its metadata follows in a trailer. Rejects unless the node has stored it. */
+  /**
+   * Streams a file to another node. Its metadata follows in a trailer. Rejects unless the node has stored it.
+   */
   async send(to: NodeId, id: string, source: FileSource): Promise<void> {
     const request = await this.#beginRequest(to, 'PUT', id);
     try {
@@ -252,7 +264,10 @@ export class HttpPeers implements FilePeers {
     if (statusCode !== 204) throw new Error(`answered ${statusCode}`);
   }
 
-  /** Calls a peer's `confidentialHandlers` handler, and resolves with its response. Rejects instead of using an unencrypted connection. */
+  /**
+   * Calls a peer's `confidentialHandlers` handler, and resolves with its response. Rejects instead of using
+   * an unencrypted connection.
+   */
   async requestConfidential(to: NodeId, path: string, text: string): Promise<string> {
     const credentials = this.#options.credentials().filter(({ kind }) => kind !== 'plain');
     if (credentials.length === 0) throw new Error('the cluster has no secret');

@@ -21,7 +21,10 @@ export type SocketHandler = (socket: WebSocket, tcp: Socket, request: IncomingMe
 
 export type Refusal = readonly [status: number, message: string];
 
-/** Accepts WebSockets on an HTTP server. @param refusalFor returns null to accept a request. @param handlers by path. */
+/**
+ * Accepts WebSockets on an HTTP server. @param refusalFor returns null to accept a request. @param handlers
+ * by path.
+ */
 export function openWebSockets(
   server: Server,
   refusalFor: (request: IncomingMessage) => Refusal | null,
@@ -82,8 +85,8 @@ interface Counters {
 }
 
 /**
- * Distinguishes a dead connection from a slow one. A ping arrives only after the data sent before it, so a browser gets more time if more data is in
- * flight.
+ * Distinguishes a dead connection from a slow one. A ping arrives only after the data sent before it, so a
+ * browser gets more time if more data is in flight.
  */
 export class LivenessCheck {
   readonly #intervalMs: number;
@@ -118,7 +121,10 @@ interface ClientContext {
   readonly addresses: ClientAddresses;
 }
 
-/** Describes a WebSocket's client. The values follow the current settings, because the socket may stay open for days. */
+/**
+ * Describes a WebSocket's client. The values follow the current settings, because the socket may stay open
+ * for days.
+ */
 function clientOf({ reach, addresses }: ClientContext, request: IncomingMessage) {
   const sender = senderOf(request);
   return {
@@ -146,8 +152,9 @@ export const pipeSocketHandler =
 const NEWLINE = Buffer.from('\n');
 
 /**
- * Adapts a WebSocket to the byte stream that the pipe server expects. An incoming message holds one or more lines, and its final newline is optional.
- * Output is sent as text messages, and a very long line may span several.
+ * Adapts a WebSocket to the byte stream that the pipe server expects. An incoming message holds one or more
+ * lines, and its final newline is optional. Output is sent as text messages, and a very long line may span
+ * several.
  */
 class WebSocketStream extends Duplex {
   readonly #socket: WebSocket;
@@ -203,7 +210,10 @@ export const ircSocketHandler =
 const BINARY = 'binary.ircv3.net';
 const LINE_END = Buffer.from('\r\n');
 
-/** Adapts a WebSocket to the byte stream that the IRC server expects. In both directions, a message is one line without CRLF (IRCv3, WebSocket). */
+/**
+ * Adapts a WebSocket to the byte stream that the IRC server expects. In both directions, a message is one
+ * line without CRLF (IRCv3, WebSocket).
+ */
 class IrcWebSocket extends Duplex {
   readonly #socket: WebSocket;
 

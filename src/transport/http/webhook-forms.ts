@@ -32,7 +32,9 @@ export async function decodeBody(bytes: Buffer, type: string): Promise<Body> {
   return urlEncodedForm(text, type) ?? plainText(text);
 }
 
-/** Prefers Unicode to the declared charset, which is often a library's default. The fallback is Windows-1252. */
+/**
+ * Prefers Unicode to the declared charset, which is often a library's default. The fallback is Windows-1252.
+ */
 function decode(bytes: Buffer, type: string): string {
   const unicode = decodeText(bytes);
   if (isUtf8(bytes) && !/utf-16/i.test(type)) return unicode;
@@ -53,7 +55,9 @@ const FIELD = /^([\w.%[\]-]{1,64})=(.*)/s;
 /** Any other `&` is part of a value that its sender did not encode. */
 const SEPARATOR = /&(?=[\w.%[\]-]{1,64}=|$)/;
 
-/** Returns null for plain text, which may look like a form, as `load=5` does. A form has a field that we know. */
+/**
+ * Returns null for plain text, which may look like a form, as `load=5` does. A form has a field that we know.
+ */
 function urlEncodedForm(text: string, type: string): Body | null {
   if (!FIELD.test(text)) return null;
   const form: Form = text.split(SEPARATOR, MAX_FIELDS + 1).map((field) => {
@@ -75,7 +79,9 @@ function urlEncodedForm(text: string, type: string): Body | null {
   return form.length > MAX_FIELDS ? { kind: 'refused', why: 'bad-form' } : { kind: 'form', form };
 }
 
-/** Matches a field that `curl -d` has joined to plain text, or else the query of a URL, which stays as it is. */
+/**
+ * Matches a field that `curl -d` has joined to plain text, or else the query of a URL, which stays as it is.
+ */
 const JOINED_FIELD = /\?\w[^\s"]*|&([\w.%[\]-]{1,64})=([^\s&]*)(?=&|\s*$)/g;
 
 /** Returns the text without the credential of `curl -d 'disk full' -d token=abc`. */

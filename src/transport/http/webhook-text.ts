@@ -33,7 +33,8 @@ export function postedText(body: Body, type: string, isAccount: (name: string) =
   if (body.kind === 'refused') return body;
   const found = body.kind === 'form' ? textInForm(body.form) : textIn(body.text, type);
   if (found.kind === 'refused') return found;
-  // Bound the work before the exact cut. Twice the limit is enough, because a character takes at least a byte, and CRLF shrinks to one.
+  // Bound the work before the exact cut. Twice the limit is enough, because a character takes at least a
+  // byte, and CRLF shrinks to one.
   const start = withoutTerminalCodes(found.text)
     .trim()
     .slice(0, 2 * MAX_BYTES + 2);
@@ -65,7 +66,10 @@ const textInMessages = (messages: readonly unknown[]): Posted =>
     ? FOR_ONE_USER
     : { kind: 'text', text: webhookText(messages, MAX_BYTES) };
 
-/** Returns the text without its credentials, but otherwise unchanged, because plain text may begin with a brace, too. */
+/**
+ * Returns the text without its credentials, but otherwise unchanged, because plain text may begin with a
+ * brace, too.
+ */
 function textInMalformedJson(json: string): Posted {
   let isForUser = false;
   const text = json.replace(JSON_FIELD, (field, name: string, value: string) => {
@@ -75,7 +79,10 @@ function textInMalformedJson(json: string): Posted {
   return isForUser ? FOR_ONE_USER : { kind: 'text', text };
 }
 
-/** Parses JSON, or returns undefined. It tolerates raw line breaks and Windows paths in strings, which scripts often send. */
+/**
+ * Parses JSON, or returns undefined. It tolerates raw line breaks and Windows paths in strings, which scripts
+ * often send.
+ */
 function parseLenientJson(text: string): unknown {
   try {
     return JSON.parse(repairJsonEscapes(text.trim()));
@@ -84,7 +91,10 @@ function parseLenientJson(text: string): unknown {
   }
 }
 
-/** Escapes control characters and stray backslashes in the strings of a JSON text, in one pass over its bytes. Valid JSON stays as it is. */
+/**
+ * Escapes control characters and stray backslashes in the strings of a JSON text, in one pass over its bytes.
+ * Valid JSON stays as it is.
+ */
 function repairJsonEscapes(json: string): string {
   const bytes = Buffer.from(json);
   const out = Buffer.allocUnsafe(6 * bytes.length);

@@ -17,7 +17,10 @@ import { postedText } from './webhook-text.ts';
 
 /** The body limit is high, because one body may carry the alerts of many machines. */
 const MAX_BODY_BYTES = 256 * 1_024;
-/** Shorter than Alertmanager's timeout. Gitea gives up after 5 s and never retries, but its message is still posted. */
+/**
+ * Shorter than Alertmanager's timeout. Gitea gives up after 5 s and never retries, but its message is still
+ * posted.
+ */
 const POST_TIMEOUT_MS = 6_000;
 /** Larger bodies are parsed one per iteration of the event loop. */
 const SMALL_BODY_BYTES = 2_000;
@@ -45,14 +48,14 @@ interface HookParams {
 }
 
 /**
- * Whether this is a webhook request. Those skip the `Host` and `Origin` checks, because senders may use any name for this node, and a browser never
- * adds the secret code by itself.
+ * Whether this is a webhook request. Those skip the `Host` and `Origin` checks, because senders may use any
+ * name for this node, and a browser never adds the secret code by itself.
  */
 export const isHookRequest = ({ routeOptions }: FastifyRequest): boolean => routeOptions.url === HOOK_PATH;
 
 /**
- * `POST /hooks/CODE` posts to a webhook's room. Alertmanager and Grafana treat any response other than `ok` with type `text/html` as an error.
- * Alertmanager retries after a 5xx status, so temporary failures use one.
+ * `POST /hooks/CODE` posts to a webhook's room. Alertmanager and Grafana treat any response other than `ok`
+ * with type `text/html` as an error. Alertmanager retries after a 5xx status, so temporary failures use one.
  */
 export function addHookRoute(app: FastifyInstance, source: HookSource, addresses: ClientAddresses): void {
   const wrongCodes = new KeyedRateLimiter(20, 1);

@@ -6,12 +6,16 @@ import type { IrcContext } from './irc-context.ts';
 import { idOfName } from '../../chat/state/people.ts';
 
 /*
- * A guest is an IRC client without a password, which gets a temporary account. That account is deleted when the connection ends. The deletion can
- * fail if the node dies, or the client leaves while the account is being created. The leader then deletes the account a little later. It recognizes
- * such accounts by their client IDs, which are derived from the nick and a cluster secret.
+ * A guest is an IRC client without a password, which gets a temporary account. That account is deleted when
+ * the connection ends. The deletion can fail if the node dies, or the client leaves while the account is
+ * being created. The leader then deletes the account a little later. It recognizes such accounts by their
+ * client IDs, which are derived from the nick and a cluster secret.
  */
 
-/** Picks an unused client ID for a guest at random, so that two nodes admitting the same nick at once rarely collide. */
+/**
+ * Picks an unused client ID for a guest at random, so that two nodes admitting the same nick at once rarely
+ * collide.
+ */
 export function guestId({ chat, newId }: Pick<IrcContext, 'chat' | 'newId'>, nick: string): string {
   const randomId = newId();
   const ids = [...guestIdsOf(chat, nick)].filter((it) => chat.client(clientKeyOf(it)) === undefined);
@@ -21,7 +25,10 @@ export function guestId({ chat, newId }: Pick<IrcContext, 'chat' | 'newId'>, nic
 export const POLL_EVERY_MS = 1_000;
 /** The grace period, in which the guest's own node or the next client with this nick may clean up first. */
 const GRACE_PERIOD_MS = 10_000;
-/** The limits of one scan, for all accounts and for those without a password. Each of the latter takes a millisecond of hashing. */
+/**
+ * The limits of one scan, for all accounts and for those without a password. Each of the latter takes a
+ * millisecond of hashing.
+ */
 const MAX_NAMES = 1_000;
 const MAX_WITHOUT_PASSWORD = 8;
 /** The most accounts deleted at a time. */

@@ -7,8 +7,8 @@ import type { IrcSession, Person } from './session.ts';
 import { idOfName } from '../../chat/state/people.ts';
 
 /*
- * Logins, nick changes and new accounts for IRC clients. A guest is a client with a temporary account that has no password. Strings such as
- * `join|#room` are commands of the pipe protocol.
+ * Logins, nick changes and new accounts for IRC clients. A guest is a client with a temporary account that
+ * has no password. Strings such as `join|#room` are commands of the pipe protocol.
  */
 
 /** The form of a new account's name, valid both in IRC and in the chat. */
@@ -31,13 +31,17 @@ export function loginOf(name: string, password: string): Login | null {
   return account === undefined || /[|\s]/.test(account) ? null : { account, device, password };
 }
 
-/** Returns the error text for a refused login. The chat does not distinguish an unknown name from a wrong password. */
+/**
+ * Returns the error text for a refused login. The chat does not distinguish an unknown name from a wrong
+ * password.
+ */
 export const loginErrorText = (reply: ChatReply): string =>
   reply.code === 'not-found' ? 'Wrong name or password' : errorText(reply);
 
 /**
  * Logs in a client that has no login yet, or is a guest.
- * @param sendReply writes the reply, which must precede the welcome or the new nick. It gets null on success, or else the reason of the failure.
+ * @param sendReply writes the reply, which must precede the welcome or the new nick. It gets null on success,
+ *   or else the reason of the failure.
  */
 export function* logIn(session: IrcSession, login: Login, sendReply: (reason: string | null) => void): Flow {
   const { registration, person } = session;
@@ -58,7 +62,9 @@ export function* logIn(session: IrcSession, login: Login, sendReply: (reason: st
   return announceNick(session, mask);
 }
 
-/** Handles `NICK` after the welcome. Only a guest can change its nick, which moves it to a new guest account. */
+/**
+ * Handles `NICK` after the welcome. Only a guest can change its nick, which moves it to a new guest account.
+ */
 export function* changeNick(session: IrcSession, nick: string): Flow {
   const { person, mask, registration } = session;
   if (person === null || session.isMe(nick)) return undefined;
@@ -85,8 +91,10 @@ function* refuseNick(session: IrcSession, { name }: Person, nick: string): Flow 
 }
 
 /**
- * Moves a guest to another account, in the same rooms. Others see the guest quit. After a success, `announceNick` must follow.
- * @param login runs on a second connection to the chat, because the pipe service allows one client per connection.
+ * Moves a guest to another account, in the same rooms. Others see the guest quit. After a success,
+ * `announceNick` must follow.
+ * @param login runs on a second connection to the chat, because the pipe service allows one client per
+ *   connection.
  */
 function* replaceGuest(session: IrcSession, guest: Person, login: Flow<ChatReply>): Flow<ChatReply> {
   const { rooms, feed, links, mask } = session;
@@ -184,7 +192,8 @@ export function* createAccount(
   if (created.code !== 'ok') return sendReply(created);
   const attached = yield* registration.attach({ account: name, device: '', password });
   sendReply(created);
-  // The pipe command `welcome` joins the default rooms. If the login failed, the account still exists, and the usual login can try again.
+  // The pipe command `welcome` joins the default rooms. If the login failed, the account still exists, and
+  // the usual login can try again.
   if (attached.code === 'ok') yield* request(session, 'welcome');
   else registration.pass(password);
   return registration.proceed();
@@ -195,7 +204,8 @@ function* promoteGuest(session: IrcSession, guest: Person, password: string): Fl
   const { context } = session;
   const reply = yield* requestWithRetries(session, `password||${password}`);
   if (reply.code !== 'ok') return reply;
-  // The account's next client continues at this read position, because the guest's client ID can be derived from the nick.
+  // The account's next client continues at this read position, because the guest's client ID can be derived
+  // from the nick.
   session.person = { ...guest, isGuest: false };
   context.guestList.forget(guest.name);
   context.localClients.notifyRegistered(guest.name);

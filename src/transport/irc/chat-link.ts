@@ -40,7 +40,10 @@ export type ChatPush =
   | { readonly kind: 'line'; readonly text: string }
   | { readonly kind: 'notice'; readonly word: string; readonly rest: string };
 
-/** After this many commands, the link acknowledges their results. The chat stores only a limited number of them. */
+/**
+ * After this many commands, the link acknowledges their results. The chat stores only a limited number of
+ * them.
+ */
 const ACKNOWLEDGE_EVERY = 256;
 /** The most characters to buffer. Above that, the connection is not read. */
 const MAX_WAITING_CHARACTERS = 16 * 1_024;
@@ -133,7 +136,10 @@ export class ChatLink implements ChatListener {
     return this.bufferedCharacters > MAX_WAITING_CHARACTERS;
   }
 
-  /** Records that the service has closed the connection. Buffered lines are still processed first, because they may give the reason. */
+  /**
+   * Records that the service has closed the connection. Buffered lines are still processed first, because
+   * they may give the reason.
+   */
   ended(): void {
     if (this.#state === 'open') this.#state = 'ended';
   }
@@ -186,7 +192,10 @@ export class ChatLink implements ChatListener {
     this.#pipe.write(`settle|${oldest}\n`);
   }
 
-  /** Dispatches a line by its prefix. `@` marks a conversation's line, `!` a notice, and `#` the reply to a numbered command. */
+  /**
+   * Dispatches a line by its prefix. `@` marks a conversation's line, `!` a notice, and `#` the reply to a
+   * numbered command.
+   */
   #handleLine(line: string): void {
     if (line.startsWith('@')) this.#onPush({ kind: 'line', text: line.slice(1) });
     else if (line.startsWith('!')) {
@@ -208,8 +217,8 @@ export class ChatLink implements ChatListener {
 }
 
 /**
- * One IRC client's connections to the pipe service. The first is in use. There are two while a guest switches to another account, because each
- * connection can have only one client.
+ * One IRC client's connections to the pipe service. The first is in use. There are two while a guest switches
+ * to another account, because each connection can have only one client.
  */
 export class ChatLinks {
   readonly #open: () => ChatLink;
@@ -268,7 +277,10 @@ export class ChatLinks {
     return this.#links.some((it) => it.hasEnded) || (this.#links.length === 1 && this.first.isCutOff);
   }
 
-  /** Fails the pending commands of a connection that the service has closed. Returns whether the client has lost `one` of two connections, or `all`. */
+  /**
+   * Fails the pending commands of a connection that the service has closed. Returns whether the client has
+   * lost `one` of two connections, or `all`.
+   */
   failEndedLink(): 'all' | 'one' {
     const lost = this.#links.length > 1 ? 'one' : 'all';
     this.#links.find((it) => it.hasEnded)?.cutOff();
@@ -325,7 +337,8 @@ export function handlePush(session: IrcSession, push: ChatPush): void {
       session.close('replaced by another connection with the same device name');
       return;
     case 'logged-out':
-      // Ignore it while a login is still pending, because it then concerns an earlier login of the same device.
+      // Ignore it while a login is still pending, because it then concerns an earlier login of the same
+      // device.
       if (session.person === session.formerGuest) return;
       session.close(LOGOUT_MESSAGES[push.rest] ?? 'you were logged out');
       return;

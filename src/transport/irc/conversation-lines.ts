@@ -34,7 +34,10 @@ const MODES: Readonly<Partial<Record<RoomEvent['kind'], string>>> = {
   'writes-operators': '+m',
 };
 
-/** Converts a line of a conversation (a message or an event) to IRC messages. Returns none if IRC has no equivalent. */
+/**
+ * Converts a line of a conversation (a message or an event) to IRC messages. Returns none if IRC has no
+ * equivalent.
+ */
 export function conversationLines(session: IrcSession, line: Line): readonly ServerLine[] {
   const { capabilities } = session;
   const { from, conversation, kind, text, about } = line;
@@ -121,7 +124,10 @@ const targetOf = (session: IrcSession, { conversation, from }: Line): string =>
 /** The most characters quoted from a message. */
 const MAX_QUOTED = 40;
 
-/** Returns a prefix such as `(on "lunch at 12?") ` for clients that cannot display replies. Empty if none is needed. */
+/**
+ * Returns a prefix such as `(on "lunch at 12?") ` for clients that cannot display replies. Empty if none is
+ * needed.
+ */
 function replyPrefix(session: IrcSession, { about, kind, from, conversation, text }: Line): string {
   // Clients that support redaction, or have sent a reply, also display replies.
   const displaysReplies = session.hasReplied || session.capabilities.has('draft/message-redaction');
@@ -190,7 +196,10 @@ function textLines(
   }));
 }
 
-/** Returns a line's IRCv3 tags. `index` is the piece's position in a split text, and only the first piece gets the `msgid`. */
+/**
+ * Returns a line's IRCv3 tags. `index` is the piece's position in a split text, and only the first piece gets
+ * the `msgid`.
+ */
 function tagsOf(session: IrcSession, line: Line, index = 0): Readonly<Record<string, string>> {
   const { capabilities } = session;
   const hasTags = capabilities.has('message-tags');
@@ -228,7 +237,10 @@ export function awayText({ away, isOnline }: PublicProfile): string | null {
   return isOnline ? null : 'offline, messages are saved';
 }
 
-/** Returns IRC's real name. An account uses its display name, because its clients may send different real names. A guest falls back to the one from `USER`. */
+/**
+ * Returns IRC's real name. An account uses its display name, because its clients may send different real
+ * names. A guest falls back to the one from `USER`.
+ */
 export const realNameOf = ({ context }: IrcSession, { name, displayName }: PublicProfile): string =>
   displayName === '' ? (context.guestList.guest(name)?.realName ?? name) : displayName;
 
@@ -239,8 +251,8 @@ const MAX_REMEMBERED = 100;
 type ReactionSet = ReadonlySet<string>;
 
 /**
- * Sends reactions as `TAGMSG`. The chat sends the current set of reactions, while IRC needs each change. Clients without tag support get a NOTICE
- * instead, and only for their own messages.
+ * Sends reactions as `TAGMSG`. The chat sends the current set of reactions, while IRC needs each change.
+ * Clients without tag support get a NOTICE instead, and only for their own messages.
  */
 export class Reactions {
   readonly #session: IrcSession;
@@ -276,7 +288,9 @@ export class Reactions {
     for (const it of previous) if (!current.has(it)) this.#sendTagmsg('+draft/unreact', it, conversation, id);
   }
 
-  /** Guesses the previous reactions of a message that is not cached. Only a lone reaction is known to be new. */
+  /**
+   * Guesses the previous reactions of a message that is not cached. Only a lone reaction is known to be new.
+   */
   #guessPrevious(current: ReactionSet): ReactionSet {
     return current.size === 1 ? new Set() : current;
   }

@@ -21,7 +21,10 @@ const WORK_PER_LINE = 10;
 /** The limit of characters buffered while the feed is paused. */
 const MAX_BUFFERED_CHARACTERS = 64 * 1_024;
 
-/** How long a client with `chathistory` has to fetch its mailbox (the direct messages that the account has not received yet). */
+/**
+ * How long a client with `chathistory` has to fetch its mailbox (the direct messages that the account has not
+ * received yet).
+ */
 const FETCH_WITHIN_MS = 10_000;
 
 /** A range of line IDs. `after` is exclusive, and `upTo` inclusive. */
@@ -44,10 +47,15 @@ export class Feed {
   #overflow: Range | null = null;
   /** The number of `hold` calls without a `release`. The feed starts paused, until `open`. */
   #holds = 1;
-  /** IDs of lines sent on this connection. They are echoed in the reply, if at all, so the feed skips them. */
+  /**
+   * IDs of lines sent on this connection. They are echoed in the reply, if at all, so the feed skips them.
+   */
   readonly #ownIds = new Set<number>();
   #sentUpTo = 0;
-  /** Messages in the mailbox that a client with `chathistory` has not fetched yet, and when they are sent anyway. */
+  /**
+   * Messages in the mailbox that a client with `chathistory` has not fetched yet, and when they are sent
+   * anyway.
+   */
   #unfetched: { readonly ids: Set<MessageId>; readonly dueAtMs: number } | null = null;
   readonly receipts: Receipts;
 
@@ -70,7 +78,10 @@ export class Feed {
     this.release();
   }
 
-  /** Gives the client time to fetch its mailbox. If nothing is waiting there, acknowledges everything up to `upTo` with pipe command `6`. */
+  /**
+   * Gives the client time to fetch its mailbox. If nothing is waiting there, acknowledges everything up to
+   * `upTo` with pipe command `6`.
+   */
   #awaitFetch(upTo: number): void {
     const session = this.#session;
     const ids = session.views.unreceived(session.account).filter((id) => id <= upTo);
@@ -142,8 +153,8 @@ export class Feed {
   }
 
   /**
-   * Handles the notice that the pipe service has skipped lines, by reading them from history. This is not needed for clients with `chathistory`, or
-   * before `open`, which sends all missed lines.
+   * Handles the notice that the pipe service has skipped lines, by reading them from history. This is not
+   * needed for clients with `chathistory`, or before `open`, which sends all missed lines.
    */
   onGap(text: string): void {
     if (this.#session.state !== 'open' || this.#session.capabilities.has('draft/chathistory')) return;
@@ -152,7 +163,9 @@ export class Feed {
     else this.#overflow = { after: Math.min(after, this.#overflow?.after ?? after), upTo };
   }
 
-  /** Returns the time of the last line that the account has read in this conversation, or 0 if there is none. */
+  /**
+   * Returns the time of the last line that the account has read in this conversation, or 0 if there is none.
+   */
   readTimeOf(conversation: string): number {
     const { views, account } = this.#session;
     const chat = views.marksByName(account, conversation);
@@ -196,7 +209,10 @@ export class Feed {
     this.receipts.recordSent(line.id, this.#session.isMe(line.from) ? 'own' : whose);
   }
 
-  /** Looks up a line in history, then in the mailbox. A message from before version 2 of the rules is only in the mailbox. */
+  /**
+   * Looks up a line in history, then in the mailbox. A message from before version 2 of the rules is only in
+   * the mailbox.
+   */
   #find(id: MessageId): Line | null {
     const { views, account } = this.#session;
     return views.line(account, id) ?? views.unreceivedLines(account, id - 1, id, 1)[0] ?? null;
@@ -206,7 +222,10 @@ export class Feed {
     for (const it of this.#linesOf(line)) this.#session.write(it);
   }
 
-  /** Converts a line to IRC messages, and updates the client's room list. Omits what the client was already sent in a reply or another line. */
+  /**
+   * Converts a line to IRC messages, and updates the client's room list. Omits what the client was already
+   * sent in a reply or another line.
+   */
   #linesOf(line: Line): readonly ServerLine[] {
     const session = this.#session;
     const { rooms, capabilities } = session;
@@ -261,8 +280,8 @@ export class Feed {
   }
 
   /**
-   * Sends the messages that this device missed, grouped by conversation. They go in `chathistory` batches, which bots skip, so that they do not run
-   * old commands.
+   * Sends the messages that this device missed, grouped by conversation. They go in `chathistory` batches,
+   * which bots skip, so that they do not run old commands.
    */
   *#showMissed({ after, upTo }: Range): Steps {
     const session = this.#session;
@@ -279,7 +298,8 @@ export class Feed {
       ids.push(id);
       count += 1;
     };
-    // Collect mailbox messages from before the scanned range. The acknowledgment removes them from the mailbox, so none may be left out.
+    // Collect mailbox messages from before the scanned range. The acknowledgment removes them from the
+    // mailbox, so none may be left out.
     const unreceived = new Set(views.unreceived(account));
     for (const id of unreceived) {
       const line = id > seen && id <= start ? yield* readView(session, () => this.#find(id)) : null;
@@ -299,7 +319,8 @@ export class Feed {
       from = lines.length < PAGE ? upTo : (lines.at(-1)?.id ?? upTo);
       yield;
     }
-    // Send one batch per conversation. If there are too many messages, send only the latest ones and those in the mailbox.
+    // Send one batch per conversation. If there are too many messages, send only the latest ones and those in
+    // the mailbox.
     const maxPerConversation = Math.max(
       MIN_PER_CONVERSATION,
       Math.floor(MAX_MISSED / Math.max(1, missed.size)),

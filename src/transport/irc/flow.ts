@@ -1,10 +1,16 @@
-/* Coroutines for IRC commands that wait several times. Each such command is one generator function, from the client's line to the reply. */
+/*
+ * Coroutines for IRC commands that wait several times. Each such command is one generator function, from the
+ * client's line to the reply.
+ */
 
 import { wait, type Steps } from '../pipe/connection.ts';
 import type { ChatReply } from './chat-link.ts';
 import type { IrcSession } from './session.ts';
 
-/** A coroutine. Each `yield` hands `run` a function that starts an operation, and resumes the coroutine from its callback. */
+/**
+ * A coroutine. Each `yield` hands `run` a function that starts an operation, and resumes the coroutine from
+ * its callback.
+ */
 export type Flow<Result = void> = Steps<Result>;
 
 /** How long a login is retried while there is no leader. After that, the client should try another node. */
@@ -36,7 +42,10 @@ export function* requestWithRetries(session: IrcSession, command: string): Flow<
   return reply;
 }
 
-/** Waits until the node has caught up. Before that it would reject correct passwords, and many clients never reconnect after a rejection. */
+/**
+ * Waits until the node has caught up. Before that it would reject correct passwords, and many clients never
+ * reconnect after a rejection.
+ */
 export function* waitUntilCaughtUp(session: IrcSession): Flow {
   const { context } = session;
   const untilMs = context.clock.nowMs() + RETRY_FOR_MS;

@@ -1,6 +1,9 @@
 import { RecentMap } from '../../base/memory.ts';
 
-/** The names that a guest (a client with a temporary account) sent in `NICK` and `USER`. Regular accounts use their profile instead. */
+/**
+ * The names that a guest (a client with a temporary account) sent in `NICK` and `USER`. Regular accounts use
+ * their profile instead.
+ */
 export interface Guest {
   readonly name: string;
   readonly user: string;
@@ -62,7 +65,10 @@ export class GuestList {
     this.#quits.set(person.name.toLowerCase(), person);
   }
 
-  /** Records the reason for an action that is about to happen. An empty reason clears it. @returns whether other nodes must be notified. */
+  /**
+   * Records the reason for an action that is about to happen. An empty reason clears it. @returns whether
+   * other nodes must be notified.
+   */
   setReason(action: string, why: string, atMs: number): boolean {
     if (why === '') return this.#reasons.delete(action);
     this.#reasons.set(action, { why, atMs });

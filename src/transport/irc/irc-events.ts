@@ -1,7 +1,10 @@
 import { z } from 'zod';
 import type { IrcContext } from './irc-context.ts';
 
-/* IRC-only events that the chat does not store, such as the reason for a kick. Nodes exchange them outside the log, so they may get lost. */
+/*
+ * IRC-only events that the chat does not store, such as the reason for a kick. Nodes exchange them outside
+ * the log, so they may get lost.
+ */
 
 const text = z.string().max(1_000);
 const IrcEventSchema = z.discriminatedUnion('kind', [

@@ -31,7 +31,10 @@ const CLIENT_TAG_BYTES = 4_096;
 
 const NO_TAGS: ReadonlyMap<string, string> = new Map();
 
-/** Parses a line. Returns null if it has no command. A source prefix is ignored, because clients have no reason to send one. */
+/**
+ * Parses a line. Returns null if it has no command. A source prefix is ignored, because clients have no
+ * reason to send one.
+ */
 export function parseIrcLine(text: string): IrcLine | null {
   let rest = text.trimStart();
   let tags = NO_TAGS;
@@ -87,8 +90,8 @@ function parseTags(text: string): ReadonlyMap<string, string> {
 const UNSOURCED: ReadonlySet<string> = new Set(['AUTHENTICATE', 'ERROR', 'PING']);
 
 /**
- * How many parameters precede a command's trailing text. That text gets a colon even if it is one word, because simple bots rely on it. For numerics,
- * the count includes the client's nick.
+ * How many parameters precede a command's trailing text. That text gets a colon even if it is one word,
+ * because simple bots rely on it. For numerics, the count includes the client's nick.
  */
 const PARAMS_BEFORE_TEXT: ReadonlyMap<string, number> = new Map([
   ...(['PING', 'QUIT', 'AWAY', 'SETNAME'] as const).map((it) => [it, 0] as const),
@@ -99,8 +102,8 @@ const PARAMS_BEFORE_TEXT: ReadonlyMap<string, number> = new Map([
 ]);
 
 /**
- * Serializes a line, including `\r\n`. Only the last parameter may contain spaces. Terminal control characters are escaped, and a line above IRC's length
- * limit is truncated.
+ * Serializes a line, including `\r\n`. Only the last parameter may contain spaces. Terminal control
+ * characters are escaped, and a line above IRC's length limit is truncated.
  */
 export function formatIrcLine({ tags = {}, source, command, params }: ServerLine, server: string): string {
   const tagTexts = Object.entries(tags).map(([key, value]) =>
@@ -125,14 +128,15 @@ export function formatIrcLine({ tags = {}, source, command, params }: ServerLine
 
 const MESSAGE_COMMANDS: ReadonlySet<string> = new Set(['PRIVMSG', 'NOTICE']);
 /**
- * The length limit of a relayed message, chosen so that one line from the sender stays one line. It excludes the source prefix, because clients
- * accept longer lines than they may send. It allows for a colon that the sender may have omitted.
+ * The length limit of a relayed message, chosen so that one line from the sender stays one line. It excludes
+ * the source prefix, because clients accept longer lines than they may send. It allows for a colon that the
+ * sender may have omitted.
  */
 const MESSAGE_BYTES = LINE_BYTES - 1;
 
 /**
- * Returns the bytes available for a message's text. `line` is for a text that fits in one line. `piece` is for a split text, and leaves room for the
- * source prefix.
+ * Returns the bytes available for a message's text. `line` is for a text that fits in one line. `piece` is
+ * for a split text, and leaves room for the source prefix.
  */
 export function textCapacity(
   command: string,
@@ -150,7 +154,10 @@ export function textCapacity(
 const fitsIn = (line: string, maxBytes: number): boolean =>
   line.length <= maxBytes / 3 || Buffer.byteLength(line) <= maxBytes;
 
-/** Sanitizes a parameter other than the last. It must have no spaces, not be empty, and not begin with a colon. */
+/**
+ * Sanitizes a parameter other than the last. It must have no spaces, not be empty, and not begin with a
+ * colon.
+ */
 function middleParam(text: string): string {
   const word = visibleText(text.replace(/\s+/g, '')).replace(/^:+/, '');
   return word === '' ? '*' : word;
@@ -185,7 +192,10 @@ const AT = 0x40;
 const SPACE = 0x20;
 const MAX_BYTES = CLIENT_TAG_BYTES + LINE_BYTES;
 
-/** Splits an IRC client's input into lines on demand, because queued lines would take far more memory than their bytes. */
+/**
+ * Splits an IRC client's input into lines on demand, because queued lines would take far more memory than
+ * their bytes.
+ */
 export class LineReader {
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
   readonly #splitter = new LineSplitter(MAX_BYTES);
@@ -256,7 +266,10 @@ const FORMATTING = new RegExp(
 
 const ACTION = `${CTCP}ACTION `;
 
-/** Converts an IRC text for the chat. Returns null for a CTCP request other than ACTION, which is not forwarded. */
+/**
+ * Converts an IRC text for the chat. Returns null for a CTCP request other than ACTION, which is not
+ * forwarded.
+ */
 export function fromIrc(text: string): string | null {
   const plain = text.replace(FORMATTING, '');
   if (!plain.startsWith(CTCP)) return plain;
@@ -265,8 +278,8 @@ export function fromIrc(text: string): string | null {
 }
 
 /**
- * Splits a chat text into IRC texts of at most `bytes` bytes, because it may have several lines or be too long. Breaks between words where possible,
- * and never inside a character.
+ * Splits a chat text into IRC texts of at most `bytes` bytes, because it may have several lines or be too
+ * long. Breaks between words where possible, and never inside a character.
  */
 export function toIrc(text: string, bytes: number): readonly string[] {
   const isAction = text.startsWith(ME);
@@ -281,7 +294,9 @@ export interface Piece {
   readonly isContinuation: boolean;
 }
 
-/** Splits a text for clients with `draft/multiline`. Returns null if it fits into one line or is an action. */
+/**
+ * Splits a text for clients with `draft/multiline`. Returns null if it fits into one line or is an action.
+ */
 export function toMultiline(text: string, bytes: number): readonly Piece[] | null {
   const pieces = text.startsWith(ME) ? [] : piecesOf(text, bytes);
   return pieces.length > 1 ? pieces : null;
@@ -328,7 +343,10 @@ export function firstCharacters(text: string, maxCharacters: number): string {
   return text.slice(0, new Graphemes(text).boundaryAt(0, length));
 }
 
-/** Splits one line into pieces of at most `bytes` bytes. Breaks after a space if there is one in the second half of the piece. */
+/**
+ * Splits one line into pieces of at most `bytes` bytes. Breaks after a space if there is one in the second
+ * half of the piece.
+ */
 function split(line: string, bytes: number): readonly string[] {
   if (Buffer.byteLength(line) <= bytes) return [line];
   const letters = new Graphemes(line);
@@ -345,7 +363,10 @@ function split(line: string, bytes: number): readonly string[] {
 
 const graphemes = new Intl.Segmenter(undefined, { granularity: 'grapheme' });
 
-/** Finds grapheme boundaries at which to cut a text. Segments only around each cut, because segmenting the whole text takes a thousand times as long. */
+/**
+ * Finds grapheme boundaries at which to cut a text. Segments only around each cut, because segmenting the
+ * whole text takes a thousand times as long.
+ */
 class Graphemes {
   readonly #text: string;
   readonly #segments: Intl.Segments;

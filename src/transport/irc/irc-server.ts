@@ -1,4 +1,7 @@
-/* Accepts IRC connections. `session.ts` holds one client's protocol state, and `commands` has the command handlers. */
+/*
+ * Accepts IRC connections. `session.ts` holds one client's protocol state, and `commands` has the command
+ * handlers.
+ */
 
 import { Socket, createServer, type AddressInfo, type Server } from 'node:net';
 import { TLSSocket } from 'node:tls';
@@ -17,7 +20,10 @@ import { idOfName } from '../../chat/state/people.ts';
 const TICK_EVERY_MS = 100;
 /** The most output bytes buffered for one client. Above that, its session is paused. */
 const MAX_WAITING_BYTES = 64 * 1_024;
-/** The most bytes buffered for all clients, input included. Above that, the connection with the most is closed. */
+/**
+ * The most bytes buffered for all clients, input included. Above that, the connection with the most is
+ * closed.
+ */
 const MAX_HELD_BYTES = 128 * 1_024 * 1_024;
 /** A client that reads none of its pending output for this long is disconnected. */
 const STALLED_AFTER_MS = 120_000;
@@ -31,7 +37,10 @@ const TURN_MS = 5;
 const LINGER_MS = 2_000;
 /** Some clients never reconnect if a connection ends this soon after its login. */
 const MIN_CONNECTION_AGE_MS = 6_000;
-/** The pause between closing two connections when the node stops. Each client reconnects to another node, which needs time to check its password. */
+/**
+ * The pause between closing two connections when the node stops. Each client reconnects to another node,
+ * which needs time to check its password.
+ */
 const CLOSE_INTERVAL_MS = 100;
 
 export interface IrcServerParts {
@@ -112,7 +121,8 @@ export class IrcServer {
         openAccounts === 'everywhere' || (openAccounts === 'loopback' && accepted.reach === 'loopback');
       return areAllowed ? 'welcome' : 'refused';
     };
-    // Limnoria and others read 1,024 bytes and then wait on the socket, even if the rest of a larger TLS record is buffered.
+    // Limnoria and others read 1,024 bytes and then wait on the socket, even if the rest of a larger TLS
+    // record is buffered.
     if (stream instanceof TLSSocket) stream.setMaxSendFragment(1_024);
     const listener = {
       get reach() {
@@ -194,7 +204,9 @@ export class IrcServer {
     if (heldBytes > MAX_HELD_BYTES) largest?.destroy();
   }
 
-  /** Queues a connection that has work. Connections run in rotation, with the node's other work in between. */
+  /**
+   * Queues a connection that has work. Connections run in rotation, with the node's other work in between.
+   */
   #wake(connection: IrcConnection): void {
     this.#runQueue.add(connection);
     if (this.#isRunScheduled) return;

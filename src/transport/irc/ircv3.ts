@@ -6,7 +6,10 @@ import { isSameName } from './irc-context.ts';
 import { wrapWords, type IrcLine, type ServerLine } from './irc-line.ts';
 import type { IrcSession } from './session.ts';
 
-/** The size limit of a multiline message. It fits into one pipe protocol line even if every character is escaped. */
+/**
+ * The size limit of a multiline message. It fits into one pipe protocol line even if every character is
+ * escaped.
+ */
 const MAX_BYTES = 4_000;
 const MAX_LINES = 100;
 export const MULTILINE = 'draft/multiline';
@@ -24,7 +27,10 @@ interface OpenBatch {
   state: 'open' | 'refused';
 }
 
-/** Combines the lines of an IRCv3 `draft/multiline` batch into one message. Clients use such a batch for a long text, or one with line breaks. */
+/**
+ * Combines the lines of an IRCv3 `draft/multiline` batch into one message. Clients use such a batch for a
+ * long text, or one with line breaks.
+ */
 export class MultilineInput {
   readonly #session: IrcSession;
   #batch: OpenBatch | null = null;
@@ -33,7 +39,10 @@ export class MultilineInput {
     this.#session = session;
   }
 
-  /** Returns a line outside any batch unchanged. For a batch, returns null until it ends, and then the combined message. */
+  /**
+   * Returns a line outside any batch unchanged. For a batch, returns null until it ends, and then the
+   * combined message.
+   */
   take(line: IrcLine): IrcLine | null {
     if (!this.#session.capabilities.has(MULTILINE)) return line;
     const reference = line.tags.get('batch');
@@ -144,14 +153,20 @@ const LIST_BYTES = 400;
 /** The enabled capabilities of one client. */
 export class Capabilities {
   readonly #enabled = new Set<Capability>();
-  /** The version of capability negotiation. Version 302 adds values and multi-line lists, and always enables `cap-notify`. */
+  /**
+   * The version of capability negotiation. Version 302 adds values and multi-line lists, and always enables
+   * `cap-notify`.
+   */
   #version = 301;
 
   has(name: Capability): boolean {
     return this.#enabled.has(name);
   }
 
-  /** Returns the lines of `CAP LS` for this negotiation version. Also remembers the highest version that the client has requested. */
+  /**
+   * Returns the lines of `CAP LS` for this negotiation version. Also remembers the highest version that the
+   * client has requested.
+   */
   offeredIn(version: number): readonly string[] {
     this.#version = Math.max(this.#version, version);
     if (this.#version >= 302) this.#enabled.add('cap-notify');
@@ -166,7 +181,10 @@ export class Capabilities {
     return this.#version >= 302 ? linesOf([...this.#enabled]) : [[...this.#enabled].join(' ')];
   }
 
-  /** Handles `CAP REQ`, such as `batch -echo-message`, where a minus disables. Applies all changes, or none if any is invalid. */
+  /**
+   * Handles `CAP REQ`, such as `batch -echo-message`, where a minus disables. Applies all changes, or none if
+   * any is invalid.
+   */
   request(changes: readonly string[]): 'taken' | 'refused' {
     const names = changes.map((change) => change.replace(/^-/, ''));
     if (!names.every(isCapability)) return 'refused';
@@ -184,8 +202,8 @@ const linesOf = (names: readonly string[]): readonly string[] =>
   names.length === 0 ? [''] : wrapWords(names, ' ', LIST_BYTES);
 
 /**
- * Implements IRCv3 `labeled-response`. The label goes on a single-line reply, on a batch around several lines, or on an `ACK` if there is no reply.
- * Buffers as few lines as possible, because a reply may be long.
+ * Implements IRCv3 `labeled-response`. The label goes on a single-line reply, on a batch around several
+ * lines, or on an `ACK` if there is no reply. Buffers as few lines as possible, because a reply may be long.
  */
 export class Responses {
   readonly #write: (line: ServerLine) => void;
@@ -259,7 +277,10 @@ const labelled = (line: ServerLine, label: string): ServerLine => ({
   tags: { label, ...line.tags },
 });
 
-/** Whether the lines so far all belong to one batch, such as a multiline message. The last line may close that batch. */
+/**
+ * Whether the lines so far all belong to one batch, such as a multiline message. The last line may close that
+ * batch.
+ */
 const isOneBatch = (lines: readonly ServerLine[]): boolean => {
   const [first] = lines;
   const previous = lines.at(-2);

@@ -68,7 +68,10 @@ interface QueuedEvent {
   readonly onSent: () => void;
 }
 
-/** The send queue for one node. It has one request in flight at a time, and batches the events that arrive meanwhile. */
+/**
+ * The send queue for one node. It has one request in flight at a time, and batches the events that arrive
+ * meanwhile.
+ */
 class NodeQueue {
   readonly #to: NodeId;
   readonly #parts: OtherNodesParts;

@@ -2,7 +2,10 @@ import { RecentMap } from '../../base/memory.ts';
 
 const MAX_MARKS = 10_000;
 
-/** Caches the exact timestamps that clients have sent in `MARKREAD`. The chat stores only the last read message, which may be much older or not exist. */
+/**
+ * Caches the exact timestamps that clients have sent in `MARKREAD`. The chat stores only the last read
+ * message, which may be much older or not exist.
+ */
 export class ReadMarks {
   readonly #marks = new RecentMap<string, number>(MAX_MARKS);
 

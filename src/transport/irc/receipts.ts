@@ -2,7 +2,10 @@ import type { IrcSession } from './session.ts';
 
 /** The shortest interval between two receipt PINGs. */
 const PING_INTERVAL_MS = 300;
-/** The PING interval for clients that throttle their output, such as irssi and HexChat. Frequent PONGs would delay their user's messages. */
+/**
+ * The PING interval for clients that throttle their output, such as irssi and HexChat. Frequent PONGs would
+ * delay their user's messages.
+ */
 const SLOW_PING_INTERVAL_MS = 3_000;
 /** Even a throttling client gets this many PINGs at the short interval within `BURST_WINDOW_MS`. */
 const PING_BURST = 3;
@@ -12,8 +15,9 @@ const SLOW_PONG_MS = 1_000;
 const PING_PREFIX = 'upto-';
 
 /**
- * Tracks which lines a client has received. IRC has no receipts, so a `PING` follows the lines, and its `PONG` proves that they have arrived. Only
- * then are they acknowledged. If the connection breaks earlier, the next one gets the lines again.
+ * Tracks which lines a client has received. IRC has no receipts, so a `PING` follows the lines, and its
+ * `PONG` proves that they have arrived. Only then are they acknowledged. If the connection breaks earlier,
+ * the next one gets the lines again.
  */
 export class Receipts {
   readonly #session: IrcSession;
@@ -45,14 +49,20 @@ export class Receipts {
     this.#pingedUpTo = null;
   }
 
-  /** Records that all lines up to this one were sent. `whose` is the most urgent kind among them: `direct` messages, the lines of `others` in rooms, or the user's `own`. */
+  /**
+   * Records that all lines up to this one were sent. `whose` is the most urgent kind among them: `direct`
+   * messages, the lines of `others` in rooms, or the user's `own`.
+   */
   recordSent(upTo: number, whose: 'own' | 'others' | 'direct'): void {
     this.#sentUpTo = Math.max(this.#sentUpTo, upTo);
     if (whose !== 'own') this.#othersUpTo = this.#sentUpTo;
     if (whose === 'direct') this.#directUpTo = this.#sentUpTo;
   }
 
-  /** Blocks acknowledgements from this ID on, because that line has not been sent yet although later ones may be. */
+  /**
+   * Blocks acknowledgements from this ID on, because that line has not been sent yet although later ones may
+   * be.
+   */
   holdFrom(id: number): void {
     this.#heldFrom = id;
   }
@@ -85,8 +95,8 @@ export class Receipts {
   }
 
   /**
-   * Whether lines can be acknowledged without a PING. A guest never returns, and a client with `chathistory` fetches what it missed. Its direct
-   * messages still need proof, because senders see a receipt.
+   * Whether lines can be acknowledged without a PING. A guest never returns, and a client with `chathistory`
+   * fetches what it missed. Its direct messages still need proof, because senders see a receipt.
    */
   get #canSkipPing(): boolean {
     const { person, capabilities } = this.#session;

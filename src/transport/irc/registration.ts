@@ -26,8 +26,9 @@ const MAX_SASL_CHARACTERS = 4_096;
 /** SASL data arrives in pieces of this length. A shorter piece, or `+`, ends it. */
 const SASL_PIECE = 400;
 /**
- * How long a login may wait for its password check. When a machine fails, all its clients reconnect at once, and their passwords are checked one by
- * one. Clients give up after one or two refusals, so waiting is better than refusing.
+ * How long a login may wait for its password check. When a machine fails, all its clients reconnect at once,
+ * and their passwords are checked one by one. Clients give up after one or two refusals, so waiting is better
+ * than refusing.
  */
 export const LOGIN_TIMEOUT_MS = 60_000;
 const IN_USE = 'Nickname is already in use';
@@ -123,7 +124,10 @@ export class Registration {
     else run(this.#logIn());
   }
 
-  /** Welcomes a client that sent no password, because users and bots may identify to NickServ afterwards. Until then it sees nothing of the chat. */
+  /**
+   * Welcomes a client that sent no password, because users and bots may identify to NickServ afterwards.
+   * Until then it sees nothing of the chat.
+   */
   #welcomeUnauthenticated(nick: string): void {
     const session = this.#session;
     session.markUnauthenticated();
@@ -242,7 +246,10 @@ export class Registration {
     return reply.code === 'invalid' ? refuse('432', errorText(reply)) : session.close(errorText(reply));
   }
 
-  /** Creates a guest account. The connection registers as a device first, because otherwise other users would see the guest leave and return. */
+  /**
+   * Creates a guest account. The connection registers as a device first, because otherwise other users would
+   * see the guest leave and return.
+   */
   *createGuest(nick: string): Flow<ChatReply> {
     const session = this.#session;
     const { context } = session;

@@ -1,6 +1,7 @@
 /*
- * What one IRC client has been sent about rooms (`RoomList`) and about other users' presence (`PresenceWatch`).
- * Three-digit strings are IRC numeric replies. Generators are jobs, which yield to other clients.
+ * What one IRC client has been sent about rooms (`RoomList`) and about other users' presence
+ * (`PresenceWatch`). Three-digit strings are IRC numeric replies. Generators are jobs, which yield to other
+ * clients.
  */
 
 import type { Line, MemberSummary, RoomSummary } from '../../chat/views/conversation-types.ts';
@@ -24,7 +25,10 @@ interface Joined {
   readonly owner: string | null;
 }
 
-/** Tracks the rooms that this client has been sent a JOIN for. Membership belongs to the account, so any of its devices may change it. */
+/**
+ * Tracks the rooms that this client has been sent a JOIN for. Membership belongs to the account, so any of
+ * its devices may change it.
+ */
 export class RoomList {
   readonly #session: IrcSession;
   readonly #joined = new Map<string, Joined>();
@@ -49,7 +53,10 @@ export class RoomList {
     this.#changedAtMs = nowMs;
   }
 
-  /** Refreshes the rooms shortly after a change. The delay gives the history line time to arrive that shows who removed the user or renamed the room. */
+  /**
+   * Refreshes the rooms shortly after a change. The delay gives the history line time to arrive that shows
+   * who removed the user or renamed the room.
+   */
   tick(nowMs: number): void {
     if (this.#changedAtMs === null || nowMs - this.#changedAtMs < REFRESH_DELAY_MS) return;
     this.#changedAtMs = null;
@@ -85,7 +92,9 @@ export class RoomList {
     if (room !== null && (room.role === 'owner' || room.role === 'member')) this.#join(room);
   }
 
-  /** Sends a PART under the client's former mask. A later refresh rejoins the room if the account is a member. */
+  /**
+   * Sends a PART under the client's former mask. A later refresh rejoins the room if the account is a member.
+   */
   forget(name: string, mask: string): void {
     if (this.#joined.delete(name.toLowerCase()))
       this.#session.answer({ source: mask, command: 'PART', params: [name] });
@@ -98,7 +107,10 @@ export class RoomList {
     else this.left(name, null);
   }
 
-  /** Sends a PART or KICK for a room that the account is no longer in. `by` is the user who removed it, or null if it left. */
+  /**
+   * Sends a PART or KICK for a room that the account is no longer in. `by` is the user who removed it, or
+   * null if it left.
+   */
   left(name: string, by: string | null): void {
     if (!this.#joined.delete(name.toLowerCase())) return;
     const { nick, mask } = this.#session;
@@ -114,7 +126,10 @@ export class RoomList {
     );
   }
 
-  /** Sends a `RENAME` for a renamed room. Clients without that capability get a PART for the old name and a JOIN for the new one. */
+  /**
+   * Sends a `RENAME` for a renamed room. Clients without that capability get a PART for the old name and a
+   * JOIN for the new one.
+   */
   renamed(oldName: string, by: string): void {
     const session = this.#session;
     const room = this.find(oldName);
@@ -141,7 +156,10 @@ export class RoomList {
     this.#join(room);
   }
 
-  /** Returns the IRC lines for another user leaving a room. `lines` is the default. A deleted account leaves all rooms, which is one `QUIT` in IRC. */
+  /**
+   * Returns the IRC lines for another user leaving a room. `lines` is the default. A deleted account leaves
+   * all rooms, which is one `QUIT` in IRC.
+   */
   departureLines({ from, text, conversation }: Line, lines: readonly ServerLine[]): readonly ServerLine[] {
     const key = from.toLowerCase();
     const reason = this.#session.reasonFor(actions.leaves(from, conversation));
@@ -263,7 +281,9 @@ export class RoomList {
     return typeof members === 'string' ? [] : members;
   }
 
-  /** Returns the room as this user sees it, also by its previous name. Null if it does not exist or is hidden. */
+  /**
+   * Returns the room as this user sees it, also by its previous name. Null if it does not exist or is hidden.
+   */
   find(name: string): RoomSummary | null {
     return this.#session.views.room(this.#session.account, name);
   }
@@ -286,7 +306,10 @@ export const isOperator = ({ role, rank }: RoomSummary): boolean => role === 'ow
 
 export const MAX_WATCHED = 100;
 
-/** Sends presence changes to a client. They cover the users on its `MONITOR` list and, with `away-notify`, the members of its rooms. */
+/**
+ * Sends presence changes to a client. They cover the users on its `MONITOR` list and, with `away-notify`, the
+ * members of its rooms.
+ */
 export class PresenceWatch {
   readonly #session: IrcSession;
   readonly #names = new Map<string, string>();
@@ -323,7 +346,10 @@ export class PresenceWatch {
     this.#online.clear();
   }
 
-  /** Subscribes to presence and profile changes if the client's capabilities need them, even without `MONITOR`. */
+  /**
+   * Subscribes to presence and profile changes if the client's capabilities need them, even without
+   * `MONITOR`.
+   */
   subscribeIfNeeded(): void {
     const { capabilities } = this.#session;
     if (capabilities.has('away-notify') || capabilities.has('setname')) this.subscribe();
@@ -352,7 +378,10 @@ export class PresenceWatch {
     if (session.capabilities.has('away-notify') && this.sharesRoom(name)) this.#sendAway(name);
   }
 
-  /** Reports deleted accounts, such as departed guests, as offline. The chat sends no presence notices for them. */
+  /**
+   * Reports deleted accounts, such as departed guests, as offline. The chat sends no presence notices for
+   * them.
+   */
   tick(): void {
     for (const name of this.#online)
       if (this.#session.context.chat.credentialById(idOfName(name)) === undefined)
@@ -407,7 +436,10 @@ export class PresenceWatch {
     });
   }
 
-  /** Whether the client should get this user's changes, because it shares a room with them or monitors them with `extended-monitor`. */
+  /**
+   * Whether the client should get this user's changes, because it shares a room with them or monitors them
+   * with `extended-monitor`.
+   */
   isInterestedIn(name: string): boolean {
     return (this.#session.capabilities.has('extended-monitor') && this.has(name)) || this.sharesRoom(name);
   }

@@ -23,7 +23,10 @@ import { Registration } from './registration.ts';
 import { RoomList, PresenceWatch } from './room-list.ts';
 import type { SessionOutput } from './session-output.ts';
 
-/** Floods are throttled instead of disconnected, because a reconnecting client sends several commands for each room. */
+/**
+ * Floods are throttled instead of disconnected, because a reconnecting client sends several commands for each
+ * room.
+ */
 const RATE_LIMIT = { perSecond: 10, atOnce: 60 };
 /** The rate-limit cost, in commands, of each line that is sent in a reply or only examined. */
 const COST_OF_LINE = 1 / 100;
@@ -48,8 +51,9 @@ export interface Person {
 }
 
 /**
- * The state of one IRC connection, without I/O. Input from the client and the chat is buffered until `work` processes it. That happens a few lines at
- * a time, so that no client delays others, and pauses while the client does not read its output.
+ * The state of one IRC connection, without I/O. Input from the client and the chat is buffered until `work`
+ * processes it. That happens a few lines at a time, so that no client delays others, and pauses while the
+ * client does not read its output.
  */
 export class IrcSession {
   readonly context: IrcContext;
@@ -63,7 +67,9 @@ export class IrcSession {
   readonly #multiline = new MultilineInput(this);
   readonly openedAtMs: number;
   person: Person | null = null;
-  /** The previous guest identity, on the older chat connection, while the client switches to another account. */
+  /**
+   * The previous guest identity, on the older chat connection, while the client switches to another account.
+   */
   formerGuest: Person | null = null;
   /** Whether the client has replied or reacted to a message by its ID. */
   hasReplied = false;
@@ -120,7 +126,9 @@ export class IrcSession {
       this.context.counts.slowed += 1;
   }
 
-  /** Processes a receipt PONG at once, because the connection may end before its other lines are processed. */
+  /**
+   * Processes a receipt PONG at once, because the connection may end before its other lines are processed.
+   */
   #takeReceipts(): void {
     if (this.state === 'open' && this.feed.receipts.isPingPending && this.#reader.begins('PONG ')) {
       const line = this.#reader.next();
@@ -147,7 +155,8 @@ export class IrcSession {
       this.#isPinged = true;
       this.write({ command: 'PING', params: [this.context.server] });
     }
-    // While a guest switches accounts, other commands on the new chat connection would use up its command numbers.
+    // While a guest switches accounts, other commands on the new chat connection would use up its command
+    // numbers.
     if (!this.feed.isHeld) {
       if (this.state === 'open') this.rooms.tick(nowMs);
       this.feed.tick(nowMs);
@@ -171,7 +180,8 @@ export class IrcSession {
   }
 
   #loseLink(): void {
-    // A guest that switches accounts has a second chat connection. If only that one was lost, the client stays a guest.
+    // A guest that switches accounts has a second chat connection. If only that one was lost, the client
+    // stays a guest.
     if (this.links.failEndedLink() === 'all') this.close('this node is restarting or unavailable');
   }
 
@@ -220,7 +230,10 @@ export class IrcSession {
     this.#jobs.begin(steps);
   }
 
-  /** Charges for items that were examined but not sent, such as members of a room. Ten cost as much as one line. */
+  /**
+   * Charges for items that were examined but not sent, such as members of a room. Ten cost as much as one
+   * line.
+   */
   chargeWork(items: number): void {
     const lines = items / 10;
     this.#linesSpent += lines;
@@ -303,7 +316,10 @@ export class IrcSession {
     this.#resetLoginDeadline();
   }
 
-  /** Sends a chat command that adds a line to a conversation. The client gets that line in the reply, and not again from the feed. */
+  /**
+   * Sends a chat command that adds a line to a conversation. The client gets that line in the reply, and not
+   * again from the feed.
+   */
   requestAndEcho(
     command: string,
     onRefused: (reply: ChatReply) => void,
@@ -341,7 +357,10 @@ export class IrcSession {
     this.links.first.request(command, callback);
   }
 
-  /** Closes the session after the client has confirmed the lines it was sent, or after a timeout. Its next connection would get unconfirmed lines again. */
+  /**
+   * Closes the session after the client has confirmed the lines it was sent, or after a timeout. Its next
+   * connection would get unconfirmed lines again.
+   */
   closeGracefully(why: string, quitMessage = why): void {
     const isGuest = this.person?.isGuest !== false;
     if (this.state !== 'open' || isGuest || this.feed.receipts.isAllConfirmed || this.#output.isFull) {

@@ -17,7 +17,10 @@ interface CachedTopic {
   readonly line: MessageId | null;
 }
 
-/** Caches which line set each room's topic. That line may be far back in history, so it is searched for once instead of on every join. */
+/**
+ * Caches which line set each room's topic. That line may be far back in history, so it is searched for once
+ * instead of on every join.
+ */
 export class TopicSetters {
   readonly #rooms = new RecentMap<string, CachedTopic>(MAX_ROOMS);
 

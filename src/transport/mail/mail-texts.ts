@@ -113,7 +113,10 @@ export type MailLanguage = keyof typeof MAIL_TEXTS;
 /** Longer than any browser's `accept-language` header. */
 const MAX_CHARACTERS = 200;
 
-/** Returns the first accepted language that has a translation. @param accepted the `accept-language` header, with the preferred language first. */
+/**
+ * Returns the first accepted language that has a translation. @param accepted the `accept-language` header,
+ * with the preferred language first.
+ */
 export function languageFor(accepted = ''): MailLanguage {
   for (const tag of accepted.slice(0, MAX_CHARACTERS).toLowerCase().split(',')) {
     const [code = ''] = tag.trim().split(/[-;]/, 1);

@@ -42,14 +42,23 @@ const ADDRESS_MS = DAY_MS;
 const PASSWORD_MS = 3_600_000;
 const UNSUBSCRIBE_MS = 365 * DAY_MS;
 
-/** The burst and rate of emails per recipient and per requesting account, so that the chat cannot be used to flood a mailbox. */
+/**
+ * The burst and rate of emails per recipient and per requesting account, so that the chat cannot be used to
+ * flood a mailbox.
+ */
 const BURST = 3;
 const PER_SECOND = 1 / 1_200;
-/** The burst and rate of password reset requests per network address. Many users in an office may share one address. */
+/**
+ * The burst and rate of password reset requests per network address. Many users in an office may share one
+ * address.
+ */
 const RESET_BURST = 20;
 const RESETS_PER_SECOND = 1 / 60;
 
-/** Confirms an email address. It is valid only until the password changes, because an attacker with the old password may have requested it. */
+/**
+ * Confirms an email address. It is valid only until the password changes, because an attacker with the old
+ * password may have requested it.
+ */
 interface AddressConfirmationTicket {
   readonly account: AccountIndex;
   readonly mail: string;
@@ -77,7 +86,10 @@ const RETRY_AFTER_MS = [60_000, 600_000];
 /** A password link is retried for as long as it leaves the user time to open it. */
 const PASSWORD_RETRY_AFTER_MS = [60_000, 120_000, 300_000, 600_000, 600_000, 600_000, 600_000];
 
-/** The outcome of sending a reminder of missed messages. `taken`: the server has it, or may have it. `refused`: it will never be accepted. */
+/**
+ * The outcome of sending a reminder of missed messages. `taken`: the server has it, or may have it.
+ * `refused`: it will never be accepted.
+ */
 export type Outcome = 'taken' | 'refused' | 'not-now';
 
 /** An email that is sent at least once: it is retried even if the server may already have it. */
@@ -92,7 +104,10 @@ interface QueuedEmail {
 /** `sent` is also returned if no account has the address, so that callers cannot probe for addresses. */
 export type Sent = 'sent' | 'off' | 'too-many';
 
-/** Sends emails with signed links, and verifies those links. A link acts only after a click on the page that it opens, because mail scanners open links too. */
+/**
+ * Sends emails with signed links, and verifies those links. A link acts only after a click on the page that
+ * it opens, because mail scanners open links too.
+ */
 export class AccountMail {
   readonly resets: PendingResets;
   readonly #parts: MailParts;
@@ -108,7 +123,10 @@ export class AccountMail {
     this.resets = new PendingResets(parts.peers, (request) => this.#sendPasswordLink(request));
   }
 
-  /** Sends a logged-in user a link that confirms their new address. @param languages the browser's `accept-language`. */
+  /**
+   * Sends a logged-in user a link that confirms their new address. @param languages the browser's
+   * `accept-language`.
+   */
   confirm(
     account: { readonly index: AccountIndex; readonly name: string },
     mail: string,
@@ -200,7 +218,10 @@ export class AccountMail {
     return found?.credentialVersion === this.#credentialVersionOf(found?.account) ? found : null;
   }
 
-  /** Returns the account and credential version of a password reset link; null if the ticket is not a valid one. */
+  /**
+   * Returns the account and credential version of a password reset link; null if the ticket is not a valid
+   * one.
+   */
   verifyResetTicket(ticket: string): Pick<PasswordResetTicket, 'account' | 'credentialVersion'> | null {
     return ticket.includes('.')
       ? (this.#verify(PASSWORD_PURPOSE, ticket) as PasswordResetTicket | null)
@@ -239,7 +260,10 @@ export class AccountMail {
     return true;
   }
 
-  /** Makes one attempt to send a reminder. It bypasses the queue, so that a slow server never delays a link behind it. */
+  /**
+   * Makes one attempt to send a reminder. It bypasses the queue, so that a slow server never delays a link
+   * behind it.
+   */
   async sendOnce(email: Email, claim?: SendOptions['claim']): Promise<Outcome> {
     const server = this.#parts.server();
     if (server === null) return 'not-now';
@@ -302,7 +326,8 @@ export class AccountMail {
   }
 
   /**
-   * Checks that email is on, and charges the rate limits. Returns the signing key and the site, or the reason not to send.
+   * Checks that email is on, and charges the rate limits. Returns the signing key and the site, or the reason
+   * not to send.
    * @param requester the requester's key in `limiter`.
    */
   #checkAndCharge(

@@ -25,7 +25,10 @@ export interface SendOptions {
 
 /** The connect timeout for each IP address of the server except the last. */
 const CONNECT_ATTEMPT_MS = 2_000;
-/** The timeout from connecting until the server accepts DATA. It is long because servers delay their greeting, and verify recipients elsewhere. */
+/**
+ * The timeout from connecting until the server accepts DATA. It is long because servers delay their greeting,
+ * and verify recipients elsewhere.
+ */
 const ENVELOPE_MS = 120_000;
 /** The timeout for the reply to the text, which may pass a spam filter first (RFC 5321 §4.5.3.2.6). */
 const CONFIRMATION_MS = 600_000;
@@ -142,7 +145,10 @@ export class Mailer {
 
 const QUIT_MS = 1_000;
 
-/** Unwraps the `AggregateError` that Node throws when all addresses of a name fail, because it has no message of its own. */
+/**
+ * Unwraps the `AggregateError` that Node throws when all addresses of a name fail, because it has no message
+ * of its own.
+ */
 const firstCause = (error: Error): Error =>
   error instanceof AggregateError ? ((error.errors[0] as Error | undefined) ?? error) : error;
 
@@ -190,14 +196,21 @@ interface SmtpError extends Error {
 }
 
 /**
- * `final`: the server will never accept this email, but may accept others. `temporary`: it may accept it later, perhaps after an operator has fixed a setting.
- * `in-doubt`: it got the text and did not reply, so it may deliver the email.
+ * `final`: the server will never accept this email, but may accept others. `temporary`: it may accept it
+ * later, perhaps after an operator has fixed a setting. `in-doubt`: it got the text and did not reply, so it
+ * may deliver the email.
  */
 export type Failure = 'final' | 'temporary' | 'in-doubt';
 
-/** Enhanced codes about the recipient's address or mailbox, or about the size or content (RFC 3463). 5.1.7 and 5.1.8 are about the sender. */
+/**
+ * Enhanced codes about the recipient's address or mailbox, or about the size or content (RFC 3463). 5.1.7 and
+ * 5.1.8 are about the sender.
+ */
 const FINAL_CODE = /^5\.(?:1\.(?![78]$)\d+|2\.\d+|3\.4|6\.\d+)$/;
-/** Postfix rejects an unknown sender with 5.1.0, Exchange a forbidden one with 5.2.x, and Amazon SES an unverified one after DATA. */
+/**
+ * Postfix rejects an unknown sender with 5.1.0, Exchange a forbidden one with 5.2.x, and Amazon SES an
+ * unverified one after DATA.
+ */
 const ABOUT_SENDER = /sender|SendAs|not verified|not allowed to send|sending (?:paused|suspended)/i;
 /** Exim sends no enhanced codes, so only the text identifies a policy. */
 const ABOUT_POLICY = /relay|auth|helo|ehlo|encrypt|tls|limit|too many|block|listed|prohibit|policy/i;

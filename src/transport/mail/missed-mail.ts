@@ -46,17 +46,21 @@ interface AbsentUser {
   readonly id: string;
   /** The last message covered by an email that has been sent, but not yet recorded in the log. */
   mailedUpTo: MessageId | null;
-  /** The last message of a claim, which this node has recorded in the log for an email that the server has not accepted yet. */
+  /**
+   * The last message of a claim, which this node has recorded in the log for an email that the server has not
+   * accepted yet.
+   */
   claimedUpTo: MessageId | null;
   failures: number;
 }
 
 /**
- * Emails users who have been away for an hour a summary of who wrote to them, where, and how often. Only the leader does this, and a new leader
- * restarts the hour.
+ * Emails users who have been away for an hour a summary of who wrote to them, where, and how often. Only the
+ * leader does this, and a new leader restarts the hour.
  *
- * A reminder is sent at most once. The leader claims it, by recording it in the log, after the server has accepted the recipient and before the text
- * is sent. After an earlier failure, any leader may retry. If the server rejects the text temporarily, only this leader retries.
+ * A reminder is sent at most once. The leader claims it, by recording it in the log, after the server has
+ * accepted the recipient and before the text is sent. After an earlier failure, any leader may retry. If the
+ * server rejects the text temporarily, only this leader retries.
  */
 export class MissedMail {
   readonly #parts: MissedParts;
@@ -170,7 +174,10 @@ export class MissedMail {
     if (wasIdle) void drain(lane);
   }
 
-  /** Sends one reminder. If the server refused it for good before the claim, it is recorded anyway, so that no node tries again. */
+  /**
+   * Sends one reminder. If the server refused it for good before the claim, it is recorded anyway, so that no
+   * node tries again.
+   */
   async #mail(absent: AbsentUser, account: AccountIndex, upTo: MessageId, email: Email): Promise<void> {
     const { send, nowMs } = this.#parts;
     if (this.#absent.get(account) !== absent) return;
@@ -184,7 +191,10 @@ export class MissedMail {
     } else if (this.#absent.get(account) === absent) this.#absent.delete(account);
   }
 
-  /** Claims the reminder in the log, and resolves to whether this node may send it. The log accepts only one claim until the user's next visit. */
+  /**
+   * Claims the reminder in the log, and resolves to whether this node may send it. The log accepts only one
+   * claim until the user's next visit.
+   */
   #claim(absent: AbsentUser, account: AccountIndex, upTo: MessageId): Promise<boolean> {
     return new Promise((resolve) => {
       this.#parts.recordMailed(account, upTo, (outcome, result) => {
@@ -194,7 +204,10 @@ export class MissedMail {
     });
   }
 
-  /** Records the reminder in the log, then forgets the user, so that messages missed after their next visit get a new email. */
+  /**
+   * Records the reminder in the log, then forgets the user, so that messages missed after their next visit
+   * get a new email.
+   */
   #recordMailed(absent: AbsentUser, account: AccountIndex, upTo: MessageId): void {
     this.#parts.recordMailed(account, upTo, (outcome) => {
       if (outcome === 'done' && this.#absent.get(account) === absent) this.#absent.delete(account);
@@ -218,13 +231,19 @@ interface Missed {
   readonly upTo: MessageId;
 }
 
-/** The name that other users see. Left-to-right marks (U+200E) keep an Arabic or Hebrew name from reordering the line. */
+/**
+ * The name that other users see. Left-to-right marks (U+200E) keep an Arabic or Hebrew name from reordering
+ * the line.
+ */
 const shownName = (person: Pick<PersonSummary, 'displayName'> | null, name: string): string => {
   const shown = preventAutolink(person?.displayName || name);
   return /[\u0590-\u08ff\ufb1d-\ufefc]/.test(shown) ? `\u200e${shown}\u200e` : shown;
 };
 
-/** Summarizes unread messages to the account, and its mentions in rooms. Returns null if its notification settings exclude them all. */
+/**
+ * Summarizes unread messages to the account, and its mentions in rooms. Returns null if its notification
+ * settings exclude them all.
+ */
 function summarizeMissed(
   account: AccountIndex,
   chats: readonly ChatSummary[],

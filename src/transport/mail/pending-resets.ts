@@ -21,7 +21,10 @@ const NoteSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('finished'), id: z.uuid() }),
 ]);
 
-/** A request for a password reset link. It does not contain the link, because each node builds one with its own URL. */
+/**
+ * A request for a password reset link. It does not contain the link, because each node builds one with its
+ * own URL.
+ */
 export type ResetRequest = z.output<typeof RequestSchema>;
 type Note = z.output<typeof NoteSchema>;
 
@@ -32,15 +35,22 @@ export interface ResetPeers {
 }
 
 /**
- * Tracks the password links that no node has sent yet. The node that receives a request notifies its peers, which send the link unless it is reported
- * as sent. Requests stay out of the log, because anybody can make them without an account.
+ * Tracks the password links that no node has sent yet. The node that receives a request notifies its peers,
+ * which send the link unless it is reported as sent. Requests stay out of the log, because anybody can make
+ * them without an account.
  */
 export class PendingResets {
   readonly #peers: ResetPeers | undefined;
   readonly #takeOver: (request: ResetRequest) => void;
-  /** The pending requests by ID. A request from a peer has the timer after which this node sends the link itself. */
+  /**
+   * The pending requests by ID. A request from a peer has the timer after which this node sends the link
+   * itself.
+   */
   readonly #pending = new Map<string, NodeJS.Timeout | undefined>();
-  /** The `requested` notes of each request, one per peer. A `finished` note waits for them, so that it never arrives first. */
+  /**
+   * The `requested` notes of each request, one per peer. A `finished` note waits for them, so that it never
+   * arrives first.
+   */
   readonly #announced = new Map<string, readonly Promise<unknown>[]>();
 
   constructor(peers: ResetPeers | undefined, takeOver: (request: ResetRequest) => void) {

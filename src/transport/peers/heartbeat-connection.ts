@@ -4,13 +4,17 @@ import { encodeFrames, encodeOpening, type HeartbeatOpening } from './protocol.t
 
 /** The main connection counts as backlogged once this much is queued on it: 20 ms at 100 Mbit/s. */
 export const BACKLOG_BYTES = 256 * 1024;
-/** The main connection counts as backlogged for this much longer, because the kernel's buffers hold bytes that Node no longer counts. */
+/**
+ * The main connection counts as backlogged for this much longer, because the kernel's buffers hold bytes that
+ * Node no longer counts.
+ */
 const BACKLOG_MS = 3_000;
 const REDIAL_MS = 1_000;
 
 /**
- * A second connection to a peer, which exists only while the main one is backlogged. It carries copies of heartbeats and other short frames,
- * so that they overtake the backlog. Every frame also goes over the main connection, so a failure here loses nothing and is not reported.
+ * A second connection to a peer, which exists only while the main one is backlogged. It carries copies of
+ * heartbeats and other short frames, so that they overtake the backlog. Every frame also goes over the main
+ * connection, so a failure here loses nothing and is not reported.
  */
 export class HeartbeatConnection {
   readonly #main: Socket;
@@ -28,7 +32,10 @@ export class HeartbeatConnection {
     this.#opening = opening;
   }
 
-  /** During a backlog, sends copies of the frames that may overtake it. Call this before writing them to the main connection. `queuedBytes` includes them. */
+  /**
+   * During a backlog, sends copies of the frames that may overtake it. Call this before writing them to the
+   * main connection. `queuedBytes` includes them.
+   */
   copy(
     frames: readonly Uint8Array[],
     queuedBytes: number,

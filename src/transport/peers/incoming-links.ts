@@ -20,7 +20,10 @@ import {
 } from './protocol.ts';
 import { PLAIN, acceptPsk, findKey, credentialName, type Credentials } from '../../secrets/cluster-keys.ts';
 
-/** The limit for connections that are not identified yet. Above it the oldest is closed, because a real node identifies itself quickly. */
+/**
+ * The limit for connections that are not identified yet. Above it the oldest is closed, because a real node
+ * identifies itself quickly.
+ */
 const MAX_UNGREETED = 64;
 
 const CREDENTIALS_REVOKED = 'used a secret that is no longer accepted, or none';
@@ -48,7 +51,10 @@ export class IncomingLinks {
   readonly #servers: Server[] = [];
   /** The unauthenticated connections, each with a function that closes it with a reason. */
   readonly #unauthenticated = new Map<Socket, (why: string) => void>();
-  /** The authenticated connections that have not been admitted yet. A peer identifies itself with a greeting, its first frame. */
+  /**
+   * The authenticated connections that have not been admitted yet. A peer identifies itself with a greeting,
+   * its first frame.
+   */
   readonly #ungreeted = new Set<IncomingConnection>();
   readonly #peers = new Map<NodeId, Accepted>();
   #lastSequence = 0;
@@ -170,8 +176,9 @@ export class IncomingLinks {
   }
 
   /**
-   * Returns a reason if this connection is older than the peer's current one, because greetings may be read out of order. An older connection was
-   * abandoned, or belongs to an earlier process of the peer. Its remaining frames must not be mixed with the newer connection's.
+   * Returns a reason if this connection is older than the peer's current one, because greetings may be read
+   * out of order. An older connection was abandoned, or belongs to an earlier process of the peer. Its
+   * remaining frames must not be mixed with the newer connection's.
    */
   #outdatedReason(peer: NodeId, sequence: number): string | null {
     const existing = this.#peers.get(peer);
@@ -180,7 +187,10 @@ export class IncomingLinks {
       : "is older than the same node's current connection";
   }
 
-  /** Registers an admitted connection. It replaces any earlier one of that peer, which the peer has already abandoned. */
+  /**
+   * Registers an admitted connection. It replaces any earlier one of that peer, which the peer has already
+   * abandoned.
+   */
   #admitted(greeting: Greeting, accepted: Accepted): void {
     const peer = greeting.from;
     this.#ungreeted.delete(accepted.connection);
@@ -193,11 +203,16 @@ export class IncomingLinks {
 }
 
 interface IncomingConnectionEvents {
-  /** Returns the reason why this peer's connection is outdated; null if it is not. Called before the greeting is answered. */
+  /**
+   * Returns the reason why this peer's connection is outdated; null if it is not. Called before the greeting
+   * is answered.
+   */
   outdatedReason(peer: NodeId): string | null;
   /** The other end was admitted as a peer. Its frames follow. */
   admitted(greeting: Greeting): void;
-  /** Called for a heartbeat connection. Returns its peer's main connection, if both used the same credentials. */
+  /**
+   * Called for a heartbeat connection. Returns its peer's main connection, if both used the same credentials.
+   */
   mainOf(opening: HeartbeatOpening): IncomingConnection | undefined;
   /** Called exactly once. `why` is null if the other end closed the connection. */
   ended(peer: NodeId | null, why: string | null): void;
@@ -220,8 +235,8 @@ const STALLED_MS = 500;
 const RECEIPT_DELAY_FACTOR = 1.5;
 
 /**
- * One incoming connection. It must send a greeting in time, and its later frames go to the listener. In the other direction it sends receipts, which
- * show the peer that its data is being read.
+ * One incoming connection. It must send a greeting in time, and its later frames go to the listener. In the
+ * other direction it sends receipts, which show the peer that its data is being read.
  */
 class IncomingConnection {
   readonly #socket: Socket;
@@ -234,7 +249,10 @@ class IncomingConnection {
   #receiptAtMs = 0;
   /** Sends our clock to the peer, even while it sends nothing. */
   #clockTimer: NodeJS.Timeout | undefined;
-  /** The token that a heartbeat connection must present. It ties that connection to the process and data folder named in this one's greeting. */
+  /**
+   * The token that a heartbeat connection must present. It ties that connection to the process and data
+   * folder named in this one's greeting.
+   */
   #heartbeatToken: string | undefined;
   #heartbeats: IncomingConnection | undefined;
   #readAtMs = -Infinity;
@@ -288,7 +306,10 @@ class IncomingConnection {
     if (this.#parser.isMidFrame) this.#options.listener.arriving?.(id);
   }
 
-  /** Heartbeat copies are accepted only while this connection delivers bytes. Otherwise a leader whose entries cannot arrive would stay leader. */
+  /**
+   * Heartbeat copies are accepted only while this connection delivers bytes. Otherwise a leader whose entries
+   * cannot arrive would stay leader.
+   */
   #takeCopies(frames: readonly Uint8Array[]): void {
     const isStalled = performance.now() - this.#readAtMs > (this.#timeouts.stalledMs ?? STALLED_MS);
     if (this.#state.kind === 'peer' && !isStalled && frames.length > 0)
@@ -370,7 +391,10 @@ class IncomingConnection {
     this.#socket.end(encodeFrames([encodeOpening({ kind: 'refusal', why })]));
   }
 
-  /** Sends or schedules a receipt. Under steady traffic, incoming data triggers the receipts, so that no timer has to wake the process. */
+  /**
+   * Sends or schedules a receipt. Under steady traffic, incoming data triggers the receipts, so that no timer
+   * has to wake the process.
+   */
   #scheduleReceipt(): void {
     const { receiptMs } = this.#timeouts;
     if (this.#readAtMs - this.#receiptAtMs >= receiptMs) this.#writeReceipt();
@@ -408,8 +432,8 @@ interface SecuredConnection {
 }
 
 /**
- * Authenticates an incoming connection with one of the accepted credentials. Of an unauthenticated connection, only the first bytes are read, to
- * detect a node without a secret and send it a refusal.
+ * Authenticates an incoming connection with one of the accepted credentials. Of an unauthenticated
+ * connection, only the first bytes are read, to detect a node without a secret and send it a refusal.
  * @param needsSecret the text of that refusal.
  * @param onSecured called once, or never if the socket is closed first.
  */
@@ -437,6 +461,9 @@ function secureConnection(
   });
 }
 
-/** Detects a TLS handshake. A greeting cannot start like one, because its length prefix would be above the limit. */
+/**
+ * Detects a TLS handshake. A greeting cannot start like one, because its length prefix would be above the
+ * limit.
+ */
 const beginsTls = ([first, second, third = 0]: Buffer): boolean =>
   first === 0x16 && second === 0x03 && third > 0;

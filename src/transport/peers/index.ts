@@ -1,4 +1,7 @@
-/** The network between replicas of `conclave/raft`, over TCP. Imports nothing beyond Node. See docs/embedding.md. */
+/**
+ * The network between replicas of `conclave/raft`, over TCP. Imports nothing beyond Node. See
+ * docs/embedding.md.
+ */
 import { describeValue } from '../../base/arguments.ts';
 import { parseAddress } from '../../config/address.ts';
 import {
@@ -29,23 +32,32 @@ export type { NodeId } from '../../base/ordered-log.ts';
 
 const MIB = 1024 * 1024;
 const MAX_FRAME_BYTES = 128 * MIB;
-/** Leaves ample room for the headers around a command. An oversized frame would be resent forever, and block everything after it. */
+/**
+ * Leaves ample room for the headers around a command. An oversized frame would be resent forever, and block
+ * everything after it.
+ */
 const MAX_COMMAND_BYTES = MAX_FRAME_BYTES - 64 * 1024;
 const MAX_QUEUE_BYTES = 64 * MIB;
 
 /** Options of `tcpNetwork`. */
 export interface TcpNetworkOptions {
-  /** `host:port` to listen on, if that is not the address at which the others reach this node: `0.0.0.0:7001` in a container. */
+  /**
+   * `host:port` to listen on, if that is not the address at which the others reach this node: `0.0.0.0:7001`
+   * in a container.
+   */
   readonly listenOn?: string;
   /**
-   * Secrets that all nodes share, each 32 characters or more. Nodes use them to authenticate each other and encrypt their connections. Without a
-   * secret, anyone who can reach the port is trusted.
+   * Secrets that all nodes share, each 32 characters or more. Nodes use them to authenticate each other and
+   * encrypt their connections. Without a secret, anyone who can reach the port is trusted.
    *
-   * A node accepts any of them, and tries them in this order. To rotate the secret of a running cluster, first give every node `[new, old]`, then
-   * only `[new]`.
+   * A node accepts any of them, and tries them in this order. To rotate the secret of a running cluster,
+   * first give every node `[new, old]`, then only `[new]`.
    */
   readonly secrets?: readonly string[];
-  /** Set this to `taken` while a running cluster gets its first secret node by node, so that nodes without one can still connect. */
+  /**
+   * Set this to `taken` while a running cluster gets its first secret node by node, so that nodes without one
+   * can still connect.
+   */
   readonly plain?: 'taken' | 'refused';
   /** Called with events of the connections, for a log. */
   readonly observe?: (event: PeerLinkEvent) => void;
@@ -55,14 +67,19 @@ export interface TcpNetworkOptions {
  * The network between replicas, over TCP, for the option `network` of `startReplica`:
  *
  *     const addresses = { n1: '10.0.0.1:7001', n2: '10.0.0.2:7001', n3: '10.0.0.3:7001' };
- *     const replica = await startReplica({ id: 'n1', nodes: Object.keys(addresses), network: tcpNetwork(addresses), folder, machine });
+ *     const network = tcpNetwork(addresses);
+ *     const nodes = Object.keys(addresses);
+ *     const replica = await startReplica({ id: 'n1', nodes, network, folder, machine });
  *
- * It listens at the node's own address, keeps a connection to each other node, and ends with the replica. Without the option `secrets`, any program
- * that reaches the port can pose as a node, and nothing is encrypted. Then only the nodes may be able to reach it.
+ * It listens at the node's own address, keeps a connection to each other node, and ends with the replica.
+ * Without the option `secrets`, any program that reaches the port can pose as a node, and nothing is
+ * encrypted. Then only the nodes may be able to reach it.
  *
  * `startReplica` then rejects with `ListenError` if the address cannot be listened on.
- * @param addresses `host:port` of each node by its name, this one included. A node that has moved is found where this says.
- * @throws {ReplicaOptionsError} if an address is invalid, a name has other than 1 to 64 visible ASCII characters, or a secret is too short.
+ * @param addresses `host:port` of each node by its name, this one included. A node that has moved is found
+ *   where this says.
+ * @throws {ReplicaOptionsError} if an address is invalid, a name has other than 1 to 64 visible ASCII
+ *   characters, or a secret is too short.
  */
 export function tcpNetwork(
   addresses: Readonly<Record<string, string>>,

@@ -53,7 +53,10 @@ interface OutgoingConnectionEvents {
 const SECRET_MISMATCH = 'has a different cluster secret, or none';
 const COMPARE_SECRETS = 'compare the files cluster.secret.json of both machines';
 
-/** One attempt to reach a peer. It dials, exchanges greetings, and then sends frames until the connection breaks. */
+/**
+ * One attempt to reach a peer. It dials, exchanges greetings, and then sends frames until the connection
+ * breaks.
+ */
 export class OutgoingConnection {
   readonly #peer: NodeId;
   readonly #options: PeerLinksOptions;
@@ -157,7 +160,9 @@ export class OutgoingConnection {
       });
   }
 
-  /** Waits for the TLS handshake, which proves that both sides have the secret, and then sends the greeting. */
+  /**
+   * Waits for the TLS handshake, which proves that both sides have the secret, and then sends the greeting.
+   */
   #awaitHandshake(socket: Socket): Socket {
     const onHandshakeFailed = (error?: Error): void => {
       if (this.#socket === socket) this.#handshakeFailed(error);
@@ -183,7 +188,10 @@ export class OutgoingConnection {
       .on('close', () => this.#brokenOff('closed the connection'));
   }
 
-  /** The TCP connection succeeded, but the TLS handshake failed. Redials with the next credentials, if there are any. */
+  /**
+   * The TCP connection succeeded, but the TLS handshake failed. Redials with the next credentials, if there
+   * are any.
+   */
   #handshakeFailed(error: Error | undefined): void {
     if (this.#state === 'over') return;
     const [next, ...others] = this.#otherCredentials;
@@ -325,8 +333,9 @@ export interface DialTarget {
 const MAX_PER_NAME = 8;
 
 /**
- * Orders the addresses to try for a peer: where it last answered, then the address that it advertises, then all others. The answering node must
- * identify itself as that peer, so a wrong address only costs a moment. Does no I/O.
+ * Orders the addresses to try for a peer: where it last answered, then the address that it advertises, then
+ * all others. The answering node must identify itself as that peer, so a wrong address only costs a moment.
+ * Does no I/O.
  */
 export class DialOrder {
   /** The known addresses, most likely first. Never empty. */
@@ -368,7 +377,10 @@ export class DialOrder {
     this.#untried = [];
   }
 
-  /** Records a failed attempt, and queues the host name's next IP address. `addresses` is the number of its IP addresses. */
+  /**
+   * Records a failed attempt, and queues the host name's next IP address. `addresses` is the number of its IP
+   * addresses.
+   */
   failedAt({ address, nth }: DialTarget, addresses: number): void {
     if (nth + 1 < Math.min(addresses, MAX_PER_NAME)) this.#untried.unshift({ address, nth: nth + 1 });
   }
@@ -393,7 +405,10 @@ type Addresses = Awaited<ReturnType<typeof lookupAll>>;
 
 const lookupAll = (name: string) => lookup(name, { all: true });
 
-/** The DNS lookups in progress, so that a name is never looked up twice at once. Each lookup blocks a thread of the pool that disk I/O needs too. */
+/**
+ * The DNS lookups in progress, so that a name is never looked up twice at once. Each lookup blocks a thread
+ * of the pool that disk I/O needs too.
+ */
 const pendingLookups = new Map<string, Promise<Addresses>>();
 
 /** Resolves all IP addresses of a name, in the system's order. Rejects with the system's error. */
@@ -403,7 +418,10 @@ export function addressesOf(name: string): Promise<Addresses> {
   return pending;
 }
 
-/** A `lookup` for `connect` that picks a name's nth address, or its last if it has fewer. `found` receives that address and the total count. */
+/**
+ * A `lookup` for `connect` that picks a name's nth address, or its last if it has fewer. `found` receives
+ * that address and the total count.
+ */
 function lookupNth(nth: number, found: (address: string, count: number) => void): LookupFunction {
   return (name, _options, callback) => {
     addressesOf(name).then(

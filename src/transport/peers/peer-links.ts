@@ -17,12 +17,12 @@ import { OutgoingConnection, DialOrder, type ConnectionEnd, type DialTarget } fr
 const MAX_UNLISTED = 8;
 
 /**
- * The peer network over TCP. Each node dials every other one. It sends over the connections that it dialled, and receives over those that it
- * accepted. A connection starts with a greeting from each side, followed by length-prefixed frames. While it is backlogged, a `HeartbeatConnection`
- * accompanies it.
+ * The peer network over TCP. Each node dials every other one. It sends over the connections that it dialled,
+ * and receives over those that it accepted. A connection starts with a greeting from each side, followed by
+ * length-prefixed frames. While it is backlogged, a `HeartbeatConnection` accompanies it.
  *
- * An admitted node may be missing from the peer list. While it stays connected, it is dialled at the address in its greeting. That lets a node
- * respond to a new leader that its log does not name yet.
+ * An admitted node may be missing from the peer list. While it stays connected, it is dialled at the address
+ * in its greeting. That lets a node respond to a new leader that its log does not name yet.
  */
 export class PeerLinks implements PeerNetwork {
   readonly #options: PeerLinksOptions;
@@ -45,8 +45,10 @@ export class PeerLinks implements PeerNetwork {
   }
 
   /**
-   * Listens, then dials every peer. The listener may be called from this call on. Frames sent earlier are lost.
-   * @param listenHosts the IP addresses to listen on. By default, the first address that the host name resolves to.
+   * Listens, then dials every peer. The listener may be called from this call on. Frames sent earlier are
+   * lost.
+   * @param listenHosts the IP addresses to listen on. By default, the first address that the host name
+   *   resolves to.
    * @throws {ListenError} if the address cannot be listened on.
    */
   async open(listenHosts: readonly string[] = [this.#options.listenOn.host]): Promise<void> {
@@ -153,11 +155,20 @@ export interface PeerLinksOptions {
   /** Called with every event that is worth logging. */
   readonly observe: (event: PeerLinkEvent) => void;
   readonly timeouts?: PeerTimeouts;
-  /** The credentials, at least one. Outgoing connections try them in order, and incoming ones may use any. By default, connections are plain. */
+  /**
+   * The credentials, at least one. Outgoing connections try them in order, and incoming ones may use any. By
+   * default, connections are plain.
+   */
   readonly credentials?: () => readonly Credentials[];
-  /** The advice that ends the error message when a node has a different secret, or none. By default, it names the chat server's secret file. */
+  /**
+   * The advice that ends the error message when a node has a different secret, or none. By default, it names
+   * the chat server's secret file.
+   */
   readonly secretAdvice?: string;
-  /** Serves HTTP on connections that are secured like those of nodes, for the exchange of files. Without it, such a connection is closed. */
+  /**
+   * Serves HTTP on connections that are secured like those of nodes, for the exchange of files. Without it,
+   * such a connection is closed.
+   */
   readonly serveHttp?: (socket: Socket) => void;
   /** If given, the nodes exchange their wall-clock times. */
   readonly clocks?: PeerClocks;
@@ -170,7 +181,10 @@ interface PeerClocks {
   onPeerClock(peer: NodeId, wallMs: number, by: 'greeting' | 'receipt'): void;
 }
 
-/** Events of the links between nodes, for logs and tests. Connects and disconnects are also reported to the listener. */
+/**
+ * Events of the links between nodes, for logs and tests. Connects and disconnects are also reported to the
+ * listener.
+ */
 export type PeerLinkEvent =
   /** An outgoing connection to this peer was established. */
   | { readonly kind: 'connected'; readonly peer: NodeId }
@@ -178,11 +192,17 @@ export type PeerLinkEvent =
   | { readonly kind: 'disconnected'; readonly peer: NodeId; readonly why: string }
   /** The peer's process seems to have exited. The listener receives `unreachable`. */
   | { readonly kind: 'gone'; readonly peer: NodeId }
-  /** The peer is unreachable at this and all other known addresses. Reported once for each new reason, not at each attempt. */
+  /**
+   * The peer is unreachable at this and all other known addresses. Reported once for each new reason, not at
+   * each attempt.
+   */
   | { readonly kind: 'unreachable'; readonly peer: NodeId; readonly at: string; readonly why: string }
   /** The peer refused us. Reported once for each new reason. */
   | { readonly kind: 'refused-by'; readonly peer: NodeId; readonly why: string }
-  /** We refused the node that answered at the peer's address, or that connected. Reported once for each new reason. */
+  /**
+   * We refused the node that answered at the peer's address, or that connected. Reported once for each new
+   * reason.
+   */
   | { readonly kind: 'refused'; readonly peer: NodeId; readonly why: string }
   /** An incoming connection from this peer was admitted. */
   | { readonly kind: 'accepted'; readonly peer: NodeId }
@@ -196,7 +216,10 @@ export type PeerLinkEvent =
   /** Frames were dropped because the queue is full. Not reported again until the queue has drained. */
   | { readonly kind: 'queue-full'; readonly peer: NodeId };
 
-/** A connection must last this long to count as stable. Otherwise two processes that displace each other would do so in a tight loop. */
+/**
+ * A connection must last this long to count as stable. Otherwise two processes that displace each other would
+ * do so in a tight loop.
+ */
 const STABLE_MS = 300;
 
 type LinkState =
@@ -250,14 +273,19 @@ class OutgoingLink {
     );
   }
 
-  /** Called when the peer has connected to us, with the address that it advertised. Dials it without waiting. */
+  /**
+   * Called when the peer has connected to us, with the address that it advertised. Dials it without waiting.
+   */
   onIncomingOpened(address: string | null): void {
     if (address !== null) this.#dialOrder.setAdvertised(address);
     this.#exitDetector.clear();
     this.#dialNow();
   }
 
-  /** Called when the peer's connection to us has ended. Dials now, because a refused connection shows that its process has exited. */
+  /**
+   * Called when the peer's connection to us has ended. Dials now, because a refused connection shows that its
+   * process has exited.
+   */
   onIncomingClosed(): void {
     if (this.#state.kind === 'closed') return;
     this.#exitDetector.begin();
@@ -330,7 +358,10 @@ class OutgoingLink {
     return { kind: 'waiting', timer };
   }
 
-  /** Returns the delay in milliseconds before the next dial. A stable connection is redialled at once, to distinguish a reset from an exited process. */
+  /**
+   * Returns the delay in milliseconds before the next dial. A stable connection is redialled at once, to
+   * distinguish a reset from an exited process.
+   */
   #redialDelay({ kind, addresses }: ConnectionEnd, target: DialTarget): number | 'at-once' {
     if (kind === 'lost') {
       this.#exitDetector.begin();
@@ -363,7 +394,10 @@ class OutgoingLink {
     this.#options.listener.disconnected(peer, why);
   }
 
-  /** Reports the new failures of a round in which no address worked. Failures are not reported if another address works. */
+  /**
+   * Reports the new failures of a round in which no address worked. Failures are not reported if another
+   * address works.
+   */
   #reportFailed(): void {
     const peer = this.#peer;
     const alreadyReported = this.#reported;
@@ -379,18 +413,22 @@ class OutgoingLink {
   }
 }
 
-/** An exiting process resets its connections just before or after it stops listening. So a dial that is reset is retried at once, up to this many times. */
+/**
+ * An exiting process resets its connections just before or after it stops listening. So a dial that is reset
+ * is retried at once, up to this many times.
+ */
 const MAX_BROKEN_OFF = 3;
 /** The range of the random delay before an exit is reported. */
 const MIN_REPORT_DELAY_MS = 1;
 const MAX_REPORT_DELAY_MS = 4;
 
 /**
- * Detects that a peer's process has exited. The evidence is that an established connection breaks, and a new one is refused immediately. A paused or
- * overloaded process, or a network that drops packets, does not refuse connections, so it is never reported as exited. After a mere reset, the new
- * connection succeeds.
+ * Detects that a peer's process has exited. The evidence is that an established connection breaks, and a new
+ * one is refused immediately. A paused or overloaded process, or a network that drops packets, does not
+ * refuse connections, so it is never reported as exited. After a mere reset, the new connection succeeds.
  *
- * Each node waits a random few milliseconds before it reports an exit, so that the nodes do not all campaign at the same instant.
+ * Each node waits a random few milliseconds before it reports an exit, so that the nodes do not all campaign
+ * at the same instant.
  */
 export class ExitDetector {
   readonly #confirmed: () => void;
@@ -403,7 +441,10 @@ export class ExitDetector {
     this.#confirmed = confirmed;
   }
 
-  /** Call this when an established connection has ended, and redial immediately. The result of that dial confirms or clears the suspicion. */
+  /**
+   * Call this when an established connection has ended, and redial immediately. The result of that dial
+   * confirms or clears the suspicion.
+   */
   begin(): void {
     if (this.#state === 'confirmed') return;
     this.#state = 'to-be-proved';
@@ -442,8 +483,8 @@ const MIN_BACKOFF_MS = 50;
 const MAX_BACKOFF_MS = 1_000;
 
 /**
- * Returns the delay before redialling after this many consecutive failures (from 1). It doubles from 50 ms to 1 s. Jitter reduces it by up to half,
- * so that nodes that disconnected together do not dial in step.
+ * Returns the delay before redialling after this many consecutive failures (from 1). It doubles from 50 ms to
+ * 1 s. Jitter reduces it by up to half, so that nodes that disconnected together do not dial in step.
  * @param random a random number in [0, 1)
  */
 export function backoffMs(failures: number, random: number): number {

@@ -21,8 +21,8 @@ type Parsed =
   | { readonly kind: 'broken'; readonly why: string };
 
 /**
- * Splits a byte stream into length-prefixed frames, however it was chunked. Does no I/O. It buffers at most one unfinished frame, and only the bytes
- * that have arrived, so a length prefix alone allocates nothing.
+ * Splits a byte stream into length-prefixed frames, however it was chunked. Does no I/O. It buffers at most
+ * one unfinished frame, and only the bytes that have arrived, so a length prefix alone allocates nothing.
  */
 export class FrameParser {
   readonly #frameBytes: number;
@@ -98,7 +98,9 @@ export function wireBytes(frames: readonly Uint8Array[]): number {
   return bytes;
 }
 
-/** Encodes frames as a list of buffers for one write. Small frames are joined, and large ones are not copied. */
+/**
+ * Encodes frames as a list of buffers for one write. Small frames are joined, and large ones are not copied.
+ */
 export function wirePieces(frames: readonly Uint8Array[]): readonly Uint8Array[] {
   if (wireBytes(frames) <= COPIED_BYTES) return [encodeFrames(frames)];
   return frames.flatMap((frame) => {
@@ -130,14 +132,20 @@ type Opening =
       readonly greeting: Greeting;
       /** The sender's clock; undefined if it does not send it. */
       readonly clockMs?: number | undefined;
-      /** Only in the accepting node's greeting. It accepts a heartbeat connection that presents this token. Releases up to 0.5.3 send none, and get none. */
+      /**
+       * Only in the accepting node's greeting. It accepts a heartbeat connection that presents this token.
+       * Releases up to 0.5.3 send none, and get none.
+       */
       readonly heartbeatToken?: string | undefined;
     }
   | HeartbeatOpening
   /** Sent instead of a greeting, before the connection is closed. */
   | { readonly kind: 'refusal'; readonly why: string };
 
-/** Sent instead of a greeting, to attach a heartbeat connection to the main connection that received the token. It gets no response. */
+/**
+ * Sent instead of a greeting, to attach a heartbeat connection to the main connection that received the
+ * token. It gets no response.
+ */
 export interface HeartbeatOpening {
   readonly kind: 'heartbeats';
   readonly from: NodeId;
@@ -267,7 +275,10 @@ type Judgement = { readonly kind: 'admitted' } | { readonly kind: 'refused'; rea
 
 interface ExpectedGreeting {
   readonly self: NodeId;
-  /** The peer that was dialled; null for incoming connections, where the listener decides whether the peer belongs here. */
+  /**
+   * The peer that was dialled; null for incoming connections, where the listener decides whether the peer
+   * belongs here.
+   */
   readonly from: NodeId | null;
   /** Which versions of the peer protocol this node speaks. */
   readonly versions: VersionRange;
@@ -308,8 +319,8 @@ function range(versions: VersionRange): string {
 }
 
 /**
- * The first byte of a receipt, a frame that the accepting node sends to show that it is reading. Its clock may follow. The first release ignores the
- * content.
+ * The first byte of a receipt, a frame that the accepting node sends to show that it is reading. Its clock
+ * may follow. The first release ignores the content.
  */
 const RECEIPT_KIND = 1;
 const CLOCK_BYTES = 8;
@@ -341,7 +352,10 @@ export interface PeerTimeouts {
   readonly receiptMs: number;
   /** The longest interval between receipts, which carry the clock. Default: ten seconds. */
   readonly clockMs?: number;
-  /** How long the main connection may deliver no bytes before its heartbeat connection is ignored. Default: half a second. */
+  /**
+   * How long the main connection may deliver no bytes before its heartbeat connection is ignored. Default:
+   * half a second.
+   */
   readonly stalledMs?: number;
 }
 

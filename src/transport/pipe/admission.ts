@@ -13,7 +13,10 @@ import type { PipeService } from './pipe-service.ts';
 import { AddressQuotas, isOwnMachine, rateLimitKey } from './rate-limits.ts';
 import { EVICTED, NO_PROXY_HEADER, SHUTTING_DOWN } from './failure-reasons.ts';
 
-/** Admits new sockets. It finds the client behind a proxy, refuses connections above the limits, and registers the others. */
+/**
+ * Admits new sockets. It finds the client behind a proxy, refuses connections above the limits, and registers
+ * the others.
+ */
 export class ConnectionLimits {
   readonly #service: PipeService;
   readonly #slots: ConnectionSlots;
@@ -48,7 +51,10 @@ export class ConnectionLimits {
     if (!this.#proxyHandshakes.opened(socket, listener, address)) this.#enter(socket, listener, address);
   }
 
-  /** Handles bytes of a socket that is not admitted yet. Once the PROXY header is complete, returns the bytes after it. */
+  /**
+   * Handles bytes of a socket that is not admitted yet. Once the PROXY header is complete, returns the bytes
+   * after it.
+   */
   received(socket: SocketId, bytes: Uint8Array): Uint8Array | null {
     const client = this.#proxyHandshakes.received(socket, bytes);
     if (client === 'none') {
@@ -95,7 +101,10 @@ export class ConnectionLimits {
     this.#service.register(new Connection(socket, number, listener, address, quota, this.#rules, nowMs));
   }
 
-  /** Counts a connection and returns null, or returns why it is refused. May evict an idle connection to make room. */
+  /**
+   * Counts a connection and returns null, or returns why it is refused. May evict an idle connection to make
+   * room.
+   */
   #takeSlot(address: string, nowMs: number): string | null {
     const refusal = this.#slots.enter(address);
     if (refusal === null) return null;
@@ -139,7 +148,10 @@ export const connectionRulesFrom = (options: PipeOptions): ConnectionRules => ({
   },
 });
 
-/** Extra slots are reserved for addresses without a connection. Their number is `RESERVED_SLOTS`, or `RESERVED_SHARE` of the limit if that is less. */
+/**
+ * Extra slots are reserved for addresses without a connection. Their number is `RESERVED_SLOTS`, or
+ * `RESERVED_SHARE` of the limit if that is less.
+ */
 const RESERVED_SLOTS = 64;
 const RESERVED_SHARE = 1 / 16;
 
@@ -206,12 +218,15 @@ class ConnectionSlots {
 
 /** How long a new connection cannot be evicted, so that a person can read the greeting and begin to type. */
 const EVICTION_GRACE_MS = 60_000;
-/** The shortest interval between searches through all connections, which take some milliseconds if there are many. */
+/**
+ * The shortest interval between searches through all connections, which take some milliseconds if there are
+ * many.
+ */
 const POLL_EVERY_MS = 1_000;
 
 /**
- * Chooses the connection to evict when all slots are taken. Candidates have been open for a minute and are not logged in. It prefers the address with
- * the most connections, and then the oldest connection.
+ * Chooses the connection to evict when all slots are taken. Candidates have been open for a minute and are
+ * not logged in. It prefers the address with the most connections, and then the oldest connection.
  */
 class IdleConnections {
   readonly #slots: ConnectionSlots;
@@ -230,7 +245,8 @@ class IdleConnections {
     connections: Iterable<Connection>,
     nowMs: number,
   ): Connection | undefined {
-    // A client may evict connections of its own address or, if the node is full, of an address that has more connections.
+    // A client may evict connections of its own address or, if the node is full, of an address that has more
+    // connections.
     const isEvictable = (idle: Connection): boolean =>
       idle.addressKey === address ||
       (where === 'node' && this.#slots.countOf(idle.addressKey) > this.#slots.countOf(address));
@@ -284,7 +300,10 @@ class ProxyHandshakes {
     return true;
   }
 
-  /** Returns the client of the connection; `none` if the header is invalid; null if it is incomplete, or if the socket was refused or has ended. */
+  /**
+   * Returns the client of the connection; `none` if the header is invalid; null if it is incomplete, or if
+   * the socket was refused or has ended.
+   */
   received(socket: SocketId, bytes: Uint8Array): ProxiedClient | 'none' | null {
     const waiting = this.#waiting.get(socket);
     if (waiting === undefined) return null;
@@ -312,7 +331,10 @@ const BINARY_HEAD_BYTES = 16;
 type ProxyHeader =
   /** More bytes are to come. */
   | { readonly kind: 'unfinished' }
-  /** `address` is null if the connection is the proxy's own. `length` is the offset of the client's first byte. */
+  /**
+   * `address` is null if the connection is the proxy's own. `length` is the offset of the client's first
+   * byte.
+   */
   | { readonly kind: 'header'; readonly address: string | null; readonly length: number }
   | { readonly kind: 'none' };
 

@@ -93,7 +93,9 @@ export class Answers {
     this.#turn = new TimeBudget(service.context.clock, TURN_MS, PIECES_PER_TURN);
   }
 
-  /** Starts writing the reply to the connection's next request. A short reply is complete when this returns. */
+  /**
+   * Starts writing the reply to the connection's next request. A short reply is complete when this returns.
+   */
   begin(connection: Connection, pending: PendingRequest, pieces: Pieces): void {
     pending.progress = { kind: 'streaming' };
     const job = { connection, pending, pieces };
@@ -112,7 +114,10 @@ export class Answers {
     this.#paused.delete(connection);
   }
 
-  /** Handles a timeout. If the answer is already being computed, the reply is `busy`, because another node would be no faster. */
+  /**
+   * Handles a timeout. If the answer is already being computed, the reply is `busy`, because another node
+   * would be no faster.
+   */
   expire(pending: PendingRequest): 'answered' | 'not-handled' {
     const { progress, request } = pending;
     const { commandTimeoutMs } = this.#context.options;
@@ -203,7 +208,10 @@ export class Answers {
     return 'held-back';
   }
 
-  /** After an answer is complete, sends the notices that were held back, and then continues with the connection's other requests. */
+  /**
+   * After an answer is complete, sends the notices that were held back, and then continues with the
+   * connection's other requests.
+   */
   #onAnswered(connection: Connection): void {
     this.#service.notices.sendPending(connection);
     this.#service.flow.advance(connection);
@@ -314,7 +322,10 @@ export class Answers {
 
   // ---- lists of names ----
 
-  /** Handles the requests `2` and `2|pattern`, which list account names. The pattern is compiled later, so that an expensive one does not block the parser. */
+  /**
+   * Handles the requests `2` and `2|pattern`, which list account names. The pattern is compiled later, so
+   * that an expensive one does not block the parser.
+   */
   list(connection: Connection, pending: PendingRequest, pattern: string | null): void {
     if (pattern === null) {
       this.#readNames(connection, pending, null);
@@ -347,7 +358,10 @@ export class Answers {
     this.#readNames(connection, pending, { source: pattern, compiled: answer.pattern });
   }
 
-  /** Dequeues the search of the connection that has used the least work so far, so that constant searching does not delay others. */
+  /**
+   * Dequeues the search of the connection that has used the least work so far, so that constant searching
+   * does not delay others.
+   */
   #takeUncompiled(): PatternSearch {
     const next = this.#uncompiled.reduce((least, it) =>
       it.connection.searchSteps < least.connection.searchSteps ? it : least,
@@ -365,7 +379,10 @@ export class Answers {
   }
 }
 
-/** Buffers the rest of an answer as text, which counts towards the connection's memory. Yields after each piece. */
+/**
+ * Buffers the rest of an answer as text, which counts towards the connection's memory. Yields after each
+ * piece.
+ */
 function* bufferRest(connection: Connection, pieces: Pieces): Generator<undefined, Pieces> {
   // The pieces stay separate, because V8 would flatten one long text in a single step.
   const buffered: Buffer[] = [];
@@ -468,7 +485,10 @@ export class LinearizableReads {
     yield* wait<void>((done) => this.start(pending.connection, pending, done));
   }
 
-  /** Calls back once the replica may be read, unless `isDropped` is true by then. For callers without a connection. */
+  /**
+   * Calls back once the replica may be read, unless `isDropped` is true by then. For callers without a
+   * connection.
+   */
   wait(isDropped: () => boolean, onSafe: () => void): void {
     this.#read({ begun: () => undefined, isDropped, onSafe });
   }

@@ -2,7 +2,10 @@ import type { Socket } from 'node:net';
 import type { SocketId } from './pipe-context.ts';
 import { keyOf, unacknowledgedBy } from './tcp-table.ts';
 
-/** Reading the kernel's TCP table blocks the node for a millisecond or more. The pause after a read is the read's duration times this factor. */
+/**
+ * Reading the kernel's TCP table blocks the node for a millisecond or more. The pause after a read is the
+ * read's duration times this factor.
+ */
 const PAUSE_AFTER_READ = { soon: 49, 'at-once': 1 };
 const SHORTEST_READ_MS = 0.5;
 /** Without the table, bytes count as arrived if the connection is still open after this time. */
@@ -18,8 +21,9 @@ interface WatchedSocket {
 type OnArrived = (id: SocketId, bytes: number, input: 'open' | 'ended') => void;
 
 /**
- * Determines how many bytes each client has acknowledged at the TCP level, from the kernel's TCP table (see `tcp-table.ts`). A completed write proves
- * nothing, because the kernel also accepts bytes for a client that is gone or unreachable. One read of the table serves all sockets.
+ * Determines how many bytes each client has acknowledged at the TCP level, from the kernel's TCP table (see
+ * `tcp-table.ts`). A completed write proves nothing, because the kernel also accepts bytes for a client that
+ * is gone or unreachable. One read of the table serves all sockets.
  */
 export class Arrivals {
   readonly #find: (id: SocketId) => WatchedSocket | undefined;
@@ -44,7 +48,8 @@ export class Arrivals {
     if (this.#nextRead !== null && this.#nextRead.atMs <= atMs) return;
     clearTimeout(this.#nextRead?.timer);
     const inMs = atMs - performance.now();
-    // Read before the next write. A closed client answers a write with a reset, which removes the table entry.
+    // Read before the next write. A closed client answers a write with a reset, which removes the table
+    // entry.
     const isNow = when === 'at-once' && inMs <= 0;
     if (isNow) queueMicrotask(() => this.#read());
     this.#nextRead = { atMs, timer: isNow ? undefined : setTimeout(() => this.#read(), Math.max(0, inMs)) };

@@ -4,10 +4,16 @@ import type { ChatViews } from '../../chat/views/chat-views.ts';
 /** How many names are indexed in one turn of the event loop. That takes one or two milliseconds. */
 const NAMES_PER_TURN = 2_000;
 
-/** Finds accounts whose names look like a new name. Indexes all names once, over several turns, and after that only new ones. */
+/**
+ * Finds accounts whose names look like a new name. Indexes all names once, over several turns, and after that
+ * only new ones.
+ */
 export class ConfusableNames {
   readonly #views: ChatViews;
-  /** Maps a name's skeleton to the name's index in creation order. Names that look alike have the same skeleton. */
+  /**
+   * Maps a name's skeleton to the name's index in creation order. Names that look alike have the same
+   * skeleton.
+   */
   readonly #indexBySkeleton = new Map<string, number>();
   #indexedCount = 0;
 

@@ -19,21 +19,30 @@ import { TokenBucket, rateLimitKey, type RateLimit, type Quota } from './rate-li
 import { isCostly } from './request-traits.ts';
 
 /**
- * What kind of connection this is. It is `plain` until a `hello` identifies it as a client, which numbers its commands and keeps its identity across
- * connections.
+ * What kind of connection this is. It is `plain` until a `hello` identifies it as a client, which numbers its
+ * commands and keeps its identity across connections.
  */
 export type Role =
   | { readonly kind: 'plain' }
   | { readonly kind: 'client'; readonly clientId: string; readonly as: 'program' | 'device' }
-  /** The hello failed. No command is executed until another hello succeeds, because it could be an undetected retry. */
+  /**
+   * The hello failed. No command is executed until another hello succeeds, because it could be an undetected
+   * retry.
+   */
   | { readonly kind: 'refused-client'; readonly reply: Reply };
 
 /** The lifecycle of a connection. */
 type Phase =
   | { readonly kind: 'open' }
-  /** The client or the node has ended the input. Commands already received are executed and answered before the connection closes. */
+  /**
+   * The client or the node has ended the input. Commands already received are executed and answered before
+   * the connection closes.
+   */
   | { readonly kind: 'finishing'; readonly by: 'client' | 'node' }
-  /** All requests are answered. Waits until the socket has accepted the replies, at most until `dueAtMs`. `farewell` is the last text to write. */
+  /**
+   * All requests are answered. Waits until the socket has accepted the replies, at most until `dueAtMs`.
+   * `farewell` is the last text to write.
+   */
   | { readonly kind: 'draining'; readonly farewell: string; readonly dueAtMs: number }
   /** Waits until the cluster has applied the logout, at most until `dueAtMs`. */
   | { readonly kind: 'logging-out'; readonly farewell: string; readonly dueAtMs: number }
@@ -76,15 +85,21 @@ export class Connection {
 
   /** The number of logins and hellos whose outcome is pending or will never be known. */
   openBindings = 0;
-  /** Whether a login or hello has succeeded. If so, or while one is pending, the node must submit a logout when the connection ends. */
+  /**
+   * Whether a login or hello has succeeded. If so, or while one is pending, the node must submit a logout
+   * when the connection ends.
+   */
   isBound = false;
 
   /**
-   * All in-flight messages up to this ordinal were written, by a push or by a reply. An ordinal is a message's sequence number among those in flight
-   * to this connection.
+   * All in-flight messages up to this ordinal were written, by a push or by a reply. An ordinal is a
+   * message's sequence number among those in flight to this connection.
    */
   pushedOrdinal = 0;
-  /** The ordinal of the last in-flight message in the reply to a collect, which is the request that reads the mailbox. */
+  /**
+   * The ordinal of the last in-flight message in the reply to a collect, which is the request that reads the
+   * mailbox.
+   */
   collectedOrdinal = 0;
   /** The number of collects whose reply is not written yet. Their messages are not pushed. */
   openCollects = 0;
@@ -105,19 +120,26 @@ export class Connection {
   wantsAllLines = false;
   /** Whether lines are sent with flags in their kind field. Older clients would skip such lines. */
   wantsFlags = false;
-  /** Room lines after this message ID are pushed to a plain connection. Null until its first command about rooms. */
+  /**
+   * Room lines after this message ID are pushed to a plain connection. Null until its first command about
+   * rooms.
+   */
   readsRoomsFrom: number | null = null;
   /** Whether the connection gets presence notices. */
   watchesPeople = false;
   /** Whether the connection gets `!activity` notices. */
   watchesActivity = false;
-  /** Whether the client sent `queue`, so that it waits in the password queue and gets notices of its position. */
+  /**
+   * Whether the client sent `queue`, so that it waits in the password queue and gets notices of its position.
+   */
   wantsQueuePosition = false;
   /** The best queue position sent so far. */
   sentQueuePosition = Infinity;
   /** Characters of an answer that are buffered until the socket has room. */
   answerCharacters = 0;
-  /** The work spent on its name lists so far. The connection with the least gets its pattern compiled first. */
+  /**
+   * The work spent on its name lists so far. The connection with the least gets its pattern compiled first.
+   */
   searchSteps = 0;
   /** After the socket has closed, the deadline for processing lines that arrived earlier. */
   readsUntilMs = Number.POSITIVE_INFINITY;
@@ -180,7 +202,10 @@ export class Connection {
     return phase.kind === 'open' && queue.length === 0 && isTaken && isRead;
   }
 
-  /** Whether chat messages were written that may not have arrived yet. Always false for the role `client`, which acknowledges messages itself. */
+  /**
+   * Whether chat messages were written that may not have arrived yet. Always false for the role `client`,
+   * which acknowledges messages itself.
+   */
   get hasUnconfirmedMessages(): boolean {
     return this.role.kind !== 'client' && this.outbox.hasUnconfirmedMessages;
   }
@@ -226,10 +251,15 @@ const WAITING: Progress = { kind: 'waiting' };
 /** Starts an asynchronous operation, and calls back once with its outcome. */
 type Wait = (done: (outcome: never) => void) => void;
 
-/** A request handler written as a coroutine. It returns the reply, or a result from which the reply is made. */
+/**
+ * A request handler written as a coroutine. It returns the reply, or a result from which the reply is made.
+ */
 export type Steps<Outcome = Reply | ChatResult> = Generator<Wait, Outcome, never>;
 
-/** Suspends a handler until `begin` calls back. The handler is not resumed if its request is answered meanwhile. */
+/**
+ * Suspends a handler until `begin` calls back. The handler is not resumed if its request is answered
+ * meanwhile.
+ */
 export function* wait<Outcome>(begin: (done: (outcome: Outcome) => void) => void): Steps<Outcome> {
   return yield begin as Wait;
 }
@@ -245,7 +275,10 @@ export class PendingRequest {
   /** The deadline, at which the request is answered even if its outcome is unknown. */
   dueAtMs: number;
   progress: Progress = WAITING;
-  /** The messages that the reply to a submitted collect carries. Empty until the result is known, and null for other requests. */
+  /**
+   * The messages that the reply to a submitted collect carries. Empty until the result is known, and null for
+   * other requests.
+   */
   carries: readonly MessageId[] | null = null;
   /** Resumes the handler with the submitted command's result. If null, the result becomes the reply. */
   onResult: ((result: ChatResult) => void) | null = null;
@@ -326,7 +359,9 @@ export class RequestQueue {
     if (this.length === 0 && this.#requests.capacity > KEPT_CAPACITY) this.#requests.clear();
   }
 
-  /** The requests that were not answered yet, oldest first. The caller may remove requests while it iterates. */
+  /**
+   * The requests that were not answered yet, oldest first. The caller may remove requests while it iterates.
+   */
   *unsettled(): Iterable<PendingRequest> {
     for (let number = this.#removed; number < this.#removed + this.length; number += 1) {
       const pending = this.#requests.at(number - this.#removed);

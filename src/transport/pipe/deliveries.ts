@@ -3,7 +3,9 @@ import { sameConnection } from '../../chat/state/records.ts';
 import { wait, type Connection, type PendingRequest, type Steps } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 
-/** The longest delay of a login. A node with 10,000 connections needs almost this long to report a delivery. */
+/**
+ * The longest delay of a login. A node with 10,000 connections needs almost this long to report a delivery.
+ */
 const TAKEOVER_WAIT_MS = 500;
 
 /** A login that waits for the deliveries of the connection that it replaces. */
@@ -15,8 +17,9 @@ interface Takeover {
 }
 
 /**
- * Reports to the cluster which messages have arrived at plain connections (those without a `hello`), as one watermark per connection. Each report is
- * delayed by `deliveredAfterMs`. The delay batches messages, and leaves time for the TCP reset that follows if the client exits with unread data.
+ * Reports to the cluster which messages have arrived at plain connections (those without a `hello`), as one
+ * watermark per connection. Each report is delayed by `deliveredAfterMs`. The delay batches messages, and
+ * leaves time for the TCP reset that follows if the client exits with unread data.
  */
 export class Deliveries {
   readonly #service: PipeService;
@@ -46,8 +49,9 @@ export class Deliveries {
   }
 
   /**
-   * Delays a login while the account's previous connection has unconfirmed messages, because the login returns those to the mailbox. Without the
-   * delay, it could overtake the delivery report that another node submits after a `bye`. The user would then read the messages twice.
+   * Delays a login while the account's previous connection has unconfirmed messages, because the login
+   * returns those to the mailbox. Without the delay, it could overtake the delivery report that another node
+   * submits after a `bye`. The user would then read the messages twice.
    */
   *beforeTakeover(pending: PendingRequest, account: AccountIndex): Steps<void> {
     const { views, node, clock } = this.#service.context;
@@ -85,7 +89,10 @@ export class Deliveries {
     }
   }
 
-  /** Reports without delay. Called before a command that ends the login, which returns unreported messages to the mailbox. */
+  /**
+   * Reports without delay. Called before a command that ends the login, which returns unreported messages to
+   * the mailbox.
+   */
   submitNow(connection: Connection): void {
     this.#submit(connection, connection.outbox.arrivedOrdinal);
   }
@@ -117,6 +124,9 @@ export class Deliveries {
   }
 }
 
-/** Whether there is a delivery to report. On a broken connection, it is unknown whether the latest messages were read. */
+/**
+ * Whether there is a delivery to report. On a broken connection, it is unknown whether the latest messages
+ * were read.
+ */
 const hasUnreportedDelivery = ({ deliveredOrdinal, outbox, role }: Connection, upTo: number): boolean =>
   upTo > deliveredOrdinal && !outbox.isAbandoned && role.kind !== 'client';

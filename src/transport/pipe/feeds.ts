@@ -15,7 +15,9 @@ const BATCH = 64;
 /** The size limit of a batch, which makes batches of long lines shorter. */
 const BATCH_CHARACTERS = 16_384;
 
-/** `held`: the output buffer is full. `more`: other connections go first. `loading`: a disk read is pending. */
+/**
+ * `held`: the output buffer is full. `more`: other connections go first. `loading`: a disk read is pending.
+ */
 type Outcome = 'done' | 'held' | 'more' | 'loading';
 
 /** A connection's position in the lines of its account's conversations. */
@@ -23,11 +25,16 @@ export interface Feed {
   readonly account: number;
   /** The ID of the last line that was sent or skipped. */
   upTo: number;
-  /** The range of IDs that is skipped after a long absence. From it, only messages that no device has received are sent. */
+  /**
+   * The range of IDs that is skipped after a long absence. From it, only messages that no device has received
+   * are sent.
+   */
   gap: { from: number; readonly end: number } | null;
   /** True until the feed has checked whether the device is far enough behind for a gap. */
   mayHaveGap: boolean;
-  /** A suspended read that waits for the history file. The other fields do not change until it has finished. */
+  /**
+   * A suspended read that waits for the history file. The other fields do not change until it has finished.
+   */
   loading: {
     readonly views: ConversationViews;
     readonly reading: Generator<Pause, unknown>;
@@ -57,7 +64,10 @@ export class Feeds {
     this.#service = service;
   }
 
-  /** Writes one batch of the available lines. `mayBlock` makes disk reads synchronous, for a connection that is about to end. */
+  /**
+   * Writes one batch of the available lines. `mayBlock` makes disk reads synchronous, for a connection that
+   * is about to end.
+   */
   send(connection: Connection, view: ConnectionView, mayBlock: boolean): Outcome {
     this.#mayBlock = mayBlock;
     const views = this.#service.context.views.conversations();
@@ -167,7 +177,10 @@ export class Feeds {
     return feed.upTo < views.last ? 'more' : 'done';
   }
 
-  /** Starts a read with `begin`, or resumes the one that was suspended at this call. Returns null while it waits for the disk. */
+  /**
+   * Starts a read with `begin`, or resumes the one that was suspended at this call. Returns null while it
+   * waits for the disk.
+   */
   #read<Result>(
     connection: Connection,
     feed: Feed,

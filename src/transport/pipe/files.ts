@@ -34,13 +34,22 @@ export interface FileService {
   readonly site: string | null;
   /** Generates a signing key for upload tickets, which the cluster stores. */
   makeKey(): string;
-  /** Issues a ticket to upload a file of this size. Calls back once, with the ticket or a readable reason for the refusal. */
+  /**
+   * Issues a ticket to upload a file of this size. Calls back once, with the ticket or a readable reason for
+   * the refusal.
+   */
   issueUploadTicket(account: AccountIndex, bytes: number, done: (answer: UploadTicketAnswer) => void): void;
-  /** Ensures that a majority of the nodes has the file. Calls back once with its metadata, or with null if this account uploaded no such file. */
+  /**
+   * Ensures that a majority of the nodes has the file. Calls back once with its metadata, or with null if
+   * this account uploaded no such file.
+   */
   ensureReplicated(id: string, account: AccountIndex, done: (upload: Upload | null) => void): void;
 }
 
-/** Returns the message with its file link expanded to a full URL. For a `person`, the link is also described in plain text. */
+/**
+ * Returns the message with its file link expanded to a full URL. For a `person`, the link is also described
+ * in plain text.
+ */
 export function withFileUrl<Message extends { readonly text: string }>(
   message: Message,
   files: FileService | undefined,
@@ -58,7 +67,10 @@ type ReplicatedUpload = Omit<Upload, 'account'>;
 const NO_FILES = nothingDone('this node keeps no files');
 const NO_SIZE = { width: null, height: null };
 
-/** Handles a request that sends files. It waits until a majority of the nodes has them, and then submits the command. */
+/**
+ * Handles a request that sends files. It waits until a majority of the nodes has them, and then submits the
+ * command.
+ */
 export function* sendFile(service: PipeService, pending: PendingRequest, request: SendFile): Steps {
   const { views, files, node } = service.context;
   const { connection } = pending;
@@ -86,7 +98,8 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
       return invalidReply(refusalText('picture-too-wide', { limit: MAX_PIXELS }));
     return yield* service.runner.submitAndWait(pending, {
       kind: 'picture',
-      // Unknown dimensions could be any, so the rules must refuse the file unless it is the account's picture already.
+      // Unknown dimensions could be any, so the rules must refuse the file unless it is the account's picture
+      // already.
       file:
         upload === undefined
           ? null

@@ -8,10 +8,16 @@ import type { AccountIndex, ClientKey } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import { clientKeyOf } from './secret-hashes.ts';
 
-/** How many client IDs are derived per nick. Nicks are often reused, and each IRC guest needs an ID that the chat has not seen. */
+/**
+ * How many client IDs are derived per nick. Nicks are often reused, and each IRC guest needs an ID that the
+ * chat has not seen.
+ */
 const IDS_PER_NICK = 64;
 
-/** Yields the possible client IDs of IRC guests with this nick. They are derived from a cluster secret, so only nodes can compute them. */
+/**
+ * Yields the possible client IDs of IRC guests with this nick. They are derived from a cluster secret, so
+ * only nodes can compute them.
+ */
 export function* guestIdsOf(chat: ChatViews, nick: string): Generator<string> {
   const secret = chat.files()?.uploadKey ?? null;
   if (secret === null) return;
@@ -19,7 +25,10 @@ export function* guestIdsOf(chat: ChatViews, nick: string): Generator<string> {
     yield createHmac('sha256', secret).update(`irc guest ${id} ${nick.toLowerCase()}`).digest('base64url');
 }
 
-/** Returns the client key that an account used as an IRC guest, even if it has a password by now. Null if there is none. */
+/**
+ * Returns the client key that an account used as an IRC guest, even if it has a password by now. Null if
+ * there is none.
+ */
 export function guestClientKeyOf(chat: ChatViews, nick: string, account: AccountIndex): ClientKey | null {
   for (const id of guestIdsOf(chat, nick)) {
     const key = clientKeyOf(id);

@@ -5,8 +5,8 @@ import type { PipeService } from './pipe-service.ts';
 /** Links an offset in a connection's output to the last in-flight message written before it. */
 interface Mark {
   /**
-   * The total number of bytes written to the socket, up to and including the message at `ordinal`. The ordinal is its sequence number among those in
-   * flight.
+   * The total number of bytes written to the socket, up to and including the message at `ordinal`. The
+   * ordinal is its sequence number among those in flight.
    */
   readonly atByte: number;
   readonly ordinal: number;
@@ -158,7 +158,10 @@ export class Writes {
     connection.outbox.taken(bytes, this.#service.context.clock.nowMs());
   }
 
-  /** Starts a check whether the connection's messages have arrived. The check is urgent if the connection is about to end. */
+  /**
+   * Starts a check whether the connection's messages have arrived. The check is urgent if the connection is
+   * about to end.
+   */
   checkArrival({ socket, phase }: Connection): void {
     this.#service.context.output.checkArrival(socket, phase.kind === 'open' ? 'soon' : 'at-once');
   }

@@ -87,13 +87,13 @@ export const passwordJobId = (n: number): PasswordJobId => n as PasswordJobId;
 /** The output of the service. These functions must not call the service before they return. */
 export interface PipeOutput {
   /**
-   * Writes text to the socket. `bytes` is its length in UTF-8, which equals its number of characters if it is ASCII. The server calls `taken` once
-   * the socket has accepted the bytes.
+   * Writes text to the socket. `bytes` is its length in UTF-8, which equals its number of characters if it is
+   * ASCII. The server calls `taken` once the socket has accepted the bytes.
    */
   write(socket: SocketId, text: string, bytes: number): void;
   /**
-   * Checks how many bytes the client has acknowledged. Use `at-once` if something waits for the result. The server then calls `arrived`, unless the
-   * socket closes first.
+   * Checks how many bytes the client has acknowledged. Use `at-once` if something waits for the result. The
+   * server then calls `arrived`, unless the socket closes first.
    */
   checkArrival(socket: SocketId, when: 'soon' | 'at-once'): void;
   /** Closes the socket after its pending output. The service no longer tracks it. */
@@ -102,13 +102,19 @@ export interface PipeOutput {
   destroy(socket: SocketId): void;
   pauseReading(socket: SocketId): void;
   resumeReading(socket: SocketId): void;
-  /** Hashes a new password. At most `passwordsAtOnce` jobs run at the same time, plus `remotePasswordThreads`. Answered by `passwordAnswered` with `hashed`, or `refused`. */
+  /**
+   * Hashes a new password. At most `passwordsAtOnce` jobs run at the same time, plus `remotePasswordThreads`.
+   * Answered by `passwordAnswered` with `hashed`, or `refused`.
+   */
   hashPassword(job: PasswordJobId, password: string): void;
   /** Compares a password with a stored hash. Answered by `passwordAnswered` with `checked`, or `refused`. */
   checkPassword(job: PasswordJobId, password: string, passwordHash: string): void;
   /** Whether the password was verified recently, so that `checkPassword` would succeed at once. */
   isPasswordCached(password: string, passwordHash: string): boolean;
-  /** How many more jobs can run at the same time, on other nodes. Only called while this node's threads are busy. */
+  /**
+   * How many more jobs can run at the same time, on other nodes. Only called while this node's threads are
+   * busy.
+   */
   remotePasswordThreads?(): number;
   /** Schedules a call of `flush`. Not called again until that has happened. */
   wake(): void;
@@ -124,9 +130,15 @@ export type PasswordAnswer =
 export interface PipeListener {
   /** Whether only this machine or the network can reach the listener. The value may change at runtime. */
   readonly reach: 'loopback' | 'network';
-  /** With `guess`, a pause in the input may end a command that has no newline. TLS and WebSockets always use `lines`. */
+  /**
+   * With `guess`, a pause in the input may end a command that has no newline. TLS and WebSockets always use
+   * `lines`.
+   */
   readonly framing: 'guess' | 'lines';
-  /** Marks a TLS listener or the node's IRC service. Clients that use TLS are only redirected to TLS ports of other nodes. */
+  /**
+   * Marks a TLS listener or the node's IRC service. Clients that use TLS are only redirected to TLS ports of
+   * other nodes.
+   */
   readonly by?: 'tls' | 'irc';
   /** The timeout for password checks on this listener, if it is longer than the command timeout. */
   readonly passwordWithinMs?: number;
@@ -137,8 +149,8 @@ export interface PipeListener {
 }
 
 /**
- * The settings of a node's pipe service, in milliseconds and bytes. They may change at any time, also for open connections. Read them when needed,
- * and keep no copy.
+ * The settings of a node's pipe service, in milliseconds and bytes. They may change at any time, also for
+ * open connections. Read them when needed, and keep no copy.
  */
 export interface PipeOptions {
   /** How long a command may wait for the cluster before it is answered `unavailable` or `unknown`. */
@@ -159,7 +171,10 @@ export interface PipeOptions {
   readonly outputBytesPerConnection: number;
   /** A device that is further behind gets a gap notice, and can request the missing lines. */
   readonly maxLinesBehind: number;
-  /** The approximate memory limit for the buffered lines, requests and answers of all connections. Above it, the slowest readers are closed. */
+  /**
+   * The approximate memory limit for the buffered lines, requests and answers of all connections. Above it,
+   * the slowest readers are closed.
+   */
   readonly maxHeldBytes: number;
   /** The most connections to this node, in total and from one address. */
   readonly maxConnections: number;
@@ -175,17 +190,24 @@ export interface PipeOptions {
    */
   readonly clientLimits: ClusterConfig['strangers'];
   /**
-   * How many wrong passwords for one account from one address cause no delay. Each further one doubles the delay. This is the node's share of
-   * `strangers.wrongPasswords`.
+   * How many wrong passwords for one account from one address cause no delay. Each further one doubles the
+   * delay. This is the node's share of `strangers.wrongPasswords`.
    */
   readonly freeGuesses: number;
   /** Passwords that are hashed or checked at the same time. Each takes a thread of Node's pool and 32 MiB. */
   readonly passwordsAtOnce: number;
-  /** The most patterns that are matched at the same time. Further ones wait, because each may hold some megabytes. */
+  /**
+   * The most patterns that are matched at the same time. Further ones wait, because each may hold some
+   * megabytes.
+   */
   readonly maxActivePatterns: number;
-  /** The listeners through which accounts without a password may be created: those on loopback, all, or none. */
+  /**
+   * The listeners through which accounts without a password may be created: those on loopback, all, or none.
+   */
   readonly openAccounts: 'loopback' | 'everywhere' | 'nowhere';
-  /** The `host:port` that is suggested to IRC clients that connect to the wrong port; null if there is none. */
+  /**
+   * The `host:port` that is suggested to IRC clients that connect to the wrong port; null if there is none.
+   */
   readonly ircAddress: string | null;
 }
 

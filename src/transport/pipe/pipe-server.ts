@@ -19,7 +19,10 @@ import { closeDeadConnections } from './tcp-table.ts';
 const TICK_EVERY_MS = 10;
 /** The tick interval while nothing is pending. */
 const QUIET_TICK_EVERY_MS = 1_000;
-/** The idle time after which TCP keep-alives start. A connection that does not answer them ends within some seconds. */
+/**
+ * The idle time after which TCP keep-alives start. A connection that does not answer them ends within some
+ * seconds.
+ */
 const KEEP_ALIVE_AFTER_MS = 10_000;
 const DEAD_CHECK_EVERY_MS = 10_000;
 /** How long an ended socket may go on sending before it is destroyed. */
@@ -30,7 +33,10 @@ const MAX_REFUSED_SOCKETS = 64;
 interface PipeServerOptions {
   /** The longest time that `close` waits for commands in doubt and for stalled sockets. */
   readonly closeWithinMs: number;
-  /** The service's connection limit, which may change. A few connections above it are refused with a message, and further ones are closed at once. */
+  /**
+   * The service's connection limit, which may change. A few connections above it are refused with a message,
+   * and further ones are closed at once.
+   */
   readonly maxConnections: number;
   /** Where passwords are hashed. The default is this node's threads. */
   readonly scrypt?: ScryptPool;
@@ -54,8 +60,8 @@ interface ClientSocket {
 }
 
 /**
- * Does the I/O for `PipeService`, which makes all decisions. It owns the sockets, timers and the password hasher. All output of one turn of the event
- * loop goes to each socket in one write.
+ * Does the I/O for `PipeService`, which makes all decisions. It owns the sockets, timers and the password
+ * hasher. All output of one turn of the event loop goes to each socket in one write.
  */
 export class PipeServer implements PipeOutput {
   readonly #options: PipeServerOptions;
@@ -89,7 +95,10 @@ export class PipeServer implements PipeOutput {
     this.#service = service;
   }
 
-  /** Listens, and returns the actual port (`port` may be 0). Rejects with a `ListenError` that names the address. */
+  /**
+   * Listens, and returns the actual port (`port` may be 0). Rejects with a `ListenError` that names the
+   * address.
+   */
   async listen(host: string, port: number): Promise<number> {
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (tcp) =>
       this.accept({
@@ -117,9 +126,13 @@ export class PipeServer implements PipeOutput {
     connection.stream.destroy();
   }
 
-  /** Flushes the output of this turn. Called after the log has applied entries, so that replies do not wait for the event loop. */
+  /**
+   * Flushes the output of this turn. Called after the log has applied entries, so that replies do not wait
+   * for the event loop.
+   */
   flush(): void {
-    // This may be the second flush in one turn. A backlog gets new time budgets only from the flush that `wake` has scheduled.
+    // This may be the second flush in one turn. A backlog gets new time budgets only from the flush that
+    // `wake` has scheduled.
     const turn = this.#hasBacklog && this.#scheduledFlush !== null ? 'same' : 'new';
     if (turn === 'new' && this.#scheduledFlush !== null) {
       clearImmediate(this.#scheduledFlush);
@@ -299,9 +312,15 @@ const listenerOf = (server: Server): PipeListener => {
   return { reach: isLoopback ? 'loopback' : 'network', framing: 'guess' };
 };
 
-/** The largest single write. Sockets only report complete writes, so small ones show the progress of a slow but steady reader. */
+/**
+ * The largest single write. Sockets only report complete writes, so small ones show the progress of a slow
+ * but steady reader.
+ */
 const PIECE_BYTES = 64 * 1_024;
-/** Queued text is collected up to this length, and then converted to bytes, which need half the memory and no garbage collection. */
+/**
+ * Queued text is collected up to this length, and then converted to bytes, which need half the memory and no
+ * garbage collection.
+ */
 const GATHERED_CHARACTERS = 8 * 1_024;
 
 /** Wraps a client's socket, with one write in progress at a time and a queue for further output. */
@@ -361,7 +380,10 @@ export class PipeSocket<Socket extends Writable> {
     if (this.#state === 'ending' && this.#isQueueEmpty) this.socket.end();
   }
 
-  /** One callback for all writes of the socket. A failed write is followed by `close`, so the error needs no handling. */
+  /**
+   * One callback for all writes of the socket. A failed write is followed by `close`, so the error needs no
+   * handling.
+   */
   readonly #onWritten = (error?: Error | null): void => {
     const bytes = this.#writingBytes;
     this.#writingBytes = 0;

@@ -147,7 +147,8 @@ export class PipeService implements LogListener<ChatResult> {
     if (connection === undefined || connection.phase.kind !== 'open') return;
     connection.framer.end();
     connection.phase = { kind: 'finishing', by: 'client' };
-    // The latest pushes may have been written after the client left. A mailbox that it requested still counts as delivered.
+    // The latest pushes may have been written after the client left. A mailbox that it requested still counts
+    // as delivered.
     connection.outbox.ignoreDeliveriesSince(this.flow.readUpToMs);
     this.writes.markWrittenUpTo(connection, connection.collectedOrdinal);
     this.deliveries.submitNow(connection);
@@ -186,12 +187,16 @@ export class PipeService implements LogListener<ChatResult> {
     this.signOff.proceed(connection);
   }
 
-  /** Called with the total number of bytes that the client has acknowledged over TCP. `input` is `ended` if the kernel has received the end of its input. */
+  /**
+   * Called with the total number of bytes that the client has acknowledged over TCP. `input` is `ended` if
+   * the kernel has received the end of its input.
+   */
   arrived(socket: SocketId, bytes: number, input: 'open' | 'ended'): void {
     const connection = this.#bySocket.get(socket);
     if (connection === undefined) return;
     const { phase } = connection;
-    // If the input has just ended, record nothing, because `ended` is about to be called and decides which messages count.
+    // If the input has just ended, record nothing, because `ended` is about to be called and decides which
+    // messages count.
     if (phase.kind !== 'open' || input === 'open') connection.outbox.arrived(bytes);
     if (phase.kind === 'open') this.deliveries.scheduleReport(connection);
     else this.deliveries.submitNow(connection);
@@ -209,8 +214,8 @@ export class PipeService implements LogListener<ChatResult> {
   // ---- time and turns ----
 
   /**
-   * Runs the timers. Call it every few milliseconds while there are connections. `quiet` means that nothing is pending. Once a second is then enough,
-   * until the service gets input or produces output.
+   * Runs the timers. Call it every few milliseconds while there are connections. `quiet` means that nothing
+   * is pending. Once a second is then enough, until the service gets input or produces output.
    */
   tick(): 'usual' | 'quiet' {
     const pace = this.#deadlines.tick();
@@ -226,7 +231,10 @@ export class PipeService implements LogListener<ChatResult> {
     return this.answers.areWaiting || this.notices.areWaiting || this.pushes.areWaiting;
   }
 
-  /** Does a slice of long work, such as lists and mailboxes. Returns whether more remains; other work should get its turn first. */
+  /**
+   * Does a slice of long work, such as lists and mailboxes. Returns whether more remains; other work should
+   * get its turn first.
+   */
   work(turn: Turn = 'new'): 'more' | 'idle' {
     const { answers, flow, notices, pushes, runner } = this;
     const hasOpenWork = [answers.work(turn), runner.work()].includes('more');
@@ -234,7 +242,10 @@ export class PipeService implements LogListener<ChatResult> {
     return isMore ? 'more' : 'idle';
   }
 
-  /** Ends the turn. Processes waiting lines, notices and pushes, and sends the collected output of each socket as one write. */
+  /**
+   * Ends the turn. Processes waiting lines, notices and pushes, and sends the collected output of each socket
+   * as one write.
+   */
   flush(turn: Turn = 'new'): void {
     this.flow.processWaitingLines(turn);
     this.notices.catchUp(turn);
@@ -242,7 +253,10 @@ export class PipeService implements LogListener<ChatResult> {
     this.writes.flush();
   }
 
-  /** Refuses new connections and commands, finishes the accepted commands, and closes all connections. Complete when `isIdle` is true. */
+  /**
+   * Refuses new connections and commands, finishes the accepted commands, and closes all connections.
+   * Complete when `isIdle` is true.
+   */
   shutdown(): void {
     this.#connectionLimits.close();
     this.#redirectClients();
@@ -376,7 +390,10 @@ export class PipeService implements LogListener<ChatResult> {
     this.#notifyClients(() => leaderNotice(leader));
   }
 
-  /** Sends clients the new membership, so that they can find the cluster after all their initial nodes are gone. */
+  /**
+   * Sends clients the new membership, so that they can find the cluster after all their initial nodes are
+   * gone.
+   */
   nodesChanged(nodes: readonly ReachableNode[]): void {
     if (this.knownNodes.change(nodes) === 'nothing-new') return;
     this.#notifyClients(({ listener }) => this.knownNodes.noticeFor(listener) ?? '');
@@ -397,7 +414,10 @@ export class PipeService implements LogListener<ChatResult> {
     connection.framer.discard();
   }
 
-  /** Closes a connection whose socket has stalled, or that is among the slowest readers when the memory limit is exceeded. */
+  /**
+   * Closes a connection whose socket has stalled, or that is among the slowest readers when the memory limit
+   * is exceeded.
+   */
   dropSlowReader(connection: Connection): void {
     this.context.output.destroy(connection.socket);
     this.closed(connection.socket);

@@ -9,8 +9,9 @@ import type { PipeContext } from './pipe-context.ts';
 const FOR_OUTSIDERS: ReadonlySet<Refusal> = new Set(['not-a-member', 'not-invited', 'banned-from']);
 
 /**
- * Rewrites a refusal so that it reveals no private room or hidden message. The rules' own refusals do reveal them, and released rules cannot change.
- * Outsiders get "does not exist". A user who was removed or banned gets the room name that they typed, because the room may have been renamed since.
+ * Rewrites a refusal so that it reveals no private room or hidden message. The rules' own refusals do reveal
+ * them, and released rules cannot change. Outsiders get "does not exist". A user who was removed or banned
+ * gets the room name that they typed, because the room may have been renamed since.
  */
 export function hidePrivateRooms(
   { node, views }: PipeContext,

@@ -5,7 +5,10 @@ import type { PipeService } from './pipe-service.ts';
 
 type Push = Extract<ParsedCommand, { readonly kind: 'push' }>;
 
-/** Submits a browser's Web Push subscription. Refuses it if nodes may not call its push service, because notifications would then never arrive. */
+/**
+ * Submits a browser's Web Push subscription. Refuses it if nodes may not call its push service, because
+ * notifications would then never arrive.
+ */
 export function* subscribe(
   { context, reads, runner }: PipeService,
   pending: PendingRequest,

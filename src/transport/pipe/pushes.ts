@@ -37,13 +37,17 @@ import { TimeBudget, type Turn } from './request-flow.ts';
 /** How many messages are read from the state at a time. */
 const BATCH = 64;
 
-/** The time budget of pushes and notices in one turn. A line sent to 500 users, or their simultaneous reconnection, must not block everyone else. */
+/**
+ * The time budget of pushes and notices in one turn. A line sent to 500 users, or their simultaneous
+ * reconnection, must not block everyone else.
+ */
 const TURN_MS = 5;
 const CONNECTIONS_PER_TURN = 256;
 
 /**
- * Pushes in-flight messages to each connection, and notifies a connection that was logged out or replaced. It reads all this from the state instead
- * of reacting to applied commands, because a node that catches up by snapshot does not see those.
+ * Pushes in-flight messages to each connection, and notifies a connection that was logged out or replaced. It
+ * reads all this from the state instead of reacting to applied commands, because a node that catches up by
+ * snapshot does not see those.
  */
 export class Pushes {
   readonly #service: PipeService;
@@ -52,7 +56,10 @@ export class Pushes {
   /** Connections whose pushes are paused, because their output buffer is full or their credit is used up. */
   readonly #paused = new Set<Connection>();
   readonly #turn: TimeBudget;
-  /** Until this process has an incarnation, the state still shows the previous one's connections. They have the same numbers, and must be ignored. */
+  /**
+   * Until this process has an incarnation, the state still shows the previous one's connections. They have
+   * the same numbers, and must be ignored.
+   */
   #incarnation: 'none' | 'live' = 'none';
 
   constructor(service: PipeService) {
@@ -66,7 +73,10 @@ export class Pushes {
     this.#incarnation = 'live';
   }
 
-  /** Suspends pushes, because the state lists none of this process's connections until a new incarnation begins. */
+  /**
+   * Suspends pushes, because the state lists none of this process's connections until a new incarnation
+   * begins.
+   */
   incarnationEnded(): void {
     this.#incarnation = 'none';
   }
@@ -82,7 +92,10 @@ export class Pushes {
     return this.#stale.size > 0;
   }
 
-  /** Checks as many stale connections as fit into a turn. Returns those whose client has moved to another connection. */
+  /**
+   * Checks as many stale connections as fit into a turn. Returns those whose client has moved to another
+   * connection.
+   */
   catchUp(turn: Turn): readonly Connection[] {
     const replaced: Connection[] = [];
     this.#turn.begin(turn);
@@ -99,8 +112,8 @@ export class Pushes {
   }
 
   /**
-   * Handles `queue`, `flags` and `credit`, which configure pushes. `credit` is flow control for devices, which cannot stop reading the socket while
-   * they wait for a reply.
+   * Handles `queue`, `flags` and `credit`, which configure pushes. `credit` is flow control for devices,
+   * which cannot stop reading the socket while they wait for a reply.
    */
   configure(
     connection: Connection,
@@ -130,12 +143,17 @@ export class Pushes {
     this.#paused.delete(connection);
   }
 
-  /** Checks one connection at once, and writes as much as its buffer allows, because it may be about to close. */
+  /**
+   * Checks one connection at once, and writes as much as its buffer allows, because it may be about to close.
+   */
   checkNow(connection: Connection): void {
     if (this.#check(connection, 'all') === 'replaced') this.markStale(connection);
   }
 
-  /** Writes the connection's logout notice, pushes and lines. Returns `replaced` if its client has moved to another connection. */
+  /**
+   * Writes the connection's logout notice, pushes and lines. Returns `replaced` if its client has moved to
+   * another connection.
+   */
   #check(connection: Connection, lines: 'some' | 'all' = 'some'): 'replaced' | 'current' {
     const { phase, outbox } = connection;
     if (phase.kind !== 'open' && phase.kind !== 'finishing') return 'current';
@@ -189,7 +207,8 @@ export class Pushes {
     const items = view.inFlightAfter(connection.pushedOrdinal, BATCH);
     for (const item of items) {
       if (skipIfCarried(connection, item, item.message.id)) continue;
-      // A client that has ended its input may be gone. It only gets the messages that it collected (read from its mailbox), and the pushes before them.
+      // A client that has ended its input may be gone. It only gets the messages that it collected (read from
+      // its mailbox), and the pushes before them.
       if (mayBeGone(connection) && connection.carriedByReply.size === 0) return 'done';
       // A pending reply will carry this message. It is only pushed if that reply fails.
       if (item.by === 'collect' && connection.openCollects > 0) return 'wait';
@@ -210,7 +229,10 @@ export class Pushes {
 const mayBeGone = ({ phase, role }: Connection): boolean =>
   phase.kind === 'finishing' && phase.by === 'client' && role.kind !== 'client';
 
-/** Counts the message as pushed if a collect reply has already carried it. Removes the record, so it returns true only once. */
+/**
+ * Counts the message as pushed if a collect reply has already carried it. Removes the record, so it returns
+ * true only once.
+ */
 function skipIfCarried(
   connection: Connection,
   { by, ordinal }: Omit<InFlight, 'message'>,
@@ -224,12 +246,15 @@ function skipIfCarried(
 
 /** The most change sets queued for one connection. Beyond that, the client must reload what it shows. */
 const MAX_QUEUED_CHANGE_SETS = 100;
-/** Notices written between two checks of the time budget. One about a message with a thousand reactions takes 0.1 ms. */
+/**
+ * Notices written between two checks of the time budget. One about a message with a thousand reactions takes
+ * 0.1 ms.
+ */
 const NOTICES_PER_STEP = 16;
 
 /**
- * Sends devices notices about changes other than lines, and sends presence notices to connections that asked for them. Connections are served in
- * rotation, and a large backlog takes several turns.
+ * Sends devices notices about changes other than lines, and sends presence notices to connections that asked
+ * for them. Connections are served in rotation, and a large backlog takes several turns.
  */
 export class ChangeNotices {
   readonly #service: PipeService;
@@ -273,7 +298,10 @@ export class ChangeNotices {
     }
   }
 
-  /** Sends one batch of the connection's pending notices, unless a reply is being written. Schedules the rest for later. */
+  /**
+   * Sends one batch of the connection's pending notices, unless a reply is being written. Schedules the rest
+   * for later.
+   */
   sendPending(connection: Connection): void {
     const pending = this.#pending.get(connection);
     if (pending === undefined || connection.phase.kind !== 'open' || connection.isMidReply) return;

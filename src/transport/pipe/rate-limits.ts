@@ -29,7 +29,10 @@ export function rateLimitKey(address: string): string {
 export const isOwnMachine = (addressKey: string): boolean =>
   addressKey === '127.0.0.1' || addressKey === '::1';
 
-/** A rate limit with a sustained rate (`perSecond`) and a burst (`atOnce`). Changes take effect immediately, also for clients that are being throttled. */
+/**
+ * A rate limit with a sustained rate (`perSecond`) and a burst (`atOnce`). Changes take effect immediately,
+ * also for clients that are being throttled.
+ */
 export interface RateLimit {
   readonly perSecond: number;
   readonly atOnce: number;
@@ -112,7 +115,9 @@ const FIRST_WAIT_MS = 1_000;
 const LONGEST_WAIT_MS = 60_000;
 /** Failures are forgotten after this time without a wrong password. */
 const FORGOTTEN_AFTER_MS = 15 * 60_000;
-/** The most entries that are kept. Passwords are checked slowly, so an attacker needs minutes to evict one. */
+/**
+ * The most entries that are kept. Passwords are checked slowly, so an attacker needs minutes to evict one.
+ */
 const MAX_GUESSERS = 10_000;
 
 /** An address that has given wrong passwords for an account. */
@@ -122,8 +127,9 @@ interface Guesser {
 }
 
 /**
- * Slows down password guessing. Each wrong password doubles the wait before the next attempt. Failures are counted per address and account, so an
- * attacker cannot lock out an owner who connects from elsewhere. Keeps a bounded number of entries.
+ * Slows down password guessing. Each wrong password doubles the wait before the next attempt. Failures are
+ * counted per address and account, so an attacker cannot lock out an owner who connects from elsewhere. Keeps
+ * a bounded number of entries.
  */
 export class LoginThrottle {
   readonly #known = new RecentMap<string, Guesser>(MAX_GUESSERS);
@@ -213,8 +219,8 @@ export class Problems {
 /** Events that an operator, or a program that bans addresses, should find in the log. */
 export type Report =
   /**
-   * `account` is the ID, or null if no such account exists, because the typed text may have been a password. `failures` counts consecutive failures
-   * for this account and address.
+   * `account` is the ID, or null if no such account exists, because the typed text may have been a password.
+   * `failures` counts consecutive failures for this account and address.
    */
   | {
       readonly kind: 'login-failed';

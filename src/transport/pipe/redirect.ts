@@ -9,8 +9,8 @@ import { CATCHING_UP, NOT_A_MEMBER } from './failure-reasons.ts';
 const TIMEOUT_MS = 300;
 
 /**
- * Decides whether clients should go to another node, because this one has just started and must catch up, or is no member of the cluster. Without a leader no
- * node can serve, so clients may as well wait here.
+ * Decides whether clients should go to another node, because this one has just started and must catch up, or
+ * is no member of the cluster. Without a leader no node can serve, so clients may as well wait here.
  */
 export class Redirect {
   readonly #self: NodeId;
@@ -66,8 +66,9 @@ export interface ReachableNode {
 }
 
 /**
- * Builds the notices that give clients the addresses of the nodes. None is needed while the cluster consists of the nodes in the configuration,
- * because clients have the same list. Once it differs, the addresses are sent after each hello, and whenever they change.
+ * Builds the notices that give clients the addresses of the nodes. None is needed while the cluster consists
+ * of the nodes in the configuration, because clients have the same list. Once it differs, the addresses are
+ * sent after each hello, and whenever they change.
  */
 export class KnownNodes {
   readonly #configured: string;
@@ -80,8 +81,9 @@ export class KnownNodes {
   }
 
   /**
-   * Returns the notice of node addresses for a client of this listener, or null if none is needed. `answer` is the reply code of its hello. The
-   * client may know only one address, as is usual with TLS, and needs another if this node cannot serve.
+   * Returns the notice of node addresses for a client of this listener, or null if none is needed. `answer`
+   * is the reply code of its hello. The client may know only one address, as is usual with TLS, and needs
+   * another if this node cannot serve.
    */
   noticeFor({ by }: PipeListener, answer = 'ok'): string | null {
     if (by === 'tls') return this.#tlsNotice;

@@ -11,9 +11,15 @@ import { PendingRequest, type Connection } from './connection.ts';
 import type { PipeClock } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 
-/** The most characters in one connection's unanswered commands, so that a sender of many long texts does not delay all others. */
+/**
+ * The most characters in one connection's unanswered commands, so that a sender of many long texts does not
+ * delay all others.
+ */
 const PIPELINED_CHARACTERS = 64 * 1024;
-/** The most unanswered commands of one connection whose cost grows with the state. Each may take a millisecond, and delays everything after it in the log. */
+/**
+ * The most unanswered commands of one connection whose cost grows with the state. Each may take a
+ * millisecond, and delays everything after it in the log.
+ */
 const PIPELINED_COSTLY = 32;
 
 /** Parses a connection's lines into requests, and writes the replies in the same order. */
@@ -26,8 +32,8 @@ export class RequestFlow {
   #pausing = new Set<Connection>();
   #lastTickMs = Number.NEGATIVE_INFINITY;
   /**
-   * All input that arrived before this time has been read. Pauses are measured up to this time, not until now, because the rest of a line may still
-   * be in the kernel's buffer.
+   * All input that arrived before this time has been read. Pauses are measured up to this time, not until
+   * now, because the rest of a line may still be in the kernel's buffer.
    */
   #readUpToMs = Number.NEGATIVE_INFINITY;
 
@@ -40,7 +46,9 @@ export class RequestFlow {
     return this.#readUpToMs;
   }
 
-  /** Resumes connections whose rate limit or pause has ended. All unpaused sockets are read between two ticks. */
+  /**
+   * Resumes connections whose rate limit or pause has ended. All unpaused sockets are read between two ticks.
+   */
   tick(nowMs: number): void {
     this.#readUpToMs = this.#lastTickMs;
     this.#lastTickMs = nowMs;
@@ -79,13 +87,19 @@ export class RequestFlow {
     this.advance(connection, nowMs);
   }
 
-  /** Handles the end of input. Thousands of connections may end at once when a network fails, so this work is also spread over turns. */
+  /**
+   * Handles the end of input. Thousands of connections may end at once when a network fails, so this work is
+   * also spread over turns.
+   */
   finish(connection: Connection): void {
     if (this.#scheduler.shareOf(connection) > 0) this.advance(connection);
     else this.#waitForTurn(connection);
   }
 
-  /** Parses lines, starts requests and writes replies as far as possible. `readMs` is the current time, if the caller has it already. */
+  /**
+   * Parses lines, starts requests and writes replies as far as possible. `readMs` is the current time, if the
+   * caller has it already.
+   */
   advance(connection: Connection, readMs: number | null = null): void {
     let outcome: 'again' | 'waits' = 'again';
     let share = this.#scheduler.shareOf(connection);
@@ -141,7 +155,9 @@ export class RequestFlow {
     return weight;
   }
 
-  /** Whether further requests of the connection may start, given its unanswered requests and unread replies. */
+  /**
+   * Whether further requests of the connection may start, given its unanswered requests and unread replies.
+   */
   #hasRoom({ queue, outbox }: Connection): boolean {
     const { pipelinedPerConnection, outputBytesPerConnection } = this.#service.context.options;
     return (
@@ -159,7 +175,8 @@ export class RequestFlow {
       case 'line': {
         const internal = listener.by === 'irc' ? parseInternalLine(line.text, connection) : null;
         const parsed = internal ?? parseLine(line.text, options);
-        // Programs always send the newline, so this line was truncated. Its prefix could be a different command.
+        // Programs always send the newline, so this line was truncated. Its prefix could be a different
+        // command.
         const isCut = line.endedBy === 'end-of-input' && parsed.tag !== null;
         return isCut ? unreadableLine(line.text, 'the line was cut off, its newline is missing') : parsed;
       }
@@ -172,7 +189,10 @@ export class RequestFlow {
     }
   }
 
-  /** Writes the replies that are next in order. Returns `again` if it wrote any, because further requests may start then. */
+  /**
+   * Writes the replies that are next in order. Returns `again` if it wrote any, because further requests may
+   * start then.
+   */
   #writeReplies(connection: Connection): 'again' | 'waits' {
     const { queue } = connection;
     let outcome: 'again' | 'waits' = 'waits';
@@ -228,7 +248,10 @@ export class RequestFlow {
   }
 }
 
-/** Returns the request's name if it is one that clients send without a command number. Without a tag, its reply is a notice of that name. */
+/**
+ * Returns the request's name if it is one that clients send without a command number. Without a tag, its
+ * reply is a notice of that name.
+ */
 function noticeNameOf({ role }: Connection, { request }: PendingRequest): 'hello' | 'queue' | null {
   if (request.kind === 'hello' || (request.kind === 'invalid' && request.asked === 'hello')) return 'hello';
   return request.kind === 'queue' && role.kind !== 'plain' ? 'queue' : null;
@@ -240,7 +263,10 @@ const isActive = (connection: Connection): boolean =>
 /** Whether the event loop has polled its sockets since the budgets were last reset. */
 export type Turn = 'new' | 'same';
 
-/** Limits one kind of work in a turn of the event loop, by both time and number of steps. The step limit is needed because a simulated clock stands still. */
+/**
+ * Limits one kind of work in a turn of the event loop, by both time and number of steps. The step limit is
+ * needed because a simulated clock stands still.
+ */
 export class TimeBudget {
   readonly #clock: PipeClock;
   readonly #maxMs: number;
@@ -278,7 +304,9 @@ export class TimeBudget {
   }
 }
 
-/** The budget of all connections in one turn of the event loop, in lines. It amounts to a few milliseconds. */
+/**
+ * The budget of all connections in one turn of the event loop, in lines. It amounts to a few milliseconds.
+ */
 const LINES_PER_TURN = 2_048;
 /** The most lines of one connection that are processed at a time while others wait. */
 const LINES_AT_A_TIME = 64;
@@ -297,8 +325,8 @@ const HELP_WEIGHT = 64;
 const lineWeight = (characters: number): number => 1 + Math.floor(characters / CHARACTERS_PER_LINE);
 
 /**
- * Decides whose lines are processed next. Bursts are processed in small portions, one connection after the other, with other work in between. So a burst
- * delays no other connection, and no heartbeat.
+ * Decides whose lines are processed next. Bursts are processed in small portions, one connection after the
+ * other, with other work in between. So a burst delays no other connection, and no heartbeat.
  */
 class LineScheduler {
   /** Connections with more lines to process. The next one is first. */

@@ -15,8 +15,9 @@ import { refusalText } from '../../chat/text/refusals.ts';
 import type { ConfusableNames } from './confusable-names.ts';
 
 /**
- * Returns a refusal for a request that versions 1 to 3 of the rules wrongly allow; null if the request may continue. Those rules cannot change,
- * because all replicas must decide alike. So the node checks before it submits the command.
+ * Returns a refusal for a request that versions 1 to 3 of the rules wrongly allow; null if the request may
+ * continue. Those rules cannot change, because all replicas must decide alike. So the node checks before it
+ * submits the command.
  */
 export function guard(
   { node, views, options }: PipeContext,
@@ -61,7 +62,10 @@ export function guard(
   }
 }
 
-/** Refuses names that can be mistaken for another person's. Existing accounts keep such names, and operators may assign any name. */
+/**
+ * Refuses names that can be mistaken for another person's. Existing accounts keep such names, and operators
+ * may assign any name.
+ */
 function refuseMisleadingName(confusableNames: ConfusableNames, name: string): Reply | null {
   if (looksOfficial(name) || isService(name))
     return invalidReply(refusalText('name-reserved', { subject: name }));
@@ -72,14 +76,20 @@ function refuseMisleadingName(confusableNames: ConfusableNames, name: string): R
     : null;
 }
 
-/** Whether untrusted users can connect through this listener. Loopback listeners, and nodes that allow accounts without a password, need no protection. */
+/**
+ * Whether untrusted users can connect through this listener. Loopback listeners, and nodes that allow
+ * accounts without a password, need no protection.
+ */
 export const isOpenToNetwork = ({ listener }: Connection, { openAccounts }: PipeOptions): boolean =>
   listener.reach === 'network' && openAccounts !== 'everywhere';
 
 const isLoggedIn = (views: ChatViews, node: PipeContext['node'], { number }: Connection): boolean =>
   (views.connection(node, number)?.account ?? null) !== null;
 
-/** Returns the ban reason of an account without a password, or null. An account with a password needs a login, which a ban refuses anyway. */
+/**
+ * Returns the ban reason of an account without a password, or null. An account with a password needs a login,
+ * which a ban refuses anyway.
+ */
 function banOf(views: ChatViews, id: string): string | null {
   const credential = views.credentialById(id);
   if (credential === undefined || credential.passwordHash !== null) return null;

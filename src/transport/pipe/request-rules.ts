@@ -44,8 +44,8 @@ const TEXT_FIELDS: ReadonlyMap<string, string | null> = new Map(
 );
 
 /**
- * Returns the immediate reply to a request that is invalid, not allowed, or `help`; null if it may proceed. `version` is the cluster's version of the
- * rules.
+ * Returns the immediate reply to a request that is invalid, not allowed, or `help`; null if it may proceed.
+ * `version` is the cluster's version of the rules.
  */
 export const validate = (
   connection: Connection,

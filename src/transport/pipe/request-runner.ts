@@ -105,7 +105,8 @@ export class RequestRunner {
     const rules = rulesVersionOf(views);
     const reply = validate(connection, pending, options, rules);
     if (!isSupported(rules, request) && pending.progress.kind === 'waiting') {
-      // This replica may be behind and miss an upgrade of the rules, so check again after a linearizable read.
+      // This replica may be behind and miss an upgrade of the rules, so check again after a linearizable
+      // read.
       connection.blockingRequest = pending;
       this.#service.reads.start(connection, pending, () => this.#start(connection, pending));
       return;
@@ -269,7 +270,10 @@ export class RequestRunner {
     return 'idle';
   }
 
-  /** Applies `guard`, except to a retried command, which gets its original result whatever the current state is. */
+  /**
+   * Applies `guard`, except to a retried command, which gets its original result whatever the current state
+   * is.
+   */
   #guard(connection: Connection, pending: PendingRequest): Reply | null {
     const refusal = guard(this.#service.context, this.#confusableNames, connection, pending.request);
     return refusal === null || this.storedResult(connection, pending) !== undefined ? null : refusal;
@@ -368,7 +372,10 @@ export class RequestRunner {
     this.#settle(connection, pending, nothingDone(NODE_CUT_OFF));
   }
 
-  /** Handles a command that was applied without this node seeing the result. The outcome is unknown unless the state has stored it. */
+  /**
+   * Handles a command that was applied without this node seeing the result. The outcome is unknown unless the
+   * state has stored it.
+   */
   lost(connection: Connection, pending: PendingRequest): void {
     this.#inDoubt.end(pending);
     const result = this.storedResult(connection, pending);
@@ -389,8 +396,8 @@ export class RequestRunner {
   }
 
   /**
-   * Gives up on the request. Replies `nothing was done` if that is certain, and otherwise that the outcome is unknown. `reason` is set if it
-   * is not the deadline.
+   * Gives up on the request. Replies `nothing was done` if that is certain, and otherwise that the outcome is
+   * unknown. `reason` is set if it is not the deadline.
    */
   expire(connection: Connection, pending: PendingRequest, reason: string | null = null): void {
     const { context } = this.#service;
@@ -418,8 +425,9 @@ export class RequestRunner {
   }
 
   /**
-   * Refuses the requests that follow a refused one. A client retries refused commands, and later ones must not overtake them. On a plain connection,
-   * the commands between two logins are meant for the first login's account.
+   * Refuses the requests that follow a refused one. A client retries refused commands, and later ones must
+   * not overtake them. On a plain connection, the commands between two logins are meant for the first login's
+   * account.
    */
   #refuseRest(connection: Connection): void {
     for (const pending of connection.queue.unsettled()) {
@@ -449,7 +457,10 @@ export class RequestRunner {
     return answer;
   }
 
-  /** Records the result of a request that may have tied the connection to an account or client, such as a login or hello. */
+  /**
+   * Records the result of a request that may have tied the connection to an account or client, such as a
+   * login or hello.
+   */
   #bindingApplied(connection: Connection, result: ChatResult): void {
     connection.openBindings -= 1;
     if (BINDING_RESULTS.has(result.kind)) connection.isBound = true;
@@ -467,7 +478,10 @@ export class RequestRunner {
   }
 }
 
-/** Returns the connection's role after a hello. After a failed hello nothing is executed, because the following commands may be undetected retries. */
+/**
+ * Returns the connection's role after a hello. After a failed hello nothing is executed, because the
+ * following commands may be undetected retries.
+ */
 const roleAfterHello = (
   previous: Role,
   { clientId, as }: Extract<Request, { readonly kind: 'hello' }>,

@@ -39,14 +39,20 @@ const TRAITS = {
   ...NON_COMMAND_TRAITS,
 } as Readonly<Record<Request['kind'], Traits>>;
 
-/** Whether the request waits until all earlier ones of its connection are answered. Reads do, and commands that change the login. */
+/**
+ * Whether the request waits until all earlier ones of its connection are answered. Reads do, and commands
+ * that change the login.
+ */
 export const waitsForEarlier = (connection: Connection, { kind }: Request): boolean => {
   const { runsAlone } = TRAITS[kind];
   // With `if-logged-in`, the request may end an earlier login, whose deliveries must be reported first.
   return runsAlone === 'always' || (runsAlone === 'if-logged-in' && connection.needsLogout);
 };
 
-/** Whether the command can be pipelined and has a cost that grows with the state. Messages and receipts have a constant cost. */
+/**
+ * Whether the command can be pipelined and has a cost that grows with the state. Messages and receipts have a
+ * constant cost.
+ */
 export const isCostly = ({ kind }: Request): boolean =>
   kind !== 'send' &&
   kind !== 'acknowledge' &&
@@ -57,13 +63,18 @@ export const isCostly = ({ kind }: Request): boolean =>
 /** Whether the request ends the connection's login, which returns undelivered messages to the mailbox. */
 export const endsLogin = ({ kind }: Request): boolean => TRAITS[kind].bindsConnectionTo === 'login';
 
-/** Whether a successful request registers the connection in the cluster, which then needs a logout when it ends. */
+/**
+ * Whether a successful request registers the connection in the cluster, which then needs a logout when it
+ * ends.
+ */
 export const opensSession = ({ kind }: Request): boolean => TRAITS[kind].bindsConnectionTo !== 'nothing';
 
 /** Whether clients number the request, so that it is executed once and in order. */
 export const isDeduplicated = ({ kind }: Request): boolean => TRAITS[kind].isNumbered;
 
-/** Whether the request is about conversations. After such a request, a plain connection receives room lines. */
+/**
+ * Whether the request is about conversations. After such a request, a plain connection receives room lines.
+ */
 export const isAboutConversations = ({ kind }: Request): boolean => TRAITS[kind].scope === 'conversations';
 
 /** Whether the requests after this one may start. */
@@ -74,6 +85,7 @@ export const allowsPipelining = (pending: PendingRequest): boolean => {
     return progress.kind === 'listing' || progress.kind === 'streaming';
   const { runsAlone } = TRAITS[request.kind];
   if (runsAlone === 'if-logged-in') return progress.kind === 'submitted';
-  // A request that is `reading` or `preparing` still waits for the version of the rules, or for a file to be replicated.
+  // A request that is `reading` or `preparing` still waits for the version of the rules, or for a file to be
+  // replicated.
   return runsAlone === 'never' && progress.kind !== 'reading' && progress.kind !== 'preparing';
 };

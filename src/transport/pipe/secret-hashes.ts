@@ -1,4 +1,6 @@
-/* The cluster stores no client ID, code or app password, only their hashes. This file computes those hashes. */
+/*
+ * The cluster stores no client ID, code or app password, only their hashes. This file computes those hashes.
+ */
 
 import { createHash, createHmac } from 'node:crypto';
 import { clientKey, type ClientKey } from '../../chat/ids.ts';
@@ -10,7 +12,10 @@ const HEX_DIGITS = 32;
 export const clientKeyOf = (clientId: string): ClientKey =>
   clientKey(createHash('sha256').update(clientId).digest('hex').slice(0, HEX_DIGITS));
 
-/** Returns the stored hash of an invitation code. Case and surrounding spaces are ignored, because people type or paste it. */
+/**
+ * Returns the stored hash of an invitation code. Case and surrounding spaces are ignored, because people type
+ * or paste it.
+ */
 export const invitationKeyOf = (code: string): string =>
   createHash('sha256').update(`invitation ${code.trim().toLowerCase()}`).digest('hex').slice(0, HEX_DIGITS);
 
@@ -26,6 +31,9 @@ export const appKeyOf = (code: string): string =>
 export const hookKeyOf = (code: string): string =>
   createHash('sha256').update(`hook ${code}`).digest('hex').slice(0, HEX_DIGITS);
 
-/** Identifies a command, to check that a client which reuses a command number is retrying the same command. It is a hash because the command may contain a password. */
+/**
+ * Identifies a command, to check that a client which reuses a command number is retrying the same command. It
+ * is a hash because the command may contain a password.
+ */
 export const fingerprintOf = (clientId: string, command: string): string =>
   createHmac('sha256', clientId).update(command).digest('hex').slice(0, HEX_DIGITS);

@@ -7,8 +7,9 @@ import type { Connection } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 
 /**
- * Closes connections gracefully. It waits for the replies and messages to arrive, submits the delivery report and the logout, and only then closes
- * the socket. So after the close the account is offline, and no message is delivered twice. Without a majority, the socket is closed after a timeout.
+ * Closes connections gracefully. It waits for the replies and messages to arrive, submits the delivery report
+ * and the logout, and only then closes the socket. So after the close the account is offline, and no message
+ * is delivered twice. Without a majority, the socket is closed after a timeout.
  */
 export class SignOff {
   readonly #service: PipeService;
@@ -130,7 +131,8 @@ export class Deadlines {
     const front = connection.queue.front;
     if (front !== undefined && front.dueAtMs <= nowMs) {
       if (connection.outbox.isAbandoned) {
-        // The socket is closed and others are waiting, so expire all remaining requests too. Earlier requests have had their time.
+        // The socket is closed and others are waiting, so expire all remaining requests too. Earlier requests
+        // have had their time.
         connection.framer.discard();
         connection.queue.setDeadlineFrom(front.dueAtMs, front);
       }
@@ -140,7 +142,10 @@ export class Deadlines {
     signOff.proceed(connection);
   }
 
-  /** Expires the requests that are due. They are at the front of the queue, because all requests of a connection get the same timeout. */
+  /**
+   * Expires the requests that are due. They are at the front of the queue, because all requests of a
+   * connection get the same timeout.
+   */
   #expireDue(connection: Connection, nowMs: number): void {
     for (const pending of connection.queue.unsettled()) {
       if (pending.dueAtMs > nowMs) return;
@@ -154,12 +159,15 @@ export class Deadlines {
 
 /** Memory is reduced to this share of the limit, so that the next few bytes do not trigger another search. */
 const TARGET_SHARE_OF_LIMIT = 3 / 4;
-/** Connections without a login are closed sooner by this factor, because they have less to lose and are more likely to be attackers. */
+/**
+ * Connections without a login are closed sooner by this factor, because they have less to lose and are more
+ * likely to be attackers.
+ */
 const ANONYMOUS_WEIGHT = 4;
 
 /**
- * Chooses which connections to close to bring total memory below the limit. Those that have held the most bytes for the longest go first. `heldBytes`
- * is the current total.
+ * Chooses which connections to close to bring total memory below the limit. Those that have held the most
+ * bytes for the longest go first. `heldBytes` is the current total.
  */
 function slowestReaders(
   connections: Iterable<Connection>,

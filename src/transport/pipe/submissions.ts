@@ -29,11 +29,16 @@ export type TaskOutcome = 'done' | 'refused' | 'in-doubt';
 /** `result`: the command's result, if it was executed and this node saw it. */
 export type TaskDone = (outcome: TaskOutcome, result?: ChatResult) => void;
 
-/** Tracks commands that the log has accepted and whose outcome is pending. Their IDs increase, and most are settled in order. */
+/**
+ * Tracks commands that the log has accepted and whose outcome is pending. Their IDs increase, and most are
+ * settled in order.
+ */
 export class Submissions {
   readonly #log: OrderedLog;
   readonly #counts: PipeCounts;
-  /** Indexed by ID minus `#oldestId`. A settled submission leaves a gap until all earlier ones are settled. */
+  /**
+   * Indexed by ID minus `#oldestId`. A settled submission leaves a gap until all earlier ones are settled.
+   */
   readonly #open = new Deque<Submission | undefined>();
   #oldestId = 0;
 
@@ -49,7 +54,9 @@ export class Submissions {
     return answer;
   }
 
-  /** Withdraws a command from the log, if possible. One in doubt stays open, as its outcome may still arrive. */
+  /**
+   * Withdraws a command from the log, if possible. One in doubt stays open, as its outcome may still arrive.
+   */
   withdraw(id: SubmissionId): 'withdrawn' | 'in-doubt' {
     const answer = this.#log.withdraw(id);
     if (answer === 'withdrawn') {
@@ -77,8 +84,8 @@ export class Submissions {
 }
 
 /**
- * Submits a logout for each ended connection, and retries until it succeeds. No other node does that while this one is up. The end of an incarnation
- * ends all its connections, so they need no logouts.
+ * Submits a logout for each ended connection, and retries until it succeeds. No other node does that while
+ * this one is up. The end of an incarnation ends all its connections, so they need no logouts.
  */
 export class Logouts {
   readonly #service: PipeService;
@@ -160,13 +167,15 @@ export type ChatLimitChanges = Omit<Extract<ExternalCommand, { readonly kind: 'l
 const PERIODIC_WORK_EVERY_MS = 1_000;
 /** The wall clock is reported again if it has jumped by more than this. */
 const CLOCK_JUMP_MS = 1_000;
-/** The longest interval between `trim` commands, because history expires even when there are no new messages. */
+/**
+ * The longest interval between `trim` commands, because history expires even when there are no new messages.
+ */
 const TRIM_EVERY_MS = 600_000;
 const DEPART_EVERY_MS = 100;
 
 /**
- * Submits the commands that come from no connection. Some come from operators, webhooks and push services. Others are the node's own, such as clock
- * reports and the leader's removal of expired history.
+ * Submits the commands that come from no connection. Some come from operators, webhooks and push services.
+ * Others are the node's own, such as clock reports and the leader's removal of expired history.
  */
 export class NodeCommands {
   readonly #service: PipeService;
@@ -208,7 +217,10 @@ export class NodeCommands {
     this.#submitIfSupported(this.#service.context.views.files(), { kind: 'limit-files', ...limits }, done);
   }
 
-  /** Reports the wall clock unless that is done already. Called before other commands, so that every message gets a real timestamp. */
+  /**
+   * Reports the wall clock unless that is done already. Called before other commands, so that every message
+   * gets a real timestamp.
+   */
   reportClock(): void {
     const { clock, views } = this.#service.context;
     if (this.#reportedOffsetMs !== null || views.conversations() === null) return;
@@ -222,7 +234,10 @@ export class NodeCommands {
     this.#reportedOffsetMs = null;
   }
 
-  /** Reports the clock again, because another node's clock now drives cluster time and the stored difference may be wrong. */
+  /**
+   * Reports the clock again, because another node's clock now drives cluster time and the stored difference
+   * may be wrong.
+   */
   leaderChanged(): void {
     if (this.#reportedOffsetMs === null) return;
     this.#reportedOffsetMs = null;
@@ -266,7 +281,10 @@ export class NodeCommands {
     if (this.#submit({ kind: 'trim' }) === 'accepted') this.#trimmedAtMs = nowMs;
   }
 
-  /** Submits the command, or refuses it if `views` is null, which means that the cluster's rules lack the feature. */
+  /**
+   * Submits the command, or refuses it if `views` is null, which means that the cluster's rules lack the
+   * feature.
+   */
   #submitIfSupported(views: object | null, body: NodeCommand, done: TaskDone): void {
     if (views === null || this.#submit(body, done) === 'refused') done('refused');
   }

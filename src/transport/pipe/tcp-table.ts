@@ -6,21 +6,21 @@ import { SocketAddress, type Socket } from 'node:net';
 /** Linux lists each connection's unacknowledged bytes and unanswered retransmissions in these files. */
 const TABLES = { IPv4: '/proc/net/tcp', IPv6: '/proc/net/tcp6' };
 /**
- * Retransmissions before a connection counts as dead. The interval doubles each time, so this takes half a minute on a near network and a minute on a
- * far one.
+ * Retransmissions before a connection counts as dead. The interval doubles each time, so this takes half a
+ * minute on a near network and a minute on a far one.
  */
 const MAX_RETRANSMISSIONS = 7;
 
 /**
- * Matches an open connection that has retransmissions (hexadecimal) or window probes (decimal). Captures the local port, the remote address and port,
- * and both counts.
+ * Matches an open connection that has retransmissions (hexadecimal) or window probes (decimal). Captures the
+ * local port, the remote address and port, and both counts.
  */
 const RETRANSMITTING_LINE =
   /^ *\d+: \w+:(\w{4}) (\w+):(\w{4}) 0[18] \w+:\w+ \w+:\w+ (?!00000000 +\d+ +0 )(\w{8}) +\d+ +(\d+) /gm;
 
 /**
- * Closes sockets whose other end has vanished while data was on its way. Keep-alives do not detect that, because the system retransmits instead, for 13 to 30
- * minutes. Does nothing on systems without this table.
+ * Closes sockets whose other end has vanished while data was on its way. Keep-alives do not detect that,
+ * because the system retransmits instead, for 13 to 30 minutes. Does nothing on systems without this table.
  */
 export async function closeDeadConnections(sockets: Iterable<Socket>): Promise<void> {
   const vanished = new Set<string>();
@@ -45,7 +45,9 @@ async function* unansweredIn(table: string): AsyncGenerator<string> {
   }
 }
 
-/** Parses whole lines of a TCP table, and returns the keys of connections that have long been unresponsive. */
+/**
+ * Parses whole lines of a TCP table, and returns the keys of connections that have long been unresponsive.
+ */
 export function unanswered(lines: string): readonly string[] {
   return [...lines.matchAll(RETRANSMITTING_LINE)]
     .filter(([, , , , retransmissions = '', probes = '']) =>
@@ -62,7 +64,10 @@ interface Unacknowledged {
   readonly hasEnded: boolean;
 }
 
-/** Reads the kernel's entries for these sockets, keyed by `keyOf`. Returns null on systems without these tables. */
+/**
+ * Reads the kernel's entries for these sockets, keyed by `keyOf`. Returns null on systems without these
+ * tables.
+ */
 export function unacknowledgedBy(sockets: readonly Socket[]): ReadonlyMap<string, Unacknowledged> | null {
   const ports = new Set(sockets.map(({ remotePort }) => remotePort));
   const families = new Set(sockets.map(({ remoteFamily }) => remoteFamily));
@@ -76,8 +81,8 @@ export function unacknowledgedBy(sockets: readonly Socket[]): ReadonlyMap<string
 }
 
 /**
- * Matches a connection in state ESTABLISHED (1) or CLOSE_WAIT (8). Captures the local port, the remote address and port, the state, and the
- * unacknowledged bytes.
+ * Matches a connection in state ESTABLISHED (1) or CLOSE_WAIT (8). Captures the local port, the remote
+ * address and port, the state, and the unacknowledged bytes.
  */
 const OPEN_LINE = /^ *\d+: \w+:(\w{4}) (\w+):(\w{4}) 0([18]) (\w{8}):/gm;
 

@@ -36,10 +36,16 @@ function textIn(claims: Claims, name: string): string {
 
 const firstText = (texts: readonly string[]): string => texts.find((it) => it !== '') ?? '';
 
-/** Returns the name of the claim that the operator's option `--only`, such as `groups=chat`, requires. Empty without that option. */
+/**
+ * Returns the name of the claim that the operator's option `--only`, such as `groups=chat`, requires. Empty
+ * without that option.
+ */
 export const requiredClaim = ({ only }: Provider): string => only.split('=', 1)[0] ?? '';
 
-/** Whether the claims include the email address, the names, and the claim that `--only` requires. Some ID tokens contain only the subject. */
+/**
+ * Whether the claims include the email address, the names, and the claim that `--only` requires. Some ID
+ * tokens contain only the subject.
+ */
 export const isSufficient = (claims: Claims, provider: Provider): boolean =>
   ['email', 'name', 'preferred_username', requiredClaim(provider)].every((it) => it === '' || it in claims);
 
@@ -47,7 +53,10 @@ export const isSufficient = (claims: Claims, provider: Provider): boolean =>
 export const verifiedClaim = (claims: Claims): string | undefined =>
   DIFFERENCES.verifiedClaim.variants.find((it) => it in claims);
 
-/** Merges the claims, with priority for the ID token. UserInfo's verified flag is dropped if it refers to a different address. */
+/**
+ * Merges the claims, with priority for the ID token. UserInfo's verified flag is dropped if it refers to a
+ * different address.
+ */
 export function mergeClaims(idToken: Claims, userInfo: Claims): Claims {
   const isSameAddress = !('email' in idToken) || idToken['email'] === userInfo['email'];
   const flags: readonly string[] = isSameAddress ? [] : DIFFERENCES.verifiedClaim.variants;

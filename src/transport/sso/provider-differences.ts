@@ -13,14 +13,21 @@ const row = <const Variant>(variants: readonly Variant[], ...sources: string[]):
 
 const AUTHENTIK_SCOPES = 'goauthentik/authentik: blueprints/system/providers-oauth2.yaml';
 
-/** What differs between providers. Every row applies to every provider, so nothing depends on recognizing a vendor. */
+/**
+ * What differs between providers. Every row applies to every provider, so nothing depends on recognizing a
+ * vendor.
+ */
 export const DIFFERENCES = {
-  /** The suffix that the provider's issuer may have beyond the configured URL. Authentik's issuer ends in a slash. */
+  /**
+   * The suffix that the provider's issuer may have beyond the configured URL. Authentik's issuer ends in a
+   * slash.
+   */
   issuerSuffix: row(['', '/'], 'goauthentik/authentik: authentik/providers/oauth2/urls.py'),
 
   /**
-   * How the client sends its secret. Authelia offers both methods, but accepts only the one that the client was registered with. Glewlwyd does not decode
-   * the form encoding that RFC 6749 §2.3.1 requires in the header.
+   * How the client sends its secret. Authelia offers both methods, but accepts only the one that the client
+   * was registered with. Glewlwyd does not decode the form encoding that RFC 6749 §2.3.1 requires in the
+   * header.
    */
   clientAuth: row(
     ['client_secret_post', 'client_secret_basic', 'unencoded_basic'],
@@ -28,7 +35,9 @@ export const DIFFERENCES = {
     'authelia/authelia: docs/content/configuration/identity-providers/openid-connect/clients.md',
   ),
 
-  /** The scope that releases a claim. Authelia and Okta send `groups` only on request, and Authentik `roles`. */
+  /**
+   * The scope that releases a claim. Authelia and Okta send `groups` only on request, and Authentik `roles`.
+   */
   claimScope: row(
     [
       { claim: 'groups', scope: 'groups' },
@@ -52,7 +61,10 @@ export const DIFFERENCES = {
     'MicrosoftDocs/entra-docs: docs/identity-platform/id-token-claims-reference.md',
   ),
 
-  /** The claim that marks an address as verified. Entra has only the optional `xms_edov`, and Authentik always sends false. */
+  /**
+   * The claim that marks an address as verified. Entra has only the optional `xms_edov`, and Authentik always
+   * sends false.
+   */
   verifiedClaim: row(
     ['email_verified', 'xms_edov'],
     'MicrosoftDocs/entra-docs: docs/identity-platform/optional-claims-reference.md',

@@ -48,7 +48,10 @@ export interface AuthorizationRequest {
   readonly verifier: string;
 }
 
-/** Makes the provider show its sign-in page, even if the browser has a session there (OpenID Connect Core §3.1.2.1). */
+/**
+ * Makes the provider show its sign-in page, even if the browser has a session there (OpenID Connect Core
+ * §3.1.2.1).
+ */
 export type Prompt = 'select_account' | 'login';
 
 /** `all` adds the scope of the claim that `--only` requires. */
@@ -72,7 +75,8 @@ export class ProviderClient {
 
   /**
    * @param ca the certificate authority to trust, in tests.
-   * @param wallTimeMs the time on which the nodes agree, in milliseconds since 1970, because this node's clock may be wrong.
+   * @param wallTimeMs the time on which the nodes agree, in milliseconds since 1970, because this node's
+   *   clock may be wrong.
    */
   constructor(
     ca?: string,
@@ -110,7 +114,10 @@ export class ProviderClient {
     return { url: url.href, authorization };
   }
 
-  /** Exchanges the code in the callback URL `callbackUrl` for the user. Throws a `ProviderError`. @param warn receives warnings about a successful sign-in. */
+  /**
+   * Exchanges the code in the callback URL `callbackUrl` for the user. Throws a `ProviderError`. @param warn
+   * receives warnings about a successful sign-in.
+   */
   async finish(
     provider: Provider,
     callbackUrl: URL,
@@ -152,7 +159,10 @@ export class ProviderClient {
     }
   }
 
-  /** Calls the token endpoint. Discovery does not say which method a client was registered with, so this tries each until one is accepted. */
+  /**
+   * Calls the token endpoint. Discovery does not say which method a client was registered with, so this tries
+   * each until one is accepted.
+   */
   async #redeem(
     provider: Provider,
     callbackUrl: URL,
@@ -185,7 +195,9 @@ export class ProviderClient {
     throw rejection;
   }
 
-  /** Tests the configuration by running every step of a sign-in that needs no user. Throws a `ProviderError`. */
+  /**
+   * Tests the configuration by running every step of a sign-in that needs no user. Throws a `ProviderError`.
+   */
   async check(provider: Provider, redirectUri: string): Promise<void> {
     this.#discovered = null;
     const server = await this.#metadataOf(provider);
@@ -258,7 +270,10 @@ export class ProviderClient {
     return config;
   }
 
-  /** Returns the provider's cached discovery document. A stale one is used while the provider does not respond. */
+  /**
+   * Returns the provider's cached discovery document. A stale one is used while the provider does not
+   * respond.
+   */
   async #metadataOf({ issuer, client }: Provider): Promise<Oidc.ServerMetadata> {
     const cached = this.#discovered?.issuer === issuer ? this.#discovered : null;
     if (cached !== null && this.#nowMs() - cached.sinceMs < DISCOVERY_TTL_MS) return cached.server;
@@ -307,13 +322,18 @@ function clientAuthFor(
   return (_server, _client, _body, headers) => headers.set('authorization', `Basic ${credentials}`);
 }
 
-/** The cause of the library's error for a discovery document (`body`) with an unexpected value in `attribute`. */
+/**
+ * The cause of the library's error for a discovery document (`body`) with an unexpected value in `attribute`.
+ */
 interface Mismatch {
   readonly attribute?: string;
   readonly body?: Oidc.ServerMetadata;
 }
 
-/** Returns the scopes to request. An extra scope is added only if the provider lists it, because some providers reject others. */
+/**
+ * Returns the scopes to request. An extra scope is added only if the provider lists it, because some
+ * providers reject others.
+ */
 function scopesFor(provider: Provider, { scopes_supported: offered = [] }: Oidc.ServerMetadata): string {
   const needed = DIFFERENCES.claimScope.variants.filter(
     ({ claim, scope }) => claim === requiredClaim(provider) && offered.includes(scope),
@@ -340,7 +360,10 @@ function isClientRejected(error: unknown): boolean {
   return status === 401 || (status !== 0 && ['invalid_client', 'unauthorized_client'].includes(code));
 }
 
-/** Converts an error of the library. Uses the innermost cause's message, because that names the claim or parameter. */
+/**
+ * Converts an error of the library. Uses the innermost cause's message, because that names the claim or
+ * parameter.
+ */
 function asProviderError(error: unknown): ProviderError {
   let detail = '';
   for (let at = error; at instanceof Error; at = at.cause) {
@@ -358,7 +381,10 @@ function asProviderError(error: unknown): ProviderError {
 /** The limit for a response. Discovery documents and claims take a few kilobytes. */
 const MAX_BYTES = 64 * 1_024;
 
-/** Creates the fetch function for a provider. It uses only HTTPS, follows no redirects, and limits the size of responses. */
+/**
+ * Creates the fetch function for a provider. It uses only HTTPS, follows no redirects, and limits the size of
+ * responses.
+ */
 const providerFetch =
   (ca: string | undefined, reads: 'headers' | 'body' = 'body'): Oidc.CustomFetch =>
   (url, { method, headers, body, signal }) =>

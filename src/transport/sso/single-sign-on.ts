@@ -39,7 +39,10 @@ const SIGN_IN_TIMEOUT_MS = 600_000;
 /** A login ticket's lifetime. The page redeems it immediately. */
 const LOGIN_TICKET_MS = 60_000;
 
-/** One cookie holds the sign-ins of several tabs. It must fit into the 4 KB that nginx allows for all headers of a response. */
+/**
+ * One cookie holds the sign-ins of several tabs. It must fit into the 4 KB that nginx allows for all headers
+ * of a response.
+ */
 const MAX_COOKIE_CHARACTERS = 2_400;
 const MAX_TABS = 4;
 /** `doctor` shows this many recent problems, for this long. */
@@ -74,16 +77,20 @@ interface PendingSignIn extends AuthorizationRequest {
   readonly untilMs: number;
 }
 
-/** A signed, short-lived proof of a completed sign-in. The page redeems it, together with its secret code, to log in. */
+/**
+ * A signed, short-lived proof of a completed sign-in. The page redeems it, together with its secret code, to
+ * log in.
+ */
 interface LoginTicket extends SsoUser {
   readonly for: string;
   readonly untilMs: number;
 }
 
 /**
- * Runs single sign-on without state on the nodes. A sign-in in progress is stored in a cookie, so any node can finish it.
- * The page generates a secret code, and starts the sign-in with its hash. The resulting ticket is valid only with that code, so an attacker's link
- * cannot log a user in to another account.
+ * Runs single sign-on without state on the nodes. A sign-in in progress is stored in a cookie, so any node
+ * can finish it.
+ * The page generates a secret code, and starts the sign-in with its hash. The resulting ticket is valid only
+ * with that code, so an attacker's link cannot log a user in to another account.
  */
 export class SingleSignOn {
   readonly #parts: LoginParts;
@@ -124,7 +131,10 @@ export class SingleSignOn {
     return { url, ...this.#cookieWith([seal(key, COOKIE_PURPOSE, signIn), ...others]) };
   }
 
-  /** Restarts a sign-in that the provider rejected, without the optional scope or with the prompt `login`. Returns null if neither can help. */
+  /**
+   * Restarts a sign-in that the provider rejected, without the optional scope or with the prompt `login`.
+   * Returns null if neither can help.
+   */
   async retry(query: string, cookie: string): Promise<SignInRedirect | null> {
     const params = new URLSearchParams(query);
     const error = params.get('error');
@@ -234,7 +244,10 @@ export class SingleSignOn {
   }
 }
 
-/* Stateless tokens that any node can verify and only nodes can create. Their keys are derived from a key in the replicated state. */
+/*
+ * Stateless tokens that any node can verify and only nodes can create. Their keys are derived from a key in
+ * the replicated state.
+ */
 
 const KEY_BYTES = 32;
 const IV_BYTES = 12;

@@ -1,8 +1,9 @@
 /*
- * The cluster page. Pure functions in `model` compute what it shows from each node's `GET /events` (`status/cluster-events.ts`).
- * `node/monitoring/event-stream.ts` produces that stream. It reports elections immediately and everything else in periodic samples, but only while it has a
- * reader.
- * `conclave up` serves a variant of this page (`cli/local/buttons-server.ts`), which merges all streams and has buttons that stop and restart nodes.
+ * The cluster page. Pure functions in `model` compute what it shows from each node's `GET /events`
+ * (`status/cluster-events.ts`). `node/monitoring/event-stream.ts` produces that stream. It reports elections
+ * immediately and everything else in periodic samples, but only while it has a reader.
+ * `conclave up` serves a variant of this page (`cli/local/buttons-server.ts`), which merges all streams and
+ * has buttons that stop and restart nodes.
  */
 import { render, type JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -114,7 +115,10 @@ const MIN_OUTAGE_MS = 1_500;
 
 const isOutage = ({ kind }: Verdict): boolean => kind === 'no-quorum' || kind === 'electing';
 
-/** Wraps the buttons so that each press first calls `onPress`. The page uses this to stop a replay and show the effect. */
+/**
+ * Wraps the buttons so that each press first calls `onPress`. The page uses this to stop a replay and show
+ * the effect.
+ */
 function withPressHook(buttons: ButtonsState, onPress: () => void): Buttons | null {
   if (buttons === null || buttons === 'link-was-used') return null;
   return {
@@ -146,7 +150,10 @@ if (root !== null) {
   render(<ClusterPage store={store} />, root);
 }
 
-/** Shows the cluster's health as an icon, a colour and a sentence. Screen readers announce changes, but not the running clock. */
+/**
+ * Shows the cluster's health as an icon, a colour and a sentence. Screen readers announce changes, but not
+ * the running clock.
+ */
 function VerdictLine({ verdict }: { readonly verdict: Verdict }): JSX.Element {
   const { kind, text, spare } = verdict;
   const toneWithQuorum = kind === 'led' && spare > 0 ? 'good' : 'warn';
@@ -171,8 +178,8 @@ const RETRY_AFTER_MS = 500;
 type MessageHandler = (message: PageMessage) => void;
 
 /**
- * Reads the event streams of all nodes while the page is open. It starts with the node that served the page, whose stream lists the others. `conclave
- * up` merges the streams of all nodes into one.
+ * Reads the event streams of all nodes while the page is open. It starts with the node that served the page,
+ * whose stream lists the others. `conclave up` merges the streams of all nodes into one.
  */
 function readAllStreams(onMessage: MessageHandler): void {
   // The streams of the other nodes are `unknown` at first. Then they are `read` directly, or `passed on` in
@@ -204,8 +211,9 @@ function readAllStreams(onMessage: MessageHandler): void {
 }
 
 /**
- * Reads a stream, and reopens it whenever it ends. Prefers a WebSocket, because a browser allows only six HTTP connections per server, and each open
- * page would hold one. Falls back to server-sent events for older nodes and for proxies.
+ * Reads a stream, and reopens it whenever it ends. Prefers a WebSocket, because a browser allows only six
+ * HTTP connections per server, and each open page would hold one. Falls back to server-sent events for older
+ * nodes and for proxies.
  * @param nodes the nodes that this stream is already known to cover.
  */
 function readStream(

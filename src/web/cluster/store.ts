@@ -25,7 +25,9 @@ const RENDER_EVERY_MS = 100;
 /** If a frame is late by this much, the browser was busy, or had suspended a hidden page. */
 const BUSY_MS = 400;
 
-/** Holds the cluster page's state. It receives all stream messages, and the page reads it ten times a second. */
+/**
+ * Holds the cluster page's state. It receives all stream messages, and the page reads it ten times a second.
+ */
 export class Store {
   readonly flights = new Flights();
   readonly history = new History();
@@ -145,7 +147,10 @@ export class History {
     };
   }
 
-  /** Returns the point of an interval, and creates it if needed. Returns undefined for a missing interval before the newest one. */
+  /**
+   * Returns the point of an interval, and creates it if needed. Returns undefined for a missing interval
+   * before the newest one.
+   */
   #pointAt(step: number): Point | undefined {
     const known = this.#points.findLast((point) => point.step === step);
     const last = this.#points.at(-1);

@@ -1,6 +1,7 @@
 /*
- * The chat page's service worker. It caches the page, so that the page opens while its server is down and can connect to another one. It also shows
- * notifications, and opens their messages. Browsers run service workers only for pages from HTTPS or localhost.
+ * The chat page's service worker. It caches the page, so that the page opens while its server is down and can
+ * connect to another one. It also shows notifications, and opens their messages. Browsers run service workers
+ * only for pages from HTTPS or localhost.
  */
 const CACHE = 'conclave';
 /** How long to wait for the server before the cached page is shown. */
@@ -20,8 +21,9 @@ self.addEventListener('fetch', (event) => {
 });
 
 /**
- * Shows a notification under a lock, which pages also take to list notifications. Chromium loses track of a notification that is being shown during
- * `getNotifications`. It then stays on the screen, and no script can close it.
+ * Shows a notification under a lock, which pages also take to list notifications. Chromium loses track of a
+ * notification that is being shown during `getNotifications`. It then stays on the screen, and no script can
+ * close it.
  */
 const notify = (title, options) => {
   const show = () => self.registration.showNotification(title, options);
@@ -53,7 +55,10 @@ async function texts() {
   return cached === undefined ? ENGLISH : { ...ENGLISH, ...(await cached.json()) };
 }
 
-/** Handles a push for a message that no page has shown. A page's notification for the same message has the same tag, so only one appears. */
+/**
+ * Handles a push for a message that no page has shown. A page's notification for the same message has the
+ * same tag, so only one appears.
+ */
 self.addEventListener('push', (event) => event.waitUntil(onPush(event)));
 
 async function onPush(event) {
@@ -73,7 +78,10 @@ async function onPush(event) {
   await notify(title, options);
 }
 
-/** The browser has ended the push subscription. Only a page knows the account, and can register a new subscription with the cluster. */
+/**
+ * The browser has ended the push subscription. Only a page knows the account, and can register a new
+ * subscription with the cluster.
+ */
 self.addEventListener('pushsubscriptionchange', (event) => event.waitUntil(renew()));
 
 async function renew() {
@@ -94,7 +102,10 @@ self.addEventListener('notificationclick', (event) => {
   event.waitUntil(show(event.notification.data ?? {}));
 });
 
-/** Opens a message in the tab that requested its notification, or else in another open tab, or else in a new one. */
+/**
+ * Opens a message in the tab that requested its notification, or else in another open tab, or else in a new
+ * one.
+ */
 async function show({ address = '/', client }) {
   const tabs = await chatTabs();
   const tab = tabs.find(({ id }) => id === client) ?? tabs[0];
@@ -122,7 +133,8 @@ async function networkFirst(request) {
   if (cached === undefined) return load(cache, request);
   try {
     const response = await load(cache, request, AbortSignal.timeout(TIMEOUT_MS));
-    // A 5xx status may come from a proxy whose server is down. The user must see other responses, such as a password prompt.
+    // A 5xx status may come from a proxy whose server is down. The user must see other responses, such as a
+    // password prompt.
     return response.status >= 500 ? cached : response;
   } catch {
     return cached;

@@ -1,4 +1,5 @@
-// Runs on a machine with the package. Sends numbered messages until standard input closes, then prints how many it sent and which arrived.
+// Runs on a machine with the package. Sends numbered messages until standard input closes, then prints how
+// many it sent and which arrived.
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const [library, name, ...nodes] = process.argv.slice(2);

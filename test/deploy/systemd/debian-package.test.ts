@@ -24,7 +24,10 @@ let [m1, m2, m3, spare] = [] as unknown as [Machine, Machine, Machine, Machine];
 let hasFailed = false;
 let chatCount = 0;
 
-/** Builds current.deb, and next.deb with the same files and a later version. Packing rewrites package.json, so it uses a copy of the clone. */
+/**
+ * Builds current.deb, and next.deb with the same files and a later version. Packing rewrites package.json, so
+ * it uses a copy of the clone.
+ */
 async function build(shared: string): Promise<void> {
   const clone = join(folder, 'clone');
   for (const name of readdirSync(repository))

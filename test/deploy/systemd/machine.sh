@@ -1,6 +1,8 @@
 #!/bin/sh
-# Boots a system in a container, with all changes in memory. It runs until standard input closes, so it also ends if the test is killed.
-# Usage: machine.sh NAME NETWORK ADDRESS SHARED [ROOT]. The folder SHARED appears read-only at /srv/shared. ROOT defaults to this machine's own system.
+# Boots a system in a container, with all changes in memory. It runs until standard input closes, so it also
+# ends if the test is killed.
+# Usage: machine.sh NAME NETWORK ADDRESS SHARED [ROOT]. The folder SHARED appears read-only at /srv/shared.
+# ROOT defaults to this machine's own system.
 set -eu
 name=$1 network=$2 address=$3
 group=$(findmnt --noheadings --first-only --types cgroup2 --output TARGET)/$name

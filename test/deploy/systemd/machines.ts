@@ -150,7 +150,10 @@ export class Machine {
   }
 }
 
-/** Machines at 192.0.2.11, 192.0.2.12, and so on. Nothing outside reaches them, so any number of labs can run at once. */
+/**
+ * Machines at 192.0.2.11, 192.0.2.12, and so on. Nothing outside reaches them, so any number of labs can run
+ * at once.
+ */
 export class Lab {
   readonly #name = `deb${randomBytes(3).toString('hex')}`;
   readonly #network = startScript('network.sh', this.#name);

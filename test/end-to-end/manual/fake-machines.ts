@@ -20,7 +20,8 @@ import { until, within } from '../../support/until.ts';
  * The programs on each machine's PATH. `ROOT` is the machine's folder, and `SITE` the folder of all machines.
  */
 const SCRIPTS: Readonly<Record<string, string>> = {
-  // Like deploy/conclave. The data folder is relative, so that a copied configuration names each machine's own.
+  // Like deploy/conclave. The data folder is relative, so that a copied configuration names each machine's
+  // own.
   conclave: `
     if [ "$1" = init ]; then
       shift

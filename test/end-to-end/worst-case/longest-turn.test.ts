@@ -31,9 +31,15 @@ import {
   type Landmarks,
 } from './worst-chat.ts';
 
-/** Processor time of the node's main thread. Unlike the wall clock, it hardly depends on what else the machine does. */
+/**
+ * Processor time of the node's main thread. Unlike the wall clock, it hardly depends on what else the machine
+ * does.
+ */
 const LONGEST_TURN_MS = 50;
-/** A garbage collection, the compiler or a busy cache can lengthen any turn. None of them can shorten one, so the best attempt counts. */
+/**
+ * A garbage collection, the compiler or a busy cache can lengthen any turn. None of them can shorten one, so
+ * the best attempt counts.
+ */
 const ATTEMPTS_PER_ACTOR = 3;
 const SLOW_COMMAND = new URL('slow-command.js', import.meta.url);
 /** The number of devices that are online in the room #big, and receive all its events. */
@@ -76,7 +82,10 @@ describe('coverage of the worst-case steps', () => {
   });
 });
 
-/** The older steps whose cost grows with an account's conversations or blocks. They also run in the largest chat. */
+/**
+ * The older steps whose cost grows with an account's conversations or blocks. They also run in the largest
+ * chat.
+ */
 const GROWING = new Set('hello login chats rooms activity history block unblock profile talk'.split(' '));
 
 describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'] as const)(
@@ -151,7 +160,9 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
       return `${reply.status} ${await reply.text()}`;
     }
 
-    /** Runs the step once, and resolves with the longest turn until the node has dealt with its consequences. */
+    /**
+     * Runs the step once, and resolves with the longest turn until the node has dealt with its consequences.
+     */
     async function longestTurnOf(
       { run, expects }: Step,
       number: number,

@@ -76,7 +76,10 @@ export interface Landmarks {
   readonly own: ReadonlyMap<string, readonly MessageId[]>;
 }
 
-/** `largest` adds what version 6 of the rules allows: more group conversations and blocks, comments, marks and pictures. It also has full mailboxes and abandoned rooms. */
+/**
+ * `largest` adds what version 6 of the rules allows: more group conversations and blocks, comments, marks and
+ * pictures. It also has full mailboxes and abandoned rooms.
+ */
 export type Size = 'large' | 'largest';
 
 class Builder {
@@ -250,7 +253,9 @@ class Builder {
     return { thread, reactedTo, own };
   }
 
-  /** Ends all connections, and fills the mailboxes of the actors and of the victims that an operator deletes. */
+  /**
+   * Ends all connections, and fills the mailboxes of the actors and of the victims that an operator deletes.
+   */
   goOffline(size: Size): void {
     for (const name of size === 'largest' ? VICTIMS.slice(6) : []) {
       this.chat.do(this.#seats.get(name)!, { kind: 'logout' });

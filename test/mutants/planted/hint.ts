@@ -1,6 +1,9 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-/** Bugs of the hint that a leader's process seems to be gone: it may make an election sooner, and nothing else. */
+/**
+ * Bugs of the hint that a leader's process seems to be gone: it may make an election sooner, and nothing
+ * else.
+ */
 export const hintBugs: readonly Mutant[] = [
   {
     name: 'hint-votes-again',

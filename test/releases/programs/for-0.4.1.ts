@@ -1,5 +1,6 @@
-// A program as people wrote it for 0.4.1, by its manual. It stays as it is: it must compile and do the same with every later release.
-// Its arguments: a folder, and the addresses of the nodes. It writes what it learnt as JSON.
+// A program as people wrote it for 0.4.1, by its manual. It stays as it is: it must compile and do the same
+// with every later release. Its arguments: a folder, and the addresses of the nodes. It writes what it learnt
+// as JSON.
 import { join } from 'node:path';
 import process from 'node:process';
 import { ClientError, clearingIn, createClient, isConversationLine, mentions } from 'conclave/client';

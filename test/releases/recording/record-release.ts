@@ -22,7 +22,9 @@ const SEGMENT_BYTES = 65_536;
 
 const DATA = 'data/';
 
-/** The `THREADS` of `bin/program.js`, which a node loads from `dist`. Each release has some of these paths. */
+/**
+ * The `THREADS` of `bin/program.js`, which a node loads from `dist`. Each release has some of these paths.
+ */
 const THREADS = [
   'file-store/file-look',
   'node/search-thread',

@@ -224,7 +224,9 @@ export const PICTURE = 'ffff';
 const somePicture = (stream: Stream): string => PICTURE.padEnd(31, '0') + stream.below(8);
 const USER_CODES = ['AnInvitationOfAUser', 'AnotherInvitationOfAUser'];
 
-/** What any account does from version 6 of the rules on. Wild accounts are also banned and deleted meanwhile. */
+/**
+ * What any account does from version 6 of the rules on. Wild accounts are also banned and deleted meanwhile.
+ */
 export function personalLine(stream: Stream): string {
   const roll = stream.next();
   if (roll < 0.3)

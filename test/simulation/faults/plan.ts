@@ -160,8 +160,9 @@ export type Fault = Timed &
         readonly forMs: number;
       }
     /**
-     * A long frame blocks this node's connections, or the leader's. Heartbeats overtake it, and arrive again behind it. `stalls`: no bytes
-     * arrive any more, so the copies soon stop counting, and the connections are reset in the end.
+     * A long frame blocks this node's connections, or the leader's. Heartbeats overtake it, and arrive again
+     * behind it. `stalls`: no bytes arrive any more, so the copies soon stop counting, and the connections
+     * are reset in the end.
      */
     | {
         readonly kind: 'backlog';

@@ -2,7 +2,10 @@ import type { Entry } from '../../../src/raft/core/entry.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 import { remember, sameBytes } from './same-bytes.ts';
 
-/** If two logs have an entry of the same index and term, they are the same up to it (Raft, Figure 3): the same bytes, and the same term before. */
+/**
+ * If two logs have an entry of the same index and term, they are the same up to it (Raft, Figure 3): the same
+ * bytes, and the same term before.
+ */
 export const logMatching: Invariant = {
   name: 'Log Matching',
   stepped(history, record, core) {

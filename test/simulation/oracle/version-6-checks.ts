@@ -6,7 +6,10 @@ import { BrokenInvariant } from '../invariants/invariant.ts';
 /** Commands that can change what is checked here. */
 const CHECKED = /^(files?|answer|picture|activity-read|mute|invitation|register|delete|operate)$/;
 
-/** Checks the parts of version 6 of the rules that the reference model leaves to the machine: pictures, marks in Activity, and users' invitations. */
+/**
+ * Checks the parts of version 6 of the rules that the reference model leaves to the machine: pictures, marks
+ * in Activity, and users' invitations.
+ */
 export class Version6Checks {
   /** How often each feature was used successfully. */
   readonly counts: Record<string, number> = {};

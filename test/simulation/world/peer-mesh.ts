@@ -13,7 +13,9 @@ const REMEMBERED = 16;
 const GHOSTS_WITHIN_MS = 200;
 /** Network events reach a node after this delay, as separate events. */
 const SOON_US = 10;
-/** The bytes of a long frame arrive this often. Without any, copies that overtake it count for `STALLED_MS`. */
+/**
+ * The bytes of a long frame arrive this often. Without any, copies that overtake it count for `STALLED_MS`.
+ */
 const ARRIVING_EVERY_MS = 5;
 const STALLED_MS = 60;
 

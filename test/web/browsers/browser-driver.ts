@@ -37,7 +37,10 @@ export class BrowserUser {
     this.driver = hands;
   }
 
-  /** Presses the button, link or tab with this name. Tries again if it was redrawn or moved before the click arrived. */
+  /**
+   * Presses the button, link or tab with this name. Tries again if it was redrawn or moved before the click
+   * arrived.
+   */
   click(name: string): Promise<unknown> {
     return until(`${name} is pressed`, async () => {
       const isThere = await this.driver.run((wanted) => {

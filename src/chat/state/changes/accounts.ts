@@ -40,7 +40,10 @@ export function createAccount(
   state.hash.add(Account.fact(account));
 }
 
-/** Deletes the account and the records that belong to it. `by` is the requesting connection, which gets no logout notice. Messages in flight to it count as read. */
+/**
+ * Deletes the account and the records that belong to it. `by` is the requesting connection, which gets no
+ * logout notice. Messages in flight to it count as read.
+ */
 export function deleteAccount(
   state: ChatState,
   { account: index, by }: { account: AccountIndex; by: ConnectionRef },
@@ -84,7 +87,10 @@ export function deleteHookBot(state: ChatState, { bot }: { bot: AccountIndex }):
   deleteAccount(state, { account: bot, by: NOBODY });
 }
 
-/** Logs the account in at this connection. If the connection has a client, the client holds the login, and is sent the mailbox. The connection's previous login and the account's previous session must have ended. */
+/**
+ * Logs the account in at this connection. If the connection has a client, the client holds the login, and is
+ * sent the mailbox. The connection's previous login and the account's previous session must have ended.
+ */
 export function beginSession(
   state: ChatState,
   { account, at }: { account: AccountIndex; at: ConnectionRef },
@@ -119,7 +125,10 @@ export function setApp(state: ChatState, { at, app }: { at: ConnectionRef; app: 
   else state.alterClient(client.key, (it) => void (it.app = app));
 }
 
-/** Ends the account's session, which is its one login that is not a device. Undelivered pushed messages return to the mailbox. */
+/**
+ * Ends the account's session, which is its one login that is not a device. Undelivered pushed messages return
+ * to the mailbox.
+ */
 export function endSession(
   state: ChatState,
   { account, because }: { account: AccountIndex; because: LoggedOutBecause },
@@ -180,7 +189,10 @@ function removeConnection(state: ChatState, at: ConnectionRef): void {
   node.dirtyConnections.delete(at.number);
 }
 
-/** Binds the client to this account, or to none. A client is bound to the account that it last logged in to, and counts against its limit. */
+/**
+ * Binds the client to this account, or to none. A client is bound to the account that it last logged in to,
+ * and counts against its limit.
+ */
 function bindClient(state: ChatState, key: ClientKey, to: AccountIndex | null): void {
   const from = state.clients.get(key)?.boundTo ?? null;
   if (from === to) return;
@@ -224,7 +236,8 @@ export function moveClient(
     });
     return;
   }
-  // The account is offline in between, so that messages which come back from the old connection wait for the new one.
+  // The account is offline in between, so that messages which come back from the old connection wait for the
+  // new one.
   state.alterClient(key, (it) => {
     it.connection = null;
     it.lastUse = state.clientUses;
@@ -262,8 +275,8 @@ export function forgetClient(state: ChatState, { client: key }: { client: Client
 }
 
 /**
- * Forgets the client, but leaves a tombstone in which all request numbers are used up. Its connection stays. This counts as a use, so that the newest
- * tombstone is evicted last.
+ * Forgets the client, but leaves a tombstone in which all request numbers are used up. Its connection stays.
+ * This counts as a use, so that the newest tombstone is evicted last.
  */
 export function expireClient(state: ChatState, { client }: { client: ClientKey }): void {
   forgetClient(state, { client });
@@ -275,7 +288,10 @@ export function expireClient(state: ChatState, { client }: { client: ClientKey }
   });
 }
 
-/** Raises the lowest request number whose reply the client may still lack. Results below it are dropped, and their messages count as delivered. */
+/**
+ * Raises the lowest request number whose reply the client may still lack. Results below it are dropped, and
+ * their messages count as delivered.
+ */
 export function raiseFloor(
   state: ChatState,
   { client: key, floor }: { client: ClientKey; floor: number },
@@ -315,7 +331,9 @@ export function markExpired(state: ChatState, { at }: { at: ConnectionRef }): vo
   });
 }
 
-/** Marks a connection as having lost its client, and returns its undelivered pushed messages to the mailbox. */
+/**
+ * Marks a connection as having lost its client, and returns its undelivered pushed messages to the mailbox.
+ */
 function detachConnection(state: ChatState, at: ConnectionRef, status: 'replaced' | 'forgotten'): void {
   state.alterConnection(at, (it) => {
     it.clientStatus = { kind: status };
@@ -323,14 +341,17 @@ function detachConnection(state: ChatState, at: ConnectionRef, status: 'replaced
   returnPushes(state, at);
 }
 
-/** Turns a client into a device by giving it a position, which is the ID up to which it has received all of its account's lines. */
+/**
+ * Turns a client into a device by giving it a position, which is the ID up to which it has received all of
+ * its account's lines.
+ */
 export function makeDevice(state: ChatState, { client }: { client: ClientKey }): void {
   setReceived(state, client, messageId(0));
 }
 
 /**
- * Logs a device in, without ending any other login. The device starts before the account's oldest unreceived message, or resumes from its position if
- * it was last logged in to the same account.
+ * Logs a device in, without ending any other login. The device starts before the account's oldest unreceived
+ * message, or resumes from its position if it was last logged in to the same account.
  * @param after for a new device, how far another device of the same client has read; 0 if there is none.
  */
 export function beginDeviceLogin(
@@ -411,7 +432,10 @@ export function dropSubscriptions(
   for (const { address } of subscriptionsOf.of(account)) subscriptions.delete(address);
 }
 
-/** Adds an app password. Raising the credential version makes earlier password checks run again, so that a lagging node refuses no valid login. */
+/**
+ * Adds an app password. Raising the credential version makes earlier password checks run again, so that a
+ * lagging node refuses no valid login.
+ */
 export function addAppPassword(state: ChatState, { app }: { app: AppPassword }): void {
   state.apps.set(app);
   state.alterAccount(app.account, (it) => void (it.credentialVersion += 1));

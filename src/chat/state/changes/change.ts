@@ -80,7 +80,9 @@ import { unpin, trim } from '../retention.ts';
 import type { ChatState } from '../chat-state.ts';
 
 /**
- * The functions that modify the state. A change is a call to one of them, written as data: `kind` is the function's name, and the other fields are its second argument. Changes are data so that quotas can inspect a decision before it is applied. They are never stored.
+ * The functions that modify the state. A change is a call to one of them, written as data: `kind` is the
+ * function's name, and the other fields are its second argument. Changes are data so that quotas can inspect
+ * a decision before it is applied. They are never stored.
  *
  * A change cannot fail, and does nothing if its target does not exist. To add a kind, list its function here.
  */

@@ -64,7 +64,9 @@ function addPairLine(
   return id;
 }
 
-/** Creates the direct conversation of two accounts. `origin` identifies it in the export, if it is imported. */
+/**
+ * Creates the direct conversation of two accounts. `origin` identifies it in the export, if it is imported.
+ */
 export function openPair(
   state: ChatState,
   { one, other, origin = '' }: { one: AccountIndex; other: AccountIndex; origin?: string },
@@ -87,7 +89,10 @@ const newSide = (state: ChatState, account: AccountIndex): Side => ({
   readUpTo: messageId(0),
 });
 
-/** Advances the read mark, which never goes back. If it moves, or the account has `seen` the conversation, a manual unread mark is cleared. */
+/**
+ * Advances the read mark, which never goes back. If it moves, or the account has `seen` the conversation, a
+ * manual unread mark is cleared.
+ */
 export function markRead(
   state: ChatState,
   {
@@ -155,7 +160,8 @@ export function setBlocks(
   { account, blocks }: { account: AccountIndex; blocks: readonly Block[] },
 ): void {
   const { conversations, hash } = state;
-  // An account can have thousands of blocks, so those that stay are not hashed again. Both lists are in the order in which the blocks began.
+  // An account can have thousands of blocks, so those that stay are not hashed again. Both lists are in the
+  // order in which the blocks began.
   let at = 0;
   for (const old of blocksOf(state, account)) {
     const next = blocks[at];
@@ -204,7 +210,9 @@ export function addRoomLine(
 /** The sender name shown on lines from operators of the cluster. */
 const OPERATOR = 'an operator';
 
-/** Adds a line without a sending account, and prompts the participants' devices to reload their unread counts. */
+/**
+ * Adds a line without a sending account, and prompts the participants' devices to reload their unread counts.
+ */
 export function addClearingLine(
   state: ChatState,
   { conversation: index, text }: { conversation: ConversationIndex; text: string },
@@ -231,7 +239,10 @@ export function addClearingLine(
   for (const account of accounts) pendingChanges.listChanged(account);
 }
 
-/** Sets or removes an account's entry in the room, which is a membership, an invitation or a ban. The room ends with its last member. */
+/**
+ * Sets or removes an account's entry in the room, which is a membership, an invitation or a ban. The room
+ * ends with its last member.
+ */
 export function setMembership(
   state: ChatState,
   {
@@ -280,7 +291,10 @@ export function setTopic(
   });
 }
 
-/** Changes a room's settings. Its members' devices are prompted to reload, because older ones do not understand the line about the change. */
+/**
+ * Changes a room's settings. Its members' devices are prompted to reload, because older ones do not
+ * understand the line about the change.
+ */
 export function setRoom(state: ChatState, { room, to }: { room: ConversationIndex; to: RoomSettings }): void {
   const { conversations, presence, pendingChanges } = state;
   const before = conversations.table.get(room);
@@ -291,13 +305,17 @@ export function setRoom(state: ChatState, { room, to }: { room: ConversationInde
   for (const account of presence.inRoom(state, room)) pendingChanges.listChanged(account);
 }
 
-/** Stores in each membership how far back the member can read now, so that a change of the room's history visibility does not reduce that. The change of that setting must follow. */
+/**
+ * Stores in each membership how far back the member can read now, so that a change of the room's history
+ * visibility does not reduce that. The change of that setting must follow.
+ */
 export function preserveReadAccess(state: ChatState, { room: index }: { room: ConversationIndex }): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
   for (const [account, place] of room.memberships) {
     if (place.kind !== 'member') continue;
-    // Use 1 for "everything", because a `readsFrom` of 0 would mean that nothing from before joining may be read.
+    // Use 1 for "everything", because a `readsFrom` of 0 would mean that nothing from before joining may be
+    // read.
     const readsFrom = messageId(firstReadable(room, place) || 1);
     if (readsFrom >= place.since || readsFrom === place.readsFrom) continue;
     const kept = { ...place, readsFrom };

@@ -46,7 +46,10 @@ export interface ImportedLine {
 const flagsOf = (state: ChatState, index: ConversationIndex, about: number, isComment: boolean): number =>
   isComment && about !== 0 && state.conversations.table.get(index)?.kind === 'room' ? FLAG.thread : 0;
 
-/** Appends imported lines with their original times. Nobody is notified, and a read mark at the end of the conversation stays at the end. */
+/**
+ * Appends imported lines with their original times. Nobody is notified, and a read mark at the end of the
+ * conversation stays at the end.
+ */
 export function importLines(
   state: ChatState,
   { conversation, lines: imported }: { conversation: ConversationIndex; lines: readonly ImportedLine[] },
@@ -87,8 +90,8 @@ export function importLines(
 }
 
 /**
- * Appends imported lines after those that users wrote in this chat, as new unread lines with the current time. The conversation's `lateMs` records
- * the original time of the last one.
+ * Appends imported lines after those that users wrote in this chat, as new unread lines with the current
+ * time. The conversation's `lateMs` records the original time of the last one.
  */
 export function appendLateLines(
   state: ChatState,
@@ -136,7 +139,10 @@ const MAX_EVENTS = 256;
 export interface ImportedEnd {
   /** The time of the last imported line; 0: none is stored any more. */
   readonly importedMs: number;
-  /** The time of the last line. It equals `importedMs` unless a user has written in this chat since. Events such as joins do not count. */
+  /**
+   * The time of the last line. It equals `importedMs` unless a user has written in this chat since. Events
+   * such as joins do not count.
+   */
   readonly lastMs: number;
   /** The event lines that were ignored for `lastMs`. */
   readonly eventLines: readonly MessageId[];
@@ -156,7 +162,10 @@ export function importedEnd({ conversations, messages }: ChatState, index: Conve
     : { importedMs, lastMs: conversations.lines.latestMs(index), eventLines: [] };
 }
 
-/** Removes an imported conversation. A room ends at once. A direct conversation loses up to `max` lines per call, and ends with its last line. */
+/**
+ * Removes an imported conversation. A room ends at once. A direct conversation loses up to `max` lines per
+ * call, and ends with its last line.
+ */
 export function removeImported(
   state: ChatState,
   { conversation: index, max }: { conversation: ConversationIndex; max: number },
@@ -179,7 +188,10 @@ function lineAt(state: ChatState, index: ConversationIndex, wallTimeMs: number):
   return state.messages.line(messageId(id))?.wallTimeMs === wallTimeMs ? messageId(id) : 0;
 }
 
-/** Finds the first line written at this time or later, by binary search. Returns an ID above all others if there is none. */
+/**
+ * Finds the first line written at this time or later, by binary search. Returns an ID above all others if
+ * there is none.
+ */
 export function firstLineSince(state: ChatState, index: ConversationIndex, wallTimeMs: number): number {
   let high = state.messages.length + 1;
   const lines = state.conversations.lines.of(index);

@@ -37,14 +37,20 @@ export interface NewLine {
   readonly flags?: number;
 }
 
-/** The time of a new line. It is cluster time converted to wall-clock time, and always later than the previous line. */
+/**
+ * The time of a new line. It is cluster time converted to wall-clock time, and always later than the previous
+ * line.
+ */
 export const timeOfLine = (
   { conversations, atMs }: ChatState,
   latestMs: number,
   offsetMs = conversations.offsetMs,
 ): number => Math.max(atMs + offsetMs, latestMs + 1, 0);
 
-/** Adds a line, and returns its ID, or null if there is no such conversation. A `waiting` line has not reached its recipient yet. */
+/**
+ * Adds a line, and returns its ID, or null if there is no such conversation. A `waiting` line has not reached
+ * its recipient yet.
+ */
 export function addLine(
   state: ChatState,
   index: ConversationIndex,
@@ -71,8 +77,8 @@ export function addLine(
 }
 
 /**
- * Removes at most `max` of the oldest lines above `limit`, and stops at one that is still undelivered. Pinned lines stay, and do not count. Returns
- * `longer` if there are more lines to remove.
+ * Removes at most `max` of the oldest lines above `limit`, and stops at one that is still undelivered. Pinned
+ * lines stay, and do not count. Returns `longer` if there are more lines to remove.
  */
 export function trimToLineLimit(
   state: ChatState,
@@ -162,7 +168,10 @@ function removeConversation(state: ChatState, conversation: Readonly<Conversatio
   conversations.lines.close(conversation.index);
 }
 
-/** Ends a conversation that nobody can read any more. Its lines are removed step by step (`retention.ts`), and then the conversation itself. */
+/**
+ * Ends a conversation that nobody can read any more. Its lines are removed step by step (`retention.ts`), and
+ * then the conversation itself.
+ */
 export function endConversation(state: ChatState, index: ConversationIndex): void {
   const { conversations } = state;
   const conversation = conversations.table.get(index);
@@ -231,7 +240,9 @@ export function uncountOnReceipt(
   people.unreadBySender.end(sender, recipient, conversation, bytes);
 }
 
-/** Stops counting a message against its sender's quota. Call this before the message is changed or removed. */
+/**
+ * Stops counting a message against its sender's quota. Call this before the message is changed or removed.
+ */
 export const uncountAsUnread = (state: ChatState, id: MessageId): void => updateUnreadCount(state, id, 'end');
 
 function updateUnreadCount(

@@ -31,7 +31,8 @@ export interface NewMail {
 }
 
 /*
- * The functions below move direct messages that were not received yet. Each such message is in exactly one of three places:
+ * The functions below move direct messages that were not received yet. Each such message is in exactly one of
+ * three places:
  * - in a mailbox ("kept");
  * - in flight to a connection, under an ordinal, which is a sequence number of that connection;
  * - "held" by the stored result of a client's request, until the client confirms that it got the reply.
@@ -94,7 +95,10 @@ export function holdMailbox(
   owner.outstanding += held.messages.length;
 }
 
-/** Marks the messages in flight to the connection, up to an ordinal, as delivered. `by` selects those pushed, those fetched (`collect`), or both. */
+/**
+ * Marks the messages in flight to the connection, up to an ordinal, as delivered. `by` selects those pushed,
+ * those fetched (`collect`), or both.
+ */
 export function deliver(
   state: ChatState,
   { at, upTo, by }: { at: ConnectionRef; upTo: number; by: InFlightEntry['by'] | 'either' },
@@ -159,8 +163,8 @@ function returnEntries(state: ChatState, at: ConnectionRef, wanted: (entry: InFl
 }
 
 /**
- * Puts outstanding messages back into the mailbox, in their old order, except those that a device has received meanwhile. If the account's session is
- * a connected client, they are pushed to it at once.
+ * Puts outstanding messages back into the mailbox, in their old order, except those that a device has
+ * received meanwhile. If the account's session is a connected client, they are pushed to it at once.
  */
 function putBack(state: ChatState, index: AccountIndex, ids: readonly MessageId[]): void {
   const account = state.accounts.write(index);
@@ -269,7 +273,10 @@ function onReceived(state: ChatState, by: AccountIndex, id: MessageId): void {
   if (fact !== undefined) state.hash.remove(fact);
 }
 
-/** Handles the receipt of a conversation's line. It becomes history, or is removed if retention has already passed it. */
+/**
+ * Handles the receipt of a conversation's line. It becomes history, or is removed if retention has already
+ * passed it.
+ */
 function onLineReceived(state: ChatState, by: AccountIndex, id: MessageId): void {
   const encoded = state.messages.bytesOf(id);
   const head = encoded && decodeLineHead(encoded);

@@ -1,4 +1,7 @@
-/* Changes to what is configured: the version of the rules, limits, shared settings, webhooks and push subscriptions. */
+/*
+ * Changes to what is configured: the version of the rules, limits, shared settings, webhooks and push
+ * subscriptions.
+ */
 
 import { VERSION_WITH_COMMENTS } from '../../newest-version.ts';
 import type { ChatState } from '../chat-state.ts';
@@ -7,8 +10,9 @@ import type { ChatLimits } from '../records.ts';
 import type { Hook, Setting, Subscription } from '../settings-and-hooks.ts';
 
 /**
- * Switches to a version of the rules, and records the first message to which each newly enabled feature applies. Messages belong to conversations
- * from version 2 on, and count against their sender's quota from version 3 on.
+ * Switches to a version of the rules, and records the first message to which each newly enabled feature
+ * applies. Messages belong to conversations from version 2 on, and count against their sender's quota from
+ * version 3 on.
  */
 export function setRules(
   state: ChatState,

@@ -1,7 +1,9 @@
 const SHARDS = 256;
 
 interface Shard<K, V> {
-  /** The version of the map in which this shard was made. An older one may be shared with a frozen version. */
+  /**
+   * The version of the map in which this shard was made. An older one may be shared with a frozen version.
+   */
   readonly version: number;
   readonly entries: Map<K, V>;
 }
@@ -9,8 +11,9 @@ interface Shard<K, V> {
 type Shards<K, V> = readonly (Shard<K, V> | undefined)[];
 
 /**
- * A copy-on-write map. Freezing takes time in proportion to its shards, not its entries. The frozen version shares the shards, and a shard is copied
- * before its first change after that. The order of iteration is unspecified.
+ * A copy-on-write map. Freezing takes time in proportion to its shards, not its entries. The frozen version
+ * shares the shards, and a shard is copied before its first change after that. The order of iteration is
+ * unspecified.
  */
 export class CowMap<K extends string | number, V> {
   readonly #shards: (Shard<K, V> | undefined)[] = Array.from({ length: SHARDS }, () => undefined);
@@ -96,11 +99,17 @@ function shardOf(key: string | number): number {
 
 /** A record of a `RecordTable`. It is changed in place as long as no frozen version shares it. */
 interface TableRecord {
-  /** The version of the table in which this object was made. Written only by the table, and not part of the state. */
+  /**
+   * The version of the table in which this object was made. Written only by the table, and not part of the
+   * state.
+   */
   version: number;
 }
 
-/** A copy-on-write table of mutable records. Use `get` to read a record, and `write` to change it without affecting frozen versions. */
+/**
+ * A copy-on-write table of mutable records. Use `get` to read a record, and `write` to change it without
+ * affecting frozen versions.
+ */
 export class RecordTable<K extends string | number, R extends TableRecord> {
   readonly #records = new CowMap<K, R>();
   readonly #copy: (record: Readonly<R>) => R;
@@ -122,7 +131,10 @@ export class RecordTable<K extends string | number, R extends TableRecord> {
     return this.#find(key);
   }
 
-  /** Returns the record for writing, copied first if a frozen version shares it. Change it immediately, and do not keep it. */
+  /**
+   * Returns the record for writing, copied first if a frozen version shares it. Change it immediately, and do
+   * not keep it.
+   */
   write(key: K): R | undefined {
     const record = this.#find(key);
     if (record === undefined || record.version === this.#version) return record;
@@ -169,7 +181,9 @@ const CHUNK = 64;
 const CHUNK_BYTES = 800;
 
 interface Chunk<T> {
-  /** The version of the list in which this chunk was made. An older one may be shared with a frozen version. */
+  /**
+   * The version of the list in which this chunk was made. An older one may be shared with a frozen version.
+   */
   readonly version: number;
   readonly index: number;
   readonly items: (T | undefined)[];
@@ -178,8 +192,8 @@ interface Chunk<T> {
 }
 
 /**
- * An append-only list whose items can be cleared without shifting the others. Items are immutable. A chunk is freed when all its items are cleared.
- * Freezing takes the same short time for any length.
+ * An append-only list whose items can be cleared without shifting the others. Items are immutable. A chunk is
+ * freed when all its items are cleared. Freezing takes the same short time for any length.
  */
 export class ChunkedList<T> {
   readonly #chunks = new CowMap<number, Chunk<T>>();
@@ -233,7 +247,10 @@ export class ChunkedList<T> {
     if (chunk.live === 0 && chunk.items.length === CHUNK) this.#chunks.delete(index);
   }
 
-  /** Prepares an empty list for a restore by extending it to this length with cleared items. `fill` then puts back the live ones. */
+  /**
+   * Prepares an empty list for a restore by extending it to this length with cleared items. `fill` then puts
+   * back the live ones.
+   */
   extendTo(length: number): void {
     this.#length = length;
     if (length % CHUNK !== 0) this.#emptyChunk(Math.floor(length / CHUNK));

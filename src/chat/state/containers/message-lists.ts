@@ -3,16 +3,19 @@ import { copyIntoLarger } from '../../../base/memory.ts';
 import { account, message, whole, word, type ValueOf } from '../../schema/field.ts';
 import { group } from '../../schema/group.ts';
 
-/** IDs in a chunk. A contiguous list would be copied whenever it outgrows its buffer, and lists of equal length would do so at the same time. */
+/**
+ * IDs in a chunk. A contiguous list would be copied whenever it outgrows its buffer, and lists of equal
+ * length would do so at the same time.
+ */
 const CHUNK = 256;
 /** Most lists are empty, and share these two arrays, which always stay empty. */
 const NO_CHUNKS: readonly (readonly MessageId[])[] = [];
 const NO_TAIL: MessageId[] = [];
 
 /**
- * An ascending list of message IDs, such as a mailbox or the lines of a conversation. IDs are appended at the end, and mostly removed from the front.
- * A copy shares its arrays with the original, because neither reads past its own size. Whichever grows first keeps the shared tail, and the other
- * copies it.
+ * An ascending list of message IDs, such as a mailbox or the lines of a conversation. IDs are appended at the
+ * end, and mostly removed from the front. A copy shares its arrays with the original, because neither reads
+ * past its own size. Whichever grows first keeps the shared tail, and the other copies it.
  */
 export class IdList {
   /** The full chunks. Immutable. */
@@ -52,7 +55,9 @@ export class IdList {
     this.#tailSize = 0;
   }
 
-  /** Inserts IDs in order. Takes time in proportion to the IDs after the first inserted one, plus one chunk. */
+  /**
+   * Inserts IDs in order. Takes time in proportion to the IDs after the first inserted one, plus one chunk.
+   */
   insertAll(ids: readonly MessageId[]): void {
     const sorted = ids.toSorted((a, b) => a - b);
     const [first = Infinity] = sorted;
@@ -115,7 +120,10 @@ export class IdList {
     return copy;
   }
 
-  /** All IDs in order, as immutable arrays of a few hundred. A snapshot can read them while a copy of this list grows. */
+  /**
+   * All IDs in order, as immutable arrays of a few hundred. A snapshot can read them while a copy of this
+   * list grows.
+   */
   get lists(): readonly (readonly MessageId[])[] {
     return Array.from({ length: this.#chunks.length + 1 }, (_, chunk) => {
       const { ids, start, end } = this.#part(chunk);
@@ -167,7 +175,10 @@ export class IdList {
     }
   }
 
-  /** The index of the first chunk that ends with this ID or a higher one. An index equal to the number of chunks means the tail. */
+  /**
+   * The index of the first chunk that ends with this ID or a higher one. An index equal to the number of
+   * chunks means the tail.
+   */
   #chunkWith(id: number): number {
     let low = 0;
     let high = this.#chunks.length;
@@ -210,8 +221,9 @@ const BATCH = 4_096;
 const NO_LINES = new IdList();
 
 /**
- * Indexes the lines of each conversation, and the time of its last line. Derived from the messages. The values that every message updates are in
- * compact arrays. The lists are scattered in memory, so they are updated in batches.
+ * Indexes the lines of each conversation, and the time of its last line. Derived from the messages. The
+ * values that every message updates are in compact arrays. The lists are scattered in memory, so they are
+ * updated in batches.
  */
 export class LineIndex {
   readonly #lists: (IdList | undefined)[] = [];
@@ -315,7 +327,10 @@ export type InFlightEntry = ValueOf<typeof inFlightEntry>;
 
 const COMPACT_FROM = 64;
 
-/** The messages in flight to one connection, by ascending ordinal. Entries are nearly always added at the end and taken from the front. */
+/**
+ * The messages in flight to one connection, by ascending ordinal. Entries are nearly always added at the end
+ * and taken from the front.
+ */
 export class InFlightQueue {
   #entries: InFlightEntry[];
   /** The index of the first entry. Earlier ones were already removed. */

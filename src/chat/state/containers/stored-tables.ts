@@ -7,8 +7,8 @@ import { CowMap, type FrozenMap } from './copy-on-write.ts';
 type Key = string | number;
 
 /**
- * Immutable records of one kind, keyed by one of their fields. The table keeps the state's hash up to date, and snapshots write and read it from its
- * declaration. A new table needs no other code for either.
+ * Immutable records of one kind, keyed by one of their fields. The table keeps the state's hash up to date,
+ * and snapshots write and read it from its declaration. A new table needs no other code for either.
  */
 class StoredTable<K extends Key, V> {
   readonly #kind: RecordType<V, never>;
@@ -35,7 +35,10 @@ class StoredTable<K extends Key, V> {
     return this.#records.has(key);
   }
 
-  /** Adds a secondary index. Records for which `fieldOf` returns null are not indexed. Call it while the table is empty. */
+  /**
+   * Adds a secondary index. Records for which `fieldOf` returns null are not indexed. Call it while the table
+   * is empty.
+   */
   indexedBy<Field extends Key>(fieldOf: (record: V) => Field | null): TableIndex<Field, K, V> {
     const index = new TableIndex<Field, K, V>(fieldOf, this.#keyOf, (key) => this.#records.get(key));
     this.#indexes.push(index);

@@ -9,11 +9,17 @@ import { messagesWith } from './search-texts.ts';
 
 /** Reading this many messages of a slab one by one costs about as much as reading its search texts. */
 const READS_PER_SEARCH_TEXTS = 16;
-/** One shortlist covers at most this many lines, and reads about this many pages. Each takes a millisecond or two. */
+/**
+ * One shortlist covers at most this many lines, and reads about this many pages. Each takes a millisecond or
+ * two.
+ */
 const SHORTLIST_LINES = 8_000;
 const SHORTLIST_PAGES = 128;
 
-/** `read` runs its view again for each uncached page. It blocks instead after this many attempts, or after `MAX_HITS` cached reads in one. */
+/**
+ * `read` runs its view again for each uncached page. It blocks instead after this many attempts, or after
+ * `MAX_HITS` cached reads in one.
+ */
 const MAX_ATTEMPTS = 256;
 const MAX_HITS = 10_000;
 
@@ -25,7 +31,10 @@ export interface Shortlist {
   readonly downTo: number;
 }
 
-/** Computes `searchTextsOf` for the bytes of a slab, usually in another thread. Calls back with null if that fails. */
+/**
+ * Computes `searchTextsOf` for the bytes of a slab, usually in another thread. Calls back with null if that
+ * fails.
+ */
 export type PrepareSearch = (slab: Uint8Array, done: (searchTexts: Uint8Array | null) => void) => void;
 
 /** The lines of a shortlist that are in one cold slab. */
@@ -39,8 +48,8 @@ const isUnprepared = (slab: MessageSlab | undefined): slab is MessageSlab =>
   slab !== undefined && slab.cold !== null && slab.searchTexts === undefined;
 
 /**
- * Reads messages from disk without blocking, and maintains cold slabs. A slab is a block of stored messages, and is cold once it has moved to the
- * history file. Nothing here changes the state.
+ * Reads messages from disk without blocking, and maintains cold slabs. A slab is a block of stored messages,
+ * and is cold once it has moved to the history file. Nothing here changes the state.
  */
 export class ColdMessages {
   readonly #index: MessageIndex;
@@ -63,7 +72,10 @@ export class ColdMessages {
     return this.#heap.slabs.reduce((sum, it) => sum + (isUnprepared(it) ? it.usedBytes : 0), 0);
   }
 
-  /** Loads up to a few hundred messages into the cache. Does not yield if they are in memory. Returns whether it yielded. */
+  /**
+   * Loads up to a few hundred messages into the cache. Does not yield if they are in memory. Returns whether
+   * it yielded.
+   */
   *load(ids: readonly MessageId[]): Generator<Pause, boolean> {
     if (this.isEmpty) return false;
     for (let round = 0; round < 2; round++) {
@@ -79,8 +91,8 @@ export class ColdMessages {
   }
 
   /**
-   * Runs `view` and returns its result in the same event loop turn. On a cache miss, it yields until the read is done and then runs `view` again, so
-   * `view` must have no side effects.
+   * Runs `view` and returns its result in the same event loop turn. On a cache miss, it yields until the read
+   * is done and then runs `view` again, so `view` must have no side effects.
    * @param likely the messages that `view` probably reads. They are loaded together, which saves attempts.
    */
   *read<Result>(view: () => Result, likely?: () => readonly MessageId[]): Generator<Pause, Result> {
@@ -145,7 +157,10 @@ export class ColdMessages {
     return { ids, downTo };
   }
 
-  /** Prepares the search texts (`search-texts.ts`) of the newest cold slab that lacks them. Returns false, and does not call back, if there is none. */
+  /**
+   * Prepares the search texts (`search-texts.ts`) of the newest cold slab that lacks them. Returns false, and
+   * does not call back, if there is none.
+   */
   prepareSearch(prepare: PrepareSearch, done: () => void): boolean {
     const slab = this.#heap.slabs.findLast(isUnprepared);
     if (slab === undefined) return false;
@@ -159,8 +174,8 @@ export class ColdMessages {
   }
 
   /**
-   * Erases deleted text from the first cold slab above this number that still holds any, by rewriting the slab. Calls back with its number. Returns
-   * false, and does not call back, if there is none.
+   * Erases deleted text from the first cold slab above this number that still holds any, by rewriting the
+   * slab. Calls back with its number. Returns false, and does not call back, if there is none.
    */
   eraseAfter(after: number, done: (number: number) => void): boolean {
     const number = this.#heap.slabs.findIndex((it, at) => at > after && it?.cold && it.hasWaste);

@@ -1,6 +1,6 @@
 /*
- * Runs a read-only function (a view) without blocking on the disk. Its first uncached read aborts it, and the caller runs it again when that read has
- * finished.
+ * Runs a read-only function (a view) without blocking on the disk. Its first uncached read aborts it, and the
+ * caller runs it again when that read has finished.
  */
 
 import { PendingReads, type ColdBytes, type ColdWindow } from '../../../base/cold-store.ts';
@@ -15,7 +15,10 @@ export class CacheMiss {
 /** Set while `withoutBlocking` runs a view. */
 let attempt: CacheMiss | null = null;
 
-/** Returns the result of `view`, or a `CacheMiss`. Any read of a message can abort the view, so it must change nothing before its last read. */
+/**
+ * Returns the result of `view`, or a `CacheMiss`. Any read of a message can abort the view, so it must change
+ * nothing before its last read.
+ */
 export function withoutBlocking<Result>(view: () => Result): Result | CacheMiss {
   const miss = new CacheMiss();
   attempt = miss;
@@ -29,7 +32,10 @@ export function withoutBlocking<Result>(view: () => Result): Result | CacheMiss 
   }
 }
 
-/** Reads a range of cold bytes. If they are not cached, it aborts the view inside `withoutBlocking`, and blocks elsewhere. */
+/**
+ * Reads a range of cold bytes. If they are not cached, it aborts the view inside `withoutBlocking`, and
+ * blocks elsewhere.
+ */
 export function windowOf(cold: ColdBytes, at: number, bytes: number): ColdWindow {
   if (attempt !== null) {
     if (!cold.prefetch(at, bytes, attempt.reads)) throw attempt;

@@ -12,7 +12,10 @@ import { NO_MAIL, type Mail, type Message } from '../result.ts';
 import type { MessageStore } from './message-store.ts';
 import type { HeldMessages } from '../records.ts';
 
-/** The kinds of line, indexed by their stored code. Append new ones at the end. Clients skip lines of an unknown kind. */
+/**
+ * The kinds of line, indexed by their stored code. Append new ones at the end. Clients skip lines of an
+ * unknown kind.
+ */
 export const LINE_KINDS = [
   'text',
   /** An edited text, as it reads now. */
@@ -37,8 +40,8 @@ export const LINE_KINDS = [
   /** The room was changed. The text describes how, as a phrase that follows the sender's name. */
   'room',
   /**
-   * An operator of the cluster removed messages. The text describes which, as a phrase that follows `an operator`. There is no sender, so no block
-   * hides it.
+   * An operator of the cluster removed messages. The text describes which, as a phrase that follows
+   * `an operator`. There is no sender, so no block hides it.
    */
   'clearing',
 ] as const;
@@ -74,7 +77,10 @@ export type TextOrigin = Pick<LineHead, 'conversation' | 'sender'>;
 /** Whether an account may read a text. It needs no part of the stored message. */
 export type MayRead = (id: MessageId, origin: TextOrigin) => boolean;
 
-/** The first bytes of a message that has a `LineHead`. Older messages begin with the length of a name, which is never encoded like this. */
+/**
+ * The first bytes of a message that has a `LineHead`. Older messages begin with the length of a name, which
+ * is never encoded like this.
+ */
 const LINE_MARKER = [0x80, 0x00] as const;
 
 const isLine = ({ view, start, end }: BytesInPlace): boolean =>
@@ -107,7 +113,9 @@ function readLineHead(reader: ByteReader): LineHead {
   return { kind, conversation, sender, about: messageId(reader.whole()), flags: code & FLAGS };
 }
 
-/** The writer and reader are shared, because all uses are synchronous and their results are used immediately. */
+/**
+ * The writer and reader are shared, because all uses are synchronous and their results are used immediately.
+ */
 const writer = new ByteWriter();
 const reader = new ByteReader();
 
@@ -127,8 +135,8 @@ export interface CheckedLine {
 }
 
 /**
- * Checks the structure of a message, but not the content of its texts. Throws an `UnreadableBytesError` if it is malformed. Returns null for a
- * message that belongs to no conversation.
+ * Checks the structure of a message, but not the content of its texts. Throws an `UnreadableBytesError` if it
+ * is malformed. Returns null for a message that belongs to no conversation.
  */
 export function checkMessage(bytes: BytesInPlace): CheckedLine | null {
   const head = openMessage(bytes);
@@ -166,8 +174,8 @@ function openMessage(bytes: BytesInPlace): LineHead | null {
 }
 
 /**
- * Decodes a message. Throws an `UnreadableBytesError` only where `checkMessage` would. Messages are decoded while commands are applied, so a flipped
- * bit in a text must not stop a node, now and at each restart.
+ * Decodes a message. Throws an `UnreadableBytesError` only where `checkMessage` would. Messages are decoded
+ * while commands are applied, so a flipped bit in a text must not stop a node, now and at each restart.
  */
 export function decodeMessage(id: MessageId, bytes: BytesInPlace): Message {
   openMessage(bytes);
@@ -186,7 +194,10 @@ export function decodeText(bytes: BytesInPlace): string {
   return reader.storedText();
 }
 
-/** Stored messages, each decoded when it is read. Together they may exceed the longest possible string, and most replicas never read them. */
+/**
+ * Stored messages, each decoded when it is read. Together they may exceed the longest possible string, and
+ * most replicas never read them.
+ */
 export class StoredMail implements Mail {
   readonly ids: readonly MessageId[];
   readonly #encoded: readonly (BytesInPlace | undefined)[];
@@ -204,7 +215,10 @@ export class StoredMail implements Mail {
   }
 }
 
-/** Caches the `Mail` of a stored result while it is being read. A client may retry the same request many times, and the retries then cost nothing. */
+/**
+ * Caches the `Mail` of a stored result while it is being read. A client may retry the same request many
+ * times, and the retries then cost nothing.
+ */
 const mailCache = new WeakMap<HeldMessages, WeakRef<Mail>>();
 
 /** The mailbox messages that the stored result of a client's request holds. */

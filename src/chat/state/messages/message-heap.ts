@@ -13,8 +13,8 @@ const MAX_SPARE = 16;
 export type FrozenSlabs = readonly (MessageSlab | undefined)[];
 
 /**
- * Manages the slabs, the blocks of memory that hold messages. They are numbered from 1, and only the newest is written to. Old slabs move to the cold
- * store on disk, if there is one.
+ * Manages the slabs, the blocks of memory that hold messages. They are numbered from 1, and only the newest
+ * is written to. Old slabs move to the cold store on disk, if there is one.
  */
 export class MessageHeap {
   readonly #slabs: (MessageSlab | undefined)[] = [undefined];
@@ -103,8 +103,8 @@ export class MessageHeap {
   }
 
   /**
-   * Puts a slab into the cold store, without the contents of its removed messages. The others keep their offsets, so the index does not change.
-   * Frozen versions keep the old slab.
+   * Puts a slab into the cold store, without the contents of its removed messages. The others keep their
+   * offsets, so the index does not change. Frozen versions keep the old slab.
    * @param loaded the slab with this number, in memory.
    */
   store(number: number, loaded: MessageSlab): void {

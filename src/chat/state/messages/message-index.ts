@@ -6,14 +6,16 @@ const PAGE = 64;
 /** The exclusive upper bound of an offset within a slab. */
 const OFFSET_LIMIT = 2 ** 32;
 /**
- * The template of an empty page. The 0.5 makes V8 store the array and its copies as doubles, which the garbage collector treats as plain bytes. Such
- * an array costs a sixth of a typed array of this size, which has memory of its own.
+ * The template of an empty page. The 0.5 makes V8 store the array and its copies as doubles, which the
+ * garbage collector treats as plain bytes. Such an array costs a sixth of a typed array of this size, which
+ * has memory of its own.
  */
 const EMPTY: readonly MessageLocation[] = Array.from({ length: PAGE }, () => 0.5).fill(0);
 
 /**
- * A message's location: its slab number in the upper bits, and its offset in the lower 32 bits. Offsets are multiples of four, which leaves room for
- * the `WAITING` bit. That bit marks a line that was not received yet. 0: the message is not stored.
+ * A message's location: its slab number in the upper bits, and its offset in the lower 32 bits. Offsets are
+ * multiples of four, which leaves room for the `WAITING` bit. That bit marks a line that was not received
+ * yet. 0: the message is not stored.
  */
 type MessageLocation = number;
 
@@ -26,7 +28,9 @@ export const isWaiting = (location: MessageLocation): boolean => ((location >>> 
 
 /** The locations of up to 64 messages with consecutive IDs. */
 class IndexPage {
-  /** The version of the index in which this page was made. An older one may be shared with a frozen version. */
+  /**
+   * The version of the index in which this page was made. An older one may be shared with a frozen version.
+   */
   readonly version: number;
   readonly firstId: number;
   live = 0;
@@ -68,7 +72,10 @@ export class MessageIndex {
     return location !== 0 && slabOf(location) === slab && offsetOf(location) === at;
   }
 
-  /** Records the location of a new message. The page is not copied, because a frozen version that shares it never reads that slot. */
+  /**
+   * Records the location of a new message. The page is not copied, because a frozen version that shares it
+   * never reads that slot.
+   */
   add(id: MessageId, slab: number, at: number, state: 'waiting' | 'received' = 'received'): void {
     let page = this.#latest;
     if (page === null || id < page.firstId || id >= page.firstId + PAGE)
@@ -95,7 +102,10 @@ export class MessageIndex {
       locationOf(slabOf(location), offsetOf(location)) + (state === 'waiting' ? WAITING : 0);
   }
 
-  /** Marks a stored message as waiting for its recipient. Returns its location, or 0 if it is not stored or is marked already. */
+  /**
+   * Marks a stored message as waiting for its recipient. Returns its location, or 0 if it is not stored or is
+   * marked already.
+   */
   tryMarkWaiting(id: MessageId): MessageLocation {
     const page = this.#writable(id);
     const location = page?.locations[slotOf(id)] ?? 0;
@@ -104,19 +114,25 @@ export class MessageIndex {
     return location;
   }
 
-  /** Skips freed pages. Returns this ID, or the first ID of a later page if its own page is gone. Nothing in between is stored. */
+  /**
+   * Skips freed pages. Returns this ID, or the first ID of a later page if its own page is gone. Nothing in
+   * between is stored.
+   */
   skipGap(id: MessageId): MessageId {
     const page = pageOf(id);
     if (this.#pages.has(page)) return id;
     this.#skippedPages = page === this.#lastSkippedPage + 1 ? this.#skippedPages + 1 : 0;
     this.#lastSkippedPage = page;
-    // Cross a long gap, as in a cluster restored from a backup, in one step. By now, scanning all pages costs no more than the skips so far.
+    // Cross a long gap, as in a cluster restored from a backup, in one step. By now, scanning all pages costs
+    // no more than the skips so far.
     const next =
       this.#skippedPages > this.#pages.size ? Math.max(page + 1, this.#pageAfter(page) - 1) : page + 1;
     return messageId(next * PAGE + 1);
   }
 
-  /** How many messages are stored from `from` to `below` (exclusive). IDs have gaps, so it scans all pages. */
+  /**
+   * How many messages are stored from `from` to `below` (exclusive). IDs have gaps, so it scans all pages.
+   */
   countBetween(from: number, below: number): number {
     let count = 0;
     for (const { firstId, live, locations } of from < below ? this.#pages.values() : []) {
@@ -139,7 +155,10 @@ export class MessageIndex {
       : messageId(newest.firstId + newest.locations.findLastIndex((location) => location !== 0));
   }
 
-  /** Removes a message. `last` is the highest ID ever assigned. An empty page stays if new messages may still be added to it. */
+  /**
+   * Removes a message. `last` is the highest ID ever assigned. An empty page stays if new messages may still
+   * be added to it.
+   */
   remove(id: MessageId, last: number): void {
     const page = this.#writable(id);
     if (page === undefined) return;
@@ -150,12 +169,17 @@ export class MessageIndex {
     this.#latest = null;
   }
 
-  /** Sets up an empty index as if `length` messages had been added and removed. Creates the last page if it is only partly used. */
+  /**
+   * Sets up an empty index as if `length` messages had been added and removed. Creates the last page if it is
+   * only partly used.
+   */
   extendTo(length: number): void {
     if (length % PAGE !== 0) this.#openPage(messageId(length));
   }
 
-  /** Treats the IDs up to `to` as assigned. `from` is the last ID so far. Its page is freed if it is empty. */
+  /**
+   * Treats the IDs up to `to` as assigned. `from` is the last ID so far. Its page is freed if it is empty.
+   */
   skip(from: number, to: number): void {
     const page = this.#pages.get(pageOf(messageId(from)));
     if (page?.live === 0) this.#pages.delete(pageOf(messageId(from)));
@@ -195,7 +219,10 @@ export class MessageIndex {
   }
 }
 
-/** A frozen version of a `MessageIndex`. It never changes, except that shared pages may gain entries for later messages. */
+/**
+ * A frozen version of a `MessageIndex`. It never changes, except that shared pages may gain entries for later
+ * messages.
+ */
 export class FrozenIndex {
   readonly #pages: FrozenPages;
   /** The last page that was read, cached because adjacent records have adjacent IDs. */

@@ -15,7 +15,10 @@ import { putLineHead, type LineHead } from './message-codec.ts';
 import { messageFactBytes, messageFactCopied } from '../records.ts';
 import type { Fact, FactDigest } from '../../schema/state-hash.ts';
 
-/** The size of a record's header. It holds the message's ID (f64), the two halves of its hash (i32 each), and its length in bytes (u32). */
+/**
+ * The size of a record's header. It holds the message's ID (f64), the two halves of its hash (i32 each), and
+ * its length in bytes (u32).
+ */
 const HEAD_BYTES = 20;
 const AT_LOW = 8;
 const AT_HIGH = 12;
@@ -39,7 +42,10 @@ export const newSlabRecord = (): SlabRecord => ({ id: messageId(0), view: NO_BYT
 /** The size of the record for a message of this length, rounded up to a multiple of four. */
 export const recordBytes = (length: number): number => HEAD_BYTES + ((length + 3) & ~3);
 
-/** Reads the record at this offset, and returns the offset of the next. Throws an `UnreadableBytesError` if it extends past `end`. */
+/**
+ * Reads the record at this offset, and returns the offset of the next. Throws an `UnreadableBytesError` if it
+ * extends past `end`.
+ */
 export function readRecord(view: DataView, at: number, end: number, into: SlabRecord): number {
   const available = end - at - HEAD_BYTES;
   const length = available < 0 ? 0 : view.getUint32(at + AT_LENGTH, true);
@@ -63,11 +69,11 @@ function factAt(view: DataView, at: number): Fact {
 }
 
 /**
- * A large block of memory to which messages are appended, in the format of `encodeMessage`. Written bytes never change, so frozen versions of the
- * store can share them. Removed messages stay, and count as waste.
+ * A large block of memory to which messages are appended, in the format of `encodeMessage`. Written bytes
+ * never change, so frozen versions of the store can share them. Removed messages stay, and count as waste.
  *
- * A full slab can move to the cold store on disk. Single messages are then read from there, and `read` and `part` only work on a copy from `loadSync`
- * or `load`.
+ * A full slab can move to the cold store on disk. Single messages are then read from there, and `read` and
+ * `part` only work on a copy from `loadSync` or `load`.
  */
 export class MessageSlab {
   #bytes: Uint8Array;
@@ -79,7 +85,10 @@ export class MessageSlab {
   #erasedBytes = 0;
   /** Whether a reader may keep a view of `#bytes`, so that they must never be reused. */
   #isShared = false;
-  /** The search texts of a cold slab (`search-texts.ts`). Undefined: not prepared yet. Null: preparing them failed. */
+  /**
+   * The search texts of a cold slab (`search-texts.ts`). Undefined: not prepared yet. Null: preparing them
+   * failed.
+   */
   searchTexts: ColdBytes | null | undefined;
 
   private constructor(bytes: Uint8Array, end: number, liveBytes: number) {
@@ -94,7 +103,8 @@ export class MessageSlab {
    * @param used a buffer of this size to reuse, which `moveTo` has freed.
    */
   static empty(size: number, used?: Uint8Array): MessageSlab {
-    // Clear a reused buffer, because records are padded with zeros. Shared memory is filled element by element, so 32-bit elements are faster.
+    // Clear a reused buffer, because records are padded with zeros. Shared memory is filled element by
+    // element, so 32-bit elements are faster.
     if (used !== undefined) new Uint32Array(used.buffer, 0, size >> 2).fill(0);
     return new MessageSlab(used ?? allocateUncounted(size), 0, 0);
   }
@@ -123,7 +133,10 @@ export class MessageSlab {
     return this.#end + record <= this.#bytes.length;
   }
 
-  /** Appends a message at offset `usedBytes`, with a head if it belongs to a conversation. Returns its fact, which must be used immediately. */
+  /**
+   * Appends a message at offset `usedBytes`, with a head if it belongs to a conversation. Returns its fact,
+   * which must be used immediately.
+   */
   write(
     id: MessageId,
     head: LineHead | null,
@@ -169,7 +182,10 @@ export class MessageSlab {
     return { view, start, end: start + length };
   }
 
-  /** Like `bytesAt`, but at most the first `max` bytes. A long cold message may span two pages, which would be read and copied. */
+  /**
+   * Like `bytesAt`, but at most the first `max` bytes. A long cold message may span two pages, which would be
+   * read and copied.
+   */
   firstBytesAt(at: number, max: number): BytesInPlace {
     if (this.#cold === null) return this.bytesAt(at);
     const length = Math.min(max, this.#lengthAt(at));
@@ -177,13 +193,19 @@ export class MessageSlab {
     return { view, start, end: start + length };
   }
 
-  /** Starts to read the message at this offset, unless it is cached. Its length is in its header, so a long message takes two rounds. */
+  /**
+   * Starts to read the message at this offset, unless it is cached. Its length is in its header, so a long
+   * message takes two rounds.
+   */
   prefetch(at: number, pending: PendingReads): void {
     if (this.#cold?.prefetch(at, HEAD_BYTES, pending) === true)
       this.#cold.prefetch(at + HEAD_BYTES, this.#lengthAt(at), pending);
   }
 
-  /** Like `bytesAt`, for callers that keep the bytes. Cold ones are copied, because they would keep a whole page in memory. */
+  /**
+   * Like `bytesAt`, for callers that keep the bytes. Cold ones are copied, because they would keep a whole
+   * page in memory.
+   */
   bytesToKeep(at: number): BytesInPlace {
     const bytes = this.bytesAt(at);
     this.#isShared = true;
@@ -200,7 +222,10 @@ export class MessageSlab {
     this.#view = NO_BYTES;
   }
 
-  /** Returns an in-memory copy of the slab, which shares its bytes unless the slab is cold. Blocks on the disk if it is. */
+  /**
+   * Returns an in-memory copy of the slab, which shares its bytes unless the slab is cold. Blocks on the disk
+   * if it is.
+   */
   loadSync(): MessageSlab {
     this.#isShared = true;
     return this.#copyWith(this.#cold?.readAllSync() ?? this.#bytes);
@@ -246,7 +271,10 @@ export class MessageSlab {
     return lengthAt(view, start);
   }
 
-  /** Copies the rest of a message behind its first `head` bytes, which are already written, and fills in the record's header. */
+  /**
+   * Copies the rest of a message behind its first `head` bytes, which are already written, and fills in the
+   * record's header.
+   */
   #finish(id: MessageId, head: number, rest: BytesInPlace): FactDigest {
     const at = this.#end;
     const length = head + rest.end - rest.start;

@@ -20,15 +20,19 @@ import type { Fact } from '../../schema/state-hash.ts';
 const RUN_BYTES = 8 * 1_024;
 /** How many cold slabs a snapshot reads ahead. */
 const SLABS_AHEAD = 8;
-/** The maximum memory of an index page, besides its messages. Decisions depend on it, so only new rules may change it. */
+/**
+ * The maximum memory of an index page, besides its messages. Decisions depend on it, so only new rules may
+ * change it.
+ */
 const PAGE_BYTES = 1_500;
 /** The maximum overhead of a message, besides its text and three bytes per character of its sender's name. */
 const MAX_BYTES = 64;
 
 /**
- * All stored messages, by their sequential IDs. They are stored as bytes in large slabs outside the JavaScript heap, with an index on top, so a
- * million messages do not burden the garbage collector. Freezing takes the same short time for any number of messages. After a freeze, an index page
- * is copied before its first change, and messages are never copied.
+ * All stored messages, by their sequential IDs. They are stored as bytes in large slabs outside the
+ * JavaScript heap, with an index on top, so a million messages do not burden the garbage collector. Freezing
+ * takes the same short time for any number of messages. After a freeze, an index page is copied before its
+ * first change, and messages are never copied.
  */
 export class MessageStore {
   readonly #index = new MessageIndex();
@@ -40,8 +44,8 @@ export class MessageStore {
   #latestBytes = 0;
 
   /**
-   * @param store the disk storage for old messages; with null, all stay in memory. No result depends on it, but any read of a message may block on
-   * it, or throw.
+   * @param store the disk storage for old messages; with null, all stay in memory. No result depends on it,
+   *   but any read of a message may block on it, or throw.
    */
   constructor(store: ColdStore | null = null) {
     this.#heap = new MessageHeap(this.#index, store);
@@ -63,7 +67,10 @@ export class MessageStore {
     return this.#index.pages * PAGE_BYTES;
   }
 
-  /** The size of the messages in memory and in the cold store on this replica, including removed ones that have not been freed yet. */
+  /**
+   * The size of the messages in memory and in the cold store on this replica, including removed ones that
+   * have not been freed yet.
+   */
   get heapBytes(): number {
     return this.#heap.bytes;
   }
@@ -89,7 +96,10 @@ export class MessageStore {
     return this.#index.find(id) !== 0;
   }
 
-  /** The message with this ID as a line of its conversation; undefined if it is not stored, or belongs to none. */
+  /**
+   * The message with this ID as a line of its conversation; undefined if it is not stored, or belongs to
+   * none.
+   */
   line(id: MessageId): StoredLine | undefined {
     const bytes = this.bytesOf(id);
     return bytes === undefined ? undefined : (decodeLine(id, bytes) ?? undefined);
@@ -117,12 +127,17 @@ export class MessageStore {
     return this.#index.tryMarkWaiting(id) !== 0;
   }
 
-  /** Skips a gap of removed messages. Returns this ID, or a higher one if no message from this ID up to that one is stored. */
+  /**
+   * Skips a gap of removed messages. Returns this ID, or a higher one if no message from this ID up to that
+   * one is stored.
+   */
   skipGap(id: MessageId): MessageId {
     return this.#index.skipGap(id);
   }
 
-  /** Stores a message under the next ID. Returns its fact (its hash and size), which must be used immediately. */
+  /**
+   * Stores a message under the next ID. Returns its fact (its hash and size), which must be used immediately.
+   */
   append(from: string, wallTimeMs: number, text: TextInPlace): Fact {
     return this.#append(null, from, wallTimeMs, text, 'received');
   }
@@ -159,7 +174,10 @@ export class MessageStore {
     return fact;
   }
 
-  /** Prepares an empty store for a restore. `length` is the number of messages ever stored; `restoreRun` then adds those that still exist. */
+  /**
+   * Prepares an empty store for a restore. `length` is the number of messages ever stored; `restoreRun` then
+   * adds those that still exist.
+   */
   extendTo(length: number): void {
     this.#length = length;
     this.#index.extendTo(length);
@@ -182,8 +200,9 @@ export class MessageStore {
   }
 
   /**
-   * Stores consecutive records, as `FrozenMessages.runs` returns them. Calls `accept` with each record and its fact before storing it; both must be
-   * used immediately. An error from `accept`, or an `UnreadableBytesError` for malformed records, leaves the store unusable.
+   * Stores consecutive records, as `FrozenMessages.runs` returns them. Calls `accept` with each record and
+   * its fact before storing it; both must be used immediately. An error from `accept`, or an
+   * `UnreadableBytesError` for malformed records, leaves the store unusable.
    */
   restoreRun(records: BytesInPlace, accept: (record: Readonly<SlabRecord>, fact: Fact) => void): void {
     const slab = this.#heap.slabFor(records.end - records.start);
@@ -277,8 +296,8 @@ export class FrozenMessages {
   }
 
   /**
-   * The records of all messages in storage order, in runs and without copying. Any other order would touch a different page for each message. A run
-   * is valid until the next is requested.
+   * The records of all messages in storage order, in runs and without copying. Any other order would touch a
+   * different page for each message. A run is valid until the next is requested.
    */
   *runs(): Generator<BytesInPlace> {
     const reader = new RunReader(this.#index, this.#slabs, this.length);

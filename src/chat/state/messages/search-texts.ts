@@ -1,6 +1,6 @@
 /*
- * The search texts of a slab (a block of stored messages) are its texts, normalized for searching and concatenated. One `indexOf` then replaces
- * decoding and normalizing 2,000 messages.
+ * The search texts of a slab (a block of stored messages) are its texts, normalized for searching and
+ * concatenated. One `indexOf` then replaces decoding and normalizing 2,000 messages.
  * Layout: the number of texts, four u32 for each (its end, and its message's offset in the slab, conversation
  * and sender), then the texts in UTF-8.
  */
@@ -43,7 +43,10 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** A text with a file reads differently once the file is removed, so both forms are included. No word contains a line break. */
+/**
+ * A text with a file reads differently once the file is removed, so both forms are included. No word contains
+ * a line break.
+ */
 function searchTextOf(text: string): string {
   const found = parseFileText(text);
   return `${searchableText(text)}\n${found === null ? '' : `${searchableText(withFileGone(text, found.file))}\n`}`;

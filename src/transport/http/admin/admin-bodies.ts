@@ -26,7 +26,10 @@ const peerAddress = address.refine((text) => !isWildcardHost(parseAddress(text)?
   error: 'must be a host that the other nodes can reach, not a wildcard address',
 });
 
-/** A node to add. A node that joins by itself sends `folderId`. Otherwise the node reports it when it first connects. */
+/**
+ * A node to add. A node that joins by itself sends `folderId`. Otherwise the node reports it when it first
+ * connects.
+ */
 export const NewMemberBody = z.strictObject({
   id: NodeName,
   peer: peerAddress,

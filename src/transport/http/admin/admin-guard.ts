@@ -8,7 +8,9 @@ import { send } from './admin-replies.ts';
 export interface OperatorRules {
   /** The operators' keys; undefined while there are none. */
   readonly find?: FindOperator | undefined;
-  /** The source of the keys, which is the cluster's secret or, without one, a file in the node's data folder. */
+  /**
+   * The source of the keys, which is the cluster's secret or, without one, a file in the node's data folder.
+   */
   readonly keySource: 'secret' | 'folder';
   /** Whether a proxy is configured. This can change at run time. */
   readonly proxied: 'by a proxy' | 'directly';
@@ -41,7 +43,9 @@ const identities = new WeakMap<Socket, string>();
 /** Marks a connection as authenticated with the named key. */
 const markAuthenticated = (socket: Socket, identity: string): void => void identities.set(socket, identity);
 
-/** Whether a request came over a connection authenticated with a key. Web pages cannot open such a connection. */
+/**
+ * Whether a request came over a connection authenticated with a key. Web pages cannot open such a connection.
+ */
 export const isAuthenticated = ({ socket }: Pick<FastifyRequest, 'socket'>): boolean =>
   identities.has(socket);
 
@@ -88,8 +92,8 @@ export class AdminGuard {
 
   #authorizeLocal(request: FastifyRequest): Caller {
     const { remoteAddress = request.ip, localAddress } = request.socket;
-    // A local program that connects to an address of its machine has that address as its source. A remote host cannot spoof it, because the replies
-    // would not reach that host.
+    // A local program that connects to an address of its machine has that address as its source. A remote
+    // host cannot spoof it, because the replies would not reach that host.
     if (!isLoopback(remoteAddress) && remoteAddress !== localAddress) return refused(FROM_ELSEWHERE);
     return this.#rules.proxied === 'by a proxy' || isThroughProxy(request.raw)
       ? refused(THROUGH_A_PROXY)
@@ -97,7 +101,10 @@ export class AdminGuard {
   }
 }
 
-/** A web page can send requests to the machine of its browser, but the browser marks them as coming from a page. */
+/**
+ * A web page can send requests to the machine of its browser, but the browser marks them as coming from a
+ * page.
+ */
 const isFromBrowser = ({ headers }: FastifyRequest): boolean =>
   headers.origin !== undefined || headers['sec-fetch-site'] !== undefined;
 
@@ -112,9 +119,15 @@ export function isLoopback(address: string): boolean {
 export type Admits =
   /** Everyone who can reach the port. */
   | 'anyone'
-  /** Operators. If the cluster has no secret, also programs on the node's machine, except proxies and browsers. */
+  /**
+   * Operators. If the cluster has no secret, also programs on the node's machine, except proxies and
+   * browsers.
+   */
   | 'own-machine'
-  /** Callers that authenticate with a key or, if the cluster has no secret, prove that they can read the node's data folder. */
+  /**
+   * Callers that authenticate with a key or, if the cluster has no secret, prove that they can read the
+   * node's data folder.
+   */
   | 'operators';
 
 declare module 'fastify' {
@@ -159,14 +172,15 @@ type Serve = (this: Server, socket: Socket) => void;
 const TLS = 0x16;
 
 /**
- * Adds key authentication to the HTTP port. A connection that begins with TLS must prove that it holds an operator key. Call this before other code
- * handles the server's connections.
+ * Adds key authentication to the HTTP port. A connection that begins with TLS must prove that it holds an
+ * operator key. Call this before other code handles the server's connections.
  * @param timeoutMs the timeout for the first bytes and the handshake.
  * @returns a function that closes the connections that are still in that phase.
  */
 export function enableKeyAuth(server: Server, find: FindOperator, timeoutMs: number): () => void {
   const waiting = new Set<Socket>();
-  // Take over the HTTP server's connection listeners, and call them once the first byte has shown whether this is TLS.
+  // Take over the HTTP server's connection listeners, and call them once the first byte has shown whether
+  // this is TLS.
   const httpListeners = server.listeners('connection') as Serve[];
   const serve = (socket: Socket): void => {
     for (const one of httpListeners) one.call(server, socket);
@@ -201,7 +215,9 @@ export function enableKeyAuth(server: Server, find: FindOperator, timeoutMs: num
   };
 }
 
-/** Headers that proxies, tunnels and CDNs add to requests. Local programs have no reason to send any of them. */
+/**
+ * Headers that proxies, tunnels and CDNs add to requests. Local programs have no reason to send any of them.
+ */
 const FORWARDING = new Set([
   'forwarded',
   'via',
@@ -243,9 +259,9 @@ const hasForwardingHeader = ({ headers }: Pick<IncomingMessage, 'headers'>): boo
   );
 
 /**
- * Whether a request shows signs of a proxy. Nginx with only `proxy_pass` adds no header and sends the node's own host name. But it either uses
- * HTTP/1.0, which current clients don't, or sends `Connection: upgrade` with every request to support WebSockets. A proxy that hides all these signs
- * cannot be detected.
+ * Whether a request shows signs of a proxy. Nginx with only `proxy_pass` adds no header and sends the node's
+ * own host name. But it either uses HTTP/1.0, which current clients don't, or sends `Connection: upgrade`
+ * with every request to support WebSockets. A proxy that hides all these signs cannot be detected.
  */
 export const isThroughProxy = (request: Pick<IncomingMessage, 'headers' | 'httpVersion'>): boolean =>
   hasForwardingHeader(request) || request.httpVersion === '1.0' || isEmptyUpgrade(request);

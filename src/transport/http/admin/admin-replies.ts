@@ -4,7 +4,10 @@ import type { ChatResult } from '../../../chat/state/result.ts';
 import { withoutBrackets } from '../../../chat/text/read-replies.ts';
 import { ADMIN_TIMEOUT_MS } from '../timeouts.ts';
 
-/** The response to an admin request that changes something. `message` is for people. Programs use the status and `code`. */
+/**
+ * The response to an admin request that changes something. `message` is for people. Programs use the status
+ * and `code`.
+ */
 export type AdminReply =
   /** 200 */
   | { readonly code: 'done'; readonly message: string }
@@ -43,7 +46,10 @@ export const NO_MAJORITY: AdminReply = {
     'Nothing was done: the node could not reach a majority that has free disk space. To see why: npx --no conclave status',
 };
 
-/** Converts a chat refusal to an admin reply. Removes the brackets that set replies apart from messages in the pipe protocol. */
+/**
+ * Converts a chat refusal to an admin reply. Removes the brackets that set replies apart from messages in the
+ * pipe protocol.
+ */
 export function refusalOf(result: ChatResult): AdminReply {
   // The text of a refusal does not depend on the request, so `help` stands in for one. A `collected` result
   // is the contents of a mailbox, and has no text.

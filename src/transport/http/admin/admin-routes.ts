@@ -1,8 +1,11 @@
 /*
  * To add a route, follow `GET /limits`:
- * 1. Declare who may use it with `admits`, or the node won't start. Add its row to docs/http.md, which a test compares with the routes.
- * 2. Add what it needs from the node to `AdminSource` (`stub-admin-source.ts`), implemented in `node/start-node.ts`. Tests use `adminSourceWith`.
- * 3. Validate a body with zod. Respond to a change with `send(reply, { code, message })`, and to a read with an object.
+ * 1. Declare who may use it with `admits`, or the node won't start. Add its row to docs/http.md, which a test
+ *    compares with the routes.
+ * 2. Add what it needs from the node to `AdminSource` (`stub-admin-source.ts`), implemented in
+ *    `node/start-node.ts`. Tests use `adminSourceWith`.
+ * 3. Validate a body with zod. Respond to a change with `send(reply, { code, message })`, and to a read with
+ *    an object.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
@@ -31,8 +34,9 @@ import type { FileLimits } from '../../../chat/state/message-metadata.ts';
 import type { ChatLimitChanges, TaskDone } from '../../pipe/submissions.ts';
 
 /**
- * Adds the routes for operators: `POST /members`, `DELETE /members/:id`, `POST /members/:id/replace`, `POST /transfer`, `POST /upgrade`, `POST /snapshot`,
- * `POST /limits`, `GET /backup`; and `GET /settings` for a node that joins.
+ * Adds the routes for operators: `POST /members`, `DELETE /members/:id`, `POST /members/:id/replace`,
+ * `POST /transfer`, `POST /upgrade`, `POST /snapshot`, `POST /limits`, `GET /backup`; and `GET /settings` for
+ * a node that joins.
  */
 export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void {
   const requests = new AdminRequests(source);
@@ -209,7 +213,10 @@ const refused = (refusal: string): AdminReply => ({
 
 type Change = readonly [name: string, value: number];
 
-/** Adds `GET /limits`, which returns the limits of conversations, files and the whole chat, and `POST /limits`, which changes some of them. */
+/**
+ * Adds `GET /limits`, which returns the limits of conversations, files and the whole chat, and
+ * `POST /limits`, which changes some of them.
+ */
 function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
   app.get('/limits', admits('anyone'), async (_request, reply) => {
     const limits = source.conversationLimits();
@@ -287,7 +294,9 @@ async function validateChanges(source: AdminSource, changes: readonly Change[]):
   return refusal === null ? null : refused(refusal);
 }
 
-/** Applies the changes. The chat limits go first because they can be refused, so a refusal changes nothing. */
+/**
+ * Applies the changes. The chat limits go first because they can be refused, so a refusal changes nothing.
+ */
 async function applyChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply> {
   const untilMs = performance.now() + ADMIN_TIMEOUT_MS;
   const selectChanges = (matches: (name: string) => boolean): Readonly<Record<string, number>> | null => {
@@ -334,7 +343,10 @@ const STALLED_MS = 120_000;
 /** A pause after each chunk, so that chat traffic has priority. It limits a backup to 16 MB/s. */
 const PAUSE_MS = 16;
 
-/** `GET /backup` streams a snapshot of the whole chat. It contains every message, so only operators may fetch it. */
+/**
+ * `GET /backup` streams a snapshot of the whole chat. It contains every message, so only operators may fetch
+ * it.
+ */
 function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
   // A HEAD request would cause the whole snapshot to be written.
   app.get('/backup', { ...admits('operators'), exposeHeadRoute: false }, async (request, reply) => {
@@ -363,7 +375,10 @@ async function writeAuditEntry(
   await new PeopleRequests(people, source).submit(operator, command);
 }
 
-/** Streams a snapshot file at a limited rate, then closes it. A damaged file ends the response early, so that the client notices. */
+/**
+ * Streams a snapshot file at a limited rate, then closes it. A damaged file ends the response early, so that
+ * the client notices.
+ */
 async function* chunksOf(file: SnapshotFile): AsyncGenerator<Uint8Array> {
   const { bytes } = file.stored;
   try {

@@ -22,7 +22,10 @@ export interface AdminSource {
   recentLog?(): readonly string[];
   /** `host:port` of a member's HTTP server; null if it is unknown. */
   httpAddressOf(node: string): string | null;
-  /** The limits of conversations; null before version 2 of the rules (the versioned code that decides commands). */
+  /**
+   * The limits of conversations; null before version 2 of the rules (the versioned code that decides
+   * commands).
+   */
   conversationLimits(): ConversationLimits | null;
   /** Sets the conversation limits for the whole cluster. Calls back once. */
   limitConversations(limits: ConversationLimits, done: (outcome: TaskOutcome) => void): void;
@@ -36,11 +39,17 @@ export interface AdminSource {
   limitChat(changes: ChatLimitChanges, done: TaskDone): void;
   /** Estimates what a limit would delete at this value. The count is the sum of the numbers. */
   deletionsByLimit(name: string, limit: number): Iterable<number>;
-  /** Checks that every node has memory for a chat of this size. Returns the problem as a sentence without a full stop, or null. */
+  /**
+   * Checks that every node has memory for a chat of this size. Returns the problem as a sentence without a
+   * full stop, or null.
+   */
   checkMemory(bytes: number): Promise<string | null>;
   /** Opens a snapshot of the whole state for a backup. Returns an error message if none is available now. */
   openBackup(): Promise<SnapshotFile | string>;
-  /** Tests single sign-on and email, and returns one sentence per problem. Sends a test email to `mailTo` unless it is empty. */
+  /**
+   * Tests single sign-on and email, and returns one sentence per problem. Sends a test email to `mailTo`
+   * unless it is empty.
+   */
   checkExternalServices(mailTo: string): Promise<readonly string[]>;
   /** Recent sign-ins that failed on this node, with what the provider sent. */
   signInProblems?(): readonly string[];
@@ -51,7 +60,10 @@ export interface AdminSource {
   logRequest(operator: string, request: string): void;
   /** This node's configured timings and limits. A joining node uses them unless it has its own. */
   settings(): Readonly<Record<string, unknown>>;
-  /** The shared settings in the log (null while they come from files), and the member IDs. Absent in a release without shared settings. */
+  /**
+   * The shared settings in the log (null while they come from files), and the member IDs. Absent in a release
+   * without shared settings.
+   */
   sharedSettings?(): { readonly stored: SharedValues | null; readonly nodes: readonly string[] };
 }
 

@@ -54,7 +54,10 @@ const MAX_BODY_BYTES = 2 ** 20;
 
 const wholeNumber = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 const account = wholeNumber.transform(accountIndex);
-/** The schema of a list of account numbers. It is checked by hand, because a schema per element is slow, and a request can name 100,000 accounts. */
+/**
+ * The schema of a list of account numbers. It is checked by hand, because a schema per element is slow, and a
+ * request can name 100,000 accounts.
+ */
 const accounts = (max: number) =>
   z.custom<AccountIndex[]>(
     (it) => Array.isArray(it) && it.length <= max && it.every((one) => Number.isSafeInteger(one) && one >= 0),
@@ -184,7 +187,10 @@ const NO_UPDATES = {
     'This cluster does not support that part of an import yet. Once all nodes run this version, run npx --no conclave upgrade.',
 } as const;
 
-/** `GET /import` returns what an import needs before it begins. The `POST` routes at and below that path import lines, users and files. */
+/**
+ * `GET /import` returns what an import needs before it begins. The `POST` routes at and below that path
+ * import lines, users and files.
+ */
 export function addImportRoutes(
   app: FastifyInstance,
   source: ImportSource,
@@ -291,7 +297,10 @@ export function addImportRoutes(
   });
 }
 
-/** Streams the JSON response of `GET /import`, which holds the chat's limits, its page URL, and the existing users and rooms. */
+/**
+ * Streams the JSON response of `GET /import`, which holds the chat's limits, its page URL, and the existing
+ * users and rooms.
+ */
 async function* streamImportContext(chat: ExportViews, page: string | null): AsyncGenerator<string> {
   yield JSON.stringify({ ...chat.importLimits(), page }).slice(0, -1);
   yield* streamJsonList('people', chat.knownPeople());

@@ -390,12 +390,18 @@ const ListQuery = z.strictObject({
   name: z.string().max(64).default(''),
 });
 
-/** The alphabet of one-time secrets. It omits characters that are easily confused when read aloud or written down. */
+/**
+ * The alphabet of one-time secrets. It omits characters that are easily confused when read aloud or written
+ * down.
+ */
 const LETTERS = 'abcdefghjkmnpqrstuvwxyz23456789';
 const GROUPS = 3;
 const GROUP_LETTERS = 4;
 
-/** Generates a password or code with 59 random bits, such as `k7mq-2vxt-9rhd`. It never contains `|`, which separates fields in commands. */
+/**
+ * Generates a password or code with 59 random bits, such as `k7mq-2vxt-9rhd`. It never contains `|`, which
+ * separates fields in commands.
+ */
 export const oneTimeSecret = (): string =>
   Array.from({ length: GROUPS }, () =>
     Array.from({ length: GROUP_LETTERS }, () => LETTERS[randomInt(LETTERS.length)]).join(''),

@@ -46,8 +46,9 @@ export interface ExportPage {
 }
 
 /**
- * Builds one page of everything that the cluster stores about a user. The first page has the account, its blocks, rooms, browsers and webhooks. Then
- * follows every message that the account may read. Each `yield` lets the event loop run.
+ * Builds one page of everything that the cluster stores about a user. The first page has the account, its
+ * blocks, rooms, browsers and webhooks. Then follows every message that the account may read. Each `yield`
+ * lets the event loop run.
  */
 export function* exportPage(
   person: PersonSummary,

@@ -28,7 +28,10 @@ const hashOf = (token: string): string => createHash('sha256').update(token).dig
 const sendText = (reply: FastifyReply, status: number, text: string): FastifyReply =>
   reply.code(status).type('text/plain; charset=utf-8').send(text);
 
-/** Adds `GET /replay`, the page of `conclave replay`. A browser cannot present an operator key, so `POST /replay/links` registers a token for it. */
+/**
+ * Adds `GET /replay`, the page of `conclave replay`. A browser cannot present an operator key, so
+ * `POST /replay/links` registers a token for it.
+ */
 export function addReplayRoutes(app: FastifyInstance, source: AdminSource, nowMs = Date.now): void {
   const expiries = new Map<string, number>();
   const isValid = (token: unknown): token is string =>

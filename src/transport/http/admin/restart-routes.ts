@@ -5,7 +5,10 @@ import { send, type AdminReply } from './admin-replies.ts';
 import { admits } from './admin-guard.ts';
 import type { StatusSource } from '../../../status/node-status.ts';
 
-/** How long a permit lasts. It is enough for the holder to stop its node. From then on, the other machines see that the node is down. */
+/**
+ * How long a permit lasts. It is enough for the holder to stop its node. From then on, the other machines see
+ * that the node is down.
+ */
 export const PERMIT_MS = 30_000;
 
 interface Permit {
@@ -15,8 +18,9 @@ interface Permit {
 }
 
 /**
- * `POST /members/:id/restart` takes the leader's single restart permit, and `DELETE` returns it. Without it, machines upgraded at the same time would
- * each see a healthy cluster and restart together. The permit protects availability, not data, and expires with the leader's term.
+ * `POST /members/:id/restart` takes the leader's single restart permit, and `DELETE` returns it. Without it,
+ * machines upgraded at the same time would each see a healthy cluster and restart together. The permit
+ * protects availability, not data, and expires with the leader's term.
  */
 export function addRestartRoutes(
   app: FastifyInstance,

@@ -24,8 +24,9 @@ const NOT_YET: AdminReply = {
 };
 
 /**
- * Adds `POST /settings`, which atomically changes shared settings (those stored in the log for all nodes). A value of null resets one. No shared
- * setting restricts requests with an operator key, so an operator can always undo a change.
+ * Adds `POST /settings`, which atomically changes shared settings (those stored in the log for all nodes). A
+ * value of null resets one. No shared setting restricts requests with an operator key, so an operator can
+ * always undo a change.
  */
 export function addSettingsRoute(app: FastifyInstance, source: AdminSource): void {
   app.post('/settings', admits('operators'), async (request, reply) => {

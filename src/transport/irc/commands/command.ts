@@ -34,20 +34,28 @@ export function refuse(session: IrcSession, code: string, subject: string, text:
   else session.answer({ command: 'NOTICE', params: [session.nick, `${subject}: ${text}`] });
 }
 
-/** Whether `target` names this server. IRC clients see only one server, so every existing nick names it, too. */
+/**
+ * Whether `target` names this server. IRC clients see only one server, so every existing nick names it, too.
+ */
 export const isThisServer = ({ context }: IrcSession, target: string): boolean =>
   matcherOf(target)(context.server) || context.chat.credentialById(idOfName(target)) !== undefined;
 
 export const splitList = (text: string): readonly string[] => text.split(',').filter((it) => it !== '');
 
-/** Returns a case-insensitive matcher for a mask, with `*` for any characters and `?` for one. Takes linear time even with many stars. */
+/**
+ * Returns a case-insensitive matcher for a mask, with `*` for any characters and `?` for one. Takes linear
+ * time even with many stars.
+ */
 export function matcherOf(mask: string): (text: string) => boolean {
   const pattern = mask.toLowerCase();
   return (text) => {
     const candidate = text.toLowerCase();
     let textIndex = 0;
     let maskIndex = 0;
-    /** Backtracking state: the mask position after the last `*`, and the end of the text that this `*` has matched. */
+    /**
+     * Backtracking state: the mask position after the last `*`, and the end of the text that this `*` has
+     * matched.
+     */
     let star = -1;
     let starEnd = 0;
     while (textIndex < candidate.length)
@@ -73,13 +81,19 @@ export function matcherOf(mask: string): (text: string) => boolean {
 /** Long work as a generator. Each step does a small part, such as one line of a reply. */
 export type Steps = Generator<Pause, void, undefined>;
 
-/** Reads from the chat's state, and yields while history is loaded from disk. `view` may be called more than once. */
+/**
+ * Reads from the chat's state, and yields while history is loaded from disk. `view` may be called more than
+ * once.
+ */
 export const readView = <Result>(
   session: IrcSession,
   view: (views: ConversationViews) => Result,
 ): Generator<Pause, Result, undefined> => session.views.read(() => view(session.views));
 
-/** A stack of one client's multi-step jobs. The most recently started job runs first, together with any jobs that it starts. */
+/**
+ * A stack of one client's multi-step jobs. The most recently started job runs first, together with any jobs
+ * that it starts.
+ */
 export class Jobs {
   #stack: Steps[] = [];
   /** Jobs started since the last step, in order. */
@@ -99,7 +113,10 @@ export class Jobs {
     return this.#awaited?.isDone === false;
   }
 
-  /** Runs one step of the first job, if there is one. Calls `onLoaded` when that step's disk reads have finished. */
+  /**
+   * Runs one step of the first job, if there is one. Calls `onLoaded` when that step's disk reads have
+   * finished.
+   */
   step(onLoaded: () => void): void {
     this.#stack.unshift(...this.#newlyStarted.splice(0));
     const [first] = this.#stack;

@@ -24,7 +24,8 @@ export const COMMANDS: ReadonlyMap<string, IrcCommand> = new Map(
 export function dispatch(session: IrcSession, line: IrcLine): Steps | void {
   const { command: word, params, tags } = line;
   const command = COMMANDS.get(word);
-  // A client that has yet to identify to NickServ may only address services. Its other commands that need a login are postponed.
+  // A client that has yet to identify to NickServ may only address services. Its other commands that need a
+  // login are postponed.
   if (session.state === 'unauthenticated' && command?.when === 'open' && !isForService(line)) {
     if (session.postpone({ ...line, tags: NO_TAGS }) === 'full') session.reply('451', 'Log in first');
   } else if (command === undefined) {
@@ -36,5 +37,8 @@ export function dispatch(session: IrcSession, line: IrcLine): Steps | void {
   else return command.run(session, params, tags);
 }
 
-/** Postponed commands are stored without their tags, which may be long and are only meaningful at the time of sending. */
+/**
+ * Postponed commands are stored without their tags, which may be long and are only meaningful at the time of
+ * sending.
+ */
 const NO_TAGS: IrcLine['tags'] = new Map();

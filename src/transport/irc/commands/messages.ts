@@ -76,14 +76,18 @@ function handleMessage(
   if (chatText === null && command === 'PRIVMSG') answerCtcp(session, targets, text);
   if (text === '' || chatText === '') refuse('412', 'No text to send');
   if (chatText === null || chatText === '') return;
-  // Older rules have no notices. Sent as normal messages, they could make two bots reply to each other forever.
+  // Older rules have no notices. Sent as normal messages, they could make two bots reply to each other
+  // forever.
   if (command === 'NOTICE' && session.context.chat.rulesVersion < NOTICES_SINCE_VERSION) return;
   for (const target of recipients.slice(0, MAX_TARGETS))
     sendTo(session, command, target, chatText, tags, refuse);
   for (const target of recipients.slice(MAX_TARGETS)) refuse('407', target, 'Too many targets');
 }
 
-/** Handles a message to a service name. It never reaches a user of that name, who could otherwise collect passwords. */
+/**
+ * Handles a message to a service name. It never reaches a user of that name, who could otherwise collect
+ * passwords.
+ */
 function sendToService(session: IrcSession, command: Command, target: string, text: string): void {
   if (command === 'NOTICE') return;
   const service = serviceNamed(target);
@@ -91,7 +95,10 @@ function sendToService(session: IrcSession, command: Command, target: string, te
   else runService(session, service, text);
 }
 
-/** Answers CTCP requests, such as PING and VERSION, on the recipient's behalf. They are not forwarded, because a user may have several clients or none. */
+/**
+ * Answers CTCP requests, such as PING and VERSION, on the recipient's behalf. They are not forwarded, because
+ * a user may have several clients or none.
+ */
 function answerCtcp(session: IrcSession, targets: string, text: string): void {
   const [word = '', ...rest] = text.split('\u{1}').join('').split(' ');
   const { version, clock } = session.context;
@@ -161,7 +168,10 @@ function replyTargetOf(session: IrcSession, target: string, tags: Tags): number 
   return line.conversation.toLowerCase() === name.toLowerCase() ? id : null;
 }
 
-/** Handles a reaction, as in `@+draft/react=👍;+draft/reply=17 TAGMSG #lobby`. Other tags, such as those for typing, are not forwarded. */
+/**
+ * Handles a reaction, as in `@+draft/react=👍;+draft/reply=17 TAGMSG #lobby`. Other tags, such as those for
+ * typing, are not forwarded.
+ */
 function react(session: IrcSession, [target = '']: readonly string[], tags: Tags): void {
   const isRoom = target.startsWith('#');
   if (isRoom ? session.rooms.find(target) === null : profileOf(session, target) === null) {
@@ -203,7 +213,10 @@ export const historyCommands: Commands = {
 /** The cost of examining one line against the client's rate limit. It includes reading the line's text. */
 const WORK_PER_LINE = 10;
 
-/** A position in a conversation, as exclusive message ID bounds for paging backwards (`before`) and forwards (`after`). */
+/**
+ * A position in a conversation, as exclusive message ID bounds for paging backwards (`before`) and forwards
+ * (`after`).
+ */
 type HistoryPosition = { readonly before: number; readonly after: number };
 
 /** A search that may pause, and returns the IDs of the lines that it found. */
@@ -225,8 +238,8 @@ class HistoryReader {
   }
 
   /**
-   * Returns the IDs of up to `max` wanted lines between `from` and `upTo`, oldest first. Texts are loaded later, because keeping them for slow
-   * readers would take much memory.
+   * Returns the IDs of up to `max` wanted lines between `from` and `upTo`, oldest first. Texts are loaded
+   * later, because keeping them for slow readers would take much memory.
    */
   *findIds(
     direction: PageQuery['direction'],
@@ -368,7 +381,10 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
   session.feed.fetched(ids);
 }
 
-/** Returns the filter for history. It omits deleted lines and lines that refer to other lines. Events such as joins need `draft/event-playback`. */
+/**
+ * Returns the filter for history. It omits deleted lines and lines that refer to other lines. Events such as
+ * joins need `draft/event-playback`.
+ */
 const historyFilter =
   ({ capabilities }: IrcSession) =>
   ({ kind }: Line): boolean =>
@@ -379,7 +395,10 @@ const historyFilter =
 
 const EVENTS: ReadonlySet<Line['kind']> = new Set(['joined', 'left', 'topic', 'owner', 'room']);
 
-/** Sends the lines of the items, one item per step. They are wrapped in an IRCv3 batch if the client supports batches. */
+/**
+ * Sends the lines of the items, one item per step. They are wrapped in an IRCv3 batch if the client supports
+ * batches.
+ */
 function* inBatch<Item>(
   session: IrcSession,
   kind: readonly string[],

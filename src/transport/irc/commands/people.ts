@@ -13,7 +13,10 @@ import { serviceNamed } from './services.ts';
 import { isThisServer, splitList, matcherOf, refuse, type Steps, type Commands } from './command.ts';
 import type { IrcSession } from '../session.ts';
 
-/** Comparing a name with a mask costs one extra unit of the client's rate limit per this many characters of the mask. */
+/**
+ * Comparing a name with a mask costs one extra unit of the client's rate limit per this many characters of
+ * the mask.
+ */
 const CHARACTERS_PER_WORK_UNIT = 10;
 /** The most people in the answer to one `WHO`. */
 const MAX_FOUND = 500;
@@ -64,7 +67,10 @@ const NO_SERVER = '*';
 const flagsOf = (profile: PublicProfile, rank: string): string =>
   `${awayText(profile) === null ? 'H' : 'G'}${rank}${profile.isBot ? 'B' : ''}`;
 
-/** Handles `WHO`. Options such as `%tcn,7` (WHOX) select the fields of the reply by letter, and give a token to echo. */
+/**
+ * Handles `WHO`. Options such as `%tcn,7` (WHOX) select the fields of the reply by letter, and give a token
+ * to echo.
+ */
 function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]): Steps {
   const [, requestedFields = '', token = '0'] = /^[^%]*%([a-z]*)(?:,(\w+))?/i.exec(options) ?? [];
   const sendEntry = (profile: PublicProfile, room: string, rank: string): void => {
@@ -114,8 +120,9 @@ function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]
 }
 
 /**
- * Yields the users who match a mask. An exact nick finds that user. Otherwise the mask is matched against the nick and real name of online users who
- * share a room with the client, because everybody has mode +i. Yields null for each non-match, so that the caller can pause.
+ * Yields the users who match a mask. An exact nick finds that user. Otherwise the mask is matched against the
+ * nick and real name of online users who share a room with the client, because everybody has mode +i. Yields
+ * null for each non-match, so that the caller can pause.
  */
 function* matchingUsers(session: IrcSession, mask: string): Iterable<PublicProfile | null> {
   const exactMatch = /[*?]/.test(mask) ? null : profileOf(session, mask);

@@ -67,7 +67,10 @@ function join(session: IrcSession, [names = '']: readonly string[]): void {
   }
 }
 
-/** Joins a room, and creates it if it is not found. If creating fails because the name exists, it calls itself once more with `created` set to `taken`. */
+/**
+ * Joins a room, and creates it if it is not found. If creating fails because the name exists, it calls itself
+ * once more with `created` set to `taken`.
+ */
 function joinOrCreate(session: IrcSession, name: string, created: 'taken' | null = null): void {
   session.request(`join|${name}`, (joinReply) => {
     if (joinReply.code === 'ok') session.rooms.joined(name);
@@ -90,7 +93,10 @@ function refuseEntry(session: IrcSession, name: string): void {
   else session.reply('473', name, 'Cannot join the channel: you must be invited (+i)');
 }
 
-/** Checks that the client is in the room. If it is not, sends an error reply and returns `outside`. Otherwise returns null. */
+/**
+ * Checks that the client is in the room. If it is not, sends an error reply and returns `outside`. Otherwise
+ * returns null.
+ */
 function checkMembership(session: IrcSession, name: string): 'outside' | null {
   if (session.rooms.has(name)) return null;
   if (session.rooms.find(name) === null) session.reply('403', name, 'No such channel');
@@ -305,7 +311,10 @@ function setRoomMode(session: IrcSession, room: string, { sign, letter, value }:
   }
 }
 
-/** Sets mode `v`, which lets a member post in a moderated room. Operators can post anyway, and keep their rank. */
+/**
+ * Sets mode `v`, which lets a member post in a moderated room. Operators can post anyway, and keep their
+ * rank.
+ */
 function setVoice(session: IrcSession, room: string, sign: ModeChange['sign'], name: string): void {
   const member = session.views.member(session.account, room, name);
   if (name === '') session.reply('461', 'MODE', 'Not enough parameters');
@@ -349,7 +358,10 @@ function listBans(session: IrcSession, room: string): void {
   session.reply('368', room, 'End of channel ban list');
 }
 
-/** Handles user modes. `i` is accepted and has no effect, because all addresses are hidden. `B` marks the account as a bot. */
+/**
+ * Handles user modes. `i` is accepted and has no effect, because all addresses are hidden. `B` marks the
+ * account as a bot.
+ */
 function userMode(session: IrcSession, name: string, requested: readonly ModeChange[]): void {
   const profile = profileOf(session, name);
   if (profile === null) session.reply('401', name, 'No such nick');
@@ -370,7 +382,10 @@ function userMode(session: IrcSession, name: string, requested: readonly ModeCha
     }
 }
 
-/** Matching one room against a `LIST` query costs one extra unit of the client's rate limit per this many characters of the query. */
+/**
+ * Matching one room against a `LIST` query costs one extra unit of the client's rate limit per this many
+ * characters of the query.
+ */
 const CHARACTERS_PER_WORK_UNIT = 10;
 
 type Filter = (room: { readonly name: string; readonly members: number }) => boolean;

@@ -118,7 +118,10 @@ const TOPIC_CHARACTERS = 250;
 const NAME_CHARACTERS = 32;
 export const REAL_NAME_CHARACTERS = 64;
 
-/** The mode letters and member prefixes for a version of the rules. Version 5 added `m`, `t` and `v`. `withParameter` lists the modes that take a nick or mask. */
+/**
+ * The mode letters and member prefixes for a version of the rules. Version 5 added `m`, `t` and `v`.
+ * `withParameter` lists the modes that take a nick or mask.
+ */
 const modesForVersion = (
   version: number,
 ): Readonly<Record<'rooms' | 'all' | 'withParameter' | 'prefixes', string>> =>

@@ -12,14 +12,16 @@ import { MAX_MODES } from './server.ts';
 import { idOfName } from '../../../chat/state/people.ts';
 
 /*
- * Emulates NickServ and ChanServ, which IRC users and bots expect. Their commands map to chat commands, or suggest an alternative. Messages to them
- * may contain passwords, so they are never forwarded or stored.
+ * Emulates NickServ and ChanServ, which IRC users and bots expect. Their commands map to chat commands, or
+ * suggest an alternative. Messages to them may contain passwords, so they are never forwarded or stored.
  */
 
 const SERVICES = ['NickServ', 'ChanServ'] as const;
 type Service = (typeof SERVICES)[number];
 
-/** Returns the service with this name, or null. A host may follow the name, as in `NickServ@services.example`. */
+/**
+ * Returns the service with this name, or null. A host may follow the name, as in `NickServ@services.example`.
+ */
 export const serviceNamed = (name: string): Service | null =>
   SERVICES.find((it) => it.toLowerCase() === name.split('@')[0]?.toLowerCase()) ?? null;
 
@@ -81,7 +83,9 @@ interface ServiceCall {
 interface ServiceCommand {
   /** The command's name, and its aliases from other networks. */
   readonly words: readonly string[];
-  /** The arguments as HELP shows them. Null for an unsupported command, which only suggests an alternative. */
+  /**
+   * The arguments as HELP shows them. Null for an unsupported command, which only suggests an alternative.
+   */
   readonly usage: string | null;
   /** The description that HELP shows. */
   readonly does?: string;
@@ -103,7 +107,9 @@ function help({ context }: IrcSession, service: Service, say: ServiceCall['say']
     if (usage !== null && since <= context.chat.rulesVersion) say(`${word} ${usage}: ${does}`);
 }
 
-/** Builds a command that exists on other networks but has no equivalent here. It only replies with `advice`. */
+/**
+ * Builds a command that exists on other networks but has no equivalent here. It only replies with `advice`.
+ */
 const unsupported = (words: readonly string[], advice: string): ServiceCommand => ({
   words,
   usage: null,
@@ -128,7 +134,10 @@ export function askForPassword(session: IrcSession, nick: string): void {
 
 // ---- NickServ ----
 
-/** Handles `IDENTIFY secret` and `IDENTIFY ann secret`. A password may have spaces, so the first word counts as an account only if that exists. */
+/**
+ * Handles `IDENTIFY secret` and `IDENTIFY ann secret`. A password may have spaces, so the first word counts
+ * as an account only if that exists.
+ */
 function identify({ session, say, rest }: ServiceCall): void {
   const { person, context } = session;
   if (person?.isGuest === false) {
@@ -196,7 +205,10 @@ function info({ session, say, words: [requestedNick = session.nick] }: ServiceCa
   );
 }
 
-/** The status that bots check before they trust a nick: 3 for logged in, 1 for an account without a password, 0 for offline or unknown. */
+/**
+ * The status that bots check before they trust a nick: 3 for logged in, 1 for an account without a password,
+ * 0 for offline or unknown.
+ */
 const statusLevelOf = (session: IrcSession, name: string): number => {
   const profile = profileOf(session, name);
   if (profile?.isOnline !== true) return 0;

@@ -4,7 +4,10 @@ import { RecentMap } from '../../../base/memory.ts';
 import type { PasswordAnswer } from '../pipe-context.ts';
 import { ScryptPool, type ScryptJob } from './scrypt-pool.ts';
 
-/** OWASP's recommended minimum for scrypt: 32 MiB, and about 0.2 seconds a password. Each hash stores its parameters, so they can be raised later. */
+/**
+ * OWASP's recommended minimum for scrypt: 32 MiB, and about 0.2 seconds a password. Each hash stores its
+ * parameters, so they can be raised later.
+ */
 const LOG2_N = 15;
 const R = 8;
 const P = 3;
@@ -33,7 +36,10 @@ const UNREADABLE: PasswordAnswer = {
 
 type AnswerCallback = (answer: PasswordAnswer) => void;
 
-/** Hashes passwords off the event loop. Each job occupies a thread of the pool, so callers should limit concurrency. */
+/**
+ * Hashes passwords off the event loop. Each job occupies a thread of the pool, so callers should limit
+ * concurrency.
+ */
 export class PasswordHasher {
   readonly #cache: PasswordCache;
   readonly #pool: ScryptPool;
@@ -47,7 +53,10 @@ export class PasswordHasher {
     this.#cache = new PasswordCache(nowMs);
   }
 
-  /** Calls back with `$scrypt$ln=15,r=8,p=3$salt$hash`, using a fresh salt. Never throws, and never calls back synchronously. */
+  /**
+   * Calls back with `$scrypt$ln=15,r=8,p=3$salt$hash`, using a fresh salt. Never throws, and never calls back
+   * synchronously.
+   */
   hash(password: string, answer: AnswerCallback): void {
     const salt = randomBytes(SALT_BYTES);
     const job = { password: composed(password), salt, keyBytes: HASH_BYTES, cost: SCRYPT_COST };
@@ -65,8 +74,8 @@ export class PasswordHasher {
   }
 
   /**
-   * Checks the password against the hash in constant time. Never throws, and never calls back synchronously. Accepts accented letters in both
-   * composed and decomposed form.
+   * Checks the password against the hash in constant time. Never throws, and never calls back synchronously.
+   * Accepts accented letters in both composed and decomposed form.
    */
   check(password: string, passwordHash: string, answer: AnswerCallback): void {
     if (this.isCached(password, passwordHash)) {
@@ -143,8 +152,9 @@ interface CacheEntry {
 }
 
 /**
- * Caches verified passwords, so that users can reconnect without a slow hash. Each entry is an HMAC whose key exists only in this process's memory,
- * and reveals nothing without that key. Wrong passwords are never cached, so guessing gets no cheaper.
+ * Caches verified passwords, so that users can reconnect without a slow hash. Each entry is an HMAC whose key
+ * exists only in this process's memory, and reveals nothing without that key. Wrong passwords are never
+ * cached, so guessing gets no cheaper.
  */
 class PasswordCache {
   readonly #key = randomBytes(32);

@@ -4,7 +4,9 @@ import type { Connection, PendingRequest } from '../connection.ts';
 import { passwordJobId, type PasswordAnswer, type PasswordJobId } from '../pipe-context.ts';
 import type { PipeService } from '../pipe-service.ts';
 
-/** How often waiting clients are sent their queue position. The notices also show them that the node is alive. */
+/**
+ * How often waiting clients are sent their queue position. The notices also show them that the node is alive.
+ */
 const POSITION_EVERY_MS = 2_000;
 /** The initial estimate of one hash's duration, and the weight of each measurement in the moving average. */
 const INITIAL_ESTIMATE_MS = 250;
@@ -66,7 +68,10 @@ export class PasswordJobs {
     }
   }
 
-  /** Sends the queue position. The reported position never gets worse, even if a job from another address moves ahead. */
+  /**
+   * Sends the queue position. The reported position never gets worse, even if a job from another address
+   * moves ahead.
+   */
   #sendPosition(connection: Connection, position: number): void {
     if (!connection.wantsQueuePosition || connection.phase.kind !== 'open' || connection.isMidReply) return;
     connection.sentQueuePosition = Math.min(connection.sentQueuePosition, position);
@@ -99,14 +104,20 @@ export class PasswordJobs {
       this.#open.delete(job);
   }
 
-  /** Queues a waiting job again, because its connection may now belong to another class in `PasswordScheduler`. */
+  /**
+   * Queues a waiting job again, because its connection may now belong to another class in
+   * `PasswordScheduler`.
+   */
   requeue(job: PasswordJobId): void {
     const task = this.#open.get(job);
     if (task !== undefined && this.#scheduler.remove(task.pending.connection, job) === 'removed')
       this.#scheduler.add(task.pending.connection, job);
   }
 
-  /** How many jobs can run at the same time. Other nodes are asked only while this node's threads are not enough. */
+  /**
+   * How many jobs can run at the same time. Other nodes are asked only while this node's threads are not
+   * enough.
+   */
   get #threads(): number {
     const { options, output } = this.#service.context;
     const isBusy = this.#open.size > options.passwordsAtOnce;
@@ -186,7 +197,8 @@ class RoundRobin {
  * - those whose last password was right
  * - those whose last password was wrong, or that have closed
  *
- * Within a class it rotates among addresses, and then among their connections. So attackers do not delay other users, even at the same address.
+ * Within a class it rotates among addresses, and then among their connections. So attackers do not delay
+ * other users, even at the same address.
  */
 class PasswordScheduler {
   /** The newest job runs first, because under overload the oldest would time out anyway. */

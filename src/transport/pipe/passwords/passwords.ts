@@ -24,7 +24,10 @@ import type { CommandBody, ParsedCommand } from '../../../chat/commands/index.ts
 import { refusalText } from '../../../chat/text/refusals.ts';
 import { idOfName } from '../../../chat/state/people.ts';
 
-/** How many `|` characters to try as the separator between the old and the new password. Most passwords contain none. */
+/**
+ * How many `|` characters to try as the separator between the old and the new password. Most passwords
+ * contain none.
+ */
 const MAX_SEPARATORS = 4;
 /** How long a password may stay queued if its client sent `queue`. */
 const QUEUE_MS = 600_000;
@@ -45,7 +48,10 @@ export class PasswordRequests {
     this.#jobs = new PasswordJobs(service);
   }
 
-  /** Creates an account, with or without an invitation. Obvious refusals are answered before the password is hashed. */
+  /**
+   * Creates an account, with or without an invitation. Obvious refusals are answered before the password is
+   * hashed.
+   */
   *create(pending: PendingRequest, { name, password, code }: NewAccount): Steps {
     const { context, reads, runner } = this.#service;
     const { quota } = pending.connection;
@@ -70,7 +76,10 @@ export class PasswordRequests {
     );
   }
 
-  /** Returns why no account can be created with this invitation code, or without one. Null leaves the decision to the cluster. */
+  /**
+   * Returns why no account can be created with this invitation code, or without one. Null leaves the decision
+   * to the cluster.
+   */
   #registrationRefusal(code: string | null): Refusal | null {
     const people = this.#service.context.views.people();
     if (people === null) return null;
@@ -90,14 +99,20 @@ export class PasswordRequests {
       : invalidReply(why);
   }
 
-  /** Logs a failed login for an unknown ID. Call it only once the cluster has confirmed that, because this replica may have been behind. */
+  /**
+   * Logs a failed login for an unknown ID. Call it only once the cluster has confirmed that, because this
+   * replica may have been behind.
+   */
   reportUnknownId(connection: Connection, id: string): void {
     const { context, reports } = this.#service;
     if (context.views.credentialById(id) === undefined)
       reports.loginFailed(connection, null, 1, context.clock.nowMs());
   }
 
-  /** Checks the password against this replica, and again if the account has changed by the time the login is applied. */
+  /**
+   * Checks the password against this replica, and again if the account has changed by the time the login is
+   * applied.
+   */
   *login(pending: PendingRequest, id: string, typed: string | null): Steps {
     for (;;) {
       const outcome = yield* this.#tryLogin(pending, id, typed);
@@ -149,7 +164,10 @@ export class PasswordRequests {
     return yield* this.#service.runner.submitAndWait(pending, command(yield* this.#hash(pending, password)));
   }
 
-  /** Returns the stored key if this is one of the account's app passwords, and otherwise null. Such logins need no slow hash, so they skip the queue. */
+  /**
+   * Returns the stored key if this is one of the account's app passwords, and otherwise null. Such logins
+   * need no slow hash, so they skip the queue.
+   */
   appKeyFor(id: string, password: string | null): string | null {
     const { views } = this.#service.context;
     const account = password === null ? undefined : views.credentialById(id)?.account;
@@ -169,7 +187,10 @@ export class PasswordRequests {
     return proofOf(credential, yield* this.#check(pending, { id, password, credential }));
   }
 
-  /** Changes the password. `typed` is `current|new`. Both may contain `|`, so several splits are checked against the current password. */
+  /**
+   * Changes the password. `typed` is `current|new`. Both may contain `|`, so several splits are checked
+   * against the current password.
+   */
   *change(pending: PendingRequest, typed: string): Steps {
     for (;;) {
       const outcome = yield* this.#tryChange(pending, typed);
@@ -236,7 +257,10 @@ export class PasswordRequests {
     this.#jobs.drop(job);
   }
 
-  /** Shortens the deadline and lowers the priority of a closed connection's password job, so that it does not delay other clients. */
+  /**
+   * Shortens the deadline and lowers the priority of a closed connection's password job, so that it does not
+   * delay other clients.
+   */
   closed({ blockingRequest, queue }: Connection): void {
     if (blockingRequest?.progress.kind !== 'hashing') return;
     const { clock, options } = this.#service.context;
@@ -247,7 +271,10 @@ export class PasswordRequests {
     this.#jobs.requeue(blockingRequest.progress.job);
   }
 
-  /** Restarts the request's deadline, so that time in the password queue does not count. Closed connections get no extension. */
+  /**
+   * Restarts the request's deadline, so that time in the password queue does not count. Closed connections
+   * get no extension.
+   */
   resetDeadline({ outbox, queue }: Connection, pending: PendingRequest): void {
     const { clock, options } = this.#service.context;
     if (!outbox.isAbandoned) queue.setDeadlineFrom(clock.nowMs() + options.commandTimeoutMs, pending);
@@ -299,7 +326,10 @@ export class PasswordRequests {
     });
   }
 
-  /** Queues the job, and extends the deadline for clients that are willing to wait. A timeout and retry would waste the work already begun. */
+  /**
+   * Queues the job, and extends the deadline for clients that are willing to wait. A timeout and retry would
+   * waste the work already begun.
+   */
   #enqueue(task: PasswordTask): void {
     const { outbox, queue, listener, wantsQueuePosition } = task.pending.connection;
     const timeoutMs = wantsQueuePosition ? QUEUE_MS : listener.passwordWithinMs;
@@ -309,8 +339,8 @@ export class PasswordRequests {
   }
 
   /**
-   * Returns the key for login throttling. A client that has logged in to the account before gets its own key, so guessing from its address does not
-   * lock it out.
+   * Returns the key for login throttling. A client that has logged in to the account before gets its own key,
+   * so guessing from its address does not lock it out.
    */
   #throttleKey({ role, addressKey }: Connection, { account }: CredentialView): string {
     if (role.kind !== 'client') return addressKey;

@@ -15,7 +15,10 @@ export type OnKey = (key: Buffer | null) => void;
 
 /** Threads of other nodes. */
 export interface RemoteThreads {
-  /** Returns the number of remote threads, busy or not. It is called only while passwords are waiting, so it may start a search for more. */
+  /**
+   * Returns the number of remote threads, busy or not. It is called only while passwords are waiting, so it
+   * may start a search for more.
+   */
   count(): number;
   /** Starts the job on one of them. Returns false, and does not call back, if none is free. */
   run(job: ScryptJob, done: OnKey): boolean;
@@ -27,9 +30,14 @@ interface Waiting {
   readonly done: OnKey;
 }
 
-/** Runs scrypt on a limited number of this node's threads, and on other nodes while those are busy. Never calls back before it returns. */
+/**
+ * Runs scrypt on a limited number of this node's threads, and on other nodes while those are busy. Never
+ * calls back before it returns.
+ */
 export class ScryptPool {
-  /** The number of hashes computed on this node, for its own clients (`local`) and for other nodes (`peer`). */
+  /**
+   * The number of hashes computed on this node, for its own clients (`local`) and for other nodes (`peer`).
+   */
   readonly counts = new Map([
     ['local', 0],
     ['peer', 0],
@@ -48,7 +56,10 @@ export class ScryptPool {
     return Math.max(0, this.#threads - this.#running.local - this.#waiting.length);
   }
 
-  /** Queues a job. The caller limits the number of jobs. If another node fails to finish a delegated job, it runs here. */
+  /**
+   * Queues a job. The caller limits the number of jobs. If another node fails to finish a delegated job, it
+   * runs here.
+   */
   run(job: ScryptJob, mayDelegate: boolean, done: OnKey): void {
     this.#waiting = [...this.#waiting, { job, mayDelegate, done }];
     this.#startWaiting();

@@ -116,7 +116,8 @@ function ProfileForm({ state, session }: ChatProps): JSX.Element {
       discardDraft();
     }
     const newExpiry = status === '' ? '' : expiryTime(expiryChoice, savedExpiry);
-    // Changing the status clears its expiry time. A command is needed only if the chosen time differs from what is stored now.
+    // Changing the status clears its expiry time. A command is needed only if the chosen time differs from
+    // what is stored now.
     if (newExpiry !== (status === saved.status ? savedExpiry : '')) {
       const outcome = await session.command(`profile|until|${newExpiry}`);
       if (outcome.kind === 'refused') return setResult({ kind: 'refused', text: outcome.why });

@@ -66,7 +66,10 @@ export function SsoSettings({ provider, expiry }: SsoSettingsProps): JSX.Element
 
 const REMINDER_LEAD_MS = 7 * 86_400_000;
 
-/** Whether the single sign-on should be renewed: in its last week, or in the last quarter of its lifetime if that is shorter. */
+/**
+ * Whether the single sign-on should be renewed: in its last week, or in the last quarter of its lifetime if
+ * that is shorter.
+ */
 function isRenewalDue({ lastSsoLogin, ssoExpiry }: OwnAccount): boolean {
   const untilMs = Date.parse(ssoExpiry);
   return Date.now() > untilMs - Math.min(REMINDER_LEAD_MS, (untilMs - Date.parse(lastSsoLogin)) / 4);
@@ -108,7 +111,10 @@ export function SsoReminder({ state, session }: ChatProps): JSX.Element | null {
   );
 }
 
-/** Formats a deadline: `14:30` for today, `Friday` within the next six days, and `Friday, 25 December` after that. */
+/**
+ * Formats a deadline: `14:30` for today, `Friday` within the next six days, and `Friday, 25 December` after
+ * that.
+ */
 function deadlineText(time: string, now = new Date()): string {
   const daysLeft = -daysAgo(time, now);
   const format = (options: Intl.DateTimeFormatOptions) => new Date(time).toLocaleString(locale, options);

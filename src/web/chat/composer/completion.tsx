@@ -62,7 +62,9 @@ const DEBOUNCE_MS = 200;
 export function useCompletion(props: CompletionProps): Completion {
   const { field, text, caret } = props;
   const partial = partialWordAt(text, caret);
-  /** The option that the user has selected with the arrow keys, and the word that was being completed then. */
+  /**
+   * The option that the user has selected with the arrow keys, and the word that was being completed then.
+   */
   const [selection, setSelection] = useState<{ readonly wordKey: string; readonly index: number } | null>(
     null,
   );
@@ -142,7 +144,8 @@ function useChoices(
   const [emoji, setEmoji] = useState<readonly EmojiCategory[]>(cachedEmoji() ?? []);
   const { rooms } = useContext(NamesContext);
   const kind = partial?.kind;
-  // `people` is not a dependency. Loading re-renders the page, which may create a new function and load again.
+  // `people` is not a dependency. Loading re-renders the page, which may create a new function and load
+  // again.
   useAsyncEffect([kind], async (isCurrent) => {
     if (kind === 'person') await people().then((found) => isCurrent() && setMentionables(found));
     const loadList = async (): Promise<void> => {
@@ -241,7 +244,10 @@ const groupChoice = ([name, room]: readonly [string, Room]): Choice => ({
   names: [name],
 });
 
-/** Returns the slash commands that start with the word. An exact match comes first, under the alias that was typed. */
+/**
+ * Returns the slash commands that start with the word. An exact match comes first, under the alias that was
+ * typed.
+ */
 const commandChoices = (word: string, conversation: string): readonly Choice[] =>
   SLASH_COMMANDS.flatMap((command): Choice | [] => {
     const names: readonly string[] = command.names;
@@ -250,7 +256,10 @@ const commandChoices = (word: string, conversation: string): readonly Choice[] =
     return { text: `/${name}`, picture: null, name: `/${name}`, hint: say(command.help), names: [name] };
   }).sort((a, b) => Number(b.text === `/${word}`) - Number(a.text === `/${word}`));
 
-/** Matches display names that are safe to insert. Other characters could be read as markup or a mention, so the room's name is inserted instead. */
+/**
+ * Matches display names that are safe to insert. Other characters could be read as markup or a mention, so
+ * the room's name is inserted instead.
+ */
 const ONLY_WORDS = /^\p{L}[\p{L}\p{M}\p{N} &-]*$/u;
 
 const roomChoice = ({ name, displayName }: Mentionable): Choice => ({
@@ -271,7 +280,10 @@ interface PartialWord {
   readonly end: number;
 }
 
-/** UTF-16 code units to look back: the longest name, its prefix, and the character before that, which may take two. */
+/**
+ * UTF-16 code units to look back: the longest name, its prefix, and the character before that, which may take
+ * two.
+ */
 const MAX_UNITS = 70;
 const PERSON = /(?:^|[^\w.-])@([\p{L}\p{M}\p{N}_.-]{0,32})$/u;
 /** `#17` is an issue number or the like, and `#` followed by a space is a heading. */

@@ -57,13 +57,19 @@ interface ComposerProps {
   readonly onStopEditing: () => void;
   /** Resumes an unfinished edit; null if there is none. */
   readonly onResumeEdit: (() => void) | null;
-  /** Called for the Up key in an empty field. Edits the user's last message, or the one before the message being edited. */
+  /**
+   * Called for the Up key in an empty field. Edits the user's last message, or the one before the message
+   * being edited.
+   */
   readonly onEditPrevious: () => void;
   /** Shown below the field. */
   readonly children?: ComponentChildren;
 }
 
-/** The field for writing messages. Enter sends. With Shift, or on an on-screen keyboard, it starts a new line. Ctrl+Enter always sends. */
+/**
+ * The field for writing messages. Enter sends. With Shift, or on an on-screen keyboard, it starts a new line.
+ * Ctrl+Enter always sends.
+ */
 export function Composer(props: ComposerProps): JSX.Element {
   const { draftKey, conversation, room, session, label, drafts, recentEmoji, people } = props;
   const { replyingTo, editing, files } = props;
@@ -403,7 +409,10 @@ type TargetProps = Pick<
   | 'onResumeEdit'
 >;
 
-/** Returns the composer's props for replying and editing. `conversation` is the message's conversation, even in a thread view. */
+/**
+ * Returns the composer's props for replying and editing. `conversation` is the message's conversation, even
+ * in a thread view.
+ */
 export function useTargetProps(
   target: ComposerTarget,
   conversation: string,

@@ -15,7 +15,10 @@ export function openConversation(conversation: string): void {
 }
 
 interface FirstMessage {
-  /** The text area for the first message; null until `open` is first called. Enter in it submits the surrounding form. */
+  /**
+   * The text area for the first message; null until `open` is first called. Enter in it submits the
+   * surrounding form.
+   */
   readonly field: JSX.Element | null;
   /** Marks the text typed so far as a message, to be sent when the conversation opens. */
   readonly send: () => void;

@@ -93,7 +93,10 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
   );
 }
 
-/** Returns the picker's sections. These are the search results or, without a query, the recent emoji followed by all categories. */
+/**
+ * Returns the picker's sections. These are the search results or, without a query, the recent emoji followed
+ * by all categories.
+ */
 function shownEmoji(
   categories: readonly EmojiCategory[],
   query: string,
@@ -117,7 +120,10 @@ let loading: Promise<readonly EmojiCategory[] | null> | null = null;
 /** Returns the emoji list; null until it is loaded. */
 export const cachedEmoji = (): readonly EmojiCategory[] | null => known;
 
-/** Loads the emoji list on first use, from any node that is up. Resolves with null if no node responds, and the next call retries. */
+/**
+ * Loads the emoji list on first use, from any node that is up. Resolves with null if no node responds, and
+ * the next call retries.
+ */
 export function loadEmoji(): Promise<readonly EmojiCategory[] | null> {
   loading ??= load().finally(() => {
     if (known === null) loading = null;
@@ -208,7 +214,9 @@ function emojiByName(categories: readonly EmojiCategory[]): ReadonlyMap<string, 
   return index;
 }
 
-/** Replaces each known `:name:` with its emoji. Code, URLs and text like `key:value:more` are left unchanged. */
+/**
+ * Replaces each known `:name:` with its emoji. Code, URLs and text like `key:value:more` are left unchanged.
+ */
 export function expandEmojiCodes(text: string, categories: readonly EmojiCategory[]): string {
   if (text.search(EMOJI_CODES) === -1) return text;
   const byName = emojiByName(categories);
@@ -227,7 +235,10 @@ export function expandEmojiCodes(text: string, categories: readonly EmojiCategor
     .join('');
 }
 
-/** The emoji for the `:name:` at the end of a text, and the offset of that name; null if `expandEmojiCodes` would leave it as typed. */
+/**
+ * The emoji for the `:name:` at the end of a text, and the offset of that name; null if `expandEmojiCodes`
+ * would leave it as typed.
+ */
 export function lastEmoji(
   text: string,
   categories: readonly EmojiCategory[],
@@ -241,11 +252,17 @@ export function lastEmoji(
 
 const CODE = /(?<!\w):[\w+-]+:/;
 
-/** Whether a line is a webhook's or bot's notice that may contain a code such as `:tada:`. The composer replaces codes before it sends a message. */
+/**
+ * Whether a line is a webhook's or bot's notice that may contain a code such as `:tada:`. The composer
+ * replaces codes before it sends a message.
+ */
 const hasCodes = (line: ConversationLine | null | undefined): boolean =>
   line?.kind === 'notice' && CODE.test(line.text);
 
-/** Returns a function that gives a line's text with emoji in place of their codes. Loads the emoji list only if one of these lines needs it. */
+/**
+ * Returns a function that gives a line's text with emoji in place of their codes. Loads the emoji list only
+ * if one of these lines needs it.
+ */
 export function useEmojiCodes(
   lines: readonly (ConversationLine | null | undefined)[],
 ): (line: ConversationLine) => string {

@@ -18,8 +18,8 @@ import { NamesContext } from '../ui/names-context.ts';
 const MAX_GROUP = 50;
 
 /**
- * Returns the user's rooms that can be mentioned as groups in a conversation, keyed by name without `#`. For example, `@devs` mentions the members of
- * `#devs`. An account with the same name takes precedence.
+ * Returns the user's rooms that can be mentioned as groups in a conversation, keyed by name without `#`. For
+ * example, `@devs` mentions the members of `#devs`. An account with the same name takes precedence.
  */
 export function groupsIn({ rooms, people }: ChatState, conversation: string): ReadonlyMap<string, Room> {
   const groups = new Map<string, Room>();

@@ -33,7 +33,10 @@ interface Feedback {
   readonly forText?: string;
 }
 
-/** Submits the composer's text as a message or a slash command, and shows the outcome. The text of a failed command is put back into the field. */
+/**
+ * Submits the composer's text as a message or a slash command, and shows the outcome. The text of a failed
+ * command is put back into the field.
+ */
 export function useSlashCommands(props: SlashCommandsProps): {
   readonly submit: () => void;
   readonly statusLine: JSX.Element | null;
@@ -149,7 +152,10 @@ function commandErrorText(error: CommandError): string {
   return say(error.kind === 'unknown' ? 'unknownCommand' : 'commandNeedsRoom', { command });
 }
 
-/** Runs a search through the sidebar's search field. On a phone, it first closes the conversation, which covers that field. */
+/**
+ * Runs a search through the sidebar's search field. On a phone, it first closes the conversation, which
+ * covers that field.
+ */
 function search(words: string): void {
   const field = document.querySelector<HTMLInputElement>('.search input');
   if (field === null) return;

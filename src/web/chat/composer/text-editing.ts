@@ -30,7 +30,10 @@ export function surround(field: HTMLTextAreaElement, marker: string): void {
   }
 }
 
-/** `[words](URL)` for a URL that is pasted over selected words; null if the paste should replace them, as in code or in another link. */
+/**
+ * `[words](URL)` for a URL that is pasted over selected words; null if the paste should replace them, as in
+ * code or in another link.
+ */
 export function linkOver(text: string, start: number, end: number, pasted: string): string | null {
   const selected = text.slice(start, end);
   const words = selected.trim();

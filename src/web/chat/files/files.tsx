@@ -163,12 +163,17 @@ const RETRY_AFTER_MS = 15_000;
 
 interface Source {
   readonly address: string;
-  /** `unreachable`: no node serves the file at the moment. `unknown`: the browser cannot decode its format. */
+  /**
+   * `unreachable`: no node serves the file at the moment. `unknown`: the browser cannot decode its format.
+   */
   readonly status: 'shown' | 'unreachable' | 'unknown';
   readonly onError: () => void;
 }
 
-/** Chooses the URL of a picture, video or sound. Tries the next node after a failure, and retries when a node can be reached again. */
+/**
+ * Chooses the URL of a picture, video or sound. Tries the next node after a failure, and retries when a node
+ * can be reached again.
+ */
 export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
   const addresses = addressesOf(file);
   const [tries, setTries] = useState(0);
@@ -220,7 +225,10 @@ async function isServedByAny(addresses: readonly string[]): Promise<boolean> {
 const addressesOf = (file: Pick<SentFile, 'id' | 'name'>): readonly string[] =>
   webNodes().map(({ url }) => url + fileUrlPath(file));
 
-/** A person's picture. It covers the initial, which stays visible while the picture loads or if no node serves it. */
+/**
+ * A person's picture. It covers the initial, which stays visible while the picture loads or if no node serves
+ * it.
+ */
 export function Portrait({ id }: { readonly id: string }): JSX.Element | null {
   const { address, status, onError } = useSource({ id, name: 'picture' });
   if (status !== 'shown') return null;

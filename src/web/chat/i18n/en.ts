@@ -570,7 +570,10 @@ export const texts = {
   waitingForTurn: 'waiting…',
 } as const;
 
-/** A node's refusals, by reason (`chat/text/refusals.ts`), and the names of the emoji groups. For a missing reason, the page shows the node's sentence. */
+/**
+ * A node's refusals, by reason (`chat/text/refusals.ts`), and the names of the emoji groups. For a missing
+ * reason, the page shows the node's sentence.
+ */
 // prettier-ignore
 export const answers = {
   'no-room': 'There is no room {subject}.',

@@ -11,7 +11,10 @@ type Translated<English> = {
   readonly [Name in keyof English]: English[Name] extends string ? string : PluralForms;
 };
 
-/** A text without a key, written inline in English. It begins with a capital, while keys begin with a lowercase letter. */
+/**
+ * A text without a key, written inline in English. It begins with a capital, while keys begin with a
+ * lowercase letter.
+ */
 type InlineText = Capitalize<string>;
 
 /**
@@ -78,7 +81,9 @@ let answerTexts: Readonly<Record<string, string>> = answers;
 /** The URLs of the translations. `bin/build/web.js` defines this constant. */
 declare const WORDS: Readonly<Record<string, string>>;
 
-/** Loads the texts of the user's language from any node that is up. If that fails, the page stays in English. */
+/**
+ * Loads the texts of the user's language from any node that is up. If that fails, the page stays in English.
+ */
 export async function loadTranslations(): Promise<void> {
   const address = language === 'en' ? undefined : WORDS[language];
   if (address === undefined) return;

@@ -113,7 +113,10 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     const id = await history.findUnread(name);
     if (id > 0 && location.hash === addressBefore) location.replace(lineAddress(name, id));
   };
-  /** A link to a comment (a reply that appears only in its thread) opens the thread. The room then scrolls to `to` instead of `from`. */
+  /**
+   * A link to a comment (a reply that appears only in its thread) opens the thread. The room then scrolls to
+   * `to` instead of `from`.
+   */
   const [redirect, setRedirect] = useState<{ readonly from: Route; readonly to: Route } | null>(null);
   useAsyncEffect([route], async (isCurrent) => {
     const id = route.line;
@@ -147,7 +150,8 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     const replyTo = replyingTo === null ? null : { id: replyingTo.id, to: conversation.name };
     if (hasFiles && (replyTo === null || supports(state, 'fileReplies')))
       return session.files.send(conversation.name, text, replyTo);
-    // Before version 5 of the rules, a file cannot be a reply. The text is then sent as the reply, and the files follow.
+    // Before version 5 of the rules, a file cannot be a reply. The text is then sent as the reply, and the
+    // files follow.
     const isReply = replyTo !== null && text.trim() !== '';
     if (!hasFiles || isReply) session.send({ to: conversation.name, text, about: replyTo?.id ?? 0 });
     if (hasFiles) session.files.send(conversation.name, isReply ? '' : text);
@@ -161,7 +165,8 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     onEdit: (message) => {
       session.dismiss(message);
       const text = parseFileText(message.text)?.caption ?? message.text;
-      // A refused comment returns to its thread's composer, whose draft key is `/` and the ID of the thread's first message.
+      // A refused comment returns to its thread's composer, whose draft key is `/` and the ID of the thread's
+      // first message.
       const first = message.isComment === true ? message.about : 0;
       drafts.restore(first > 0 ? `/${first}` : conversation.name, text);
       if (first > 0) thread.open(first, { shouldFocusComposer: true });
@@ -292,7 +297,10 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
 /** Whether the page came from a loopback address, which other people cannot open. */
 const isLoopback = /^(localhost|127\.|\[::1\])/.test(location.hostname);
 
-/** The introduction above the first message. It names the conversation, and suggests next steps while the user is alone. */
+/**
+ * The introduction above the first message. It names the conversation, and suggests next steps while the user
+ * is alone.
+ */
 function ConversationIntro({ name, state }: Pick<ConversationViewProps, 'name' | 'state'>): JSX.Element {
   const isAlone = state.people.size < 2 && state.online.size < 2;
   // Earlier lines may exist but be hidden, if the room does not show its history to new members.
@@ -320,7 +328,10 @@ interface ConversationHeaderProps {
   readonly onDetails: ((tab: 'about' | 'people') => void) | null;
 }
 
-/** The header of a conversation, with the name and status of the other person, or the name, member count and topic of the room. */
+/**
+ * The header of a conversation, with the name and status of the other person, or the name, member count and
+ * topic of the room.
+ */
 function ConversationHeader({
   conversation,
   state,

@@ -24,7 +24,10 @@ interface ForwardDialogProps {
   readonly onClose: () => void;
 }
 
-/** The dialog for forwarding a message. The user picks a conversation or a person, and that conversation opens after sending. */
+/**
+ * The dialog for forwarding a message. The user picks a conversation or a person, and that conversation opens
+ * after sending.
+ */
 export function ForwardDialog({ line, state, session, onClose }: ForwardDialogProps): JSX.Element {
   const { isPerson } = useContext(NamesContext);
   const [typed, setTyped] = useState('');
@@ -39,7 +42,8 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
     .filter(([key]) => state.rooms.get(key)?.mayWrite !== false)
     .map(([, name]) => ({ name, displayName: conversationName(state, name).replace(/^#/, '') }));
   const matches = findNames(targets, word, MAX_SHOWN).map(({ name }) => name);
-  // Nothing is preselected until the user searches. Otherwise Enter would forward the message to whatever is listed first.
+  // Nothing is preselected until the user searches. Otherwise Enter would forward the message to whatever is
+  // listed first.
   const preselected = word === '' ? undefined : matches[0];
   const to = matches.includes(chosen) ? chosen : preselected;
   const forward = (event: Event): void => {

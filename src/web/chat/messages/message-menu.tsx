@@ -35,7 +35,10 @@ interface MessageMenuProps {
   readonly onPickEmoji: () => void;
   /** Starts a reply; null if the user may not write here. */
   readonly onReply: (() => void) | null;
-  /** Opens the thread that this reply belongs to; null if the message is not a reply, or the thread is already open. */
+  /**
+   * Opens the thread that this reply belongs to; null if the message is not a reply, or the thread is already
+   * open.
+   */
   readonly onThread: (() => void) | null;
   readonly onEdit: (() => void) | null;
   readonly onForward: () => void;

@@ -69,7 +69,10 @@ interface MessagePageProps {
   readonly onFound: (row: Element, line: ConversationLine) => void;
 }
 
-/** One page of a conversation's lines. While it is far from the viewport, only an empty placeholder of the same height is rendered. */
+/**
+ * One page of a conversation's lines. While it is far from the viewport, only an empty placeholder of the
+ * same height is rendered.
+ */
 export function MessagePage(props: MessagePageProps): JSX.Element {
   const { page, before, me, receivedUpTo, firstUnread, targetId, watch, onFound } = props;
   const { keptId, isThread, quoted, edits, reactions } = props;
@@ -87,7 +90,8 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
         : watch(element.current, (near, measured) => setHeight(near ? null : measured)),
     [watch],
   );
-  // A different preceding line changes the layout of the first row. The measured height is then stale, and would shift the viewport.
+  // A different preceding line changes the layout of the first row. The measured height is then stale, and
+  // would shift the viewport.
   useLayoutEffect(() => setHeight(null), [before?.id]);
   const last = page.lines.at(-1)?.id ?? 0;
   const received = Math.min(receivedUpTo, last);
@@ -227,7 +231,10 @@ const CAN_HOVER = matchMedia('(hover: hover)').matches;
 interface MessageProps {
   readonly line: WholeMessage;
   readonly author: 'me' | 'other';
-  /** `follows` omits the author, because the message above has the same one. A `tile` is shown in a grid with other files. */
+  /**
+   * `follows` omits the author, because the message above has the same one. A `tile` is shown in a grid with
+   * other files.
+   */
   readonly position: 'first' | 'follows' | 'tile';
   readonly state: 'sending' | 'saved' | 'delivered';
   /** The message that this one replies to. */
@@ -321,7 +328,9 @@ interface GutterProps extends Pick<MessageProps, 'line'> {
   readonly position: 'first' | 'follows';
 }
 
-/** The gutter beside a message. It shows the author's avatar or, for follow-up messages, the time on hover. */
+/**
+ * The gutter beside a message. It shows the author's avatar or, for follow-up messages, the time on hover.
+ */
 function Gutter({ line: { from, time }, position }: GutterProps): JSX.Element {
   const { shown } = useContext(NamesContext);
   if (position === 'first') return <Avatar name={from} shown={shown(from)} />;
@@ -461,7 +470,10 @@ export const MessageActionsContext = createContext<MessageActions>({
   onPickEmoji: noop,
 });
 
-/** The toolbar with the most common actions, shown on hover. On touch screens, it has only the button for the menu. */
+/**
+ * The toolbar with the most common actions, shown on hover. On touch screens, it has only the button for the
+ * menu.
+ */
 function MessageTools({ line }: { readonly line: ConversationLine }): JSX.Element {
   const actions = useContext(MessageActionsContext);
   return (

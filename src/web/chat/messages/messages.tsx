@@ -34,13 +34,19 @@ const RENDER_MARGIN = '1200px 0px';
 /** Within this distance of the bottom, the view counts as scrolled to the end. */
 const AT_END_PX = 80;
 const MAX_SMOOTH_PX = 1_500;
-/** The delays after which the scroll to the first unread message is repeated. Safari may shift the view while nearby pages are rendered. */
+/**
+ * The delays after which the scroll to the first unread message is repeated. Safari may shift the view while
+ * nearby pages are rendered.
+ */
 const SETTLING_MS = [0, 50, 200, 500];
 /** Scroll events later than this after that automatic scroll are attributed to the user. */
 const SETTLED_MS = 1_000;
 /** How long the line that was jumped to is highlighted. */
 const HIGHLIGHT_MS = 2_500;
-/** Comments (replies shown only in their thread) take no space here, so scrolling loads at most this many. A button loads as many again. */
+/**
+ * Comments (replies shown only in their thread) take no space here, so scrolling loads at most this many. A
+ * button loads as many again.
+ */
 const MAX_COMMENTS = 2_000;
 
 /** Scrolls to a row, and highlights it briefly. */
@@ -77,8 +83,8 @@ interface MessagesProps {
 }
 
 /**
- * The lines of a conversation. The scroll position is measured from the bottom (`column-reverse`), so lines added at the top shift nothing, and a
- * user at the bottom stays there.
+ * The lines of a conversation. The scroll position is measured from the bottom (`column-reverse`), so lines
+ * added at the top shift nothing, and a user at the bottom stays there.
  */
 export function Messages(props: MessagesProps): JSX.Element {
   const { conversation, me, readPosition, waiting, edits, refusals, intro, route } = props;
@@ -131,7 +137,10 @@ export function Messages(props: MessagesProps): JSX.Element {
   const isAtNewest = isAtEnd && !isExcerpt;
   /** Whether the view has been scrolled to where the user stopped reading. */
   const [isPositioned, setIsPositioned] = useState(false);
-  /** Whether the user has scrolled, or is about to. Only then are lines marked as read, so reopening shows the same position. */
+  /**
+   * Whether the user has scrolled, or is about to. Only then are lines marked as read, so reopening shows the
+   * same position.
+   */
   const hasScrolled = useRef(false);
   const positionedAtMs = useRef(0);
   const markScrolled = (): void => {
@@ -144,7 +153,8 @@ export function Messages(props: MessagesProps): JSX.Element {
   const isTargetPending = route.line !== null && reachedTarget?.route !== route;
   // The view stays at the bottom until the target line is loaded.
   const isSettled = isPositioned && (!isTargetPending || hasScrolled.current);
-  // Reports the visible lines. At the end, all lines count as seen. Elsewhere, `from: Infinity` keeps them unread until the user scrolls.
+  // Reports the visible lines. At the end, all lines count as seen. Elsewhere, `from: Infinity` keeps them
+  // unread until the user scrolls.
   const visibleRows = useVisibleRows(scroller, isSettled, (seen) => {
     const isFollowing = !isExcerpt && Math.abs(scroller.current?.scrollTop ?? 0) < AT_END_PX;
     if (isFollowing && seen !== NOTHING_VISIBLE) onSeen({ ...seen, last: lastId(pages) ?? 0, isAtEnd: true });
@@ -157,7 +167,8 @@ export function Messages(props: MessagesProps): JSX.Element {
     if (positionedAtMs.current > 0 && Date.now() - positionedAtMs.current > SETTLED_MS) markScrolled();
     visibleRows.checkSoon();
   };
-  // Whether to offer a jump to the first unread message. It is above the range seen, or the user has marked a message as unread.
+  // Whether to offer a jump to the first unread message. It is above the range seen, or the user has marked a
+  // message as unread.
   const hasSkipped =
     conversation.unread > 0 &&
     visibleRows.from !== null &&
@@ -193,7 +204,8 @@ export function Messages(props: MessagesProps): JSX.Element {
     if (isSeekingUnread) {
       showUnread(scroller.current);
       updateIsAtEnd();
-      // Stops repeating once the user scrolls or a line arrives, so that the view is not pulled back to the unread divider.
+      // Stops repeating once the user scrolls or a line arrives, so that the view is not pulled back to the
+      // unread divider.
       const isUnchanged = (): boolean => !hasScrolled.current && newestId.current === conversation.last;
       for (const afterMs of SETTLING_MS)
         setTimeout(() => isUnchanged() && showUnread(scroller.current), afterMs);
@@ -313,8 +325,8 @@ export function Messages(props: MessagesProps): JSX.Element {
 }
 
 /**
- * Keeps the view still when lines are appended to an excerpt, which would shift it because the scroll position is measured from the bottom. Browsers
- * do this themselves, except at the very bottom.
+ * Keeps the view still when lines are appended to an excerpt, which would shift it because the scroll
+ * position is measured from the bottom. Browsers do this themselves, except at the very bottom.
  */
 function useScrollAnchor(
   scroller: { readonly current: HTMLElement | null },
@@ -378,7 +390,10 @@ function showUnread(scroller: HTMLElement | null): void {
 
 /** Where the user stopped reading a conversation. */
 interface ReadPosition {
-  /** ID of the first unread message; 0 if none. The divider above it stays until the user leaves the conversation. */
+  /**
+   * ID of the first unread message; 0 if none. The divider above it stays until the user leaves the
+   * conversation.
+   */
   readonly firstUnread: number;
   /** Whether `firstUnread` has been determined. */
   readonly isKnown: boolean;
@@ -439,7 +454,8 @@ const isAway = (): boolean =>
   document.visibilityState === 'hidden' || (!document.hasFocus() && Date.now() - lastInputMs > IDLE_MS);
 
 /**
- * Copies a selection of several messages with their authors and times. A selection within one message is left to the browser.
+ * Copies a selection of several messages with their authors and times. A selection within one message is left
+ * to the browser.
  * @param me the user's display name.
  */
 function copyMessages(event: ClipboardEvent & { readonly currentTarget: HTMLElement }, me: string): void {
@@ -496,7 +512,10 @@ export function openRowMenu(
   if (line !== undefined && line.kind !== 'deleted') onMenu(line, row.querySelector('.body') ?? row);
 }
 
-/** Handles `contextmenu`. A long press on a touch screen opens the message's menu. With a mouse, the browser's own menu opens. */
+/**
+ * Handles `contextmenu`. A long press on a touch screen opens the message's menu. With a mouse, the browser's
+ * own menu opens.
+ */
 export function onLongPress(event: MouseEvent, openMenu: (row: HTMLElement) => void): void {
   const row = hasKeyboard() ? null : rowOf(event.target);
   if (row === null || getSelection()?.isCollapsed !== true) return;

@@ -20,7 +20,10 @@ interface OpenThread {
 export interface ThreadEntry {
   /** The ID of the thread's first message. */
   readonly thread?: number;
-  /** Whether replies stay in the thread by default. It is stored because, after a reload, the page cannot determine it until it is connected. */
+  /**
+   * Whether replies stay in the thread by default. It is stored because, after a reload, the page cannot
+   * determine it until it is connected.
+   */
   readonly hasComments?: boolean;
 }
 
@@ -31,7 +34,10 @@ const currentThread = (): Pick<OpenThread, 'rootId' | 'purpose'> => ({
   purpose: {},
 });
 
-/** Tracks the thread that is open beside the conversation. The thread has its own browser history entry, so that a phone's back button closes it. */
+/**
+ * Tracks the thread that is open beside the conversation. The thread has its own browser history entry, so
+ * that a phone's back button closes it.
+ */
 export function useOpenThread(): OpenThread {
   const [thread, setThread] = useState(currentThread);
   useEffect(() => {

@@ -57,7 +57,8 @@ function FormattedText({ text: fullText, from }: TextProps): JSX.Element {
       </>
     );
   return (
-    // A browser's translator replaces the text nodes, so an edit needs a new element. The rest of the page opts out of translation.
+    // A browser's translator replaces the text nodes, so an edit needs a new element. The rest of the page
+    // opts out of translation.
     <div
       key={text}
       translate
@@ -80,7 +81,10 @@ interface PartsProps {
   readonly parts: readonly Markup[];
 }
 
-/** Renders parsed markup. Only text with a `#` subscribes to the list of rooms, so other text is not rendered again when that changes. */
+/**
+ * Renders parsed markup. Only text with a `#` subscribes to the list of rooms, so other text is not rendered
+ * again when that changes.
+ */
 const Parts = ({ parts }: PartsProps): JSX.Element =>
   parts.some((part) => part.type === 'room' || (part.type === 'words' && part.text.includes('#'))) ? (
     <WithRoomLinks parts={parts} />
@@ -94,7 +98,10 @@ const WithRoomLinks = ({ parts }: PartsProps): JSX.Element => (
 
 const HERE_SUFFIX = HERE.slice('@all'.length);
 
-/** Turns `@all (here)`, the stored form of `@here`, back into one mention. The parser reads it as a mention of everyone, followed by words. */
+/**
+ * Turns `@all (here)`, the stored form of `@here`, back into one mention. The parser reads it as a mention of
+ * everyone, followed by words.
+ */
 function withHere(parts: readonly Markup[]): readonly Markup[] {
   const isHere = (mention?: Markup, words?: Markup): boolean =>
     mention?.type === 'mention' &&
@@ -213,7 +220,10 @@ function Table({ columns, rows }: Extract<Markup, { readonly type: 'table' }>): 
   );
 }
 
-/** Returns a link's attributes. A link to a conversation or message opens in this page even if it names another node, where the user may not be signed in. */
+/**
+ * Returns a link's attributes. A link to a conversation or message opens in this page even if it names
+ * another node, where the user may not be signed in.
+ */
 function linkAttributes(url: string): {
   readonly href: string;
   readonly target?: string;

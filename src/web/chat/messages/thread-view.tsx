@@ -79,7 +79,8 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const { replyingTo } = target;
   const targetProps = useTargetProps(target, conversation.name, session, showOutcome);
   const files = useFiles(draftKey, session, supports(state, 'fileReplies'), setProblem);
-  // Whether a reply is sent as a comment, which appears only in the thread. A checkbox also sends it to the room.
+  // Whether a reply is sent as a comment, which appears only in the thread. A checkbox also sends it to the
+  // room.
   const staysInThread = useHasComments(rootId, conversation.name, state);
   const [alsoSendsToRoom, setAlsoSendsToRoom] = useState(false);
   const send = (text: string): void => {
@@ -116,7 +117,8 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     void session.people.ensure(lines.map(({ from }) => from));
   }, [session, page, isLoaded]);
   const scroller = useRef<HTMLDivElement>(null);
-  // Marks the visible replies as seen in Activity. They stay unread in the room, whose read mark cannot skip other messages.
+  // Marks the visible replies as seen in Activity. They stay unread in the room, whose read mark cannot skip
+  // other messages.
   const visibleRows = useVisibleRows(scroller, true, ({ first: top, last }) => {
     if (hasUserFocus()) session.activity.markRead(({ id }) => ids.has(id) && id >= top && id <= last);
   });
@@ -264,8 +266,8 @@ const withoutRootQuote = (line: ConversationLine, first: number): ConversationLi
   line.about === first ? { ...line, about: 0 } : line;
 
 /**
- * Whether replies stay in this thread by default. The value is saved in `history.state`, so that a reply written offline after a reload does not go
- * to the room.
+ * Whether replies stay in this thread by default. The value is saved in `history.state`, so that a reply
+ * written offline after a reload does not go to the room.
  */
 function useHasComments(first: number, name: string, state: ChatState): boolean {
   const stored = state.rooms.has(keyOf(name)) ? undefined : threadEntry().hasComments;
@@ -310,7 +312,8 @@ function useThread(
     track(furtherFiles);
     setIsLoaded(true);
   });
-  // Prefers the copies in `state.quoted`, which receive edits and deletions even if the room has not loaded these lines.
+  // Prefers the copies in `state.quoted`, which receive edits and deletions even if the room has not loaded
+  // these lines.
   const known = useMemo(
     () => loaded.flatMap((line) => (state.quoted.has(line.id) ? (state.quoted.get(line.id) ?? []) : line)),
     [loaded, state.quoted],

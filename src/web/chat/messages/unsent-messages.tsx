@@ -15,7 +15,9 @@ import { MessageState, Quote } from './message.tsx';
 import { Text } from './text.tsx';
 
 interface WaitingMessageProps extends Pick<Outgoing, 'text'> {
-  /** The message that it replies to, if known. Showing it now keeps the layout from shifting on confirmation. */
+  /**
+   * The message that it replies to, if known. Showing it now keeps the layout from shifting on confirmation.
+   */
   readonly quoted: ConversationLine | null | undefined;
   readonly repeatsQuote: boolean;
   /** Whether the message above is also the user's, so that the name is not repeated. */

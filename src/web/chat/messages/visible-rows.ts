@@ -1,11 +1,17 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
 
-/** The delay between a change and the visibility check. Lines that were pushed off the screen by then stay unread. */
+/**
+ * The delay between a change and the visibility check. Lines that were pushed off the screen by then stay
+ * unread.
+ */
 const CHECK_AFTER_MS = 300;
 
 interface VisibleRows {
-  /** ID of the first message of the range that the user has scrolled through without a jump (`VisibleRange.from`); null before the first check. */
+  /**
+   * ID of the first message of the range that the user has scrolled through without a jump
+   * (`VisibleRange.from`); null before the first check.
+   */
   readonly from: number | null;
   /** Measures and reports the visible messages now. */
   readonly check: () => void;
@@ -14,7 +20,10 @@ interface VisibleRows {
   readonly onJump: () => void;
 }
 
-/** Reports which messages of a scroller are on the screen. It reports none while a dialog or a thread covers them. */
+/**
+ * Reports which messages of a scroller are on the screen. It reports none while a dialog or a thread covers
+ * them.
+ */
 export function useVisibleRows(
   scroller: { readonly current: HTMLElement | null },
   isEnabled: boolean,
@@ -42,8 +51,8 @@ export function useVisibleRows(
       return onSeen(NOTHING_VISIBLE);
     }
     const { first, last } = rowsOnScreen(scroller.current);
-    // The seen range continues if the user scrolled, or if the top row is the same. It restarts if new lines pushed the rows up, which does not
-    // change the scroll position (measured from the bottom).
+    // The seen range continues if the user scrolled, or if the top row is the same. It restarts if new lines
+    // pushed the rows up, which does not change the scroll position (measured from the bottom).
     const { scrollTop } = scroller.current;
     const continues = scrollTop !== tracker.scrollTop || first === tracker.before.first;
     tracker.before = {
@@ -79,7 +88,10 @@ const isCovered = (scroller: HTMLElement): boolean =>
   getComputedStyle(scroller).visibility === 'hidden' ||
   document.querySelector('dialog[open]') !== null;
 
-/** Returns the IDs of the first and last message whose bottom edge is on the screen. Rows are in order, so a binary search measures few of them. */
+/**
+ * Returns the IDs of the first and last message whose bottom edge is on the screen. Rows are in order, so a
+ * binary search measures few of them.
+ */
 function rowsOnScreen(scroller: HTMLElement): Pick<VisibleRange, 'first' | 'last'> {
   const rows = scroller.querySelectorAll<HTMLElement>('.message[data-id]');
   const { top, bottom } = scroller.getBoundingClientRect();

@@ -68,7 +68,10 @@ export const newActivity = (state: ChatState): readonly Entry[] =>
 /** Maximum number of individually opened messages that are remembered. */
 const MAX_READ_INDIVIDUALLY = 1_000;
 
-/** Marks one message as read, even if it is not loaded yet. Advances `upTo` to just below the oldest unread entry. */
+/**
+ * Marks one message as read, even if it is not loaded yet. Advances `upTo` to just below the oldest unread
+ * entry.
+ */
 export function withOpened({ lines, downTo, done }: Omit<Activity, 'muted'>, id: number): ReadEntries {
   if (id <= done.upTo || done.also.includes(id)) return done;
   const updated = { ...done, also: [...done.also, id].slice(-MAX_READ_INDIVIDUALLY) };
@@ -115,7 +118,10 @@ export function withChange(activity: Activity, line: ConversationLine): Activity
   return lines === activity.lines ? activity : { ...activity, lines: lines.filter(isText) };
 }
 
-/** Whether a new line may add or remove an entry, so that Activity must be reloaded. `isPushed` is true if the node pushes new entries. */
+/**
+ * Whether a new line may add or remove an entry, so that Activity must be reloaded. `isPushed` is true if the
+ * node pushes new entries.
+ */
 export function mayAffectActivity(state: ChatState, line: ConversationLine, isPushed: boolean): boolean {
   // Entries name their room, which may have been renamed.
   if (line.kind === 'room') return true;
@@ -126,8 +132,8 @@ export function mayAffectActivity(state: ChatState, line: ConversationLine, isPu
 }
 
 /**
- * Corrects the rooms' mention counts from the Activity entries. The cluster counts only replies to the user's own messages, and ignores muted threads
- * before version 6 of the rules.
+ * Corrects the rooms' mention counts from the Activity entries. The cluster counts only replies to the user's
+ * own messages, and ignores muted threads before version 6 of the rules.
  */
 export function withMentionCounts(state: ChatState): ChatState {
   const { lines = [], downTo = 0 } = state.activity ?? {};
@@ -141,7 +147,8 @@ export function withMentionCounts(state: ChatState): ChatState {
     );
     const unmutedCount = unread.filter((line) => unmuted.has(line)).length;
     const mentions = Math.min(unmutedCount, target.unread);
-    // The count may be lowered only if muted replies were left out, and the loaded entries reach back to the read mark.
+    // The count may be lowered only if muted replies were left out, and the loaded entries reach back to the
+    // read mark.
     const isTooHigh = unmutedCount < unread.length && downTo <= target.readUpTo + 1;
     if (target.mentions < mentions || isTooHigh) conversations.set(key, { ...target, mentions });
   }
@@ -156,8 +163,8 @@ export interface Group {
 }
 
 /**
- * Groups the replies of each thread into one row, at the position of the newest. A mention keeps its own row, so that replies cannot bury it. With
- * `me` null, mentions are grouped like other replies.
+ * Groups the replies of each thread into one row, at the position of the newest. A mention keeps its own row,
+ * so that replies cannot bury it. With `me` null, mentions are grouped like other replies.
  */
 export function groupsOf(newestFirst: readonly Entry[], me: string | null): readonly Group[] {
   const groups = new Map<number, Group & { readonly lines: Entry[] }>();

@@ -48,7 +48,10 @@ export interface QueuePosition {
   readonly seconds: number;
 }
 
-/** Everything that the page shows. It is immutable. Each change creates a new value, and unchanged parts keep their identity. */
+/**
+ * Everything that the page shows. It is immutable. Each change creates a new value, and unchanged parts keep
+ * their identity.
+ */
 export interface ChatState {
   readonly connection: ConnectionState;
   /** The user's position in the login queue; null if the user is not waiting to sign in. */
@@ -68,7 +71,10 @@ export interface ChatState {
   readonly quoted: ReadonlyMap<number, ConversationLine | null>;
   /** The new names of rooms that were renamed while the page was open, by `keyOf` the old names. */
   readonly renamed: ReadonlyMap<string, string>;
-  /** The highest version of the chat's rules that the cluster is known to run; 0 if unknown. Test it with `supports`. */
+  /**
+   * The highest version of the chat's rules that the cluster is known to run; 0 if unknown. Test it with
+   * `supports`.
+   */
   readonly rules: number;
   /** The end of do-not-disturb, as an ISO-8601 time; empty if it is off. */
   readonly quietUntil: string;
@@ -88,8 +94,8 @@ export interface ChatState {
   /** The user's messages that the cluster has rejected. */
   readonly refused: readonly Refused[];
   /**
-   * The IDs of the account's own lines that were pushed before their confirmation arrived. They are matched with `outgoing` by text, so that they are
-   * not shown twice.
+   * The IDs of the account's own lines that were pushed before their confirmation arrived. They are matched
+   * with `outgoing` by text, so that they are not shown twice.
    */
   readonly pushedEarly: ReadonlySet<number>;
   /** A message for the user: `Your account has been deleted.` */
@@ -167,7 +173,10 @@ export function withNewLine(
   });
 }
 
-/** Returns a conversation's unread count after a new line. A message from another user counts until it is read or deleted. */
+/**
+ * Returns a conversation's unread count after a new line. A message from another user counts until it is read
+ * or deleted.
+ */
 function unreadAfter(
   conversation: Conversation,
   line: ConversationLine,
@@ -184,8 +193,9 @@ function unreadAfter(
 }
 
 /**
- * Applies the cluster's list of conversations. Those that are missing from it are removed, unless they got a new message since the request, or have
- * one to be sent. `stateAtRequest` is the state at the time of the request.
+ * Applies the cluster's list of conversations. Those that are missing from it are removed, unless they got a
+ * new message since the request, or have one to be sent. `stateAtRequest` is the state at the time of the
+ * request.
  */
 export function withChats(state: ChatState, chats: readonly Chat[], stateAtRequest: ChatState): ChatState {
   const me = state.account?.name ?? '';
@@ -200,7 +210,10 @@ export function withChats(state: ChatState, chats: readonly Chat[], stateAtReque
   return withMentionCounts({ ...state, conversations, isLoaded: true });
 }
 
-/** Merges the cluster's summary of a conversation into the local copy. Messages and read marks that arrived since the request take precedence. */
+/**
+ * Merges the cluster's summary of a conversation into the local copy. Messages and read marks that arrived
+ * since the request take precedence.
+ */
 function withChat(local: Conversation = newConversation(''), chat: Chat, me: string): Conversation {
   // Reading resumes at the message that was marked as unread.
   if (chat.unreadFrom > 0) {
@@ -219,7 +232,8 @@ function withChat(local: Conversation = newConversation(''), chat: Chat, me: str
       ? conversation
       : { ...conversation, unread: Math.max(chat.unread, unreadIn(conversation, me) ?? 0) };
   if (readUpTo >= last) return { ...conversation, unread: 0, mentions: 0 };
-  // The summary is stale. Counts the loaded lines if all unread ones are there, and otherwise estimates the count.
+  // The summary is stale. Counts the loaded lines if all unread ones are there, and otherwise estimates the
+  // count.
   const newLines = linesOf(local).filter(
     (line) => line.id > chat.last && isCountable(line) && keyOf(line.from) !== keyOf(me),
   );
@@ -257,7 +271,10 @@ const isTo = ({ to }: Outgoing, name: string, { renamed }: Pick<ChatState, 'rena
 export const pendingEdits = ({ outgoing }: Pick<ChatState, 'outgoing'>): ReadonlyMap<number, string> =>
   new Map(outgoing.flatMap(({ changes, text }) => (changes === undefined ? [] : [[changes, text] as const])));
 
-/** Returns the unconfirmed messages to a person or room. Omits those whose line has been pushed already, which can happen before the confirmation. */
+/**
+ * Returns the unconfirmed messages to a person or room. Omits those whose line has been pushed already, which
+ * can happen before the confirmation.
+ */
 export function unconfirmedIn(state: ChatState, { name, pages }: Conversation): readonly Outgoing[] {
   const { outgoing, pushedEarly } = state;
   const waiting = outgoing.filter((one) => one.changes === undefined && isTo(one, name, state));
@@ -274,7 +291,10 @@ export function unconfirmedIn(state: ChatState, { name, pages }: Conversation): 
 export const isQuiet = ({ quietUntil }: Pick<ChatState, 'quietUntil'>): boolean =>
   quietUntil !== '' && Date.parse(quietUntil) > Date.now();
 
-/** Records that the account has joined or left a room. After leaving, it can no longer read the room's messages. */
+/**
+ * Records that the account has joined or left a room. After leaving, it can no longer read the room's
+ * messages.
+ */
 function withMembership(state: ChatState, name: string, role: 'member' | 'none'): ChatState {
   const key = keyOf(name);
   const room = state.rooms.get(key);
@@ -287,7 +307,9 @@ function withMembership(state: ChatState, name: string, role: 'member' | 'none')
   return { ...state, rooms, conversations, found };
 }
 
-/** Updates the blocked people. Their messages in rooms are hidden, and loaded again once they are unblocked. */
+/**
+ * Updates the blocked people. Their messages in rooms are hidden, and loaded again once they are unblocked.
+ */
 export function withBlocked(state: ChatState, blocked: ChatState['blocked']): ChatState {
   const { size } = state.blocked;
   if (blocked.size === size && [...blocked.keys()].every((key) => state.blocked.has(key))) return state;

@@ -39,7 +39,10 @@ export interface Conversation {
   readonly pages: readonly Page[];
   /** Whether there are lines before the loaded ones; `unknown` if no history was requested yet. */
   readonly older: 'unknown' | 'more' | 'nothing';
-  /** Incremented whenever lines were missed and `pages` was cleared. Replies to earlier history requests are then stale. */
+  /**
+   * Incremented whenever lines were missed and `pages` was cleared. Replies to earlier history requests are
+   * then stale.
+   */
   readonly gaps: number;
   /** The excerpt that is shown while the user looks at older messages. */
   readonly excerpt: Excerpt | null;
@@ -92,8 +95,8 @@ export const isText = ({ kind }: ConversationLine): boolean =>
   kind === 'text' || kind === 'edited' || kind === 'notice';
 
 /**
- * Whether a line counts towards its conversation's unread messages. A comment (a reply that appears only in its thread) does not, and a message with
- * several files counts once.
+ * Whether a line counts towards its conversation's unread messages. A comment (a reply that appears only in
+ * its thread) does not, and a message with several files counts once.
  */
 export const isCountable = (line: ConversationLine): boolean =>
   isText(line) && line.isComment !== true && line.isContinued !== true;
@@ -102,7 +105,10 @@ export const isCountable = (line: ConversationLine): boolean =>
 export const hasComments = (state: ChatState, name: string): boolean =>
   supports(state, 'comments') && !isDirectOrGroup(state, name);
 
-/** Whether a line marks its conversation as read, because the user wrote it. A reply does not, because its author may have seen only the thread. */
+/**
+ * Whether a line marks its conversation as read, because the user wrote it. A reply does not, because its
+ * author may have seen only the thread.
+ */
 export const marksAllRead = ({ unreadFrom }: Conversation, line: ConversationLine, me: string): boolean =>
   unreadFrom === 0 && isText(line) && line.about === 0 && keyOf(line.from) === keyOf(me);
 
@@ -157,11 +163,17 @@ export const hasReacted = ({ by }: Reaction, name: string): boolean =>
 
 /** The target in the hash of the page's address. */
 export interface Route {
-  /** The name of a person or a room. If it is null, the page shows the conversation of `line`, or else the list of conversations. */
+  /**
+   * The name of a person or a room. If it is null, the page shows the conversation of `line`, or else the
+   * list of conversations.
+   */
   readonly conversation: string | null;
   /** The ID of the line to show; null for the newest. */
   readonly line: number | null;
-  /** Set if the address can only be a room's display name. It is untrusted, and is only compared with the known rooms. */
+  /**
+   * Set if the address can only be a room's display name. It is untrusted, and is only compared with the
+   * known rooms.
+   */
   readonly displayName?: string;
 }
 
@@ -183,10 +195,15 @@ export const conversationAddress = (name: string): string => `#${encodeURICompon
 /** Returns the URL hash of a line in a conversation: `#ann/17`. */
 export const lineAddress = (name: string, id: number): string => `${conversationAddress(name)}/${id}`;
 
-/** Returns a link such as `/#/17`. It names no conversation, so it works for everyone who can see the message. */
+/**
+ * Returns a link such as `/#/17`. It names no conversation, so it works for everyone who can see the message.
+ */
 export const messageAddress = (id: number): string => `/#/${id}`;
 
-/** Parses the hash of the page's address. The hash is untrusted, so an invalid name leads to the list and never reaches a command. */
+/**
+ * Parses the hash of the page's address. The hash is untrusted, so an invalid name leads to the list and
+ * never reaches a command.
+ */
 export function parseRoute(hash: string): Route {
   if (hash === ACTIVITY_ADDRESS) return ACTIVITY;
   const [, address = '', id] = ADDRESS.exec(hash) ?? [];
@@ -211,7 +228,8 @@ const HAS_NAMED_SUBJECT =
   /^(no-(member|place|conversation)|not-(a-member|invited|the-owner|an-operator)|member-already|blocked-by|owns-the-room|banned-(there|from)|room-full|too-many-hooks|operators-write|nobody-writes|only-posts|unread-by|mailbox-full|in-too-many-talks)$/;
 
 /**
- * Translates a node's refusal into the user's language. For an unknown reason, it returns the node's own text as a sentence.
+ * Translates a node's refusal into the user's language. For an unknown reason, it returns the node's own text
+ * as a sentence.
  * @param shown returns the display name of a person, a room or a group conversation.
  */
 export function refusalSentence(text: string, shown = (name: string): string => name): string {

@@ -38,7 +38,10 @@ export function moveCrop(crop: Crop, size: Size, right = 0, down = 0): Crop {
 
 const distance = (a: Point, b: Point): number => Math.hypot(a.x - b.x, a.y - b.y);
 
-/** Follows a pointer, whose positions are fractions of the square's side. If another finger is down, the two also zoom. */
+/**
+ * Follows a pointer, whose positions are fractions of the square's side. If another finger is down, the two
+ * also zoom.
+ */
 export function dragged(crop: Crop, size: Size, from: Point, to: Point, other?: Point): Crop {
   if (other === undefined) return moveCrop(crop, size, from.x - to.x, from.y - to.y);
   const before = distance(from, other);

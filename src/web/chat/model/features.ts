@@ -38,6 +38,9 @@ export type Feature = keyof typeof FIRST_VERSION;
 export const supports = ({ rules }: Pick<ChatState, 'rules'>, feature: Feature): boolean =>
   rules >= FIRST_VERSION[feature];
 
-/** Raises the known version after a request has shown that a feature works. Nodes before version 6 do not report their version. */
+/**
+ * Raises the known version after a request has shown that a feature works. Nodes before version 6 do not
+ * report their version.
+ */
 export const withSupportFor = (state: ChatState, feature: Feature): ChatState =>
   supports(state, feature) ? state : { ...state, rules: FIRST_VERSION[feature] };

@@ -42,8 +42,8 @@ function quoteOf(text: string, maxBytes: number): string {
 }
 
 /**
- * Builds the text that forwards or saves a message: the user's comment, a quote with its author and a link, and its files. The source room is named
- * only if it is open, or if the user is the recipient.
+ * Builds the text that forwards or saves a message: the user's comment, a quote with its author and a link,
+ * and its files. The source room is named only if it is open, or if the user is the recipient.
  */
 export function forwardedText(
   state: ChatState,
@@ -71,7 +71,10 @@ export function forwardedText(
   return files === '' ? text : `${text} ${files}`;
 }
 
-/** Returns the loaded lines with a message's other files. Each file after the first is a line of its own, with the next ID and `isContinued` set. */
+/**
+ * Returns the loaded lines with a message's other files. Each file after the first is a line of its own, with
+ * the next ID and `isContinued` set.
+ */
 export function furtherFiles(
   state: ChatState,
   { conversation, id }: ConversationLine,
@@ -81,8 +84,9 @@ export function furtherFiles(
 }
 
 /**
- * Lists the addresses of a message's files, as one string for each message that forwards them. The command `files` cannot be used, because it refuses
- * files that were sent before. Nodes add their origin only to a text's last address, so the others get the page's.
+ * Lists the addresses of a message's files, as one string for each message that forwards them. The command
+ * `files` cannot be used, because it refuses files that were sent before. Nodes add their origin only to a
+ * text's last address, so the others get the page's.
  */
 function fileAddresses(state: ChatState, line: ConversationLine, origin: string): readonly string[] {
   const groups: string[][] = [];

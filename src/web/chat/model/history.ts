@@ -34,7 +34,10 @@ export function withHistory(
   return { ...conversation, pages: concatPages(paginate(before), pages), older };
 }
 
-/** Advances the read mark to this line, which the account has read on any device. An ID at or below the mark changes nothing. */
+/**
+ * Advances the read mark to this line, which the account has read on any device. An ID at or below the mark
+ * changes nothing.
+ */
 export function withRead(conversation: Conversation, id: number, me: string): Conversation {
   if (id <= conversation.readUpTo) return conversation;
   const marked = { ...conversation, readUpTo: id, unreadFrom: 0 };
@@ -122,7 +125,10 @@ export function withNewer(conversation: Conversation, { lines, beyond }: History
     : { ...conversation, excerpt: { ...excerpt, pages } };
 }
 
-/** Drops the lines up to `last`. The newest lines may overlap the excerpt if both were loaded at the same time. */
+/**
+ * Drops the lines up to `last`. The newest lines may overlap the excerpt if both were loaded at the same
+ * time.
+ */
 const pagesAfter = (pages: readonly Page[], last: number): readonly Page[] =>
   pages.flatMap((page) => {
     const lines = page.lines.filter(({ id }) => id > last);
@@ -154,7 +160,10 @@ export interface Page {
 
 const LINES_PER_PAGE = 40;
 
-/** Whether a page of this length can be split before the line. The files of one message stay on one page, up to twice its usual length. */
+/**
+ * Whether a page of this length can be split before the line. The files of one message stay on one page, up
+ * to twice its usual length.
+ */
 const maySplit = (length: number, line: ConversationLine | undefined): boolean =>
   line?.isContinued !== true && length >= (line?.file?.caption === '' ? 2 : 1) * LINES_PER_PAGE;
 
@@ -192,8 +201,8 @@ function insert(pages: readonly Page[], line: ConversationLine): readonly Page[]
 }
 
 /**
- * Applies an `edit` or a `deletion` to its target line, and a `clearing` (an operator's purge) to all lines that it covers. The text of a deleted
- * line is the name of the operator who deleted it.
+ * Applies an `edit` or a `deletion` to its target line, and a `clearing` (an operator's purge) to all lines
+ * that it covers. The text of a deleted line is the name of the operator who deleted it.
  */
 export function applyChange(pages: readonly Page[], change: ConversationLine): readonly Page[] {
   const { kind, about, text, conversation } = change;

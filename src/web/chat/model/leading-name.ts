@@ -1,4 +1,7 @@
-/* Reads the room or person at the start of a command's arguments, where a display name can span several words. */
+/*
+ * Reads the room or person at the start of a command's arguments, where a display name can span several
+ * words.
+ */
 
 import { foldForSearch } from '../../../chat/text/search-terms.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';

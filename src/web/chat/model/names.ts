@@ -13,7 +13,10 @@ import { nameFault } from '../../../chat/text/visible-text.ts';
 /** Non-Latin letters. Account names cannot contain them, and some look like Latin ones. */
 const NON_LATIN_LETTER = /(?!\p{Script=Latin})\p{L}/u;
 
-/** Returns a person's display name, or else the account name. Use it only where the account name is shown too, and `shownName` elsewhere. */
+/**
+ * Returns a person's display name, or else the account name. Use it only where the account name is shown too,
+ * and `shownName` elsewhere.
+ */
 export const displayName = (people: ChatState['people'], name: string): string =>
   people.get(keyOf(name))?.displayName || name;
 
@@ -26,12 +29,18 @@ export function shownName(people: ChatState['people'], name: string): string {
   return NON_LATIN_LETTER.test(shown) ? `${shown} (${name})` : shown;
 }
 
-/** Matches text that may imitate a Latin name: Latin letters beside Cyrillic or Greek ones, only look-alike letters, or full-width and mathematical forms. */
+/**
+ * Matches text that may imitate a Latin name: Latin letters beside Cyrillic or Greek ones, only look-alike
+ * letters, or full-width and mathematical forms.
+ */
 const IMITATES_LATIN =
   /[A-Za-z][\u0370-\u052f]|[\u0370-\u052f][A-Za-z]|^(?=.*\p{L})[\P{L}аеорсухіјѕАВЕКМНОРСТХΑΒΕΗΙΚΜΝΟΡΤΧο]+$|[ａ-ｚ\u{1d400}-\u{1d6a3}]/u;
 const RIGHT_TO_LEFT = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc]/;
 
-/** `#Büro`, or the name of a room without a display name. A display name that may imitate another room is followed by the name. */
+/**
+ * `#Büro`, or the name of a room without a display name. A display name that may imitate another room is
+ * followed by the name.
+ */
 export function roomTitle({ name, displayName }: Pick<Room, 'name' | 'displayName'>): string {
   if (!displayName) return name;
   // Unicode isolate characters keep a right-to-left name from reordering the sentence around it.
@@ -66,7 +75,10 @@ export interface Mentionable {
   readonly displayName: string;
 }
 
-/** Finds people by account name or display name. Exact matches come first, then prefixes, then word prefixes, then other substrings. */
+/**
+ * Finds people by account name or display name. Exact matches come first, then prefixes, then word prefixes,
+ * then other substrings.
+ */
 export function findNames<Person extends Mentionable>(
   people: readonly Person[],
   typed: string,
@@ -88,7 +100,9 @@ export function findNames<Person extends Mentionable>(
 }
 
 const MAX_CHARACTERS = 32;
-/** A person's two names. The account name has a limited alphabet, and the display name can have any letters. */
+/**
+ * A person's two names. The account name has a limited alphabet, and the display name can have any letters.
+ */
 export interface AccountNames {
   /** Empty if no account name can be made of it, as for 王芳. */
   readonly account: string;

@@ -26,7 +26,10 @@ export interface Refused extends Outgoing {
   readonly why: string;
 }
 
-/** The conversations of messages that are being replied to or edited, by message ID. These commands contain only the ID. */
+/**
+ * The conversations of messages that are being replied to or edited, by message ID. These commands contain
+ * only the ID.
+ */
 export type ConversationsById = Readonly<Record<number, string>>;
 
 /** Builds the protocol line that sends a text. Command `3` sends a plain message. */
@@ -45,7 +48,10 @@ const SEND_LINE = /^(3|reply|comment|edit|files?|answer)\|(?:(reply|comment)=)?(
 /** Whether a command line sends files. */
 export const sendsFiles = (line: string): boolean => /^(?:files?|answer)\|/.test(line);
 
-/** Parses a command line back into the message that it sends; undefined if it sends none. A file's text is its caption, which may be empty. */
+/**
+ * Parses a command line back into the message that it sends; undefined if it sends none. A file's text is its
+ * caption, which may be empty.
+ */
 export function readSendLine(line: string, conversationById: ConversationsById): Outgoing | undefined {
   const [, command, kind = command, target = '', rest = ''] = SEND_LINE.exec(line) ?? [];
   if (command === undefined) return undefined;
@@ -59,8 +65,8 @@ export function readSendLine(line: string, conversationById: ConversationsById):
 }
 
 /**
- * Returns the texts that a client still has to send, in order. They come from the client's saved state, because it outlives the tab. `exclude` lists
- * protocol lines that are shown elsewhere.
+ * Returns the texts that a client still has to send, in order. They come from the client's saved state,
+ * because it outlives the tab. `exclude` lists protocol lines that are shown elsewhere.
  */
 export const outgoingOf = (
   { unanswered, waiting }: SavedState,

@@ -12,8 +12,8 @@ export interface VisibleRange {
   readonly first: number;
   readonly last: number;
   /**
-   * The first message of the range that the user has scrolled through without a jump. Infinity if the page chose the position, so that nothing counts
-   * as read yet.
+   * The first message of the range that the user has scrolled through without a jump. Infinity if the page
+   * chose the position, so that nothing counts as read yet.
    */
   readonly from: number;
   /** Whether the view is at the end, and scrolls as new lines arrive. */
@@ -28,7 +28,10 @@ export function lastReadId(conversation: Conversation, me: string): number {
   return Math.max(conversation.readUpTo, ownMessage?.id ?? 0);
 }
 
-/** Returns the loaded messages from other users after this ID. While an excerpt of older history is shown, only that is searched. */
+/**
+ * Returns the loaded messages from other users after this ID. While an excerpt of older history is shown,
+ * only that is searched.
+ */
 export const textsAfter = (conversation: Conversation, id: number, me: string): readonly ConversationLine[] =>
   (conversation.excerpt ?? conversation).pages.flatMap(({ lines }) =>
     lines.filter((line) => line.id > id && isCountable(line) && keyOf(line.from) !== keyOf(me)),
@@ -42,8 +45,8 @@ export function hasUnreadBefore(conversation: Conversation, id: number, me: stri
   const unread = textsAfter(conversation, lastRead, me);
   if (id < oldest || (unread[0]?.id ?? Infinity) < id) return true;
   if (older === 'nothing' || oldest <= lastRead) return false;
-  // The line at the read mark is not loaded, so unread messages may precede the loaded ones. The cluster's unread count rules that out only if it is
-  // exact, and no higher than the loaded count.
+  // The line at the read mark is not loaded, so unread messages may precede the loaded ones. The cluster's
+  // unread count rules that out only if it is exact, and no higher than the loaded count.
   const isCounted = conversation.excerpt === null && older === 'more' && conversation.unread < MAX_COUNTED;
   return !isCounted || conversation.unread > unread.length;
 }

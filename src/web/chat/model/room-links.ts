@@ -7,8 +7,9 @@ const REGEX_SPECIALS = /[\\^$.*+?()[\]{}|/]/g;
 export type RoomLinker = (parts: readonly Markup[]) => readonly Markup[];
 
 /**
- * Creates a `RoomLinker` for these rooms. The markup parser only recognizes ASCII names, so it reads `#Büro` as the room `#B` and the text `üro`. The
- * linker joins such parts and splits them again at the display names.
+ * Creates a `RoomLinker` for these rooms. The markup parser only recognizes ASCII names, so it reads `#Büro`
+ * as the room `#B` and the text `üro`. The linker joins such parts and splits them again at the display
+ * names.
  */
 export function roomLinker(rooms: Iterable<Pick<Room, 'name' | 'displayName'>>): RoomLinker {
   const titles = [...rooms].flatMap(({ name, displayName }) => (displayName ? { name, displayName } : []));

@@ -23,11 +23,17 @@ export function findRoomByName({ rooms }: Pick<ChatState, 'rooms'>, typed: strin
   return room?.name;
 }
 
-/** Writes German umlauts as `ae`, `oe` and `ue`. In French and Spanish, the dots are a diaeresis, which is just dropped. */
+/**
+ * Writes German umlauts as `ae`, `oe` and `ue`. In French and Spanish, the dots are a diaeresis, which is
+ * just dropped.
+ */
 const withoutUmlauts = (text: string): string =>
   language === 'fr' || language === 'es' ? text : text.replaceAll(/[äöü]/gi, '$&e');
 
-/** The nearest valid room name: `hut weekend` is `#hut-weekend`, and `Büro & Küche` is `#Buero-Kueche`. Letters of other scripts stay, and make it invalid. */
+/**
+ * The nearest valid room name: `hut weekend` is `#hut-weekend`, and `Büro & Küche` is `#Buero-Kueche`.
+ * Letters of other scripts stay, and make it invalid.
+ */
 export function roomName(typed: string): string {
   const name = withoutUmlauts(typed.normalize('NFC')).replaceAll(/(?![a-z])\p{Script=Latin}/giu, (letter) =>
     letter === letter.toLowerCase() ? foldForSearch(letter) : foldForSearch(letter).toUpperCase(),

@@ -102,7 +102,10 @@ export function runsOf(lines: readonly ConversationLine[], firstUnread: number):
   return rows;
 }
 
-/** Whether `line` is a file without a caption that belongs in one row with `last`, the same author's previous message. */
+/**
+ * Whether `line` is a file without a caption that belongs in one row with `last`, the same author's previous
+ * message.
+ */
 function belongsToRow(last: WholeMessage, line: WholeMessage, isAdjacent: boolean): boolean {
   if (last.further !== undefined || line.further !== undefined) return false;
   if (!isText(last) || !isText(line) || last.file === undefined || line.file?.caption !== '') return false;
@@ -116,7 +119,10 @@ function belongsToRow(last: WholeMessage, line: WholeMessage, isAdjacent: boolea
 /** Where the title of an alert from Alertmanager or Grafana begins. */
 const ALERT_TITLE = /^(?=\[?(?:FIRING|RESOLVED)\b)/m;
 
-/** The text to show. An alert's title becomes a heading here, and not when it is posted, because bots match its beginning. */
+/**
+ * The text to show. An alert's title becomes a heading here, and not when it is posted, because bots match
+ * its beginning.
+ */
 export const shownText = ({ kind, text }: ConversationLine): string =>
   kind === 'notice' && !text.includes('```') ? text.replace(ALERT_TITLE, '# ') : text;
 

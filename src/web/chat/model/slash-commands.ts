@@ -111,7 +111,10 @@ const COMMAND = /^(\/\/?)([a-z]+)(?:\s|$)/i;
 const commandNamed = (name: string): KnownCommand | undefined =>
   SLASH_COMMANDS.find(({ names }) => names.some((it) => it === name.toLowerCase()));
 
-/** Returns the words of a command that may start a person's name. Load the matching profiles before reading it. */
+/**
+ * Returns the words of a command that may start a person's name. Load the matching profiles before reading
+ * it.
+ */
 export function personWordsIn(text: string): readonly string[] {
   const [start = '', slashes, name = ''] = COMMAND.exec(text) ?? [];
   const command: SlashCommand | undefined = slashes === '/' ? commandNamed(name) : undefined;
@@ -120,7 +123,10 @@ export function personWordsIn(text: string): readonly string[] {
   return words.slice(0, command.nameWords).filter((word) => !isRoom(word));
 }
 
-/** Parses the text of the field. A second slash posts a command as text. @returns null for an ordinary message. */
+/**
+ * Parses the text of the field. A second slash posts a command as text. @returns null for an ordinary
+ * message.
+ */
 export function readSlashCommand(
   text: string,
   conversation: string,

@@ -66,7 +66,10 @@ const MAX_REPLIES = 3;
 /** A row names at most this many authors. */
 const MAX_NAMED = 3;
 
-/** The user's mentions and thread replies from all rooms, by day. Users who have written in a thread can also list their threads. */
+/**
+ * The user's mentions and thread replies from all rooms, by day. Users who have written in a thread can also
+ * list their threads.
+ */
 export function ActivityView({ state, session }: ChatProps): JSX.Element {
   const { activity } = state;
   const [view, setView] = useState<'activity' | 'threads'>('activity');
@@ -174,7 +177,9 @@ interface ActivityRowProps extends ChatProps {
   readonly quote: ConversationLine | null | undefined;
 }
 
-/** A row of Activity with author, room, time and quote. It links to the message in its room, or to the thread. */
+/**
+ * A row of Activity with author, room, time and quote. It links to the message in its room, or to the thread.
+ */
 function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.Element {
   const { kind, newest, lines } = group;
   const { id, conversation, from, time, text, thread } = newest;
@@ -238,7 +243,10 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
   );
 }
 
-/** Opens a conversation with a thread beside it. `open-thread.ts` reads the thread's ID from the browser's history state. */
+/**
+ * Opens a conversation with a thread beside it. `open-thread.ts` reads the thread's ID from the browser's
+ * history state.
+ */
 function openThread({ conversation, id, thread, isComment }: Entry): void {
   // The link to a comment opens its thread, even if the first message is hidden from the user.
   location.hash = isComment === true ? lineAddress(conversation, id) : conversationAddress(conversation);
@@ -247,7 +255,10 @@ function openThread({ conversation, id, thread, isComment }: Entry): void {
   else if (isComment !== true) history.pushState({ thread }, '');
 }
 
-/** The button that mutes or unmutes a thread's Activity entries and notifications. Mentions in a muted thread still count. */
+/**
+ * The button that mutes or unmutes a thread's Activity entries and notifications. Mentions in a muted thread
+ * still count.
+ */
 export function MuteThread({
   first,
   state,

@@ -48,7 +48,10 @@ interface DirectoryProps {
   readonly onClose: () => void;
 }
 
-/** The dialog that lists all people, including those who are offline, or all visible rooms. It filters by any part of a name. */
+/**
+ * The dialog that lists all people, including those who are offline, or all visible rooms. It filters by any
+ * part of a name.
+ */
 export function Directory({ kind, state, session, onClose }: DirectoryProps): JSX.Element {
   const [query, setQuery] = useState('');
   useEffect(() => void session.lists.load(), [session]);
@@ -99,7 +102,10 @@ function personEntries(state: ChatState, query: string, onOpen: () => void): rea
 const sortName = ({ name, displayName }: { readonly name: string; readonly displayName: string }): string =>
   displayName === '' ? name : displayName;
 
-/** Ranks how exactly a query names a conversation: 0 if it differs at most in case, 1 if it differs in accents, and otherwise 2. */
+/**
+ * Ranks how exactly a query names a conversation: 0 if it differs at most in case, 1 if it differs in
+ * accents, and otherwise 2.
+ */
 function exactness(state: Pick<ChatState, 'people' | 'rooms'>, name: string, query: string): number {
   const shown = state.rooms.get(keyOf(name))?.displayName ?? displayName(state.people, name);
   const [wanted = '', ...labels] = [query, name, shown].map((it) => it.replace(/^[#@]/, '').toLowerCase());
@@ -109,7 +115,8 @@ function exactness(state: Pick<ChatState, 'people' | 'rooms'>, name: string, que
 
 /** Finds rooms by name, display name or topic. An exact match comes first. */
 export function roomsMatching(state: ChatState, query: string): readonly Room[] {
-  // Lists invitations first and archived rooms last. Joined rooms come late, because the sidebar already lists them.
+  // Lists invitations first and archived rooms last. Joined rooms come late, because the sidebar already
+  // lists them.
   const rank = ({ writes, role }: Room): number => {
     if (writes === 'nobody') return 3;
     if (role === 'invited') return 0;
@@ -144,7 +151,10 @@ const roomEntries = (state: ChatState, query: string, onOpen: () => void): reado
 /** The shortest query for which people are searched. One letter would match too many. */
 const MIN_QUERY_LENGTH = 2;
 
-/** Sorts exact matches first and then prefix matches, because Enter opens the first result. A person comes before the group conversations that include them. */
+/**
+ * Sorts exact matches first and then prefix matches, because Enter opens the first result. A person comes
+ * before the group conversations that include them.
+ */
 export function bestFirst(
   state: Pick<ChatState, 'people' | 'rooms'>,
   names: readonly string[],
@@ -165,7 +175,10 @@ export function bestFirst(
     .map(({ name }) => name);
 }
 
-/** Returns the conversations and visible rooms whose names contain the query, the best match first. @param people accounts that are known to match. */
+/**
+ * Returns the conversations and visible rooms whose names contain the query, the best match first. @param
+ * people accounts that are known to match.
+ */
 export function conversationsMatching(
   state: ChatState,
   query: string,
@@ -261,7 +274,10 @@ const FILTER = /^(?:from|in|after|before|has):/;
 /** A quoted phrase, or a word. `folded` has replaced all kinds of quotation marks. */
 const TERM = /"([^"]+)"|\S+/g;
 const REGEX_SPECIALS = /[\\^$.*+?()[\]{}|]/g;
-/** If the first match lies beyond this offset, the text starts shortly before it, because only a few lines are shown. */
+/**
+ * If the first match lies beyond this offset, the text starts shortly before it, because only a few lines are
+ * shown.
+ */
 const MAX_MATCH_OFFSET = 60;
 
 /** A text with the search terms highlighted. */

@@ -75,7 +75,9 @@ interface JoinRoomProps {
   readonly name: string;
   readonly state: ChatState;
   readonly session: ChatSession;
-  /** The user's refused messages and draft for this room. They can be read and copied without being a member. */
+  /**
+   * The user's refused messages and draft for this room. They can be read and copied without being a member.
+   */
   readonly refusals: Refusals;
   readonly draft: string;
   /** Why the last attempt to join or create the room failed. */
@@ -84,7 +86,10 @@ interface JoinRoomProps {
   readonly onEnter: (command: string) => void;
 }
 
-/** The view of a room that the user is not in, reached through a link or an invitation. If the room is unknown, the user can create it. */
+/**
+ * The view of a room that the user is not in, reached through a link or an invitation. If the room is
+ * unknown, the user can create it.
+ */
 export function JoinRoom(props: JoinRoomProps): JSX.Element {
   const { name, state, session, refusals, draft, problem, onEnter } = props;
   const isListLoaded = useRoomLookup(name, state, session);

@@ -214,7 +214,10 @@ function useUnreadBadge({ alerts, others }: UnreadTotals): void {
   }, [alerts, others]);
 }
 
-/** Returns the current route, as a new object whenever a link is followed. The route is kept in the URL, so that a phone's back button leads to the list. */
+/**
+ * Returns the current route, as a new object whenever a link is followed. The route is kept in the URL, so
+ * that a phone's back button leads to the list.
+ */
 function useRoute(): Route {
   const [route, setRoute] = useState(() => parseRoute(location.hash));
   useLayoutEffect(() => {

@@ -21,8 +21,8 @@ interface NewMessageDialogProps {
 }
 
 /**
- * Chooses the recipients of a new message. Several of them form a group conversation. Enter adds the typed name, or opens the conversation if the
- * field is empty.
+ * Chooses the recipients of a new message. Several of them form a group conversation. Enter adds the typed
+ * name, or opens the conversation if the field is empty.
  */
 export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
   const { state, session, drafts, members = [], onClose } = props;

@@ -25,7 +25,9 @@ interface SearchDialogProps {
   readonly onClose: () => void;
 }
 
-/** A form for the search filters, such as `from:ann`. It fills the search field, which shows users the syntax. */
+/**
+ * A form for the search filters, such as `from:ann`. It fills the search field, which shows users the syntax.
+ */
 export function SearchDialog({
   state,
   session,
@@ -175,7 +177,10 @@ export function parseSearch(typed: string): SearchFields {
 
 type SearchState = Pick<ChatState, 'conversations' | 'people' | 'account' | 'rooms'>;
 
-/** Resolves `me`, `@ann`, or a part of a name that only one person has, to an account name. Anything else stays as typed. */
+/**
+ * Resolves `me`, `@ann`, or a part of a name that only one person has, to an account name. Anything else
+ * stays as typed.
+ */
 function resolveAccount(typed: string, { people, account }: SearchState): string {
   const name = typed.replace(/^@/, '');
   if (keyOf(typed) === 'me' && account !== null) return account.name;
@@ -184,7 +189,10 @@ function resolveAccount(typed: string, { people, account }: SearchState): string
   return only !== undefined && other === undefined ? only.name : name;
 }
 
-/** Builds the arguments of the `search` request. Days begin in the user's time zone, and only existing conversations can be searched. */
+/**
+ * Builds the arguments of the `search` request. Days begin in the user's time zone, and only existing
+ * conversations can be searched.
+ */
 export function queryOf(typed: string, state: SearchState): string {
   const { conversations } = state;
   let within = '';
@@ -215,13 +223,17 @@ export function queryOf(typed: string, state: SearchState): string {
 /** The text of the current search. */
 let currentSearch = '';
 
-/** Searches messages, and stores them in `found`, newest first. An empty text ends the search. @param below continues below this message ID. */
+/**
+ * Searches messages, and stores them in `found`, newest first. An empty text ends the search. @param below
+ * continues below this message ID.
+ */
 export async function search({ state, request }: ChatSession, typed: string, below = 0): Promise<void> {
   currentSearch = typed;
   const set = (change: Partial<ChatState>): void => state.change((now) => ({ ...now, ...change }));
   if (typed === '') return set({ found: null });
   const query = queryOf(typed, state.value);
-  // The request is `search|words|conversation|below`, so an empty conversation field must be added before `below`.
+  // The request is `search|words|conversation|below`, so an empty conversation field must be added before
+  // `below`.
   const rest = below === 0 ? '' : `${query.includes('|') ? '' : '|'}|${below}`;
   const { lines, text } = await request(`search|${query}${rest}`);
   // Drops the reply if the user has started another search.

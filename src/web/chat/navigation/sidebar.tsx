@@ -49,7 +49,10 @@ interface SidebarProps {
 export function Sidebar(props: SidebarProps): JSX.Element {
   const { state, session, open, showsActivity, drafts, hasPushStopped, onAccount } = props;
   const [query, setQuery] = useState('');
-  /** Whether the search results are hidden. That is the case after a click on a message, until the user returns to the search field. */
+  /**
+   * Whether the search results are hidden. That is the case after a click on a message, until the user
+   * returns to the search field.
+   */
   const [isSearchHidden, setIsSearchHidden] = useState(false);
   const showsList = query.trim() === '' || isSearchHidden;
   const changeQuery = (words: string): void => {
@@ -259,7 +262,10 @@ function useVisited(open: string | null): readonly string[] {
   return visited.current;
 }
 
-/** Returns the conversations for the "For you" section, which have unread mentions. The open one stays there until the user leaves it. */
+/**
+ * Returns the conversations for the "For you" section, which have unread mentions. The open one stays there
+ * until the user leaves it.
+ */
 function useMentioned(
   conversations: readonly Conversation[],
   isOpen: (conversation: Conversation) => boolean,
@@ -274,7 +280,10 @@ function useMentioned(
   return mentioned;
 }
 
-/** Moves from the search field through the list with the arrow keys. Enter in the search field opens the first result. */
+/**
+ * Moves from the search field through the list with the arrow keys. Enter in the search field opens the first
+ * result.
+ */
 function moveInList(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
   const { key, target, currentTarget } = event;
   const focusable = [
@@ -328,7 +337,10 @@ interface ConversationListProps {
   readonly children?: ComponentChildren;
 }
 
-/** A collapsible section of the sidebar. While collapsed, it shows only the open conversation and the unread ones that are not muted. */
+/**
+ * A collapsible section of the sidebar. While collapsed, it shows only the open conversation and the unread
+ * ones that are not muted.
+ */
 function ConversationList({
   name,
   title,

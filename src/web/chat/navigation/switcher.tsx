@@ -61,7 +61,10 @@ export function SwitcherButton({ isShown, onOpen }: SwitcherButtonProps): JSX.El
   );
 }
 
-/** The conversations that the user visited last, then those with the newest messages. The open one is left out, so Enter returns to the previous one. */
+/**
+ * The conversations that the user visited last, then those with the newest messages. The open one is left
+ * out, so Enter returns to the previous one.
+ */
 function recentConversations(
   state: ChatState,
   visited: readonly string[],
@@ -84,7 +87,9 @@ interface SwitcherProps {
   readonly onClose: () => void;
 }
 
-/** Ctrl+K: opens a recent conversation, or any room or person by name. The last option searches the messages. */
+/**
+ * Ctrl+K: opens a recent conversation, or any room or person by name. The last option searches the messages.
+ */
 export function Switcher(props: SwitcherProps): JSX.Element {
   const { state, session, visited, open, onSearch, onShortcuts, onClose } = props;
   const [typed, setTyped] = useState('');
@@ -213,7 +218,10 @@ export const ShortcutList = ({ onClose }: { readonly onClose: () => void }): JSX
   </Dialog>
 );
 
-/** Installs the global keys. Typing goes to the composer. Alt+Up and Alt+Down switch conversations, and with Shift only among unread ones. */
+/**
+ * Installs the global keys. Typing goes to the composer. Alt+Up and Alt+Down switch conversations, and with
+ * Shift only among unread ones.
+ */
 export const listenForShortcuts = (): void => addEventListener('keydown', onGlobalKey);
 
 function onGlobalKey(event: KeyboardEvent): void {
@@ -235,7 +243,10 @@ function isForField({ key, altKey, ctrlKey, metaKey, target }: KeyboardEvent): b
   return hasModifier ? key.toLowerCase() === 'v' : !altKey && key !== ' ' && Array.from(key).length === 1;
 }
 
-/** Returns the sidebar entry after or before the open one, wrapping around. `which` is a CSS selector that filters the entries. */
+/**
+ * Returns the sidebar entry after or before the open one, wrapping around. `which` is a CSS selector that
+ * filters the entries.
+ */
 function nextEntry(step: 1 | -1, which: string): HTMLElement | undefined {
   const entries = [
     ...document.querySelectorAll<HTMLElement>(

@@ -40,11 +40,14 @@ interface RoomDialogProps {
   readonly section: 'about' | 'people';
 }
 
-/** The details dialog of a room or group conversation. Room operators also get tabs for settings and webhooks. */
+/**
+ * The details dialog of a room or group conversation. Room operators also get tabs for settings and webhooks.
+ */
 export function RoomDialog(props: RoomDialogProps): JSX.Element {
   const { room, conversation, state, session, drafts, section, onClose } = props;
   const [isAdding, setIsAdding] = useState(false);
-  // `room.talk` lists the members of a group conversation, and is null for a named room. Adding people starts a new group conversation.
+  // `room.talk` lists the members of a group conversation, and is null for a named room. Adding people starts
+  // a new group conversation.
   if (isAdding)
     return <NewMessageDialog {...{ state, session, drafts, onClose }} members={room.talk ?? []} />;
   const me = state.account?.name ?? '';
@@ -96,7 +99,10 @@ interface RoomAboutProps {
   readonly onClose: () => void;
 }
 
-/** The About tab, with the room's topic and link, the user's preferences for the room, and the button for leaving it. */
+/**
+ * The About tab, with the room's topic and link, the user's preferences for the room, and the button for
+ * leaving it.
+ */
 function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutProps): JSX.Element {
   const { name, topic } = room;
   const [problem, setProblem] = useState('');
@@ -169,7 +175,10 @@ interface RoomSettingsProps {
   readonly hasPostingRights: boolean;
 }
 
-/** The protocol's names for who may join, whether new members see earlier history, who may write, and who may set the topic. */
+/**
+ * The protocol's names for who may join, whether new members see earlier history, who may write, and who may
+ * set the topic.
+ */
 type Setting = 'entry' | 'shows' | 'writes' | 'topics';
 const NO_PROBLEM = { entry: '', shows: '', writes: '', topics: '' };
 
@@ -328,7 +337,10 @@ interface PersonDialogProps {
   readonly onClose: () => void;
 }
 
-/** The details dialog of a direct conversation. It shows the other person's profile, and the user's preferences for them. */
+/**
+ * The details dialog of a direct conversation. It shows the other person's profile, and the user's
+ * preferences for them.
+ */
 export function PersonDialog({ conversation, state, session, onClose }: PersonDialogProps): JSX.Element {
   const { name } = conversation;
   const [problem, setProblem] = useState('');

@@ -20,9 +20,15 @@ interface PersonFieldProps {
   readonly session: ChatSession;
   /** People who are not suggested. */
   readonly exclude: readonly string[];
-  /** Called when a suggestion is chosen. The second argument is the display name if that is unique, and otherwise the account name. */
+  /**
+   * Called when a suggestion is chosen. The second argument is the display name if that is unique, and
+   * otherwise the account name.
+   */
   readonly onChoose: (person: Mentionable, uniqueName: string) => void;
-  /** Called on Enter if no suggestion is highlighted, and the text is a full name or matches nobody. Without it, the form is submitted. */
+  /**
+   * Called on Enter if no suggestion is highlighted, and the text is a full name or matches nobody. Without
+   * it, the form is submitted.
+   */
   readonly onEnter?: (() => void) | undefined;
 }
 
@@ -168,7 +174,10 @@ interface PersonFormProps extends Pick<PersonFieldProps, 'label' | 'session' | '
   readonly onDone: () => void;
 }
 
-/** A form that runs a command for each person named in its field. Refused names stay in the field. A partial name is completed, and must be submitted again. */
+/**
+ * A form that runs a command for each person named in its field. Refused names stay in the field. A partial
+ * name is completed, and must be submitted again.
+ */
 export function PersonForm(props: PersonFormProps): JSX.Element {
   const { label, button, scope, accepts, session, exclude, onSubmit, onDone } = props;
   const [typed, setTyped] = useDraftText(`${scope} ${label}`, '');

@@ -22,21 +22,30 @@ import { Dialog, Field } from '../ui/elements.tsx';
 /** The maximum length of a display name, including the `#`. */
 const MAX_DISPLAY_NAME = 65;
 
-/** Returns a hint if the typed text is invalid as a room name, or will be changed to become one. Used where display names do not apply. */
+/**
+ * Returns a hint if the typed text is invalid as a room name, or will be changed to become one. Used where
+ * display names do not apply.
+ */
 function nameHint(typed: string): string {
   const room = roomName(typed);
   if (nameFault(room.slice(1)) !== null) return room === '#' ? '' : (answerText('bad-room-name') ?? '');
   return [room, room.slice(1)].includes(typed.trim()) ? '' : say('roomWillBe', { room });
 }
 
-/** Names a reserved character in a display name; empty if it has none. The node checks the length and invisible characters. */
+/**
+ * Names a reserved character in a display name; empty if it has none. The node checks the length and
+ * invisible characters.
+ */
 function displayNameProblem(typed: string): string {
   const name = typedName(typed);
   if (name.includes('~')) return say('noTilde');
   return name.includes('|') ? (answerText('profile-bar') ?? '') : '';
 }
 
-/** Validates a display name, and returns a refusal or null. The page must check it, because a `|` would end the field in the command. */
+/**
+ * Validates a display name, and returns a refusal or null. The page must check it, because a `|` would end
+ * the field in the command.
+ */
 function validateDisplayName(typed: string): Outcome | null {
   const why = typedName(typed) === '' ? say('nameMissing') : displayNameProblem(typed);
   return why === '' ? null : { kind: 'refused', why };
@@ -130,7 +139,10 @@ interface RoomNameSettingsProps {
   readonly session: ChatSession;
 }
 
-/** Renames a room. A text that is not a valid name becomes the display name, and the name then gets a field of its own. */
+/**
+ * Renames a room. A text that is not a valid name becomes the display name, and the name then gets a field of
+ * its own.
+ */
 export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.Element {
   const { name, displayName = '' } = room;
   const hasDisplayNames = supports(session.state.value, 'roomDisplayNames');

@@ -31,7 +31,10 @@ function memberCountText(members: readonly Member[], isBot: (name: string) => bo
   return bots === 0 ? all : say('membersAndBots', { members: all, bots: say('bots', { n: bots }) });
 }
 
-/** The People tab of a room's dialog. It lists the members, and the outsiders (people who are invited, removed or banned). */
+/**
+ * The People tab of a room's dialog. It lists the members, and the outsiders (people who are invited, removed
+ * or banned).
+ */
 export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProps): JSX.Element {
   const { name, rank } = room;
   const { shown, isBot } = useContext(NamesContext);
@@ -51,7 +54,8 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
   };
   const isOperator = rank === 'owner' || rank === 'operator';
   const found = findNames(members ?? [], query.trim(), MAX_SHOWN);
-  // Loads the profiles of listed members who have a picture. In a large cluster, not all profiles are loaded in advance.
+  // Loads the profiles of listed members who have a picture. In a large cluster, not all profiles are loaded
+  // in advance.
   useEffect(
     () => void session.people.ensure(found.flatMap((it) => (it.picture === undefined ? [] : it.name))),
     [session, members, query],
@@ -169,7 +173,10 @@ function MemberRow({ member, room, me, onChange, onOpen }: MemberRowProps): JSX.
   );
 }
 
-/** The buttons that change a member's rank, or remove or ban them. A speaker may write in a room where otherwise only operators can. */
+/**
+ * The buttons that change a member's rank, or remove or ban them. A speaker may write in a room where
+ * otherwise only operators can.
+ */
 function MemberActions({
   member,
   room,

@@ -30,15 +30,21 @@ export interface EntryPage {
 }
 
 /**
- * Maintains `state.activity`, the user's list of mentions and thread replies from all rooms. It has two parts:
- * - The entries are loaded in pages, newest first. `activity|watch` returns a page, and makes the node push new entries as `!activity` notices.
- * - The marks record which entries are read (`done`) and which threads are muted (`muted`). `MarkStorage` keeps them in the cluster or the browser.
+ * Maintains `state.activity`, the user's list of mentions and thread replies from all rooms. It has two
+ * parts:
+ * - The entries are loaded in pages, newest first. `activity|watch` returns a page, and makes the node push
+ *   new entries as `!activity` notices.
+ * - The marks record which entries are read (`done`) and which threads are muted (`muted`). `MarkStorage`
+ *   keeps them in the cluster or the browser.
  */
 export class ActivityLoader {
   readonly #state: Store<ChatState>;
   readonly #request: (line: string) => Promise<ClientReply>;
   readonly #markStorage: MarkStorage;
-  /** Whether the node pushes new entries. A node of an earlier release is queried after each reply and mention instead. */
+  /**
+   * Whether the node pushes new entries. A node of an earlier release is queried after each reply and mention
+   * instead.
+   */
   #nodePushesEntries = true;
   #isSignedOut = false;
   /** The latest request of `load` that has started, and the one that waits for it, if any. */
@@ -72,7 +78,10 @@ export class ActivityLoader {
     return this.#queuedLoad ?? this.#runningLoad;
   }
 
-  /** Loads the newest entries. A call during a request queues one more request, so that its result is not stale. */
+  /**
+   * Loads the newest entries. A call during a request queues one more request, so that its result is not
+   * stale.
+   */
   load(): Promise<void> {
     this.#queuedLoad ??= this.#runningLoad.then(() => {
       this.#queuedLoad = null;
@@ -87,7 +96,10 @@ export class ActivityLoader {
     return this.#loadPage(this.#state.value.activity?.downTo ?? 0);
   }
 
-  /** Loads a page of the user's threads below a message ID, or the newest page; null if the node does not list threads. */
+  /**
+   * Loads a page of the user's threads below a message ID, or the newest page; null if the node does not list
+   * threads.
+   */
   async threads(below = 0): Promise<EntryPage | null> {
     const page = await this.#fetchPage('threads', below, readEntry);
     return typeof page === 'string' ? null : page;
@@ -107,7 +119,10 @@ export class ActivityLoader {
     this.#changeActivity((activity) => ({ ...activity, lines: mergeEntries([entry], activity.lines) }));
   }
 
-  /** Handles an `!activity-marks` notice. The first one moves the marks that the browser has stored to the cluster. */
+  /**
+   * Handles an `!activity-marks` notice. The first one moves the marks that the browser has stored to the
+   * cluster.
+   */
   onMarks(text: string): void {
     const isFirstNotice = !this.#markStorage.isShared;
     this.#markStorage.onNotice(text);
@@ -148,7 +163,10 @@ export class ActivityLoader {
     }));
   }
 
-  /** Loads the page of entries below a message ID, or the newest page if `below` is 0, and merges it with the known entries. */
+  /**
+   * Loads the page of entries below a message ID, or the newest page if `below` is 0, and merges it with the
+   * known entries.
+   */
   async #loadPage(below: number): Promise<void> {
     const stateAtRequest = this.#state.value;
     let page = this.#nodePushesEntries
@@ -159,7 +177,8 @@ export class ActivityLoader {
       this.#nodePushesEntries = false;
       page = await this.#fetchPage('activity', below, parseLegacyEntry);
     }
-    // Stops if the request was refused, as by a cluster without Activity, or if the account has changed meanwhile.
+    // Stops if the request was refused, as by a cluster without Activity, or if the account has changed
+    // meanwhile.
     if (typeof page === 'string' || this.#state.value.account?.id !== stateAtRequest.account?.id) return;
     const { lines: pageLines, downTo: pageDownTo } = page;
     const isFirstLoad = this.#state.value.activity === null;
@@ -168,7 +187,8 @@ export class ActivityLoader {
       const known = state.activity;
       // Keeps the entries above this page. For the newest page, those are the ones pushed during the request.
       const newer = known?.lines.filter(({ id }) => id >= (below || newestIdAtRequest + 1)) ?? [];
-      // Keeps the entries below this page only if they connect to it. After a long absence, there may be a gap between them.
+      // Keeps the entries below this page only if they connect to it. After a long absence, there may be a
+      // gap between them.
       const older =
         newestIdAtRequest >= pageDownTo ? (known?.lines.filter(({ id }) => id < pageDownTo) ?? []) : [];
       const lines = mergeEntries(pageLines, [...newer, ...older]);
@@ -184,7 +204,10 @@ export class ActivityLoader {
     if (isFirstLoad) this.#updateMarks(noChange);
   }
 
-  /** Requests pages until one has lines, because a node that is still scanning the history returns none. On a refusal, returns its code. */
+  /**
+   * Requests pages until one has lines, because a node that is still scanning the history returns none. On a
+   * refusal, returns its code.
+   */
   async #fetchPage(query: string, below: number, parseEntry: typeof readEntry): Promise<EntryPage | string> {
     const { code, lines, text } = await this.#request(below === 0 ? query : `${query}|${below}`);
     if (code !== 'ok') return code;
@@ -232,8 +255,8 @@ const mergeEntries = (fresh: readonly Entry[], known: readonly Entry[]): readonl
   [...new Map([...known, ...fresh].map((line) => [line.id, line])).values()].sort((a, b) => b.id - a.id);
 
 /**
- * Parses an entry from a node of an earlier release, which does not name the thread. It assumes that a reply answers the thread's first message, as
- * most do.
+ * Parses an entry from a node of an earlier release, which does not name the thread. It assumes that a reply
+ * answers the thread's first message, as most do.
  */
 function parseLegacyEntry(fields: string): Entry | undefined {
   const line = parseConversationLine(fields);

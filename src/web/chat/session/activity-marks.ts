@@ -17,7 +17,9 @@ export const MAX_MARKS = 200;
 
 const parseIds = (list = ''): readonly number[] => list.split(',').filter(Boolean).map(Number);
 
-/** Whether nothing is marked as read. The cluster reports such marks for an account that has not stored any. */
+/**
+ * Whether nothing is marked as read. The cluster reports such marks for an account that has not stored any.
+ */
 const isEmpty = ({ upTo, also }: Marks['done']): boolean => upTo === 0 && also.length === 0;
 
 /** Stores the marks in the cluster if it supports that, and otherwise in the browser. */
@@ -58,7 +60,10 @@ export class MarkStorage {
     };
   }
 
-  /** Sends the changes to the cluster, or writes the marks to the browser's storage if the cluster does not store them. */
+  /**
+   * Sends the changes to the cluster, or writes the marks to the browser's storage if the cluster does not
+   * store them.
+   */
   save(account: string, marks: Marks): void {
     const { done, muted } = marks;
     const before = this.#clusterMarks;

@@ -7,11 +7,16 @@ import { supports } from '../model/features.ts';
 import { firstId, lastId, type Page } from '../model/history.ts';
 import type { Store } from './store.ts';
 
-/** Loads reactions, pins and quoted messages for the messages that are shown. Notices report changes, but not those during a disconnection. */
+/**
+ * Loads reactions, pins and quoted messages for the messages that are shown. Notices report changes, but not
+ * those during a disconnection.
+ */
 export class AnnotationLoader {
   readonly #state: Store<ChatState>;
   readonly #request: (line: string) => Promise<ClientReply>;
-  /** The pages whose reactions, and the conversations whose pins, were requested since the last connection. */
+  /**
+   * The pages whose reactions, and the conversations whose pins, were requested since the last connection.
+   */
   #requested = new Set<string>();
   /** The IDs of the quoted messages that are being loaded. */
   readonly #loadingQuotes = new Set<number>();

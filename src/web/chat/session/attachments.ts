@@ -32,8 +32,8 @@ const MAX_FILES = 10;
 const PREVIEWED = /^image\/(png|jpeg|gif|webp|avif)$/;
 
 /**
- * Manages attached files and their uploads, which continue while the user reads other conversations. A caption stays with its file until it is sent.
- * If the file is removed, the caption returns to the composer.
+ * Manages attached files and their uploads, which continue while the user reads other conversations. A
+ * caption stays with its file until it is sent. If the file is removed, the caption returns to the composer.
  */
 export class Attachments {
   readonly waiting = new Store<FilesByConversation>(new Map());
@@ -98,7 +98,8 @@ export class Attachments {
   }
 
   /**
-   * Uploads the attached files, and then posts them together. The text becomes the first one's caption. Later input starts a new message.
+   * Uploads the attached files, and then posts them together. The text becomes the first one's caption. Later
+   * input starts a new message.
    * @param replyTo the message that the files reply to.
    */
   send(conversation: string, text: string, replyTo: ReplyTarget | null = null): void {
@@ -174,12 +175,16 @@ export class Attachments {
     }
   }
 
-  /** Posts the files of a message once all are uploaded. A failed upload holds back the others until it is retried or removed. */
+  /**
+   * Posts the files of a message once all are uploaded. A failed upload holds back the others until it is
+   * retried or removed.
+   */
   #postIfUploaded(keys: readonly number[]): void {
     const files = keys.flatMap((key) => this.#find(key)[1] ?? []);
     const hasFailedPermanently = ({ state }: Attachment): boolean => state.kind === 'failed' && state.isFinal;
     if (!files.every((file) => file.state.kind === 'uploaded' || hasFailedPermanently(file))) return;
-    // All commands are queued at once, so that the user's next message follows them, and they survive a reload.
+    // All commands are queued at once, so that the user's next message follows them, and they survive a
+    // reload.
     const uploaded = files.filter((file) => !hasFailedPermanently(file));
     const maxFiles = this.#session.supports('multiFileMessages') ? MAX_FILES : 1;
     for (let at = 0; at < uploaded.length; at += maxFiles) void this.#post(uploaded.slice(at, at + maxFiles));
@@ -233,7 +238,10 @@ export class Attachments {
     }
   }
 
-  /** Checks the file's size with the cluster, so that a file that is too large is rejected before the message is sent. */
+  /**
+   * Checks the file's size with the cluster, so that a file that is too large is rejected before the message
+   * is sent.
+   */
   async #checkSize(conversation: string, key: number): Promise<void> {
     const file = this.of(conversation).find((it) => it.key === key);
     if (file?.state.kind !== 'ready') return;
@@ -276,7 +284,10 @@ export class Attachments {
     return this.waiting.value.get(keyOf(conversation)) ?? [];
   }
 
-  /** Finds a file and its current conversation, which may have been renamed. The file is undefined if it was removed. */
+  /**
+   * Finds a file and its current conversation, which may have been renamed. The file is undefined if it was
+   * removed.
+   */
   #find(key: number): readonly [conversation: string, file: Attachment | undefined] {
     for (const [conversation, all] of this.waiting.value) {
       const file = all.find((it) => it.key === key);
@@ -343,7 +354,10 @@ export async function prepare(file: File): Promise<Prepared> {
 const isAnimated = (bytes: Uint8Array): boolean =>
   String.fromCharCode(...bytes.subarray(8, 16)) === 'WEBPVP8X' && ((bytes[20] ?? 0) & 2) !== 0;
 
-/** Returns a scaled-down JPEG; null if the photo is small already, cannot be decoded, or would shrink by less than 20%. */
+/**
+ * Returns a scaled-down JPEG; null if the photo is small already, cannot be decoded, or would shrink by less
+ * than 20%.
+ */
 async function scaleDown(photo: Blob): Promise<Blob | null> {
   let picture: ImageBitmap;
   try {
@@ -369,7 +383,10 @@ async function scaleDown(photo: Blob): Promise<Blob | null> {
   return smaller !== null && (isHeic || smaller.size < 0.8 * photo.size) ? smaller : null;
 }
 
-/** A failed upload, with a message for the user. `isFinal` means that no other node would accept the file either. */
+/**
+ * A failed upload, with a message for the user. `isFinal` means that no other node would accept the file
+ * either.
+ */
 export class UploadFailure extends Error {
   readonly isFinal: boolean;
 

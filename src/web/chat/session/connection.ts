@@ -37,7 +37,10 @@ export interface WebNode {
   readonly url: string;
 }
 
-/** The nodes that this page can reach, first the one that served it. A page loaded by HTTPS can only use HTTPS. */
+/**
+ * The nodes that this page can reach, first the one that served it. A page loaded by HTTPS can only use
+ * HTTPS.
+ */
 export function webNodes(): readonly WebNode[] {
   const { origin, protocol } = location;
   const known = siteNodes().filter(({ url }) => protocol !== 'https:' || url.startsWith('https:'));
@@ -50,7 +53,9 @@ export function webNodes(): readonly WebNode[] {
   });
 }
 
-/** Returns the hash of a link to the chat page on any node of this cluster; null if the link leads elsewhere. */
+/**
+ * Returns the hash of a link to the chat page on any node of this cluster; null if the link leads elsewhere.
+ */
 export function clusterLinkHash(link: string): string | null {
   const [, origin = '', hash = null] = /^(https?:\/\/[^/?#]+)\/?(#.+)$/i.exec(link) ?? [];
   const own = [location.origin, ...siteNodes().map(({ url }) => url)];

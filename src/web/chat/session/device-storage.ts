@@ -12,7 +12,10 @@ import { outgoingOf, type Outgoing, type ConversationsById } from '../model/outg
 /** The part of the browser's storage that is used. */
 export type BrowserStorage = Pick<Storage, 'getItem' | 'setItem' | 'removeItem' | 'key' | 'length'>;
 
-/** A client identity that is registered with the cluster, with its saved state. Each tab holds one device, and releases it for a later tab when it closes. */
+/**
+ * A client identity that is registered with the cluster, with its saved state. Each tab holds one device, and
+ * releases it for a later tab when it closes.
+ */
 export interface Device {
   readonly name: string;
   readonly account: Account | null;
@@ -22,7 +25,10 @@ export interface Device {
   readonly outgoing: readonly Outgoing[];
   /** The conversations of the messages that its pending commands reply to or edit. */
   readonly conversationById: ConversationsById;
-  /** The tab that holds the device, and when that tab was closed. `leftAtMs` is null if the tab may still be open. */
+  /**
+   * The tab that holds the device, and when that tab was closed. `leftAtMs` is null if the tab may still be
+   * open.
+   */
   readonly holder: { readonly tab: string; readonly leftAtMs: number | null } | null;
 }
 
@@ -75,8 +81,10 @@ export class DeviceStorage {
   }
 
   /**
-   * Saves the client's state, without passwords. A user who closes the tab while signing in, or while changing the password, has to repeat that.
-   * @throws {ClientError} if another tab has taken it, or if nothing can be saved: commands must be saved before they are sent.
+   * Saves the client's state, without passwords. A user who closes the tab while signing in, or while
+   * changing the password, has to repeat that.
+   * @throws {ClientError} if another tab has taken it, or if nothing can be saved: commands must be saved
+   *   before they are sent.
    */
   save(name: string, account: Account | null, saved: SavedState, conversationById: ConversationsById): void {
     if (!this.holds(name)) throw new ClientError('STATE_FILE', say('otherTab'));
@@ -133,8 +141,9 @@ export const hasHeldDevice = (devices: readonly Device[]): boolean =>
   devices.some(({ holder }) => holder !== null && holder.leftAtMs === null);
 
 /**
- * Chooses a free device for a tab; null if it needs a new one. It prefers the tab's own device from before a reload. Otherwise it takes the signed-in
- * device with the most unsent messages, and among those the most recently used.
+ * Chooses a free device for a tab; null if it needs a new one. It prefers the tab's own device from before a
+ * reload. Otherwise it takes the signed-in device with the most unsent messages, and among those the most
+ * recently used.
  */
 export function chooseDevice(
   devices: readonly Device[],

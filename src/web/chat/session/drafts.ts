@@ -25,13 +25,19 @@ export interface HeldText {
   readonly restore: (conversation: string) => void;
 }
 
-/** Stores an account's unsent text for each conversation, on every key press. Also stores the messages that the cluster refused. */
+/**
+ * Stores an account's unsent text for each conversation, on every key press. Also stores the messages that
+ * the cluster refused.
+ */
 export class Drafts {
   /** Incremented when a draft changes outside its composer, which then reloads the text. */
   readonly revision = new Store(0);
   readonly #storage: BrowserStorage;
   readonly #prefix: string;
-  /** The values written since the page was opened. The browser's storage may be full, or another tab may overwrite the same draft. */
+  /**
+   * The values written since the page was opened. The browser's storage may be full, or another tab may
+   * overwrite the same draft.
+   */
   readonly #written = new Map<string, string>();
   /** Texts that wait for a file, by conversation. */
   readonly #held = new Map<string, readonly { readonly text: string }[]>();
@@ -52,7 +58,10 @@ export class Drafts {
     this.#write(conversation, this.#heldIn(conversation) + text);
   }
 
-  /** Holds a text until its file is uploaded. It is stored in front of the draft, so that a reload puts it back into the composer. */
+  /**
+   * Holds a text until its file is uploaded. It is stored in front of the draft, so that a reload puts it
+   * back into the composer.
+   */
   hold(conversation: string, text: string): HeldText {
     const one = { text };
     this.#changeHeld(conversation, (held) => [...held, one]);
@@ -74,7 +83,10 @@ export class Drafts {
     this.revision.change((times) => times + 1);
   }
 
-  /** Handles a storage change by another tab. The composer takes the new draft, unless the user has typed something else here. */
+  /**
+   * Handles a storage change by another tab. The composer takes the new draft, unless the user has typed
+   * something else here.
+   */
   changedElsewhere(key: string, before: string): void {
     const name = key.slice(this.#prefix.length);
     if (!key.startsWith(this.#prefix) || name.includes('|') || this.#heldIn(name) !== '') return;

@@ -37,8 +37,8 @@ const MAX_PREVIEWS = 12;
 const PREVIEW_LINES = 5;
 
 /**
- * Loads the lists of conversations, rooms, and online and blocked people. It runs after each connection, because changes during a disconnection are
- * not reported.
+ * Loads the lists of conversations, rooms, and online and blocked people. It runs after each connection,
+ * because changes during a disconnection are not reported.
  */
 export class ListLoader {
   readonly #state: Store<ChatState>;
@@ -150,7 +150,10 @@ const byKey = (names: readonly string[]): ReadonlyMap<string, string> =>
 
 /** Lines of history per request. This is the most that a node returns. */
 const MAX_LINES = 100;
-/** Maximum number of requests to reach the first unread line. Beyond that, the conversation opens as an excerpt. */
+/**
+ * Maximum number of requests to reach the first unread line. Beyond that, the conversation opens as an
+ * excerpt.
+ */
 const MAX_REQUESTS = 10;
 /** Lines to load on each side of a line that the user jumps to. */
 const CONTEXT_LINES = 50;
@@ -253,7 +256,8 @@ export class HistoryLoader {
       return after && [before, after];
     };
     await this.#apply(name, load, (conversation, [before, after]) =>
-      // Meanwhile the user may have jumped elsewhere or back to the end, or the newest lines may have arrived and include this one.
+      // Meanwhile the user may have jumped elsewhere or back to the end, or the newest lines may have arrived
+      // and include this one.
       this.#jumpTargets.get(keyOf(name)) === id && !hasLine(conversation.pages, id)
         ? withExcerpt(conversation, before, after)
         : conversation,
@@ -280,8 +284,8 @@ export class HistoryLoader {
   }
 
   /**
-   * Runs `load`, and applies its result to the conversation. Drops a stale result: one that follows a gap, leaving the conversation, or a change of
-   * account.
+   * Runs `load`, and applies its result to the conversation. Drops a stale result: one that follows a gap,
+   * leaving the conversation, or a change of account.
    */
   async #apply<Result>(
     name: string,
@@ -304,7 +308,10 @@ export class HistoryLoader {
     return 'done';
   }
 
-  /** Requests a range of history. Edits and deletions have no row, so it keeps paging until a line has one. Returns null if the request was refused. */
+  /**
+   * Requests a range of history. Edits and deletions have no row, so it keeps paging until a line has one.
+   * Returns null if the request was refused.
+   */
   async #fetchRange(
     name: string,
     direction: 'before' | 'after',
@@ -321,7 +328,10 @@ export class HistoryLoader {
     return this.#fetchRange(name, direction, last.id, count);
   }
 
-  /** Runs `load`, or returns the running load of the same range. Other ranges must not be dropped, because the view asks for each only once. */
+  /**
+   * Runs `load`, or returns the running load of the same range. Other ranges must not be dropped, because the
+   * view asks for each only once.
+   */
   #once(name: string, range: string, load: () => Promise<void>): Promise<void> {
     const key = `${keyOf(name)} ${range}`;
     const running = this.#loading.get(key) ?? load().finally(() => this.#loading.delete(key));
@@ -341,7 +351,10 @@ export class HistoryLoader {
 const hasLine = (pages: readonly Page[], id: number): boolean =>
   pages.some(({ lines }) => lines.some((line) => line.id === id));
 
-/** Pages of 100 profiles to load at the start. Other people are loaded when they are searched for, or write something. */
+/**
+ * Pages of 100 profiles to load at the start. Other people are loaded when they are searched for, or write
+ * something.
+ */
 const MAX_PAGES = 3;
 
 /** Loads and caches people's profiles: display names, statuses and away messages. */

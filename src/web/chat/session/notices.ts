@@ -9,7 +9,10 @@ import { keyOf, refusalSentence } from '../model/conversation.ts';
 import { NOT_REACHED } from './connection.ts';
 import { ssoProviderName } from './page-parameters.ts';
 
-/** A parsed notice, which is a line starting with `!` that a node pushes to report a change (docs/protocol.md, "Notices for devices"). */
+/**
+ * A parsed notice, which is a line starting with `!` that a node pushes to report a change (docs/protocol.md,
+ * "Notices for devices").
+ */
 export type Notice =
   | { readonly kind: 'read' | 'received'; readonly conversation: string; readonly id: number }
   | { readonly kind: 'presence'; readonly name: string; readonly now: 'online' | 'offline' }

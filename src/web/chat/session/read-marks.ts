@@ -18,10 +18,15 @@ export class ReadMarks {
   readonly #loadCounts: () => Promise<void>;
   /** By conversation: the command to send next; null while one is in flight and none follows it. */
   readonly #queuedCommands = new Map<string, string | null>();
-  /** The conversation that the user opened after marking it as unread. Other marked conversations stay unread, even on the screen. */
+  /**
+   * The conversation that the user opened after marking it as unread. Other marked conversations stay unread,
+   * even on the screen.
+   */
   #reopened: string | null = null;
 
-  /** @param loadCounts reloads the counts from the cluster, which include messages that are not loaded here. */
+  /**
+   * @param loadCounts reloads the counts from the cluster, which include messages that are not loaded here.
+   */
   constructor(
     state: Store<ChatState>,
     request: (line: string) => Promise<ClientReply>,
@@ -44,8 +49,8 @@ export class ReadMarks {
     const staysUnread = conversation.unreadFrom > 0 && this.#reopened !== keyOf(name);
     if (staysUnread || last <= conversation.readUpTo || hasUnreadBefore(conversation, from, this.#me)) return;
     if (conversation.unreadFrom === 0) return this.#move(conversation, last, `read|${name}|${last}`);
-    // The conversation was marked as unread, so the cluster's read mark is further on. `read` would clear the marking for all lines, so this moves
-    // the marking to the next unseen message.
+    // The conversation was marked as unread, so the cluster's read mark is further on. `read` would clear the
+    // marking for all lines, so this moves the marking to the next unseen message.
     const next =
       textsAfter(conversation, last, this.#me)[0]?.id ?? (conversation.excerpt === null ? 0 : last);
     if (next === 0) this.#reopened = null;
@@ -81,8 +86,8 @@ export class ReadMarks {
 
   /**
    * Recounts unread messages and mentions among the loaded lines.
-   * @param when `after-check` if the visible lines have just been marked as read. Only then may the count rise, because the newest lines may
-   * otherwise be about to be seen.
+   * @param when `after-check` if the visible lines have just been marked as read. Only then may the count
+   *   rise, because the newest lines may otherwise be about to be seen.
    * @returns false if some unread messages are not loaded.
    */
   recount(name: string, when: 'after-check' | 'other' = 'other'): boolean {
@@ -111,8 +116,8 @@ export class ReadMarks {
   }
 
   /**
-   * Sends the queued read commands one at a time. In a busy room the mark moves with every line, so only the latest is sent, and other commands are
-   * not delayed.
+   * Sends the queued read commands one at a time. In a busy room the mark moves with every line, so only the
+   * latest is sent, and other commands are not delayed.
    */
   async #send(name: string): Promise<void> {
     let line = this.#queuedCommands.get(name);

@@ -32,7 +32,10 @@ export async function threadRootOf(
   return first;
 }
 
-/** Loads the lines with the other files of a message. They are not replies, so the cluster does not list them with its thread. */
+/**
+ * Loads the lines with the other files of a message. They are not replies, so the cluster does not list them
+ * with its thread.
+ */
 export async function loadFurtherFiles(
   session: ChatSession,
   line: ConversationLine,
@@ -43,7 +46,10 @@ export async function loadFurtherFiles(
   return next?.isContinued === true ? [next, ...(await loadFurtherFiles(session, next))] : [];
 }
 
-/** Deletes a message with all its files. The first line goes last, so that the others never appear as a message of their own. */
+/**
+ * Deletes a message with all its files. The first line goes last, so that the others never appear as a
+ * message of their own.
+ */
 export async function deleteMessage(session: ChatSession, line: ConversationLine): Promise<Outcome> {
   const lines = [line, ...furtherFiles(session.state.value, line)].toReversed();
   const outcomes = await Promise.all(lines.map(({ id }) => session.command(`delete|${id}`)));

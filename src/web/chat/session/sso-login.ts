@@ -14,7 +14,10 @@ import { takeSsoTicket } from './page-parameters.ts';
  */
 const CODE_KEY = 'conclave.company-code';
 
-/** Storage key that is set from a sign-out until the next single sign-on. Without it, the provider would sign the last user in again without a prompt. */
+/**
+ * Storage key that is set from a sign-out until the next single sign-on. Without it, the provider would sign
+ * the last user in again without a prompt.
+ */
 const PROMPT_KEY = 'conclave.ask-who';
 
 /** Sets whether the next single sign-on makes the provider prompt for an account. */
@@ -24,7 +27,10 @@ export function forceSsoPrompt(isWanted: boolean): void {
   else storage.removeItem(PROMPT_KEY);
 }
 
-/** Redirects to the login route with the SHA-256 hash of a new code, in base64url. The code itself stays in this tab. */
+/**
+ * Redirects to the login route with the SHA-256 hash of a new code, in base64url. The code itself stays in
+ * this tab.
+ */
 export async function redirectToProvider(): Promise<void> {
   const code = newSecretCode();
   sessionStorage.setItem(CODE_KEY, code);

@@ -1,4 +1,7 @@
-/* Controls that the chat page's dialogs share: a confirmation button, a one-field form, radio buttons, tabs and a popup. */
+/*
+ * Controls that the chat page's dialogs share: a confirmation button, a one-field form, radio buttons, tabs
+ * and a popup.
+ */
 
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
@@ -80,7 +83,9 @@ interface FieldFormProps {
   /** Returns a second field that depends on the text. */
   readonly fieldFor?: (text: string) => ComponentChildren;
   readonly onSubmit: (text: string) => Promise<Outcome>;
-  /** Further controls, shown above the button. With them, the button is styled as the dialog's main action. */
+  /**
+   * Further controls, shown above the button. With them, the button is styled as the dialog's main action.
+   */
   readonly children?: ComponentChildren;
 }
 
@@ -282,7 +287,10 @@ interface PopupProps {
   readonly children: ComponentChildren;
 }
 
-/** A small popup for one choice. The browser traps the focus and restores it afterwards. Escape or a click outside closes it. */
+/**
+ * A small popup for one choice. The browser traps the focus and restores it afterwards. Escape or a click
+ * outside closes it.
+ */
 export function Popup({ label, anchor, onClose, children }: PopupProps): JSX.Element {
   const element = useModal(onClose);
   useEffect(() => {
@@ -328,7 +336,10 @@ export function moveInGrid(event: KeyboardEvent & { readonly currentTarget: HTML
   next.focus();
 }
 
-/** Returns the element that an arrow key moves to. Up and down choose the horizontally nearest element of the adjacent row. */
+/**
+ * Returns the element that an arrow key moves to. Up and down choose the horizontally nearest element of the
+ * adjacent row.
+ */
 function nextElement(
   elements: readonly HTMLElement[],
   at: number,

@@ -75,7 +75,10 @@ export const IconButton = ({ icon, label, onClick }: IconButtonProps): JSX.Eleme
   </button>
 );
 
-/** An error message. It is rendered even while empty, so that screen readers announce the text when it appears. */
+/**
+ * An error message. It is rendered even while empty, so that screen readers announce the text when it
+ * appears.
+ */
 export const Problem = ({ text }: { readonly text: string }): JSX.Element => (
   <p class="problem" role="alert">
     {text}
@@ -106,7 +109,10 @@ export const IsBotContext = createContext<(name: string) => boolean>(() => false
 /** Renders an account's picture, if it has one. */
 export const PortraitContext = createContext<(name: string) => JSX.Element | null>(() => null);
 
-/** An account's picture, or its initial on a coloured background. It is round for a person and square for a bot. Screen readers skip it. */
+/**
+ * An account's picture, or its initial on a coloured background. It is round for a person and square for a
+ * bot. Screen readers skip it.
+ */
 export function Avatar({ name, shown = name, letters = '', presence = 'offline' }: AvatarProps): JSX.Element {
   const isBot = useContext(IsBotContext);
   const portrait = useContext(PortraitContext);
@@ -124,7 +130,10 @@ export function Avatar({ name, shown = name, letters = '', presence = 'offline' 
 /** On-screen keyboards are taller than this. The accessory bar shown with a hardware keyboard is shorter. */
 const MIN_KEYBOARD_HEIGHT_PX = 150;
 
-/** Whether a key came from a hardware keyboard, such as an iPad's. On-screen keyboards report no `code`, or cover part of the page. */
+/**
+ * Whether a key came from a hardware keyboard, such as an iPad's. On-screen keyboards report no `code`, or
+ * cover part of the page.
+ */
 export const isHardwareKey = ({ code }: Pick<KeyboardEvent, 'code'>): boolean =>
   hasKeyboard() ||
   (code !== '' && code !== 'Unidentified' && measureCoveredHeight() < MIN_KEYBOARD_HEIGHT_PX);
@@ -133,8 +142,9 @@ export const isHardwareKey = ({ code }: Pick<KeyboardEvent, 'code'>): boolean =>
 const IME_KEY_CODE = 229;
 
 /**
- * Whether a key belongs to an input method, as for Chinese or Japanese. Enter then picks a word, and must not send. Safari reports that key after the
- * composition ends, when `isComposing` is already false. Only the old `keyCode` still shows it (WebKit bug 165004).
+ * Whether a key belongs to an input method, as for Chinese or Japanese. Enter then picks a word, and must not
+ * send. Safari reports that key after the composition ends, when `isComposing` is already false. Only the old
+ * `keyCode` still shows it (WebKit bug 165004).
  */
 export const isImeKey = ({ isComposing, keyCode }: Pick<KeyboardEvent, 'isComposing' | 'keyCode'>): boolean =>
   isComposing || keyCode === IME_KEY_CODE;
@@ -150,8 +160,8 @@ interface DialogProps {
 }
 
 /**
- * Shows a `<dialog>` as a modal, and calls `onClose` as soon as it closes. The browser's `close` event comes a frame later. By then the user may have
- * opened the next dialog, which it would close.
+ * Shows a `<dialog>` as a modal, and calls `onClose` as soon as it closes. The browser's `close` event comes
+ * a frame later. By then the user may have opened the next dialog, which it would close.
  */
 export function useModal(onClose: () => void): RefObject<HTMLDialogElement | null> {
   const element = useRef<HTMLDialogElement>(null);
@@ -167,8 +177,8 @@ export function useModal(onClose: () => void): RefObject<HTMLDialogElement | nul
 }
 
 /**
- * A modal dialog. The browser traps the focus, closes it on Escape, and restores the focus. The first field gets the focus. Without one, the dialog
- * itself does, so that no key presses a button.
+ * A modal dialog. The browser traps the focus, closes it on Escape, and restores the focus. The first field
+ * gets the focus. Without one, the dialog itself does, so that no key presses a button.
  */
 export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
   const element = useModal(onClose);
@@ -239,7 +249,10 @@ export function Field(props: FieldProps): JSX.Element {
 /** The greatest viewport height seen at each width, because a phone can be rotated. */
 const heights = new Map<number, number>();
 
-/** Records the viewport's height, and returns how many pixels of it are covered, usually by an on-screen keyboard. */
+/**
+ * Records the viewport's height, and returns how many pixels of it are covered, usually by an on-screen
+ * keyboard.
+ */
 export const measureCoveredHeight = (): number => {
   const { width, height } = visualViewport ?? { width: innerWidth, height: innerHeight };
   const maxHeight = Math.max(height, heights.get(Math.round(width)) ?? 0);
@@ -253,6 +266,9 @@ if ('document' in globalThis) {
   measureCoveredHeight();
 }
 
-/** Whether the device seems to have a hardware keyboard, so that fields can be focused automatically. An on-screen keyboard would cover the content. */
+/**
+ * Whether the device seems to have a hardware keyboard, so that fields can be focused automatically. An
+ * on-screen keyboard would cover the content.
+ */
 export const hasKeyboard = (): boolean =>
   matchMedia('(pointer: fine)').matches || !matchMedia('(any-pointer: coarse)').matches;

@@ -1,6 +1,9 @@
 import { Component, type ComponentChild, type FunctionComponent } from 'preact';
 
-/** Wraps a component so that it renders again only if one of its props has changed. It is meant for the items of long lists. */
+/**
+ * Wraps a component so that it renders again only if one of its props has changed. It is meant for the items
+ * of long lists.
+ */
 export function memo<Props extends object>(
   component: (props: Props) => ComponentChild,
 ): FunctionComponent<Props> {

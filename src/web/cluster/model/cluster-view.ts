@@ -24,7 +24,10 @@ export interface ClusterView {
   readonly events: readonly ClusterEvent[];
   /** The process state of each node, for the buttons; null on a page without buttons. */
   readonly controls: readonly ControlledNode[] | null;
-  /** The time since which the page has been running without a stall. Nodes are not blamed for silence before it. */
+  /**
+   * The time since which the page has been running without a stall. Nodes are not blamed for silence before
+   * it.
+   */
   readonly awakeSinceMs: number;
 }
 
@@ -128,7 +131,9 @@ const updateNode = (view: ClusterView, id: string, update: (node: NodeView) => N
   nodes: view.nodes.map((node) => (node.id === id ? update(node) : node)),
 });
 
-/** Inserts an event in time order. Duplicates are skipped, because a reopened stream repeats earlier events. */
+/**
+ * Inserts an event in time order. Duplicates are skipped, because a reopened stream repeats earlier events.
+ */
 function withEvent(
   view: ClusterView,
   { node: id, seq, atMs, what }: NodeEventMessage,
@@ -154,10 +159,15 @@ type Clock = { readonly behindMs: number } | null;
 
 const UNKNOWN_CLOCK: Clock = null;
 
-/** Smaller clock offsets are ignored. On one machine they only mean that a busy page received messages late. */
+/**
+ * Smaller clock offsets are ignored. On one machine they only mean that a busy page received messages late.
+ */
 const MIN_CLOCK_OFFSET_MS = 500;
 
-/** Updates the estimate of a node's clock offset. It keeps the smallest difference seen, which includes the least network delay. */
+/**
+ * Updates the estimate of a node's clock offset. It keeps the smallest difference seen, which includes the
+ * least network delay.
+ */
 function updateClock(before: Clock, sentAtMs: number, heardAtMs: number): Clock {
   const behindMs = heardAtMs - sentAtMs;
   return { behindMs: before === null ? behindMs : Math.min(before.behindMs, behindMs) };
@@ -177,13 +187,15 @@ const SILENT_AFTER_MS = 900;
 /** Derives a node's presence from its event stream and, under `conclave up`, from its process state. */
 export function presenceOf(view: ClusterView, node: NodeView, nowMs: number): Presence {
   const newest = view.controls?.find(({ id }) => id === node.id);
-  // The process state applies only if the node's last messages came from the same process, and not from one before a restart.
+  // The process state applies only if the node's last messages came from the same process, and not from one
+  // before a restart.
   const control = newest?.pid === node.info?.pid ? newest : undefined;
   if (newest?.state === 'running' && control === undefined && node.link === 'closed') return 'starting';
   if (control?.state === 'ended' || node.link === 'closed') return 'down';
   if (control?.state === 'paused' || control?.state === 'cut-off') return control.state;
   if (node.heardAtMs === null || node.sample === null) return 'opening';
-  // Silence is counted only since the browser's last stall, because messages from that time may still be queued.
+  // Silence is counted only since the browser's last stall, because messages from that time may still be
+  // queued.
   return nowMs - Math.max(node.heardAtMs, view.awakeSinceMs) > SILENT_AFTER_MS ? 'silent' : 'up';
 }
 
@@ -193,7 +205,10 @@ export interface DiagramNode {
   readonly presence: Presence;
   readonly role: RaftRole | 'starting';
   readonly term: number;
-  /** The elapsed fraction of the election timeout, from 0 to 1; null for a leader or a node that is not running. */
+  /**
+   * The elapsed fraction of the election timeout, from 0 to 1; null for a leader or a node that is not
+   * running.
+   */
   readonly timer: number | null;
 }
 
@@ -233,7 +248,9 @@ export function stateLabel({ presence, role }: Pick<DiagramNode, 'presence' | 'r
   }
 }
 
-/** The shape of an animated message. Each kind has its own shape, so they can be told apart without colour. */
+/**
+ * The shape of an animated message. Each kind has its own shape, so they can be told apart without colour.
+ */
 export type FlightShape = 'heartbeat' | 'entries' | 'answer' | 'request' | 'yes' | 'no';
 
 /** An animated message from one node to another. It may stand for several that were sent together. */

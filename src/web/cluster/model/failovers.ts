@@ -1,4 +1,7 @@
-/* Reconstructs leader changes from the nodes' events, for the cluster page's failover cards, timeline and slow-motion replay. */
+/*
+ * Reconstructs leader changes from the nodes' events, for the cluster page's failover cards, timeline and
+ * slow-motion replay.
+ */
 
 import { VOTE_SHAPE, type DiagramNode, type Flight, type ClusterEvent } from './cluster-view.ts';
 
@@ -19,21 +22,27 @@ export interface Failover {
   /** The last time at which the old leader could acknowledge commands. */
   readonly lastHeardMs: number;
   /**
-   * The kind of event that `lastHeardMs` is taken from. `first-doubt` is the first node's loss of the leader. Events may be missing if no page was
-   * reading a node's stream.
+   * The kind of event that `lastHeardMs` is taken from. `first-doubt` is the first node's loss of the leader.
+   * Events may be missing if no page was reading a node's stream.
    */
   readonly startsWith: 'last-message' | 'broken-connection' | 'first-doubt';
-  /** When the new leader first committed an entry, and so could acknowledge commands; null if that has not been seen. */
+  /**
+   * When the new leader first committed an entry, and so could acknowledge commands; null if that has not
+   * been seen.
+   */
   readonly recoveredMs: number | null;
-  /** `died`: a connection to the old leader broke. `silent`: it only stopped responding. `planned`: it handed over leadership. */
+  /**
+   * `died`: a connection to the old leader broke. `silent`: it only stopped responding. `planned`: it handed
+   * over leadership.
+   */
   readonly cause: 'died' | 'silent' | 'planned';
   /** The events during the failover, oldest first. */
   readonly events: readonly ClusterEvent[];
 }
 
 /**
- * The largest expected difference between the times at which two nodes last heard from a leader. Events this long before the first node lost the
- * leader are ignored.
+ * The largest expected difference between the times at which two nodes last heard from a leader. Events this
+ * long before the first node lost the leader are ignored.
  */
 const MAX_CONTACT_SPREAD_MS = 3_000;
 /** Events up to this long after a failover still belong to it, such as the last votes and new followers. */
@@ -103,8 +112,9 @@ function buildFailover(
 }
 
 /**
- * Returns when the first node stopped following the old leader; undefined if no node had followed it. It ignores nodes that restarted, and nodes that
- * lost the leader `MAX_CONTACT_SPREAD_MS` or more before the last one did.
+ * Returns when the first node stopped following the old leader; undefined if no node had followed it. It
+ * ignores nodes that restarted, and nodes that lost the leader `MAX_CONTACT_SPREAD_MS` or more before the
+ * last one did.
  */
 function leaderLostAt(roles: readonly RoleChange[], old: string): number | undefined {
   const nodes = new Set(roles.map(({ node }) => node).filter((node) => node !== old));

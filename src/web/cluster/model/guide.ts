@@ -32,7 +32,9 @@ export function stageAfter(stage: GuideStage, view: ClusterView, verdict: Verdic
   }
 }
 
-/** Returns the instruction for a tutorial step; null if there are no buttons or fewer than three voters. Pure. */
+/**
+ * Returns the instruction for a tutorial step; null if there are no buttons or fewer than three voters. Pure.
+ */
 export function guideText(
   stage: GuideStage,
   { nodes, controls }: ClusterView,

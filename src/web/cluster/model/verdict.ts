@@ -10,7 +10,10 @@ import { presenceOf, formatDuration, type ClusterView, type NodeView } from './c
 
 /** A one-sentence summary of the cluster's health. */
 export interface Verdict {
-  /** `led`: a leader has a majority. `opening`: the page is still connecting. `unheard`: too few nodes respond, but the browser may be the problem. */
+  /**
+   * `led`: a leader has a majority. `opening`: the page is still connecting. `unheard`: too few nodes
+   * respond, but the browser may be the problem.
+   */
   readonly kind: 'opening' | 'starting' | 'led' | 'electing' | 'no-quorum' | 'unheard';
   readonly text: string;
   /** The leader, if it has a majority; else null. */
@@ -69,7 +72,9 @@ export function summarizeHealth(view: ClusterView, lastLeaderAtMs: number | null
 export const withoutDuration = ({ text }: Verdict): string =>
   text.replace(/(,| for) [\d.]+ (ms|s|min|h)(?=$|[:.])/, '');
 
-/** Checks the copies of uploaded files on the nodes that are up. Learners count, because they store files too. */
+/**
+ * Checks the copies of uploaded files on the nodes that are up. Learners count, because they store files too.
+ */
 const copiesAmong = (view: ClusterView, nowMs: number): Copies =>
   assessCopies(
     view.nodes.flatMap((node) =>
@@ -79,7 +84,10 @@ const copiesAmong = (view: ClusterView, nowMs: number): Copies =>
     ),
   );
 
-/** Returns why the page cannot determine whether there is a majority, or null if it can. `missing` is the number of further nodes that a majority needs. */
+/**
+ * Returns why the page cannot determine whether there is a majority, or null if it can. `missing` is the
+ * number of further nodes that a majority needs.
+ */
 function uncertaintyReason(
   view: ClusterView,
   voters: readonly NodeView[],

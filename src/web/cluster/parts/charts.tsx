@@ -63,7 +63,9 @@ const COLOURS = ['--line-0', '--line-1', '--line-2', '--line-3', '--line-4', '--
 /** Dash patterns, so that lines can be told apart without colour. */
 const DASHES = [[], [6, 3], [2, 3], [10, 3, 2, 3], [], [6, 3], [2, 3]];
 
-/** A chart of the last minutes. The newest values are also shown as text, for users who cannot see the lines. */
+/**
+ * A chart of the last minutes. The newest values are also shown as text, for users who cannot see the lines.
+ */
 function Chart({ title, unit, seconds, lines }: ChartProps): JSX.Element {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<UPlot | null>(null);
@@ -293,7 +295,10 @@ function Lane({ name, kind, bars, nowMs, spanMs }: LaneProps): JSX.Element {
 const SHOWN_ENTRIES = 20;
 const TERM_COLOURS = 6;
 
-/** Shows the tail of each node's log as a row. A column is an index, and a colour is a term. Uncommitted entries have a dashed border. */
+/**
+ * Shows the tail of each node's log as a row. A column is an index, and a colour is a term. Uncommitted
+ * entries have a dashed border.
+ */
 export function LogEnds({ view }: { readonly view: ClusterView }): JSX.Element {
   const last = Math.max(0, ...view.nodes.map(({ sample }) => sample?.lastIndex ?? 0));
   const first = Math.max(1, last - SHOWN_ENTRIES + 1);

@@ -8,7 +8,10 @@ interface DiagramProps {
   readonly flightsAt: (nowMs: number) => readonly Flight[];
 }
 
-/** The SVG diagram of the nodes in a circle, with their election timers and the messages between them. Everything in it is also available as text. */
+/**
+ * The SVG diagram of the nodes in a circle, with their election timers and the messages between them.
+ * Everything in it is also available as text.
+ */
 export function Diagram({ nodes, flightsAt }: DiagramProps): JSX.Element {
   const points = new Map(nodes.map(({ id }, index) => [id, positionOf(index, nodes.length)]));
   return (
@@ -72,7 +75,10 @@ interface FlightLayerProps {
   readonly flightsAt: (nowMs: number) => readonly Flight[];
 }
 
-/** Animates the messages in flight. Hidden for users who prefer reduced motion, as the cards have the same facts. */
+/**
+ * Animates the messages in flight. Hidden for users who prefer reduced motion, as the cards have the same
+ * facts.
+ */
 function FlightLayer({ points, nodes, flightsAt }: FlightLayerProps): JSX.Element {
   const nowMs = useFrames();
   if (nowMs === null) return <g />;
@@ -180,7 +186,10 @@ const TIMER_RADIUS = 60;
 
 const MIDDLE: Point = { x: WIDTH / 2, y: HEIGHT / 2 };
 
-/** Returns the position of node number `index` among `count` nodes. They lie on an ellipse, the first at the top. Three nodes are shifted down to look centred. */
+/**
+ * Returns the position of node number `index` among `count` nodes. They lie on an ellipse, the first at the
+ * top. Three nodes are shifted down to look centred.
+ */
 function positionOf(index: number, count: number): Point {
   if (count === 1) return MIDDLE;
   const angle = (2 * Math.PI * index) / count - Math.PI / 2;
@@ -190,7 +199,10 @@ function positionOf(index: number, count: number): Point {
   return { x: MIDDLE.x + radiusX * Math.cos(angle), y: MIDDLE.y + shiftDown + radiusY * Math.sin(angle) };
 }
 
-/** Returns the point at this fraction of the path between the edges of two nodes. It is offset to the right, so that opposite messages do not overlap. */
+/**
+ * Returns the point at this fraction of the path between the edges of two nodes. It is offset to the right,
+ * so that opposite messages do not overlap.
+ */
 function pointBetween(from: Point, to: Point, fraction: number): Point {
   const [dx, dy] = [to.x - from.x, to.y - from.y];
   const length = Math.hypot(dx, dy);

@@ -12,7 +12,10 @@ interface FailoversProps {
   readonly playing: number | null;
   /** The card for the current outage; null if there is none to show. */
   readonly outage: JSX.Element | null;
-  /** The URL of the `conclave replay` page that `conclave up` serves; null on a node's page, which links to its own. */
+  /**
+   * The URL of the `conclave replay` page that `conclave up` serves; null on a node's page, which links to
+   * its own.
+   */
   readonly stepsUrl: string | null;
   /** Starts a replay. null returns to the live view. */
   readonly onReplay: (failover: Failover | null) => void;

@@ -87,7 +87,8 @@ interface NodeButtonsProps {
 /** The buttons for the actions that the node's current state allows. */
 function NodeButtons({ node, controlled, buttons }: NodeButtonsProps): JSX.Element {
   const [problem, setProblem] = useState<string | null>(null);
-  // The process that `conclave up` started has ended, but the node responds. It was started elsewhere, so `up` cannot stop it or cut it off.
+  // The process that `conclave up` started has ended, but the node responds. It was started elsewhere, so
+  // `up` cannot stop it or cut it off.
   if (controlled.state === 'ended' && node.link === 'open')
     return <p class="note">No buttons, because this node was started in another terminal.</p>;
   const press = (action: ControlAction): void => void buttons.press(node.id, action).then(setProblem);
@@ -124,7 +125,10 @@ export interface Buttons {
 
 const SESSION_STORAGE_KEY = 'conclave-session';
 
-/** Exchanges the token in the URL for a session that survives a reload. Returns null if this page has no buttons. */
+/**
+ * Exchanges the token in the URL for a session that survives a reload. Returns null if this page has no
+ * buttons.
+ */
 export async function openButtons(): Promise<Buttons | 'link-was-used' | null> {
   const token = location.hash.slice(1);
   if (token !== '') {
@@ -227,7 +231,10 @@ function factsOf(node: NodeView, nowMs: number): readonly Fact[] {
   ];
 }
 
-/** Formats the time since a follower heard from its leader, or a leader from any follower. For a silent node, uses its last message to the page. */
+/**
+ * Formats the time since a follower heard from its leader, or a leader from any follower. For a silent node,
+ * uses its last message to the page.
+ */
 function lastContact({ sample, heardAtMs }: NodeView, nowMs: number): string {
   if (sample === null || heardAtMs === null) return '–';
   const sinceMs = nowMs - heardAtMs;

@@ -1,6 +1,6 @@
 /*
- * Lets a page connect to any node of the cluster. The page's Content Security Policy allows only the nodes that existed when it was served, so
- * connections to newer nodes go through a worker (`worker.ts`).
+ * Lets a page connect to any node of the cluster. The page's Content Security Policy allows only the nodes
+ * that existed when it was served, so connections to newer nodes go through a worker (`worker.ts`).
  */
 
 /** The values of `WebSocket.CLOSED` and `EventSource.CLOSED`. */
@@ -11,7 +11,10 @@ let worker: Worker | null = null;
 /** The node URLs that the worker may connect to. */
 let workerUrls: ReadonlySet<string> = new Set();
 
-/** Refreshes the list of nodes. New nodes are reachable from then on, even if the node that served this page goes down. */
+/**
+ * Refreshes the list of nodes. New nodes are reachable from then on, even if the node that served this page
+ * goes down.
+ */
 export async function refreshNodes(): Promise<void> {
   await fetchNodes();
   const urls = siteNodes().map(({ url }) => url);
@@ -93,7 +96,10 @@ const TIMEOUT_MS = 3_000;
 /** The most recently fetched list of nodes; null before the first one. */
 let fetchedNodes: readonly SiteNode[] | null = null;
 
-/** Returns all nodes of the cluster. The page embeds the list, because the node that served it may fail at any time. */
+/**
+ * Returns all nodes of the cluster. The page embeds the list, because the node that served it may fail at any
+ * time.
+ */
 export const siteNodes = (): readonly SiteNode[] => fetchedNodes ?? embeddedNodes();
 
 /** Returns the nodes that were embedded in the page when it was served. */
@@ -110,7 +116,10 @@ async function fetchNodes(): Promise<void> {
       SiteNode[] | null) ?? fetchedNodes;
 }
 
-/** Fetches JSON from the node that served this page, or else from each other node in turn. Returns null if all fail. */
+/**
+ * Fetches JSON from the node that served this page, or else from each other node in turn. Returns null if all
+ * fail.
+ */
 export async function fetchJsonFromAnyNode(
   address: string,
   isWanted: (found: unknown) => boolean = () => true,
@@ -131,7 +140,10 @@ interface Policy {
   createScriptURL(url: string): string;
 }
 
-/** Returns the URL of one of our scripts as a Trusted Types value, which the page's Content Security Policy requires. */
+/**
+ * Returns the URL of one of our scripts as a Trusted Types value, which the page's Content Security Policy
+ * requires.
+ */
 export function trustedScriptUrl(address: '/service-worker.js' | '/connections.js'): string {
   const { trustedTypes } = globalThis as {
     trustedTypes?: { createPolicy(name: string, rules: Policy): Policy };

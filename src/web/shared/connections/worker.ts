@@ -3,8 +3,9 @@ import type { RelayEvent, OpenRequest, RelayCommand } from './open-connection.ts
 const TYPES = ['open', 'message', 'error', 'close'] as const;
 
 /*
- * Relays connections to nodes that were added after the page loaded. The page's Content Security Policy is fixed at load time and blocks them, but
- * this worker is served with a current policy of its own. See `open-connection.ts`.
+ * Relays connections to nodes that were added after the page loaded. The page's Content Security Policy is
+ * fixed at load time and blocks them, but this worker is served with a current policy of its own. See
+ * `open-connection.ts`.
  */
 addEventListener('message', ({ data: { kind, url }, ports: [port] }: MessageEvent<OpenRequest>) => {
   if (port === undefined) return;

@@ -21,19 +21,21 @@ import {
 import { change, settledLeader } from './settled-leader.ts';
 
 /**
- * Runs a test of one server, n1, written as a script. The first line gives the server's role and its stored state. The other lines are:
+ * Runs a test of one server, n1, written as a script. The first line gives the server's role and its stored
+ * state. The other lines are:
  *
  *     n2: heartbeat term=1      a message from n2
  *     tick 10, disk, propose    other inputs, see `step`
- *     > n2: heartbeat-response  an expected effect of the preceding input, here a message to n2. List all effects, or none to skip the check
+ *     > n2: heartbeat-response  an expected effect of the preceding input, here a message to n2.
+ *                               List all effects, or none to skip the check
  *     > nothing                 expects no effects
  *     = role=leader log=1,2     the expected state; `log` lists the terms of the entries
  *     = n2 progress=probe       the leader's state for n2
  *     # its disk is behind      a comment
  *     ${A_LEADER}               steps that several tests begin with
  *
- * Messages and effects have the names and fields of `core/messages.ts` and `core/effect.ts`. Fields that are 0, empty or null are left out, and so is a term that is the
- * server's own. An entry is TERM/INDEX.
+ * Messages and effects have the names and fields of `core/messages.ts` and `core/effect.ts`. Fields that are
+ * 0, empty or null are left out, and so is a term that is the server's own. An entry is TERM/INDEX.
  */
 export function script(parts: TemplateStringsArray, ...values: readonly (string | number | boolean)[]): void {
   const text = parts.map((part, at) => `${part}${values[at] ?? ''}`).join('');
