@@ -25,7 +25,7 @@ export function work(): void {
     const { events, simulatedMs, failure } = outcome;
     // The outcome contains raw frames, which the structured clone preserves.
     const report: Report = { seed, events, simulatedMs, failed: failure === null ? null : outcome };
-    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- this is a worker's port, no window
+    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker port, no window
     parentPort?.postMessage(report);
   }
 }

@@ -4,7 +4,7 @@
  * 1. Take the next free `code`, which a test title in `test/chat/commands/declarations.test.ts` names. Set
  *    `slashCommand` to null, because the slash commands are frozen.
  * 2. Set `sinceVersion` to `NEWEST` + 1 (`chat/newest-version.ts`), so that it stays off until that version
- *    is released. Tests use `nextChat()`; to try it on a new cluster, raise `NEWEST`. Additions to a released
+ *    is released. Tests use `chatWithNextRules()`; to try it on a new cluster, raise `NEWEST`. Additions to a released
  *    command go in its `extensions`, and a replaced rule goes in its `olderRules`.
  * 3. List it in `index.ts`, in the order of `help`. Its `help` is a line, or `{ coveredBy }` if another
  *    command's line covers it.

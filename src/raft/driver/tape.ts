@@ -53,7 +53,7 @@ const NO_BYTES = new Uint8Array();
 export const readRecordedMembership: ReadMembership = (payload) =>
   payload.length === 0 ? { members: [] } : (JSON.parse(new TextDecoder().decode(payload)) as Membership);
 
-/** Encodes the core's inputs for the flight recorder. See `Recorded` for the format. */
+/** Encodes the core's inputs for the flight recorder. See `TapeContents` for the format. */
 export class Tape {
   #numbers = new Float64Array(INITIAL_LENGTH);
   readonly #words = new Map<unknown, number>();

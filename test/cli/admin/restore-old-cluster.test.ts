@@ -1,5 +1,5 @@
 /*
- * Before a restore, `rivalsOf` lists the voters that may still have the old cluster's data. They could go on
+ * Before a restore, `possibleSurvivors` lists the voters that may still have the old cluster's data. They could go on
  * running as a second cluster.
  */
 

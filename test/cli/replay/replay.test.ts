@@ -1,6 +1,6 @@
 /*
  * `conclave replay` runs the recorded inputs of each node through the Raft core again, checks every step, and
- * renders an HTML timeline. Most recordings here come from in-memory clusters (`NodeLab`).
+ * renders an HTML timeline. Most recordings here come from in-memory clusters (`MemoryCluster`).
  */
 
 import { readFileSync, readdirSync } from 'node:fs';

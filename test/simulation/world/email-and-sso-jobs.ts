@@ -35,7 +35,7 @@ interface Absent {
 
 /**
  * Simulates the leader's periodic jobs: emailing users about missed messages, and expiring single sign-on
- * logins. `LoginsAndMail` does the same with a real clock and mail server. Also simulates users who open the
+ * logins. `SsoAndMail` does the same with a real clock and mail server. Also simulates users who open the
  * links in their emails.
  */
 export class EmailAndSsoJobs {

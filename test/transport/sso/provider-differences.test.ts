@@ -1,4 +1,4 @@
-/* Tests single sign-on against the quirks of real OpenID Connect providers, which `OddProvider` imitates. */
+/* Tests single sign-on against the quirks of real OpenID Connect providers, which `ConfigurableProvider` imitates. */
 
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Provider } from '../../../src/chat/state/login-and-mail.ts';

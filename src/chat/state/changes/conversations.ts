@@ -146,10 +146,10 @@ function setMarks(state: ChatState, index: ConversationIndex, account: AccountIn
     });
     return;
   }
-  const place = conversation?.memberships.get(account);
-  if (place?.kind !== 'member') return;
-  const marked = { ...place, ...marks };
-  state.hash.remove(membershipFact(index, account, place));
+  const membership = conversation?.memberships.get(account);
+  if (membership?.kind !== 'member') return;
+  const marked = { ...membership, ...marks };
+  state.hash.remove(membershipFact(index, account, membership));
   conversation?.memberships.set(account, marked);
   state.hash.add(membershipFact(index, account, marked));
 }
@@ -312,14 +312,14 @@ export function setRoom(state: ChatState, { room, to }: { room: ConversationInde
 export function preserveReadAccess(state: ChatState, { room: index }: { room: ConversationIndex }): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
-  for (const [account, place] of room.memberships) {
-    if (place.kind !== 'member') continue;
+  for (const [account, membership] of room.memberships) {
+    if (membership.kind !== 'member') continue;
     // Use 1 for "everything", because a `readsFrom` of 0 would mean that nothing from before joining may be
     // read.
-    const readsFrom = messageId(firstReadable(room, place) || 1);
-    if (readsFrom >= place.since || readsFrom === place.readsFrom) continue;
-    const kept = { ...place, readsFrom };
-    state.hash.remove(membershipFact(index, account, place));
+    const readsFrom = messageId(firstReadable(room, membership) || 1);
+    if (readsFrom >= membership.since || readsFrom === membership.readsFrom) continue;
+    const kept = { ...membership, readsFrom };
+    state.hash.remove(membershipFact(index, account, membership));
     room.memberships.set(account, kept);
     state.hash.add(membershipFact(index, account, kept));
   }
@@ -329,8 +329,8 @@ export function preserveReadAccess(state: ChatState, { room: index }: { room: Co
 function closeRoom(state: ChatState, index: ConversationIndex): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
-  for (const [account, place] of room.memberships) {
-    state.hash.remove(membershipFact(room.index, account, place));
+  for (const [account, membership] of room.memberships) {
+    state.hash.remove(membershipFact(room.index, account, membership));
     state.conversations.removeForAccount(account, index);
   }
   room.memberships.clear();

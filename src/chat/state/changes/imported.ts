@@ -221,10 +221,10 @@ function skipImportedLines(
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
   for (const account of room.memberships.keys()) {
-    const place = memberOf(room, account);
-    if (place === null || place.readUpTo < before) continue;
-    const marked = { ...place, readUpTo: last };
-    state.hash.remove(membershipFact(index, account, place));
+    const membership = memberOf(room, account);
+    if (membership === null || membership.readUpTo < before) continue;
+    const marked = { ...membership, readUpTo: last };
+    state.hash.remove(membershipFact(index, account, membership));
     room.memberships.set(account, marked);
     state.hash.add(membershipFact(index, account, marked));
   }
