@@ -89,8 +89,8 @@ export const boundsBugs: readonly Mutant[] = [
     breaks:
       'A leader that is far behind takes one snapshot after the other, and none reaches what its disk does not give back.',
     file: 'src/raft/driver/snapshots.ts',
-    find: '(this.#hasUncoveredLogDamage && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)) ||',
-    replace: 'this.#hasUncoveredLogDamage ||',
+    find: 'this.#hasUncoveredLogDamage && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)',
+    replace: 'this.#hasUncoveredLogDamage',
     heldBy: 'test/raft/driver/backlog.test.ts',
   },
   {

@@ -142,7 +142,7 @@ export const conversationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A message that was deleted is read from the mailbox as an empty one.',
     file: 'src/chat/rules/messages.ts',
-    find: "    if (newKind === 'deleted') changes.push({ kind: 'take-back', from: other.account, message: id });\n",
+    find: "    if (newKind === 'deleted') changes.push({ kind: 'removeFromMailbox', from: other.account, message: id });\n",
     replace: '',
     heldBy: WHO_MAY_WHAT,
   },

@@ -7,8 +7,8 @@ export const durabilityBugs: readonly Mutant[] = [
     origin: knownFrom('dissertation §3.8'),
     breaks: 'A follower accepts entries when they arrive, not when they are on its disk.',
     file: 'src/raft/core/gate.ts',
-    find: 'return entries > durability.termTicket ? entries : durability.termTicket;',
-    replace: 'return entries < durability.termTicket ? entries : durability.termTicket;',
+    find: 'return entriesSeq > durability.termTicket ? entriesSeq : durability.termTicket;',
+    replace: 'return entriesSeq < durability.termTicket ? entriesSeq : durability.termTicket;',
   },
   {
     name: 'leader-counts-itself-early',
@@ -64,6 +64,6 @@ export const durabilityBugs: readonly Mutant[] = [
     breaks: 'The core is told that the disk has answered when the disk was only asked.',
     file: 'src/raft/driver/core-runner.ts',
     find: '    store.append(batch, () => {\n',
-    replace: '    this.#replica.persisted(ticket);\n    store.append(batch, () => {\n',
+    replace: '    this.#replica.persisted(seq);\n    store.append(batch, () => {\n',
   },
 ];

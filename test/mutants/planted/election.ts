@@ -56,7 +56,7 @@ export const electionBugs: readonly Mutant[] = [
     breaks: 'A candidate asks for votes before its own term and vote are on disk.',
     file: 'src/raft/core/gate.ts',
     find: "    case 'request-vote':\n      return durability.voteTicket;",
-    replace: "    case 'request-vote':\n      return 0 as Ticket;",
+    replace: "    case 'request-vote':\n      return 0 as WriteSeq;",
   },
   {
     name: 'term-told-before-durable',
@@ -64,7 +64,7 @@ export const electionBugs: readonly Mutant[] = [
     breaks: 'Messages speak of a term that is not on disk yet.',
     file: 'src/raft/core/gate.ts',
     find: "    case 'timeout-now':\n      return durability.termTicket;",
-    replace: "    case 'timeout-now':\n      return 0 as Ticket;",
+    replace: "    case 'timeout-now':\n      return 0 as WriteSeq;",
   },
   {
     name: 'vote-forgotten-at-restart',
@@ -156,7 +156,7 @@ export const electionBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A node that stood still takes all of that time for the silence of its leader.',
     file: 'src/raft/driver/passed-ticks.ts',
-    find: 'Math.max(1, Math.min(passed, this.#planned));',
+    find: 'Math.max(1, Math.min(passed, this.#plannedTicks));',
     replace: 'Math.max(1, passed);',
     heldBy: 'test/raft/driver/passed-ticks.test.ts',
   },
@@ -165,8 +165,8 @@ export const electionBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'The tick that ends the wait for a leader is taken before the heartbeat that has come meanwhile.',
     file: 'src/raft/driver/passed-ticks.ts',
-    find: 'Math.max(0, Math.min(passed, this.#planned - 1));',
-    replace: 'Math.max(0, Math.min(passed, this.#planned));',
+    find: 'Math.max(0, Math.min(passed, this.#plannedTicks - 1));',
+    replace: 'Math.max(0, Math.min(passed, this.#plannedTicks));',
     heldBy: 'test/raft/driver/passed-ticks.test.ts',
   },
   {

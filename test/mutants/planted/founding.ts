@@ -15,8 +15,8 @@ export const foundingBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Every node founds a cluster of its own.',
     file: 'src/raft/driver/bootstrap.ts',
-    find: '  if (founder !== self.id) return',
-    replace: '  if (founder === undefined) return',
+    find: '  if (bootstrapNode !== self.id) return',
+    replace: '  if (bootstrapNode === undefined) return',
   },
   {
     name: 'born-before-durable',

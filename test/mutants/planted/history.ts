@@ -27,7 +27,7 @@ export const historyBugs: readonly Mutant[] = [
     breaks: 'Messages leave the memory although the disk did not take them.',
     file: FILE,
     find: '      this.#writes.add(extent);\n      return;\n    }\n    const first',
-    replace: '      this.#dropBytes(extent);\n      return;\n    }\n    const firstPage',
+    replace: '      this.#dropBytes(extent);\n      return;\n    }\n    const first',
   },
   {
     name: 'history-in-use-is-released',

@@ -45,7 +45,7 @@ export const hookBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Somebody logs out everywhere, and a lost phone still shows their messages.',
     file: 'src/chat/rules/logins.ts',
-    find: "    { kind: 'drop-subscriptions', account: index },\n",
+    find: "    { kind: 'dropSubscriptions', account: index },\n",
     replace: '',
     heldBy: HOOKS,
   },

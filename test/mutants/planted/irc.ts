@@ -18,8 +18,8 @@ export const ircBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'A client comes back while its dead connection looks alive, is cut off again, and misses what lies between.',
-    file: 'src/transport/pipe/secret-hashes.ts',
-    find: 'proof, device.after as MessageId | 0',
+    file: 'src/transport/pipe/device-logins.ts',
+    find: 'proof, device.receivedUpTo as MessageId | 0',
     replace: 'proof, 0',
     heldBy: LINES,
   },

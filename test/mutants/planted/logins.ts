@@ -12,8 +12,8 @@ export const loginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Whoever finds the password of a bot makes a login that outlives it.',
     file: 'src/chat/rules/logins.ts',
-    find: "appOf(from) === '' ? null : refuse('only-logs-in', appOf(from));",
-    replace: "appOf(from) === appOf(from) ? null : refuse('only-logs-in', appOf(from));",
+    find: "appOf(source) === '' ? null : refuse('only-logs-in', appOf(source));",
+    replace: "appOf(source) === appOf(source) ? null : refuse('only-logs-in', appOf(source));",
     heldBy: APPS,
   },
   {
@@ -22,8 +22,8 @@ export const loginBugs: readonly Mutant[] = [
     breaks:
       'A program with an app password takes the place of a phone, and may do all that its owner did there.',
     file: 'src/chat/rules/logins.ts',
-    find: "app === (from.login === account ? appOf(from) : '') ?",
-    replace: 'app === appOf(from) || from.login === account ?',
+    find: "app === (source.login === account ? appOf(source) : '') ?",
+    replace: 'app === appOf(source) || source.login === account ?',
     heldBy: APPS,
   },
   {
@@ -40,7 +40,7 @@ export const loginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Somebody changes a stolen password, and the thief comes back with an app password.',
     file: 'src/chat/rules/logins.ts',
-    find: "    { kind: 'drop-apps', account: index },\n",
+    find: "    { kind: 'dropAppPasswords', account: index },\n",
     replace: '',
     heldBy: APPS,
   },
@@ -50,8 +50,8 @@ export const loginBugs: readonly Mutant[] = [
     breaks:
       'Somebody writes the address of a boss to the own account, and gets all that the boss is told there.',
     file: 'src/chat/commands/sso-login.ts',
-    find: "({ isMailGiven, company }) => isMailGiven && company === ''",
-    replace: "({ company }) => company === ''",
+    find: "({ isMailFromOperator, ssoIdentity }) => isMailFromOperator && ssoIdentity === ''",
+    replace: "({ ssoIdentity }) => ssoIdentity === ''",
     heldBy: COMPANY,
   },
   {
@@ -59,8 +59,8 @@ export const loginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'The address passes to the next employee, and with it the account of the one before.',
     file: 'src/chat/commands/sso-login.ts',
-    find: "({ isMailGiven, company }) => isMailGiven && company === ''",
-    replace: '({ isMailGiven }) => isMailGiven',
+    find: "({ isMailFromOperator, ssoIdentity }) => isMailFromOperator && ssoIdentity === ''",
+    replace: '({ isMailFromOperator }) => isMailFromOperator',
     heldBy: COMPANY,
   },
   {
@@ -86,8 +86,8 @@ export const loginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Somebody gives an account to their company login, and everybody can still use it.',
     file: 'src/chat/commands/sso-login.ts',
-    find: '      ...(hadNoPassword || person.chooseUntilMs !== null\n',
-    replace: '      ...(person.chooseUntilMs !== null\n',
+    find: '      ...(hadNoPassword || person.oneTimePasswordUntilMs !== null\n',
+    replace: '      ...(person.oneTimePasswordUntilMs !== null\n',
     heldBy: COMPANY,
   },
   {

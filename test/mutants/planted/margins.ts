@@ -36,8 +36,8 @@ export const marginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Who taps an emoji twice is counted twice.',
     file: 'src/chat/commands/react.ts',
-    find: 'if (same?.by.includes(by.index) === true)',
-    replace: 'if (same?.by.at(-1) === by.index && by.index === 0)',
+    find: 'if (existing?.by.includes(caller.index) === true)',
+    replace: 'if (existing?.by.at(-1) === caller.index && caller.index === 0)',
     heldBy: MARGINS,
   },
   {

@@ -32,7 +32,7 @@ export const membershipBugs: readonly Mutant[] = [
     breaks: 'After a restart the memberships behind the first in the log are forgotten.',
     file: 'src/raft/core/membership-tracker.ts',
     find: 'index <= log.lastIndex; index = logIndex(index + 1)) {',
-    replace: 'index <= Math.min(log.lastIndex, known + 1); index = logIndex(index + 1)) {',
+    replace: 'index <= Math.min(log.lastIndex, snapshotIndex + 1); index = logIndex(index + 1)) {',
   },
   {
     name: 'learner-counted',
@@ -47,8 +47,8 @@ export const membershipBugs: readonly Mutant[] = [
     origin: shippedBy('rabbitmq/ra', '#427'),
     breaks: 'What learners have accepted counts for a commit.',
     file: 'src/raft/core/commit.ts',
-    find: 'const durable = state.membership.inForce.voters.map((voter) => {',
-    replace: 'const durable = state.membership.inForce.members.map(({ id: voter }) => {',
+    find: 'const durableIndexes = state.membership.inForce.voters.map((voter) => {',
+    replace: 'const durableIndexes = state.membership.inForce.members.map(({ id: voter }) => {',
   },
   {
     name: 'learner-refuses-to-vote',
@@ -71,8 +71,9 @@ export const membershipBugs: readonly Mutant[] = [
     origin: knownFrom('dissertation §4.2.2'),
     breaks: 'A leader that is no voter any more counts its own disk.',
     file: 'src/raft/core/commit.ts',
-    find: 'const durable = state.membership.inForce.voters.map((voter) => {',
-    replace: 'const durable = [...new Set([...state.membership.inForce.voters, state.id])].map((voter) => {',
+    find: 'const durableIndexes = state.membership.inForce.voters.map((voter) => {',
+    replace:
+      'const durableIndexes = [...new Set([...state.membership.inForce.voters, state.id])].map((voter) => {',
   },
   {
     name: 'removed-leader-leads-on',
@@ -97,7 +98,7 @@ export const membershipBugs: readonly Mutant[] = [
     breaks: 'Two learners that have caught up are to vote by one entry: the core refuses it, for ever.',
     file: 'src/raft/driver/membership-policy.ts',
     find: '(member === first ? voter : member)),',
-    replace: '(caughtUp.includes(member) ? { ...member, role: voter.role, promote: false } : member)),',
+    replace: '(ready.includes(member) ? { ...member, role: voter.role, promote: false } : member)),',
     heldBy: 'test/raft/driver/membership-policy.test.ts',
   },
   {

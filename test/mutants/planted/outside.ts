@@ -7,7 +7,7 @@ export const outsideBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'An import that is repeated after a lost answer brings people again.',
     file: 'src/chat/commands/import-people.ts',
-    find: '      if (known.has(origin)) continue;\n',
+    find: '      if (importedOrigins.has(origin)) continue;\n',
     replace: '',
   },
   {
@@ -40,7 +40,7 @@ export const outsideBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A room of an import ends, and the bots of its webhooks stay among the people.',
     file: 'src/chat/commands/undo-import.ts',
-    find: "        ...state.hooksIn.of(index).map(({ account }): Change => ({ kind: 'end-hook', bot: account })),\n",
+    find: "      for (const hook of state.hooksIn.of(index)) changes.push({ kind: 'deleteHookBot', bot: hook.account });\n",
     replace: '',
   },
   {
@@ -48,8 +48,8 @@ export const outsideBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Whoever left the company stays logged in, because somebody before them was not.',
     file: 'src/chat/commands/sso-login.ts',
-    find: '      if (logins.length === 0) continue;\n',
-    replace: '      if (logins.length === 0) break;\n',
+    find: '      if (logouts.length === 0) continue;\n',
+    replace: '      if (logouts.length === 0) break;\n',
   },
   {
     name: 'address-taken-from-its-owner',
@@ -72,7 +72,7 @@ export const outsideBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Somebody opens the link that ends such mail, and gets more of it after the next visit.',
     file: 'src/chat/commands/mail.ts',
-    find: 'if (isGone || (upTo !== 0 && isNeedless))',
-    replace: 'if (isGone || isNeedless)',
+    find: 'if (hasNoAddress || (upTo !== 0 && isNeedless))',
+    replace: 'if (hasNoAddress || isNeedless)',
   },
 ];

@@ -65,17 +65,18 @@ export const readBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A follower does not wait for the leader: its own commit index stands in for the ReadIndex.',
     file: 'src/raft/core/reads.ts',
-    find: '  const number = state.takeReadRequestNumber();\n',
+    find: '  const requestId = state.takeReadRequestNumber();\n',
     replace:
-      "  if (state.commitIndex > 0) {\n    state.emit({ kind: 'read-ready', id, index: state.commitIndex });\n    return;\n  }\n  const number = state.takeReadRequestNumber();\n",
+      "  if (state.commitIndex > 0) {\n    state.emit({ kind: 'read-ready', id, index: state.commitIndex });\n    return;\n  }\n  const requestId = state.takeReadRequestNumber();\n",
   },
   {
     name: 'read-of-learner-unanswered',
     origin: shippedBy('etcd', '#10589; raft-rs #220'),
     breaks: 'The only voter never answers the read of a learner.',
     file: 'src/raft/core/reads.ts',
-    find: '  else answer(state, reader, readIndex);\n',
-    replace: '  else if (state.membership.otherVoters.length > 0) answer(state, reader, readIndex);\n',
+    find: '  else respondToFollower(state, reader, readIndex);\n',
+    replace:
+      '  else if (state.membership.otherVoters.length > 0) respondToFollower(state, reader, readIndex);\n',
     heldBy: 'test/raft/core/read-index.test.ts',
   },
   {

@@ -53,7 +53,7 @@ export const repairBugs: readonly Mutant[] = [
     breaks:
       "A bit that flips in a segment's format version makes it a later program's: its node refuses to be repaired.",
     file: 'src/raft/storage/segments.ts',
-    find: 'isKnown ? 0 : crc32(bytes.subarray(...VERSION_AT))',
+    find: 'isKnown ? 0 : crc32(bytes.subarray(...VERSION_RANGE))',
     replace: '0',
     heldBy: 'test/raft/storage/folder-random-damage.test.ts',
   },

@@ -151,8 +151,9 @@ export const replicationBugs: readonly Mutant[] = [
     breaks:
       'A leader puts entries off for a follower without which there is no majority, because its own disk is slow.',
     file: 'src/raft/core/commit.ts',
-    find: '    (_, position) => (durable[position] ?? NO_INDEX) >= durableOnMajority,\n',
-    replace: '    (_, position) => (durable[position] ?? NO_INDEX) >= durableOnMajority && position < 2,\n',
+    find: '    (_, position) => (durableIndexes[position] ?? NO_INDEX) >= durableOnMajority,\n',
+    replace:
+      '    (_, position) => (durableIndexes[position] ?? NO_INDEX) >= durableOnMajority && position < 2,\n',
     heldBy: 'test/raft/core/deferred-replication.test.ts',
   },
   {
@@ -269,8 +270,8 @@ export const replicationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A follower forgets who the members are when the memory of old commands is used again.',
     file: 'src/raft/codec/entries-and-messages.ts',
-    find: "const canStayInPlace = entry.kind === 'commands' || memory === receivedEntries;",
-    replace: 'const canStayInPlace = entry.index > 0;',
+    find: "const needsNoCopy = entry.kind === 'commands' || memory === receivedEntries;",
+    replace: 'const needsNoCopy = entry.index > 0;',
     heldBy: 'test/raft/driver/stored-commands.test.ts',
   },
   {

@@ -16,8 +16,8 @@ export const serverBugs: readonly Mutant[] = [
     breaks:
       'What a node says is taken for the word of the member of its name, with whichever folder it speaks.',
     file: 'src/raft/driver/node-core.ts',
-    find: 'folder === undefined ? this.#member(node) : serverOf(node, folder)',
-    replace: "folder === '' ? serverOf(node, folder) : this.#member(node)",
+    find: 'folder === undefined ? this.#memberServer(node) : serverOf(node, folder)',
+    replace: "folder === '' ? serverOf(node, folder) : this.#memberServer(node)",
     heldBy: 'test/raft/driver/remounted-volume.test.ts',
   },
   {
@@ -26,7 +26,7 @@ export const serverBugs: readonly Mutant[] = [
     breaks: 'What is for a server that is gone is told to the one that has its name now.',
     file: 'src/raft/driver/node-core.ts',
     find: 'return connected === null || connected === server;',
-    replace: 'return connected === null || connected !== node;',
+    replace: 'return connected === null || connected !== nodeOf(server);',
     heldBy: 'test/raft/driver/node-core.test.ts',
   },
   {
@@ -35,24 +35,24 @@ export const serverBugs: readonly Mutant[] = [
     breaks:
       'A node that came back with another folder is to vote at once: two voters would change in one step.',
     file: 'src/raft/driver/membership-policy.ts',
-    find: "      role: 'learner',\n      promote: one.promote || one.role === 'voter',",
-    replace: "      role: one.role,\n      promote: one.promote || one.role === 'learner',",
+    find: "      role: 'learner',\n      promote: demoted.promote || demoted.role === 'voter',",
+    replace: "      role: demoted.role,\n      promote: demoted.promote || demoted.role === 'learner',",
   },
   {
     name: 'returned-never-votes',
     origin: plantedByUs,
     breaks: 'A node that came back with another folder stays a learner for ever.',
     file: 'src/raft/driver/membership-policy.ts',
-    find: "promote: one.promote || one.role === 'voter',",
-    replace: 'promote: one.promote,',
+    find: "promote: demoted.promote || demoted.role === 'voter',",
+    replace: 'promote: demoted.promote,',
   },
   {
     name: 'second-process-let-in',
     origin: plantedByUs,
     breaks: 'Two processes under one name take each other’s place in the cluster for ever.',
     file: 'src/raft/driver/cluster-node.ts',
-    find: 'member === undefined || this.#peers.outgoingFolder(from) !== member',
-    replace: 'member === undefined || this.#peers.outgoingFolder(from) === member',
+    find: 'memberFolderId === undefined || this.#peers.outgoingFolder(from) !== memberFolderId',
+    replace: 'memberFolderId === undefined || this.#peers.outgoingFolder(from) === memberFolderId',
     heldBy: 'test/raft/driver/duplicate-node.test.ts',
   },
   {
@@ -129,8 +129,8 @@ export const serverBugs: readonly Mutant[] = [
     breaks:
       'A learner that copies more slowly than the leader writes votes hours later, though no majority would grow.',
     file: 'src/raft/driver/membership-policy.ts',
-    find: "(isEven && (status === 'lagging' || (replaces === null && this.#catchUp.hasWaitedOneTimeout(id))))",
-    replace: "(isEven && status === 'lagging' && id !== replaces)",
+    find: "(hasEvenVoters &&\n        (status === 'lagging' || (replaces === null && this.#catchUp.hasWaitedOneTimeout(id))))",
+    replace: "(hasEvenVoters && status === 'lagging' && id !== replaces)",
     heldBy: 'test/raft/driver/unmounted-volume.test.ts',
   },
   {

@@ -106,9 +106,9 @@ export const sessionBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A leader that is far behind takes no command until it has applied all that has left its memory.',
     file: 'src/raft/driver/leader-duties.ts',
-    find: '    this.#logEnd ??= new LogEndSessions(backlog.sessions);\n    const sessions = this.#logEnd.scan(core.log, backlog.sessions, program.batches);\n',
+    find: '    this.#logEndScan ??= new LogEndSessions(backlog.sessions);\n    const sessions = this.#logEndScan.scan(core.log, backlog.sessions, program.batches);\n',
     replace:
-      '    const { applier } = this.#parts;\n    this.#logEnd ??= new LogEndSessions(applier);\n    const sessions = this.#logEnd.scan(core.log, applier, program.batches);\n',
+      '    const { applier } = this.#parts;\n    this.#logEndScan ??= new LogEndSessions(applier);\n    const sessions = this.#logEndScan.scan(core.log, applier, program.batches);\n',
     heldBy: 'test/raft/driver/backlog.test.ts',
   },
   {
@@ -117,7 +117,7 @@ export const sessionBugs: readonly Mutant[] = [
     breaks:
       'A leader that must apply a long log before it knows whose commands come next keeps the others waiting.',
     file: 'src/raft/driver/leader-duties.ts',
-    find: 'this.#isLoading || (intake === null && this.#logEnd?.isBlocked === true);',
+    find: 'this.#isLoading || (intake === null && this.#logEndScan?.isBlocked === true);',
     replace: 'this.#isLoading;',
     heldBy: 'test/raft/driver/backlog.test.ts',
   },

@@ -8,18 +8,18 @@ export const snapshotFileBugs: readonly Mutant[] = [
     breaks:
       "The snapshot that counts is removed when a leader's first bytes come: a crash in between, and nothing is left.",
     file: 'src/raft/storage/snapshot-folder.ts',
-    find: "    this.#receiving = new ReceivedSnapshot(file, this.#part('snapshot-received'), this.#listener);\n",
+    find: "    this.#receiving = new ReceivedSnapshot(file, this.#newPartFile('snapshot-received'), this.#listener);\n",
     replace:
-      "    if (this.#newest !== null) this.#disk.remove(nameOf(this.#newest));\n    this.#receiving = new ReceivedSnapshot(file, this.#part('snapshot-received'), this.#listener);\n",
+      "    if (this.#newest !== null) this.#disk.remove(storedFileName(this.#newest));\n    this.#receiving = new ReceivedSnapshot(file, this.#newPartFile('snapshot-received'), this.#listener);\n",
   },
   {
     name: 'own-snapshot-removed-first',
     origin: shippedBy('tikv', '#12618'),
     breaks: 'The snapshot that counts is removed when the next one is begun.',
     file: 'src/raft/storage/snapshot-folder.ts',
-    find: "    this.#writing = new OwnSnapshot(meta, this.#part('snapshot-own'), this.#listener);\n",
+    find: "    this.#writing = new OwnSnapshot(meta, this.#newPartFile('snapshot-own'), this.#listener);\n",
     replace:
-      "    if (this.#newest !== null) this.#disk.remove(nameOf(this.#newest));\n    this.#writing = new OwnSnapshot(meta, this.#part('snapshot-own'), this.#listener);\n",
+      "    if (this.#newest !== null) this.#disk.remove(storedFileName(this.#newest));\n    this.#writing = new OwnSnapshot(meta, this.#newPartFile('snapshot-own'), this.#listener);\n",
   },
   {
     name: 'snapshot-published-without-sync',
@@ -78,8 +78,8 @@ export const snapshotFileBugs: readonly Mutant[] = [
     breaks:
       'A log that does not go with its snapshot is reset in memory only: what is appended then does not follow on the disk.',
     file: 'src/raft/storage/log-writer.ts',
-    find: '  if (reset !== null || isBehind || history.isInDoubt)\n',
-    replace: '  if (isBehind || history.isInDoubt)\n',
+    find: '  if (reset !== null || isBehind || repair.isInDoubt)\n',
+    replace: '  if (isBehind || repair.isInDoubt)\n',
   },
   {
     name: 'conflicting-tail-kept-at-start',
@@ -87,8 +87,8 @@ export const snapshotFileBugs: readonly Mutant[] = [
     breaks:
       'A crash between the snapshot and the reset of the log: the next start keeps the log that conflicts.',
     file: 'src/raft/core/align-log.ts',
-    find: 'if (termThere === term) return { base, log, reset: null };',
-    replace: 'if (termThere !== undefined) return { base, log, reset: null };',
+    find: 'if (termAtSnapshot === term) return { base, log, reset: null };',
+    replace: 'if (termAtSnapshot !== undefined) return { base, log, reset: null };',
   },
   {
     name: 'pieces-gathered-before-they-are-copied',

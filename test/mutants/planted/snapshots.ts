@@ -187,7 +187,7 @@ export const snapshotBugs: readonly Mutant[] = [
     breaks: 'A command of its own that a snapshot shows as applied is called not done.',
     file: 'src/raft/driver/sessions.ts',
     find: 'for (const id of this.#submitter.skipTo(lastSeq)) this.#listener.lost(id);',
-    replace: 'for (const id of this.#submitter.onSnapshotInstalled(lastSeq)) this.#listener.voided(id);',
+    replace: 'for (const id of this.#submitter.skipTo(lastSeq)) this.#listener.voided(id);',
   },
   {
     name: 'restored-connections-not-looked-at',

@@ -50,7 +50,7 @@ export const transferBugs: readonly Mutant[] = [
     breaks:
       'Two nodes that cannot lead give leadership to each other, and never to the third, which is ready.',
     file: 'src/raft/driver/leader-duties.ts',
-    find: ' || next.indexOf(a.id) - next.indexOf(b.id)',
+    find: ' || rotation.indexOf(a.id) - rotation.indexOf(b.id)',
     replace: '',
     heldBy: 'test/raft/driver/snapshot-loading.test.ts',
   },
