@@ -1,11 +1,14 @@
 import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Bugs of the chat's state machine: what must be the same everywhere, once, and never lost. */
+/**
+ * Planted bugs in the chat's state machine, which must be deterministic, run each command once, and lose no
+ * message.
+ */
 export const chatBugs: readonly Mutant[] = [
   {
     name: 'apply-reads-the-clock',
     origin: shippedBy('nomad', '#13725'),
-    breaks: 'The time of a message is taken when it is applied: replicas differ.',
+    breaks: 'A message gets its timestamp from the local clock when it is applied, so replicas diverge.',
     file: 'src/chat/rules/older-rules.ts',
     find: '        wallTimeMs,\n        text,\n',
     replace: '        wallTimeMs: Date.now(),\n        text,\n',
@@ -13,7 +16,7 @@ export const chatBugs: readonly Mutant[] = [
   {
     name: 'apply-takes-chances',
     origin: shippedBy('rabbitmq/ra', '#163 (floating point)'),
-    breaks: 'What a command comes to depends on chance: replicas differ.',
+    breaks: 'Applying a command depends on a random number, so replicas diverge.',
     file: 'src/chat/state/changes/mailbox.ts',
     find: '  if (pushTo !== null) {',
     replace: '  if (pushTo !== null && Math.random() < 0.9) {',
@@ -21,7 +24,7 @@ export const chatBugs: readonly Mutant[] = [
   {
     name: 'result-of-another-number',
     origin: knownFrom('dissertation §6.3, pipelined clients'),
-    breaks: 'The remembered reply to one number answers the next.',
+    breaks: 'A new request gets the stored result of the previous request number, and is not executed.',
     file: 'src/chat/versions.ts',
     find: 'const stored = client.results.get(number);',
     replace: 'const stored = client.results.get(number) ?? client.results.get(number - 1);',
@@ -29,7 +32,7 @@ export const chatBugs: readonly Mutant[] = [
   {
     name: 'result-not-remembered',
     origin: knownFrom('dissertation §6.3'),
-    breaks: 'A numbered command that is sent again is executed again.',
+    breaks: 'The stored result of a numbered command is ignored, so a resent command is executed twice.',
     file: 'src/chat/versions.ts',
     find: '  if (stored !== undefined) {',
     replace: '  if (stored !== undefined && stored.fingerprint !== fingerprint) {',
@@ -37,7 +40,8 @@ export const chatBugs: readonly Mutant[] = [
   {
     name: 'floor-forgets-too-much',
     origin: plantedByUs,
-    breaks: 'Results are forgotten that the client has not received.',
+    breaks:
+      'The server discards stored results that the client has not received yet, so a retry cannot get its result.',
     file: 'src/chat/state/changes/accounts.ts',
     find: '    if (number >= floor) continue;\n',
     replace: '    if (number > floor + 1) continue;\n',
@@ -45,7 +49,7 @@ export const chatBugs: readonly Mutant[] = [
   {
     name: 'mail-dies-with-connection',
     origin: plantedByUs,
-    breaks: 'Messages in flight to a connection are lost when it ends.',
+    breaks: 'Messages in flight do not return to the mailbox when their connection closes, so they are lost.',
     file: 'src/chat/state/changes/accounts.ts',
     find: '  returnAll(state, at);\n  removeConnection(state, at);',
     replace: '  removeConnection(state, at);',
@@ -53,7 +57,7 @@ export const chatBugs: readonly Mutant[] = [
   {
     name: 'mail-put-back-out-of-order',
     origin: plantedByUs,
-    breaks: 'Messages that come back to a mailbox come behind newer ones.',
+    breaks: 'Messages that return to a mailbox are not sorted, so they are delivered out of order.',
     file: 'src/chat/state/containers/message-lists.ts',
     find: '...sorted].sort((a, b) => a - b)) this.add(id);',
     replace: '...sorted]) this.add(id);',
@@ -61,7 +65,7 @@ export const chatBugs: readonly Mutant[] = [
   {
     name: 'acknowledges-all-in-flight',
     origin: plantedByUs,
-    breaks: 'An acknowledgement counts for messages that were pushed after the one it names.',
+    breaks: 'An acknowledgement also covers messages pushed after the one it names, so those can be lost.',
     file: 'src/chat/commands/acknowledge.ts',
     find: "upTo: ordinal, by: 'push' }],",
     replace: "upTo: ordinal * 1e6, by: 'push' }],",
@@ -69,7 +73,8 @@ export const chatBugs: readonly Mutant[] = [
   {
     name: 'password-of-an-earlier-account',
     origin: plantedByUs,
-    breaks: 'A password that was checked against an account since deleted opens its namesake.',
+    breaks:
+      'A password check against a deleted account stays valid, so it logs in to a new account with the same name.',
     file: 'src/chat/rules/logins.ts',
     find: "  if (!isCurrent) return 'not-checked';\n",
     replace: "  if (!isCurrent && proof.account < 0) return 'not-checked';\n",
@@ -77,7 +82,7 @@ export const chatBugs: readonly Mutant[] = [
   {
     name: 'two-logins-of-one-account',
     origin: plantedByUs,
-    breaks: 'A login elsewhere does not end the one before it.',
+    breaks: "A new login does not end the account's previous session, so the account has two.",
     file: 'src/chat/rules/logins.ts',
     find: 'if ((state.accounts.get(account)?.session ?? null) !== null) {',
     replace: 'if ((state.accounts.get(account)?.session ?? null) !== null && state.nextAccount < 0) {',
@@ -85,7 +90,7 @@ export const chatBugs: readonly Mutant[] = [
   {
     name: 'state-hash-not-maintained',
     origin: plantedByUs,
-    breaks: 'The maintained hash of the state is not that of the state.',
+    breaks: 'Discarded results stay in the incremental state hash, so the hash no longer matches the state.',
     file: 'src/chat/state/changes/accounts.ts',
     find: '    client.results.delete(number);\n    state.hash.remove(resultFact(key, number, remembered));\n',
     replace:
@@ -94,7 +99,8 @@ export const chatBugs: readonly Mutant[] = [
   {
     name: 'acknowledged-when-logged-out',
     origin: plantedByUs,
-    breaks: 'A program that was logged out is told that it has acknowledged what went back to the mailbox.',
+    breaks:
+      'An acknowledgement from a logged-out client succeeds, although its messages have returned to the mailbox.',
     file: 'src/chat/commands/acknowledge.ts',
     find: "  if (source.login === null) return changeNothing({ kind: 'not-logged-in' });\n  for",
     replace: '  for',

@@ -1,11 +1,12 @@
 import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Bugs of what counts as committed, and of when it is applied (§5.3, §5.4.2). */
+/** Planted bugs in committing and applying entries (§5.3, §5.4.2). */
 export const commitBugs: readonly Mutant[] = [
   {
     name: 'commit-earlier-term-by-count',
     origin: shippedBy('logcabin', '#44; canonical/raft #336; nats #7955'),
-    breaks: 'An entry of an earlier term is committed because a majority has it (Figure 8).',
+    breaks:
+      'A leader commits an entry of an earlier term by counting replicas, so it can still be overwritten (Figure 8).',
     file: 'src/raft/core/commit.ts',
     find: 'if (state.log.termAt(durableOnMajority) === role.term) state.commitTo',
     replace: 'if (role.term > 0) state.commitTo',
@@ -13,7 +14,8 @@ export const commitBugs: readonly Mutant[] = [
   {
     name: 'commit-past-verified-prefix',
     origin: shippedBy('atomix/copycat', '#265; scylladb #9965; ra #508'),
-    breaks: 'A follower commits up to its own last entry: a stale tail is applied.',
+    breaks:
+      'A follower commits beyond the entries that it has matched with the leader, so it applies stale entries.',
     file: 'src/raft/core/replication-follower.ts',
     find: 'state.commitTo(leaderCommit < verified ? leaderCommit : verified);',
     replace: 'state.commitTo(leaderCommit < state.log.lastIndex ? leaderCommit : state.log.lastIndex);',
@@ -21,7 +23,8 @@ export const commitBugs: readonly Mutant[] = [
   {
     name: 'heartbeat-commits-unverified',
     origin: plantedByUs,
-    breaks: 'A heartbeat tells a commit index beyond what the follower is known to have.',
+    breaks:
+      "A heartbeat carries a commit index beyond the follower's match index, so the follower may commit stale entries.",
     file: 'src/raft/core/heartbeat.ts',
     find: '  state.commitIndex < peer.matchIndex ? state.commitIndex : peer.matchIndex;',
     replace:
@@ -30,7 +33,8 @@ export const commitBugs: readonly Mutant[] = [
   {
     name: 'quorum-unsorted',
     origin: shippedBy('openraft', '#1802'),
-    breaks: 'The commit index is taken from progress that is not in order.',
+    breaks:
+      'Match indexes are not sorted before the majority value is picked, so an entry can commit on a minority.',
     file: 'src/raft/core/quorum.ts',
     find: 'values.toSorted((a, b) => b - a);',
     replace: '[...values];',
@@ -38,7 +42,7 @@ export const commitBugs: readonly Mutant[] = [
   {
     name: 'quorum-sorted-as-text',
     origin: plantedByUs,
-    breaks: 'Numbers are sorted as JavaScript sorts by default, 9 above 10.',
+    breaks: 'Match indexes are sorted as strings (9 above 10), so the commit index is wrong.',
     file: 'src/raft/core/quorum.ts',
     find: 'values.toSorted((a, b) => b - a);',
     replace: 'values.toSorted().toReversed();',
@@ -47,7 +51,7 @@ export const commitBugs: readonly Mutant[] = [
     name: 'commit-not-told-on',
     origin: knownFrom('etcd, test lagging_commit'),
     breaks:
-      'Heartbeats do not tell how far the log is committed: a quiet follower never learns of the last entries.',
+      'A follower ignores the commit index in heartbeats, so it never applies the last entries of an idle cluster.',
     file: 'src/raft/core/replication-follower.ts',
     find: '  if (matchesLeader) state.commitTo(commitIndex);\n',
     replace: '  if (matchesLeader && commitIndex < 0) state.commitTo(commitIndex);\n',
@@ -56,7 +60,7 @@ export const commitBugs: readonly Mutant[] = [
     name: 'heartbeat-commits-what-was-not-compared',
     origin: plantedByUs,
     breaks:
-      'A heartbeat commits whatever stands at its index: on a disk that went back in time that may be an entry that was cut away.',
+      'A heartbeat commits without a log check, so a follower whose disk lost writes may commit a truncated entry.',
     file: 'src/raft/core/replication-follower.ts',
     find: '  if (matchesLeader) state.commitTo(commitIndex);\n',
     replace: '  if (matchesLeader || commitIndex > 0) state.commitTo(commitIndex);\n',
@@ -65,7 +69,7 @@ export const commitBugs: readonly Mutant[] = [
   {
     name: 'applies-uncommitted',
     origin: plantedByUs,
-    breaks: 'What is in the log is applied, committed or not.',
+    breaks: 'A node applies all entries in its log, including uncommitted ones that may be overwritten.',
     file: 'src/raft/driver/backlog.ts',
     find: 'maxEntries, core.commitIndex);',
     replace: 'maxEntries, core.log.lastIndex);',

@@ -1,15 +1,16 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const WHO_SEES = 'test/chat/views/who-sees.test.ts';
-const WHO_MAY_WHAT = 'test/chat/conversations/history-and-devices.test.ts';
-const AGAINST_THE_MODEL = 'test/chat/conversations/properties.test.ts';
+const VISIBILITY_TEST = 'test/chat/views/who-sees.test.ts';
+const HISTORY_AND_DEVICES_TEST = 'test/chat/conversations/history-and-devices.test.ts';
+const PROPERTY_TEST = 'test/chat/conversations/properties.test.ts';
 
-/** Bugs of rooms, history and devices. */
+/** Planted bugs in rooms, message history and the feeds that send lines to devices. */
 export const conversationBugs: readonly Mutant[] = [
   {
     name: 'mark-skips-what-was-not-shown',
     origin: plantedByUs,
-    breaks: 'A device that comes back is shown only what is said from then on.',
+    breaks:
+      "A reconnecting device's feed starts at the newest line, so the device misses what was posted meanwhile.",
     file: 'src/transport/pipe/feeds.ts',
     find: 'feedFrom(account.index, receivedUpTo, ',
     replace: 'feedFrom(account.index, views.last, ',
@@ -17,7 +18,7 @@ export const conversationBugs: readonly Mutant[] = [
   {
     name: 'page-of-lines-cut-short',
     origin: plantedByUs,
-    breaks: 'A device that has much to be shown is shown the first lines of it.',
+    breaks: 'A feed skips to the end after its first page, so a device with a long backlog misses the rest.',
     file: 'src/transport/pipe/feeds.ts',
     find: '    feed.upTo = next.upTo;\n',
     replace: '    feed.upTo = Math.max(next.upTo, views.last);\n',
@@ -26,7 +27,8 @@ export const conversationBugs: readonly Mutant[] = [
   {
     name: 'echo-lost-after-a-jump',
     origin: plantedByUs,
-    breaks: 'After a snapshot was put in place, devices go on from its end.',
+    breaks:
+      'A feed that is several lines behind, as after a snapshot is installed, skips ahead, so the device misses lines.',
     file: 'src/transport/pipe/feeds.ts',
     find: "    if (feed.upTo >= views.last) return 'done';\n",
     replace:
@@ -35,7 +37,8 @@ export const conversationBugs: readonly Mutant[] = [
   {
     name: 'echo-wakes-nobody',
     origin: plantedByUs,
-    breaks: 'What an account says is not shown on its other devices until something else happens.',
+    breaks:
+      "A direct message does not wake the sender's other devices, so they show it only after the next event.",
     file: 'src/chat/state/changes/conversations.ts',
     find: '  if (sender !== to) markDevicesDirty(state, sender);\n',
     replace: '',
@@ -43,7 +46,7 @@ export const conversationBugs: readonly Mutant[] = [
   {
     name: 'room-shown-to-who-left',
     origin: plantedByUs,
-    breaks: 'Who has left a room goes on to be shown what is said there.',
+    breaks: 'Visibility ignores room membership, so a user who has left a room still receives its messages.',
     file: 'src/chat/views/visibility.ts',
     find: 'const membership = memberOf(conversation, account);',
     replace: 'const membership = memberOf(conversation, account) ?? { since: 0, readsFrom: 0 };',
@@ -51,7 +54,7 @@ export const conversationBugs: readonly Mutant[] = [
   {
     name: 'joining-shows-the-past',
     origin: plantedByUs,
-    breaks: 'Who joins a room may read what was said before.',
+    breaks: "Visibility ignores when a member joined, so new members can read a room's earlier messages.",
     file: 'src/chat/views/visibility.ts',
     find: 'const readsFrom = firstReadable(conversation, membership);',
     replace: 'const readsFrom = 0;',
@@ -59,106 +62,113 @@ export const conversationBugs: readonly Mutant[] = [
   {
     name: 'history-trimmed-under-a-mailbox',
     origin: plantedByUs,
-    breaks: 'A message that nobody has received is let go of with the history around it.',
+    breaks: 'Trimming history also removes undelivered messages, so they are lost.',
     file: 'src/chat/state/retention.ts',
     find: 'id >= conversations.firstLine && !messages.isWaiting(id) &&',
     replace: 'id >= conversations.firstLine &&',
-    heldBy: AGAINST_THE_MODEL,
+    heldBy: PROPERTY_TEST,
   },
   {
     name: 'flood-drowns-history',
     origin: plantedByUs,
-    breaks: 'Whoever floods one conversation pushes the history out of all others.',
+    breaks:
+      'Trimming history does not start with a flooded conversation, so a flood evicts the history of all others.',
     file: 'src/chat/state/retention.ts',
     find: 'people.countedFrom === 0 ? undefined : messages.lineHead(latest)?.conversation;',
     replace: 'people.countedFrom >= 0 ? undefined : messages.lineHead(latest)?.conversation;',
-    heldBy: WHO_MAY_WHAT,
+    heldBy: HISTORY_AND_DEVICES_TEST,
   },
   {
     name: 'times-stand-still',
     origin: plantedByUs,
-    breaks: 'Two messages of a conversation have the same time, and who pages by time misses one.',
+    breaks:
+      'Two messages of a conversation can get the same timestamp, so a client that pages by time misses one.',
     file: 'src/chat/state/changes/lines.ts',
     find: 'Math.max(atMs + offsetMs, latestMs + 1, 0);',
     replace: 'Math.max(atMs + offsetMs, latestMs, 0);',
-    heldBy: WHO_MAY_WHAT,
+    heldBy: HISTORY_AND_DEVICES_TEST,
   },
   {
     name: 'device-begins-after-the-mailbox',
     origin: plantedByUs,
-    breaks: 'A device is not shown what came before it logged in, though nobody has received it.',
+    breaks: "A new device's feed starts at its login, so it misses undelivered messages from before.",
     file: 'src/chat/state/changes/accounts.ts',
     find: 'messageId(oldest - 1)',
     replace: 'messageId(Math.max(oldest - 1, state.messages.length))',
-    heldBy: WHO_MAY_WHAT,
+    heldBy: HISTORY_AND_DEVICES_TEST,
   },
   {
     name: 'received-mail-comes-back',
     origin: plantedByUs,
-    breaks: 'What a device has received is in the mailbox again when another connection ends.',
+    breaks:
+      'Messages that a device has received return to the mailbox when another connection closes, and arrive twice.',
     file: 'src/chat/state/changes/mailbox.ts',
     find: 'const back = ids.filter((id) => id > receivedUpTo);',
     replace: 'const back = ids;',
-    heldBy: WHO_MAY_WHAT,
+    heldBy: HISTORY_AND_DEVICES_TEST,
   },
   {
     name: 'rooms-left-in-any-order',
     origin: plantedByUs,
-    breaks: 'Replicas that were restored give the last lines of a deleted account other IDs than the rest.',
+    breaks:
+      'A deleted account leaves its rooms in unsorted order, so restored replicas give the resulting lines different IDs.',
     file: 'src/chat/rules/departures.ts',
     find: 'conversations.ascendingOf(deleted.index)',
     replace: 'conversations.of(deleted.index).slice()',
-    heldBy: WHO_MAY_WHAT,
+    heldBy: HISTORY_AND_DEVICES_TEST,
   },
   {
     name: 'blocked-speaks-in-rooms',
     origin: plantedByUs,
-    breaks: 'Whom one has blocked is read in rooms all the same.',
+    breaks: 'Visibility ignores blocks, so a user sees the room messages of a user they have blocked.',
     file: 'src/chat/views/visibility.ts',
     find: 'message >= readsFrom && !isHidden(blocks, sender, message);',
     replace: 'message >= readsFrom;',
-    heldBy: WHO_MAY_WHAT,
+    heldBy: HISTORY_AND_DEVICES_TEST,
   },
   {
     name: 'newcomers-read-edits',
     origin: plantedByUs,
-    breaks: 'Whoever joins a room reads older messages when they are edited.',
+    breaks:
+      'Visibility checks the edit instead of the original, so new members can read older messages that get edited.',
     file: 'src/chat/views/visibility.ts',
     find: 'return wasVisibleTo(viewer, about, sender) &&',
     replace: 'return wasVisibleTo(viewer, id, sender) &&',
-    heldBy: WHO_SEES,
+    heldBy: VISIBILITY_TEST,
   },
   {
     name: 'blocked-speaks-by-editing',
     origin: plantedByUs,
-    breaks: 'Whom one has blocked is read in rooms if he edits an old message.',
+    breaks:
+      'Edits made during a block stay visible, so a blocked user can get through by editing an old room message.',
     file: 'src/chat/views/visibility.ts',
     find: "isHidden(blocks, sender, lastEdit) ? 'hidden-by-edit' : 'whole';",
     replace: "isHidden(blocks, sender, lastEdit) ? 'whole' : 'whole';",
-    heldBy: WHO_SEES,
+    heldBy: VISIBILITY_TEST,
   },
   {
     name: 'deleted-waits-on',
     origin: plantedByUs,
-    breaks: 'A message that was deleted is read from the mailbox as an empty one.',
+    breaks: 'A deleted message stays in the mailbox, so it is delivered as an empty message.',
     file: 'src/chat/rules/messages.ts',
     find: "    if (newKind === 'deleted') changes.push({ kind: 'removeFromMailbox', from: other.account, message: id });\n",
     replace: '',
-    heldBy: WHO_MAY_WHAT,
+    heldBy: HISTORY_AND_DEVICES_TEST,
   },
   {
     name: 'history-fills-the-chat',
     origin: plantedByUs,
-    breaks: 'Messages are refused because of others that everybody has read.',
+    breaks: 'History that could be trimmed counts fully against the limits, so new messages are refused.',
     file: 'src/chat/rules/limits.ts',
     find: 'count < limit || (history.messages > 0 && count < limit * (1 + HISTORY_OVERSHOOT));',
     replace: 'count < limit;',
-    heldBy: WHO_MAY_WHAT,
+    heldBy: HISTORY_AND_DEVICES_TEST,
   },
   {
     name: 'gap-leaves-out-unread',
     origin: plantedByUs,
-    breaks: 'A device that was away for long is never shown the messages that nobody has received.',
+    breaks:
+      'A device that was offline for long skips the whole gap, so it never gets the undelivered messages in it.',
     file: 'src/transport/pipe/feeds.ts',
     find: 'feed.gap = { from: upTo, end: views.last };',
     replace: 'feed.upTo = views.last;',

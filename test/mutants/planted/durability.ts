@@ -1,11 +1,15 @@
 import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Bugs of what counts as being on disk, in the core and its driver (dissertation §3.8, §10.2.1). */
+/**
+ * Planted bugs in how the Raft core and its driver track which writes are on disk (dissertation §3.8,
+ * §10.2.1).
+ */
 export const durabilityBugs: readonly Mutant[] = [
   {
     name: 'accept-before-durable',
     origin: knownFrom('dissertation §3.8'),
-    breaks: 'A follower accepts entries when they arrive, not when they are on its disk.',
+    breaks:
+      'A follower acknowledges entries before they are on its disk, so a crash can lose committed entries.',
     file: 'src/raft/core/gate.ts',
     find: 'return entriesSeq > durability.termTicket ? entriesSeq : durability.termTicket;',
     replace: 'return entriesSeq < durability.termTicket ? entriesSeq : durability.termTicket;',
@@ -13,7 +17,8 @@ export const durabilityBugs: readonly Mutant[] = [
   {
     name: 'leader-counts-itself-early',
     origin: shippedBy('etcd', '#14370'),
-    breaks: 'A leader counts its own log before its own disk has answered.',
+    breaks:
+      'A leader counts its own entries toward a commit before they are on its disk, so a crash can lose them.',
     file: 'src/raft/core/commit.ts',
     find: 'if (voter === state.id) return state.durability.durableIndex;',
     replace: 'if (voter === state.id) return state.log.lastIndex;',
@@ -21,7 +26,8 @@ export const durabilityBugs: readonly Mutant[] = [
   {
     name: 'durable-mark-not-lowered',
     origin: shippedBy('rabbitmq/ra', '3.1.8'),
-    breaks: 'After a truncation the log still counts as durable up to where it was.',
+    breaks:
+      'A truncation does not lower the durable index, so the replacement entries count as durable before they are written.',
     file: 'src/raft/core/durability.ts',
     find: '    if (this.#durableIndex > kept) this.#durableIndex = kept;\n',
     replace: '',
@@ -29,7 +35,7 @@ export const durabilityBugs: readonly Mutant[] = [
   {
     name: 'storage-ack-aba',
     origin: shippedBy('etcd', '#1690; cockroach #124440'),
-    breaks: 'An old write that completes vouches for what was written over it since.',
+    breaks: 'The completion of a write from before a truncation marks the replacement entries as durable.',
     file: 'src/raft/core/durability.ts',
     find: '    for (const write of this.#open) if (write.upTo > kept) write.upTo = kept;\n',
     replace: '',
@@ -37,7 +43,7 @@ export const durabilityBugs: readonly Mutant[] = [
   {
     name: 'confirms-all-that-was-asked',
     origin: plantedByUs,
-    breaks: 'Any completion of the disk vouches for everything that it was asked for.',
+    breaks: 'The completion of one disk write marks all pending writes as durable.',
     file: 'src/raft/core/durability.ts',
     find: '    this.#confirmed = upTo;\n',
     replace: '    this.#confirmed = this.#issued;\n',
@@ -45,7 +51,8 @@ export const durabilityBugs: readonly Mutant[] = [
   {
     name: 'gate-outlives-its-term',
     origin: plantedByUs,
-    breaks: 'What was to be said in an earlier term, and waited for the disk, is said in a later one.',
+    breaks:
+      'Messages that wait for a disk write survive a change of term, so they are sent in the later term.',
     file: 'src/raft/core/state.ts',
     find: '    this.gate.clear();\n',
     replace: '',
@@ -53,7 +60,8 @@ export const durabilityBugs: readonly Mutant[] = [
   {
     name: 'hard-state-of-turn-lost',
     origin: plantedByUs,
-    breaks: 'Of two votes or terms in one turn only the first is written.',
+    breaks:
+      'When the term or vote changes twice in one turn, only the first change is written, so a restart loses the second.',
     file: 'src/raft/driver/persist-batcher.ts',
     find: 'if (effect.hardState !== null) this.#hardState = effect.hardState;',
     replace: 'this.#hardState ??= effect.hardState;',
@@ -61,7 +69,7 @@ export const durabilityBugs: readonly Mutant[] = [
   {
     name: 'persisted-when-asked',
     origin: plantedByUs,
-    breaks: 'The core is told that the disk has answered when the disk was only asked.',
+    breaks: 'The driver reports a write to the core as durable when it starts, not when it completes.',
     file: 'src/raft/driver/core-runner.ts',
     find: '    store.append(batch, () => {\n',
     replace: '    this.#replica.persisted(seq);\n    store.append(batch, () => {\n',

@@ -1,11 +1,11 @@
 import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Bugs of elections, and of term and vote (§5.2, §5.4.1). */
+/** Planted bugs in elections, and in storing the term and vote (§5.2, §5.4.1). */
 export const electionBugs: readonly Mutant[] = [
   {
     name: 'vote-ignores-term-of-log',
     origin: shippedBy('skiff', '(read in its source)'),
-    breaks: 'A vote compares only how long the logs are: a long stale log wins.',
+    breaks: 'A voter compares only the lengths of the logs, so a candidate with a long but stale log wins.',
     file: 'src/raft/core/log.ts',
     find: 'return lastTerm === this.lastTerm ? lastIndex >= this.lastIndex : lastTerm > this.lastTerm;',
     replace: 'return lastTerm > 0 && lastIndex >= this.lastIndex;',
@@ -13,7 +13,8 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'vote-and-for-or',
     origin: shippedBy('liferaft', '#8'),
-    breaks: 'A vote is refused only if both the last term and the last index are behind.',
+    breaks:
+      'A voter refuses only if both the last term and the last index are behind, so a stale log can win.',
     file: 'src/raft/core/log.ts',
     find: 'return lastTerm === this.lastTerm ? lastIndex >= this.lastIndex : lastTerm > this.lastTerm;',
     replace: 'return lastTerm >= this.lastTerm || lastIndex >= this.lastIndex;',
@@ -21,7 +22,8 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'vote-greater-or-equal',
     origin: shippedBy('kanaka/raft.js', '(read in its source)'),
-    breaks: 'Of two logs that end in the same term, the shorter one may win.',
+    breaks:
+      'A voter ignores the last index when the last terms are equal, so a candidate with a shorter log can win.',
     file: 'src/raft/core/log.ts',
     find: 'return lastTerm === this.lastTerm ? lastIndex >= this.lastIndex : lastTerm > this.lastTerm;',
     replace: 'return lastTerm >= this.lastTerm || lastIndex > Number.MAX_SAFE_INTEGER;',
@@ -29,7 +31,8 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'vote-refuses-either',
     origin: shippedBy('MrWolfZ/node-raft', '(read in its source)'),
-    breaks: 'A log of a later term is refused because it is shorter: nobody may be electable.',
+    breaks:
+      'A voter refuses a shorter log even if it ends in a later term, so there may be no electable node.',
     file: 'src/raft/core/log.ts',
     find: 'return lastTerm === this.lastTerm ? lastIndex >= this.lastIndex : lastTerm > this.lastTerm;',
     replace: 'return lastTerm >= this.lastTerm && lastIndex >= this.lastIndex;',
@@ -37,7 +40,7 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'vote-not-persisted',
     origin: shippedBy('nodedb', '#161'),
-    breaks: 'A vote is given and never written: after a crash it is given again.',
+    breaks: 'A vote is not written to disk, so a node can vote twice in one term after a crash.',
     file: 'src/raft/core/state.ts',
     find: '    this.#votedFor = candidate;\n    this.#stageHardState();\n',
     replace: '    this.#votedFor = candidate;\n',
@@ -45,7 +48,7 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'vote-told-before-durable',
     origin: shippedBy('robustmq', '#2039'),
-    breaks: 'A granted vote leaves before it is on disk.',
+    breaks: 'A vote is sent before it is on disk, so a node can vote twice in one term after a crash.',
     file: 'src/raft/core/gate.ts',
     find: 'return message.granted ? durability.voteTicket : durability.termTicket;',
     replace: 'return durability.termTicket;',
@@ -53,7 +56,8 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'candidacy-told-before-durable',
     origin: shippedBy('valkey', '#3887'),
-    breaks: 'A candidate asks for votes before its own term and vote are on disk.',
+    breaks:
+      'A candidate requests votes before its term and vote are on disk, so it can reuse the term after a crash.',
     file: 'src/raft/core/gate.ts',
     find: "    case 'request-vote':\n      return durability.voteTicket;",
     replace: "    case 'request-vote':\n      return 0 as WriteSeq;",
@@ -61,7 +65,8 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'term-told-before-durable',
     origin: plantedByUs,
-    breaks: 'Messages speak of a term that is not on disk yet.',
+    breaks:
+      'Messages are sent before their term is on disk, so a crash can take the sender back to an earlier term.',
     file: 'src/raft/core/gate.ts',
     find: "    case 'timeout-now':\n      return durability.termTicket;",
     replace: "    case 'timeout-now':\n      return 0 as WriteSeq;",
@@ -69,7 +74,7 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'vote-forgotten-at-restart',
     origin: shippedBy('gaggle', '(it persists nothing)'),
-    breaks: 'A node that starts again has forgotten for whom it voted.',
+    breaks: 'A restarted node ignores its stored vote, so it can vote twice in one term.',
     file: 'src/raft/core/state.ts',
     find: 'this.#votedFor = options.hardState.votedFor;',
     replace: 'this.#votedFor = null;',
@@ -77,7 +82,8 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'term-forgotten-at-restart',
     origin: shippedBy('gaggle', '(it persists nothing)'),
-    breaks: 'A node that starts again takes the term of its last entry for the current one.',
+    breaks:
+      'A restarted node uses the term of its last entry instead of the stored term, so its term can decrease.',
     file: 'src/raft/core/state.ts',
     find: 'this.#term = options.hardState.term;',
     replace: 'this.#term = this.log.lastTerm;',
@@ -85,7 +91,8 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'term-and-vote-torn',
     origin: shippedBy('hashicorp/raft', '#661'),
-    breaks: "A candidate's new term is written without its vote for itself.",
+    breaks:
+      'A candidate writes its new term without its vote for itself, so it can vote again after a crash.',
     file: 'src/raft/core/state.ts',
     find: '    this.gate.clear();\n    this.#stageHardState();\n',
     replace:
@@ -94,7 +101,7 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'vote-cleared-by-leader',
     origin: shippedBy('redpanda', '#14'),
-    breaks: 'An AppendEntries of the same term makes a node forget its vote.',
+    breaks: "AppendEntries in the current term clears a node's vote, so it can vote twice in that term.",
     file: 'src/raft/core/state.ts',
     find: '  get votedFor(): NodeId | null {\n    return this.#votedFor;',
     replace:
@@ -103,7 +110,7 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'votes-counted-twice',
     origin: shippedBy('akka-raft', '#45'),
-    breaks: 'Answers are counted, not voters: a vote that arrives twice counts twice.',
+    breaks: 'A candidate counts responses instead of voters, so a duplicated vote counts twice.',
     file: 'src/raft/core/election.ts',
     find: '  role.votes.add(voter);\n',
     replace:
@@ -112,7 +119,7 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'stale-vote-counted',
     origin: shippedBy('eatonphil/raft-rs', '#3'),
-    breaks: 'A vote of an earlier term counts in this one.',
+    breaks: 'A candidate counts a vote from an earlier term, so it can win without a majority.',
     file: 'src/raft/core/receive.ts',
     find: 'if (message.term < state.term) {',
     replace: "if (message.term < state.term && message.kind !== 'request-vote-response') {",
@@ -120,7 +127,7 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'quorum-too-small',
     origin: shippedBy('async-raft', 'd60f1e85'),
-    breaks: 'Half of the members, rounded down, count as a majority.',
+    breaks: 'Half of the members, rounded down, count as a majority, so two majorities need not overlap.',
     file: 'src/raft/core/quorum.ts',
     find: 'Math.floor(members / 2) + 1;',
     replace: 'Math.max(1, Math.floor(members / 2));',
@@ -128,7 +135,7 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'quorum-too-large',
     origin: shippedBy('gaggle', '(read in its source)'),
-    breaks: 'One more than a majority is asked for: with one node of three lost nobody is elected.',
+    breaks: 'A majority needs one node too many, so three nodes elect no leader while one is down.',
     file: 'src/raft/core/quorum.ts',
     find: 'Math.floor(members / 2) + 1;',
     replace: 'Math.min(members, Math.ceil(members / 2) + 1);',
@@ -136,7 +143,7 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'higher-term-in-answer-ignored',
     origin: knownFrom('Figure 2, rules for all servers'),
-    breaks: 'A leader does not step down when an answer tells it of a later term: two leaders linger.',
+    breaks: 'A leader ignores responses that carry a higher term, so it keeps leading after it was deposed.',
     file: 'src/raft/core/receive.ts',
     find: 'if (message.term > state.term) adoptHigherTerm(state, from, message);',
     replace:
@@ -145,7 +152,7 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'heartbeat-overslept',
     origin: plantedByUs,
-    breaks: 'A leader that sleeps wakes up only after a heartbeat was due.',
+    breaks: "An idle leader's wake-up time ignores the heartbeat interval, so its heartbeats are late.",
     file: 'src/raft/core/timer-view.ts',
     find: '      role.peers.size === 0 ? Infinity : heartbeatTicks - role.ticksSinceHeartbeat,\n',
     replace: '',
@@ -154,7 +161,8 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'standstill-taken-for-silence',
     origin: plantedByUs,
-    breaks: 'A node that stood still takes all of that time for the silence of its leader.',
+    breaks:
+      'A node that was paused counts the whole pause toward its election timeout, so it suspects a healthy leader.',
     file: 'src/raft/driver/passed-ticks.ts',
     find: 'Math.max(1, Math.min(passed, this.#plannedTicks));',
     replace: 'Math.max(1, passed);',
@@ -163,7 +171,8 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'time-passes-before-messages',
     origin: plantedByUs,
-    breaks: 'The tick that ends the wait for a leader is taken before the heartbeat that has come meanwhile.',
+    breaks:
+      'A node handles the tick that ends its election timeout before a heartbeat that has already arrived.',
     file: 'src/raft/driver/passed-ticks.ts',
     find: 'Math.max(0, Math.min(passed, this.#plannedTicks - 1));',
     replace: 'Math.max(0, Math.min(passed, this.#plannedTicks));',
@@ -172,7 +181,8 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'match-begins-at-the-end',
     origin: plantedByUs,
-    breaks: 'A new leader takes its log for replicated: it begins with every match at its own end.',
+    breaks:
+      'A new leader starts every match index at the end of its own log, so unreplicated entries count as replicated.',
     file: 'src/raft/core/progress.ts',
     find: '    matchIndex: NO_INDEX,\n    nextIndex,',
     replace: '    matchIndex: logIndex(nextIndex - 1),\n    nextIndex,',
@@ -180,7 +190,8 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'timer-reset-by-refused-vote',
     origin: shippedBy('dotNext', '#89'),
-    breaks: 'A later term resets the election timer, so an outdated candidate keeps a better one waiting.',
+    breaks:
+      'Any higher term resets the election timer, so an outdated candidate keeps a better one from campaigning.',
     file: 'src/raft/core/role-change.ts',
     find: "state.role.kind === 'leader' ? drawElectionTimer(state.options) : state.role.timer;",
     replace: 'drawElectionTimer(state.options);',

@@ -1,38 +1,38 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const FILE = 'src/disk/history-file.ts';
-const COLD_TEST = 'test/chat/state/messages/cold-messages.test.ts';
+const HISTORY_FILE_SOURCE = 'src/disk/history-file.ts';
+const COLD_MESSAGES_TEST = 'test/chat/state/messages/cold-messages.test.ts';
 
-/** Bugs of the history file, and of the messages in it. */
+/** Planted bugs in the history file, which stores older messages on disk. */
 export const historyBugs: readonly Mutant[] = [
   {
     name: 'history-checksum-ignored',
     origin: plantedByUs,
-    breaks: 'A disk that returns wrong bytes changes what one replica decides.',
-    file: FILE,
+    breaks: 'Page checksums are not verified, so corrupt bytes from one disk make that replica diverge.',
+    file: HISTORY_FILE_SOURCE,
     find: 'if (crc32(bytes.subarray(at, at + size)) !== checksums[page])',
     replace: 'if (checksums[page] === undefined)',
   },
   {
     name: 'history-failed-read-goes-on',
     origin: plantedByUs,
-    breaks: 'A node goes on with a half-applied command after a read has failed.',
-    file: FILE,
+    breaks: 'A failed read does not stop the node, so it continues with a half-applied command.',
+    file: HISTORY_FILE_SOURCE,
     find: '    this.#onFailure(error);\n    throw error;',
     replace: '    throw error;',
   },
   {
     name: 'history-dropped-on-a-full-disk',
     origin: plantedByUs,
-    breaks: 'Messages leave the memory although the disk did not take them.',
-    file: FILE,
+    breaks: 'Messages are evicted from memory although writing them to disk failed, so they are lost.',
+    file: HISTORY_FILE_SOURCE,
     find: '      this.#writes.add(extent);\n      return;\n    }\n    const first',
     replace: '      this.#dropBytes(extent);\n      return;\n    }\n    const first',
   },
   {
     name: 'history-in-use-is-released',
     origin: plantedByUs,
-    breaks: 'The file overwrites messages that are still stored.',
+    breaks: 'The sweep frees pages that are still in use, so stored messages get overwritten.',
     file: 'src/node/history/history-keeper.ts',
     find: '      messages().retain();\n',
     replace: '',
@@ -40,7 +40,7 @@ export const historyBugs: readonly Mutant[] = [
   {
     name: 'history-erases-what-is-stored',
     origin: plantedByUs,
-    breaks: 'Erasing deleted text also erases the first message of the slab.',
+    breaks: 'Erasing deleted text also erases the first message of the slab (a block of messages).',
     file: 'src/chat/state/messages/message-slab.ts',
     find: 'if (!isStored(record.id, at))',
     replace: 'if (at === 0 || !isStored(record.id, at))',
@@ -48,8 +48,8 @@ export const historyBugs: readonly Mutant[] = [
   {
     name: 'history-cache-outlives-its-pages',
     origin: plantedByUs,
-    breaks: 'After space in the file is reused, reads return the messages that were there before.',
-    file: FILE,
+    breaks: 'Freed pages stay in the cache, so reads return the old messages after the space is reused.',
+    file: HISTORY_FILE_SOURCE,
     find: 'page++) this.#cache.delete(extent.firstPage + page);',
     replace: 'page++) this.#cache.has(extent.firstPage + page);',
     heldBy: 'test/disk/history-file.test.ts',
@@ -57,16 +57,18 @@ export const historyBugs: readonly Mutant[] = [
   {
     name: 'history-search-trusts-old-texts',
     origin: plantedByUs,
-    breaks: 'A search skips every line whose slab has no search texts yet.',
+    breaks:
+      'A search skips lines in slabs that it has not scanned, so it misses lines that were edited or moved meanwhile.',
     file: 'src/chat/state/messages/cold-messages.ts',
     find: 'if (!matches) return slab !== undefined;',
     replace: 'if (!matches) return false;',
-    heldBy: COLD_TEST,
+    heldBy: COLD_MESSAGES_TEST,
   },
   {
     name: 'history-search-counts-hidden-matches',
     origin: plantedByUs,
-    breaks: 'The cursor of a search reveals which hidden lines contain a word.',
+    breaks:
+      'A search counts matches that the user may not read, so its cursor reveals which hidden lines contain a word.',
     file: 'src/chat/state/messages/cold-messages.ts',
     find: 'origin !== undefined && mayRead(id, origin)',
     replace: 'origin !== undefined',
@@ -75,19 +77,20 @@ export const historyBugs: readonly Mutant[] = [
   {
     name: 'history-reuses-lent-memory',
     origin: plantedByUs,
-    breaks: 'A reply or a snapshot reads a slab whose memory now holds other messages.',
+    breaks:
+      'The memory of a shared slab is reused, so a reply or snapshot that still reads it gets other messages.',
     file: 'src/chat/state/messages/message-slab.ts',
     find: 'this.#isShared ? undefined : () => onFree(bytes)',
     replace: '() => onFree(bytes)',
-    heldBy: COLD_TEST,
+    heldBy: COLD_MESSAGES_TEST,
   },
   {
     name: 'history-keeps-deleted-text',
     origin: plantedByUs,
-    breaks: 'Deleted text stays in the history file.',
+    breaks: 'Deleted text is not overwritten with zeros, so it stays in the history file.',
     file: 'src/chat/state/messages/message-slab.ts',
     find: '.fill(0, at + HEAD_BYTES, next);',
     replace: ';',
-    heldBy: COLD_TEST,
+    heldBy: COLD_MESSAGES_TEST,
   },
 ];

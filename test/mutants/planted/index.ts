@@ -1,38 +1,38 @@
 import type { Mutant } from '../mutant.ts';
-import { boundsBugs } from './bounds.ts';
+import { accountBugs } from './accounts.ts';
+import { bootstrapBugs } from './bootstrap.ts';
 import { chatBugs } from './chat.ts';
 import { commitBugs } from './commit.ts';
 import { conversationBugs } from './conversations.ts';
 import { durabilityBugs } from './durability.ts';
 import { electionBugs } from './election.ts';
-import { fileBugs } from './files.ts';
-import { foundingBugs } from './founding.ts';
-import { hintBugs } from './hint.ts';
 import { historyBugs } from './history.ts';
-import { hookBugs } from './hooks.ts';
+import { integrationBugs } from './integrations.ts';
 import { ircBugs } from './irc.ts';
-import { loginBugs } from './logins.ts';
+import { leaderSuspicionBugs } from './leader-suspicion.ts';
 import { logOnDiskBugs } from './log-on-disk.ts';
-import { marginBugs } from './margins.ts';
+import { loginBugs } from './logins.ts';
 import { membershipBugs } from './membership.ts';
-import { peopleBugs } from './people.ts';
+import { messageMetadataBugs } from './message-metadata.ts';
+import { moderationAndImportBugs } from './moderation-and-imports.ts';
 import { clientBugs, pipeBugs } from './pipe-and-client.ts';
 import { preVoteBugs } from './pre-vote.ts';
 import { rankBugs } from './ranks.ts';
 import { readBugs } from './reads.ts';
-import { orderBugs } from './order.ts';
-import { outsideBugs } from './outside.ts';
 import { repairBugs } from './repair.ts';
 import { replicationBugs } from './replication.ts';
+import { resourceLimitBugs } from './resource-limits.ts';
+import { serverIdentityBugs } from './server-identity.ts';
 import { sessionBugs } from './sessions.ts';
-import { snapshotFileBugs } from './snapshots-on-disk.ts';
 import { snapshotBugs } from './snapshots.ts';
-import { serverBugs } from './servers.ts';
+import { snapshotFileBugs } from './snapshots-on-disk.ts';
 import { transferBugs } from './transfer.ts';
+import { uploadBugs } from './uploads.ts';
 import { version6Bugs } from './version-6.ts';
 import { versionBugs } from './versions.ts';
+import { webhookAndPushBugs } from './webhooks-and-push.ts';
 
-/** All planted bugs, in the order in which they are listed and looked for. */
+/** All planted bugs, in the order in which `npm run mutants` lists and runs them. */
 export const MUTANTS: readonly Mutant[] = [
   ...electionBugs,
   ...preVoteBugs,
@@ -43,27 +43,27 @@ export const MUTANTS: readonly Mutant[] = [
   ...snapshotBugs,
   ...snapshotFileBugs,
   ...membershipBugs,
-  ...serverBugs,
+  ...serverIdentityBugs,
   ...repairBugs,
   ...readBugs,
   ...transferBugs,
   ...sessionBugs,
-  ...foundingBugs,
+  ...bootstrapBugs,
   ...versionBugs,
-  ...boundsBugs,
-  ...hintBugs,
+  ...resourceLimitBugs,
+  ...leaderSuspicionBugs,
   ...chatBugs,
   ...conversationBugs,
-  ...marginBugs,
+  ...messageMetadataBugs,
   ...historyBugs,
   ...rankBugs,
-  ...orderBugs,
+  ...moderationAndImportBugs,
   ...version6Bugs,
-  ...hookBugs,
-  ...fileBugs,
-  ...peopleBugs,
+  ...webhookAndPushBugs,
+  ...uploadBugs,
+  ...accountBugs,
   ...loginBugs,
-  ...outsideBugs,
+  ...integrationBugs,
   ...pipeBugs,
   ...clientBugs,
   ...ircBugs,

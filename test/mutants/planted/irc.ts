@@ -1,36 +1,37 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const LINES = 'test/transport/irc/reconnects.test.ts';
+const RECONNECTS_TEST = 'test/transport/irc/reconnects.test.ts';
 
-/** Bugs of the IRC door that lose or repeat what was said. */
+/** Planted bugs that make the IRC server lose or repeat messages. */
 export const ircBugs: readonly Mutant[] = [
   {
     name: 'irc-receipt-for-unread-lines',
     origin: plantedByUs,
-    breaks: 'A client confirms some lines, and those that were sent since count as received, too.',
+    breaks:
+      "A client's receipt also covers lines sent after the PING that it answers, so those lines can be lost.",
     file: 'src/transport/irc/receipts.ts',
     find: 'const confirmed = this.#pingedUpTo;',
     replace: 'const confirmed = this.#sentUpTo;',
-    heldBy: LINES,
+    heldBy: RECONNECTS_TEST,
   },
   {
     name: 'irc-place-begins-with-news',
     origin: plantedByUs,
     breaks:
-      'A client comes back while its dead connection looks alive, is cut off again, and misses what lies between.',
+      'A device login ignores the last received line, so a client that reconnects twice in quick succession misses messages.',
     file: 'src/transport/pipe/device-logins.ts',
     find: 'proof, device.receivedUpTo as MessageId | 0',
     replace: 'proof, 0',
-    heldBy: LINES,
+    heldBy: RECONNECTS_TEST,
   },
   {
     name: 'irc-missed-lines-again',
     origin: plantedByUs,
     breaks:
-      'A client that comes back is shown what it has read, because the place that it takes now was not used for long.',
+      'The replay of missed lines ignores what was already sent, so a client that reuses an old device gets lines twice.',
     file: 'src/transport/irc/feed.ts',
     find: 'const seen = Math.max(after, this.#sentUpTo);',
     replace: 'const seen = after;',
-    heldBy: LINES,
+    heldBy: RECONNECTS_TEST,
   },
 ];

@@ -1,12 +1,12 @@
 import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Bugs of the write-ahead log and of its recovery. */
+/** Planted bugs in the write-ahead log and its recovery. */
 export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'segment-never-sealed',
     origin: plantedByUs,
     breaks:
-      'The power fails while a segment begins, and the one before never says that the log goes on: if the new one is lost later, nobody misses it.',
+      'Recovery does not seal the previous segment after an interrupted rollover, so losing the new one goes unnoticed.',
     file: 'src/raft/storage/log-writer.ts',
     find: '  if (unsealed !== null) {',
     replace: '  if (unsealed !== null && end.batch < 0) {',
@@ -15,7 +15,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'no-sync',
     origin: shippedBy('gaggle', '(it persists nothing)'),
-    breaks: 'A batch counts as durable when it was handed to the operating system.',
+    breaks: 'A batch counts as durable without a sync, so a power cut loses acknowledged entries.',
     file: 'src/raft/storage/log-writer.ts',
     find: '    this.#write(segment.name, mark === null ? [records] : [partOf(mark), records], () => {\n',
     replace:
@@ -24,7 +24,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'failed-sync-ignored',
     origin: shippedBy('PostgreSQL', 'fsyncgate, 2018'),
-    breaks: 'A sync that failed counts as done.',
+    breaks: 'A failed sync counts as successful, so entries that are not on disk are acknowledged.',
     file: 'src/raft/storage/log-writer.ts',
     find: 'else if (error !== null) this.#fail(error);',
     replace: "else if (error !== null && this.#state !== 'busy') this.#fail(error);",
@@ -32,7 +32,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'truncation-not-written',
     origin: plantedByUs,
-    breaks: 'A truncation changes memory only: what was cut is back after a restart.',
+    breaks: 'A truncation is not written to disk, so the truncated entries return after a restart.',
     file: 'src/raft/storage/records.ts',
     find: "  if (batch.truncateFrom !== null) records.push({ kind: 'truncate', from: batch.truncateFrom, previousTerm });\n",
     replace: '',
@@ -40,7 +40,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'replay-ignores-truncation',
     origin: plantedByUs,
-    breaks: 'Recovery does not drop what was cut.',
+    breaks: 'Recovery ignores truncation records, so the truncated entries return after a restart.',
     file: 'src/raft/storage/log-reader.ts',
     find: '    this.entries.length = Math.max(0, from - 1 - this.terms.base.index);\n',
     replace: '',
@@ -48,7 +48,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'replay-keeps-first-vote',
     origin: plantedByUs,
-    breaks: 'Recovery takes the first term and vote that were ever written.',
+    breaks: 'Recovery uses the first term and vote in the log instead of the last, so a node can vote twice.',
     file: 'src/raft/storage/log-reader.ts',
     find: 'this.#hardState = checkHardStateChange(this.#hardState ?? NO_HARD_STATE, record.hardState);',
     replace: 'this.#hardState ??= record.hardState;',
@@ -56,7 +56,8 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'log-shorter-than-its-mark',
     origin: shippedBy('etcd', '#10166, #16220'),
-    breaks: 'A log that has lost its end is taken as it is: the node forgets what it had promised.',
+    breaks:
+      'Recovery accepts a log that ends before its segment mark, so the node silently loses acknowledged entries.',
     file: 'src/raft/storage/recover-log.ts',
     find: '    if (mark !== null && mark.position > reading.end) {\n      throw new LogSuspectError',
     replace: '    if (mark !== null && mark.position < 0) {\n      throw new LogSuspectError',
@@ -65,7 +66,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     name: 'mark-ahead-of-the-sync',
     origin: plantedByUs,
     breaks:
-      'The mark names records that are only being written: after a power cut a node that has lost nothing is in doubt, and does not vote.',
+      'The segment mark covers unsynced records, so after a power cut an intact node suspects data loss and stops voting.',
     file: 'src/raft/storage/log-writer.ts',
     find: "    const mark = this.#isMarked ? null : nextMark(segment, this.#end, 'open');\n    const records",
     replace:
@@ -74,7 +75,8 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'append-behind-torn-tail',
     origin: shippedBy('amelie', '#17'),
-    breaks: 'After a torn tail new records are written behind it: the next recovery does not reach them.',
+    breaks:
+      'New records are written after a torn tail instead of over it, so the next recovery cannot reach them.',
     file: 'src/raft/storage/recover-log.ts',
     find: '    return { segment: { ...segmentTo(reading.end), cutTo }, mark, reading, dataEnd };',
     replace:
@@ -83,7 +85,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'half-a-batch-taken',
     origin: plantedByUs,
-    breaks: 'Every record ends a batch: half of a torn one is taken for the whole.',
+    breaks: 'Recovery treats every record as the end of a batch, so it accepts part of a torn batch.',
     file: 'src/raft/storage/log-reader.ts',
     find: '    if (header.last) {',
     replace: '    if (header.last || records.length > 0) {',
@@ -92,7 +94,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     name: 'recovered-but-not-synced',
     origin: plantedByUs,
     breaks:
-      'What a process had left in the cache of the operating system when its last sync failed counts as durable after the restart.',
+      'Recovery does not rewrite data from a failed sync, so bytes that are only in the page cache count as durable.',
     file: 'src/raft/storage/log-writer.ts',
     find: '    disk.writeDurably(name, at, bytes);\n',
     replace: '    if (bytes.byteLength < 0) disk.writeDurably(name, at, bytes);\n',
@@ -101,7 +103,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'segment-header-not-synced',
     origin: plantedByUs,
-    breaks: 'A segment is announced before its header is on disk.',
+    breaks: 'A new segment is used before its header is synced, so a power cut can leave it unreadable.',
     file: 'src/raft/storage/log-writer.ts',
     find: 'this.#write(name, [{ offset: 0, chunks: [header] }], () => {',
     replace: 'this.#disk.write(name, 0, [header], () => {',
@@ -109,8 +111,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'refused-batch-dropped',
     origin: plantedByUs,
-    breaks:
-      'A batch that the disk had no room for is not written again: nothing is ever acknowledged after it.',
+    breaks: 'A batch that failed on a full disk is not retried, so no later write is ever acknowledged.',
     file: 'src/raft/storage/log-writer.ts',
     find: '      retry?.();\n',
     replace: '      if (lack !== lack) retry?.();\n',
@@ -119,7 +120,8 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'full-disk-for-ever',
     origin: shippedBy('dqlite', '#589'),
-    breaks: 'After a full disk the log never tries again, though there is room.',
+    breaks:
+      'The log never retries allocating a segment after the disk was full, even when there is space again.',
     file: 'src/raft/storage/segments.ts',
     find: "if (this.#state === 'refused') this.#reserve();",
     replace: "if (this.#state === 'refused' && this.#sequence < 0) this.#reserve();",
@@ -127,7 +129,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'lost-log-starts-empty',
     origin: shippedBy('etcd', '#10166, #21178'),
-    breaks: 'A node whose log was removed starts as if it were new, and votes.',
+    breaks: 'A member whose log was deleted starts as if it were new, and votes despite its lost entries.',
     file: 'src/raft/storage/open-folder.ts',
     find: 'if (!belongsToCluster || recovery.found.end.batch > 0)',
     replace: 'if (!belongsToCluster || recovery.found.end.batch >= 0)',
@@ -135,7 +137,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'folder-of-another-node',
     origin: plantedByUs,
-    breaks: 'A node starts on the folder of another one, and waits for ever to be let in.',
+    breaks: "A node starts on another node's data folder, and then waits forever to be admitted.",
     file: 'src/raft/storage/folder-identity.ts',
     find: "    if (identity?.nodeId === nodeId) return { kind: 'own', identity };",
     replace: "    if (identity !== null) return { kind: 'own', identity };",
@@ -143,7 +145,8 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'log-of-another-folder',
     origin: plantedByUs,
-    breaks: "A node takes another one's log for its own, and with it what that one has promised.",
+    breaks:
+      "Recovery accepts segments from another data folder, so a node adopts another node's entries and votes.",
     file: 'src/raft/storage/recover-log.ts',
     find: '    if (!this.#folderIds.includes(folderId))\n',
     replace: '    if (this.#folderIds.length === 0)\n',
@@ -152,7 +155,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     name: 'stored-entry-by-index-alone',
     origin: plantedByUs,
     breaks:
-      'A follower that is far behind is sent an entry that was cut off the log, in place of the one that followed it.',
+      'Entries are read from disk by index without checking the term, so a lagging follower can get a truncated entry.',
     file: 'src/raft/storage/log-reader.ts',
     find: 'getU64(view, start + TERM_OFFSET) === term;',
     replace: 'term > 0;',
@@ -161,7 +164,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'stored-commands-sent-without-bytes',
     origin: plantedByUs,
-    breaks: 'Commands that have left memory are sent to a follower as they are there: empty.',
+    breaks: 'Commands evicted from memory are not read back from disk, so followers receive them empty.',
     file: 'src/raft/driver/disk-backed-sends.ts',
     find: 'entries.some(isStored);',
     replace: 'entries.some(isStored) && entries.length < 0;',
@@ -170,7 +173,8 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'freed-while-others-are-read',
     origin: plantedByUs,
-    breaks: 'A command leaves memory while others of its message are read from the disk, and is sent empty.',
+    breaks:
+      'A message is not rechecked after a disk read, so a command evicted during that read is sent empty.',
     file: 'src/raft/driver/disk-backed-sends.ts',
     find: '      queue[0] = { ...message, entries: message.entries.map((entry) => byIndex.get(entry.index) ?? entry) };\n',
     replace:
@@ -180,7 +184,8 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'log-measured-in-memory',
     origin: shippedBy('Conclave', '0.4.0'),
-    breaks: 'What has left memory counts for nothing, so no log is dropped until the disk is full.',
+    breaks:
+      "The log's size counts only entries in memory, so the log is not compacted until the disk is full.",
     file: 'src/raft/driver/snapshots.ts',
     find: 'const bytes = log.bytesBetween(logIndex(middle), index) + (index - middle) * ENTRY_OVERHEAD_BYTES;',
     replace:
@@ -190,7 +195,8 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'drop-forgotten-while-a-segment-begins',
     origin: shippedBy('Conclave', '0.4.0'),
-    breaks: 'What a snapshot covers stays until the next one, if a segment was just begun.',
+    breaks:
+      'A compaction requested during a segment rollover is skipped, so covered segments stay until the next snapshot.',
     file: 'src/raft/storage/log-writer.ts',
     find: '      this.#dropCovered();\n',
     replace: '',
@@ -199,7 +205,8 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'covered-log-kept-at-a-start',
     origin: shippedBy('Conclave', '0.4.0'),
-    breaks: 'A node does not start, or takes nothing, on a disk that is full of log which nobody needs.',
+    breaks:
+      'Startup keeps segments that a snapshot covers, so a node with a full disk cannot start or accept commands.',
     file: 'src/raft/storage/open-folder.ts',
     find: '  if (doubt === null) removeAtStart(disk, [...log.covered, ...obsoleteSnapshots(disk.list(), newest)]);\n',
     replace: '',
@@ -209,7 +216,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     name: 'no-room-made-for-the-lock',
     origin: plantedByUs,
     breaks:
-      'A node does not start on a disk that has no room for its lock, though it is full of log which nobody needs.',
+      'A node does not delete obsolete segments to make space for its lock, so it cannot start on a full disk.',
     file: 'src/raft/runtime/raft-folder.ts',
     find: '    dropCoveredLog(unlocked, options.nodeId);\n',
     replace: '',
@@ -218,7 +225,8 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'truncated-entries-sought-in-old-segment',
     origin: plantedByUs,
-    breaks: 'After a truncation, entries are looked for in the segment that held those that were cut off.',
+    breaks:
+      'A truncation does not update the index of older segments, so new entries are looked up in the wrong segment.',
     file: 'src/raft/storage/log-writer.ts',
     find: '      for (const { drops } of group) for (const record of drops) this.#older.apply(record);\n',
     replace: '',
@@ -227,7 +235,8 @@ export const logOnDiskBugs: readonly Mutant[] = [
   {
     name: 'stored-sends-outlive-their-connection',
     origin: plantedByUs,
-    breaks: 'Entries that were read from the disk for one server are sent to the next of that name.',
+    breaks:
+      'Pending sends from disk survive a disconnect, so they go to the next server with the same node name.',
     file: 'src/raft/driver/core-runner.ts',
     find: '    this.#diskBackedSends.forget(peer);\n',
     replace: '',

@@ -1,145 +1,154 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const APPS = 'test/chat/people/app-passwords.test.ts';
-const COMPANY = 'test/chat/people/sso-login.test.ts';
-const MAIL = 'test/chat/people/email.test.ts';
-const TICKETS = 'test/transport/sso/single-sign-on.test.ts';
+const APP_PASSWORDS_TEST = 'test/chat/people/app-passwords.test.ts';
+const SSO_LOGIN_TEST = 'test/chat/people/sso-login.test.ts';
+const EMAIL_TEST = 'test/chat/people/email.test.ts';
+const SSO_TRANSPORT_TEST = 'test/transport/sso/single-sign-on.test.ts';
 
-/** Bugs of app passwords, logins at a company, and links in mail: of those that keep somebody out. */
+/** Planted bugs that allow unauthorized logins through app passwords, single sign-on or emailed links. */
 export const loginBugs: readonly Mutant[] = [
   {
     name: 'app-password-makes-logins',
     origin: plantedByUs,
-    breaks: 'Whoever finds the password of a bot makes a login that outlives it.',
+    breaks:
+      'An app password may create new credentials, so a thief can make a login that survives its revocation.',
     file: 'src/chat/rules/logins.ts',
     find: "appOf(source) === '' ? null : refuse('only-logs-in', appOf(source));",
     replace: "appOf(source) === appOf(source) ? null : refuse('only-logs-in', appOf(source));",
-    heldBy: APPS,
+    heldBy: APP_PASSWORDS_TEST,
   },
   {
     name: 'app-password-inherits-rights',
     origin: plantedByUs,
     breaks:
-      'A program with an app password takes the place of a phone, and may do all that its owner did there.',
+      'An app password is not recorded on a client that was already logged in, so the client keeps full rights.',
     file: 'src/chat/rules/logins.ts',
     find: "app === (source.login === account ? appOf(source) : '') ?",
     replace: 'app === appOf(source) || source.login === account ?',
-    heldBy: APPS,
+    heldBy: APP_PASSWORDS_TEST,
   },
   {
     name: 'ended-app-stays-logged-in',
     origin: plantedByUs,
-    breaks: 'The password of a stolen laptop is ended, and the laptop goes on reading.',
+    breaks:
+      'Revoking an app password does not log out the devices that use it, so a stolen laptop can keep reading.',
     file: 'src/chat/rules/logins.ts',
     find: 'devices.filter((client) => usesAppPassword(state.clients.get(client), name))',
     replace: "devices.filter((client) => usesAppPassword(state.clients.get(client), ''))",
-    heldBy: APPS,
+    heldBy: APP_PASSWORDS_TEST,
   },
   {
     name: 'app-passwords-outlive-a-new-one',
     origin: plantedByUs,
-    breaks: 'Somebody changes a stolen password, and the thief comes back with an app password.',
+    breaks: 'Changing the password keeps the app passwords, so a thief can log in again with one of them.',
     file: 'src/chat/rules/logins.ts',
     find: "    { kind: 'dropAppPasswords', account: index },\n",
     replace: '',
-    heldBy: APPS,
+    heldBy: APP_PASSWORDS_TEST,
   },
   {
     name: 'mail-of-its-owner-opens-an-account',
     origin: plantedByUs,
     breaks:
-      'Somebody writes the address of a boss to the own account, and gets all that the boss is told there.',
+      "Single sign-on matches email addresses that users set themselves, so a user can capture another person's login.",
     file: 'src/chat/commands/sso-login.ts',
     find: "({ isMailFromOperator, ssoIdentity }) => isMailFromOperator && ssoIdentity === ''",
     replace: "({ ssoIdentity }) => ssoIdentity === ''",
-    heldBy: COMPANY,
+    heldBy: SSO_LOGIN_TEST,
   },
   {
     name: 'mail-opens-an-account-again',
     origin: plantedByUs,
-    breaks: 'The address passes to the next employee, and with it the account of the one before.',
+    breaks:
+      'Single sign-on matches already linked accounts by email, so the next owner of an address gets the old account.',
     file: 'src/chat/commands/sso-login.ts',
     find: "({ isMailFromOperator, ssoIdentity }) => isMailFromOperator && ssoIdentity === ''",
     replace: '({ isMailFromOperator }) => isMailFromOperator',
-    heldBy: COMPANY,
+    heldBy: SSO_LOGIN_TEST,
   },
   {
     name: 'company-lets-banned-people-in',
     origin: plantedByUs,
-    breaks: 'Who is banned from the chat, but not from the company, comes back.',
+    breaks: 'Single sign-on skips the ban check, so a banned user can log in through the identity provider.',
     file: 'src/chat/commands/sso-login.ts',
     find: "  if (person.ban !== null) return refuse('banned', person.ban);\n",
     replace: '',
-    heldBy: COMPANY,
+    heldBy: SSO_LOGIN_TEST,
   },
   {
     name: 'who-left-comes-back-with-a-password',
     origin: plantedByUs,
-    breaks: 'Somebody leaves the company, and still has the password or a program from before.',
+    breaks:
+      'Logins ignore an expired single sign-on, so a former employee can still use a password or app password.',
     file: 'src/chat/rules/logins.ts',
     find: "  if (isSsoExpired(state, person)) return refuse('rests', providerOf(state)?.name ?? '');\n",
     replace: '',
-    heldBy: COMPANY,
+    heldBy: SSO_LOGIN_TEST,
   },
   {
     name: 'open-account-stays-open',
     origin: plantedByUs,
-    breaks: 'Somebody gives an account to their company login, and everybody can still use it.',
+    breaks:
+      'Linking an account without a password to single sign-on leaves it open, so anyone can still log in to it.',
     file: 'src/chat/commands/sso-login.ts',
     find: '      ...(hadNoPassword || person.oneTimePasswordUntilMs !== null\n',
     replace: '      ...(person.oneTimePasswordUntilMs !== null\n',
-    heldBy: COMPANY,
+    heldBy: SSO_LOGIN_TEST,
   },
   {
     name: 'mailed-link-serves-again',
     origin: plantedByUs,
-    breaks: 'Whoever finds an old mail sets the password of its reader.',
+    breaks:
+      'A password reset link stays valid after the password changes, so anyone who finds the old email can use it.',
     file: 'src/chat/commands/mail.ts',
     find: 'account === undefined || account.credentialVersion !== credentialVersion',
     replace: 'account === undefined',
-    heldBy: MAIL,
+    heldBy: EMAIL_TEST,
   },
   {
     name: 'ticket-good-in-every-tab',
     origin: plantedByUs,
-    breaks: 'A link with the ticket of somebody else logs its reader in as them.',
+    breaks:
+      "A login ticket is not bound to its browser tab, so a link with another user's ticket logs the reader in as that user.",
     file: 'src/transport/sso/single-sign-on.ts',
     find: 'found === null || found.for !== hashOf(code)',
     replace: 'found === null',
-    heldBy: TICKETS,
+    heldBy: SSO_TRANSPORT_TEST,
   },
   {
     name: 'ticket-good-for-ever',
     origin: plantedByUs,
-    breaks: 'A ticket in the history of a browser logs in whoever comes next, if the tab is still open.',
+    breaks:
+      'Login tickets never expire, so one from the browser history logs in the next person who uses the open tab.',
     file: 'src/transport/sso/single-sign-on.ts',
     find: 'nowMs < (value as Expiring).untilMs ? value : null',
     replace: 'nowMs < Infinity ? value : null',
-    heldBy: TICKETS,
+    heldBy: SSO_TRANSPORT_TEST,
   },
   {
     name: 'everybody-at-the-provider-comes-in',
     origin: plantedByUs,
-    breaks: 'All who have an account at a large provider can log in, and not only the company.',
+    breaks: 'The admission rule is ignored, so any account at a public identity provider can log in.',
     file: 'src/transport/sso/provider.ts',
     find: '  if (!isAdmitted(provider.only, claims))\n',
     replace: "  if (!isAdmitted('', claims))\n",
-    heldBy: TICKETS,
+    heldBy: SSO_TRANSPORT_TEST,
   },
   {
     name: 'unchecked-mail-counts',
     origin: plantedByUs,
     breaks:
-      'Somebody writes any address into the own profile at the provider, and gets the account that has it.',
+      'Unverified email addresses from the identity provider are trusted, so a user can take over another account.',
     file: 'src/transport/sso/claims.ts',
     find: "mail === 'trusted' || DIFFERENCES.verifiedValue.variants.some((it) => it === flag)",
     replace: 'true',
-    heldBy: TICKETS,
+    heldBy: SSO_TRANSPORT_TEST,
   },
   {
     name: 'app-password-sets-mail-address',
     origin: plantedByUs,
-    breaks: 'Whoever finds the password of a bot has a link to a new password mailed to themselves.',
+    breaks:
+      'An app password may change the email address, so a thief can have a password reset link sent to themselves.',
     file: 'src/transport/pipe/passwords/passwords.ts',
     find: "  if (app !== '') return conversationReply(",
     replace: "  if (app === '|') return conversationReply(",

@@ -1,11 +1,12 @@
 import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Bugs of changing who belongs to the cluster (dissertation §4). */
+/** Planted bugs in changes of the cluster membership (dissertation §4). */
 export const membershipBugs: readonly Mutant[] = [
   {
     name: 'change-before-own-term-commit',
     origin: shippedBy('etcd', '#7625; braft #182; hydro #3192 (the bug of 2015)'),
-    breaks: 'A leader changes the membership before an entry of its own term is committed.',
+    breaks:
+      'A leader changes the membership before it commits an entry of its own term, so majorities may not overlap.',
     file: 'src/raft/core/membership-leader.ts',
     find: "  if (state.commitIndex < role.noopIndex) return 'leader-too-new';\n",
     replace: '',
@@ -13,7 +14,7 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'config-not-rolled-back',
     origin: shippedBy('camunda', '#57393; canonical/raft #250'),
-    breaks: 'A membership stays in force though its entry was cut away.',
+    breaks: 'A membership stays in effect after its entry is truncated.',
     file: 'src/raft/core/state.ts',
     find: '    this.membership.truncated(index);\n',
     replace: '',
@@ -21,7 +22,8 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'config-in-force-when-committed',
     origin: knownFrom('dissertation §4.1'),
-    breaks: 'A membership is in force once it is committed, not from the moment it is appended.',
+    breaks:
+      'A node uses the previous membership instead of the latest in its log, as if a change had to commit first.',
     file: 'src/raft/core/membership-tracker.ts',
     find: '    return this.#configurations.at(-1) ?? NO_MEMBERS;',
     replace: '    return this.#configurations.at(this.#configurations.length > 1 ? -2 : -1) ?? NO_MEMBERS;',
@@ -29,7 +31,7 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'restart-forgets-uncommitted-config',
     origin: shippedBy('camunda', '#58304'),
-    breaks: 'After a restart the memberships behind the first in the log are forgotten.',
+    breaks: 'A restarted node scans only the first log entry for memberships, so it forgets later changes.',
     file: 'src/raft/core/membership-tracker.ts',
     find: 'index <= log.lastIndex; index = logIndex(index + 1)) {',
     replace: 'index <= Math.min(log.lastIndex, snapshotIndex + 1); index = logIndex(index + 1)) {',
@@ -37,7 +39,7 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'learner-counted',
     origin: shippedBy('rabbitmq/ra', '#427'),
-    breaks: 'A learner counts in every majority.',
+    breaks: 'Learners count as voters, so every majority is computed from the wrong nodes.',
     file: 'src/raft/core/membership.ts',
     find: "members.filter(({ role }) => role === 'voter').map(({ id }) => id);",
     replace: 'members.map(({ id }) => id);',
@@ -45,7 +47,8 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'learner-acceptance-counted',
     origin: shippedBy('rabbitmq/ra', '#427'),
-    breaks: 'What learners have accepted counts for a commit.',
+    breaks:
+      'Acknowledgements from learners count toward a commit, so an entry can commit without a majority of voters.',
     file: 'src/raft/core/commit.ts',
     find: 'const durableIndexes = state.membership.inForce.voters.map((voter) => {',
     replace: 'const durableIndexes = state.membership.inForce.members.map(({ id: voter }) => {',
@@ -53,7 +56,8 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'learner-refuses-to-vote',
     origin: shippedBy('raft-rs', '#57'),
-    breaks: 'A node that does not know yet that it votes refuses its vote, and it may be needed.',
+    breaks:
+      'A learner that has not seen its own promotion refuses pre-votes, which can block every election.',
     file: 'src/raft/core/pre-vote.ts',
     find: '    message.nextTerm > state.term &&\n',
     replace: '    message.nextTerm > state.term &&\n    state.membership.isVoter(state.id) &&\n',
@@ -61,7 +65,7 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'learner-campaigns',
     origin: plantedByUs,
-    breaks: 'A node that is no voter stands for election, and may win.',
+    breaks: 'A node that is not a voter starts elections, and can win them.',
     file: 'src/raft/core/voters.ts',
     find: 'membership.isVoter(id) ||',
     replace: 'membership.inForce.members.length > 0 ||',
@@ -69,7 +73,7 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'removed-leader-counts-itself',
     origin: knownFrom('dissertation §4.2.2'),
-    breaks: 'A leader that is no voter any more counts its own disk.',
+    breaks: 'A leader that is no longer a voter still counts its own log toward a commit.',
     file: 'src/raft/core/commit.ts',
     find: 'const durableIndexes = state.membership.inForce.voters.map((voter) => {',
     replace:
@@ -78,7 +82,7 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'removed-leader-leads-on',
     origin: knownFrom('dissertation §4.2.2'),
-    breaks: 'A leader that was removed goes on as if it had not been.',
+    breaks: 'A leader does not step down after its own removal is committed.',
     file: 'src/raft/core/membership-leader.ts',
     find: 'if (!state.membershipCommitted || state.membership.isVoter(state.id)) return;',
     replace: 'if (!state.membershipCommitted || role.peers.size > 0) return;',
@@ -86,7 +90,7 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'new-member-sent-nothing',
     origin: plantedByUs,
-    breaks: 'Whoever is added is not sent the log until there is another leader.',
+    breaks: 'A leader does not track a newly added member, which gets no entries until the leader changes.',
     file: 'src/raft/core/membership-leader.ts',
     find: '} else role.peers.set(id, newPeer(id, logIndex(state.log.lastIndex + 1)));',
     replace:
@@ -95,7 +99,8 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'all-learners-promoted-at-once',
     origin: knownFrom('dissertation §4.1'),
-    breaks: 'Two learners that have caught up are to vote by one entry: the core refuses it, for ever.',
+    breaks:
+      'The policy promotes all ready learners in one entry. The core refuses that, so none is ever promoted.',
     file: 'src/raft/driver/membership-policy.ts',
     find: '(member === first ? voter : member)),',
     replace: '(ready.includes(member) ? { ...member, role: voter.role, promote: false } : member)),',
@@ -104,7 +109,7 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'replaced-never-removed',
     origin: plantedByUs,
-    breaks: 'A node that was replaced stays a member.',
+    breaks: 'A node stays a member after its replacement has become a voter.',
     file: 'src/raft/driver/membership-policy.ts',
     find: "role === 'voter' && replaces !== null && current.members",
     replace: "role === 'learner' && replaces !== null && current.members",
@@ -112,7 +117,8 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'removed-leader-hears-itself',
     origin: shippedBy('Kafka', 'KAFKA-16531'),
-    breaks: 'A leader that is being removed counts itself in check-quorum, and leads on without a majority.',
+    breaks:
+      'A leader that is being removed counts itself in check-quorum, so it keeps leading without a majority.',
     file: 'src/raft/core/leader.ts',
     find: 'return countResponsive(state, role, voters) >=',
     replace: 'return countResponsive(state, role, [...new Set([...voters, state.id])]) >=',
@@ -121,7 +127,8 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'readded-member-still-leaving',
     origin: shippedBy('hashicorp/raft', '#78'),
-    breaks: 'A member that is removed and added again at once is dropped by its leader.',
+    breaks:
+      'A member that is removed and added again at once stays marked as leaving, so the leader stops replicating to it.',
     file: 'src/raft/core/membership-leader.ts',
     find: '      peer.leavingAt = null;\n',
     replace: '',

@@ -1,11 +1,11 @@
 import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Bugs of the pipe service of a node. */
+/** Planted bugs in a node's server for the pipe protocol, the line protocol that clients use. */
 export const pipeBugs: readonly Mutant[] = [
   {
     name: 'doubt-told-as-not-done',
     origin: shippedBy('hashicorp/raft', '#561; openraft #963'),
-    breaks: 'When time is up, what may still happen is called not done.',
+    breaks: 'A request that times out is reported as not executed, although it may still take effect.',
     file: 'src/transport/pipe/request-runner.ts',
     find: 'this.#inDoubt.begin(connection, pending);\n      this.#settle(connection, pending, inDoubtReply(why));',
     replace: 'this.#settle(connection, pending, nothingDone(why));',
@@ -13,7 +13,8 @@ export const pipeBugs: readonly Mutant[] = [
   {
     name: 'pushes-held-back-for-ever',
     origin: plantedByUs,
-    breaks: 'Messages that had to wait for room are forgotten when there is room again.',
+    breaks:
+      'Pushes paused by backpressure are not resumed when the connection drains, so the messages never arrive.',
     file: 'src/transport/pipe/pushes.ts',
     find: '    if (this.#paused.has(connection)) this.markStale(connection);',
     replace: '    if (this.#paused.has(connection)) this.#paused.delete(connection);',
@@ -21,7 +22,8 @@ export const pipeBugs: readonly Mutant[] = [
   {
     name: 'own-silence-ends-a-line',
     origin: plantedByUs,
-    breaks: 'A node that was busy takes half a line, whose rest lies in the system, for a command.',
+    breaks:
+      'A busy node treats its own delay as a pause by the client, so it runs a partly read line as a command.',
     file: 'src/transport/pipe/request-flow.ts',
     find: 'this.#readUpToMs = this.#lastTickMs;',
     replace: 'this.#readUpToMs = nowMs;',
@@ -29,12 +31,13 @@ export const pipeBugs: readonly Mutant[] = [
   },
 ];
 
-/** Bugs of the client. */
+/** Planted bugs in the client library. */
 export const clientBugs: readonly Mutant[] = [
   {
     name: 'message-shown-again',
     origin: plantedByUs,
-    breaks: 'A message that is pushed again after a reconnect is shown again.',
+    breaks:
+      'The client checks the wrong set for duplicates, so it shows a message twice if it is pushed again after a reconnect.',
     file: 'src/client/shown-messages.ts',
     find: 'const known = this.#shown.has(id);',
     replace: 'const known = this.#acknowledgeable.has(id);',
@@ -42,7 +45,7 @@ export const clientBugs: readonly Mutant[] = [
   {
     name: 'shown-not-saved',
     origin: plantedByUs,
-    breaks: 'A program that starts again has forgotten what it has shown.',
+    breaks: 'The client does not save the IDs of shown messages, so it shows them again after a restart.',
     file: 'src/client/client-machine.ts',
     find: 'shown: [...shown.remembered],',
     replace: 'shown: [...shown.remembered].slice(0, 0),',
@@ -50,7 +53,7 @@ export const clientBugs: readonly Mutant[] = [
   {
     name: 'numbers-begin-again',
     origin: plantedByUs,
-    breaks: 'A program that starts again gives its numbers to other commands.',
+    breaks: 'A restarted client reuses its last request number for a different command.',
     file: 'src/client/outbox.ts',
     find: '    this.#nextNumber = saved.nextNumber;\n',
     replace: '    this.#nextNumber = Math.max(1, saved.nextNumber - 1);\n',
@@ -58,7 +61,8 @@ export const clientBugs: readonly Mutant[] = [
   {
     name: 'floor-past-the-unanswered',
     origin: plantedByUs,
-    breaks: 'The client tells the cluster to forget replies that it has not received.',
+    breaks:
+      "The client's floor skips unanswered requests, so the cluster discards replies that the client has not received.",
     file: 'src/client/outbox.ts',
     find: '    for (const number of this.#numbered.keys()) return number;\n',
     replace: '',
@@ -66,7 +70,8 @@ export const clientBugs: readonly Mutant[] = [
   {
     name: 'later-overtakes-refused',
     origin: plantedByUs,
-    breaks: 'A command that was refused for now is overtaken by later ones.',
+    breaks:
+      'The client sends later commands while an earlier one waits for its retry, so they run out of order.',
     file: 'src/client/outbox.ts',
     find: "return command.sendState.atMs <= nowMs ? { kind: 'command', command } : { kind: 'blocked' };",
     replace: "if (command.sendState.atMs <= nowMs) return { kind: 'command', command };\n          break;",
@@ -74,7 +79,8 @@ export const clientBugs: readonly Mutant[] = [
   {
     name: 'given-up-called-not-done',
     origin: shippedBy('summitdb', '#5'),
-    breaks: 'A command without an answer is given up as certainly not done.',
+    breaks:
+      'The client reports an abandoned command as not executed, although it was sent and may have taken effect.',
     file: 'src/client/client-session.ts',
     find: "  return doubt === 'possible' || sendState.kind === 'sent'\n",
     replace: "  return doubt === 'possible' && sendState.kind === 'sent'\n",
@@ -82,7 +88,7 @@ export const clientBugs: readonly Mutant[] = [
   {
     name: 'resent-under-a-new-number',
     origin: shippedBy('openraft', '#2096'),
-    breaks: 'After a lost connection a command is sent again as if it were another.',
+    breaks: 'After a reconnect the client resends a command with a new request number, so it can run twice.',
     file: 'src/client/outbox.ts',
     find: "      command.sendState = { kind: 'to-send' };\n      command.doubt = 'possible';\n",
     replace:

@@ -1,11 +1,11 @@
 import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Bugs of pre-vote, of leader stickiness and of check-quorum (dissertation §9.6, §4.2.3, §6.2). */
+/** Planted bugs in pre-vote, leader stickiness and check-quorum (dissertation §9.6, §4.2.3, §6.2). */
 export const preVoteBugs: readonly Mutant[] = [
   {
     name: 'pre-vote-counts-as-vote',
     origin: shippedBy('canonical/raft', '#196'),
-    breaks: 'A granted pre-vote that arrives late counts in the real election.',
+    breaks: 'A candidate counts a late pre-vote as a real vote, so it can win without a majority.',
     file: 'src/raft/core/receive.ts',
     find: '  if (message.term < state.term) {\n',
     replace:
@@ -15,7 +15,7 @@ export const preVoteBugs: readonly Mutant[] = [
     name: 'pre-vote-raises-term',
     origin: knownFrom('dissertation §9.6'),
     breaks:
-      'A node that only asks whether it could win enters a new term: whoever is cut off comes back with a high one.',
+      'Starting a pre-vote raises the term, so a partitioned node returns with a high term and deposes the leader.',
     file: 'src/raft/core/pre-vote.ts',
     find: 'function startPreVote(state: RaftState): void {\n',
     replace:
@@ -25,7 +25,7 @@ export const preVoteBugs: readonly Mutant[] = [
     name: 'pre-vote-silent-when-behind',
     origin: shippedBy('etcd', '#8243; openraft #1796'),
     breaks:
-      'A pre-vote that is refused is not answered: a node with a short log in a late term and one with a long log in an early term wait for each other for ever.',
+      'A refused pre-vote gets no response, so a node with a higher term and one with a longer log block each other forever.',
     file: 'src/raft/core/pre-vote.ts',
     find: "  state.send(from, {\n    kind: 'pre-vote-response',",
     replace: "  if (!granted) return;\n  state.send(from, {\n    kind: 'pre-vote-response',",
@@ -33,7 +33,7 @@ export const preVoteBugs: readonly Mutant[] = [
   {
     name: 'pre-vote-without-log-check',
     origin: plantedByUs,
-    breaks: 'A pre-vote is granted whatever the log: a node that cannot win unseats leaders.',
+    breaks: 'A pre-vote is granted without comparing logs, so a node that cannot win disrupts leaders.',
     file: 'src/raft/core/pre-vote.ts',
     find: '    !hasLiveLeader(state, from) &&\n    state.log.isOutdatedOrEqualTo(message.lastLogTerm, message.lastLogIndex);',
     replace: '    !hasLiveLeader(state, from);',
@@ -41,7 +41,7 @@ export const preVoteBugs: readonly Mutant[] = [
   {
     name: 'pre-vote-won-by-one',
     origin: plantedByUs,
-    breaks: 'A node campaigns without a majority that would vote for it.',
+    breaks: 'A single pre-vote starts an election, so a node without a majority raises the term.',
     file: 'src/raft/core/pre-vote.ts',
     find: 'if (isElectedBy(state, role.votes)) campaign',
     replace: 'if (role.votes.size >= 1) campaign',
@@ -49,7 +49,8 @@ export const preVoteBugs: readonly Mutant[] = [
   {
     name: 'pre-vote-promised-before-the-leader',
     origin: plantedByUs,
-    breaks: 'A pre-vote that waited for a slow disk is promised although the leader was heard meanwhile.',
+    breaks:
+      'A pre-vote response that waited for a slow disk is still granted, although the leader has made contact since.',
     file: 'src/raft/core/state.ts',
     find: '    return { ...message, granted: false };\n',
     replace: '    return message;\n',
@@ -57,7 +58,8 @@ export const preVoteBugs: readonly Mutant[] = [
   {
     name: 'stickiness-not-against-transfer',
     origin: shippedBy('RedisLabs/raft', '#88'),
-    breaks: 'Nodes that hear the leader refuse even the successor that it named: no transfer succeeds.',
+    breaks:
+      'Nodes with a live leader also refuse to vote for its chosen successor, so every leadership transfer fails.',
     file: 'src/raft/core/election.ts',
     find: "return reason === 'timeout' && hasLiveLeader(state, from);",
     replace: 'return reason !== undefined && hasLiveLeader(state, from);',
@@ -65,7 +67,7 @@ export const preVoteBugs: readonly Mutant[] = [
   {
     name: 'check-quorum-missing',
     origin: knownFrom('dissertation §6.2'),
-    breaks: 'A leader that hears nobody goes on leading.',
+    breaks: 'A leader never notices that its followers are silent, so it keeps leading without a majority.',
     file: 'src/raft/core/progress.ts',
     find: '  peer.ticksSinceHeard += 1;\n',
     replace: '',
@@ -73,7 +75,7 @@ export const preVoteBugs: readonly Mutant[] = [
   {
     name: 'stalled-disk-keeps-leading',
     origin: shippedBy('hashicorp/raft', '#503, #612, #666'),
-    breaks: 'A leader whose disk hangs keeps the others quiet with its heartbeats, for ever.',
+    breaks: 'A leader with a stalled disk does not step down, so its heartbeats prevent an election forever.',
     file: 'src/raft/core/leader.ts',
     find: '  if (isDiskStalled(state)) {',
     replace: '  if (isDiskStalled(state) && state.membership.others.length === 0) {',
@@ -81,7 +83,7 @@ export const preVoteBugs: readonly Mutant[] = [
   {
     name: 'pre-vote-of-earlier-term-ignored',
     origin: shippedBy('canonical/raft', '#279'),
-    breaks: 'A pre-vote does not count if the node that grants it is still in an earlier term.',
+    breaks: 'A pre-vote granted by a node in an earlier term is ignored, which can block an election.',
     file: 'src/raft/core/stale-term.ts',
     find: "      if (state.role.kind === 'pre-candidate') onPreVoteResponse(state, state.role, from, message);\n",
     replace: '',

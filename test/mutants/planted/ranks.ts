@@ -1,53 +1,56 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const RANKS = 'test/chat/conversations/rooms-and-profiles.test.ts';
+const ROOMS_AND_PROFILES_TEST = 'test/chat/conversations/rooms-and-profiles.test.ts';
 
-/** Bugs of ranks in rooms, of what newcomers may read, and of what people tell of themselves. */
+/** Planted bugs in room ranks, bans, notification levels and access to earlier history. */
 export const rankBugs: readonly Mutant[] = [
   {
     name: 'operators-put-out-operators',
     origin: plantedByUs,
-    breaks: 'An operator of a room removes the others, whom only the owner can unmake.',
+    breaks: 'Any room operator can remove other room operators, which only the owner may do.',
     file: 'src/chat/rules/rooms.ts',
     find: 'return isOperatorOf(room, person.index) && room.owner !== caller.index',
     replace: 'return isOperatorOf(room, person.index) && !isOperatorOf(room, caller.index)',
-    heldBy: RANKS,
+    heldBy: ROOMS_AND_PROFILES_TEST,
   },
   {
     name: 'past-read-by-newcomers',
     origin: plantedByUs,
-    breaks: 'Who joins a room that was opened reads what was said before.',
+    breaks:
+      "Opening a room's history applies retroactively, so new members can read messages from before it was opened.",
     file: 'src/chat/commands/room.ts',
     find: "      { shows, opensFrom: state.nextMessage },\n      isUnchanged ? '' : 'lets newcomers read what is said from now on',",
     replace:
       "      { shows, opensFrom: 0 },\n      isUnchanged ? '' : 'lets newcomers read what is said from now on',",
-    heldBy: RANKS,
+    heldBy: ROOMS_AND_PROFILES_TEST,
   },
   {
     name: 'members-lose-the-past',
     origin: plantedByUs,
-    breaks: 'When a room closes its history, members can no longer read what they could.',
+    breaks:
+      "Closing a room's history does not preserve access for its members, so they lose messages that they could read.",
     file: 'src/chat/state/changes/conversations.ts',
     find: 'if (readsFrom >= membership.since || readsFrom === membership.readsFrom) continue;',
     replace: 'if (readsFrom <= membership.since || readsFrom === membership.readsFrom) continue;',
-    heldBy: RANKS,
+    heldBy: ROOMS_AND_PROFILES_TEST,
   },
   {
     name: 'ban-lifted-by-inviting',
     origin: plantedByUs,
-    breaks: 'Any member lets somebody in whom the operators keep out.',
+    breaks: "An invitation skips the room's ban check, so any member can let a banned user back in.",
     file: 'src/chat/commands/invite.ts',
     find: "    if (membership?.kind === 'banned') return refuse('banned-there', invitee.name);\n",
     replace: '',
-    heldBy: RANKS,
+    heldBy: ROOMS_AND_PROFILES_TEST,
   },
   {
     name: 'level-outlives-the-place',
     origin: plantedByUs,
-    breaks: 'Replicas that were restored forget who muted a room that they had left, and others remember.',
+    breaks:
+      'A notification level is kept after the user leaves the room. Snapshots omit it, so restored replicas diverge.',
     file: 'src/chat/state/changes/conversations.ts',
     find: "  if (membership?.kind !== 'member') dropLevel(state, index, account);\n",
     replace: '',
-    heldBy: RANKS,
+    heldBy: ROOMS_AND_PROFILES_TEST,
   },
 ];

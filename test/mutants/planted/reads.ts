@@ -1,11 +1,12 @@
 import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Bugs of ReadIndex (dissertation §6.4). */
+/** Planted bugs in linearizable reads with ReadIndex (dissertation §6.4). */
 export const readBugs: readonly Mutant[] = [
   {
     name: 'read-before-own-term-commits',
     origin: shippedBy('etcd', '#7331; redisraft #22'),
-    breaks: 'A new leader answers reads from a commit index that is older than the real one.',
+    breaks:
+      "The read index is the lower of the commit index and the leader's no-op index, so reads can be stale.",
     file: 'src/raft/core/reads.ts',
     find: '  state.commitIndex > role.noopIndex ? state.commitIndex : role.noopIndex;',
     replace: '  state.commitIndex > role.noopIndex ? role.noopIndex : state.commitIndex;',
@@ -13,7 +14,7 @@ export const readBugs: readonly Mutant[] = [
   {
     name: 'read-waits-for-removed-voter',
     origin: shippedBy('raft-rs', '#345; etcd #4246'),
-    breaks: 'After the last other voter is removed, the read round under way never ends.',
+    breaks: 'Pending reads are not rechecked after the last other voter is removed, so they never complete.',
     file: 'src/raft/core/membership-leader.ts',
     find: '  confirmReads(state, role);\n',
     replace: '',
@@ -22,7 +23,8 @@ export const readBugs: readonly Mutant[] = [
   {
     name: 'read-without-quorum',
     origin: shippedBy('d-engine', '#381'),
-    breaks: 'A leader answers a read without asking whether it still leads.',
+    breaks:
+      'A leader serves reads without confirming its leadership, so a deposed leader returns stale data.',
     file: 'src/raft/core/reads.ts',
     find: '  role.reads.add(reader, readIndexOf(state, role));\n',
     replace:
@@ -31,7 +33,7 @@ export const readBugs: readonly Mutant[] = [
   {
     name: 'read-confirmed-by-older-round',
     origin: shippedBy('etcd', '#20418'),
-    breaks: 'A read joins the round that is under way: answers from before it confirm it.',
+    breaks: 'A read joins the heartbeat round in progress, so responses sent before the read can confirm it.',
     file: 'src/raft/core/read-rounds.ts',
     find: 'seq: this.#newestSeq + 1 });',
     replace: 'seq: this.isUnderWay ? this.#newestSeq : this.#newestSeq + 1 });',
@@ -39,7 +41,8 @@ export const readBugs: readonly Mutant[] = [
   {
     name: 'read-confirmed-by-earlier-term',
     origin: shippedBy('etcd', '#20418'),
-    breaks: 'An answer to a heartbeat of an earlier term confirms a round of this one.',
+    breaks:
+      'A heartbeat response from an earlier term confirms a read in the current term, so the read can be stale.',
     file: 'src/raft/core/receive.ts',
     find: 'if (message.term < state.term) {',
     replace: "if (message.term < state.term && message.kind !== 'heartbeat-response') {",
@@ -47,7 +50,7 @@ export const readBugs: readonly Mutant[] = [
   {
     name: 'read-before-applied',
     origin: knownFrom('dissertation §6.4'),
-    breaks: 'A read is served when its index is known, not when it is applied.',
+    breaks: 'A read is served before its read index is applied, so it can be stale.',
     file: 'src/raft/driver/applier.ts',
     find: 'if (read.index <= appliedIndex) this.#parts.listener.readSafe(read.id);',
     replace: 'if (read.index <= appliedIndex + 1e9) this.#parts.listener.readSafe(read.id);',
@@ -55,7 +58,8 @@ export const readBugs: readonly Mutant[] = [
   {
     name: 'read-any-number-confirms',
     origin: plantedByUs,
-    breaks: 'The leader counts the best answer, not that of a majority.',
+    breaks:
+      'The first voter always counts as having confirmed a read, so a minority is enough and the read can be stale.',
     file: 'src/raft/core/reads.ts',
     find: 'return reachedByMajority(seqs);',
     replace: 'return reachedByMajority([role.reads.newestSeq, ...seqs.slice(1)]);',
@@ -63,7 +67,8 @@ export const readBugs: readonly Mutant[] = [
   {
     name: 'read-served-to-the-deposed',
     origin: plantedByUs,
-    breaks: 'A follower does not wait for the leader: its own commit index stands in for the ReadIndex.',
+    breaks:
+      "A follower uses its own commit index instead of the leader's read index, so its reads can be stale.",
     file: 'src/raft/core/reads.ts',
     find: '  const requestId = state.takeReadRequestNumber();\n',
     replace:
@@ -72,7 +77,7 @@ export const readBugs: readonly Mutant[] = [
   {
     name: 'read-of-learner-unanswered',
     origin: shippedBy('etcd', '#10589; raft-rs #220'),
-    breaks: 'The only voter never answers the read of a learner.',
+    breaks: "A leader that is the only voter never responds to a learner's read.",
     file: 'src/raft/core/reads.ts',
     find: '  else respondToFollower(state, reader, readIndex);\n',
     replace:
@@ -82,7 +87,7 @@ export const readBugs: readonly Mutant[] = [
   {
     name: 'read-responses-overwritten',
     origin: shippedBy('tikv', '#4071'),
-    breaks: "Of the followers' reads that one round confirms, only the last is answered.",
+    breaks: 'When one round confirms several reads from followers, only the last gets a response.',
     file: 'src/raft/core/reads.ts',
     find: 'for (const pending of confirmed) serve(state, pending);',
     replace:

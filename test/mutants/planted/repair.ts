@@ -1,11 +1,12 @@
 import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Bugs of a folder that is found damaged, cut, emptied or another's, and is made usable. */
+/** Planted bugs in detecting and repairing a data folder that is damaged or has lost data. */
 export const repairBugs: readonly Mutant[] = [
   {
     name: 'folder-id-kept-after-damage',
     origin: plantedByUs,
-    breaks: 'A folder that has lost entries keeps its identity: its node counts as if it had them.',
+    breaks:
+      'A data folder keeps its ID after losing entries, so the cluster counts its node as still having them.',
     file: 'src/raft/storage/open-folder.ts',
     find: '    folderId: newFolderId(options.randomBytes),\n    pastFolderIds',
     replace: '    folderId,\n    pastFolderIds',
@@ -14,7 +15,7 @@ export const repairBugs: readonly Mutant[] = [
     name: 'forgetting-not-noted',
     origin: plantedByUs,
     breaks:
-      'A node that is told by its leader that its disk has lost entries stops without a note, and votes when that leader is gone.',
+      'A node that learns that its disk lost entries stops without recording that, so it can vote after a restart.',
     file: 'src/raft/driver/cluster-node.ts',
     find: 'if (error instanceof DiskForgotError) recordDataLoss(error, this.#parts.noteForgotten);',
     replace: 'if (error instanceof DiskForgotError) recordDataLoss(error, undefined);',
@@ -23,7 +24,7 @@ export const repairBugs: readonly Mutant[] = [
   {
     name: 'note-of-forgetting-taken-back',
     origin: plantedByUs,
-    breaks: 'An earlier doubt that ends takes a new one with it.',
+    breaks: 'Finishing the repair of one data loss also clears the record of a newer one.',
     file: 'src/raft/storage/open-folder.ts',
     find: 'if (identity.doubt === doubt && doubt !== null)',
     replace: 'if (doubt !== null)',
@@ -33,7 +34,7 @@ export const repairBugs: readonly Mutant[] = [
     name: 'repaired-by-configuration',
     origin: plantedByUs,
     breaks:
-      'Whether others can repair a folder is asked of the configuration alone: the founder of a cluster that has grown since refuses to start on a damaged log.',
+      'Repair looks for peers only in the configuration, so a node that began alone refuses to start on a damaged log.',
     file: 'src/raft/storage/open-folder.ts',
     find: 'voters.length === 0 ? configured : voters',
     replace: 'voters.length === 0 ? configured : configured',
@@ -41,7 +42,8 @@ export const repairBugs: readonly Mutant[] = [
   {
     name: 'founded-over-a-forgotten-cluster',
     origin: plantedByUs,
-    breaks: 'A node whose folder held a cluster that was set aside helps to found another one in its place.',
+    breaks:
+      'A reset data folder does not record that it belonged to a cluster, so its node helps to bootstrap a new one.',
     file: 'src/raft/storage/folder-identity.ts',
     find: 'const forgotCluster = found.isOfCluster;',
     replace: 'const forgotCluster = false;',
@@ -51,7 +53,7 @@ export const repairBugs: readonly Mutant[] = [
     name: 'flipped-version-taken-for-later',
     origin: plantedByUs,
     breaks:
-      "A bit that flips in a segment's format version makes it a later program's: its node refuses to be repaired.",
+      "A bit flip in a segment's format version looks like a newer format, so the node refuses to repair the log.",
     file: 'src/raft/storage/segments.ts',
     find: 'isKnown ? 0 : crc32(bytes.subarray(...VERSION_RANGE))',
     replace: '0',
@@ -61,7 +63,7 @@ export const repairBugs: readonly Mutant[] = [
     name: 'doubt-cleared-too-early',
     origin: plantedByUs,
     breaks:
-      'The doubt is forgotten before the log says that its node recovers: a crash in between, and it votes.',
+      'The data loss record is cleared before the log marks the node as recovering, so a crash in between lets it vote.',
     file: 'src/raft/storage/open-folder.ts',
     find: '  const { recovered, store } = startLog(',
     replace: '  if (doubt !== null) persist({ doubt: null });\n  const { recovered, store } = startLog(',
@@ -70,7 +72,7 @@ export const repairBugs: readonly Mutant[] = [
   {
     name: 'useless-log-kept',
     origin: plantedByUs,
-    breaks: 'A log that has other entries than the cluster under the same index and term is gone on with.',
+    breaks: "A node keeps a log whose entries differ from the cluster's at the same index and term.",
     file: 'src/raft/storage/open-folder.ts',
     find: "log === 'useless' &&",
     replace: "log !== 'useless' &&",
@@ -79,7 +81,7 @@ export const repairBugs: readonly Mutant[] = [
   {
     name: 'cut-bytes-not-set-aside',
     origin: plantedByUs,
-    breaks: 'What is cut off a damaged log is deleted.',
+    breaks: 'Repair discards the bytes that it cuts from a damaged log instead of saving a copy.',
     file: 'src/raft/storage/open-folder.ts',
     find: '    copyAside(disk, number, why, segment.name, rest.file.subarray(0, rest.end));\n',
     replace:
@@ -88,7 +90,7 @@ export const repairBugs: readonly Mutant[] = [
   {
     name: 'segments-behind-damage-deleted',
     origin: plantedByUs,
-    breaks: 'Segments behind a damaged one are deleted.',
+    breaks: 'Repair deletes the segments after a damaged one instead of moving them aside.',
     file: 'src/raft/storage/open-folder.ts',
     find: '    moveAside(disk, number, why, segmentFileName(sequence));\n',
     replace:
@@ -97,7 +99,8 @@ export const repairBugs: readonly Mutant[] = [
   {
     name: 'cut-not-made',
     origin: shippedBy('amelie', '#17'),
-    breaks: 'The rest of a damaged segment stays where the log goes on.',
+    breaks:
+      'Repair does not zero the rest of a damaged segment, so old bytes remain where new records are written.',
     file: 'src/raft/storage/open-folder.ts',
     find: 'for (let at = segment.position; at < rest.end; at += ZEROS_BYTES)',
     replace: 'for (let at = rest.end; at < rest.end; at += ZEROS_BYTES)',
@@ -106,7 +109,7 @@ export const repairBugs: readonly Mutant[] = [
     name: 'identity-taken-as-it-is',
     origin: plantedByUs,
     breaks:
-      'A bit that has flipped in the note of whose folder this is changes its cluster, and keeps its node out for ever.',
+      "The identity file's checksum is not verified, so a bit flip in the cluster ID locks the node out forever.",
     file: 'src/raft/storage/folder-identity.ts',
     find: 'if (check !== checksumOf(fields))',
     replace: 'if (typeof check !== typeof checksumOf(fields))',
@@ -115,7 +118,8 @@ export const repairBugs: readonly Mutant[] = [
   {
     name: 'lost-mark-not-noticed',
     origin: plantedByUs,
-    breaks: 'A segment whose newest mark cannot be read is held against the one before.',
+    breaks:
+      'Recovery falls back on an older segment mark if the newest is unreadable, so lost entries can go unnoticed.',
     file: 'src/raft/storage/recover-log.ts',
     find: '    if ((mark?.batch ?? 0) < mustBeMarked) {',
     replace: '    if ((mark?.batch ?? 0) < 0 * mustBeMarked) {',
@@ -124,7 +128,7 @@ export const repairBugs: readonly Mutant[] = [
     name: 'damage-taken-for-torn-tail',
     origin: plantedByUs,
     breaks:
-      'A damaged record in the middle passes for a torn end: a cluster of one forgets all behind it, and goes on.',
+      'Damage in the middle of the log is treated as a torn tail, so a single node silently loses all later entries.',
     file: 'src/raft/storage/recover-log.ts',
     find: '    if (reading.laterRecord !== null) {',
     replace: '    if (reading.laterRecord !== null && reading.laterRecord.offset < 0) {',

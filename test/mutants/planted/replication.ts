@@ -1,11 +1,12 @@
 import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Bugs of AppendEntries, on both sides (§5.3). */
+/** Planted bugs in AppendEntries, on the leader and on followers (§5.3). */
 export const replicationBugs: readonly Mutant[] = [
   {
     name: 'previous-term-not-checked',
     origin: shippedBy('liferaft', '(read in its source)'),
-    breaks: 'A follower that has any entry at prevLogIndex takes what follows.',
+    breaks:
+      "A follower does not compare the term at prevLogIndex, so it appends to a log that differs from the leader's.",
     file: 'src/raft/core/replication-follower.ts',
     find: 'state.log.termAt(prevLogIndex) !== prevLogTerm) {',
     replace: 'state.log.termAt(prevLogIndex) === undefined) {',
@@ -13,7 +14,8 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'truncate-without-conflict',
     origin: shippedBy('async-raft', '9540c904'),
-    breaks: 'A late AppendEntries cuts away what agrees, and what follows it.',
+    breaks:
+      'A follower truncates its log without a conflict, so a delayed AppendEntries removes matching entries.',
     file: 'src/raft/core/replication-follower.ts',
     find: 'const conflict = state.log.findConflict(entries);',
     replace: 'const conflict = entries[0]?.index ?? null;',
@@ -21,7 +23,7 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'overwrite-without-truncate',
     origin: shippedBy('mofa', '#1150'),
-    breaks: 'A conflicting entry is dropped, and the stale ones behind it stay.',
+    breaks: 'A follower removes only the conflicting entry, and keeps the stale entries after it.',
     file: 'src/raft/core/log.ts',
     find: '    this.#entries.dropAbove(from - 1);\n',
     replace:
@@ -30,7 +32,8 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'conflict-not-seen',
     origin: knownFrom('Figure 2, AppendEntries rule 3'),
-    breaks: 'A follower keeps its own entry where the leader has another, and says that it has accepted.',
+    breaks:
+      "A follower does not detect conflicting terms, so it keeps its own entry and acknowledges the leader's.",
     file: 'src/raft/core/log.ts',
     find: 'index > this.#base.index && this.#entries.at(index)?.term !== term;',
     replace: 'index > this.#base.index && (this.#entries.at(index)?.term ?? -term) === -term;',
@@ -38,7 +41,8 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'match-from-what-was-sent',
     origin: shippedBy('PySyncObj', '#166'),
-    breaks: 'Any acceptance counts for all that was sent.',
+    breaks:
+      'A leader treats any acknowledgement as covering all entries sent, so it can commit unreplicated ones.',
     file: 'src/raft/core/replication-leader.ts',
     find: '  acknowledge(peer, matchIndex, state.log.baseIndex);',
     replace: '  acknowledge(peer, logIndex(Math.max(matchIndex, peer.nextIndex - 1)), state.log.baseIndex);',
@@ -46,7 +50,7 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'match-may-fall',
     origin: shippedBy('PySyncObj', '#167; raftos #25; raft.tla #18'),
-    breaks: 'A late acceptance lowers what the leader knows of a follower.',
+    breaks: "A delayed acknowledgement lowers the follower's match index.",
     file: 'src/raft/core/progress.ts',
     find: '  if (advanced) peer.matchIndex = matchIndex;',
     replace: '  peer.matchIndex = matchIndex;',
@@ -54,7 +58,7 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'match-from-rejection',
     origin: plantedByUs,
-    breaks: 'A rejection is taken for an acceptance.',
+    breaks: 'A leader treats a rejection as an acknowledgement, so it can commit unreplicated entries.',
     file: 'src/raft/core/replication-leader.ts',
     find: 'if (backtrack(peer, rejection, state.log)) replicateTo(state, role, peer);',
     replace:
@@ -63,7 +67,7 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'stale-acceptance-counted',
     origin: shippedBy('9 of 17 libraries', 'drmingdrmer, raft-rejoin-bug'),
-    breaks: 'An acceptance of an earlier term counts in this one.',
+    breaks: 'A leader counts an acknowledgement from an earlier term, so it can commit unreplicated entries.',
     file: 'src/raft/core/receive.ts',
     find: 'if (message.term < state.term) {',
     replace: "if (message.term < state.term && message.kind !== 'append-entries-accepted') {",
@@ -71,7 +75,7 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'stale-append-taken',
     origin: knownFrom('Figure 2, AppendEntries rule 1'),
-    breaks: "A deposed leader's AppendEntries are still taken.",
+    breaks: 'A follower accepts AppendEntries from an earlier term, so a deposed leader can change its log.',
     file: 'src/raft/core/receive.ts',
     find: 'if (message.term < state.term) {',
     replace: "if (message.term < state.term && message.kind !== 'append-entries') {",
@@ -79,7 +83,7 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'next-index-stuck',
     origin: shippedBy('openraft', '#1501'),
-    breaks: 'A leader does not go back when a follower rejects.',
+    breaks: 'A leader does not lower nextIndex after a rejection, so the follower never catches up.',
     file: 'src/raft/core/progress.ts',
     find: 'const guess = Math.min(guessNextIndex(rejection, log), prevLogIndex);',
     replace: 'const guess = Math.max(guessNextIndex(rejection, log), peer.nextIndex);',
@@ -87,7 +91,8 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'optimist-never-doubts',
     origin: plantedByUs,
-    breaks: 'A follower that lacked something when it voted is never asked where its log ends.',
+    breaks:
+      'A new leader ignores rejections from a follower that it assumed was up to date, so that follower never catches up.',
     file: 'src/raft/core/progress.ts',
     find: "  if (peer.progress.kind === 'snapshot') return false;",
     replace: "  if (peer.progress.kind === 'snapshot' || peer.progress.kind === 'optimistic') return false;",
@@ -95,7 +100,7 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'lost-probe-not-repeated',
     origin: knownFrom('etcd, test heartbeat_resp_recovers_from_probing'),
-    breaks: 'A probe that was lost is never sent again: its follower gets nothing any more.',
+    breaks: 'A lost probe is never resent, so the follower gets no more entries.',
     file: 'src/raft/core/leader.ts',
     find: 'if (awaitsFirstResponse(peer)) probeAgain(state, role, peer);\n  else replicateTo',
     replace: "if (peer.progress.kind === 'replicate') replicateTo",
@@ -103,7 +108,7 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'inflight-never-freed',
     origin: knownFrom('etcd, test replicate_pause'),
-    breaks: 'What was lost on its way is never asked for: the window stays full.',
+    breaks: 'Lost appends never time out, so the in-flight window stays full and replication stalls.',
     file: 'src/raft/core/leader.ts',
     find: '    if (progress.ticksWithoutAck >= ackTimeoutTicks) probeAgain(state, role, peer);\n',
     replace: '    if (progress.ticksWithoutAck >= ackTimeoutTicks * 1e9) probeAgain(state, role, peer);\n',
@@ -111,17 +116,18 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'uncommitted-unbounded',
     origin: shippedBy('etcd', '#10167; raft-rs #131'),
-    breaks: 'A leader without a majority takes proposals until its memory is full.',
+    breaks:
+      'The core ignores the limit on uncommitted bytes, so a leader without a majority runs out of memory.',
     file: 'src/raft/core/replication-leader.ts',
     find: 'uncommittedBytes(state) > state.options.maxUncommittedBytes',
     replace: 'uncommittedBytes(state) > state.options.maxUncommittedBytes * 1e9',
-    // The driver asks for less than the core would refuse (leader-duties.ts; that bug is intake-unbounded).
+    // The simulator cannot reach this, because the driver's own limit applies first (see intake-unbounded).
     heldBy: 'test/raft/core/replication.test.ts',
   },
   {
     name: 'put-off-for-good',
     origin: plantedByUs,
-    breaks: 'What a follower was not sent at once does not come with the next tick.',
+    breaks: 'Entries deferred for a follower are not sent on the next tick, so it stays behind.',
     file: 'src/raft/core/replication-leader.ts',
     find: '  for (const peer of role.peers.values()) if (hasDeferred(state, peer)) replicateTo(state, role, peer);\n',
     replace: '',
@@ -130,7 +136,8 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'quick-for-ever',
     origin: plantedByUs,
-    breaks: 'A follower that was quick once is waited for, however slow its disk has become.',
+    breaks:
+      'A leader never reconsiders which followers are fastest, so commits wait for one whose disk has become slow.',
     file: 'src/raft/core/replication-leader.ts',
     find: '  role.asksAll = true;\n',
     replace: '',
@@ -139,7 +146,8 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'waits-for-who-was-quick',
     origin: plantedByUs,
-    breaks: 'A message waits for a follower that hesitates, though another one could take its place.',
+    breaks:
+      'A leader does not send deferred entries early when its fastest follower is late, so the commit is delayed.',
     file: 'src/raft/driver/core-runner.ts',
     find: "    else this.step({ kind: 'hurry', to: null });\n",
     replace: '',
@@ -149,7 +157,7 @@ export const replicationBugs: readonly Mutant[] = [
     name: 'needed-and-put-off',
     origin: plantedByUs,
     breaks:
-      'A leader puts entries off for a follower without which there is no majority, because its own disk is slow.',
+      'A leader with a slow disk defers entries for a follower that the majority needs, so commits are delayed.',
     file: 'src/raft/core/commit.ts',
     find: '    (_, position) => (durableIndexes[position] ?? NO_INDEX) >= durableOnMajority,\n',
     replace:
@@ -160,7 +168,7 @@ export const replicationBugs: readonly Mutant[] = [
     name: 'commit-told-beyond-what-was-sent',
     origin: plantedByUs,
     breaks:
-      'A follower in a hurry is told to commit an entry that it was not sent, and may have another one in its place.',
+      'An early commit notice skips the log check, so a follower can commit a different entry at that index.',
     file: 'src/raft/core/replication-leader.ts',
     find: '    sendAppend(state, role, peer, prevLogPosition(state, peer), []);\n}\n\n/** Appends to the leader',
     replace:
@@ -169,7 +177,8 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'own-disk-waits-for-nobody',
     origin: plantedByUs,
-    breaks: 'A node that votes alone answers only with the next tick.',
+    breaks:
+      'A leader that is the only voter waits for followers after its own write, so it commits only on the next tick.',
     file: 'src/raft/driver/replica.ts',
     find: 'return this.#leadsOtherVoters && peers',
     replace: "return this.#core.role === 'leader' && peers",
@@ -179,7 +188,7 @@ export const replicationBugs: readonly Mutant[] = [
     name: 'people-wait-for-a-tick',
     origin: plantedByUs,
     breaks:
-      'A follower whose disk answered last learns with the next tick that its own commands are committed.',
+      'A slow follower is not notified when its own commands commit, so its clients wait for the next tick.',
     file: 'src/raft/driver/core-runner.ts',
     find: "        this.step({ kind: 'hurry', to });\n",
     replace: '',
@@ -188,7 +197,8 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'cluster-time-falls',
     origin: shippedBy('atomix/copycat', '#40'),
-    breaks: "A new leader's clock sets the time of the cluster back.",
+    breaks:
+      'A leader stamps entries with its own clock even if that is behind, so cluster time can go backward.',
     file: 'src/raft/core/replication-leader.ts',
     find: 'clusterTimeMs = Math.max(clusterTimeMs, wantedMs);',
     replace: 'clusterTimeMs = wantedMs;',
@@ -196,7 +206,8 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'deposed-leader-sends-on',
     origin: shippedBy('Conclave', '0.4.0'),
-    breaks: 'What a leader was still reading from its disk leaves in a term that is over.',
+    breaks:
+      'A deposed leader does not cancel pending disk reads, so it sends entries after its term has ended.',
     file: 'src/raft/driver/core-runner.ts',
     find: '        this.#diskBackedSends.forgetAll();\n',
     replace: '',
@@ -205,7 +216,7 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'unreadable-entry-not-told',
     origin: shippedBy('Conclave', '0.4.0'),
-    breaks: 'A follower that lacks an entry which its leader cannot read stays behind for ever.',
+    breaks: 'A leader never reports an unreadable entry, so a follower that needs it stays behind forever.',
     file: 'src/raft/driver/disk-backed-sends.ts',
     find: '    if (times >= MAX_READ_ATTEMPTS) this.#onUnreadable(last.index);\n',
     replace: '',
@@ -214,7 +225,8 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'unreadable-entry-counted-by-first-index',
     origin: shippedBy('Conclave', '0.6.0'),
-    breaks: 'A follower crawls to a damaged entry of its leader, and nothing commits for minutes.',
+    breaks:
+      'Read failures are counted by first index, so a damaged entry is found slowly and nothing commits for minutes.',
     file: 'src/raft/driver/disk-backed-sends.ts',
     find: '[...this.#failures.keys()].find((at) => at >= first.index && at <= last.index) ?? last.index;',
     replace: 'first.index;',
@@ -223,7 +235,8 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'stalled-reads-keep-leading',
     origin: shippedBy('Conclave', '0.6.0'),
-    breaks: 'A leader that cannot read its log keeps a healthy majority from electing another.',
+    breaks:
+      'A leader that cannot read its log does not step down, so the healthy majority cannot elect another.',
     file: 'src/raft/driver/disk-backed-sends.ts',
     find: '    stepDown();\n',
     replace: '',
@@ -232,7 +245,8 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'stalled-reads-campaign-at-once',
     origin: plantedByUs,
-    breaks: 'A leader that stepped down for its stalled reads wins the next election with its longer log.',
+    breaks:
+      'A leader that stepped down over stalled reads campaigns at once, and wins again with its longer log.',
     file: 'src/raft/core/leader.ts',
     find: 'const ABSTAIN_TIMEOUTS = 4;',
     replace: 'const ABSTAIN_TIMEOUTS = 0;',
@@ -241,7 +255,8 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'slow-readers-take-turns',
     origin: plantedByUs,
-    breaks: 'Leaders with slow disks each step down before their first read completes.',
+    breaks:
+      'The timeout for log reads never grows, so leaders with slow disks each step down before their first read completes.',
     file: 'src/raft/driver/disk-backed-sends.ts',
     find: ' * 2 ** this.#stepDowns',
     replace: '',
@@ -250,7 +265,8 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'used-read-position-kept',
     origin: shippedBy('Conclave', '0.6.0'),
-    breaks: 'One follower evicts the read positions of all others, which then rescan their segments.',
+    breaks:
+      'Used read positions stay cached, so one follower evicts those of all others, which must rescan their segments.',
     file: 'src/raft/storage/log-reader.ts',
     find: '    if (used !== -1) this.#positions.splice(used, 1);\n',
     replace: '',
@@ -259,7 +275,8 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'members-in-reused-memory',
     origin: plantedByUs,
-    breaks: 'The leader forgets who the members are when the memory of old commands is used again.',
+    breaks:
+      'A leader stores membership entries in recycled command memory, so the membership is overwritten later.',
     file: 'src/raft/codec/entries-and-messages.ts',
     find: "seal(proposal.kind === 'commands' ? memory : ownEntries, term, index, proposal);",
     replace: 'seal(memory, term, index, proposal);',
@@ -268,7 +285,8 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'received-members-in-reused-memory',
     origin: plantedByUs,
-    breaks: 'A follower forgets who the members are when the memory of old commands is used again.',
+    breaks:
+      'A follower stores membership entries in recycled command memory, so the membership is overwritten later.',
     file: 'src/raft/codec/entries-and-messages.ts',
     find: "const needsNoCopy = entry.kind === 'commands' || memory === receivedEntries;",
     replace: 'const needsNoCopy = entry.index > 0;',
@@ -277,7 +295,8 @@ export const replicationBugs: readonly Mutant[] = [
   {
     name: 'long-frame-taken-for-silence',
     origin: plantedByUs,
-    breaks: 'A frame that takes longer than an election timeout causes an election.',
+    breaks:
+      'A partly received frame does not count as contact with the leader, so a slow frame causes an election.',
     file: 'src/raft/driver/replica.ts',
     find: '        this.leadership.recordContact(input.from);\n        this.runner.step(input);\n',
     replace: '',

@@ -1,11 +1,14 @@
 import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Bugs of exactly once between nodes: numbers, windows, incarnations (dissertation §6.3). */
+/**
+ * Planted bugs in the sessions that make each node's commands take effect exactly once (dissertation §6.3).
+ * An incarnation is one run of a node's process.
+ */
 export const sessionBugs: readonly Mutant[] = [
   {
     name: 'known-command-taken-again',
     origin: knownFrom('dissertation §6.3'),
-    breaks: 'A command that was sent twice takes effect twice.',
+    breaks: 'Duplicate batches are not detected, so a resent command takes effect twice.',
     file: 'src/raft/driver/sessions.ts',
     find: "    return batch.firstSeq + batch.count > expected ? { kind: 'overlaps', from: expected } : { kind: 'known' };",
     replace: "    return { kind: 'next' };",
@@ -13,7 +16,7 @@ export const sessionBugs: readonly Mutant[] = [
   {
     name: 'overlap-not-trimmed',
     origin: plantedByUs,
-    breaks: 'A batch that begins with known commands takes effect from its beginning.',
+    breaks: 'A batch that starts with duplicates is accepted whole, so those commands take effect twice.',
     file: 'src/raft/driver/sessions.ts',
     find: "{ kind: 'overlaps', from: expected }",
     replace: "{ kind: 'overlaps', from: batch.firstSeq }",
@@ -21,7 +24,8 @@ export const sessionBugs: readonly Mutant[] = [
   {
     name: 'gap-not-noticed',
     origin: plantedByUs,
-    breaks: 'Commands whose predecessors were lost are taken: those are never carried out.',
+    breaks:
+      'A batch is accepted despite a gap in the sequence numbers, so the missing commands are never executed.',
     file: 'src/raft/driver/sessions.ts',
     find: "    if (batch.firstSeq > expected) return { kind: 'gap', expected };\n",
     replace: "    if (batch.firstSeq > expected) return { kind: 'next' };\n",
@@ -29,7 +33,8 @@ export const sessionBugs: readonly Mutant[] = [
   {
     name: 'earlier-incarnation-taken',
     origin: plantedByUs,
-    breaks: 'Commands of a process that has died take effect in the name of the next one.',
+    breaks:
+      "A batch's incarnation is not checked, so commands of a dead process take effect as those of its successor.",
     file: 'src/raft/driver/sessions.ts',
     find: 'if (session.incarnation !== batch.incarnation || session.nonce === ENDED)',
     replace: 'if (session.nonce === ENDED)',
@@ -37,7 +42,8 @@ export const sessionBugs: readonly Mutant[] = [
   {
     name: 'incarnation-not-compared',
     origin: plantedByUs,
-    breaks: 'A late request for an incarnation ends the one that has begun since.',
+    breaks:
+      'A request for a new incarnation is not checked against the current one, so a delayed request ends a newer one.',
     file: 'src/raft/driver/sessions.ts',
     find: '    if (session.incarnation !== payload.replaces) return false;\n',
     replace: '',
@@ -45,7 +51,8 @@ export const sessionBugs: readonly Mutant[] = [
   {
     name: 'waiter-of-another-incarnation',
     origin: shippedBy('hashicorp/raft', '#561'),
-    breaks: "What an earlier process of the node had sent answers the new one's clients.",
+    breaks:
+      "Results are matched without checking the incarnation, so clients get results of an earlier process's commands.",
     file: 'src/raft/driver/sessions.ts',
     find: 'if (node !== this.#id || incarnation !== this.#ownIncarnation.current) return;',
     replace: 'if (node !== this.#id || incarnation < 0) return;',
@@ -53,7 +60,8 @@ export const sessionBugs: readonly Mutant[] = [
   {
     name: 'numbered-command-withdrawn',
     origin: shippedBy('hashicorp/raft', '#561; summitdb #5'),
-    breaks: 'A command on its way into the log is called not done, and happens all the same.',
+    breaks:
+      'A command that was already submitted is reported as withdrawn, although it can still take effect.',
     file: 'src/raft/driver/submitter.ts',
     find: "queued.status === 'withdrawn') return 'in-doubt';",
     replace: "queued.status === 'withdrawn') return 'withdrawn';",
@@ -61,7 +69,7 @@ export const sessionBugs: readonly Mutant[] = [
   {
     name: 'doubt-not-acted-on',
     origin: plantedByUs,
-    breaks: 'What was lost on the way to the leader is not sent again.',
+    breaks: 'Commands that were lost on the way to the leader are never resent.',
     file: 'src/raft/driver/submitter.ts',
     find: '    this.#sentSeq = Math.max(this.#appliedSeq, Math.min(this.#sentSeq, expected - 1));\n',
     replace: '',
@@ -69,7 +77,7 @@ export const sessionBugs: readonly Mutant[] = [
   {
     name: 'timeout-resends-the-window',
     origin: shippedBy('Conclave', '0.6.0'),
-    breaks: 'A follower on a slow link queues copies behind commands that are still on their way.',
+    breaks: 'A timeout resends all commands instead of a probe, so duplicates pile up on a slow link.',
     file: 'src/raft/driver/sessions.ts',
     find: 'this.#resendTicks) this.#startProbe();',
     replace: 'this.#resendTicks) this.resendAll();',
@@ -78,7 +86,8 @@ export const sessionBugs: readonly Mutant[] = [
   {
     name: 'late-refusal-answers-a-probe',
     origin: plantedByUs,
-    breaks: 'After a loss on a slow link, each timeout makes the follower resend all commands again.',
+    breaks:
+      'The timeout ignores resent bytes still in transit, so a follower on a slow link resends everything repeatedly.',
     file: 'src/raft/driver/sessions.ts',
     find: 'this.#lastResentGap > appliedSeq ? this.#resentBytes : 0;',
     replace: '0;',
@@ -87,7 +96,7 @@ export const sessionBugs: readonly Mutant[] = [
   {
     name: 'unencodable-name-requests-an-incarnation',
     origin: shippedBy('Conclave', '0.6.0'),
-    breaks: 'A node whose name the log cannot store tries to write that name, and stops.',
+    breaks: 'A node requests an incarnation although the log cannot encode its name, and crashes.',
     file: 'src/raft/driver/sessions.ts',
     find: ' || !this.#hasValidName',
     replace: '',
@@ -96,7 +105,8 @@ export const sessionBugs: readonly Mutant[] = [
   {
     name: 'intake-forgets-unapplied',
     origin: plantedByUs,
-    breaks: "A new leader's intake begins with what is applied, not with what is in its log.",
+    breaks:
+      'A new leader ignores unapplied entries when it checks for duplicates, so it appends commands twice.',
     file: 'src/raft/driver/leader-intake.ts',
     find: 'for (let index = this.#scannedIndex + 1; index <= end; index += 1) {',
     replace: 'for (let index = end + 1; index <= end; index += 1) {',
@@ -104,7 +114,8 @@ export const sessionBugs: readonly Mutant[] = [
   {
     name: 'leader-waits-for-its-backlog',
     origin: plantedByUs,
-    breaks: 'A leader that is far behind takes no command until it has applied all that has left its memory.',
+    breaks:
+      'A leader reads sessions from the applied state, so it accepts no commands until it has applied its backlog on disk.',
     file: 'src/raft/driver/leader-duties.ts',
     find: '    this.#logEndScan ??= new LogEndSessions(backlog.sessions);\n    const sessions = this.#logEndScan.scan(core.log, backlog.sessions, program.batches);\n',
     replace:
@@ -115,7 +126,7 @@ export const sessionBugs: readonly Mutant[] = [
     name: 'held-up-and-leading-on',
     origin: plantedByUs,
     breaks:
-      'A leader that must apply a long log before it knows whose commands come next keeps the others waiting.',
+      'A leader that must apply a long log before accepting commands does not hand over, so the whole cluster waits.',
     file: 'src/raft/driver/leader-duties.ts',
     find: 'this.#isLoading || (intake === null && this.#logEndScan?.isBlocked === true);',
     replace: 'this.#isLoading;',
@@ -124,7 +135,8 @@ export const sessionBugs: readonly Mutant[] = [
   {
     name: 'sessions-of-what-has-left-memory',
     origin: plantedByUs,
-    breaks: 'A new leader passes over commands that have left its memory: they would be taken a second time.',
+    breaks:
+      "A new leader's session scan skips commands evicted from memory, so it would accept them a second time.",
     file: 'src/raft/driver/leader-intake.ts',
     find: '        this.#isBlocked = true;\n        return null;\n',
     replace: '        continue;\n',
@@ -133,7 +145,8 @@ export const sessionBugs: readonly Mutant[] = [
   {
     name: 'silence-not-counted',
     origin: plantedByUs,
-    breaks: 'After a quiet time and a change of leader, messages are dated in the past.',
+    breaks:
+      'The cluster clock is not updated on ticks, so messages are dated in the past after an idle time and a new election.',
     file: 'src/raft/driver/leader-duties.ts',
     find: '    this.#clock.observe(this.#parts.core.log.lastClusterTimeMs, this.#parts.nowMs());\n',
     replace: '',

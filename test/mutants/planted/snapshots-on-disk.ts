@@ -1,12 +1,12 @@
 import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Bugs of snapshots as files, and of the log that is dropped because of them. */
+/** Planted bugs in snapshot files, and in deleting the log segments that they cover. */
 export const snapshotFileBugs: readonly Mutant[] = [
   {
     name: 'previous-snapshot-removed-first',
     origin: shippedBy('skiff', '(read in its source); tikv #12618'),
     breaks:
-      "The snapshot that counts is removed when a leader's first bytes come: a crash in between, and nothing is left.",
+      'The current snapshot is deleted when a new one starts to arrive, so a crash leaves the node with neither.',
     file: 'src/raft/storage/snapshot-folder.ts',
     find: "    this.#receiving = new ReceivedSnapshot(file, this.#newPartFile('snapshot-received'), this.#listener);\n",
     replace:
@@ -15,7 +15,8 @@ export const snapshotFileBugs: readonly Mutant[] = [
   {
     name: 'own-snapshot-removed-first',
     origin: shippedBy('tikv', '#12618'),
-    breaks: 'The snapshot that counts is removed when the next one is begun.',
+    breaks:
+      'The current snapshot is deleted when the node starts to write a new one, so a crash leaves it with neither.',
     file: 'src/raft/storage/snapshot-folder.ts',
     find: "    this.#writing = new OwnSnapshot(meta, this.#newPartFile('snapshot-own'), this.#listener);\n",
     replace:
@@ -24,7 +25,7 @@ export const snapshotFileBugs: readonly Mutant[] = [
   {
     name: 'snapshot-published-without-sync',
     origin: plantedByUs,
-    breaks: 'A snapshot gets its name before its bytes are durable: the power may leave the name alone.',
+    breaks: 'A snapshot is renamed without a sync, so it can exist without its content after a power cut.',
     file: 'src/raft/storage/snapshot-folder.ts',
     find: "    this.#state = 'busy';\n    this.#sync(done, () => {\n",
     replace:
@@ -33,8 +34,7 @@ export const snapshotFileBugs: readonly Mutant[] = [
   {
     name: 'snapshot-not-verified',
     origin: plantedByUs,
-    breaks:
-      'The sum at the end of a snapshot is believed: one whose bytes have changed is taken for a good one.',
+    breaks: "A snapshot's checksum is read but not recomputed, so a corrupt snapshot is accepted.",
     file: 'src/raft/storage/snapshot-file.ts',
     find: '  const { bytes, checksum, last } = checksumFile(disk, name);\n',
     replace:
@@ -43,7 +43,7 @@ export const snapshotFileBugs: readonly Mutant[] = [
   {
     name: 'older-snapshot-counts',
     origin: plantedByUs,
-    breaks: 'Of several snapshots in a folder the oldest is taken.',
+    breaks: 'Startup loads the oldest snapshot in the folder instead of the newest.',
     file: 'src/raft/storage/snapshot-file.ts',
     find: '.filter(isSnapshotFileName).toReversed()) {',
     replace: '.filter(isSnapshotFileName)) {',
@@ -51,7 +51,7 @@ export const snapshotFileBugs: readonly Mutant[] = [
   {
     name: 'uncovered-segments-dropped',
     origin: shippedBy('amelie', '#17'),
-    breaks: 'Segments go whose entries no snapshot covers.',
+    breaks: 'Compaction deletes segments that no snapshot covers, so their entries are lost.',
     file: 'src/raft/storage/segments.ts',
     find: '({ neededUpTo }) => neededUpTo > index);',
     replace: '({ neededUpTo }) => neededUpTo > index * 2);',
@@ -59,7 +59,8 @@ export const snapshotFileBugs: readonly Mutant[] = [
   {
     name: 'vote-dropped-with-its-segment',
     origin: plantedByUs,
-    breaks: 'A segment does not begin with the term and vote: they go with the segments before it.',
+    breaks:
+      'A new segment does not repeat the term and vote, so they are lost when older segments are deleted.',
     file: 'src/raft/storage/log-writer.ts',
     find: 'return segment.position === RECORDS_START ? [hardStateBody(this.#hardState)] : [];',
     replace: 'return segment.position < RECORDS_START ? [hardStateBody(this.#hardState)] : [];',
@@ -67,7 +68,8 @@ export const snapshotFileBugs: readonly Mutant[] = [
   {
     name: 'reset-replayed-in-part',
     origin: plantedByUs,
-    breaks: 'After a restart the entries from before a reset stand in front of those behind it.',
+    breaks:
+      'Recovery keeps the entries from before a log reset, so they reappear in front of the newer ones.',
     file: 'src/raft/storage/log-reader.ts',
     find: '        this.entries.length = 0;\n',
     replace: '',
@@ -76,7 +78,7 @@ export const snapshotFileBugs: readonly Mutant[] = [
     name: 'reset-not-written-at-start',
     origin: plantedByUs,
     breaks:
-      'A log that does not go with its snapshot is reset in memory only: what is appended then does not follow on the disk.',
+      'A log that does not match its snapshot is reset only in memory, so later appends do not fit the log on disk.',
     file: 'src/raft/storage/log-writer.ts',
     find: '  if (reset !== null || isBehind || repair.isInDoubt)\n',
     replace: '  if (isBehind || repair.isInDoubt)\n',
@@ -85,7 +87,7 @@ export const snapshotFileBugs: readonly Mutant[] = [
     name: 'conflicting-tail-kept-at-start',
     origin: shippedBy('hashicorp/raft', '#697'),
     breaks:
-      'A crash between the snapshot and the reset of the log: the next start keeps the log that conflicts.',
+      "Startup does not compare the log's term with the snapshot's, so a crash during an install leaves conflicting entries.",
     file: 'src/raft/core/align-log.ts',
     find: 'if (termAtSnapshot === term) return { base, log, reset: null };',
     replace: 'if (termAtSnapshot !== undefined) return { base, log, reset: null };',
@@ -93,7 +95,8 @@ export const snapshotFileBugs: readonly Mutant[] = [
   {
     name: 'pieces-gathered-before-they-are-copied',
     origin: plantedByUs,
-    breaks: 'A snapshot holds one piece of the state several times, and others not at all.',
+    breaks:
+      'Snapshot pieces that share a buffer are collected before being copied, so some are duplicated and others lost.',
     file: 'src/raft/storage/snapshot-folder.ts',
     find: 'for (const piece of pieces) {',
     replace: 'for (const piece of [...pieces]) {',

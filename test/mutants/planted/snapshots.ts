@@ -1,11 +1,11 @@
 import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Bugs of snapshots and compaction between nodes (§7, Figure 13). */
+/** Planted bugs in taking, sending and installing snapshots, and in log compaction (§7, Figure 13). */
 export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'install-keeps-conflicting-tail',
     origin: shippedBy('hashicorp/raft', '#697; openraft #559, #753'),
-    breaks: 'After a snapshot was installed, entries behind it stay that do not follow from it.',
+    breaks: 'Installing a snapshot keeps the entries after it, although they conflict with it.',
     file: 'src/raft/core/state.ts',
     find: '    this.log.reset({ index, term }, clusterTimeMs);\n    this.membership.reset(snapshot);\n    this.durability.stageReset({ index, term });\n',
     replace:
@@ -14,7 +14,8 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'install-takes-any-entry-there',
     origin: knownFrom('Figure 13, rule 6'),
-    breaks: 'A log that has any entry at lastIncludedIndex is taken for one that the snapshot covers.',
+    breaks:
+      'A follower does not compare the term at lastIncludedIndex, so it keeps a log that conflicts with the snapshot.',
     file: 'src/raft/core/install-snapshot.ts',
     find: 'if (state.log.termAt(meta.index) === meta.term) {',
     replace: 'if (state.log.termAt(meta.index) !== undefined) {',
@@ -22,7 +23,7 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'install-older-snapshot-rewinds',
     origin: shippedBy('etcd', '#1763, test TestRestoreIgnoreSnapshot'),
-    breaks: 'A snapshot of less than is committed here is installed.',
+    breaks: 'A follower installs a snapshot that is older than its commit index, so its state goes backward.',
     file: 'src/raft/core/install-snapshot.ts',
     find: '  if (meta.index <= state.commitIndex) return;\n',
     replace: '',
@@ -31,7 +32,8 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'snapshot-labelled-wrong',
     origin: shippedBy('d-engine', '#418'),
-    breaks: 'The state is frozen when the disk is ready for it, and bears the label of a moment before.',
+    breaks:
+      'The state is captured only when the disk is ready, so the snapshot is newer than the index that it is labeled with.',
     file: 'src/raft/driver/applier.ts',
     find: 'pieces: headFirst(head, this.#machine.takeSnapshot()) };',
     replace:
@@ -40,7 +42,7 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'split-entry-applied-twice',
     origin: plantedByUs,
-    breaks: 'A turn ends within an entry, and the next one applies its last command again.',
+    breaks: 'When a turn ends in the middle of an entry, the next turn applies the last command again.',
     file: 'src/raft/driver/applier.ts',
     find: 'count: stopAt - batch.firstSeq }',
     replace: 'count: stopAt - batch.firstSeq - 1 }',
@@ -48,7 +50,7 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'snapshot-omits-sessions',
     origin: shippedBy('redisraft', '#568; atomix #1101'),
-    breaks: 'A restored replica has forgotten which commands were applied.',
+    breaks: 'Snapshots omit the sessions, so a restored replica forgets which commands were applied.',
     file: 'src/raft/driver/applier.ts',
     find: 'encodeSnapshotHead({ versions: this.#versions, sessions: this.#sessions });',
     replace: 'encodeSnapshotHead({ versions: this.#versions, sessions: new Sessions() });',
@@ -56,7 +58,7 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'snapshot-omits-members',
     origin: shippedBy('atomix', '#1101'),
-    breaks: "A snapshot's membership is that of the founders, whoever came and went since.",
+    breaks: 'Snapshots store the initial membership, so a restored node forgets all later changes.',
     file: 'src/raft/driver/applier.ts',
     find: '        members = entry.payload;\n',
     replace: '        if (entry.index === 1) members = entry.payload;\n',
@@ -64,7 +66,7 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'installed-members-not-taken',
     origin: shippedBy('openraft', '#1808'),
-    breaks: 'Whoever installs a snapshot goes on with the membership of the log that it replaced.',
+    breaks: 'A node that installs a snapshot keeps the membership of its old log.',
     file: 'src/raft/core/state.ts',
     find: '    this.membership.reset(snapshot);\n',
     replace: '',
@@ -72,7 +74,8 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'installed-versions-not-taken',
     origin: plantedByUs,
-    breaks: 'Whoever installs a snapshot writes on in the version of the log that it replaced.',
+    breaks:
+      'A node that installs a snapshot keeps its old cluster version, so it writes in an outdated format.',
     file: 'src/raft/driver/applier.ts',
     find: '    this.#versions = head.versions;\n',
     replace: '',
@@ -80,7 +83,7 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'previous-inside-snapshot-is-conflict',
     origin: shippedBy('openraft', '#511'),
-    breaks: 'An append whose previous entry was dropped is taken for one that conflicts.',
+    breaks: 'A follower treats a compacted previous entry as a conflict, so it rejects a valid append.',
     file: 'src/raft/core/replication-follower.ts',
     find: 'const isCovered = prevLogIndex < state.log.baseIndex;',
     replace: 'const isCovered = false;',
@@ -88,7 +91,7 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'entry-inside-snapshot-is-conflict',
     origin: shippedBy('openraft', '#511'),
-    breaks: 'Entries that were dropped are missing, and what is committed behind them is cut away.',
+    breaks: 'A follower treats compacted entries as conflicts, so it truncates committed entries after them.',
     file: 'src/raft/core/log.ts',
     find: 'index > this.#base.index && this.#entries.at(index)?.term !== term;',
     replace: 'this.#entries.at(index)?.term !== term;',
@@ -96,7 +99,7 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'term-of-the-base-unknown',
     origin: shippedBy('camunda', '#9820'),
-    breaks: 'Of the last entry that was dropped nobody knows the term: nothing can follow it.',
+    breaks: 'The log forgets the term of its last compacted entry, so no append can follow that entry.',
     file: 'src/raft/core/log.ts',
     find: 'return index === this.#base.index ? this.#base.term : this.#entries.at(index)?.term;',
     replace: 'return index === 0 ? this.#base.term : this.#entries.at(index)?.term;',
@@ -104,7 +107,8 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'cluster-time-dropped-with-the-log',
     origin: plantedByUs,
-    breaks: 'With the last entry its time is forgotten: a new leader may set the time of the cluster back.',
+    breaks:
+      'The log forgets the time of its last compacted entry, so a new leader can set cluster time back.',
     file: 'src/raft/core/log.ts',
     find: '    this.#baseTimeMs = clusterTimeMs;\n  }',
     replace: '    this.#baseTimeMs = Math.min(clusterTimeMs, 0);\n  }',
@@ -112,7 +116,7 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'acceptance-before-the-reset',
     origin: plantedByUs,
-    breaks: 'A follower accepts what a snapshot covers before its log on the disk begins there.',
+    breaks: 'A follower acknowledges an installed snapshot before the reset of its log is on disk.',
     file: 'src/raft/core/durability.ts',
     find: '    this.#capDurableAt(NO_INDEX);\n    staged.write.upTo = base.index;\n',
     replace:
@@ -121,7 +125,8 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'compact-past-the-snapshot',
     origin: shippedBy('camunda', '#9820'),
-    breaks: 'The log is dropped as far as it is applied, and the snapshot ends before.',
+    breaks:
+      'The log is compacted up to the applied index, so it loses entries that the snapshot does not cover.',
     file: 'src/raft/driver/snapshots.ts',
     find: '    const dropUpTo = Math.max(\n      log.baseIndex,',
     replace: '    const dropUpTo = Math.max(\n      this.#parts.applier.appliedIndex,',
@@ -129,7 +134,8 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'trailing-log-forgotten',
     origin: shippedBy('openraft', '#1706; braft #528'),
-    breaks: 'What follows a snapshot on its way is dropped: when it arrives, the next one is needed.',
+    breaks:
+      'A leader compacts entries that follow a snapshot in transit, so the follower needs another snapshot afterward.',
     file: 'src/raft/driver/snapshot-transfer.ts',
     find: 'return Math.min(wanted, ...sent, ...matched);',
     replace: 'return Math.min(wanted);',
@@ -138,7 +144,7 @@ export const snapshotBugs: readonly Mutant[] = [
     name: 'snapshot-progress-never-left',
     origin: shippedBy('etcd', '#10225, #3778'),
     breaks:
-      'A leader does not hear that its snapshot has come: it sends it again and again, and nothing else.',
+      'A leader ignores the acknowledgement of a snapshot, so it resends the snapshot forever and sends no entries.',
     file: 'src/raft/core/progress.ts',
     find: '  const advanced = matchIndex > peer.matchIndex;\n',
     replace:
@@ -147,7 +153,7 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'snapshot-given-up-for-ever',
     origin: shippedBy('logcabin', '#174'),
-    breaks: 'A leader whose snapshot did not get through waits for it for ever.',
+    breaks: 'A leader ignores a failed snapshot transfer, so it waits for that follower forever.',
     file: 'src/raft/core/replication-leader.ts',
     find: "if (peer?.progress.kind === 'snapshot') peer.progress = { kind: 'probe', awaitsAnswer: true };",
     replace: "if (peer?.progress.kind === 'probe') peer.progress = { kind: 'probe', awaitsAnswer: true };",
@@ -156,7 +162,7 @@ export const snapshotBugs: readonly Mutant[] = [
     name: 'snapshot-that-nobody-sends',
     origin: shippedBy('Conclave', '0.4.1'),
     breaks:
-      'A follower was here with another folder while its snapshot was on its way: its leader waits for that one for ever.',
+      "A leader does not notice that a change of the follower's data folder ended a snapshot transfer, and waits forever.",
     file: 'src/raft/driver/snapshots.ts',
     find: "if (progress === 'snapshot' && !this.#outbox.isSendingTo(id))",
     replace: "if (progress === 'snapshot' && id === '')",
@@ -166,7 +172,7 @@ export const snapshotBugs: readonly Mutant[] = [
     name: 'full-disk-filled-again',
     origin: shippedBy('Conclave', '0.4.1'),
     breaks:
-      'A follower whose disk has no room for a snapshot writes the beginning of it again and again, as fast as it comes.',
+      'A follower does not pause after failing to store a snapshot, so it refills its disk as fast as chunks arrive.',
     file: 'src/raft/driver/snapshot-transfer.ts',
     find: 'if (this.#ticksSinceFailure !== null || this.#hasNoRoomFor(chunk)) return;',
     replace: 'if (this.#hasNoRoomFor(chunk)) return;',
@@ -175,7 +181,8 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'snapshot-offset-not-reset',
     origin: shippedBy('logcabin', '#174'),
-    breaks: 'A follower that has lost the beginning is sent the rest for ever.',
+    breaks:
+      'A leader does not rewind when a follower loses the start of a snapshot, so the transfer never completes.',
     file: 'src/raft/driver/snapshot-transfer.ts',
     find: '    if (received < this.#received) this.#sent = received;\n    this.#received = received;\n',
     replace:
@@ -184,7 +191,8 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'own-command-behind-the-jump-lost',
     origin: plantedByUs,
-    breaks: 'A command of its own that a snapshot shows as applied is called not done.',
+    breaks:
+      'A node reports its own command as not executed, although an installed snapshot shows that it was applied.',
     file: 'src/raft/driver/sessions.ts',
     find: 'for (const id of this.#submitter.skipTo(lastSeq)) this.#listener.lost(id);',
     replace: 'for (const id of this.#submitter.skipTo(lastSeq)) this.#listener.voided(id);',
@@ -192,7 +200,8 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'restored-connections-not-looked-at',
     origin: plantedByUs,
-    breaks: 'What came to a connection while its node was away is never pushed.',
+    breaks:
+      'Restoring a snapshot does not mark connections as changed, so messages that arrived meanwhile are never pushed.',
     file: 'src/chat/snapshot/restored-accounts.ts',
     find: '    this.#state.markConnectionDirty(ref);\n',
     replace: '',
@@ -201,7 +210,7 @@ export const snapshotBugs: readonly Mutant[] = [
     name: 'two-snapshots-in-one-turn',
     origin: plantedByUs,
     breaks:
-      'Of two snapshots that have come before the core heard of either, the first is to be installed, whose file is gone: the node stops.',
+      'When two snapshots arrive in one turn, the node installs the first, whose file is already deleted, and crashes.',
     file: 'src/raft/driver/snapshots.ts',
     find: 'inFolder.index > received.index ? inFolder',
     replace: 'inFolder.index < 0 ? inFolder',
@@ -211,7 +220,7 @@ export const snapshotBugs: readonly Mutant[] = [
     name: 'frozen-mailbox-grows',
     origin: shippedBy('Conclave', '0.4.1'),
     breaks:
-      'Mail that comes while a snapshot is written gets into it, if its mailbox is long. The snapshot cannot be loaded, and the node does not start.',
+      "A snapshot shares a long mailbox's array, so new messages leak into it and the node cannot load it at startup.",
     file: 'src/chat/state/containers/message-lists.ts',
     find: 'return ids !== this.#tail && start === 0 ? ids',
     replace: 'return start === 0 && end === ids.length ? ids',
@@ -220,7 +229,7 @@ export const snapshotBugs: readonly Mutant[] = [
   {
     name: 'snapshot-promotes-learner',
     origin: shippedBy('dragonboat', '#94'),
-    breaks: 'A learner that restores a snapshot takes itself for a voter.',
+    breaks: 'A learner that restores a snapshot treats itself as a voter.',
     file: 'src/raft/core/membership-tracker.ts',
     find: 'this.#add(snapshot.index, this.#read(snapshot.members));',
     replace:

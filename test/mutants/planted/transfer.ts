@@ -1,11 +1,11 @@
 import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Bugs of handing leadership over (dissertation §3.10). */
+/** Planted bugs in leadership transfer (dissertation §3.10). */
 export const transferBugs: readonly Mutant[] = [
   {
     name: 'transfer-keeps-accepting',
     origin: shippedBy('hashicorp/raft', '#581'),
-    breaks: 'A leader that hands over takes proposals: its successor never catches up under load.',
+    breaks: 'A leader accepts proposals during a transfer, so under load its successor never catches up.',
     file: 'src/raft/core/replication-leader.ts',
     find: '  } else if (role.transfer !== null) {\n',
     replace: '  } else if (role.transfer !== null && role.term < 0) {\n',
@@ -13,7 +13,8 @@ export const transferBugs: readonly Mutant[] = [
   {
     name: 'transfer-never-ends',
     origin: shippedBy('openraft', '#2088'),
-    breaks: 'A leader whose successor is lost refuses proposals for ever.',
+    breaks:
+      'A transfer never times out, so a leader whose successor is unreachable refuses proposals forever.',
     file: 'src/raft/core/transfer.ts',
     find: 'if (role.transfer.elapsedTicks >= state.options.electionTicks) role.transfer = null;',
     replace: 'if (role.transfer.elapsedTicks >= state.options.electionTicks * 1e9) role.transfer = null;',
@@ -21,7 +22,7 @@ export const transferBugs: readonly Mutant[] = [
   {
     name: 'transfer-to-the-outdated',
     origin: knownFrom('etcd, test LeaderTransferToSlowFollower'),
-    breaks: 'The successor is told to campaign before it has everything: it cannot win.',
+    breaks: 'A leader sends TimeoutNow before its successor has the whole log, so the successor cannot win.',
     file: 'src/raft/core/transfer.ts',
     find: '  if (!hasWholeLog(transfer.target)) return;\n',
     replace: '',
@@ -29,7 +30,8 @@ export const transferBugs: readonly Mutant[] = [
   {
     name: 'transfer-to-a-second',
     origin: plantedByUs,
-    breaks: 'Another that has everything later is told to campaign too: the two split the votes.',
+    breaks:
+      'A leader switches successors after sending TimeoutNow, so two nodes campaign and split the vote.',
     file: 'src/raft/core/transfer.ts',
     find: '  if (transfer.wished === null && !hasWholeLog(transfer.target))\n',
     replace: '  if (transfer.wished === null)\n',
@@ -38,7 +40,8 @@ export const transferBugs: readonly Mutant[] = [
   {
     name: 'transfer-to-a-starting-node',
     origin: shippedBy('Conclave', '0.6.0'),
-    breaks: 'Leadership rotates for as long as all nodes apply their logs.',
+    breaks:
+      'A leader hands over although no other node is ready, so leadership rotates while all nodes apply their logs.',
     file: 'src/raft/driver/leader-duties.ts',
     find: ' && ready.size > 0',
     replace: '',
@@ -48,7 +51,7 @@ export const transferBugs: readonly Mutant[] = [
     name: 'useless-to-the-useless',
     origin: plantedByUs,
     breaks:
-      'Two nodes that cannot lead give leadership to each other, and never to the third, which is ready.',
+      'Successors are not tried in rotation, so two unready nodes pass leadership back and forth and skip the ready one.',
     file: 'src/raft/driver/leader-duties.ts',
     find: ' || rotation.indexOf(a.id) - rotation.indexOf(b.id)',
     replace: '',

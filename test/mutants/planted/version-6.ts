@@ -1,87 +1,96 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const MESSAGES = 'test/transport/pipe/version-6/messages.test.ts';
-const ROOMS = 'test/transport/pipe/version-6/rooms.test.ts';
-const PEOPLE = 'test/transport/pipe/version-6/profiles.test.ts';
+const MESSAGES_TEST = 'test/transport/pipe/version-6/messages.test.ts';
+const ROOMS_TEST = 'test/transport/pipe/version-6/rooms.test.ts';
+const PROFILES_TEST = 'test/transport/pipe/version-6/profiles.test.ts';
 
-/** Bugs of comments, marks in Activity, display names, pictures and blocks. */
+/**
+ * Planted bugs in the features of version 6 of the chat's rules, such as comments (replies shown only in
+ * their thread), read marks in Activity, display names, pictures and blocks.
+ */
 export const version6Bugs: readonly Mutant[] = [
   {
     name: 'comment-loses-its-flag',
     origin: plantedByUs,
-    breaks: 'A comment becomes an ordinary reply when it is edited.',
+    breaks: 'Editing a comment clears its flags, so it becomes an ordinary reply.',
     file: 'src/chat/state/messages/message-codec.ts',
     find: 'sender, about, flags, from, wallTimeMs',
     replace: 'sender, about, flags: flags & 0, from, wallTimeMs',
-    heldBy: MESSAGES,
+    heldBy: MESSAGES_TEST,
   },
   {
     name: 'comment-is-unread',
     origin: plantedByUs,
-    breaks: 'A comment makes its room unread.',
+    breaks: 'Comments count as unread messages, so a comment marks its room as unread.',
     file: 'src/chat/views/unread-texts.ts',
     find: '      if (head.flags !== 0) continue;\n',
     replace: '',
-    heldBy: MESSAGES,
+    heldBy: MESSAGES_TEST,
   },
   {
     name: 'flags-for-older-clients',
     origin: plantedByUs,
-    breaks: 'Clients that never asked for flags get kinds that they skip.',
+    breaks:
+      'Flags are sent to clients that did not request them, so those clients skip the lines as unknown kinds.',
     file: 'src/transport/pipe/feeds.ts',
     find: 'devicePushLine(line, connection.wantsFlags)',
     replace: 'devicePushLine(line, true)',
-    heldBy: MESSAGES,
+    heldBy: MESSAGES_TEST,
   },
   {
     name: 'files-overfill-a-mailbox',
     origin: plantedByUs,
-    breaks: 'Several files in one message exceed the limit of a mailbox.',
+    breaks:
+      'The mailbox check ignores the number of files, so a message with several files can exceed the limit.',
     file: 'src/chat/commands/files.ts',
     find: 'recipient.outstanding + parts.length > limit',
     replace: 'recipient.outstanding > limit',
-    heldBy: MESSAGES,
+    heldBy: MESSAGES_TEST,
   },
   {
     name: 'file-twice-in-one-message',
     origin: plantedByUs,
-    breaks: 'Two lines share a file, which is deleted with the first of them.',
+    breaks:
+      'A message can list one file twice, so deleting the first of its lines deletes the file that the other still uses.',
     file: 'src/chat/commands/files.ts',
     find: 'it.file.id === file.id) < position',
     replace: 'it.file.id === file.id) > position',
-    heldBy: MESSAGES,
+    heldBy: MESSAGES_TEST,
   },
   {
     name: 'activity-mark-falls',
     origin: plantedByUs,
-    breaks: 'A slow device moves the read mark of Activity back.',
+    breaks: 'The read mark of Activity can decrease, so a slow device moves it back.',
     file: 'src/chat/commands/activity-marks.ts',
     find: 'messageId(Math.max(before.readUpTo, id))',
     replace: 'id',
-    heldBy: MESSAGES,
+    heldBy: MESSAGES_TEST,
   },
   {
     name: 'display-name-shared',
     origin: plantedByUs,
-    breaks: 'Two rooms have one display name, so restored replicas may find different ones.',
+    breaks:
+      'Display names of rooms are not checked for duplicates, so restored replicas may resolve one to different rooms.',
     file: 'src/chat/commands/room.ts',
     find: "  if (other !== undefined && other !== room.index) return refuse('room-taken', `#${displayName}`);\n",
     replace: '',
-    heldBy: ROOMS,
+    heldBy: ROOMS_TEST,
   },
   {
     name: 'inviter-stored-too-early',
     origin: plantedByUs,
-    breaks: 'An invitation stores its sender under version 5, so older nodes get another hash.',
+    breaks:
+      'An invitation stores its sender already in version 5, so older nodes compute a different state hash.',
     file: 'src/chat/commands/invite.ts',
     find: 'state.rules >= VERSION_WITH_COMMENTS',
     replace: 'state.rules >= VERSION_WITH_COMMENTS - 1',
-    heldBy: ROOMS,
+    heldBy: ROOMS_TEST,
   },
   {
     name: 'users-invite-without-limit',
     origin: plantedByUs,
-    breaks: 'A user creates more invitations to sign up than the operator allows.',
+    breaks:
+      'The limit is off by one, so a user can create more sign-up invitations than the operator allows.',
     file: 'src/chat/commands/invitation.ts',
     find: 'own.length >= limit',
     replace: 'own.length > limit',
@@ -90,34 +99,34 @@ export const version6Bugs: readonly Mutant[] = [
   {
     name: 'others-use-up-talks',
     origin: plantedByUs,
-    breaks: "Others use up a user's places for group conversations.",
+    breaks: "Group conversations created by others count against a user's limit, so others can use it up.",
     file: 'src/chat/rules/rooms.ts',
     find: "kind === 'groups' && state.rules >= VERSION_WITH_COMMENTS",
     replace: "kind === 'groups' && state.rules > VERSION_WITH_COMMENTS",
-    heldBy: ROOMS,
+    heldBy: ROOMS_TEST,
   },
   {
     name: 'blocks-forgotten',
     origin: plantedByUs,
-    breaks: 'Messages from the time of an old block reappear.',
+    breaks: 'Ended blocks are dropped to stay within the limit, so the messages that they hid reappear.',
     file: 'src/chat/rules/messages.ts',
     find: 'keepsEndedBlocks ? Infinity : limit',
     replace: 'limit',
-    heldBy: ROOMS,
+    heldBy: ROOMS_TEST,
   },
   {
     name: 'picture-outlives-account',
     origin: plantedByUs,
-    breaks: 'A deleted account keeps its picture, and snapshots can no longer be loaded.',
+    breaks: 'A deleted account keeps its picture, so later snapshots cannot be loaded.',
     file: 'src/chat/state/changes/accounts.ts',
     find: '  setPicture(state, { account: index, file: null });\n',
     replace: '',
-    heldBy: PEOPLE,
+    heldBy: PROFILES_TEST,
   },
   {
     name: 'invitations-outlive-account',
     origin: plantedByUs,
-    breaks: "A deleted user's invitations use up the places of all others.",
+    breaks: 'A deleted account keeps its sign-up invitations, which use up the limit that all users share.',
     file: 'src/chat/state/changes/accounts.ts',
     find: 'state.people.invitations.delete(number);',
     replace: 'state.people.invitations.has(number);',
@@ -126,7 +135,8 @@ export const version6Bugs: readonly Mutant[] = [
   {
     name: 'history-text-unbounded',
     origin: plantedByUs,
-    breaks: 'One account fills the disks with long messages.',
+    breaks:
+      'The limit on the text of history is 1,000 times too high, so one account can fill the disks with long messages.',
     file: 'src/chat/state/retention.ts',
     find: 'MAX_EXEMPT_FACTOR = 8;',
     replace: 'MAX_EXEMPT_FACTOR = 8_000;',
@@ -135,10 +145,10 @@ export const version6Bugs: readonly Mutant[] = [
   {
     name: 'status-inherits-an-end',
     origin: plantedByUs,
-    breaks: 'A new status expires at the end of the previous one.',
+    breaks: 'Setting a status keeps the expiry time of the previous one, so the new status expires with it.',
     file: 'src/chat/commands/profile.ts',
     find: '{ statusUntilMs: 0 }',
     replace: '{}',
-    heldBy: PEOPLE,
+    heldBy: PROFILES_TEST,
   },
 ];

@@ -1,11 +1,12 @@
 import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Bugs of what is bounded: bytes that wait, bytes on their way, disks that are full. */
-export const boundsBugs: readonly Mutant[] = [
+/** Planted bugs in the limits on queued and in-flight bytes, and in the handling of full disks. */
+export const resourceLimitBugs: readonly Mutant[] = [
   {
     name: 'intake-unbounded',
     origin: shippedBy('etcd', '#10167'),
-    breaks: 'A leader takes all that comes in one turn, however much is not committed yet.',
+    breaks:
+      'A leader accepts all commands that arrive in one turn, so its uncommitted bytes exceed the limit.',
     file: 'src/raft/driver/leader-duties.ts',
     find: 'return before > 0 && before + payload.length > settings.maxUncommittedBytes;',
     replace: 'return before > settings.maxUncommittedBytes * 1e9 && payload.length > 0;',
@@ -13,7 +14,8 @@ export const boundsBugs: readonly Mutant[] = [
   {
     name: 'inflight-unbounded',
     origin: shippedBy('etcd', '#12548, #11929'),
-    breaks: 'A follower that does not answer is sent the whole log.',
+    breaks:
+      'A leader ignores the in-flight limit, so it sends its whole log to a follower that does not respond.',
     file: 'src/raft/core/replication-leader.ts',
     find: ' && !isWindowFull(state, peer)) {\n    const freeBytes = state.options.maxInflightBytes - inflightBytes(peer, state.log);\n',
     replace: ') {\n    const freeBytes = state.options.maxInflightBytes;\n',
@@ -21,7 +23,7 @@ export const boundsBugs: readonly Mutant[] = [
   {
     name: 'awake-for-who-is-away',
     origin: shippedBy('Conclave', '0.4.1'),
-    breaks: 'A node that is down keeps an idle leader awake.',
+    breaks: 'A leader counts entries for a node that is down as pending work, so it never goes idle.',
     file: 'src/raft/core/replication-leader.ts',
     find: 'return needsSnapshot(state, peer) || !isWindowFull(state, peer);',
     replace: 'return true;',
@@ -31,7 +33,7 @@ export const boundsBugs: readonly Mutant[] = [
     name: 'all-for-who-takes-nothing',
     origin: shippedBy('Conclave', '0.4.1'),
     breaks:
-      'A follower with a full disk is sent all that it lacks, many times a second, for as long as it is full.',
+      'A leader never backs off from a follower with a full disk, and resends all missing entries many times a second.',
     file: 'src/raft/core/progress.ts',
     find: 'vainRounds >= MAX_FAILED_ROUNDS;',
     replace: 'vainRounds < 0;',
@@ -40,7 +42,7 @@ export const boundsBugs: readonly Mutant[] = [
   {
     name: 'memory-for-what-was-not-taken',
     origin: shippedBy('Conclave', '0.4.1'),
-    breaks: 'Entries for which a full disk has no room stay in memory, until there is none of that either.',
+    breaks: 'A follower does not free entries that its full disk could not store, so it runs out of memory.',
     file: 'src/raft/driver/replica.ts',
     find: '!this.#hasAppended(message)) this.#parts.memory?.undoLast();',
     replace: 'message === received && this.#hasAppended(message)) return;',
@@ -49,7 +51,8 @@ export const boundsBugs: readonly Mutant[] = [
   {
     name: 'memory-kept-for-who-lags',
     origin: shippedBy('Conclave', '0.4.1'),
-    breaks: 'No command leaves the memory of a leader while it reads others from its disk for a follower.',
+    breaks:
+      'A leader evicts no commands from memory while any follower lags, so its memory use keeps growing.',
     file: 'src/raft/driver/core-runner.ts',
     find: '    if (this.#pendingFree !== null) return;\n',
     replace:
@@ -60,7 +63,7 @@ export const boundsBugs: readonly Mutant[] = [
     name: 'backlog-stays-in-memory',
     origin: shippedBy('Conclave', '0.4.1'),
     breaks:
-      'A node that applies more slowly than the others commit gathers it in memory, however much it is.',
+      'A node keeps all unapplied entries in memory, so its memory grows without limit if it applies slowly.',
     file: 'src/raft/driver/backlog.ts',
     find: '<= waitingLogBytes) return appliedIndex;',
     replace: '<= Number.MAX_SAFE_INTEGER) return appliedIndex;',
@@ -68,7 +71,8 @@ export const boundsBugs: readonly Mutant[] = [
   {
     name: 'lacking-disk-taken-for-a-damaged-one',
     origin: plantedByUs,
-    breaks: 'A node that waits for room or files to read on stops, as if its disk had lost what it holds.',
+    breaks:
+      'Transient read errors (no space, too many open files) count as log damage, so a healthy node stops.',
     file: 'src/raft/driver/backlog.ts',
     find: 'else if (transient === undefined) this.#failures += 1;',
     replace: 'else this.#failures += 1;',
@@ -77,7 +81,7 @@ export const boundsBugs: readonly Mutant[] = [
   {
     name: 'backlog-read-once',
     origin: plantedByUs,
-    breaks: 'What the disk refused once is not asked for again: the node applies nothing any more.',
+    breaks: 'A failed read of the log is never retried, so the node stops applying entries.',
     file: 'src/raft/driver/backlog.ts',
     find: "if (this.waitsForTick) this.#readState = 'idle';",
     replace: '',
@@ -87,7 +91,7 @@ export const boundsBugs: readonly Mutant[] = [
     name: 'useless-snapshots-for-a-damaged-log',
     origin: plantedByUs,
     breaks:
-      'A leader that is far behind takes one snapshot after the other, and none reaches what its disk does not give back.',
+      'A leader with an unreadable entry takes snapshot after snapshot before applying it, so none covers the damage.',
     file: 'src/raft/driver/snapshots.ts',
     find: 'this.#hasUncoveredLogDamage && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)',
     replace: 'this.#hasUncoveredLogDamage',
@@ -96,7 +100,7 @@ export const boundsBugs: readonly Mutant[] = [
   {
     name: 'room-of-the-last-snapshot-counted',
     origin: plantedByUs,
-    breaks: 'The snapshot that is kept counts as free room, and the next one fills the disk.',
+    breaks: 'A finished snapshot counts as space that can be freed, so the next snapshot fills the disk.',
     file: 'src/raft/storage/snapshot-folder.ts',
     find: "return this.#state === 'publishing' || this.#state === 'gone' ? 0 : this.#bytes;",
     replace: 'return this.#bytes;',
@@ -105,7 +109,7 @@ export const boundsBugs: readonly Mutant[] = [
   {
     name: 'disk-filled-for-a-snapshot',
     origin: shippedBy('Conclave', '0.4.1'),
-    breaks: 'A snapshot that has no room is written until the disk is full, again and again.',
+    breaks: 'A node writes a snapshot without enough free space, so it fills the disk on every attempt.',
     file: 'src/raft/storage/snapshot-folder.ts',
     find: 'if (bytes <= freeBytes) return true;',
     replace: 'if (bytes <= freeBytes || bytes > 0) return true;',
@@ -115,7 +119,7 @@ export const boundsBugs: readonly Mutant[] = [
     name: 'snapshot-ahead-of-its-leader',
     origin: shippedBy('Conclave', '0.4.1'),
     breaks:
-      'A leader whose disk does not give back an entry relies on a snapshot of which it does not know yet that it is committed, and stops.',
+      'A leader with an unreadable entry falls back on a snapshot that is ahead of its commit index, and crashes.',
     file: 'src/raft/driver/snapshots.ts',
     find: '    if (newest !== null && newest.meta.index > core.commitIndex) return;\n',
     replace: '',
@@ -124,7 +128,7 @@ export const boundsBugs: readonly Mutant[] = [
   {
     name: 'open-batches-never-freed',
     origin: plantedByUs,
-    breaks: 'Batches count as on their way when they have been applied: what comes then waits for ever.',
+    breaks: 'Applied batches still count as in flight, so later commands wait forever.',
     file: 'src/raft/driver/submitter.ts',
     find: '    this.#inFlight.shift();\n',
     replace: '',
@@ -133,7 +137,7 @@ export const boundsBugs: readonly Mutant[] = [
     name: 'heartbeat-given-up-for-an-append',
     origin: shippedBy('etcd', '#7617, #7312, #5870'),
     breaks:
-      'A heartbeat is replaced by an append, which only the disk of the follower answers: slow disks depose a leader.',
+      "An append replaces a queued heartbeat. Its response waits for the follower's disk, so slow disks depose the leader.",
     file: 'src/raft/driver/frames.ts',
     find: 'else if (this.#isHeldBack(to, frames) && carriesCommit(frame.message, last.message))',
     replace: 'else if (carriesCommit(frame.message, last.message))',
@@ -141,7 +145,8 @@ export const boundsBugs: readonly Mutant[] = [
   {
     name: 'full-disk-takes-commands',
     origin: shippedBy('dqlite', '#589'),
-    breaks: 'A node with a full disk takes commands: what is kept for votes and no-ops is used up.',
+    breaks:
+      'A node with a full disk still accepts commands, which use up the space reserved for votes and no-ops.',
     file: 'src/raft/driver/peers.ts',
     find: "    if (this.#reservedBytes + bytes > this.#parts.store.roomBytes) return 'no-room';\n",
     replace: '',
@@ -149,7 +154,7 @@ export const boundsBugs: readonly Mutant[] = [
   {
     name: 'room-never-found-again',
     origin: shippedBy('dqlite', '#589'),
-    breaks: 'A node whose disk was full once says so for ever.',
+    breaks: 'A node keeps reporting a full disk after space has been freed.',
     file: 'src/raft/driver/peers.ts',
     find: "this.#ticksFull = store.lacks === 'nothing' ? 0 : this.#ticksFull + 1;",
     replace:
@@ -158,7 +163,8 @@ export const boundsBugs: readonly Mutant[] = [
   {
     name: 'nothing-kept-for-votes',
     origin: knownFrom('dqlite #589; a segment kept for votes and no-ops'),
-    breaks: 'Nothing of the last segment is kept for votes and no-ops.',
+    breaks:
+      'The last segment reserves no space for votes and no-ops, so nodes with full disks cannot elect a leader.',
     file: 'src/raft/storage/log-writer.ts',
     find: 'segmentBytes * ofSegment);',
     replace: 'segmentBytes * ofSegment * 0);',
@@ -167,7 +173,7 @@ export const boundsBugs: readonly Mutant[] = [
     name: 'room-given-twice',
     origin: plantedByUs,
     breaks:
-      'What the disk is writing is not counted: commands that come meanwhile use up what is kept for votes.',
+      'Writes in progress do not count as used space, so new commands use up the space reserved for votes.',
     file: 'src/raft/storage/log-writer.ts',
     find: 'capacity - position - this.#writingBytes;',
     replace: 'capacity - position;',
@@ -176,7 +182,8 @@ export const boundsBugs: readonly Mutant[] = [
   {
     name: 'inputs-left-over-forgotten',
     origin: plantedByUs,
-    breaks: 'What a turn has no time to take in is never taken in, the word that the disk has something too.',
+    breaks:
+      'Inputs left over when a turn runs out of time are dropped, including completions of disk writes.',
     file: 'src/raft/driver/replica.ts',
     find: 'this.#inbox = [...inbox.slice(position), ...this.#inbox];',
     replace: '',

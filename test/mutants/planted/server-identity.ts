@@ -1,11 +1,15 @@
 import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Bugs of who is who: a node that comes back with another data folder is another server. */
-export const serverBugs: readonly Mutant[] = [
+/**
+ * Planted bugs in server identity. To Raft, a node that returns with a different data folder is a different
+ * server.
+ */
+export const serverIdentityBugs: readonly Mutant[] = [
   {
     name: 'any-folder-counts',
     origin: shippedBy('9 of 17 libraries', 'drmingdrmer, raft-rejoin-bug'),
-    breaks: 'A node votes and counts by its name, whatever folder it comes back with.',
+    breaks:
+      'Server IDs omit the folder ID, so a node that returns with a wiped disk still votes and counts toward commits.',
     file: 'src/raft/driver/node-core.ts',
     find: 'nodeId(`${node}@${folderId}`)',
     replace: 'nodeId(`${node}@${folderId.slice(0, 0)}`)',
@@ -14,7 +18,7 @@ export const serverBugs: readonly Mutant[] = [
     name: 'word-of-any-folder',
     origin: knownFrom('a wiped disk that votes: etcd #10166; raft-rejoin-bug'),
     breaks:
-      'What a node says is taken for the word of the member of its name, with whichever folder it speaks.',
+      'Messages are attributed by node name alone, so a node with a different data folder is treated as the member.',
     file: 'src/raft/driver/node-core.ts',
     find: 'folder === undefined ? this.#memberServer(node) : serverOf(node, folder)',
     replace: "folder === '' ? serverOf(node, folder) : this.#memberServer(node)",
@@ -23,7 +27,7 @@ export const serverBugs: readonly Mutant[] = [
   {
     name: 'told-to-another-folder',
     origin: plantedByUs,
-    breaks: 'What is for a server that is gone is told to the one that has its name now.',
+    breaks: 'Messages for a server that is gone are sent to the server that now has its node name.',
     file: 'src/raft/driver/node-core.ts',
     find: 'return connected === null || connected === server;',
     replace: 'return connected === null || connected !== nodeOf(server);',
@@ -33,7 +37,7 @@ export const serverBugs: readonly Mutant[] = [
     name: 'returned-in-one-step',
     origin: plantedByUs,
     breaks:
-      'A node that came back with another folder is to vote at once: two voters would change in one step.',
+      'A node that returns with a new data folder is readmitted as a voter, which would change two voters in one step.',
     file: 'src/raft/driver/membership-policy.ts',
     find: "      role: 'learner',\n      promote: demoted.promote || demoted.role === 'voter',",
     replace: "      role: demoted.role,\n      promote: demoted.promote || demoted.role === 'learner',",
@@ -41,7 +45,8 @@ export const serverBugs: readonly Mutant[] = [
   {
     name: 'returned-never-votes',
     origin: plantedByUs,
-    breaks: 'A node that came back with another folder stays a learner for ever.',
+    breaks:
+      'A voter that returns with a new data folder is not marked for promotion, so it stays a learner forever.',
     file: 'src/raft/driver/membership-policy.ts',
     find: "promote: demoted.promote || demoted.role === 'voter',",
     replace: 'promote: demoted.promote,',
@@ -49,7 +54,8 @@ export const serverBugs: readonly Mutant[] = [
   {
     name: 'second-process-let-in',
     origin: plantedByUs,
-    breaks: 'Two processes under one name take each other’s place in the cluster for ever.',
+    breaks:
+      "A second process with a member's name is admitted, so the two keep replacing each other in the cluster.",
     file: 'src/raft/driver/cluster-node.ts',
     find: 'memberFolderId === undefined || this.#peers.outgoingFolder(from) !== memberFolderId',
     replace: 'memberFolderId === undefined || this.#peers.outgoingFolder(from) === memberFolderId',
@@ -59,7 +65,7 @@ export const serverBugs: readonly Mutant[] = [
     name: 'twins-take-turns',
     origin: plantedByUs,
     breaks:
-      'Two processes on copies of one folder take each other’s connections for ever, and nobody says so.',
+      "Two processes on copies of one data folder are not detected, so they silently keep taking each other's connections.",
     file: 'src/raft/driver/bootstrap.ts',
     find: 'return known.earlier.includes(process);',
     replace: 'return known.earlier.includes(folderId);',
@@ -69,7 +75,7 @@ export const serverBugs: readonly Mutant[] = [
     name: 'snapshot-of-whoever-speaks',
     origin: plantedByUs,
     breaks:
-      'A snapshot that becomes durable after its sender was emptied counts as one of the new folder: its receiver stops.',
+      'A snapshot whose sender was wiped meanwhile is attributed to the new data folder, so the receiver crashes.',
     file: 'src/raft/driver/node-core.ts',
     find: 'from: isFromThatLeader ? leader : this.#incomingServer(input.from)',
     replace: 'from: isFromThatLeader ? this.#incomingServer(input.from) : input.from',
@@ -78,7 +84,8 @@ export const serverBugs: readonly Mutant[] = [
   {
     name: 'term-led-twice',
     origin: plantedByUs,
-    breaks: 'A disk forgets its vote, two nodes lead one term, and their logs differ for ever.',
+    breaks:
+      'A node accepts a second leader in one term, so the logs diverge for good after a disk loses its vote.',
     file: 'src/raft/driver/node-core.ts',
     find: "if (\n      coreInput.kind === 'receive' &&\n      !this.#leaders.accepts(coreInput.from, coreInput.message, this.#termView)\n    )\n      return [];",
     replace:
@@ -88,7 +95,8 @@ export const serverBugs: readonly Mutant[] = [
   {
     name: 'leader-of-a-term-forgotten',
     origin: plantedByUs,
-    breaks: 'No log says who led a term: after a restart nobody knows that it was led twice.',
+    breaks:
+      'The no-op entry does not record its leader, so a restarted node cannot detect a second leader in that term.',
     file: 'src/raft/driver/node-core.ts',
     find: "if (proposal.kind !== 'noop' || this.#log === null)",
     replace: "if (proposal.kind !== 'noop' || this.#log !== null)",
@@ -98,7 +106,7 @@ export const serverBugs: readonly Mutant[] = [
     name: 'learner-noted-as-voter',
     origin: plantedByUs,
     breaks:
-      'The only voter takes its learners for a majority that can replace it: it gives up its identity, and nobody leads any more.',
+      'Learners are recorded as voters, so the only voter gives up its identity for a repair and no node can lead.',
     file: 'src/raft/driver/replica.ts',
     find: 'const voters = votersOf(membership);',
     replace: 'const voters = [...votersOf(membership), ...membership.members.map(({ id }) => id)];',
@@ -108,7 +116,7 @@ export const serverBugs: readonly Mutant[] = [
     name: 'vote-given-up-for-nothing',
     origin: plantedByUs,
     breaks:
-      'A volume is missing at one start, and its vote is gone at once: when it is back and another node has died, nobody can lead.',
+      'A voter is demoted as soon as its volume is missing once, so no node can lead if it returns and another fails.',
     file: 'src/raft/driver/membership-policy.ts',
     find: 'voters.length % 2 === 0 ? [] : withNewFolder',
     replace: 'voters.length > 0 ? [] : withNewFolder',
@@ -117,7 +125,8 @@ export const serverBugs: readonly Mutant[] = [
   {
     name: 'vote-kept-for-ever',
     origin: plantedByUs,
-    breaks: 'An even number of voters waits for a folder that is gone: one node less can be lost meanwhile.',
+    breaks:
+      'With an even number of voters, a lost data folder keeps its vote, so the cluster tolerates one failure less.',
     file: 'src/raft/driver/membership-policy.ts',
     find: 'voters.length % 2 === 0 ? [] : withNewFolder',
     replace: 'voters.length === 0 ? [] : withNewFolder',
@@ -127,7 +136,7 @@ export const serverBugs: readonly Mutant[] = [
     name: 'slow-learner-never-votes',
     origin: plantedByUs,
     breaks:
-      'A learner that copies more slowly than the leader writes votes hours later, though no majority would grow.',
+      'A learner that copies slowly is promoted hours late, although promoting it would not enlarge the majority.',
     file: 'src/raft/driver/membership-policy.ts',
     find: "(hasEvenVoters &&\n        (status === 'lagging' || (replaces === null && this.#catchUp.hasWaitedOneTimeout(id))))",
     replace: "(hasEvenVoters && status === 'lagging' && id !== replaces)",
@@ -137,7 +146,7 @@ export const serverBugs: readonly Mutant[] = [
     name: 'lost-term-comes-again',
     origin: plantedByUs,
     breaks:
-      'A node that is alone, and has lost the end of its log, leads a term again whose entries others may have.',
+      'A lone node that lost the end of its log reuses a term, although other nodes may have entries of that term.',
     file: 'src/raft/storage/open-folder.ts',
     find: 'termAbove: term(doubt?.lostTerm ?? 0),',
     replace: 'termAbove: term(0),',

@@ -1,16 +1,17 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const OPERATORS = 'test/chat/people/operator-commands.test.ts';
-const DEPARTURES = 'test/chat/people/account-deletion.test.ts';
-const GUESSES = 'test/transport/pipe/abuse-limits.test.ts';
-const UNSAYING = 'test/node/history/purge-messages.test.ts';
+const OPERATOR_COMMANDS_TEST = 'test/chat/people/operator-commands.test.ts';
+const ACCOUNT_DELETION_TEST = 'test/chat/people/account-deletion.test.ts';
+const ABUSE_LIMITS_TEST = 'test/transport/pipe/abuse-limits.test.ts';
+const PURGE_TEST = 'test/node/history/purge-messages.test.ts';
 
-/** Bugs of what operators do, of passwords that change, and of shares. */
-export const peopleBugs: readonly Mutant[] = [
+/** Planted bugs in account deletion, password changes, operator commands, quotas and abuse limits. */
+export const accountBugs: readonly Mutant[] = [
   {
     name: 'banned-open-account-is-read',
     origin: plantedByUs,
-    breaks: 'An account without a password is read and deleted by everybody after an operator has closed it.',
+    breaks:
+      'The ban check is skipped for an account without a password, so anyone can still read or delete it.',
     file: 'src/chat/rules/logins.ts',
     find: "return ban === null ? rule(state, source, body) : refuse('banned', ban);",
     replace: "return ban === undefined ? refuse('banned', '') : rule(state, source, body);",
@@ -19,7 +20,8 @@ export const peopleBugs: readonly Mutant[] = [
   {
     name: 'departure-is-forgotten',
     origin: plantedByUs,
-    breaks: 'A deleted account stays forever in the rooms that the first command did not leave.',
+    breaks:
+      'Deleting an account schedules no follow-up, so it stays in the rooms that the first command did not remove it from.',
     file: 'src/chat/rules/departures.ts',
     find: "return [...changes, { kind: 'beginDeparture', account: deleted.index, name: deleted.name }];",
     replace: 'return changes;',
@@ -27,25 +29,27 @@ export const peopleBugs: readonly Mutant[] = [
   {
     name: 'deleted-account-inherits-a-room',
     origin: plantedByUs,
-    breaks: 'A room has no owner until a deleted account has left it.',
+    breaks:
+      'A deleted account can inherit a room, which then has no usable owner until that account is removed from it.',
     file: 'src/chat/rules/rooms.ts',
     find: '(account) => !isDeleted(account))',
     replace: '() => true)',
-    heldBy: DEPARTURES,
+    heldBy: ACCOUNT_DELETION_TEST,
   },
   {
     name: 'reset-leaves-devices-logged-in',
     origin: plantedByUs,
-    breaks: 'Whoever has a stolen phone goes on reading after the password was reset.',
+    breaks: 'A password reset leaves one device logged in, so a stolen phone can keep reading.',
     file: 'src/chat/rules/logins.ts',
     find: '  for (const client of devices)\n',
     replace: '  for (const client of devices.slice(1))\n',
-    heldBy: OPERATORS,
+    heldBy: OPERATOR_COMMANDS_TEST,
   },
   {
     name: 'old-password-good-after-reset',
     origin: plantedByUs,
-    breaks: 'A password that was checked before it was reset still lets somebody in.',
+    breaks:
+      'A password reset does not raise the credential version, so a login checked against the old password succeeds.',
     file: 'src/chat/state/changes/people.ts',
     find: '    it.credentialVersion += 1;\n',
     replace: '',
@@ -53,7 +57,7 @@ export const peopleBugs: readonly Mutant[] = [
   {
     name: 'ban-forgotten-by-snapshots',
     origin: plantedByUs,
-    breaks: 'A node that was restored lets banned people in, and decides otherwise than the rest.',
+    breaks: 'Snapshots omit bans, so a restored node lets banned users in and diverges from the others.',
     file: 'src/chat/state/people.ts',
     find: 'ban: initially(null, optional(text)),',
     replace: 'ban: initially(null, { ...optional(text), write: (writer) => writer.byte(0) }),',
@@ -61,35 +65,37 @@ export const peopleBugs: readonly Mutant[] = [
   {
     name: 'invitation-never-used-up',
     origin: plantedByUs,
-    breaks: 'One invitation is good for any number of accounts.',
+    breaks:
+      'Signing up does not count as a use of the invitation, so it is valid for any number of accounts.',
     file: 'src/chat/commands/register.ts',
     find: 'uses: invitation.uses - 1',
     replace: 'uses: invitation.uses',
-    heldBy: OPERATORS,
+    heldBy: OPERATOR_COMMANDS_TEST,
   },
   {
     name: 'pass-serves-again',
     origin: plantedByUs,
-    breaks: 'A code that was to let one device in lets in whoever reads it later.',
+    breaks: 'A one-time login code is not cleared when it is used, so anyone who sees it later can log in.',
     file: 'src/chat/rules/logins.ts',
     find: 'loginMs: wallTimeNow(state), loginCode: null }',
     replace: 'loginMs: wallTimeNow(state) }',
-    heldBy: OPERATORS,
+    heldBy: OPERATOR_COMMANDS_TEST,
   },
   {
     name: 'read-mail-counts-for-ever',
     origin: plantedByUs,
-    breaks: 'Whoever has sent much is refused, though all of it was read.',
+    breaks:
+      "Delivered messages still count against the sender's share of undelivered ones, so active senders are refused.",
     file: 'src/chat/state/changes/mailbox.ts',
     find: '  uncountOnReceipt(state, by, id, head, bytes);\n',
     replace: '',
-    heldBy: OPERATORS,
+    heldBy: OPERATOR_COMMANDS_TEST,
   },
   {
     name: 'shares-not-restored',
     origin: plantedByUs,
     breaks:
-      'A node that was restored has forgotten who sent what waits, and decides otherwise than the rest.',
+      "Restoring a snapshot does not recount each sender's undelivered messages, so that node diverges from the others.",
     file: 'src/chat/snapshot/restored-conversations.ts',
     find: '    countAsUnread(this.#state, id);\n',
     replace: '',
@@ -99,79 +105,85 @@ export const peopleBugs: readonly Mutant[] = [
     name: 'deleted-mail-left-behind',
     origin: plantedByUs,
     breaks:
-      'Messages on their way to an account that an operator deletes stay for ever, and no snapshot can be restored.',
+      'Deleting an account leaves the messages held for its clients, so later snapshots cannot be restored.',
     file: 'src/chat/state/changes/mailbox.ts',
     find: '  for (const [client, number] of holdersOf(state, account)) deliverHeld(state, client, number);\n',
     replace: '',
-    heldBy: OPERATORS,
+    heldBy: OPERATOR_COMMANDS_TEST,
   },
   {
     name: 'anybody-gives-orders',
     origin: plantedByUs,
-    breaks: 'A command of a connection is taken for an order of an operator.',
+    breaks:
+      'Commands reserved for nodes are accepted from client connections, so any client can run operator commands.',
     file: 'src/chat/versions.ts',
     find: 'ref.number === 0 ?',
     replace: 'ref.number >= 0 ?',
-    heldBy: OPERATORS,
+    heldBy: OPERATOR_COMMANDS_TEST,
   },
   {
     name: 'guesser-locks-the-owner-out',
     origin: plantedByUs,
-    breaks: 'Wrong passwords count for the account alone, so that anybody keeps its owner out.',
+    breaks:
+      'Failed logins are counted per account instead of per account and address, so anyone can lock a user out.',
     file: 'src/transport/pipe/rate-limits.ts',
     find: '`${account} ${addressKey}`',
     replace: '`${account} ${addressKey.length * 0}`',
-    heldBy: GUESSES,
+    heldBy: ABUSE_LIMITS_TEST,
   },
   {
     name: 'anybody-names-his-address',
     origin: plantedByUs,
-    breaks: 'A stranger says that he is somebody else, and no limit holds for him.',
+    breaks:
+      'A PROXY header is trusted from any address, so a client can fake its address and evade the abuse limits.',
     file: 'src/transport/pipe/admission.ts',
     find: "if (listener.framing !== 'guess' || !this.#proxies.has(plain)) return false;",
     replace: "if (listener.framing !== 'guess') return false;",
-    heldBy: GUESSES,
+    heldBy: ABUSE_LIMITS_TEST,
   },
   {
     name: 'unsaid-in-any-name',
     origin: plantedByUs,
-    breaks: 'An order to remove what one person said removes whatever a node names.',
+    breaks:
+      "The authorship check accepts any sender, so a purge of one user's messages can remove those of others.",
     file: 'src/chat/views/visibility.ts',
     find: '  head.sender === author && AUTHORED_KINDS.has(head.kind);',
     replace: '  author > 0 && AUTHORED_KINDS.has(head.kind);',
-    heldBy: UNSAYING,
+    heldBy: PURGE_TEST,
   },
   {
     name: 'unsaid-while-underway',
     origin: plantedByUs,
-    breaks: 'A removed message is still shown to whom it was just being sent.',
+    breaks: 'A purge skips messages in flight, so their recipients still see them.',
     file: 'src/chat/commands/purge-messages.ts',
     find: '    else if (isText(head.kind)) inFlight.push(id);\n',
     replace: '',
-    heldBy: UNSAYING,
+    heldBy: PURGE_TEST,
   },
   {
     name: 'unsaid-in-silence',
     origin: plantedByUs,
-    breaks: 'Devices that show an unread message are not told that it was removed.',
+    breaks:
+      'A purge of undelivered messages sends no notice to online recipients, so their devices keep showing them.',
     file: 'src/chat/commands/purge-messages.ts',
     find: 'it.isSeen ||\n        conversationsWithSeenMessages.has(it.conversation) ||\n        isOtherSideOnline(state, author, it.conversation)',
     replace: 'it.isSeen || conversationsWithSeenMessages.has(it.conversation)',
-    heldBy: UNSAYING,
+    heldBy: PURGE_TEST,
   },
   {
     name: 'unsaid-from-the-front',
     origin: plantedByUs,
-    breaks: 'After an interruption, devices are told of only a part of what was removed.',
+    breaks:
+      'A purge removes the oldest messages first, so after an interruption devices learn of only some removals.',
     file: 'src/node/history/purge-messages.ts',
     find: 'const ids = lines[group].toReversed();',
     replace: 'const ids = [...lines[group]];',
-    heldBy: UNSAYING,
+    heldBy: PURGE_TEST,
   },
   {
     name: 'limit-below-what-is-there',
     origin: plantedByUs,
-    breaks: 'The limits of the chat can be set below what is in use.',
+    breaks: 'A limit of the chat can be set below the amount already in use.',
     file: 'src/chat/commands/limits.ts',
     find: '      if (limit < used) return',
     replace: '      if (limit < 0) return',
@@ -180,7 +192,8 @@ export const peopleBugs: readonly Mutant[] = [
   {
     name: 'memory-by-hearsay',
     origin: plantedByUs,
-    breaks: 'The chat is given memory that a node which is away may not have.',
+    breaks:
+      "The memory limit is raised although a node did not respond, so it may exceed that node's memory.",
     file: 'src/node/settings/settings.ts',
     find: '  if (unanswered.length > 0)\n',
     replace: '  if (unanswered.length > others.length)\n',

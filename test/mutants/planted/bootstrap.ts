@@ -1,11 +1,12 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-/** Bugs of the birth of a cluster. */
-export const foundingBugs: readonly Mutant[] = [
+/** Planted bugs in bootstrapping a new cluster. */
+export const bootstrapBugs: readonly Mutant[] = [
   {
     name: 'founded-without-all',
     origin: plantedByUs,
-    breaks: 'A majority of empty folders founds a cluster: two emptied disks look like a first start.',
+    breaks:
+      'Bootstrap proceeds with one node missing, so two wiped disks look like a first start and create a new cluster.',
     file: 'src/raft/driver/bootstrap.ts',
     find: '  if (missing.length > 0)\n',
     replace: '  if (missing.length > 1)\n',
@@ -13,7 +14,7 @@ export const foundingBugs: readonly Mutant[] = [
   {
     name: 'everybody-founds',
     origin: plantedByUs,
-    breaks: 'Every node founds a cluster of its own.',
+    breaks: 'Every node acts as the bootstrap node, so each creates its own cluster.',
     file: 'src/raft/driver/bootstrap.ts',
     find: '  if (bootstrapNode !== self.id) return',
     replace: '  if (bootstrapNode === undefined) return',
@@ -21,7 +22,7 @@ export const foundingBugs: readonly Mutant[] = [
   {
     name: 'born-before-durable',
     origin: plantedByUs,
-    breaks: 'A node runs before the first entry of its log is on its disk.',
+    breaks: 'A node starts running before the first entry of its new log is on disk.',
     file: 'src/raft/driver/cluster-node.ts',
     find: '    this.#parts.store.append({ hardState, reset: null, truncateFrom: null, entries }, () => {\n',
     replace:

@@ -1,109 +1,116 @@
 import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-const WORLD = 'test/simulation/file-replication.test.ts';
-const KEEPER = 'src/uploads/file-keeper.ts';
-const STORE = 'test/uploads/file-store.test.ts';
+const REPLICATION_TEST = 'test/simulation/file-replication.test.ts';
+const FILE_KEEPER_SOURCE = 'src/uploads/file-keeper.ts';
+const FILE_STORE_TEST = 'test/uploads/file-store.test.ts';
 
-/** Bugs of the files that people send. */
-export const fileBugs: readonly Mutant[] = [
+/** Planted bugs in storing and replicating uploaded files. */
+export const uploadBugs: readonly Mutant[] = [
   {
     name: 'file-safe-on-half',
     origin: plantedByUs,
-    breaks: 'Whoever uploads a file is told that it is safe before another node has it.',
-    file: KEEPER,
+    breaks:
+      'An upload is confirmed before a majority stores the file, so the failure of one node can lose it.',
+    file: FILE_KEEPER_SOURCE,
     find: 'if (stored * 2 > voters.length)',
     replace: 'if (stored * 3 >= voters.length)',
-    heldBy: WORLD,
+    heldBy: REPLICATION_TEST,
   },
   {
     name: 'file-counted-that-was-not-copied',
     origin: plantedByUs,
-    breaks: 'A node that did not take a copy counts as one that has it.',
-    file: KEEPER,
+    breaks: 'A failed copy counts as stored, so an upload is confirmed without a majority.',
+    file: FILE_KEEPER_SOURCE,
     find: 'replication.failed.set(to, {',
     replace:
       'replication.stored.add(to);\n    this.#settleIfOnMajority(id);\n    replication.failed.set(to, {',
-    heldBy: WORLD,
+    heldBy: REPLICATION_TEST,
   },
   {
     name: 'files-sent-to-a-full-disk',
     origin: shippedBy('Conclave', '0.4.1'),
-    breaks: 'A node without room for files has the others send those that it lacks all the same.',
+    breaks:
+      'A node fetches missing files without checking its free space, so peers send files that it cannot store.',
     file: 'src/uploads/file-copier.ts',
     find: '      await folder.checkFreeSpace(this.#findReferenced(id)?.bytes ?? 0);\n',
     replace: '',
-    heldBy: STORE,
+    heldBy: FILE_STORE_TEST,
   },
   {
     name: 'no-rest-for-a-full-disk',
     origin: shippedBy('Conclave', '0.4.1'),
-    breaks: 'A node without room for files tries thousands of them without end.',
-    file: KEEPER,
+    breaks: 'A node with a full disk does not pause fetching, so it retries thousands of files endlessly.',
+    file: FILE_KEEPER_SOURCE,
     find: ' || nowMs < this.#pausedUntilMs',
     replace: '',
-    heldBy: STORE,
+    heldBy: FILE_STORE_TEST,
   },
   {
     name: 'file-swept-that-a-message-has',
     origin: plantedByUs,
-    breaks: 'After a day, files are removed that can still be seen in a conversation.',
-    file: KEEPER,
+    breaks:
+      'The sweep ignores references from messages, so it deletes files that are still in use after a day.',
+    file: FILE_KEEPER_SOURCE,
     find: 'if (this.#referenced.has(id) || this.#replications.has(id) ||',
     replace: 'if (this.#replications.has(id) ||',
-    heldBy: WORLD,
+    heldBy: REPLICATION_TEST,
   },
   {
     name: 'file-missing-after-its-end',
     origin: plantedByUs,
-    breaks: 'A file whose message was deleted while it was being fetched is looked for ever after.',
-    file: KEEPER,
+    breaks:
+      'A file stays marked as missing after its message is deleted, so the node tries to fetch it forever.',
+    file: FILE_KEEPER_SOURCE,
     find: '    this.#forgetMissing(id);\n    if (this.#held.delete(id))',
     replace: '    if (this.#held.delete(id))',
-    heldBy: WORLD,
+    heldBy: REPLICATION_TEST,
   },
   {
     name: 'file-not-fetched-after-a-lost-disk',
     origin: plantedByUs,
-    breaks: 'A node that comes back with an empty disk fetches only what is sent from then on.',
-    file: KEEPER,
+    breaks:
+      'A node that restarts with an empty disk does not mark existing files as missing, so it never fetches them.',
+    file: FILE_KEEPER_SOURCE,
     find: 'for (const id of this.#referenced) this.#markMissing(id);',
     replace: '',
-    heldBy: WORLD,
+    heldBy: REPLICATION_TEST,
   },
   {
     name: 'file-copied-with-other-bytes',
     origin: plantedByUs,
-    breaks: 'A copy that was damaged on its way counts as one of a majority.',
+    breaks:
+      'The checksum of a copy is not verified, so a copy damaged in transit counts toward the majority.',
     file: 'src/uploads/file-folder.ts',
     find: 'if (checksum !== upload.checksum || this.#bytes !== upload.bytes)',
     replace: 'if (this.#bytes !== upload.bytes)',
-    heldBy: STORE,
+    heldBy: FILE_STORE_TEST,
   },
   {
     name: 'file-sent-before-a-majority-has-it',
     origin: plantedByUs,
-    breaks: 'A message is acknowledged, and its picture dies with one node.',
+    breaks:
+      'An upload returns without waiting for replication, so an acknowledged message can lose its file with one node.',
     file: 'src/uploads/file-store.ts',
     find: "return (await settled) === 'safe' ? upload : null;",
     replace: 'void settled;\n    return upload;',
-    heldBy: STORE,
+    heldBy: FILE_STORE_TEST,
   },
   {
     name: 'file-renamed-without-a-sync',
     origin: plantedByUs,
-    breaks: 'After a power cut, a file has its name and none of its bytes.',
+    breaks: 'A file is renamed without a sync, so it can exist without its content after a power cut.',
     file: 'src/uploads/file-folder.ts',
     find: '        await this.#handle.sync();\n        await this.#handle.close();',
     replace: '        await this.#handle.close();',
-    heldBy: STORE,
+    heldBy: FILE_STORE_TEST,
   },
   {
     name: 'file-name-not-durable',
     origin: plantedByUs,
-    breaks: 'After a power cut, a file that was acknowledged has no name.',
+    breaks: 'The folder is not synced after a rename, so an acknowledged file can disappear in a power cut.',
     file: 'src/uploads/file-folder.ts',
     find: '        await syncFolder(folder);\n',
     replace: '',
-    heldBy: STORE,
+    heldBy: FILE_STORE_TEST,
   },
 ];

@@ -1,14 +1,14 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
 /**
- * Bugs of the hint that a leader's process seems to be gone: it may make an election sooner, and nothing
- * else.
+ * Planted bugs in leader suspicion, the hint that the leader's process has died. The hint may start an
+ * election sooner, but must have no other effect.
  */
-export const hintBugs: readonly Mutant[] = [
+export const leaderSuspicionBugs: readonly Mutant[] = [
   {
     name: 'hint-votes-again',
     origin: plantedByUs,
-    breaks: 'A node that suspects its leader gives its vote of the term once more.',
+    breaks: 'A node that suspects its leader votes again in the same term, so the term can have two leaders.',
     file: 'src/raft/core/election.ts',
     find: '  const free = state.votedFor === null && state.leader === null;\n',
     replace:
@@ -17,7 +17,8 @@ export const hintBugs: readonly Mutant[] = [
   {
     name: 'hint-forgets-the-log',
     origin: plantedByUs,
-    breaks: 'A node that suspects its leader votes for anybody, however old the log.',
+    breaks:
+      'A node that suspects its leader votes without comparing logs, so a candidate with a stale log can win.',
     file: 'src/raft/core/election.ts',
     find: '    (free || state.votedFor === from) &&\n    state.log.isOutdatedOrEqualTo(message.lastLogTerm, message.lastLogIndex);',
     replace:
@@ -26,7 +27,8 @@ export const hintBugs: readonly Mutant[] = [
   {
     name: 'hint-raises-the-term',
     origin: plantedByUs,
-    breaks: 'A node that suspects its leader campaigns without asking first whether it could win.',
+    breaks:
+      'A node that suspects its leader campaigns without a pre-vote, so a false suspicion deposes a healthy leader.',
     file: 'src/raft/core/pre-vote.ts',
     find: '  if (mayCampaign(state) && isDiskResponsive(state)) startPreVote(state);',
     replace: "  if (mayCampaign(state) && isDiskResponsive(state)) campaign(state, 'timeout');",
@@ -34,7 +36,8 @@ export const hintBugs: readonly Mutant[] = [
   {
     name: 'hint-never-cleared',
     origin: plantedByUs,
-    breaks: 'A node that has suspected a leader once agrees to depose it for ever, however well it hears it.',
+    breaks:
+      'Messages from the leader do not clear a suspicion, so the node keeps granting pre-votes against a healthy leader.',
     file: 'src/raft/core/replication-follower.ts',
     find: '  state.suspectedLeader = null;\n',
     replace: '',
@@ -42,7 +45,8 @@ export const hintBugs: readonly Mutant[] = [
   {
     name: 'hint-of-any-disconnection',
     origin: plantedByUs,
-    breaks: 'A connection that is merely reset passes for a process that is gone.',
+    breaks:
+      'Any closed connection raises a suspicion, so a mere connection reset is treated as a dead leader.',
     file: 'src/raft/driver/cluster-node.ts',
     find: '    this.#peers.disconnected(peer);\n',
     replace:

@@ -1,11 +1,12 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-/** Bugs of what nodes do for others: imports, mail, and logins at a company that are too old. */
-export const outsideBugs: readonly Mutant[] = [
+/** Planted bugs in the commands that nodes submit for imports, email and expired single sign-on logins. */
+export const integrationBugs: readonly Mutant[] = [
   {
     name: 'people-brought-twice',
     origin: plantedByUs,
-    breaks: 'An import that is repeated after a lost answer brings people again.',
+    breaks:
+      'An import does not skip users that it has already imported, so a retry after a lost response duplicates them.',
     file: 'src/chat/commands/import-people.ts',
     find: '      if (importedOrigins.has(origin)) continue;\n',
     replace: '',
@@ -13,7 +14,8 @@ export const outsideBugs: readonly Mutant[] = [
   {
     name: 'late-lines-come-twice',
     origin: plantedByUs,
-    breaks: 'An import that is repeated after a lost answer appends its late lines again.',
+    breaks:
+      'A batch of late lines is not checked against earlier ones, so a retry after a lost response duplicates them.',
     file: 'src/chat/commands/import-batch.ts',
     find: 'if (lastMs !== after || lines.length === 0) return',
     replace: 'if (lines.length === 0) return',
@@ -30,7 +32,7 @@ export const outsideBugs: readonly Mutant[] = [
   {
     name: 'unfinished-import-stays',
     origin: plantedByUs,
-    breaks: 'What was half imported cannot be taken back: its room stays, and nobody is in it.',
+    breaks: 'Undoing a partial import does not delete a room without members, so the empty room stays.',
     file: 'src/chat/state/changes/imported.ts',
     find: '  if (accounts.length === 0) endConversation(state, index);\n',
     replace: '',
@@ -38,7 +40,7 @@ export const outsideBugs: readonly Mutant[] = [
   {
     name: 'webhook-outlives-its-import',
     origin: plantedByUs,
-    breaks: 'A room of an import ends, and the bots of its webhooks stay among the people.',
+    breaks: 'Undoing an import deletes a room but not the bots of its webhooks, which stay in the user list.',
     file: 'src/chat/commands/undo-import.ts',
     find: "      for (const hook of state.hooksIn.of(index)) changes.push({ kind: 'deleteHookBot', bot: hook.account });\n",
     replace: '',
@@ -46,7 +48,8 @@ export const outsideBugs: readonly Mutant[] = [
   {
     name: 'rests-up-to-the-first-absent',
     origin: plantedByUs,
-    breaks: 'Whoever left the company stays logged in, because somebody before them was not.',
+    breaks:
+      'Expiring single sign-on logins stops at the first user with nothing to log out, so later users stay logged in.',
     file: 'src/chat/commands/sso-login.ts',
     find: '      if (logouts.length === 0) continue;\n',
     replace: '      if (logouts.length === 0) break;\n',
@@ -54,7 +57,8 @@ export const outsideBugs: readonly Mutant[] = [
   {
     name: 'address-taken-from-its-owner',
     origin: plantedByUs,
-    breaks: 'Two people confirm the same address, and links to a new password go to the wrong one.',
+    breaks:
+      'Two accounts can confirm the same email address, so password reset links can be for the wrong account.',
     file: 'src/chat/commands/mail.ts',
     find: "    if (others.length > 0) return refuse('mail-taken', mail);\n",
     replace: '',
@@ -62,7 +66,8 @@ export const outsideBugs: readonly Mutant[] = [
   {
     name: 'reminded-once-and-never-again',
     origin: plantedByUs,
-    breaks: 'Somebody comes just when a reminder goes out, and is not reminded of what they miss later.',
+    breaks:
+      'A reminder email is recorded although the user has come online, so they get none for messages missed later.',
     file: 'src/chat/commands/mail.ts',
     find: 'state.presence.online.has(account) || ',
     replace: '',
@@ -70,7 +75,8 @@ export const outsideBugs: readonly Mutant[] = [
   {
     name: 'no-more-mail-ignored',
     origin: plantedByUs,
-    breaks: 'Somebody opens the link that ends such mail, and gets more of it after the next visit.',
+    breaks:
+      'Unsubscribing is ignored if the user is online or was just reminded, so reminder emails keep coming.',
     file: 'src/chat/commands/mail.ts',
     find: 'if (hasNoAddress || (upTo !== 0 && isNeedless))',
     replace: 'if (hasNoAddress || isNeedless)',

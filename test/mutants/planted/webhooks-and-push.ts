@@ -1,52 +1,53 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const HOOKS = 'test/chat/conversations/webhooks-and-push.test.ts';
+const WEBHOOKS_AND_PUSH_TEST = 'test/chat/conversations/webhooks-and-push.test.ts';
 
-/** Bugs of webhooks and of who is told of messages while no page is open. */
-export const hookBugs: readonly Mutant[] = [
+/** Planted bugs in webhooks and push notifications. */
+export const webhookAndPushBugs: readonly Mutant[] = [
   {
     name: 'old-code-still-posts',
     origin: plantedByUs,
-    breaks: 'A webhook is replaced because its code has leaked, and whoever has the old one still posts.',
+    breaks: "Replacing a webhook's code leaves the old one in the index, so a leaked code can still post.",
     file: 'src/chat/state/containers/stored-tables.ts',
     find: '    keys?.delete(this.#keyOf(record));\n',
     replace: '',
-    heldBy: HOOKS,
+    heldBy: WEBHOOKS_AND_PUSH_TEST,
   },
   {
     name: 'bots-inherit-rooms',
     origin: plantedByUs,
-    breaks: 'The owner leaves, and the room belongs to a bot that nobody can log in as.',
+    breaks: "A webhook's bot can inherit a room when the owner leaves, so no user can manage the room.",
     file: 'src/chat/rules/rooms.ts',
     find: ' || state.hooks.has(account)',
     replace: '',
-    heldBy: HOOKS,
+    heldBy: WEBHOOKS_AND_PUSH_TEST,
   },
   {
     name: 'bots-keep-rooms-alive',
     origin: plantedByUs,
-    breaks: 'A room that everybody has left stays for ever, because a webhook posts there.',
+    breaks:
+      "A webhook's bot counts as a remaining member, so a room that all users have left is never deleted.",
     file: 'src/chat/rules/rooms.ts',
     find: 'if (bots.length === room.members - 1)',
     replace: 'if (bots.length === room.members)',
-    heldBy: HOOKS,
+    heldBy: WEBHOOKS_AND_PUSH_TEST,
   },
   {
     name: 'webhook-posts-without-end',
     origin: plantedByUs,
-    breaks: 'A program that has gone mad fills a room.',
+    breaks: 'Webhooks have no rate limit, so a runaway script can flood a room.',
     file: 'src/chat/state/settings-and-hooks.ts',
     find: 'return after - nowMs > MAX_BURST * POST_INTERVAL_MS ? null : after;',
     replace: 'return after;',
-    heldBy: HOOKS,
+    heldBy: WEBHOOKS_AND_PUSH_TEST,
   },
   {
     name: 'notices-after-logging-out',
     origin: plantedByUs,
-    breaks: 'Somebody logs out everywhere, and a lost phone still shows their messages.',
+    breaks: 'Logging out everywhere keeps the push subscriptions, so a lost phone still gets notifications.',
     file: 'src/chat/rules/logins.ts',
     find: "    { kind: 'dropSubscriptions', account: index },\n",
     replace: '',
-    heldBy: HOOKS,
+    heldBy: WEBHOOKS_AND_PUSH_TEST,
   },
 ];

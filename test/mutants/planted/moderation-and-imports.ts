@@ -1,72 +1,80 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const WRITERS = 'test/chat/conversations/write-permissions.test.ts';
-const MARKS = 'test/chat/conversations/unread-marks-and-stars.test.ts';
-const UNSAYING = 'test/node/history/purge-messages.test.ts';
-const TALKS = 'test/chat/conversations/group-conversations.test.ts';
-const BESIDE = 'test/chat/import-preserves-messages.test.ts';
+const WRITE_PERMISSIONS_TEST = 'test/chat/conversations/write-permissions.test.ts';
+const UNREAD_MARKS_TEST = 'test/chat/conversations/unread-marks-and-stars.test.ts';
+const PURGE_TEST = 'test/node/history/purge-messages.test.ts';
+const GROUP_CONVERSATIONS_TEST = 'test/chat/conversations/group-conversations.test.ts';
+const IMPORT_PRESERVES_MESSAGES_TEST = 'test/chat/import-preserves-messages.test.ts';
 
-/** Bugs of who writes in a room, of talks, of marks that go back, and of what operators delete. */
-export const orderBugs: readonly Mutant[] = [
+/**
+ * Planted bugs in write permissions, unread marks, group conversations, imports and the deletion of messages.
+ */
+export const moderationAndImportBugs: readonly Mutant[] = [
   {
     name: 'answers-in-a-silent-room',
     origin: plantedByUs,
-    breaks: 'Where only operators write, everybody may answer them.',
+    breaks:
+      'Replies skip the write permission check, so any member can reply in a room where only room operators may post.',
     file: 'src/chat/commands/reply.ts',
     find: '  const refusal = refusePosting(conversation, caller);\n  if (refusal !== null) return refusal;\n',
     replace: '',
-    heldBy: WRITERS,
+    heldBy: WRITE_PERMISSIONS_TEST,
   },
   {
     name: 'voice-kept-outside',
     origin: plantedByUs,
-    breaks: 'Who was made an operator by mistake may go on speaking as a member.',
+    breaks:
+      'A change of rank keeps the speaker flag, so a demoted member can still post in a restricted room.',
     file: 'src/chat/commands/rank.ts',
     find: "  const speaks = requested === 'speaker' && membership.rank !== 'operator';",
     replace:
       "  const speaks = membership.speaks || (requested === 'speaker' && membership.rank !== 'operator');",
-    heldBy: WRITERS,
+    heldBy: WRITE_PERMISSIONS_TEST,
   },
   {
     name: 'mark-ended-by-an-old-read',
     origin: plantedByUs,
-    breaks: 'Another device repeats what was read long ago, and the mark that went back is gone.',
+    breaks:
+      'A repeated read mark counts as progress, so another device can clear a "mark as unread" without reading anything.',
     file: 'src/chat/state/changes/conversations.ts',
     find: '  const isAdvancing = before.readUpTo < upTo;',
     replace: '  const isAdvancing = before.readUpTo <= upTo;',
-    heldBy: MARKS,
+    heldBy: UNREAD_MARKS_TEST,
   },
   {
     name: 'unread-up-to-the-own-answer',
     origin: plantedByUs,
-    breaks: 'What was marked as unread stays read if the person has answered it.',
+    breaks:
+      "The unread count stops at the user's own message, so earlier messages that they marked as unread stay read.",
     file: 'src/chat/views/unread-texts.ts',
     find: 'if (unreadFrom !== 0 || head.about !== 0) continue;',
     replace: 'if (head.about !== 0) continue;',
-    heldBy: MARKS,
+    heldBy: UNREAD_MARKS_TEST,
   },
   {
     name: 'talk-with-who-blocks',
     origin: plantedByUs,
-    breaks: 'Who blocks somebody is put into their talks all the same.',
+    breaks:
+      'The block check is reversed, so a user can be added to a group conversation by a user they have blocked.',
     file: 'src/chat/commands/talk.ts',
     find: '!isBlocked(state, it.index, caller.index)',
     replace: '!isBlocked(state, caller.index, it.index)',
-    heldBy: TALKS,
+    heldBy: GROUP_CONVERSATIONS_TEST,
   },
   {
     name: 'talk-forgotten-when-it-ends',
     origin: plantedByUs,
-    breaks: 'After everybody has left a talk, its people are told that they are in a room that is gone.',
+    breaks:
+      'An ended group conversation stays in the index, so its former members are directed to one that no longer exists.',
     file: 'src/chat/state/conversation-tables.ts',
     find: 'this.#groups.get(groupAccounts.join())?.filter((it) => it !== index) ?? NONE',
     replace: 'this.#groups.get(groupAccounts.join()) ?? NONE',
-    heldBy: TALKS,
+    heldBy: GROUP_CONVERSATIONS_TEST,
   },
   {
     name: 'operators-silence-operators',
     origin: plantedByUs,
-    breaks: 'An operator of a room deletes what the owner wrote.',
+    breaks: 'Any room operator can delete messages of other room operators and of the owner.',
     file: 'src/chat/commands/erase.ts',
     find: '  if (isOperatorOf(room, line.sender) && room.owner !== caller.index)',
     replace: '  if (isOperatorOf(room, line.sender) && !isOperatorOf(room, caller.index))',
@@ -75,7 +83,8 @@ export const orderBugs: readonly Mutant[] = [
   {
     name: 'import-brought-twice',
     origin: plantedByUs,
-    breaks: 'An import that goes on after it broke off brings some lines again.',
+    breaks:
+      'An import batch is not checked against earlier ones, so resuming an interrupted import duplicates lines.',
     file: 'src/chat/commands/import-batch.ts',
     find: '    if (lastMs !== after || (lines.length > 0 && lastMs !== importedMs))\n      return batchDecision(state, origin, lastMs, []);\n',
     replace: '',
@@ -84,38 +93,39 @@ export const orderBugs: readonly Mutant[] = [
   {
     name: 'import-displaces-files',
     origin: plantedByUs,
-    breaks:
-      'Where an import brings more files than there is space for, those go that people sent here before.',
+    breaks: 'An import ignores the space left for files, so it evicts files that users uploaded earlier.',
     file: 'src/chat/commands/import-batch.ts',
     find: 'const isKept = isNew && file.bytes <= spaceForFiles;',
     replace: 'const isKept = isNew;',
-    heldBy: BESIDE,
+    heldBy: IMPORT_PRESERVES_MESSAGES_TEST,
   },
   {
     name: 'undone-with-what-was-written',
     origin: plantedByUs,
-    breaks: 'Who takes an import back removes what people have written there since.',
+    breaks:
+      'Undoing an import also removes conversations that users have posted in since, with their messages.',
     file: 'src/chat/commands/undo-import.ts',
     find: ' || hasLocalPosts(state, index)) continue;',
     replace: ') continue;',
-    heldBy: BESIDE,
+    heldBy: IMPORT_PRESERVES_MESSAGES_TEST,
   },
   {
     name: 'removed-and-delivered',
     origin: plantedByUs,
-    breaks: 'What an operator has removed waits on in mailboxes, and is read at the next login.',
+    breaks: 'A purge leaves messages in mailboxes, so they are delivered at the next login.',
     file: 'src/chat/commands/purge-messages.ts',
     find: "        { kind: 'dropMail', mail: unread },\n",
     replace: '',
-    heldBy: UNSAYING,
+    heldBy: PURGE_TEST,
   },
   {
     name: 'removed-with-the-flood',
     origin: plantedByUs,
-    breaks: 'A node that names messages by an old copy of the chat removes what others wrote.',
+    breaks:
+      "A purge does not check each message's author, so IDs from a node's stale state remove other users' messages.",
     file: 'src/chat/commands/purge-messages.ts',
     find: 'if (head === undefined || !isAuthoredBy(head, author.index)) continue;',
     replace: 'if (head === undefined) continue;',
-    heldBy: UNSAYING,
+    heldBy: PURGE_TEST,
   },
 ];
