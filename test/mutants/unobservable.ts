@@ -36,16 +36,6 @@ export const UNOBSERVABLE: readonly Unobservable[] = [
       'The term cannot change between two consecutive pre-vote rounds, because entering a term makes a node a follower or candidate. So both rounds are for the same term. A late pre-vote from the earlier round already counts in the later one, which is correct: its sender would vote in that term.',
   },
   {
-    name: 'pre-vote-of-another-round',
-    origin: plantedByUs,
-    breaks: 'A granted pre-vote counts without checking that it is for the requested term.',
-    file: 'src/raft/core/pre-vote.ts',
-    find: 'if (granted && nextTerm === role.nextTerm) countPreVote',
-    replace: 'if (granted && nextTerm > 0) countPreVote',
-    proof:
-      "A granted pre-vote carries its sender's term, which is below the term that it is granted for. A response from an earlier term than the receiver's is dropped before this check, and one from a later term ends the round. So both nodes are in the same term, and the granted term is above it. The receiver has never requested more than its own term plus one.",
-  },
-  {
     name: 'sessions-at-the-leader-only',
     origin: shippedBy('redisraft', '#568'),
     breaks: 'Replicas apply commands from the log without checking for duplicates.',

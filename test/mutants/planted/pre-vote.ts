@@ -89,4 +89,13 @@ export const preVoteBugs: readonly Mutant[] = [
     replace: '',
     heldBy: 'test/raft/core/slow-disk.test.ts',
   },
+  {
+    name: 'pre-vote-of-another-round',
+    origin: plantedByUs,
+    breaks: 'A granted pre-vote counts without checking that it is for the requested term.',
+    file: 'src/raft/core/pre-vote.ts',
+    find: 'if (granted && nextTerm === role.nextTerm) countPreVote',
+    replace: 'if (granted && nextTerm > 0) countPreVote',
+    heldBy: 'test/raft/core/election.test.ts',
+  },
 ];
