@@ -1,7 +1,10 @@
 /*
- * Applies the committed log to the state machine. A *turn* is one pass of a replica over its queued inputs,
- * and has a time budget. An *incarnation* is one run of a node's process, within which that node numbers its
- * commands.
+ * Applies the committed log to the state machine. `Applier` applies single entries, and `ApplyTurn` feeds it
+ * as many as fit into a turn. `CommandCopies` copies commands out of memory that the log reuses.
+ *
+ * A *turn* is one pass of a replica over its queued inputs, and has a time budget. An *incarnation* is one
+ * run of a node's process, within which that node numbers its commands. A node's *session* is its incarnation
+ * and the number of its last applied command.
  */
 
 import type { Incarnation, NodeId, ReadId, StateMachine } from '../../base/ordered-log.ts';
@@ -58,11 +61,12 @@ interface ComparableState {
 
 /**
  * Applies committed entries to the replicated state, each command exactly once. That state consists of the
- * state machine, the cluster's versions, and the sessions, which record each node's last applied command.
+ * state machine, the sessions, and the cluster's versions (`writes` of the data format, and `behaviour` of
+ * the state machine's rules).
  */
 export class Applier<Result> {
   readonly #machine: StateMachine<Result>;
-  readonly #program: SupportedVersions;
+  readonly #supportedVersions: SupportedVersions;
   readonly #internedNames = new Map<NodeId, NodeId>();
   #sessions = new Sessions();
   #versions: Versions = FIRST_VERSIONS;
@@ -78,7 +82,7 @@ export class Applier<Result> {
 
   constructor(machine: StateMachine<Result>, program: SupportedVersions) {
     this.#machine = machine;
-    this.#program = program;
+    this.#supportedVersions = program;
   }
 
   get sessions(): Sessions {
@@ -143,7 +147,8 @@ export class Applier<Result> {
         break;
       case 'members':
         members = entry.payload;
-        // The first `members` entry bootstraps the cluster. Later ones only change the membership.
+        // The first `members` entry bootstraps the cluster, and its `genesis` is the machine's initial state.
+        // Later ones only change the membership.
         if (entry.index === 1) this.#machine.genesis(decodeMembers(entry.payload).genesis);
         break;
       case 'commands':
@@ -193,8 +198,9 @@ export class Applier<Result> {
    * call skips those commands as duplicates.
    */
   #applyCommands(entry: Entry, visitor: ApplyVisitor<Result>, time: Budget | null): void {
-    const batch = this.#program.batches.decode(entry.payload);
+    const batch = this.#supportedVersions.batches.decode(entry.payload);
     const position = this.#sessions.classify(batch);
+    // Any other batch is a duplicate, follows a gap, or belongs to another incarnation.
     if (position.kind !== 'next' && position.kind !== 'overlaps') return;
     const from = position.kind === 'next' ? batch.firstSeq : position.from;
     const { incarnation, payload: bytes } = batch;
@@ -203,6 +209,7 @@ export class Applier<Result> {
     // All commands share one object, because allocating one each would be a large part of a message's cost.
     const command = { index, node, incarnation, clusterTimeMs, bytes, start: 0, end: 0 };
     const mayStop = time !== null && batch.count > 1;
+    // If the batch is interrupted, `comparable` needs the hash from before its first command.
     const machineHash = mayStop ? this.#machine.stateHash() : '';
     const afterLast = batch.firstSeq + batch.count;
     let stopAt = afterLast;
@@ -256,13 +263,14 @@ export class Applier<Result> {
       behaviour: Math.max(before.behaviour, requested.behaviour),
     };
     if (versions.writes === before.writes && versions.behaviour === before.behaviour) return;
-    assertReadable(this.#program, versions);
+    assertReadable(this.#supportedVersions, versions);
     this.#versions = versions;
     if (versions.behaviour > before.behaviour) this.#machine.behaviourChanged(versions.behaviour);
     visitor.versionRaised(versions);
   }
 }
 
+/** Yields a snapshot's bytes: its head (the versions and sessions), then the state machine's pieces. */
 function* headFirst(
   head: readonly Uint8Array[],
   pieces: Iterator<Uint8Array, undefined>,
@@ -369,6 +377,7 @@ export class ApplyTurn<Result> {
     schedule();
   }
 
+  /** Tells the listener which waiting reads may now be served. */
   finishReads(): void {
     if (this.#readsReady.length === 0) return;
     const { appliedIndex } = this.#parts.applier;
@@ -404,9 +413,9 @@ export class CommandCopies {
       this.#slab = new Uint8Array(SLAB_BYTES);
       this.#used = 0;
     }
-    const from = this.#used;
+    const offset = this.#used;
     this.#used += payload.length;
-    this.#slab.set(payload, from);
-    return this.#slab.subarray(from, this.#used);
+    this.#slab.set(payload, offset);
+    return this.#slab.subarray(offset, this.#used);
   }
 }

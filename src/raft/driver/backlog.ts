@@ -1,3 +1,9 @@
+/*
+ * Feeds committed log entries to the applier, which applies them to the state machine. An entry is *evicted*
+ * when its bytes are dropped from memory and remain only on disk. `Backlog` decides how much may be evicted,
+ * and reads evicted entries back into `ReadBackEntries`.
+ */
+
 import { DiskError } from '../../disk/disk.ts';
 import { isStored, type Entry } from '../core/entry.ts';
 import { NO_INDEX, logIndex, type LogIndex } from '../core/ids.ts';
@@ -14,8 +20,8 @@ const READ_AHEAD_BYTES = 1024 * 1024;
  */
 const READ_AHEAD_ENTRIES = 1_024;
 /**
- * The most entries that `next` returns. A turn applies only a few hundred, so listing more would be wasted
- * work.
+ * The most entries that `next` returns. One pass of the applier handles only a few hundred, so listing more
+ * would be wasted work.
  */
 const MAX_ENTRIES = 256;
 /** Attempts for one read, because a disk error may be transient. */
@@ -43,13 +49,13 @@ interface BacklogParts {
  * Supplies the committed entries that are not applied yet.
  *
  * On a node that applies more slowly than the majority commits, they would fill the memory. So the excess is
- * evicted like applied entries, and read back from disk when needed. So is a long log after a start. The node
+ * evicted, and read back from disk when needed. A long log is read the same way after a restart. The node
  * keeps following, voting and acknowledging meanwhile.
  *
  * To drop duplicate commands, a leader needs each node's *session*: the number of its last command in the
  * log. The backlog computes the sessions before it evicts entries, so that the node can lead at once. That is
- * impossible while a snapshot is loading, and for commands that a start left on disk. If the node is elected
- * and cannot apply such entries within an election timeout, it transfers leadership.
+ * impossible while a snapshot is loading, and for commands that have not been in memory since the restart. If
+ * the node is elected and cannot apply such entries within an election timeout, it transfers leadership.
  */
 export class Backlog {
   readonly #parts: BacklogParts;
@@ -89,6 +95,8 @@ export class Backlog {
     if (log.bytesBetween(appliedIndex, commitIndex) <= waitingLogBytes) return appliedIndex;
     // The sessions are unknown while a snapshot is loading.
     if (appliedIndex < log.baseIndex) return commitIndex;
+    // Record the sessions of the entries before they are evicted. If the scan is blocked by an entry that is
+    // already evicted, the sessions stay unknown, and there is no point in keeping the later entries.
     this.#evictedSessions ??= new LogEndSessions(applier);
     this.#evictedSessions.scan(log, applier, program.batches, commitIndex);
     return this.#evictedSessions.isBlocked ? commitIndex : this.#evictedSessions.appliedIndex;
@@ -134,6 +142,7 @@ export class Backlog {
     // once.
     if (missing.length === 0 || (missing[0] !== evicted[0] && 2 * missing.length < ahead.length)) return;
     this.#readState = 'reading';
+    // `read` is null after a failure. One that the store marks as `transient` uses up no attempt.
     store.readEntries?.(missing, (read, transient) => {
       this.#readState = read === null ? 'retry-on-tick' : 'idle';
       if (read !== null) this.#failures = 0;

@@ -1,7 +1,9 @@
 /*
  * Decides how a node with an empty data folder bootstraps a new cluster or joins an existing one, and which
- * peers a node admits. It also detects two processes that run under one name. A *greeting* is the handshake
- * on a peer connection.
+ * peers a node admits. It also detects two processes that run under one name.
+ *
+ * A *greeting* is the handshake on a peer connection, and a *frame* is any later message. Each data folder
+ * has a random *folder ID*, so a node whose disk was wiped is recognized by its new ID.
  */
 
 import type { NodeId } from '../../base/ordered-log.ts';
@@ -40,9 +42,7 @@ export interface NodeSelf {
 }
 
 type BootstrapDecision =
-  /**
-   * This node is to bootstrap the cluster now, because all configured nodes are connected with empty folders.
-   */
+  /** Bootstrap ("found") the cluster now, because all configured nodes are connected with empty folders. */
   | { readonly kind: 'found'; readonly members: readonly ClusterMember[] }
   | { readonly kind: 'wait'; readonly for: string };
 
@@ -71,11 +71,11 @@ export function decideBootstrap(
   if (self.forgotCluster)
     return { kind: 'wait', for: `its cluster to admit it: ${cannotBootstrapReason(self)}` };
   const others = nodes.filter((node) => node !== self.id);
-  const clustered = others.filter((node) => (greetings.get(node)?.clusterId ?? null) !== null);
-  if (clustered.length > 0) {
+  const alreadyInCluster = others.filter((node) => (greetings.get(node)?.clusterId ?? null) !== null);
+  if (alreadyInCluster.length > 0) {
     return {
       kind: 'wait',
-      for: `${clustered.join(' and ')}, part of a cluster, to elect a leader that admits this node`,
+      for: `${alreadyInCluster.join(' and ')}, part of a cluster, to elect a leader that admits this node`,
     };
   }
   const missing = others.filter((node) => !greetings.has(node));
@@ -165,15 +165,15 @@ export function admitToCluster(
 
 /** What a node with an empty folder learns about its cluster from a frame. */
 export type DiscoveredCluster =
-  /** It is an initial member of the cluster, with its current folder. */
+  /** It is an initial member ("founder") of the cluster, with its current folder. */
   | { readonly kind: 'founder'; readonly firstEntry: Entry; readonly clusterId: string }
-  /** It is listed as an initial member, but its configuration describes another cluster. */
+  /** It is listed as an initial member, but its own configuration lists other nodes, so it must not join. */
   | { readonly kind: 'misfit'; readonly why: string }
   /** An existing cluster has a member with its name. It copies everything from the leader. */
   | { readonly kind: 'member'; readonly clusterId: string }
   | { readonly kind: 'nothing' };
 
-/** The first entry of a new cluster's log. */
+/** The first entry of a new cluster's log. `genesis` is the state machine's initial state. */
 export function firstEntryOf(
   clusterId: string,
   members: readonly ClusterMember[],
@@ -205,12 +205,13 @@ function clusterFromFirstEntry(self: NodeSelf, bytes: Uint8Array): DiscoveredClu
 }
 
 /**
- * Returns the frame that lets a peer with an empty folder join. That is the first entry, if it names the
- * peer's folder and is still in the log. Otherwise it is the membership, or null for a non-member.
+ * Returns the frame that lets a peer with an empty folder join, or null if it may not join now.
+ * - An initial member with its original folder gets the first entry, if that is still in the log.
+ * - Any other member gets the membership, whose encoding is `payload`.
  *
- * While there is no leader, a node with a wiped folder gets no frame, because no node could send it the log.
- * If most folders are lost, it thus stays free to join the cluster that an operator recovers. An initial
- * member gets the frame even then, because its vote counts.
+ * While there is no leader, a member with a wiped folder gets no frame, because no node could send it the
+ * log. If most folders are lost, it thus stays free to join the cluster that an operator recovers. A member
+ * with its recorded folder gets the frame even then, because its vote counts.
  */
 export function frameForEmptyNode(
   { log, commitIndex, leader }: Raft,
@@ -225,7 +226,7 @@ export function frameForEmptyNode(
   )
     return { kind: 'first-entry', entry: firstEntry.bytes };
   if (!members.some(({ id }) => id === from)) return null;
-  if (leader === null && !members.some(({ id, folderId: known }) => id === from && known === folderId))
+  if (leader === null && !members.some(({ id, folderId: recorded }) => id === from && recorded === folderId))
     return null;
   return { kind: 'cluster', report: { commitIndex, members: payload } };
 }
@@ -233,7 +234,7 @@ export function frameForEmptyNode(
 const hasMemberWithFolder = ({ members }: MembersPayload, node: NodeId, folder: string): boolean =>
   members.some(({ id, folderId }) => id === node && folderId === folder);
 
-/** The processes that connected with one name and folder. */
+/** The IDs of the processes that connected with one name and folder. */
 interface Processes {
   readonly folderId: string;
   newest: string;

@@ -1,6 +1,10 @@
 /*
  * A node of a Raft cluster without I/O. It uses `bootstrap.ts` until it belongs to a cluster, and
  * `replica.ts` from then on.
+ *
+ * The *core* is the Raft algorithm inside the replica. A *greeting* is the handshake on a peer connection,
+ * and a *frame* is any later message. A *folder ID* identifies a node's data folder, and changes if the
+ * folder is wiped.
  */
 
 import {
@@ -70,7 +74,7 @@ type Phase<Result> =
  */
 export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   readonly #parts: ClusterNodeParts<Result>;
-  readonly #program: SupportedVersions;
+  readonly #supportedVersions: SupportedVersions;
   readonly #listener: LogListener<Result>;
   readonly #submitter: Submitter;
   readonly #peers = new Peers();
@@ -78,29 +82,29 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   readonly #processId: string;
   readonly #nameProblem: string | null;
   readonly #lostMajority: LostMajorityWatch;
-  /** Peers whose unfinished frames were reported to the core in this tick. */
+  /** Peers for which `arriving` was already passed to the core in this tick. */
   readonly #arriving = new Set<NodeId>();
   #failedReads: ReadId[] = [];
   #phase: Phase<Result> = { kind: 'bootstrapping', waitingFor: null };
   /** Why this node did not join a new cluster that lists it as an initial member. */
   #configMismatch: string | null = null;
   #startFailure: unknown = null;
-  #nextRead = 1;
+  #nextReadId = 1;
   #stopping = false;
   readonly #passedTicks: PassedTicks;
   #ticksUntilAnnounce = 0;
 
   /** Throws `CodecError` if the log cannot be read, and `VersionError` if it needs a later release. */
-  constructor(parts: ClusterNodeParts<Result>, listenerOf: (log: OrderedLog) => LogListener<Result>) {
+  constructor(parts: ClusterNodeParts<Result>, createListener: (log: OrderedLog) => LogListener<Result>) {
     this.#parts = parts;
-    this.#program = parts.program ?? DEFAULT_SUPPORTED_VERSIONS;
+    this.#supportedVersions = parts.program ?? DEFAULT_SUPPORTED_VERSIONS;
     this.#submitter = new Submitter(parts.self.id, parts.settings.submitter);
     this.#duplicates = new DuplicateNodes(DUPLICATE_MEMORY_TIMEOUTS * parts.settings.silenceTicks);
     this.#processId = Buffer.from(parts.randomBytes(16)).toString('hex');
     this.#nameProblem = nodeNameProblem(parts.self.id);
     this.#lostMajority = new LostMajorityWatch(parts.recoverWords);
     this.#passedTicks = new PassedTicks(parts.tickMs, parts.nowMs());
-    this.#listener = listenerOf(this);
+    this.#listener = createListener(this);
     const { recovered, clusterId, snapshots } = parts;
     const { hardState, base, entries: log } = recovered;
     if (log.length > 0 || snapshots.newest !== null || clusterId !== null)
@@ -129,9 +133,10 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return this.#submitter.withdraw(id);
   }
 
+  /** Starts a linearizable read. The listener later gets `readSafe` or `readFailed` with the returned ID. */
   read(): ReadId {
-    const id = readId(this.#nextRead);
-    this.#nextRead += 1;
+    const id = readId(this.#nextReadId);
+    this.#nextReadId += 1;
     if (this.#phase.kind === 'running') this.#phase.replica.enqueue({ kind: 'read', id });
     else this.#failedReads.push(id);
     this.#parts.schedule();
@@ -147,7 +152,9 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return this.#replica?.core.leader ?? null;
   }
 
-  /** True if this node was removed from its cluster, so commands and reads would wait forever. */
+  /**
+   * True if this node was removed from its cluster ("left out"), so commands and reads would wait forever.
+   */
   get isLeftOut(): boolean {
     return this.#replica?.membershipNotifier.isLeftOut === true;
   }
@@ -171,12 +178,13 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   // The peer network's inputs.
 
+  /** Builds the handshake that this node sends to a peer. */
   greetingFor(peer: NodeId): Greeting {
     const { id, folderId, nodes } = this.#parts.self;
     const { peer: address = '', client, http } = nodes.find((node) => node.id === id) ?? {};
     return {
       versions: PEER_PROTOCOL,
-      reads: this.#program.reads,
+      reads: this.#supportedVersions.reads,
       from: id,
       to: peer,
       folderId,
@@ -203,6 +211,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return admission.kind === 'refused' ? admission : this.#admitUnlessDuplicate(replica, greeting);
   }
 
+  /** Called when this node's outgoing connection to the peer is established. */
   connected(peer: NodeId, greeting: Greeting): void {
     this.#peers.connected(peer, greeting);
     this.#parts.observer({ kind: 'peer-connected', peer });
@@ -217,12 +226,14 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#parts.schedule();
   }
 
+  /** Called when the peer's incoming connection has been admitted. */
   accepted(peer: NodeId, greeting: Greeting): void {
     this.#peers.recordIncoming(peer, greeting.folderId);
     this.#duplicates.recordAccepted(greeting);
     this.#parts.schedule();
   }
 
+  /** Called when the peer has refused this node's connection. */
   refused(peer: NodeId, why: string): void {
     this.#peers.refused(peer, why);
     this.#parts.schedule();
@@ -234,6 +245,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#parts.schedule();
   }
 
+  /** Called when the peer's process seems to be gone, which matters if it is the leader. */
   unreachable(peer: NodeId): void {
     this.#enqueue({ kind: 'leader-suspected', leader: peer });
   }
@@ -249,6 +261,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     }
   }
 
+  /** Called while a large frame is still arriving, which shows that its sender is alive. */
   arriving(from: NodeId): void {
     this.#runTicks(this.#passedTicks.takeBeforeMessage(this.#parts.nowMs()));
     if (this.#arriving.has(from)) return;
@@ -285,6 +298,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     if (this.#arriving.size > 0) this.#arriving.clear();
     if (this.#phase.kind !== 'running') return;
     this.#phase.replica.enqueue({ kind: 'tick' });
+    // Once per election timeout, invite empty nodes, and check whether a majority has lost its data.
     this.#ticksUntilAnnounce -= 1;
     if (this.#ticksUntilAnnounce > 0) return;
     this.#ticksUntilAnnounce = this.#parts.settings.electionTicks;
@@ -346,7 +360,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const { self, machine, snapshots, doubt } = this.#parts;
     if (this.#phase.kind !== 'running') {
       const waitingFor = this.#phase.kind === 'bootstrapping' ? this.#phase.waitingFor : 'its disk';
-      return emptyStatus(self, machine.stateHash(), waitingFor, this.#program.reads.highest);
+      return emptyStatus(self, machine.stateHash(), waitingFor, this.#supportedVersions.reads.highest);
     }
     const { replica, applier, clusterId } = this.#phase;
     return replicaStatus({
@@ -359,7 +373,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       snapshot: snapshots.newest,
       doubt: recoveringReason(replica.membershipNotifier.votingStatus, doubt?.what ?? null, self),
       waitingFor: this.#lostMajority.reason,
-      highestReadable: this.#program.reads.highest,
+      highestReadable: this.#supportedVersions.reads.highest,
     });
   }
 
@@ -413,9 +427,9 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
    * waits for.
    */
   #tryBootstrap(phase: Extract<Phase<Result>, { kind: 'bootstrapping' }>): void {
-    const status = decideBootstrap(this.#parts.self, this.#peers.greetings, this.#peers.refusals);
-    if (status.kind === 'wait') {
-      const waitingFor = this.#configMismatch ?? status.for;
+    const decision = decideBootstrap(this.#parts.self, this.#peers.greetings, this.#peers.refusals);
+    if (decision.kind === 'wait') {
+      const waitingFor = this.#configMismatch ?? decision.for;
       if (phase.waitingFor === waitingFor) return;
       phase.waitingFor = waitingFor;
       this.#parts.observer({ kind: 'waiting', for: waitingFor });
@@ -423,7 +437,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     }
     const clusterId = Buffer.from(this.#parts.randomBytes(16)).toString('hex');
     this.#startAsInitialMember(
-      firstEntryOf(clusterId, status.members, this.#parts.genesis),
+      firstEntryOf(clusterId, decision.members, this.#parts.genesis),
       clusterId,
       this.#parts.self.id,
     );
@@ -436,6 +450,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   #onFrameWhileBootstrapping(from: NodeId, bytes: Uint8Array): void {
     try {
       const cluster = discoverCluster(this.#parts.self, bytes);
+      // `misfit`: this node's configuration does not match. `founder`: it is an initial member.
       if (cluster.kind === 'misfit') this.#configMismatch = cluster.why;
       else if (cluster.kind === 'founder')
         this.#startAsInitialMember(cluster.firstEntry, cluster.clusterId, from);
@@ -493,11 +508,12 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
    */
   #startReplica(storedClusterId: string | null, start: ReplicaStart): void {
     const { self, observer, doubt } = this.#parts;
-    const run = { submitter: this.#submitter, peers: this.#peers, listener: this.#listener };
-    const { replica, applier } = makeReplica(this.#parts, this.#program, start, run);
+    const components = { submitter: this.#submitter, peers: this.#peers, listener: this.#listener };
+    const { replica, applier } = makeReplica(this.#parts, this.#supportedVersions, start, components);
     const clusterId = replica.members.inForce?.clusterId ?? storedClusterId;
     if (clusterId === null) throw new CodecError('the log does not begin with a members entry');
     this.#phase = { kind: 'running', clusterId, replica, applier };
+    // `doubt` describes the data loss or damage that was found in the folder at startup, if any.
     const why = recoveringReason(replica.membershipNotifier.votingStatus, doubt?.what ?? null, self);
     if (why !== null) observer({ kind: 'recovering', why });
     for (const peer of this.#peers.greetings.keys()) replica.enqueue({ kind: 'peer-connected', peer });

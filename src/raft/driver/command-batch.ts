@@ -40,7 +40,7 @@ export interface BatchFormat {
     count: number,
     body: readonly Uint8Array[],
   ): CommandBatch;
-  /** Reads the head. Throws `CodecError`. */
+  /** Reads the header, which is everything before the commands. Throws `CodecError`. */
   decode(payload: Uint8Array): CommandBatch;
 }
 
@@ -48,11 +48,11 @@ export interface BatchFormat {
  * Reads four bytes, little-endian. A `Buffer` or `DataView` for each batch would cost more than applying a
  * short command.
  */
-const u32At = (bytes: Uint8Array, at: number): number =>
-  ((bytes[at] ?? 0) |
-    ((bytes[at + 1] ?? 0) << 8) |
-    ((bytes[at + 2] ?? 0) << 16) |
-    ((bytes[at + 3] ?? 0) << 24)) >>>
+const u32At = (bytes: Uint8Array, offset: number): number =>
+  ((bytes[offset] ?? 0) |
+    ((bytes[offset + 1] ?? 0) << 8) |
+    ((bytes[offset + 2] ?? 0) << 16) |
+    ((bytes[offset + 3] ?? 0) << 24)) >>>
   0;
 
 /**
@@ -66,16 +66,17 @@ export function encodeCommandBatch(
   count: number,
   body: readonly Uint8Array[],
 ): CommandBatch {
+  // 2 bytes precede the name, and the three numbers after it take 16.
   const bodyOffset = 2 + node.length + 16;
   let size = bodyOffset;
   for (const piece of body) size += piece.length;
   const payload = Buffer.allocUnsafeSlow(size);
-  let at = payload.writeUInt32LE(incarnation, writePrefix(payload, node));
-  at = payload.writeBigUInt64LE(BigInt(firstSeq), at);
-  at = payload.writeUInt32LE(count, at);
+  let offset = payload.writeUInt32LE(incarnation, writePrefix(payload, node));
+  offset = payload.writeBigUInt64LE(BigInt(firstSeq), offset);
+  offset = payload.writeUInt32LE(count, offset);
   for (const piece of body) {
-    payload.set(piece, at);
-    at += piece.length;
+    payload.set(piece, offset);
+    offset += piece.length;
   }
   return { node, incarnation, firstSeq, count, payload, bodyOffset, format: FIRST_BATCH_FORMAT };
 }
@@ -87,7 +88,7 @@ export function decodeCommandBatch(payload: Uint8Array): CommandBatch {
   const bodyOffset = nameEnd + 16;
   if (payload.length < bodyOffset) throw new CodecError('a commands payload is cut short');
   let name = '';
-  for (let at = 2; at < nameEnd; at += 1) name += String.fromCharCode(payload[at] ?? 0);
+  for (let offset = 2; offset < nameEnd; offset += 1) name += String.fromCharCode(payload[offset] ?? 0);
   const node = nodeId(name);
   const incarnation = u32At(payload, nameEnd);
   const firstSeq = u32At(payload, nameEnd + 4) + u32At(payload, nameEnd + 8) * 2 ** 32;
@@ -109,10 +110,11 @@ export const FIRST_BATCH_FORMAT: BatchFormat = {
  */
 export function checkCommandBatch(batch: CommandBatch): void {
   const bytes = batch.payload;
-  let at = batch.bodyOffset;
+  let offset = batch.bodyOffset;
   let commands = 0;
-  for (; commands < batch.count && at + 4 <= bytes.length; commands += 1) at += 4 + u32At(bytes, at);
-  if (commands !== batch.count || at !== bytes.length)
+  for (; commands < batch.count && offset + 4 <= bytes.length; commands += 1)
+    offset += 4 + u32At(bytes, offset);
+  if (commands !== batch.count || offset !== bytes.length)
     throw new CodecError(`a commands payload does not hold its ${batch.count} commands`);
 }
 
@@ -122,13 +124,13 @@ type CommandVisitor = (seq: number, start: number, end: number) => void;
 /** Calls `visit` with each command of the batch, in order. Throws `CodecError` if the batch is cut short. */
 export function forEachCommand(batch: CommandBatch, visit: CommandVisitor): void {
   const bytes = batch.payload;
-  let at = batch.bodyOffset;
+  let offset = batch.bodyOffset;
   for (let position = 0; position < batch.count; position += 1) {
-    if (at + 4 > bytes.length) throw new CodecError('a commands payload is cut short');
-    const end = at + 4 + u32At(bytes, at);
+    if (offset + 4 > bytes.length) throw new CodecError('a commands payload is cut short');
+    const end = offset + 4 + u32At(bytes, offset);
     if (end > bytes.length) throw new CodecError('a commands payload is cut short');
-    visit(batch.firstSeq + position, at + 4, end);
-    at = end;
+    visit(batch.firstSeq + position, offset + 4, end);
+    offset = end;
   }
 }
 
@@ -138,13 +140,13 @@ export function forEachCommand(batch: CommandBatch, visit: CommandVisitor): void
  */
 export function trimCommandBatch(batch: CommandBatch, from: number): CommandBatch {
   const bytes = batch.payload;
-  let at = batch.bodyOffset;
+  let offset = batch.bodyOffset;
   for (let seq = batch.firstSeq; seq < from; seq += 1) {
-    if (at + 4 > bytes.length) throw new CodecError('a commands payload is cut short');
-    at += 4 + u32At(bytes, at);
+    if (offset + 4 > bytes.length) throw new CodecError('a commands payload is cut short');
+    offset += 4 + u32At(bytes, offset);
   }
   const { node, incarnation, firstSeq, count, format } = batch;
-  return format.encode(node, incarnation, from, firstSeq + count - from, [bytes.subarray(at)]);
+  return format.encode(node, incarnation, from, firstSeq + count - from, [bytes.subarray(offset)]);
 }
 
 /** The batch formats that a release can read, and which one it writes in each cluster version. */

@@ -1,3 +1,9 @@
+/*
+ * Connects the Raft core to the disk and the network. The core is a deterministic state machine without I/O:
+ * it takes inputs, and returns *effects* such as "send this" or "persist that". A command is *evicted* when
+ * it is dropped from memory and remains only on disk.
+ */
+
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { Effect } from '../core/effect.ts';
 import type { Entry } from '../core/entry.ts';
@@ -18,7 +24,7 @@ import type { Replica } from './replica.ts';
  */
 const HEDGE_AFTER_MS = 1;
 
-/** Copying this many bytes can take 10 ms. */
+/** Copying this many bytes can take 10 ms, which is long enough to delay heartbeats. */
 const LONG_COPY_BYTES = 8 * 1024 * 1024;
 
 /** The effects that `Replica` carries out, because they need more than the disk and the network. */
@@ -46,8 +52,8 @@ export class CoreRunner<Result> {
    */
   #hedgeDeadline: { readonly commitIndex: LogIndex; readonly endsAtMs: number } | null = null;
   /**
-   * Memory of evicted commands that waits to be reused. Writes up to the sequence number `afterSeq` may still
-   * read truncated entries from it.
+   * Memory of evicted commands, up to the entry `oldestKept`, that waits to be reused. It is freed once the
+   * write `afterSeq` is confirmed, because writes up to that one may still read from it.
    */
   #pendingFree: { readonly oldestKept: Entry; readonly afterSeq: number } | null = null;
 
@@ -118,8 +124,8 @@ export class CoreRunner<Result> {
   }
 
   /**
-   * Whether the next tick has work. It sends held-back frames. After a write, it also records how far the log
-   * is durable, and reads the cluster time.
+   * Whether the next tick has work: frames are held back, or a write happened. After a write, the replica's
+   * tick records how far the log is durable, and updates its estimate of the cluster's clock.
    */
   get waitsForTick(): boolean {
     return this.#hasWrittenSinceTick || this.#outbox.hasHeldBack;
@@ -136,6 +142,7 @@ export class CoreRunner<Result> {
       this.#hedgeDeadline = null;
       return;
     }
+    // Each commit restarts the wait. The input `hurry` makes the core send to all followers (`to: null`).
     if (this.#hedgeDeadline?.commitIndex !== core.commitIndex)
       this.#hedgeDeadline = { commitIndex: core.commitIndex, endsAtMs: nowMs() + HEDGE_AFTER_MS };
     if (nowMs() < this.#hedgeDeadline.endsAtMs) scheduleLater();

@@ -23,11 +23,14 @@ export class DiskBackedSends {
   /** The queued messages for each peer. The first of each queue is being read. */
   readonly #queues = new Map<NodeId, AppendEntries[]>();
 
-  /** The number of failed reads of a range of entries, keyed by an index that all those reads include. */
+  /**
+   * Counts failed reads. Reads of overlapping ranges share one counter, keyed by a log index that they all
+   * include.
+   */
   readonly #failures = new Map<LogIndex, number>();
   /**
-   * For each peer with a read that is pending or failed temporarily: the last index to read, and the ticks
-   * for which that has blocked commits.
+   * For each peer that waits for a disk read: the last log index that it needs, and for how many ticks the
+   * wait has blocked commits. The record stays after a transient failure.
    */
   readonly #outstandingReads = new Map<NodeId, { readonly index: number; ticks: number }>();
   #commitIndexAtLastTick = 0;
@@ -51,8 +54,8 @@ export class DiskBackedSends {
   /** Queues the message and returns true if it needs a disk read, or must wait behind one that does. */
   queueIfNeeded(to: NodeId, message: Message): boolean {
     if (message.kind !== 'append-entries') return false;
-    const waiting = this.#queues.get(to);
-    if (waiting !== undefined) waiting.push(message);
+    const existingQueue = this.#queues.get(to);
+    if (existingQueue !== undefined) existingQueue.push(message);
     else if (!needsDiskRead(message)) return false;
     else {
       const queue = [message];
@@ -101,14 +104,16 @@ export class DiskBackedSends {
     const [message] = queue;
     const evicted = message?.entries.filter(isStored) ?? [];
     const lastIndex = evicted.at(-1)?.index ?? 0;
-    const { index, ticks } = this.#outstandingReads.get(to) ?? { index: 0, ticks: 0 };
-    this.#outstandingReads.set(to, { index: Math.max(index, lastIndex), ticks });
+    const { index: neededIndex, ticks } = this.#outstandingReads.get(to) ?? { index: 0, ticks: 0 };
+    this.#outstandingReads.set(to, { index: Math.max(neededIndex, lastIndex), ticks });
     this.#store.readEntries?.(evicted, (read, transient) => {
       if (this.#queues.get(to) !== queue || message === undefined) return;
-      // A shorter read may succeed between failures. That does not end the wait.
-      if (transient === undefined && lastIndex >= index) this.#outstandingReads.delete(to);
+      // The wait ends unless the store marks the failure as `transient`, or an earlier read needed more
+      // entries than this one.
+      if (transient === undefined && lastIndex >= neededIndex) this.#outstandingReads.delete(to);
       if (read === null) {
-        // Treat the whole queue as lost in transit. The leader will probe this follower again.
+        // The read failed. Treat the whole queue as lost in transit. The leader will probe this follower
+        // again.
         this.#queues.delete(to);
         if (transient === undefined) this.#countFailure(evicted);
         return;
@@ -127,10 +132,10 @@ export class DiskBackedSends {
     if (first === undefined || last === undefined) return;
     // A follower advances by one entry between failures, so overlapping reads count as the same read.
     const key = [...this.#failures.keys()].find((at) => at >= first.index && at <= last.index) ?? last.index;
-    const times = (this.#failures.get(key) ?? 0) + 1;
+    const failureCount = (this.#failures.get(key) ?? 0) + 1;
     if (this.#failures.size === MAX_TRACKED_FAILURES) this.#failures.clear();
-    this.#failures.set(key, times);
-    if (times >= MAX_READ_ATTEMPTS) this.#onUnreadable(last.index);
+    this.#failures.set(key, failureCount);
+    if (failureCount >= MAX_READ_ATTEMPTS) this.#onUnreadable(last.index);
   }
 
   /** Sends the complete messages at the front of the queue, and starts reading for the next one. */

@@ -1,6 +1,9 @@
 /*
- * The flight recorder keeps the recent inputs of a Raft core. The core is deterministic, so `conclave replay`
- * can reproduce a failure from them.
+ * The flight recorder keeps the recent inputs of a Raft core (the algorithm without I/O). The core is
+ * deterministic, so `conclave replay` can reproduce a failure from them.
+ *
+ * A *step* is the core's handling of one input. Inputs are encoded on a *tape* of limited size. A tape and
+ * the core's state before and after it form a *segment*, and the retained segments form a *recording*.
  */
 
 import type { NodeId, Term } from '../core/ids.ts';
@@ -46,11 +49,13 @@ const NEWEST_SEGMENTS = 8;
 const SEGMENTS_BEFORE_TERM_CHANGE = 1;
 const SEGMENTS_AFTER_TERM_CHANGE = 2;
 
+/** What the recorder needs of the core. `copy` returns its whole state as JSON. */
 interface Core {
   readonly term: Term;
   copy(): string;
 }
 
+/** A segment in memory. `end` is null while it is still being recorded. */
 interface OpenSegment {
   readonly number: number;
   readonly start: string;

@@ -1,6 +1,7 @@
 /*
- * The frames that nodes send each other, their encoding, and the `Outbox` that batches them. A frame is one
- * tag byte and a body.
+ * The frames that nodes send each other. A frame is one tag byte and a body. This file has three parts: the
+ * frame types and their encoding, the two frames of a snapshot transfer, and the `Outbox`, which batches and
+ * merges outgoing frames.
  */
 
 import type { Allocator } from '../../base/memory.ts';
@@ -20,7 +21,10 @@ import { term, type Term } from '../core/ids.ts';
 import type { SnapshotFileId } from '../storage/stores.ts';
 import type { PeerNetwork } from './peers.ts';
 
-/** A message between the drivers of two nodes. */
+/**
+ * A message between two nodes. `raft` carries the algorithm's own messages, and the rest serve the layer
+ * around it.
+ */
 export type Frame =
   | { readonly kind: 'raft'; readonly message: Message }
   /** A follower forwards its commands to the leader. */
@@ -37,7 +41,9 @@ export type Frame =
   /** Whether the sender's disk is full. `room` means disk space here, not a chat room. */
   | { readonly kind: 'room'; readonly room: DiskSpaceStatus };
 
-/** A membership with the sender's commit index. The one with the higher index wins. */
+/**
+ * A membership with the sender's commit index. Of two reports, the one with the higher index is the newer.
+ */
 export interface MembershipReport {
   /** The sender's commit index. */
   readonly commitIndex: number;
@@ -82,6 +88,8 @@ const TAGS = {
 const REFUSAL_REASONS = ['gap', 'too-much-uncommitted', 'not-leader', 'no-room'] as const;
 const DISK_SPACE_STATUSES: readonly DiskSpaceStatus[] = ['enough', 'short'];
 
+const REFUSAL_BYTES = 13;
+
 function tagged(tag: number, body: Uint8Array): Uint8Array {
   const frame = Buffer.allocUnsafeSlow(1 + body.length);
   frame[0] = tag;
@@ -101,7 +109,8 @@ export function encodeFrame(frame: Frame): Uint8Array {
     case 'incarnation':
       return tagged(TAGS.incarnation, encodeIncarnation(frame.payload));
     case 'refusal': {
-      const body = Buffer.alloc(13);
+      // Layout: reason u8, incarnation u32, expected u64.
+      const body = Buffer.alloc(REFUSAL_BYTES);
       body[0] = REFUSAL_REASONS.indexOf(frame.refusal.reason);
       body.writeUInt32LE(frame.refusal.incarnation, 1);
       body.writeBigUInt64LE(BigInt(frame.refusal.expected), 5);
@@ -138,7 +147,7 @@ export const mayOvertake = (frame: Uint8Array): boolean =>
 function decodeRefusal(body: Uint8Array): Refusal {
   const bytes = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
   const reason = REFUSAL_REASONS[bytes[0] ?? -1];
-  if (bytes.length !== 13 || reason === undefined)
+  if (bytes.length !== REFUSAL_BYTES || reason === undefined)
     throw new CodecError('a refusal has the wrong length or reason');
   return { reason, incarnation: bytes.readUInt32LE(1), expected: Number(bytes.readBigUInt64LE(5)) };
 }
@@ -154,7 +163,10 @@ function decodeDiskSpace(body: Uint8Array): DiskSpaceStatus {
   return status;
 }
 
-/** Throws `CodecError`. */
+/**
+ * Decodes a frame. If `memory` is given, the log entries of a Raft message are allocated from it. Throws
+ * `CodecError`.
+ */
 export function decodeFrame(
   bytes: Uint8Array,
   batches: BatchFormats = DEFAULT_SUPPORTED_VERSIONS.batches,
@@ -297,6 +309,7 @@ export class Outbox {
       this.#frames.set(to, [frame]);
       return;
     }
+    // A Raft message replaces the last queued one if it makes that one redundant.
     const last = frames.at(-1);
     if (last?.kind !== 'raft' || frame.kind !== 'raft') frames.push(frame);
     else if (supersedes(frame.message, last.message)) frames[frames.length - 1] = frame;
@@ -375,6 +388,7 @@ export class Outbox {
 
   /**
    * Whether the only queued frame is a heartbeat that differs from the last one at most in its commit index.
+   * A new `readSeq` would mean that a read waits for the reply.
    */
   #isCommitOnlyHeartbeat(to: NodeId, [first, second]: readonly Frame[]): boolean {
     if (second !== undefined || first?.kind !== 'raft' || first.message.kind !== 'heartbeat') return false;

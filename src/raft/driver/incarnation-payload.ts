@@ -33,6 +33,7 @@ export interface IncarnationPayload {
 
 /** Layout: format u8, node (u8 length, Latin-1), replaces u32, nonce (8 bytes). */
 export function encodeIncarnation(incarnation: IncarnationPayload): Uint8Array {
+  // 2 bytes precede the name, and `replaces` and the nonce take 12.
   const payload = Buffer.alloc(2 + incarnation.node.length + 12);
   const at = payload.writeUInt32LE(incarnation.replaces, writePrefix(payload, incarnation.node));
   payload.write(incarnation.nonce, at, 'hex');

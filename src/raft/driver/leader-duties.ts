@@ -19,11 +19,15 @@ import type { Replica } from './replica.ts';
 import { ClusterClock, LeaderIntake, LogEndSessions, FailureDetector } from './leader-intake.ts';
 
 /**
- * The leader's work outside the Raft core. It accepts the nodes' commands, detects silent nodes, changes the
- * membership, and runs admin requests.
+ * The leader's work outside the Raft algorithm (the *core*). It has four jobs:
+ * - It accepts the nodes' commands through a `LeaderIntake`, which drops duplicates, and proposes them.
+ * - It ends the incarnations of silent or removed nodes.
+ * - It proposes the membership changes that `MembershipPolicy` chooses.
+ * - It transfers leadership and raises the cluster's version.
  *
  * Each node numbers its commands within an *incarnation*, which is one run of its process. Its *session* is
- * that incarnation and its last number. The leader ends the incarnation of a silent or removed node.
+ * that incarnation and its last number. A *folder* is a node's data folder, whose ID changes if it is wiped.
+ * A *guest* receives the log without being a member.
  */
 export class LeaderDuties<Result> {
   readonly #replica: Replica<Result>;
@@ -49,12 +53,15 @@ export class LeaderDuties<Result> {
    * only after an election timeout.
    */
   readonly #earlyRequests = new Map<NodeId, IncarnationPayload>();
-  /** Nodes that sent commands or requested an incarnation while `#intake` was null. */
+  /**
+   * Nodes that sent commands or requested an incarnation while `#intake` was null. They have finished
+   * starting, so they are the preferred targets of a leadership transfer.
+   */
   readonly #readyNodes = new Set<NodeId>();
   #lagging: readonly NodeId[] = [];
   /**
-   * The core's refusals of the last proposal and the last membership change. `step` sets them through
-   * callbacks.
+   * The core's refusals of the last proposal and the last membership change. They are set during
+   * `runner.step`, through `proposalRefused` and `changeRefused`.
    */
   #proposalRefusal: ProposalRefusal | null = null;
   #changeRefusal: ChangeRefusal | null = null;
@@ -166,8 +173,8 @@ export class LeaderDuties<Result> {
       this.#replica.refuse(from, 'no-room', batch.incarnation, 0);
     else {
       this.#replica.runner.heartbeatIfLargeCopy(batch.payload.length);
-      const missing = intake.acceptCommands(from, batch);
-      if (missing !== null) this.#replica.refuse(from, 'gap', batch.incarnation, missing);
+      const firstMissingSeq = intake.acceptCommands(from, batch);
+      if (firstMissingSeq !== null) this.#replica.refuse(from, 'gap', batch.incarnation, firstMissingSeq);
     }
   }
 
@@ -200,6 +207,7 @@ export class LeaderDuties<Result> {
     if (intake?.hasPending !== true) return;
     const { proposals, from } = intake.take(this.#parts.nowMs());
     this.#proposalRefusal = null;
+    // Tells the core whether clients of other nodes wait for these entries, or only this node's clients.
     const awaited = from.size === 1 && from.has(this.#parts.id) ? 'here' : 'anywhere';
     this.#runner.step({ kind: 'propose', proposals, awaited });
     // `step` may have set this field through `proposalRefused`, which the type checker cannot see.
@@ -263,7 +271,7 @@ export class LeaderDuties<Result> {
     const session = intake.sessions.get(node);
     if (session.nonce === ENDED) return;
     const ending = { node, replaces: session.incarnation, nonce: ENDED };
-    if (intake.acceptIncarnation(this.#parts.id, ending) === 'taken')
+    if (intake.acceptIncarnation(this.#parts.id, ending) === 'accepted')
       this.#parts.observer({ kind: 'node-silent', node });
   }
 
@@ -289,8 +297,7 @@ export class LeaderDuties<Result> {
       this.#lagging = [];
       return;
     }
-    // First send the log to voters that came back with a new folder. They are "guests", which get the log
-    // without being members, until they have copied it (see `NewFolders`).
+    // A voter that came back with a new folder first copies the log as a guest (see `NewFolders`).
     const folders = new Map<NodeId, string>([[id, folderId]]);
     for (const [peer, greeting] of peers.greetings) folders.set(peer, greeting.folderId);
     const matchIndexesOf = (followers: typeof core.peers) =>
@@ -300,7 +307,7 @@ export class LeaderDuties<Result> {
     const stillCopying = this.#newFolders.tick({ members: members.members, folders, copied, lastIndex });
     const { guests } = this.#newFolders;
     if (hadGuests || guests.length > 0) this.#runner.step({ kind: 'guests', ids: guests });
-    const wanted = policy.tick({
+    const nextMembers = policy.tick({
       self: id,
       members,
       committed: core.membershipCommitted,
@@ -311,22 +318,23 @@ export class LeaderDuties<Result> {
       addresses: new Map(members.members.map((member) => [member.id, this.#addressesOf(member)])),
     });
     this.#reportLagging(policy.laggingLearners(members));
-    if (wanted === null) return;
-    if (!this.#recordVotersBeforeGrowing(members, wanted)) return policy.refused('another-change-under-way');
+    if (nextMembers === null) return;
+    if (!this.#recordVotersBeforeGrowing(members, nextMembers))
+      return policy.refused('another-change-under-way');
     this.#changeRefusal = null;
     const clusterTimeMs = this.#readyIntake()?.stampMs(this.#parts.nowMs()) ?? core.log.lastClusterTimeMs;
-    this.#runner.step({ kind: 'change-members', payload: encodeMembers(wanted), clusterTimeMs });
+    this.#runner.step({ kind: 'change-members', payload: encodeMembers(nextMembers), clusterTimeMs });
     const refusal = this.#changeRefusal as ChangeRefusal | null;
     if (refusal === null) policy.appended();
     else policy.refused(refusal);
   }
 
   /**
-   * Whether the change may be proposed. Before a sole voter adds another, its folder must record that it no
-   * longer votes alone. See `rememberVoters`.
+   * Before a sole voter adds a second one, records the new voters on disk, so that a restart knows that this
+   * node no longer votes alone. Returns false if the disk is full, and the change must wait.
    */
-  #recordVotersBeforeGrowing(current: MembersPayload, wanted: MembersPayload): boolean {
-    const voters = votersOf(wanted);
+  #recordVotersBeforeGrowing(current: MembersPayload, nextMembers: MembersPayload): boolean {
+    const voters = votersOf(nextMembers);
     if (votersOf(current).length > 1 || voters.length === 1) return true;
     return this.#parts.rememberVoters?.(voters) !== 'no-room';
   }
@@ -357,9 +365,9 @@ export class LeaderDuties<Result> {
   #areSettled({ members }: MembersPayload): boolean {
     const { id: self, folderId, peers } = this.#parts;
     const isSettled = (member: ClusterMember): boolean => {
-      const { id, role, promote, replaces, folderId: known } = member;
-      const folder = id === self ? folderId : (peers.outgoingFolder(id) ?? known);
-      const matchesLog = folder === known && hasSameAddresses(member, this.#addressesOf(member));
+      const { id, role, promote, replaces, folderId: recordedFolder } = member;
+      const folder = id === self ? folderId : (peers.outgoingFolder(id) ?? recordedFolder);
+      const matchesLog = folder === recordedFolder && hasSameAddresses(member, this.#addressesOf(member));
       return (role === 'voter' || !promote) && replaces === null && matchesLog;
     };
     return members.every(isSettled);
@@ -371,8 +379,8 @@ export class LeaderDuties<Result> {
    */
   #exceedsUncommittedLimit(intake: LeaderIntake, { payload }: CommandBatch): boolean {
     const { core, settings } = this.#parts;
-    const before = core.uncommittedBytes + intake.pendingBytes;
-    return before > 0 && before + payload.length > settings.maxUncommittedBytes;
+    const uncommittedBytes = core.uncommittedBytes + intake.pendingBytes;
+    return uncommittedBytes > 0 && uncommittedBytes + payload.length > settings.maxUncommittedBytes;
   }
 
   get #isDiskFull(): boolean {
@@ -400,6 +408,7 @@ export class LeaderDuties<Result> {
     const ownIndex = voters.indexOf(core.id);
     const rotation = [...voters.slice(ownIndex + 1), ...voters.slice(0, ownIndex + 1)];
     const targets = core.peers.filter(({ id }) => votersWithSpace.includes(id) && peers.greetings.has(id));
+    // Unless the disk is full, prefer the nodes that are ready. Among those, pick the longest log.
     const [best] = targets
       .filter(
         ({ id }) => this.#isDiskFull || ready.has(id) || !targets.some((target) => ready.has(target.id)),
@@ -440,6 +449,7 @@ export class LeaderDuties<Result> {
     const { writes, behaviour } = applier.versions;
     const memberVersions = { self: id, membership: core.membership, greetings: peers.greetings };
     const nothingToRaise = writes >= target.writes && behaviour >= target.behaviour;
+    // The reason to refuse, or null. Even with nothing to raise, this leader's release may be outdated.
     const why = nothingToRaise
       ? outdatedLeaderReason(target.writes, memberVersions)
       : raiseRefusalReason(target.writes, memberVersions);

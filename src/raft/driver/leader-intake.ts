@@ -1,7 +1,11 @@
 /*
- * Helpers of `LeaderDuties`: the intake of commands, the failure detector, the sessions at the end of the
- * log, and the cluster clock. A node's *session* is its incarnation (one run of its process) and the sequence
- * number of its last command.
+ * Four independent helpers of `LeaderDuties`:
+ * - `LeaderIntake` collects the nodes' commands, and drops duplicates.
+ * - `FailureDetector` finds silent nodes.
+ * - `LogEndSessions` computes the sessions that a new leader's intake starts from.
+ * - `ClusterClock` supplies *cluster time*, the timestamps of log entries.
+ *
+ * A node's *session* is its incarnation (one run of its process) and the sequence number of its last command.
  */
 
 import type { NodeId } from '../../base/ordered-log.ts';
@@ -56,8 +60,8 @@ export class LeaderIntake {
   }
 
   /**
-   * Accepts the new commands of a batch. If there is a gap before it, returns the first missing sequence
-   * number.
+   * Accepts the new commands of a batch, ignores duplicates, and returns null. If there is a gap before the
+   * batch, it returns the first missing sequence number instead.
    */
   acceptCommands(from: NodeId, batch: CommandBatch): number | null {
     const position = this.#sessions.classify(batch);
@@ -83,10 +87,10 @@ export class LeaderIntake {
   }
 
   /** Accepts the start or end of an incarnation, unless the one that it replaces is no longer current. */
-  acceptIncarnation(from: NodeId, payload: IncarnationPayload): 'taken' | 'outdated' {
+  acceptIncarnation(from: NodeId, payload: IncarnationPayload): 'accepted' | 'outdated' {
     if (!this.#sessions.replace(payload)) return 'outdated';
     this.#enqueue(from, 'incarnation', encodeIncarnation(payload));
-    return 'taken';
+    return 'accepted';
   }
 
   /** Whether anything was accepted since the last `take`. */
@@ -246,7 +250,10 @@ export class LogEndSessions implements AppliedSessions {
     return this.#isBlocked;
   }
 
-  /** Scans one more slice. Returns the sessions once `upTo` is reached, and the caller then owns them. */
+  /**
+   * Scans one more slice, and returns null if more remain or the scan is blocked. Returns the sessions once
+   * `upTo` is reached, and the caller then owns them.
+   */
   scan(
     log: LogView,
     applied: AppliedSessions,

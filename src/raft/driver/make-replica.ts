@@ -1,6 +1,10 @@
 /*
- * Assembles a `Replica`, and declares its settings, dependencies and inputs. A replica queues its inputs, and
- * processes them in *turns*.
+ * Assembles a `Replica`, and declares its settings, dependencies and inputs. A replica is a running member of
+ * a cluster: the Raft algorithm (the *core*) with its log, snapshots and state machine. It queues its inputs,
+ * and processes them in *turns*.
+ *
+ * A *folder* is a node's data folder. A command is *evicted* when it is dropped from memory and remains only
+ * on disk.
  */
 
 import { ReusedSlabs } from '../../base/memory.ts';
@@ -31,6 +35,7 @@ import type { AdminDone, AdminRequest } from './membership-policy.ts';
 /** The persistent state that a replica starts from. */
 export interface ReplicaStart {
   readonly hardState: HardState;
+  /** The position just before the first entry of `log`. */
   readonly base: LogPosition;
   readonly log: readonly Entry[];
 }
@@ -84,6 +89,7 @@ export function makeReplica<Result>(
   return { replica, applier };
 }
 
+/** The defaults of `keptLogBytes` and `waitingLogBytes` in `RaftSettings`. */
 const KEPT_LOG_BYTES = 4 * 1024 * 1024;
 const WAITING_LOG_BYTES = 64 * 1024 * 1024;
 
@@ -170,9 +176,9 @@ export interface ClusterNodeParts<Result> {
   /** Durably stores the cluster ID in the folder. Called once the log's first record is durable. */
   readonly rememberCluster: (clusterId: string) => void;
   /**
-   * Durably stores the voters' names in the folder, if there is space. They are needed at startup, because
-   * only a sole voter may continue from a log that has lost its tail. Without this callback, the folder takes
-   * the voters from its log.
+   * Durably stores the voters' names in the folder, or returns `no-room` if the disk is full. They are needed
+   * at startup, because only a sole voter may continue from a log that has lost its tail. Without this
+   * callback, the folder takes the voters from its log.
    */
   readonly rememberVoters?: (voters: readonly NodeId[]) => 'noted' | 'no-room';
   /**
@@ -182,8 +188,8 @@ export interface ClusterNodeParts<Result> {
    */
   readonly noteForgotten?: (what: string, log: ForgottenLog) => void;
   /**
-   * Stores the core's recording when the node stops with a `RaftInvariantError`. Returns the file, or null if
-   * it could not be written.
+   * Stores the core's recording (its recent inputs, for replay) when the node stops with a
+   * `RaftInvariantError`. Returns the file, or null if it could not be written.
    */
   readonly keepRecording?: ((json: string) => string | null) | undefined;
   /** Called if a peer has another election timeout or heartbeat interval. Needs `tickMs`. */
@@ -253,6 +259,7 @@ export interface ReplicaParts<Result> extends Pick<
    * still refer to it.
    */
   readonly memory: ReusedSlabs | null;
+  /** Generates the random value that identifies a process in the log. */
   readonly newNonce: () => Nonce;
 }
 
@@ -273,6 +280,7 @@ export type ReplicaInput =
       readonly folderId: string | undefined;
       readonly bytes: Uint8Array;
     }
+  /** A large frame from this peer is still arriving, so the peer is alive. */
   | { readonly kind: 'arriving'; readonly from: NodeId }
   | { readonly kind: 'peer-connected'; readonly peer: NodeId }
   /** All writes up to the sequence number `ticket` are durable. */

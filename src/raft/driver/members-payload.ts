@@ -16,7 +16,10 @@ export interface MemberAddresses {
   readonly http: string;
 }
 
-/** A member as recorded in the log. The `folderId` of an added node may be empty until it first connects. */
+/**
+ * A member as recorded in the log. `folderId` identifies its data folder, and may be empty until an added
+ * node first connects.
+ */
 export interface ClusterMember extends Member, MemberAddresses {
   /** True for a learner that becomes a voter once it has caught up (dissertation §4.2.1). */
   readonly promote: boolean;
@@ -36,6 +39,7 @@ export interface MembersPayload extends Membership {
 }
 
 const MEMBERS_FORMAT = 2;
+/** The JSON head follows the format byte and the u32 length. */
 const HEAD_OFFSET = 5;
 
 /** Builds a member for a new cluster's first entry, in which every node is a voter. */
@@ -83,8 +87,8 @@ function parseHead(text: string): Head {
     throw new CodecError('a members payload is not readable', { cause });
   }
   const { clusterId, members } = (head ?? {}) as Readonly<Record<string, unknown>>;
-  const complete = typeof clusterId === 'string' && Array.isArray(members) && members.every(isRecord);
-  if (!complete) throw new CodecError('a members payload lacks its cluster or its members');
+  const isComplete = typeof clusterId === 'string' && Array.isArray(members) && members.every(isRecord);
+  if (!isComplete) throw new CodecError('a members payload lacks its cluster or its members');
   return { clusterId, members };
 }
 

@@ -1,3 +1,12 @@
+/*
+ * Decides how a leader changes the cluster's membership. `MembershipPolicy` picks the next change, and pure
+ * functions compute the membership for each kind of request. `NewFolders` tracks voters that lost their data,
+ * and `CatchUpTracker` decides when a learner (a non-voting member) may vote.
+ *
+ * A *folder* is a node's data folder. Its ID changes if it is wiped, so a member with a new folder has lost
+ * its log. "Dissertation" is Diego Ongaro's "Consensus: Bridging Theory and Practice".
+ */
+
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { ClusterMember, MemberAddresses, MembersPayload } from './members-payload.ts';
 import type { ChangeRefusal } from '../core/effect.ts';
@@ -5,8 +14,8 @@ import { nodeNameProblem } from './node-name.ts';
 import { movedMembers } from './peers.ts';
 
 /**
- * A node to add to the cluster. `folderId` identifies its data folder. If it is null, the ID is taken from
- * the node's greeting.
+ * A node to add to the cluster. `folderId` identifies its data folder. If it is null, the ID is learned when
+ * the node connects.
  */
 export interface NewMember extends MemberAddresses {
   readonly folderId: string | null;
@@ -92,18 +101,15 @@ const FINAL_REFUSALS: ReadonlyMap<ChangeRefusal, string> = new Map([
 export class MembershipPolicy {
   readonly #retryTicks: number;
   readonly #catchUp: CatchUpTracker;
-  readonly #waiting: PendingRequest[] = [];
+  readonly #queue: PendingRequest[] = [];
   /** The request whose change is in the log and not committed yet. */
   #uncommitted: PendingRequest | null = null;
   /** The request whose change `tick` returned last. */
   #proposed: PendingRequest | null = null;
   /** Ticks until the next proposal, after a refusal. */
   #ticksUntilRetry = 0;
-  /**
-   * The members whose addresses have changed, as a `key` for comparison, and for how many ticks that key has
-   * been the same.
-   */
-  #moved = { key: '', ticks: 0 };
+  /** The pending address changes, serialized as `key`, and for how many ticks they have stayed the same. */
+  #addressChanges = { key: '', ticks: 0 };
 
   constructor(electionTicks: number) {
     this.#retryTicks = electionTicks;
@@ -120,13 +126,13 @@ export class MembershipPolicy {
   }
 
   request(request: MembershipRequest, done: AdminDone): void {
-    if (this.#waiting.length < MAX_WAITING_REQUESTS) this.#waiting.push({ request, done });
+    if (this.#queue.length < MAX_WAITING_REQUESTS) this.#queue.push({ request, done });
     else done({ kind: 'refused', why: 'too many membership changes are pending; try again later' });
   }
 
   /** True if no change is queued, uncommitted or waiting for a retry. */
   get isIdle(): boolean {
-    return this.#waiting.length === 0 && this.#uncommitted === null && this.#ticksUntilRetry === 0;
+    return this.#queue.length === 0 && this.#uncommitted === null && this.#ticksUntilRetry === 0;
   }
 
   /**
@@ -134,6 +140,7 @@ export class MembershipPolicy {
    * `appended` or `refused`.
    */
   tick(input: PolicyInput): MembersPayload | null {
+    // These two count ticks, so they run even when no change can be proposed.
     const promoted = this.#promotion(input);
     const moved = this.#relocation(input);
     if (this.#ticksUntilRetry > 0) this.#ticksUntilRetry -= 1;
@@ -154,7 +161,7 @@ export class MembershipPolicy {
   appended(): void {
     if (this.#proposed === null) return;
     this.#uncommitted = this.#proposed;
-    this.#waiting.shift();
+    this.#queue.shift();
     this.#proposed = null;
   }
 
@@ -167,7 +174,7 @@ export class MembershipPolicy {
     this.#proposed = null;
     const why = FINAL_REFUSALS.get(reason);
     if (proposed === null || why === undefined) return;
-    this.#waiting.shift();
+    this.#queue.shift();
     proposed.done({ kind: 'refused', why });
   }
 
@@ -177,27 +184,27 @@ export class MembershipPolicy {
       kind: 'refused',
       why: 'the leader changed before the change was committed, so its outcome is unknown; check the status and try again',
     });
-    for (const { done } of this.#waiting) done({ kind: 'not-leader', leader });
+    for (const { done } of this.#queue) done({ kind: 'not-leader', leader });
     this.#uncommitted = null;
-    this.#waiting.length = 0;
+    this.#queue.length = 0;
   }
 
   /** Completes the request whose change has been committed. */
   committed(): void {
-    const settled = this.#uncommitted;
+    const completed = this.#uncommitted;
     this.#uncommitted = null;
-    settled?.done({ kind: 'done', what: successMessage(settled.request) });
+    completed?.done({ kind: 'done', what: successMessage(completed.request) });
   }
 
   /** Returns the membership for the oldest valid request. Refuses the invalid requests before it. */
   #requestedChange({ members }: PolicyInput): MembersPayload | null {
-    for (let [first] = this.#waiting; first !== undefined; [first] = this.#waiting) {
+    for (let [first] = this.#queue; first !== undefined; [first] = this.#queue) {
       const change = changeFor(first.request, members);
       if (change.kind === 'change') {
         this.#proposed = first;
         return change.members;
       }
-      this.#waiting.shift();
+      this.#queue.shift();
       first.done(change);
     }
     return null;
@@ -266,8 +273,11 @@ export class MembershipPolicy {
     const known = members.members.filter(({ id, folderId }) => folders.get(id) === folderId);
     const moved = movedMembers(known, addresses);
     const key = moved.map(({ id, peer, client, http }) => [id, peer, client, http].join()).join(' ');
-    this.#moved = { key, ticks: key === this.#moved.key ? this.#moved.ticks + 1 : 0 };
-    if (moved.length === 0 || this.#moved.ticks < this.#retryTicks) return null;
+    this.#addressChanges = {
+      key,
+      ticks: key === this.#addressChanges.key ? this.#addressChanges.ticks + 1 : 0,
+    };
+    if (moved.length === 0 || this.#addressChanges.ticks < this.#retryTicks) return null;
     return withMembers(
       members,
       members.members.map((member) => moved.find(({ id }) => id === member.id) ?? member),
@@ -291,11 +301,11 @@ function withoutReplaced(current: MembersPayload): MembersPayload | null {
       role === 'voter' && replaces !== null && current.members.some(({ id }) => id === replaces),
   );
   if (successor === undefined) return null;
-  const rest = current.members
+  const remaining = current.members
     .filter(({ id }) => id !== successor.replaces)
     // Clear `replaces` on every member that was to replace the removed one.
     .map((member) => (member.replaces === successor.replaces ? { ...member, replaces: null } : member));
-  return withMembers(current, rest);
+  return withMembers(current, remaining);
 }
 
 /** The result of applying a request to the current membership. */
@@ -340,11 +350,11 @@ function withMembers(current: MembersPayload, members: readonly ClusterMember[])
 
 /** Marks an existing non-voting member for promotion, or else adds the node. */
 function promotionOrAddition(member: NewMember, current: MembersPayload): MembersChange {
-  const known = current.members.find(
+  const nonVoter = current.members.find(
     ({ id, role, promote }) => id === member.id && role === 'learner' && !promote,
   );
-  if (known === undefined) return addition(member, null, current);
-  const members = current.members.map((one) => (one === known ? { ...one, promote: true } : one));
+  if (nonVoter === undefined) return addition(member, null, current);
+  const members = current.members.map((one) => (one === nonVoter ? { ...one, promote: true } : one));
   return { kind: 'change', members: withMembers(current, members) };
 }
 
@@ -442,10 +452,10 @@ export class NewFolders {
   tick({ members, folders, copied, lastIndex }: Followers): ReadonlySet<NodeId> {
     const voters = members.filter(({ role }) => role === 'voter');
     const withNewFolder = voters.filter(({ id, folderId }) => (folders.get(id) ?? folderId) !== folderId);
-    const waiting = voters.length % 2 === 0 ? [] : withNewFolder;
+    const delayed = voters.length % 2 === 0 ? [] : withNewFolder;
     for (const id of this.#copying.keys())
-      if (!waiting.some((member) => member.id === id)) this.#copying.delete(id);
-    for (const { id } of waiting) {
+      if (!delayed.some((member) => member.id === id)) this.#copying.delete(id);
+    for (const { id } of delayed) {
       const folderId = folders.get(id) ?? '';
       if (this.#copying.get(id)?.folderId !== folderId) this.#copying.set(id, { folderId, upTo: lastIndex });
     }

@@ -1,6 +1,9 @@
 /*
- * The Raft core as a node uses it (`NodeCore`), and the checks and operator messages for data folders that
- * have lost data.
+ * Protects Raft against disks that lose data. Raft assumes that a server never forgets a vote or an entry,
+ * but a node's data *folder* can be wiped or restored from an old copy. This file has three parts:
+ * - `NodeCore` wraps the Raft algorithm (the *core*), and treats each folder as a separate server.
+ * - `TermLeaders` detects two leaders of one term, which a lost vote can cause.
+ * - `recoveringReason`, `recordDataLoss` and `LostMajorityWatch` explain data loss to the operator.
  */
 
 import { nodeId, type NodeId } from '../../base/ordered-log.ts';
@@ -61,6 +64,7 @@ export class NodeCore extends Raft {
       random: { below: (bound) => recorder.recordValue(options.random.below(bound)) },
       seal: leaders.wrapSeal(self, options.seal),
       readMembership,
+      // The core passes the sizes that it reads and its inputs to these hooks, so that a run can be replayed.
       measured: recorder.recordValue,
       hears: recorder.recordInput,
     });
@@ -72,7 +76,7 @@ export class NodeCore extends Raft {
   }
 
   override step(input: Input): readonly Effect[] {
-    const coreInput = this.#withServers(input);
+    const coreInput = this.#withServerIds(input);
     if (
       coreInput.kind === 'receive' &&
       !this.#leaders.accepts(coreInput.from, coreInput.message, this.#termView)
@@ -113,8 +117,9 @@ export class NodeCore extends Raft {
   }
 
   /**
-   * A node with a new folder, or one that was added again, may briefly appear as several servers. Only the
-   * newest is returned.
+   * The leader's followers, without its guests (nodes that receive the log but are not members). A node with
+   * a new folder, or one that was added again, may briefly appear as several servers. Only the newest is
+   * returned.
    */
   override get peers(): readonly PeerProgress[] {
     const { guests } = this;
@@ -131,7 +136,7 @@ export class NodeCore extends Raft {
   }
 
   /** Replaces the node names in an input with server IDs. */
-  #withServers(input: Input): Input {
+  #withServerIds(input: Input): Input {
     switch (input.kind) {
       case 'receive':
       case 'arriving':
@@ -151,6 +156,7 @@ export class NodeCore extends Raft {
       case 'guests':
         return { ...input, ids: input.ids.flatMap((id) => this.#outgoingServer(id) ?? []) };
       case 'leader-suspected':
+        // `this.leader` is the leader's name, and `super.leader` its server ID.
         return {
           ...input,
           leader: this.leader === input.leader ? (super.leader ?? input.leader) : input.leader,
@@ -268,11 +274,11 @@ export function nodeOf(server: NodeId): NodeId {
 
 const nodeOrNull = (server: NodeId | null): NodeId | null => (server === null ? null : nodeOf(server));
 
-const withName = <T extends { readonly id: NodeId }>(one: T): T => ({ ...one, id: nodeOf(one.id) });
+const withName = <T extends { readonly id: NodeId }>(server: T): T => ({ ...server, id: nodeOf(server.id) });
 
 /**
- * The content of a no-op, the first entry of a term. It names its term's leader and, if known, the leader of
- * the previous entry's term.
+ * The content of a no-op, the first entry of a term. It names its term's leader and, in `before`, the leader
+ * of the previous entry's term if that is known.
  */
 interface NoopLeaders {
   readonly leader: NodeId;
@@ -296,9 +302,9 @@ interface TermView {
 class TermLeaders {
   #log: LogView | null = null;
   /** The last observed leader and its term, or at startup the leader that the log names. */
-  #known: { readonly term: Term; readonly leader: NodeId } | null = null;
+  #lastLeader: { readonly term: Term; readonly leader: NodeId } | null = null;
 
-  /** Wraps `seal` so that no-ops name their leader. */
+  /** Wraps `seal`, which encodes a proposal as a log entry, so that no-ops name their leader. */
   wrapSeal(self: NodeId, seal: SealEntry): SealEntry {
     return (term, index, proposal) => {
       if (proposal.kind !== 'noop' || this.#log === null) return seal(term, index, proposal);
@@ -310,16 +316,17 @@ class TermLeaders {
   observe({ term, leader, log }: TermView): void {
     this.#log = log;
     if (leader !== null) {
-      if (this.#known?.leader !== leader || this.#known.term !== term) this.#known = { term, leader };
-    } else if (this.#known === null) {
+      if (this.#lastLeader?.leader !== leader || this.#lastLeader.term !== term)
+        this.#lastLeader = { term, leader };
+    } else if (this.#lastLeader === null) {
       const named = leaderNamedIn(log, term);
-      if (named !== null) this.#known = { term, leader: named };
+      if (named !== null) this.#lastLeader = { term, leader: named };
     }
   }
 
   /** The current or former leader of this term, or null if unknown. */
   leaderOf(term: Term): NodeId | null {
-    return this.#known?.term === term ? this.#known.leader : null;
+    return this.#lastLeader?.term === term ? this.#lastLeader.leader : null;
   }
 
   /**
@@ -361,6 +368,7 @@ function throwTwoLeaders(term: Term, known: NodeId, other: NodeId): never {
   );
 }
 
+/** Encodes a no-op's payload as the JSON `[leader]` or `[leader, previousTerm, previousLeader]`. */
 function encodeLeaders(self: NodeId, log: LogView): Uint8Array {
   const before = leaderNamedIn(log, log.lastTerm);
   return new TextEncoder().encode(JSON.stringify(before === null ? [self] : [self, log.lastTerm, before]));
@@ -371,6 +379,7 @@ function encodeLeaders(self: NodeId, log: LogView): Uint8Array {
  * from an earlier release.
  */
 function leaderNamedIn(log: LogView, term: Term): NodeId | null {
+  // Binary search for the term's first entry.
   let low: number = log.firstIndex;
   let high = log.lastIndex + 1;
   while (low < high) {
@@ -426,26 +435,26 @@ export function recoveringReason(
 
 const DATA_LOSS_CAUSES =
   'That happens with unsafe write caches, or when an old copy of a folder is restored.';
-const START_AGAIN =
+const RESTART_ADVICE =
   'Start the node again: it will copy what is missing from the others before it votes. ' +
   `Also check the disk: it lost data that it had confirmed. ${DATA_LOSS_CAUSES}`;
-const START_EMPTY =
+const RESTART_WITHOUT_LOG_ADVICE =
   'Start the node again: it will set its log aside, and copy everything from the others before it votes. ' +
   `Also check the disks of all nodes: one has lost data that it had confirmed. ${DATA_LOSS_CAUSES}`;
 
 /**
- * Durably records, through `note`, that other nodes have proved that this node's disk lost data. Otherwise
- * the next start would trust the disk again, and an acknowledged command could be lost while those nodes are
- * down. Always throws a `DiskForgotError` with advice for the operator.
+ * Called when other nodes have proved that this node's disk lost data. Records that durably, through
+ * `recordInFolder`. Otherwise the next start would trust the disk again, and an acknowledged command could be
+ * lost while those nodes are down. Always throws a `DiskForgotError` with advice for the operator.
  */
 export function recordDataLoss(
   error: DiskForgotError,
-  note: ((what: string, log: ForgottenLog) => void) | undefined,
+  recordInFolder: ((what: string, log: ForgottenLog) => void) | undefined,
 ): never {
   const mustDiscardLog = error instanceof DifferentHistoryError;
-  if (note === undefined) throw error;
+  if (recordInFolder === undefined) throw error;
   try {
-    note(error.message, mustDiscardLog ? 'useless' : 'incomplete');
+    recordInFolder(error.message, mustDiscardLog ? 'useless' : 'incomplete');
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
     throw new DiskForgotError(
@@ -454,9 +463,12 @@ export function recordDataLoss(
       { cause },
     );
   }
-  throw new DiskForgotError(`${error.message}. ${mustDiscardLog ? START_EMPTY : START_AGAIN}`, {
-    cause: error,
-  });
+  throw new DiskForgotError(
+    `${error.message}. ${mustDiscardLog ? RESTART_WITHOUT_LOG_ADVICE : RESTART_ADVICE}`,
+    {
+      cause: error,
+    },
+  );
 }
 
 /** A lost majority is reported only after this many election timeouts without a leader. */

@@ -1,15 +1,20 @@
+/* Checks whether a node's name fits into the formats of the log. */
+
 import { describeValue } from '../../base/arguments.ts';
 
 /** Payloads store a name as Latin-1, with a length of one byte. */
 const MAX_ENCODED_CHARACTERS = 255;
 const BEYOND_LATIN_1 = /[\u0100-\uffff]/;
-/** A stored vote includes the candidate's name, of which the log reads back at most 1,024 bytes. */
+/**
+ * The limit for any name. A stored vote includes the candidate's name, and the log reads back at most 1,024
+ * bytes of it.
+ */
 export const MAX_NAME_CHARACTERS = 256;
 
 /**
  * Classifies a node name. An `unencodable` name does not fit into a batch of commands. Earlier releases
- * accepted such names, so such a member still starts, votes, leads and can be removed. It cannot submit
- * commands, and no new one can be added.
+ * accepted such names, so an existing member with one still starts, votes, leads and can be removed. But it
+ * cannot submit commands, and no new member with such a name can be added.
  */
 export function classifyNodeName(name: string): 'valid' | 'unencodable' | 'invalid' {
   if (name === '' || name.length > MAX_NAME_CHARACTERS) return 'invalid';

@@ -1,6 +1,9 @@
 /*
- * The events and the status that a node reports. These types are public, so their field names are fixed. An
- * *incarnation* is one run of a node's process.
+ * The events (`RaftEvent`) and the status (`NodeSnapshot`) that a node reports, and the functions that build
+ * the status. These types are public, so their field names are fixed.
+ *
+ * An *incarnation* is one numbered run of a node's process. A *folder* is a node's data folder. A node whose
+ * folder may have lost data is *recovering*: it does not vote until the cluster readmits it.
  */
 
 import { crc32 } from 'node:zlib';
@@ -28,8 +31,8 @@ export type RaftEvent =
   /** The membership in force changed, or was committed. */
   | Extract<Effect, { kind: 'membership-changed' }>
   /**
-   * The voting status has changed, because the cluster has started or stopped recognizing this node's data
-   * folder. `readmitted` or `recovering` follows.
+   * The voting status (`standing`) has changed, because the cluster has started or stopped recognizing this
+   * node's data folder. `readmitted` or `recovering` follows.
    */
   | { readonly kind: 'standing-changed'; readonly standing: VotingStatus }
   | { readonly kind: 'sent'; readonly to: NodeId; readonly message: Message }
@@ -223,12 +226,16 @@ export function emptyStatus(
   };
 }
 
-/** Returns the hash of the replicated state, which covers the state machine and the sessions. */
+/**
+ * Returns the hash of the replicated state, which covers the state machine and the sessions (the number of
+ * each node's last command).
+ */
 export function replicatedStateHash(stateHash: string, sessions: Sessions): string {
   const sum = crc32(JSON.stringify(sessions.entries()));
   return `${stateHash}${sum.toString(16).padStart(8, '0')}`;
 }
 
+/** The inputs of `replicaStatus`. `twins`, `doubt` and `waitingFor` are explained in `NodeSnapshot`. */
 interface StatusSources<Result> {
   readonly self: NodeSelf;
   readonly clusterId: string;
@@ -242,6 +249,7 @@ interface StatusSources<Result> {
   readonly highestReadable: number;
 }
 
+/** Returns the status of a node that belongs to a cluster. */
 export function replicaStatus<Result>(sources: StatusSources<Result>): NodeSnapshot {
   const { self, clusterId, replica, applier, peers, twins, snapshot, doubt, waitingFor } = sources;
   const { core } = replica;

@@ -1,8 +1,10 @@
 /**
- * Counts the ticks (the Raft core's units of time) that pass while a node sleeps because nothing is due.
+ * Converts elapsed time into ticks (the Raft algorithm's units of time). An idle node does not wake for every
+ * tick. It plans a wake-up several ticks ahead, and this class says how many ticks to count when it wakes.
  *
- * If a message wakes the node late, the elapsed ticks are counted before the message, except for the planned
- * tick. That one waits until all messages are read, so a heartbeat that arrived in time is processed in time.
+ * If a message wakes the node, the elapsed ticks are counted before the message, except for the last planned
+ * one, at which a timeout may fire. That tick waits until all messages are read, so a heartbeat that arrived
+ * in time prevents the timeout.
  *
  * A sleep never counts for more ticks than were planned. A paused process must not mistake its pause for
  * silence of its peers.
@@ -37,11 +39,12 @@ export class PassedTicks {
   /** Called when a message arrives. Returns how many ticks to count before it. */
   takeBeforeMessage(nowMs: number): number {
     if (this.#tickMs === null || this.#plannedTicks === 1) return 0;
-    const passed = Math.floor((nowMs - this.#countedUpToMs) / this.#tickMs);
-    const count = Math.max(0, Math.min(passed, this.#plannedTicks - 1));
+    const elapsedTicks = Math.floor((nowMs - this.#countedUpToMs) / this.#tickMs);
+    const count = Math.max(0, Math.min(elapsedTicks, this.#plannedTicks - 1));
     this.#plannedTicks -= count;
     // If more ticks have passed than were counted, the next one is due at once.
-    this.#countedUpToMs = passed > count ? nowMs - this.#tickMs : this.#countedUpToMs + count * this.#tickMs;
+    this.#countedUpToMs =
+      elapsedTicks > count ? nowMs - this.#tickMs : this.#countedUpToMs + count * this.#tickMs;
     return count;
   }
 
@@ -49,10 +52,10 @@ export class PassedTicks {
   takeDue(nowMs: number): number {
     if (this.#tickMs === null) return 1;
     // Timers may run a little early.
-    const passed = Math.round((nowMs - this.#countedUpToMs) / this.#tickMs);
-    const count = Math.max(1, Math.min(passed, this.#plannedTicks));
+    const elapsedTicks = Math.round((nowMs - this.#countedUpToMs) / this.#tickMs);
+    const count = Math.max(1, Math.min(elapsedTicks, this.#plannedTicks));
     this.#plannedTicks = 1;
-    this.#countedUpToMs = passed > count ? nowMs : this.#countedUpToMs + count * this.#tickMs;
+    this.#countedUpToMs = elapsedTicks > count ? nowMs : this.#countedUpToMs + count * this.#tickMs;
     return count;
   }
 }

@@ -1,6 +1,12 @@
 /*
- * A node's view of its peers: the interface of the network, the state of the connections, the members and
- * their addresses, and each node's disk space.
+ * A node's view of the other nodes, in four parts:
+ * - `PeerNetwork` and `PeerNetworkListener`: the interface that a transport implements and calls.
+ * - `Peers`: the state of the connections.
+ * - `ClusterMembers` and `MembershipNotifier`: the membership in the log, and the reactions to its changes.
+ * - `DiskSpace`: which nodes' disks are full.
+ *
+ * The *core* is the Raft algorithm. A *frame* is one message between nodes. A *folder ID* identifies a node's
+ * data folder, and changes if the folder is wiped. A *turn* is one pass over a node's queued inputs.
  */
 
 import type { NodeId } from '../../base/ordered-log.ts';
@@ -194,7 +200,10 @@ export class Peers implements PeerFolders {
     this.#refusals.set(peer, why);
   }
 
-  /** Records that the peer has joined this cluster. Before joining, it would have sent only first entries. */
+  /**
+   * Records that a peer that greeted with an empty folder has joined this cluster since. Any frame from it
+   * shows that.
+   */
   joined(peer: NodeId, clusterId: string): void {
     const greeting = this.#greetings.get(peer);
     if (greeting?.clusterId === null) this.#greetings.set(peer, { ...greeting, clusterId });
@@ -220,7 +229,9 @@ export class Peers implements PeerFolders {
     return this.#greetings.get(peer)?.folderId;
   }
 
-  /** Records a node's report of its disk space. Returns whether the state changed. */
+  /**
+   * Records a node's report of its disk space, where `short` means full. Returns whether the state changed.
+   */
   recordDiskSpace(node: NodeId, status: DiskSpaceStatus): boolean {
     const before = this.#withFullDisk.has(node);
     if (status === 'short') this.#withFullDisk.add(node);
@@ -302,7 +313,7 @@ export class MembershipNotifier<Result> {
   readonly #runner: CoreRunner<Result>;
   readonly #members: ClusterMembers;
   /** The committed membership last reported to the observer. */
-  #reported: MembersPayload | null = null;
+  #lastReported: MembersPayload | null = null;
   /** A membership that a peer reported from beyond this node's commit index. */
   #peerReport: { readonly commitIndex: number; readonly members: MembersPayload } | null = null;
   /** Removed members that stay connected so that they learn of their removal, with the ticks remaining. */
@@ -316,7 +327,7 @@ export class MembershipNotifier<Result> {
     this.#parts = parts;
     this.#runner = runner;
     this.#members = members;
-    this.#reported = members.inForce;
+    this.#lastReported = members.inForce;
     this.#addressesAtStart = new Map(members.inForce?.members.map(({ id, peer }) => [id, peer]));
     this.#wasMember = this.#addressesAtStart.has(parts.id);
     this.#updateNetwork();
@@ -341,8 +352,8 @@ export class MembershipNotifier<Result> {
   }
 
   /**
-   * This node's voting status, as input for `recoveringReason`. A joining node copies older memberships that
-   * lack it, but has a leader, so it does not count as removed.
+   * This node's voting status (`standing`), as input for `recoveringReason`. A joining node copies older
+   * memberships that lack it, but has a leader, so it does not count as removed.
    */
   get votingStatus(): {
     readonly standing: VotingStatus;
@@ -362,8 +373,8 @@ export class MembershipNotifier<Result> {
     const members = this.#members.inForce;
     if (!committed || members === null) return;
     this.#wasMember ||= members.members.some(({ id }) => id === this.#parts.id);
-    this.#reportChanges(this.#reported, members);
-    this.#reported = members;
+    this.#reportChanges(this.#lastReported, members);
+    this.#lastReported = members;
   }
 
   /**
@@ -388,8 +399,8 @@ export class MembershipNotifier<Result> {
     if (commitIndex <= core.commitIndex) return;
     try {
       const reported = decodeMembers(members);
-      const ours = this.#members.inForce;
-      if (ours !== null && ours.clusterId !== reported.clusterId) return;
+      const ownMembership = this.#members.inForce;
+      if (ownMembership !== null && ownMembership.clusterId !== reported.clusterId) return;
       this.#peerReport = { commitIndex, members: reported };
       this.#updateNetwork();
     } catch (error) {
@@ -445,7 +456,7 @@ export class MembershipNotifier<Result> {
   #keepRemovedConnected(): void {
     const current = this.#members.inForce?.members ?? [];
     const ticks = 2 * this.#parts.settings.electionTicks;
-    for (const { id, peer } of this.#reported?.members ?? []) {
+    for (const { id, peer } of this.#lastReported?.members ?? []) {
       if (id === this.#parts.id || current.some((member) => member.id === id)) continue;
       this.#leaving.set(id, { address: peer, ticks });
     }
@@ -522,20 +533,21 @@ export class DiskSpace<Result> {
   }
 
   /** Reserves disk space for `bytes` of commands in this turn. */
-  reserve(bytes: number): 'taken' | 'no-room' {
+  reserve(bytes: number): 'reserved' | 'no-room' {
     if (this.#reservedBytes + bytes > this.#parts.store.roomBytes) return 'no-room';
     this.#reservedBytes += bytes;
-    return 'taken';
+    return 'reserved';
   }
 
   /**
    * Whether the entry can be stored, and if so reserves its space. A node with a full disk accepts commands
    * only from before the leader's term. They precede the leader's no-op, and no read is answered until that
-   * is committed (§8). They go into the rest of the last segment while it has space.
+   * is committed (§8). They go into `store.reserveBytes`, the unused rest of the last log file.
    */
   #fits({ kind, index, term, bytes: { byteLength } }: Entry, leaderTerm: Term): boolean {
-    if (kind !== 'commands' || this.reserve(byteLength) === 'taken') return true;
+    if (kind !== 'commands' || this.reserve(byteLength) === 'reserved') return true;
     const { store, core } = this.#parts;
+    // The log already has this entry.
     if (core.log.termAt(index) === term) return true;
     if (term === leaderTerm || this.#reservedBytes + byteLength > store.reserveBytes) return false;
     this.#reservedBytes += byteLength;
@@ -550,8 +562,8 @@ export class DiskSpace<Result> {
   /** Checks this node's disk, and reports its status if that has changed or a report is due. */
   tick(): void {
     const { id, peers, store, settings } = this.#parts;
-    // Space is also short while a slow disk preallocates the next segment. Commands wait then, but that is
-    // temporary.
+    // `store.lacks` names the resource that keeps the log from being written. A lack of `files` (descriptors)
+    // is not reported as a full disk. A slow disk that is only preallocating the next log file lacks nothing.
     this.#ticksFull = store.lacks === 'nothing' ? 0 : this.#ticksFull + 1;
     const status = this.isFull && store.lacks !== 'files' ? 'short' : 'enough';
     const hasChanged = peers.recordDiskSpace(id, status);

@@ -52,6 +52,7 @@ export class PersistBatcher {
 
   #truncate(from: LogIndex): void {
     const first = this.#entries[0];
+    // After a reset, or if the cut lies within the collected entries, the store has nothing to truncate.
     if (this.#reset !== null || (first !== undefined && first.index < from)) {
       this.#entries = this.#entries.filter((entry) => entry.index < from);
       return;

@@ -1,3 +1,10 @@
+/*
+ * The event loop of a cluster member, and its graceful stop. The *core* is the Raft algorithm without I/O: it
+ * takes inputs, and returns *effects* to carry out. A *turn* is one pass over the queued inputs, and a *tick*
+ * is the core's unit of time. An *incarnation* is one numbered run of a node's process, as recorded in the
+ * log. A *frame* is one message between nodes.
+ */
+
 import type { Incarnation, NodeId } from '../../base/ordered-log.ts';
 import { CodecError } from '../codec/bytes.ts';
 import type { WriteSeq } from '../core/ids.ts';
@@ -29,14 +36,18 @@ export class Replica<Result> {
   readonly #parts: ReplicaParts<Result>;
   readonly #core: NodeCore;
   #inbox: ReplicaInput[] = [];
-  #leader: NodeId | null = null;
+  #reportedLeader: NodeId | null = null;
   #stopping: GracefulStop | null = null;
   /** The voting status last reported to the observer. */
   #reportedStatus: VotingStatus;
   /** Whether a tick has passed in this turn. */
   #hasTicked = false;
 
-  /* The replica's components. They share its lifetime, and reach each other through these fields. */
+  /*
+   * The replica's components. They share its lifetime, and reach each other through these fields. `runner`
+   * steps the core, `ownSession` submits this node's commands, `applying` feeds the state machine, and
+   * `leadership` does a leader's work outside the core.
+   */
 
   readonly time: TurnTime;
   readonly members: ClusterMembers;
@@ -113,6 +124,7 @@ export class Replica<Result> {
    * Runs one turn. Throws `RaftInvariantError` if a Raft invariant is violated, and the node must then stop.
    */
   turn(): void {
+    // Part 1: process the inputs, then send and store what they caused.
     this.#core.recorder.beginTurn(this.time.begin());
     this.#processInbox();
     this.#advanceStop();
@@ -125,15 +137,17 @@ export class Replica<Result> {
     // Evicts only entries that were committed before this turn. All messages have been sent by now.
     this.runner.evictCommands(this.#parts.backlog);
     this.diskSpace.endTurn();
+    // Part 2: take, send or load a snapshot.
     this.time.nextPart();
     const loaded = this.snapshots.turn();
     if (loaded !== null) this.applying.installSnapshot(loaded);
+    // Part 3: apply committed entries, and report the results.
     this.time.nextPart();
     if (!this.snapshots.isLoading) this.applying.applyCommitted();
     this.runner.sendCommitNotifications();
     this.applying.finishReads();
     this.#reportLeader();
-    this.#markEnd();
+    this.#markDurableEnd();
   }
 
   /** Called when all writes up to this sequence number are durable. */
@@ -153,7 +167,9 @@ export class Replica<Result> {
 
   get #leadsOtherVoters(): boolean {
     const { role, membership, id } = this.#core;
-    return role === 'leader' && membership.members.some((one) => one.role === 'voter' && one.id !== id);
+    return (
+      role === 'leader' && membership.members.some((member) => member.role === 'voter' && member.id !== id)
+    );
   }
 
   /** True if pending work needs the next tick. */
@@ -172,10 +188,10 @@ export class Replica<Result> {
   }
 
   /**
-   * Records on disk how far the log is durable (the "mark"), but only in turns with a tick. Usually the next
-   * batch is written sooner, and includes the mark more cheaply.
+   * Records on disk how far the log is durable, but only in turns with a tick. Usually the next batch is
+   * written sooner, and records the same more cheaply.
    */
-  #markEnd(): void {
+  #markDurableEnd(): void {
     if (!this.#hasTicked) return;
     this.#hasTicked = false;
     this.#parts.store.markEnd();
@@ -294,7 +310,7 @@ export class Replica<Result> {
         this.leadership.recordSnapshotProgress(from);
         this.snapshots.onProgress(from, frame.progress);
         return;
-      case 'room':
+      case 'room': // Disk space, not a chat room.
         this.diskSpace.onReport(from, frame.room);
         return;
       default:
@@ -366,8 +382,8 @@ export class Replica<Result> {
   }
 
   /**
-   * Stores the voters' names in the folder. A sole voter must keep its identity even after data loss, or no
-   * node would be left to lead.
+   * Stores the voters' names in the data folder, so that the next start knows whether this node is the only
+   * voter. A sole voter must keep voting even after data loss, or no node would be left to lead.
    */
   #storeVoters(membership: Membership): void {
     const voters = votersOf(membership);
@@ -407,8 +423,8 @@ export class Replica<Result> {
 
   #reportLeader(): void {
     const { leader } = this.#core;
-    if (leader === this.#leader) return;
-    this.#leader = leader;
+    if (leader === this.#reportedLeader) return;
+    this.#reportedLeader = leader;
     this.#parts.listener.leaderChanged(leader);
   }
 
@@ -465,20 +481,20 @@ class GracefulStop {
 
   tick(): void {
     this.#ticksLeft -= 1;
-    if (this.#ticksLeft <= 0) this.#next();
+    if (this.#ticksLeft <= 0) this.#nextPhase();
   }
 
   /** Skips the completed phases, and returns the action that the current one needs. */
   advance({ leadsOthers, settled, ended }: StopProgress): StopAction {
-    if (this.#phase === 'handing-over' && !leadsOthers) this.#next();
-    if (this.#phase === 'settling' && settled) this.#next();
-    if (this.#phase === 'ending' && ended) this.#next();
+    if (this.#phase === 'handing-over' && !leadsOthers) this.#nextPhase();
+    if (this.#phase === 'settling' && settled) this.#nextPhase();
+    if (this.#phase === 'ending' && ended) this.#nextPhase();
     if (this.#phase === 'ending') return 'end-incarnation';
     return this.#phase === 'handing-over' ? 'transfer' : 'nothing';
   }
 
   /** Moves to the next phase, because this one is done or has timed out. */
-  #next(): void {
+  #nextPhase(): void {
     this.#phase = STOP_PHASES[STOP_PHASES.indexOf(this.#phase) + 1] ?? 'stopped';
     this.#ticksLeft = this.#ticksPerPhase;
   }

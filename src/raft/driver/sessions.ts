@@ -31,7 +31,10 @@ export interface Session {
 
 const NO_SESSION: Session = { incarnation: 0, nonce: ENDED, lastSeq: 0 };
 
-/** Where a batch lies relative to its session's next sequence number. */
+/**
+ * Where a batch lies relative to its session's next sequence number. `known` means that all its commands are
+ * duplicates, and `gap` that earlier commands are missing.
+ */
 type BatchPosition =
   | { readonly kind: 'next' }
   /** The batch begins with duplicates. Its new commands start at `from`. */
@@ -112,12 +115,16 @@ export type LeaderMessage =
   | { readonly kind: 'commands'; readonly batch: CommandBatch }
   | { readonly kind: 'incarnation'; readonly payload: IncarnationPayload };
 
-/** After a resend, the next probe waits one election timeout for each this many resent bytes. */
+/**
+ * The slowest link that is assumed, in bytes per election timeout. After a resend, the next probe waits until
+ * the resent bytes could have crossed such a link.
+ */
 const BYTES_PER_TIMEOUT = 256 * 1024;
 
 /**
- * A probe is an empty batch with this number, which no session reaches. A leader of any release appends
- * nothing, and answers `gap` with the number that it expects.
+ * A *probe* asks the leader which command it needs next. It is an empty batch with this sequence number,
+ * which no session reaches. A leader of any release appends nothing, and answers `gap` with the number that
+ * it expects.
  */
 const PROBE_SEQ = Number.MAX_SAFE_INTEGER;
 
@@ -144,7 +151,10 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   #ticksWithoutProgress = 0;
   /** The last applied sequence number as of the previous tick. */
   #progressSeq = 0;
-  /** The start of the last gap that was resent. Late refusals for the same gap are ignored. */
+  /**
+   * The first sequence number of the last gap that was resent, or 0 for none. Late refusals for the same gap
+   * are ignored.
+   */
   #lastResentGap = 0;
   #resentBytes = 0;
   /** No commands are sent until a probe is answered, so that the answer covers all commands in flight. */
@@ -231,7 +241,8 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     if (leader === null) return;
     // A lagging replica would ask to replace an outdated incarnation. Without an incarnation, it has no
     // commands to send either.
-    if (this.incarnation === null && (this.#mayLag || state === 'leaving' || !this.#hasValidName)) return;
+    if (this.incarnation === null && (this.#mayBeBehind || state === 'leaving' || !this.#hasValidName))
+      return;
     const nonce = this.#ownIncarnation.takeRequestNonce();
     if (nonce !== null) {
       const { incarnation: replaces } = applier.sessions.get(this.#id);
@@ -250,6 +261,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     while (this.#probe === 'none' && this.#backoffTicks === 0) {
       const batch = this.#submitter.nextBatch(format);
       if (batch === null) return;
+      // The submitter expects more commands soon, so the batch waits for one more input.
       if (batch === 'next-input') return scheduleLater();
       this.#replica.sendToLeader(leader, { kind: 'commands', batch });
     }
@@ -259,7 +271,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
    * Whether committed entries may be unapplied. The commit index is known to be current only once it reaches
    * an entry of this term.
    */
-  get #mayLag(): boolean {
+  get #mayBeBehind(): boolean {
     const { core, applier } = this.#parts;
     return applier.appliedIndex < core.commitIndex || core.log.termAt(core.commitIndex) !== core.term;
   }
@@ -273,7 +285,11 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#replica.sendToLeader(leader, { kind: 'incarnation', payload });
   }
 
-  /** Called after a snapshot is installed. This node's session may be different in the snapshot. */
+  /**
+   * Called after a snapshot is installed, in which this node's session may be different. A command is
+   * reported as `lost` if it may have been applied but its result is unknown, and as `voided` if it never
+   * will be applied.
+   */
   onSnapshotInstalled(): void {
     const { incarnation, nonce, lastSeq } = this.#parts.applier.sessions.get(this.#id);
     const change = this.#ownIncarnation.onSnapshotInstalled(incarnation, nonce);
@@ -315,7 +331,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#parts.observer({ kind: 'version-raised', ...versions });
   }
 
-  #reportChange(change: OwnChange, incarnation: Incarnation): void {
+  #reportChange(change: IncarnationChange, incarnation: Incarnation): void {
     switch (change) {
       case 'began':
         this.#submitter.begin(incarnation);
@@ -334,12 +350,13 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   }
 }
 
+/** This process is either requesting an incarnation (`wanted`), or has one (`live`). */
 type IncarnationPhase =
   | { readonly kind: 'wanted'; readonly ticksUntilRequest: number }
   | { readonly kind: 'live'; readonly incarnation: Incarnation };
 
 /** How an applied change of this node's incarnation affects this process. */
-type OwnChange = 'began' | 'ended' | 'not-ours';
+type IncarnationChange = 'began' | 'ended' | 'not-ours';
 
 /**
  * Tracks this process's incarnation. Requests one until it is granted, and again after the other nodes end
@@ -384,7 +401,7 @@ class OwnIncarnation {
   }
 
   /** Called when an applied entry changes this node's incarnation. */
-  changed(incarnation: Incarnation, nonce: Nonce): OwnChange {
+  changed(incarnation: Incarnation, nonce: Nonce): IncarnationChange {
     if (nonce === this.#nonce && this.#phase.kind === 'wanted') {
       this.#phase = { kind: 'live', incarnation };
       return 'began';
@@ -403,7 +420,7 @@ class OwnIncarnation {
    * Updates the state from this node's incarnation in an installed snapshot. This process did not observe the
    * changes that the snapshot covers.
    */
-  onSnapshotInstalled(incarnation: Incarnation, nonce: Nonce): OwnChange | 'still-ours' {
+  onSnapshotInstalled(incarnation: Incarnation, nonce: Nonce): IncarnationChange | 'still-ours' {
     const { current } = this;
     if (nonce === this.#nonce) return current === null ? this.changed(incarnation, nonce) : 'still-ours';
     return current === incarnation ? 'still-ours' : this.changed(incarnation, nonce);

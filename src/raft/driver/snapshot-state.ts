@@ -1,6 +1,9 @@
 /*
- * Writes the replicated state to a snapshot, and loads it from one. Both work in *turns*, which are short
- * units of work on the event loop. A snapshot is a sequence of byte chunks, called *pieces*.
+ * Converts between the replicated state and a snapshot, which is a sequence of byte chunks called *pieces*.
+ * - `SnapshotTaker` writes a snapshot, and `SnapshotLoader` loads one. Both work in *turns*, which are short
+ *   units of work on the event loop.
+ * - The *head* (`SnapshotHead`) is stored in the first pieces, before those of the state machine.
+ * - `storedPieces` and `PieceJoiner` split and rejoin pieces that are too large to store.
  */
 
 import { isUint8Array } from 'node:util/types';
@@ -21,7 +24,7 @@ import { describeValue } from '../../base/arguments.ts';
  */
 const WRITE_BYTES_PER_TURN = 256 * 1024;
 
-/** The replicated state at one moment, as a sequence of pieces. The driver's `SnapshotHead` comes first. */
+/** The replicated state at one moment, as a sequence of pieces. The `SnapshotHead` comes first. */
 export interface FrozenReplica {
   readonly meta: SnapshotMeta;
   readonly pieces: Iterator<Uint8Array, undefined>;
@@ -93,10 +96,10 @@ export class SnapshotTaker {
   }
 
   #writeNext(current: SnapshotInProgress): void {
-    const value = nextPiece(current);
-    if (value === undefined) this.#finish(current);
+    const firstPiece = nextPiece(current);
+    if (firstPiece === undefined) this.#finish(current);
     else
-      current.writer.add(this.#piecesFrom(value, current), (error) => {
+      current.writer.add(this.#piecesFrom(firstPiece, current), (error) => {
         current.busy = false;
         if (current !== this.#current) return;
         if (error === null) this.#parts.schedule();
@@ -135,6 +138,7 @@ export class SnapshotTaker {
   }
 }
 
+/** Wraps an exception from the state machine, to distinguish it from a bug in this file. */
 class MachineError extends Error {}
 
 function callMachine<T>(call: () => T): T {
@@ -225,12 +229,12 @@ export class SnapshotLoader<Result> {
     const loading = this.#loading;
     if (loading === null) return null;
     if (loading.waiting.length === 0) {
-      const { readAhead: arrived } = loading;
-      if (arrived === null) return null;
-      if (arrived.error !== null) throw arrived.error;
-      if (arrived.pieces === null) return this.#derive(loading) === 'done' ? this.#finish(loading) : null;
+      const { readAhead: readResult } = loading;
+      if (readResult === null) return null;
+      if (readResult.error !== null) throw readResult.error;
+      if (readResult.pieces === null) return this.#derive(loading) === 'done' ? this.#finish(loading) : null;
       loading.readAhead = null;
-      loading.waiting = [...arrived.pieces];
+      loading.waiting = [...readResult.pieces];
       // Read the next pieces while these are processed.
       this.#readNext(loading);
     }
@@ -294,8 +298,9 @@ export class SnapshotLoader<Result> {
 }
 
 /**
- * The driver's part of a snapshot, stored before the state machine's pieces. `sessions` holds the number of
- * each node's last command. Index, term, cluster time and membership are in `SnapshotMeta`.
+ * The replicated state outside the state machine. `versions` are the cluster's versions of the data format
+ * (`writes`) and the rules (`behaviour`). `sessions` holds the number of each node's last command. Index,
+ * term, cluster time and membership are in `SnapshotMeta`.
  */
 export interface SnapshotHead {
   readonly versions: Versions;
@@ -309,8 +314,8 @@ const HEAD_FORMAT = 1;
 const MAX_SESSION_BYTES_PER_PIECE = MAX_PIECE_BYTES - 1_024;
 
 /**
- * Encodes the head as JSON. It takes about 100 bytes per past or present member, so one piece holds hundreds
- * of nodes.
+ * Encodes the head as JSON pieces, all but the last marked `more`. It takes about 100 bytes per past or
+ * present member, so one piece holds hundreds of nodes.
  */
 export function encodeSnapshotHead({ versions, sessions }: SnapshotHead): readonly Uint8Array[] {
   const groups = splitSessions(sessions.entries());

@@ -1,6 +1,9 @@
 /*
- * Transfers snapshots from a leader to its followers in chunks. `SnapshotOutbox` and `SnapshotSender` run on
- * the leader, and `SnapshotReceiver` on a follower.
+ * Transfers snapshots from a leader to its followers in chunks. On the leader, `SnapshotOutbox` reads the
+ * files and runs one `SnapshotSender` for each follower. `SnapshotReceiver` runs on a follower.
+ *
+ * The *core* is the Raft algorithm, which decides who needs a snapshot. Timers count *ticks*, and a *turn* is
+ * one pass over a node's queued inputs. "§7" and "Figure 13" refer to the Raft paper.
  */
 
 import type { NodeId } from '../../base/ordered-log.ts';
@@ -87,14 +90,16 @@ export class SnapshotOutbox {
   }
 
   /**
-   * Returns the index up to which the log may be dropped, at most `wanted`. The entries after a snapshot are
+   * Returns the index up to which the log may be dropped, at most `limit`. The entries after a snapshot are
    * kept during its transfer and for a while afterwards. Otherwise a follower under load would need one
    * snapshot after another.
    */
-  droppableUpTo(wanted: number, peers: Raft['peers']): number {
-    const sent = [...this.#transfers.values()].map(({ sender }) => sender.index);
-    const matched = peers.filter(({ id }) => this.#catchingUp.has(id)).map(({ matchIndex }) => matchIndex);
-    return Math.min(wanted, ...sent, ...matched);
+  droppableUpTo(limit: number, peers: Raft['peers']): number {
+    const snapshotIndexes = [...this.#transfers.values()].map(({ sender }) => sender.index);
+    const matchIndexes = peers
+      .filter(({ id }) => this.#catchingUp.has(id))
+      .map(({ matchIndex }) => matchIndex);
+    return Math.min(limit, ...snapshotIndexes, ...matchIndexes);
   }
 
   progress(from: NodeId, progress: SnapshotProgress): void {
@@ -206,9 +211,9 @@ export class SnapshotSender {
   readonly file: SnapshotFileId;
   readonly #settings: SnapshotSettings;
   /** The number of bytes that the follower has acknowledged. */
-  #received = 0;
+  #ackedBytes = 0;
   /** The number of bytes sent. */
-  #sent = 0;
+  #sentBytes = 0;
   #ticks = 0;
   #ticksStalled = 0;
   #ticksSinceResend = 0;
@@ -228,12 +233,12 @@ export class SnapshotSender {
 
   /** Returns the next range to send, or null if everything is sent or the window is full. */
   next(): ChunkRange | null {
-    const freeBytes = this.#settings.windowBytes - (this.#sent - this.#received);
-    const bytes = Math.min(this.#settings.chunkBytes, this.file.bytes - this.#sent);
+    const freeBytes = this.#settings.windowBytes - (this.#sentBytes - this.#ackedBytes);
+    const bytes = Math.min(this.#settings.chunkBytes, this.file.bytes - this.#sentBytes);
     // One chunk may always be in flight, however small the window.
-    if (bytes <= 0 || (freeBytes < bytes && this.#sent > this.#received)) return null;
-    const range = { offset: this.#sent, bytes };
-    this.#sent += bytes;
+    if (bytes <= 0 || (freeBytes < bytes && this.#sentBytes > this.#ackedBytes)) return null;
+    const range = { offset: this.#sentBytes, bytes };
+    this.#sentBytes += bytes;
     return range;
   }
 
@@ -243,18 +248,18 @@ export class SnapshotSender {
    */
   progress({ file, received }: SnapshotProgress): void {
     if (!isSameFile(file, this.file)) return;
-    if (received > this.#received) {
+    if (received > this.#ackedBytes) {
       this.#ticksStalled = 0;
       this.#ticksSinceResend = 0;
     }
-    if (received < this.#received) this.#sent = received;
-    this.#received = received;
-    this.#sent = Math.max(this.#sent, received);
+    if (received < this.#ackedBytes) this.#sentBytes = received;
+    this.#ackedBytes = received;
+    this.#sentBytes = Math.max(this.#sentBytes, received);
   }
 
   /** Rewinds to the last acknowledged offset, because the chunks in flight may be lost. */
   resend(): void {
-    this.#sent = this.#received;
+    this.#sentBytes = this.#ackedBytes;
     this.#ticksSinceResend = 0;
   }
 
@@ -267,7 +272,7 @@ export class SnapshotSender {
 
   /** True once the follower has the whole file. The cores handle the rest. */
   get isComplete(): boolean {
-    return this.#received === this.file.bytes;
+    return this.#ackedBytes === this.file.bytes;
   }
 
   /**
@@ -354,10 +359,12 @@ export class SnapshotReceiver {
       this.#complete(this.#lastComplete);
       return;
     }
-    // Restarting at once would fill the disk again and again. Not responding makes the leader wait too.
-    if (this.#ticksSinceFailure !== null || this.#hasNoRoomFor(chunk)) return;
+    // Ignore chunks for a while after a failure, because restarting at once would fill the disk again and
+    // again. Not responding makes the leader wait too.
+    if (this.#ticksSinceFailure !== null || this.#refuseIfDiskFull(chunk)) return;
     const partial = this.#fileFor(chunk);
     if (partial === null) {
+      // This chunk is from the middle of an unknown file. Ask the leader to start from the beginning.
       this.#parts.sendProgress(from, { term: current.term, file, received: 0 });
       return;
     }
@@ -389,8 +396,11 @@ export class SnapshotReceiver {
     this.#partial = null;
   }
 
-  /** Checks for disk space before a transfer starts, which would otherwise fill the disk and then fail. */
-  #hasNoRoomFor({ file, offset }: SnapshotChunk): boolean {
+  /**
+   * Checks for disk space before a transfer starts, which would otherwise fill the disk and then fail.
+   * Without space, it returns true and pauses receiving, as after a failure.
+   */
+  #refuseIfDiskFull({ file, offset }: SnapshotChunk): boolean {
     const isUnderWay = this.#partial !== null && isSameFile(this.#partial.file, file);
     if (isUnderWay || offset > 0 || this.#parts.store.hasRoomFor?.(file) !== false) return false;
     this.abandon();

@@ -1,3 +1,11 @@
+/*
+ * Decides when a node takes a snapshot and how much log it then drops, and coordinates the components that
+ * write, send, receive and load snapshots. The settings are at the end of the file.
+ *
+ * The *core* is the Raft algorithm. It holds the log in memory, and drops entries when it gets the input
+ * `snapshot-taken`. Timers count *ticks*. "§7" refers to the Raft paper.
+ */
+
 import type { NodeId } from '../../base/ordered-log.ts';
 import { logIndex, type LogIndex, type Term } from '../core/ids.ts';
 import type { LogView } from '../core/log-view.ts';
@@ -33,12 +41,15 @@ export class Snapshots<Result> {
   readonly #receiver: SnapshotReceiver;
   readonly #outbox: SnapshotOutbox;
   readonly #loader: SnapshotLoader<Result>;
-  #requests: AdminDone[] = [];
+  #operatorRequests: AdminDone[] = [];
   /** A stored snapshot that turned out to be damaged. It no longer matters once there is a newer one. */
   #damaged: StoredSnapshot | null = null;
   /** Some entry up to this index cannot be read back from the log on disk. */
   #unreadableLogAt: LogIndex | null = null;
-  /** After a failed snapshot, the ticks until the retry, which does not wait for the usual thresholds. */
+  /**
+   * After a failed snapshot, the ticks until the retry, which does not wait for the usual thresholds. Null if
+   * no retry is pending.
+   */
   #ticksUntilRetry: number | null = null;
   /**
    * After a start that spent a long time applying, the ticks until that time may trigger a snapshot. Other
@@ -55,7 +66,7 @@ export class Snapshots<Result> {
     const { runner, time } = replica;
     const { snapshots: store, machine, program, observer, nowMs, schedule } = parts;
     const settings = parts.settings.snapshots;
-    const failed = (why: string): void => observer({ kind: 'snapshot-failed', why });
+    const reportFailure = (why: string): void => observer({ kind: 'snapshot-failed', why });
     this.#taker = new SnapshotTaker({
       store,
       time,
@@ -69,7 +80,7 @@ export class Snapshots<Result> {
     });
     this.#receiver = new SnapshotReceiver({
       store,
-      onFailed: failed,
+      onFailed: reportFailure,
       onBegin: () => this.#abandonTaking(),
       sendProgress: (to, progress) => {
         runner.send(to, { kind: 'snapshot-progress', progress });
@@ -123,8 +134,8 @@ export class Snapshots<Result> {
     const { core, snapshots, observer, schedule } = this.#parts;
     const { newest } = snapshots;
     if (upTo <= core.log.baseIndex || upTo <= (this.#unreadableLogAt ?? 0)) return;
-    // The snapshot came from an earlier leader, and is beyond this leader's commit index. The read for that
-    // follower will be retried.
+    // Do nothing yet if the newest snapshot came from an earlier leader, and is beyond this leader's commit
+    // index. The read for that follower will be retried.
     if (newest !== null && newest.meta.index > core.commitIndex) return;
     this.#unreadableLogAt = upTo;
     observer({ kind: 'log-damaged', index: upTo });
@@ -139,18 +150,18 @@ export class Snapshots<Result> {
     if (this.#loader.isBusy || this.#receiver.isBusy)
       done({ kind: 'refused', why: 'this node is installing a snapshot from the leader; try again later' });
     else
-      this.#requests.push((answer) => {
+      this.#operatorRequests.push((answer) => {
         if (answer.kind === 'done') this.#dropLog(dropLogUpTo);
         done(answer);
       });
   }
 
   /** Drops the log up to this index, as far as the newest snapshot covers it and no transfer needs it. */
-  #dropLog(wanted: number): void {
+  #dropLog(requestedIndex: number): void {
     const { core, snapshots } = this.#parts;
     const meta = snapshots.newest?.meta;
     if (meta === undefined || meta.index > core.commitIndex) return;
-    const upTo = this.#outbox.droppableUpTo(Math.min(wanted, meta.index), core.peers);
+    const upTo = this.#outbox.droppableUpTo(Math.min(requestedIndex, meta.index), core.peers);
     if (upTo > core.log.baseIndex)
       this.#replica.enqueue({ kind: 'snapshot-taken', meta, dropUpTo: logIndex(upTo) });
   }
@@ -245,7 +256,7 @@ export class Snapshots<Result> {
       this.#completeRequests('there is nothing new since the last snapshot');
       return false;
     }
-    if (this.#requests.length > 0) return true;
+    if (this.#operatorRequests.length > 0) return true;
     if (this.#ticksUntilRetry !== null) return this.#ticksUntilRetry === 0;
     if (isDamaged) return true;
     // A leader may be far behind with applying. A snapshot can replace the unreadable entry only once that is
@@ -272,8 +283,8 @@ export class Snapshots<Result> {
   }
 
   /**
-   * True until this node serves clients. A start applies its log in several parts, and a snapshot between
-   * them would delay the rest.
+   * True until this node has registered its process in the log (its "incarnation") and can serve clients. A
+   * start applies its log in several parts, and a snapshot between them would delay the rest.
    */
   get #isStarting(): boolean {
     return this.#replica.ownSession.incarnation === null;
@@ -321,6 +332,7 @@ export class Snapshots<Result> {
     const { log, peers } = this.#parts.core;
     const droppable = dropIndexKeeping(log, meta.index, this.#parts.settings.snapshots.trailingBytes);
     const unreadable = this.#unreadableLogAt ?? 0;
+    // An unreadable entry that the snapshot covers is dropped, even if it would be kept for followers.
     const dropUpTo = Math.max(
       log.baseIndex,
       this.#outbox.droppableUpTo(droppable, peers),
@@ -337,7 +349,7 @@ export class Snapshots<Result> {
 
   #onNotTaken(why: string): void {
     this.#parts.observer({ kind: 'snapshot-failed', why });
-    for (const done of this.#requests.splice(0))
+    for (const done of this.#operatorRequests.splice(0))
       done({ kind: 'refused', why: `no snapshot was taken: ${why}` });
   }
 
@@ -348,13 +360,13 @@ export class Snapshots<Result> {
   }
 
   #completeRequests(what: string): void {
-    for (const done of this.#requests.splice(0)) done({ kind: 'done', what });
+    for (const done of this.#operatorRequests.splice(0)) done({ kind: 'done', what });
   }
 }
 
 /**
- * Returns the index up to which to drop the log, so that at most `trailingBytes` on disk remain up to
- * `index`.
+ * Finds by binary search the index up to which to drop the log, so that at most `trailingBytes` on disk
+ * remain up to `index`.
  */
 function dropIndexKeeping(log: LogView, index: LogIndex, trailingBytes: number): LogIndex {
   let low: number = log.baseIndex;

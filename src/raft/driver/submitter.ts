@@ -1,3 +1,9 @@
+/*
+ * Queues this node's commands until they are applied, and forms the batches that go to the leader.
+ * `Submitter` is the queue, `BatchPacing` decides when to send, `CommandPool` stores the commands' bytes, and
+ * `BatchPieces` gathers those of one batch.
+ */
+
 import {
   submissionId,
   type Incarnation,
@@ -84,6 +90,9 @@ export class Submitter {
     return { kind: 'accepted', id };
   }
 
+  /**
+   * Withdraws a waiting command. Returns `in-doubt` if it no longer waits, so that it may still take effect.
+   */
   withdraw(id: SubmissionId): 'withdrawn' | 'in-doubt' {
     const first = this.#waiting.at(0);
     // IDs in the queue are consecutive, so the position can be computed.
@@ -108,7 +117,7 @@ export class Submitter {
 
   /** Ends the incarnation. Returns the unapplied submissions in order, which will never be applied. */
   end(): readonly SubmissionId[] {
-    const waiting = this.#waiting.items().filter(({ status }) => status === 'kept');
+    const waiting = this.#waiting.items().filter(({ status }) => status === 'queued');
     const voided = [...this.numbered, ...waiting.map(({ id }) => id)];
     this.#window.clear();
     this.#waiting.clear();
@@ -183,6 +192,7 @@ export class Submitter {
       (bytes < this.#limits.batchBytes || pieces.commands === 0)
     ) {
       const position = this.#sentSeq - this.#appliedSeq;
+      // Resend from the window first, then number new commands.
       const queued = this.#window.at(position) ?? this.#moveToWindow();
       if (queued === undefined) break;
       if (pieces.commands > 0 && bytes + bytesOf(queued) > this.#limits.batchBytes) break;
@@ -260,10 +270,10 @@ export class BatchPacing {
   /** The batches in flight. */
   #inFlight: InFlightBatch[] = [];
   /**
-   * How many commands the next batch is expected to have: those waiting, plus one per command of the last
-   * batch. Reset to 0 after waiting for them once.
+   * How many commands the next batch is expected to have: those waiting, plus one for each command of the
+   * last batch, whose client may send another. 0 means that the batch does not wait for more.
    */
-  #expected = 0;
+  #expectedCommands = 0;
 
   constructor(limits: BatchLimits) {
     this.#limits = limits;
@@ -275,15 +285,15 @@ export class BatchPacing {
     if (waitingBytes >= batchBytes || waitingCommands >= Math.min(ENOUGH_COMMANDS, batchCommands))
       return 'go';
     if (this.#inFlight.length >= MAX_BATCHES_IN_FLIGHT) return 'gather';
-    if (waitingCommands === 0 || waitingCommands >= this.#expected) return 'go';
-    this.#expected = 0;
+    if (waitingCommands === 0 || waitingCommands >= this.#expectedCommands) return 'go';
+    this.#expectedCommands = 0;
     return 'next-input';
   }
 
   /** Records a sent batch. */
   sent(lastSeq: number, commands: number): void {
     this.#inFlight.push({ lastSeq, commands });
-    this.#expected = 0;
+    this.#expectedCommands = 0;
   }
 
   /** Records that command `seq` was applied while `waitingCommands` others wait. */
@@ -291,13 +301,13 @@ export class BatchPacing {
     const [oldest] = this.#inFlight;
     if (oldest?.lastSeq !== seq) return;
     this.#inFlight.shift();
-    this.#expected = oldest.commands + waitingCommands;
+    this.#expectedCommands = oldest.commands + waitingCommands;
   }
 
   /** Forgets the batches with commands after `seq`, because they will be resent. */
   resendAfter(seq: number): void {
     this.#inFlight = this.#inFlight.filter(({ lastSeq }) => lastSeq <= seq);
-    this.#expected = 0;
+    this.#expectedCommands = 0;
   }
 }
 
@@ -319,7 +329,7 @@ interface QueuedCommand {
   readonly slab: CommandSlab;
   readonly from: number;
   readonly to: number;
-  status: 'kept' | 'withdrawn';
+  status: 'queued' | 'withdrawn';
 }
 
 /** Bytes of the command itself, without the length before it. */
@@ -346,7 +356,7 @@ export class CommandPool {
     bytes[from + 3] = length >>> 24;
     bytes.set(command, from + LENGTH_BYTES);
     slab.commands += 1;
-    return { id, slab, from, to: this.#used, status: 'kept' };
+    return { id, slab, from, to: this.#used, status: 'queued' };
   }
 
   /** Releases a command. Batch pieces that contain it must no longer be used. */

@@ -1,6 +1,7 @@
 /*
- * A *tape* is the compact encoding of a Raft core's inputs, which `FlightRecorder` writes and
- * `conclave replay` reads.
+ * A *tape* is the compact encoding of the inputs of a Raft core (the deterministic algorithm without I/O).
+ * `FlightRecorder` writes it through `Tape`, and `conclave replay` reads it through `TapeReader` to reproduce
+ * a failure. The contents of commands are not recorded.
  */
 
 import type { Proposal } from '../core/entry.ts';
@@ -12,9 +13,9 @@ import type { Message } from '../core/messages.ts';
  * The contents of a tape. The inputs are encoded as numbers, because thousands of long-lived objects would
  * make garbage collection the main cost.
  *
- * A value that is not a number is called a "word". It is stored once in `words`, and encoded as -1 minus its
- * index there. Each input begins with a word. The numbers between an input and the next word are those that
- * the core read from outside during that step, such as random draws.
+ * A value that is not a number is called a "word". It is stored once in `words`, and encoded as a negative
+ * number: -1 for `words[0]`, -2 for `words[1]`, and so on. Each input begins with a word. An input may be
+ * followed by numbers that the core read from outside while handling it, such as random draws.
  */
 export interface TapeContents {
   readonly numbers: readonly number[];
@@ -69,6 +70,7 @@ export class Tape {
     this.#fullAt = 0;
   }
 
+  /** Appends a number. */
   number(value: number): void {
     if (this.#used === this.#numbers.length) {
       const numbers = new Float64Array(2 * this.#used);
@@ -79,48 +81,51 @@ export class Tape {
     this.#used += 1;
   }
 
+  /** Appends a timestamp, which applies to the inputs that follow. */
   time(ms: number): void {
-    this.#word(TIME);
+    this.#addWord(TIME);
     this.number(ms);
   }
 
+  /** Appends an input. `TapeReader.input` must read the same fields in the same order. */
   input(input: Input): void {
     switch (input.kind) {
       case 'tick':
-        return this.#word('tick');
+        return this.#addWord('tick');
       case 'persisted':
         // `ticket` is the write's sequence number.
-        this.#word('persisted');
+        this.#addWord('persisted');
         return this.number(input.ticket);
       case 'read':
-        this.#word('read');
+        this.#addWord('read');
         return this.number(input.id);
       case 'hurry':
-        this.#word('hurry');
-        return this.#word(input.to);
+        this.#addWord('hurry');
+        return this.#addWord(input.to);
       case 'receive':
-        this.#word('receive');
-        this.#word(input.from);
-        return this.#message(input.message);
+        this.#addWord('receive');
+        this.#addWord(input.from);
+        return this.#addMessage(input.message);
       case 'propose':
-        this.#word('propose');
-        this.#word(input.awaited ?? 'anywhere');
+        this.#addWord('propose');
+        this.#addWord(input.awaited ?? 'anywhere');
         this.number(input.proposals.length);
-        for (const { kind } of input.proposals) this.#word(kind);
+        for (const { kind } of input.proposals) this.#addWord(kind);
         return;
       case 'change-members':
-        this.#word({ ...input, payload: null });
-        return this.#members(input.payload);
+        this.#addWord({ ...input, payload: null });
+        return this.#addMembers(input.payload);
       case 'snapshot-taken':
       case 'snapshot-received':
-        this.#word({ ...input, meta: { ...input.meta, members: null } });
-        return this.#members(input.meta.members);
+        this.#addWord({ ...input, meta: { ...input.meta, members: null } });
+        return this.#addMembers(input.meta.members);
       default:
         // The other inputs are rare, so each is stored whole as one word.
-        return this.#word(input);
+        return this.#addWord(input);
     }
   }
 
+  /** Returns the tape's contents, with `members` payloads decoded by `readMembership`. */
   recorded(readMembership: ReadMembership): TapeContents {
     const words = [...this.#words.keys()].map((word) =>
       word instanceof Uint8Array ? readMembership(word) : word,
@@ -132,27 +137,27 @@ export class Tape {
    * Copies the payload, because its memory may be reused. Only the members reach the recording, without
    * addresses or initial state.
    */
-  #members(payload: Uint8Array): void {
-    this.#word(new Uint8Array(payload));
+  #addMembers(payload: Uint8Array): void {
+    this.#addWord(new Uint8Array(payload));
   }
 
-  #message(message: Message): void {
-    this.#word(message.kind);
+  #addMessage(message: Message): void {
+    this.#addWord(message.kind);
     for (const field of FIELDS[message.kind]) {
       const value: unknown = message[field as keyof Message];
       if (typeof value === 'number') this.number(value);
-      else this.#word(value);
+      else this.#addWord(value);
     }
     if (message.kind !== 'append-entries') return;
     this.number(message.entries.length);
     for (const { kind, term, payload } of message.entries) {
-      this.#word(kind);
+      this.#addWord(kind);
       this.number(term);
-      if (kind === 'members') this.#members(payload);
+      if (kind === 'members') this.#addMembers(payload);
     }
   }
 
-  #word(word: unknown): void {
+  #addWord(word: unknown): void {
     let position = this.#words.get(word);
     if (position === undefined) {
       position = this.#words.size;
@@ -189,6 +194,7 @@ export class TapeReader {
     return this.#position >= this.#recorded.numbers.length;
   }
 
+  /** Decodes the next input. Commands come back with empty payloads. */
   input(): Input {
     let word = this.#nextValue();
     if (word === TIME) {
@@ -205,7 +211,7 @@ export class TapeReader {
       case 'hurry':
         return { kind: 'hurry', to: this.#nextValue() } as Input;
       case 'receive':
-        return { kind: 'receive', from: this.#nextValue(), message: this.#message() } as Input;
+        return { kind: 'receive', from: this.#nextValue(), message: this.#readMessage() } as Input;
       case 'propose': {
         const awaited = this.#nextValue();
         const proposals = Array.from(
@@ -217,27 +223,27 @@ export class TapeReader {
       default: {
         if (typeof word !== 'object') throw new Error('the core asked for fewer numbers than were recorded');
         const input = word as Input;
-        if (input.kind === 'change-members') return { ...input, payload: this.#members() };
-        return 'meta' in input ? { ...input, meta: { ...input.meta, members: this.#members() } } : input;
+        if (input.kind === 'change-members') return { ...input, payload: this.#readMembers() };
+        return 'meta' in input ? { ...input, meta: { ...input.meta, members: this.#readMembers() } } : input;
       }
     }
   }
 
-  #message(): Message {
+  #readMessage(): Message {
     const kind = this.#nextValue() as Message['kind'];
     const fields = Object.fromEntries(FIELDS[kind].map((field) => [field, this.#nextValue()]));
     if (kind !== 'append-entries') return { kind, ...fields } as unknown as Message;
     const entries = Array.from({ length: this.number() }, (_, position) => {
       const kind = this.#nextValue();
       const term = this.number();
-      const payload = kind === 'members' ? this.#members() : NO_BYTES;
+      const payload = kind === 'members' ? this.#readMembers() : NO_BYTES;
       const index = (fields['prevLogIndex'] as number) + position + 1;
       return { term, index, kind, clusterTimeMs: 0, payload, bytes: NO_BYTES };
     });
     return { kind, ...fields, entries } as unknown as Message;
   }
 
-  #members(): Uint8Array {
+  #readMembers(): Uint8Array {
     return new TextEncoder().encode(JSON.stringify(this.#nextValue()));
   }
 

@@ -1,7 +1,7 @@
 /**
  * The time budget of a turn (one pass of a replica over its queued inputs) in milliseconds, so that
- * heartbeats and sockets are not starved. A limit in bytes is not enough. The entries after a snapshot arrive
- * in megabytes, and a freshly started process needs ten times as long for them.
+ * heartbeats and sockets are not starved. A limit in bytes is not enough, because a freshly started process
+ * may need ten times as long for the same bytes.
  */
 const TURN_MS = 8;
 /** The part of `TURN_MS` for processing inputs. The rest is for the work that they cause. */
@@ -19,7 +19,7 @@ const MIN_PART_MS = 2;
 export class TurnTime {
   readonly #nowMs: () => number;
   #beganMs = 0;
-  #untilMs = 0;
+  #deadlineMs = 0;
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs;
@@ -28,17 +28,17 @@ export class TurnTime {
   /** Starts a turn with the budget for its inputs, and returns the start time. */
   begin(): number {
     this.#beganMs = this.#nowMs();
-    this.#untilMs = this.#beganMs + INPUT_MS;
+    this.#deadlineMs = this.#beganMs + INPUT_MS;
     return this.#beganMs;
   }
 
   /** Starts the next part of the turn. */
   nextPart(): void {
-    this.#untilMs = Math.max(this.#beganMs + TURN_MS, this.#nowMs() + MIN_PART_MS);
+    this.#deadlineMs = Math.max(this.#beganMs + TURN_MS, this.#nowMs() + MIN_PART_MS);
   }
 
   /** Whether the current part has time left. */
   get hasTimeLeft(): boolean {
-    return this.#nowMs() < this.#untilMs;
+    return this.#nowMs() < this.#deadlineMs;
   }
 }
