@@ -1,3 +1,8 @@
+/*
+ * The counters of a replica started by `startReplica`, and the `Monitor` that maintains them and calls the
+ * user's `observer`, `onLeaderChanged` and `onWarning`.
+ */
+
 import type { RaftEvent } from '../driver/node-status.ts';
 import type { ReplicaOptions, ReplicaWarning } from './replica-options.ts';
 
@@ -70,6 +75,7 @@ export class Monitor {
     else queueMicrotask(() => onWarning({ code, message }));
   }
 
+  /** Counts a replica's event, and passes it on to the user's observer. */
   readonly observe = (event: RaftEvent): void => {
     const counters = this.#counters;
     switch (event.kind) {
@@ -109,13 +115,13 @@ export class Monitor {
   };
 
   #roleChanged({ role, leader, term }: Extract<RaftEvent, { kind: 'role-changed' }>): void {
-    const isNewTerm = leader !== null && term > this.#lastTermWithLeader;
+    const isNewLeadership = leader !== null && term > this.#lastTermWithLeader;
     if (role === 'candidate') this.#counters.elections += 1;
-    if (isNewTerm) {
+    if (isNewLeadership) {
       this.#counters.leaderChanges += 1;
       this.#lastTermWithLeader = term;
     }
-    if (leader === this.#leader && !isNewTerm) return;
+    if (leader === this.#leader && !isNewLeadership) return;
     this.#leader = leader;
     queueMicrotask(() => this.#listeners.onLeaderChanged?.(leader, term));
   }

@@ -1,3 +1,9 @@
+/*
+ * The two library functions that create a new cluster from existing state, while no replica runs.
+ * `recoverReplica` takes the state from one node's data folder, and `bootstrapCluster` from a state machine
+ * in memory.
+ */
+
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { syncFolder } from '../../disk/durable-files.ts';
@@ -50,10 +56,10 @@ export async function recoverReplica<Result>(options: RecoverOptions<Result>): P
   assertNodes(id, nodes);
   assertReplicaFolder(options.folder);
   assertReplicaMachine(machine);
-  // Without a trailing slash, which would put the new folder inside the old one.
+  // `resolve` removes a trailing slash, which would put the new folder inside the old one.
   const folder = resolve(options.folder);
   if (!existsSync(folder)) throw new ReplicaOptionsError(`There is no folder ${folder} to recover from.`);
-  // Throws if a process still uses the folder.
+  // Take the lock only as a test. It throws if a process still uses the folder.
   lockFolder(folder).release();
   const newFolder = `${folder}.recovered`;
   if (existsSync(newFolder))
@@ -102,14 +108,14 @@ export async function bootstrapCluster<Result>(options: RecoverOptions<Result>):
   if (existsSync(folder))
     throw new ReplicaOptionsError(`${folder} already exists. A new cluster needs a new folder.`);
   mkdirSync(dirname(folder), { recursive: true });
-  // A snapshot needs a last included entry.
-  const first = sealEntry(term(1), logIndex(1), {
+  // A snapshot must name the last log entry that it covers, so apply one no-op first.
+  const noop = sealEntry(term(1), logIndex(1), {
     kind: 'noop',
     clusterTimeMs: 0,
     payload: new Uint8Array(),
   });
   const applier = new Applier(withDefaultMethods(machine), DEFAULT_SUPPORTED_VERSIONS);
-  applier.apply(first, IGNORE_RESULTS);
+  applier.apply(noop, IGNORE_RESULTS);
   await bootstrapFromState(applier, newClusterOptions(resolve(folder), options));
 }
 

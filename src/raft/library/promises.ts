@@ -1,3 +1,9 @@
+/*
+ * Turns the callback interfaces of a node into the promises that `startReplica` returns. `PromisedLog` does
+ * that for commands and reads, which fail with `ProposalError`. `PromisedAdmin` does it for membership
+ * changes and other administrative requests, which fail with `AdminError`.
+ */
+
 import { isUint8Array } from 'node:util/types';
 import { isAbortSignal, describeValue, whenAborted, type AbortSignalLike } from '../../base/arguments.ts';
 import {
@@ -118,7 +124,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
 
   /** Resolves with the result of applying the command here. Rejects with `ProposalError`. */
   propose(command: Uint8Array, { signal }: WaitOptions = {}): Promise<Result> {
-    const refused = refuseCommand(command, this.#maxCommandBytes()) ?? this.#refuse(signal);
+    const refused = invalidCommandError(command, this.#maxCommandBytes()) ?? this.#refusalFor(signal);
     if (refused !== null) return Promise.reject(refused);
     const answer = this.#log.submit(command);
     if (answer.kind === 'refused') {
@@ -151,7 +157,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
    * confirm that now.
    */
   read({ signal }: WaitOptions = {}): Promise<void> {
-    const refused = this.#refuse(signal);
+    const refused = this.#refusalFor(signal);
     if (refused !== null) return Promise.reject(refused);
     return this.#reads.wait(this.#log.read(), signal, () => abortedReadError(signal));
   }
@@ -166,10 +172,13 @@ export class PromisedLog<Result> implements LogListener<Result> {
    * is added again.
    */
   setLeftOut(isLeftOut: boolean): void {
+    // A stop is final. Otherwise any reason means "removed", so skip a call that changes nothing.
     if (this.#refusalReason === HAS_STOPPED || isLeftOut === (this.#refusalReason !== null)) return;
     if (isLeftOut) this.#refuseAll(WAS_REMOVED, 'The replica was removed from its cluster');
     else this.#refusalReason = null;
   }
+
+  // The methods of `LogListener`, through which the node reports outcomes.
 
   applied(id: SubmissionId, _index: number, result: Result): void {
     this.#proposals.resolve(id, result);
@@ -216,10 +225,11 @@ export class PromisedLog<Result> implements LogListener<Result> {
     this.#wakeAll();
   }
 
-  #refuseAll(why: string, what: string): void {
-    this.#refusalReason = why;
-    this.#proposals.rejectAll((id) => this.#abandon(id, what));
-    this.#reads.rejectAll(() => new ProposalError('NOT_DONE', why));
+  /** Rejects all requests. `event` begins the error message for the commands that were already submitted. */
+  #refuseAll(refusalReason: string, event: string): void {
+    this.#refusalReason = refusalReason;
+    this.#proposals.rejectAll((id) => this.#abandon(id, event));
+    this.#reads.rejectAll(() => new ProposalError('NOT_DONE', refusalReason));
     this.#wakeAll();
   }
 
@@ -243,7 +253,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
   }
 
   /** Returns the error with which to refuse a new request, or null if it may proceed. */
-  #refuse(signal: AbortSignalLike | undefined): ProposalError | null {
+  #refusalFor(signal: AbortSignalLike | undefined): ProposalError | null {
     if (signal !== undefined && !isAbortSignal(signal))
       return new ProposalError(
         'BAD_ARGUMENT',
@@ -276,7 +286,7 @@ const abortedReadError = (signal: AbortSignalLike | undefined): ProposalError =>
     cause: signal?.reason,
   });
 
-function refuseCommand(command: unknown, maxBytes: number): ProposalError | null {
+function invalidCommandError(command: unknown, maxBytes: number): ProposalError | null {
   if (isUint8Array(command)) {
     if (command.byteLength <= maxBytes) return null;
     return new ProposalError(
@@ -348,7 +358,7 @@ export interface ReplicaAdmin {
 export class PromisedAdmin implements ReplicaAdmin {
   readonly #administer: (request: AdminRequest, done: AdminDone) => void;
   readonly #isValidAddress: (id: string, address: string) => boolean;
-  readonly #waiting = new Set<(error: AdminError) => void>();
+  readonly #pendingRejects = new Set<(error: AdminError) => void>();
   #ended = false;
 
   /** `isValidAddress`: whether an address is valid for a new node. By default, all are. */
@@ -391,8 +401,8 @@ export class PromisedAdmin implements ReplicaAdmin {
   /** Call this when the replica has stopped. Rejects all pending and future requests. */
   end(): void {
     this.#ended = true;
-    for (const reject of this.#waiting) reject(stoppedError());
-    this.#waiting.clear();
+    for (const reject of this.#pendingRejects) reject(stoppedError());
+    this.#pendingRejects.clear();
   }
 
   #newMember(id: string, peer: string): NewMember {
@@ -406,9 +416,9 @@ export class PromisedAdmin implements ReplicaAdmin {
     return new Promise((resolve, reject) => {
       if (this.#ended) throw stoppedError();
       const request = buildRequest();
-      this.#waiting.add(reject);
+      this.#pendingRejects.add(reject);
       this.#administer(request, (answer) => {
-        this.#waiting.delete(reject);
+        this.#pendingRejects.delete(reject);
         const error = toAdminError(answer);
         if (error === null) resolve();
         else reject(error);
@@ -428,8 +438,8 @@ function toAdminError(answer: AdminAnswer): AdminError | null {
       return new AdminError('REFUSED', `Refused: ${answer.why}.`);
     case 'not-leader': {
       const { leader } = answer;
-      const who = leader === null ? 'no leader is known; try again' : `the leader is ${leader}`;
-      return new AdminError('NOT_LEADER', `Only the leader can do this: ${who}.`, leader);
+      const advice = leader === null ? 'no leader is known; try again' : `the leader is ${leader}`;
+      return new AdminError('NOT_LEADER', `Only the leader can do this: ${advice}.`, leader);
     }
     default:
       return answer satisfies never;

@@ -9,6 +9,12 @@ import { MAX_CHUNK_BYTES } from '../driver/frames.ts';
 import { MAX_NAME_CHARACTERS, classifyNodeName } from '../driver/node-name.ts';
 import type { NodeId, StateMachine } from '../../base/ordered-log.ts';
 
+/*
+ * What a caller passes to `startReplica`, and the code that checks and adapts it. In order: the options, the
+ * Raft settings derived from them, the state machine (`ReplicaMachine`), and the network (`ReplicaNetwork`).
+ * A *tick* is the unit of all of a replica's timers.
+ */
+
 /** The options are invalid. Nothing was opened or changed. */
 export class ReplicaOptionsError extends Error {
   override readonly name = 'ReplicaOptionsError';
@@ -115,6 +121,7 @@ export function assertReplicaOptions<Result>(options: ReplicaOptions<Result>): v
   if (tickMs > MAX_TICK_MS)
     throw new ReplicaOptionsError(`tickMs must be at most ${MAX_TICK_MS}, not ${tickMs}.`);
   assertAtLeastOne('snapshotEveryBytes', snapshotEveryBytes);
+  // Called only to check the timings.
   settingsFromOptions(options);
 }
 
@@ -135,9 +142,10 @@ export function settingsFromOptions<Result>(options: ReplicaOptions<Result>): Ra
     );
   };
   const defaults = replicaSettings(options.snapshotEveryBytes);
-  const heartbeat = ticksOf('heartbeatMs');
-  const electionTicks = ticksOf('electionTimeoutMs') ?? 6 * (heartbeat ?? defaults.heartbeatTicks);
-  const heartbeatTicks = heartbeat ?? Math.max(1, Math.floor(electionTicks / 6));
+  // If only one of the two is given, the other follows from six heartbeats per election timeout.
+  const givenHeartbeat = ticksOf('heartbeatMs');
+  const electionTicks = ticksOf('electionTimeoutMs') ?? 6 * (givenHeartbeat ?? defaults.heartbeatTicks);
+  const heartbeatTicks = givenHeartbeat ?? Math.max(1, Math.floor(electionTicks / 6));
   if (electionTicks < 3 * heartbeatTicks)
     throw new ReplicaOptionsError(
       `electionTimeoutMs must be at least three heartbeats (${3 * heartbeatTicks * tickMs}), not ${electionTicks * tickMs}.`,
@@ -192,6 +200,7 @@ function assertAtLeastOne(name: string, value: unknown): void {
 }
 
 const SNAPSHOT_EVERY_BYTES = 64 * 1024 * 1024;
+/** The size of one file of the log. */
 export const SEGMENT_BYTES = 16 * 1024 * 1024;
 
 /**

@@ -27,6 +27,13 @@ import {
   type ReplicaOptions,
 } from './replica-options.ts';
 
+/*
+ * `startReplica`, the entry point of the Raft library. It opens the data folder, and connects a `ClusterNode`
+ * (which does no I/O) to the disk, the network and timers. The node works in *turns*, short units of work on
+ * the event loop, and measures time in *ticks*.
+ */
+
+/** An open data folder. `tend` runs its periodic maintenance. */
 type Folder = OpenedFolder & Pick<RaftFolder, 'tend' | 'close' | 'keepRecording'>;
 
 /**
@@ -41,7 +48,7 @@ export interface Platform extends Pick<ClusterNodeParts<unknown>, 'nowMs' | 'ran
   ticker(tickMs: number, tick: () => void, nextMs: () => number | null): Pick<Ticker, 'look' | 'stop'>;
 }
 
-const THIS_PROCESS: Platform = {
+const REAL_PLATFORM: Platform = {
   nowMs: () => performance.now(),
   randomBytes,
   seed: () => randomInt(2 ** 31),
@@ -134,7 +141,7 @@ class Failure {
  * `network` function.
  */
 export function startReplica<Result>(options: ReplicaOptions<Result>): Promise<RunningReplica<Result>> {
-  return startOn(THIS_PROCESS, options);
+  return startOn(REAL_PLATFORM, options);
 }
 
 /** Starts a replica on the given platform, which is either this process or a simulation. */
@@ -146,7 +153,7 @@ export async function startOn<Result>(
   const failure = new Failure();
   const folder = await openDataFolder(platform, options, failure);
   try {
-    return await run(platform, options, folder, failure);
+    return await runReplica(platform, options, folder, failure);
   } catch (error) {
     failure.record(asError(error));
     await folder.close();
@@ -218,7 +225,7 @@ function buildNodeParts<Result>(
 }
 
 /** Connects a `ClusterNode` to its folder, network and timers, and returns the replica's public interface. */
-async function run<Result>(
+async function runReplica<Result>(
   platform: Platform,
   options: ReplicaOptions<Result>,
   folder: Folder,
@@ -232,11 +239,11 @@ async function run<Result>(
     if (failure.hasFailed) return;
     try {
       node.turn();
-      promised.setLeftOut(node.isLeftOut);
+      requests.setLeftOut(node.isLeftOut);
       drain.check();
       if (node.stopped) onStopped();
       maintainFolder();
-      // The turn may have changed when the next tick is due.
+      // The turn may have changed when the next tick is due, and `look` resets the timer for it.
       ticker?.look();
     } catch (error) {
       failure.record(asError(error));
@@ -253,7 +260,8 @@ async function run<Result>(
       (log = new PromisedLog<Result>(orderedLog, () => network.maxCommandBytes, platform.after)),
   );
   releaseRecoveredLog(folder);
-  const promised = log ?? new PromisedLog<Result>(node);
+  // The node's constructor has set `log`. The fallback only satisfies the type checker.
+  const requests = log ?? new PromisedLog<Result>(node);
   const admin = new PromisedAdmin(
     (request, done) => node.administer(request, done),
     (id, address) => network.takesAddress(id, address),
@@ -270,15 +278,15 @@ async function run<Result>(
     turns.runNow();
     maintainFolder();
   };
-  // A turn may run before the network exists.
+  // Null at first, because a turn may run while the network is still being created.
   let ticker: Pick<Ticker, 'look' | 'stop'> | null = null;
   network.attach(await options.network(node));
   ticker = platform.ticker(options.tickMs ?? DEFAULT_TICK_MS, tick, () => node.nextTickMs);
   // Stops all activity, and settles pending promises, which would otherwise wait forever.
-  const end = (): void => {
+  const shutDown = (): void => {
     ticker?.stop();
     turns.stop();
-    promised.end();
+    requests.end();
     admin.end();
     drain.end();
     monitor.end();
@@ -286,14 +294,14 @@ async function run<Result>(
     // `close` reports these errors to the caller that kills or stops the replica.
     network.close().catch(() => undefined);
   };
-  failure.onFailure(end);
+  failure.onFailure(shutDown);
   const close = async (): Promise<void> => {
     await folder.close();
     await network.close();
   };
   let closed: Promise<void> | null = null;
   const kill = (): Promise<void> => {
-    end();
+    shutDown();
     return (closed ??= close());
   };
   const stop = async (): Promise<void> => {
@@ -302,8 +310,8 @@ async function run<Result>(
     await kill();
   };
   return {
-    propose: (command, options) => promised.propose(command, options),
-    read: (options) => promised.readWhenSafe(options),
+    propose: (command, options) => requests.propose(command, options),
+    read: (options) => requests.readWhenSafe(options),
     get pressure() {
       return node.pressure;
     },

@@ -1,6 +1,9 @@
 /*
- * Opens and monitors a node's data folder on the real file system. It also has the offline operations on a
- * folder: replaying its state, and bootstrapping a new cluster from that state.
+ * A node's data folder on the real file system, in three parts:
+ * - `openRaftFolder` opens it, and `FolderMonitor` notices if it disappears.
+ * - `DiskAlarm` and its messages report temporary write failures to the operator.
+ * - `replay` and `bootstrapFromState` work offline. They rebuild a folder's state, and start a new cluster
+ *   from such a state.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -65,8 +68,8 @@ export interface RaftFolder extends OpenedFolder {
   /** Whether the folder is missing from its path. Data written now may be lost when the process ends. */
   isGone(): boolean;
   /**
-   * Stores a recording of the core's last inputs in the folder, for a bug report. See
-   * `ClusterNodeParts.keepRecording`.
+   * Stores a recording (the Raft algorithm's last inputs, for replay) in the folder, for a bug report.
+   * Returns its path, or null if it could not be written.
    */
   readonly keepRecording?: (json: string) => string | null;
   /**
@@ -110,6 +113,7 @@ export async function openRaftFolder(
     const members = membersOf(folder);
     // An earlier process died after writing the first entry, but before storing the cluster ID.
     if (members !== null && folder.clusterId === null) folder.rememberCluster(members.clusterId);
+    // From now on, these files are rewritten if the folder is removed while the node runs.
     disk.guard(isLogOrSnapshot);
     const monitor = new FolderMonitor({ disk, onAlarm: options.onFolder ?? (() => undefined), onFailure });
     const tend = (): void => {
@@ -239,9 +243,9 @@ export interface DiskAlarm {
 
 const TOO_MANY_FILES = 'this process or its machine has reached the limit of open files (ulimit -n)';
 const NO_FOLDER = 'the data folder is missing';
-const NO_LOG = 'the log cannot grow, so this node accepts no new entries; retrying';
-const NO_IDENTITY = 'identity.json cannot be written, so this node acknowledges nothing; retrying';
-const NO_SNAPSHOT = 'no snapshot can be written, so the log cannot be compacted; retrying';
+const LOG_CANNOT_GROW = 'the log cannot grow, so this node accepts no new entries; retrying';
+const IDENTITY_UNWRITABLE = 'identity.json cannot be written, so this node acknowledges nothing; retrying';
+const SNAPSHOT_UNWRITABLE = 'no snapshot can be written, so the log cannot be compacted; retrying';
 
 type AlarmRow = readonly [about: DiskAlarm['about'], state: DiskAlarm['state'], message: string];
 
@@ -255,24 +259,24 @@ const ALARMS: Readonly<Record<LogStoreAlarm, AlarmRow>> = {
     'begun',
     'the disk is full: this node accepts no new commands and cannot lead. Free disk space; the node resumes automatically',
   ],
-  'no-files': ['log', 'begun', `${TOO_MANY_FILES}: ${NO_LOG}`],
-  'no-folder': ['log', 'begun', `${NO_FOLDER}: ${NO_LOG}`],
+  'no-files': ['log', 'begun', `${TOO_MANY_FILES}: ${LOG_CANNOT_GROW}`],
+  'no-folder': ['log', 'begun', `${NO_FOLDER}: ${LOG_CANNOT_GROW}`],
   'room-again': ['log', 'over', 'the log can grow again'],
   'no-space-for-note': [
     'identity',
     'begun',
     'the disk is full: identity.json cannot be written, so this node acknowledges nothing. Free disk space; the node resumes automatically',
   ],
-  'no-files-for-note': ['identity', 'begun', `${TOO_MANY_FILES}: ${NO_IDENTITY}`],
-  'no-folder-for-note': ['identity', 'begun', `${NO_FOLDER}: ${NO_IDENTITY}`],
+  'no-files-for-note': ['identity', 'begun', `${TOO_MANY_FILES}: ${IDENTITY_UNWRITABLE}`],
+  'no-folder-for-note': ['identity', 'begun', `${NO_FOLDER}: ${IDENTITY_UNWRITABLE}`],
   'noted-again': ['identity', 'over', 'identity.json can be written again'],
   'no-space-for-snapshot': [
     'snapshot',
     'begun',
     'there is no disk space for a snapshot, so the log cannot be compacted. Free disk space; the node retries automatically',
   ],
-  'no-files-for-snapshot': ['snapshot', 'begun', `${TOO_MANY_FILES}: ${NO_SNAPSHOT}`],
-  'no-folder-for-snapshot': ['snapshot', 'begun', `${NO_FOLDER}: ${NO_SNAPSHOT}`],
+  'no-files-for-snapshot': ['snapshot', 'begun', `${TOO_MANY_FILES}: ${SNAPSHOT_UNWRITABLE}`],
+  'no-folder-for-snapshot': ['snapshot', 'begun', `${NO_FOLDER}: ${SNAPSHOT_UNWRITABLE}`],
   'snapshot-written-again': ['snapshot', 'over', 'snapshots can be written again'],
 };
 
@@ -318,11 +322,11 @@ export const IGNORE_RESULTS: ApplyVisitor<unknown> = {
 export async function replay<Result>(
   saved: SavedState,
   machine: StateMachine<Result>,
-  program: SupportedVersions,
+  supported: SupportedVersions,
 ): Promise<Applier<Result>> {
-  const applier = new Applier(machine, program);
+  const applier = new Applier(machine, supported);
   if (saved.snapshot !== null)
-    applier.install(await loadSnapshot(saved.disk, saved.snapshot, machine, program));
+    applier.install(await loadSnapshot(saved.disk, saved.snapshot, machine, supported));
   for (const entry of saved.entries) applier.apply(entry, IGNORE_RESULTS);
   return applier;
 }
@@ -331,7 +335,7 @@ function loadSnapshot<Result>(
   disk: DiskReader,
   { name, stored }: NonNullable<SavedState['snapshot']>,
   machine: StateMachine<Result>,
-  program: SupportedVersions,
+  supported: SupportedVersions,
 ): Promise<LoadedSnapshot> {
   return new Promise((resolve, reject) => {
     const turn = (): void => {
@@ -345,7 +349,7 @@ function loadSnapshot<Result>(
     const loader = new SnapshotLoader({
       store: { read: () => new PieceReader(disk, name, stored.bytes, () => undefined) },
       machine,
-      program,
+      program: supported,
       time: UNLIMITED_TIME,
       nowMs: () => performance.now(),
       schedule: () => void setImmediate(turn),
@@ -368,9 +372,8 @@ export interface NewCluster {
  * Bootstraps a cluster from an existing state. Its first node is the only voter. The others start as
  * learners, are admitted with any empty folder, and vote once they have copied everything.
  *
- * The sessions of all old nodes are ended. None of them can take part, because the new cluster has its own
- * ID. The folder is built under another name and renamed once it is complete and durable, so it appears
- * atomically.
+ * No node of the old cluster can take part, because the new cluster has its own ID. The folder is built under
+ * another name and renamed once it is complete and durable, so it appears atomically.
  */
 export async function bootstrapFromState(applier: Applier<unknown>, cluster: NewCluster): Promise<void> {
   const { path, firstNode, nodes, segmentBytes } = cluster;
@@ -456,7 +459,7 @@ function beginLog(
       onAlarm: (alarm: string) => reject(new Error(`the new log cannot be written: ${alarm}`)),
       onFailure: reject,
     };
-    const found = recoverLog({ disk, folderIds: [folderId], snapshot: meta });
-    startLog(options, found, { isInDoubt: true, termAbove: meta.term, done: resolve });
+    const recoveredLog = recoverLog({ disk, folderIds: [folderId], snapshot: meta });
+    startLog(options, recoveredLog, { isInDoubt: true, termAbove: meta.term, done: resolve });
   });
 }

@@ -1,11 +1,16 @@
+/*
+ * Drives a Raft node from Node's event loop. `Ticker` delivers *ticks*, the node's units of time. `Turns`
+ * schedules *turns*, in which the node processes its queued inputs.
+ */
+
 /** The longest delay that a Node timer supports. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
- * Delivers ticks, the Raft core's units of time, so that a stalled event loop cannot bunch them up. Timers
- * run before sockets are read. After a stall, an overdue tick would precede the heartbeats waiting in the
- * socket, and depose a healthy leader. So the timer only marks the tick as due, and it is delivered after one
- * more poll. At most one tick is pending.
+ * Delivers ticks so that a stalled event loop cannot bunch them up. Node runs timers before it reads sockets.
+ * After a stall, an overdue tick would precede the heartbeats waiting in the socket, and depose a healthy
+ * leader. So the timer only marks the tick as due, and `setImmediate` delivers it once the sockets have been
+ * read. At most one tick is pending.
  */
 export class Ticker {
   readonly #tickMs: number;
@@ -20,8 +25,8 @@ export class Ticker {
   #lateMs = 0;
 
   /**
-   * `nextMs` returns when the next tick is needed, by `performance.now`, or null for every `tickMs`. Call
-   * `look` when its result may have changed.
+   * `nextMs` returns when the next tick is needed, by `performance.now`, or null to tick every `tickMs`. Call
+   * `look` to reschedule when its result may have changed.
    */
   constructor(tickMs: number, tick: () => void, nextMs: () => number | null = () => null) {
     this.#tickMs = tickMs;
@@ -58,7 +63,7 @@ export class Ticker {
     this.#state = 'due';
     this.#lateMs = Math.max(0, performance.now() - this.#firesAtMs);
     this.#requestedAtMs = null;
-    // After a pause there may be much to read, so allow a second poll.
+    // After a pause there may be much to read, so let the event loop read the sockets twice.
     if (this.#lateMs < this.#tickMs) setImmediate(() => this.#deliver());
     else setImmediate(() => setImmediate(() => this.#deliver()));
   }
@@ -66,8 +71,8 @@ export class Ticker {
   #deliver(): void {
     if (this.#state !== 'due') return;
     this.#state = 'idle';
-    // Postponing a timer still wakes the process. So with `nextMs`, the timer is set only after the tick,
-    // when the length of the sleep is known.
+    // Set the timer now only for a fixed interval. Otherwise `look` sets it after the tick, when the length
+    // of the sleep is known, because a timer that is set and then postponed still wakes the process.
     if (this.#nextMs() === null) this.#sleepUntil(performance.now() + this.#tickMs);
     this.#tick();
     this.look();
@@ -83,8 +88,11 @@ const MAX_DELAY_MS = 1;
  */
 export class Turns {
   readonly #turn: () => void;
-  #immediate: NodeJS.Immediate | null = null;
-  /** The turn that the last turn has scheduled, if any. */
+  #scheduledTurn: NodeJS.Immediate | null = null;
+  /**
+   * The value of `#scheduledTurn` when the last turn ended, which is the follow-up that this turn requested
+   * itself.
+   */
   #continuation: NodeJS.Immediate | null = null;
   #delayTimer: NodeJS.Timeout | null = null;
   #state: 'running' | 'stopped' = 'running';
@@ -94,7 +102,7 @@ export class Turns {
   }
 
   readonly schedule = (): void => {
-    if (this.#state === 'running') this.#immediate ??= setImmediate(() => this.#run());
+    if (this.#state === 'running') this.#scheduledTurn ??= setImmediate(() => this.#run());
   };
 
   /** Schedules a turn in a millisecond, unless another turn runs first. */
@@ -108,13 +116,13 @@ export class Turns {
    * then run without I/O between them.
    */
   runNow(): void {
-    if (this.#immediate !== null && this.#immediate !== this.#continuation) this.#run();
+    if (this.#scheduledTurn !== null && this.#scheduledTurn !== this.#continuation) this.#run();
   }
 
   #run(): void {
     this.#cancelScheduled();
     this.#turn();
-    this.#continuation = this.#immediate;
+    this.#continuation = this.#scheduledTurn;
   }
 
   stop(): void {
@@ -123,9 +131,9 @@ export class Turns {
   }
 
   #cancelScheduled(): void {
-    if (this.#immediate !== null) clearImmediate(this.#immediate);
+    if (this.#scheduledTurn !== null) clearImmediate(this.#scheduledTurn);
     if (this.#delayTimer !== null) clearTimeout(this.#delayTimer);
-    this.#immediate = null;
+    this.#scheduledTurn = null;
     this.#delayTimer = null;
   }
 }

@@ -49,12 +49,16 @@ type SideEffects = Pick<Operation, 'spaceBytes' | 'fail' | 'interrupt'>;
 const NO_SIDE_EFFECTS: SideEffects = { spaceBytes: 0, fail: () => undefined, interrupt: null };
 
 /**
- * A deterministic in-memory disk that loses what a real one may lose. Nothing completes by itself. The
- * simulator completes the `pending` calls in any order, and simulates slowness by waiting.
+ * A deterministic in-memory disk that loses what a real one may lose. Its methods fall into three groups:
+ * - Calls with a callback never complete by themselves. The test completes the `pending` ones in any order,
+ *   and simulates slowness by waiting.
+ * - *Blocking* calls, such as `replaceFile`, take effect at once.
+ * - The rest, such as `crash` and `failNext`, are controls for the test.
  *
- * Writes are visible to reads immediately, and durable after the next sync. In a crash, a `KeepSector`
- * function decides for each unsynced sector whether it survives. It also decides for each file that was
- * created but not published, or was recently removed.
+ * Writes are visible to reads immediately, and durable after the next sync. A created file is durable once it
+ * is *published*, which renames it to its final name. In a crash, a `KeepSector` function decides for each
+ * unsynced sector whether it survives. It also decides for each unpublished or recently removed file, and is
+ * then called with offset 0.
  */
 export class SimDisk implements Disk {
   /** Free space. Lower it to simulate a full disk, and raise it to recover. */
@@ -71,7 +75,7 @@ export class SimDisk implements Disk {
   readonly #removed = new Map<string, SimFile>();
   readonly #failures: { readonly kind: PendingKind; readonly code: DiskErrorCode }[] = [];
   #pending: Operation[] = [];
-  #calls = 0;
+  #lastCallId = 0;
   #scheduledPowerCut: { readonly call: number; readonly keep: KeepSector } | null = null;
 
   constructor(folder = '/sim') {
@@ -202,10 +206,10 @@ export class SimDisk implements Disk {
 
   write(name: string, offset: number, chunks: readonly Uint8Array[], done: DiskDone): void {
     const file = this.#file(name);
-    const before = file.size;
+    const sizeBefore = file.size;
     const write = file.write(offset, chunks);
     this.#enqueue('write', name, write.bytes.byteLength, () => write.complete(), done, {
-      spaceBytes: file.size - before,
+      spaceBytes: file.size - sizeBefore,
       fail: () => file.dropWrite(write.bytes),
       interrupt: null,
     });
@@ -315,8 +319,8 @@ export class SimDisk implements Disk {
     done: DiskDone,
     sideEffects: SideEffects = NO_SIDE_EFFECTS,
   ): void {
-    this.#calls += 1;
-    this.#pending.push({ id: this.#calls, kind, file, bytes, finish, done, ...sideEffects });
+    this.#lastCallId += 1;
+    this.#pending.push({ id: this.#lastCallId, kind, file, bytes, finish, done, ...sideEffects });
   }
 
   #dropPending(keep: KeepSector): void {
@@ -356,6 +360,7 @@ export class SimDisk implements Disk {
     this.#syncFolder();
   }
 
+  /** Makes the removals so far durable. */
   #syncFolder(): void {
     this.#removed.clear();
   }
@@ -364,12 +369,13 @@ export class SimDisk implements Disk {
     this.freeBytes = Math.min(Number.MAX_SAFE_INTEGER, this.freeBytes - bytes);
   }
 
+  /** Returns the error with which the operation fails, because of a full disk or `failNext`, or null. */
   #failureFor(operation: Operation): DiskErrorCode | null {
     const { kind, bytes, spaceBytes } = operation;
     const needed = kind === 'write' && this.copiesOnWrite ? Math.max(bytes, spaceBytes) : spaceBytes;
     if (needed > this.freeBytes) return 'no-space';
-    const at = this.#failures.findIndex(({ kind }) => kind === operation.kind);
-    return at < 0 ? null : (this.#failures.splice(at, 1)[0]?.code ?? null);
+    const failureIndex = this.#failures.findIndex(({ kind }) => kind === operation.kind);
+    return failureIndex < 0 ? null : (this.#failures.splice(failureIndex, 1)[0]?.code ?? null);
   }
 
   #file(name: string): SimFile {

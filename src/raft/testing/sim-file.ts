@@ -1,3 +1,8 @@
+/*
+ * A file of `SimDisk`, the simulated disk for crash tests. It models the page cache: a write is visible to
+ * reads at once, but only a sync makes it survive a power failure.
+ */
+
 /** Decides whether a written but unsynced sector survives. Called once for each sector, in order. */
 export type KeepSector = (file: string, offset: number) => boolean;
 
@@ -50,8 +55,9 @@ export class SimFile {
     return this.#visible.byteLength;
   }
 
+  /** Starts a write, which is visible at once. A sync covers it only after `complete` is called. */
   write(offset: number, chunks: readonly Uint8Array[]): SimWrite {
-    const write: UnsyncedWrite = { offset, bytes: joined(chunks), completed: false };
+    const write: UnsyncedWrite = { offset, bytes: concatBytes(chunks), completed: false };
     this.#unsynced.push(write);
     this.#visible = writeInto(this.#visible, offset, write.bytes);
     return {
@@ -62,10 +68,12 @@ export class SimFile {
     };
   }
 
+  /** Returns the writes that a sync starting now covers, to be passed to `makeDurable` or `failSync`. */
   completedWrites(): ReadonlySet<object> {
     return new Set(this.#unsynced.filter(({ completed }) => completed));
   }
 
+  /** Simulates a successful sync of these writes. */
   makeDurable(writes: ReadonlySet<object>): void {
     for (const write of this.#unsynced) {
       if (writes.has(write)) this.#persist(write.offset, write.bytes);
@@ -85,6 +93,7 @@ export class SimFile {
     this.#unsynced = this.#unsynced.filter((write) => !writes.has(write));
   }
 
+  /** Writes and syncs in one step, which also makes all earlier writes durable. */
   writeDurably(offset: number, bytes: Uint8Array): void {
     this.makeDurable(new Set(this.#unsynced));
     this.#persist(offset, bytes);
@@ -110,6 +119,7 @@ export class SimFile {
     for (const write of this.#unsynced) this.#visible = writeInto(this.#visible, write.offset, write.bytes);
   }
 
+  /** Simulates a power failure. `keep` selects the unsynced sectors that survive. */
   losePower(keep: KeepSector): void {
     for (const write of this.#unsynced) {
       for (const piece of this.#survivingParts(write, keep))
@@ -158,7 +168,7 @@ export class SimFile {
   }
 }
 
-function joined(chunks: readonly Uint8Array[]): Uint8Array {
+function concatBytes(chunks: readonly Uint8Array[]): Uint8Array {
   const bytes = new Uint8Array(chunks.reduce((sum, chunk) => sum + chunk.byteLength, 0));
   let at = 0;
   for (const chunk of chunks) {

@@ -1,4 +1,4 @@
-/** A clock that moves only when its cluster is advanced, in whole milliseconds. */
+/** A simulated clock that moves only when its `TestCluster` is advanced, in whole milliseconds. */
 export class TestClock {
   /** Callbacks by their time. */
   readonly #timers = new Map<number, Set<() => void>>();
@@ -12,6 +12,7 @@ export class TestClock {
   readonly after = (ms: number, callback: () => void): (() => void) => {
     const atMs = this.#nowMs + Math.max(0, Math.ceil(ms));
     const timers = this.#timers.get(atMs) ?? new Set();
+    // The wrapper lets the same callback be scheduled twice for one time.
     const timer = (): void => callback();
     this.#timers.set(atMs, timers.add(timer));
     return () => void timers.delete(timer);

@@ -9,6 +9,7 @@ import { SimDisk } from './sim-disk.ts';
 import { TestClock } from './test-clock.ts';
 import { TestNetwork } from './test-network.ts';
 
+/** The size of one file of the log, far smaller than on a real disk. */
 const SEGMENT_BYTES = 256 * 1024;
 const DEFAULT_TIMEOUT_MS = 60_000;
 
@@ -29,7 +30,7 @@ export interface TestClusterOptions<Machine> extends TestReplicaOptions {
 
 type ResultOf<Machine extends ReplicaMachine<unknown>> = ReturnType<Machine['apply']>;
 
-interface Process<Machine extends ReplicaMachine<unknown>> {
+interface RunningNode<Machine extends ReplicaMachine<unknown>> {
   readonly replica: RunningReplica<ResultOf<Machine>>;
   readonly machine: Machine;
 }
@@ -49,7 +50,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   readonly #options: TestClusterOptions<Machine>;
   readonly #initialNodes: readonly string[];
   readonly #disks = new Map<string, SimDisk>();
-  readonly #running = new Map<string, Process<Machine>>();
+  readonly #running = new Map<string, RunningNode<Machine>>();
   /** The reason why each stopped node is down. */
   readonly #downReasons = new Map<string, string>();
   #failure: Error | null = null;
@@ -166,8 +167,8 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     withinMs = DEFAULT_TIMEOUT_MS,
   ): Promise<T | void> {
     let isSettled = false;
-    const settled = (): void => void (isSettled = true);
-    if (typeof awaited !== 'function') awaited.then(settled, settled);
+    const markSettled = (): void => void (isSettled = true);
+    if (typeof awaited !== 'function') awaited.then(markSettled, markSettled);
     const endMs = this.clock.nowMs + withinMs;
     for (;;) {
       // Let pending promise callbacks run.
@@ -178,7 +179,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
       if (typeof awaited === 'function' ? awaited() : isSettled)
         return typeof awaited === 'function' ? undefined : awaited;
       if (this.clock.nowMs >= endMs)
-        throw new Error(`Still waiting after ${withinMs} simulated ms. ${this.#describe()}`);
+        throw new Error(`Still waiting after ${withinMs} simulated ms. ${this.#describeNodes()}`);
       for (const id of this.running) if (!this.stalledDisks.has(id)) this.disk(id).completeAll();
       this.clock.step();
     }
@@ -197,17 +198,19 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
       const running = members.filter(({ id }) => this.#running.has(id));
       const states = running.map(({ id }) => this.replica(id).snapshot());
       hashes = states.map(({ stateHash }) => stateHash);
+      // No learner may await promotion. Each node must also be able to propose commands, which needs an
+      // incarnation (its process's registration in the log), unless its name cannot have one.
       return (
         running.every(({ promote }) => !promote) &&
-        states.every((one) => one.term === term && one.appliedIndex === lastIndex) &&
-        states.every((one) => one.incarnation !== null || classifyNodeName(one.node) !== 'valid')
+        states.every((state) => state.term === term && state.appliedIndex === lastIndex) &&
+        states.every((state) => state.incarnation !== null || classifyNodeName(state.node) !== 'valid')
       );
     }, withinMs);
     if (new Set(hashes).size > 1)
       throw new Error(`The replicas applied the same log, and their states differ: ${hashes.join(', ')}.`);
   }
 
-  #process(id: string): Process<Machine> {
+  #process(id: string): RunningNode<Machine> {
     const process = this.#running.get(id);
     if (process !== undefined) return process;
     const why = this.#downReasons.get(id) ?? 'it was never started';
@@ -216,7 +219,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     );
   }
 
-  #describe(): string {
+  #describeNodes(): string {
     const states = this.running.map((id) => this.replica(id).snapshot());
     const down = [...this.#downReasons.keys()].map((id) => `${id}: down.`);
     return states
@@ -257,15 +260,15 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
 
 /** Implements the platform's scheduler of turns (units of work on the event loop) on the simulated clock. */
 function turnsOn(clock: TestClock, turn: () => void): ReturnType<Platform['turns']> {
-  let state: 'idle' | 'asked' | 'stopped' = 'idle';
+  let state: 'idle' | 'scheduled' | 'stopped' = 'idle';
   const runNow = (): void => {
-    if (state !== 'asked') return;
+    if (state !== 'scheduled') return;
     state = 'idle';
     turn();
   };
   const schedule = (): void => {
     if (state !== 'idle') return;
-    state = 'asked';
+    state = 'scheduled';
     clock.after(0, runNow);
   };
   return {

@@ -6,16 +6,20 @@ import type { ReplicaNetwork } from '../library/replica-options.ts';
 import type { TestClock } from './test-clock.ts';
 
 const DIAL_EVERY_MS = 20;
+/** The resolution of probabilities, because the generator draws only integers. */
 const CHANCE_STEPS = 1_000_000;
 
 /** One process's endpoint in the network. */
-interface Port {
+interface Endpoint {
   readonly listener: PeerNetworkListener;
   /** The connected endpoints, by node name. */
-  readonly peers: Map<string, Port>;
+  readonly peers: Map<string, Endpoint>;
 }
 
-/** An in-memory network with configurable loss, delay, duplication and reordering of frames. */
+/**
+ * The in-memory network of a `TestCluster`, with configurable loss, delay, duplication and reordering of
+ * frames (messages between nodes).
+ */
 export class TestNetwork {
   /** The chance that a frame is lost, from 0 to 1. */
   loss = 0;
@@ -26,7 +30,7 @@ export class TestNetwork {
   jitterMs = 0;
   /** Whether frames get from one node to another. Replace it for partitions of any shape. */
   reaches: (from: string, to: string) => boolean = () => true;
-  readonly #ports = new Map<string, Port>();
+  readonly #endpoints = new Map<string, Endpoint>();
   readonly #clock: TestClock;
   readonly #random: Random;
 
@@ -50,23 +54,23 @@ export class TestNetwork {
 
   /** Creates the `network` option of a node's replica. Only `TestCluster` calls it. */
   attach(id: string, listener: PeerNetworkListener): ReplicaNetwork {
-    const port: Port = { listener, peers: new Map() };
-    this.#ports.set(id, port);
+    const own: Endpoint = { listener, peers: new Map() };
+    this.#endpoints.set(id, own);
     return {
       send: (to, frames) => {
-        for (const frame of frames) this.#send(id, port, to, frame);
+        for (const frame of frames) this.#send(id, own, to, frame);
       },
       setPeers: () => undefined,
-      [Symbol.asyncDispose]: async () => this.#detach(id, port),
+      [Symbol.asyncDispose]: async () => this.#detach(id, own),
     };
   }
 
-  #send(from: string, port: Port, to: string, frame: Uint8Array): void {
-    const peer = port.peers.get(to);
+  #send(from: string, own: Endpoint, to: string, frame: Uint8Array): void {
+    const peer = own.peers.get(to);
     if (peer === undefined || this.#happens(this.loss)) return;
     for (let copies = this.#happens(this.duplication) ? 2 : 1; copies > 0; copies -= 1)
       this.#clock.after(this.delayMs + this.#random.below(Math.floor(this.jitterMs) + 1), () => {
-        if (port.peers.get(to) === peer && this.reaches(from, to))
+        if (own.peers.get(to) === peer && this.reaches(from, to))
           peer.listener.received(nodeId(from), [frame]);
       });
   }
@@ -75,31 +79,30 @@ export class TestNetwork {
     return this.#random.below(CHANCE_STEPS) < chance * CHANCE_STEPS;
   }
 
-  #detach(id: string, port: Port): void {
-    if (this.#ports.get(id) === port) this.#ports.delete(id);
-    port.peers.clear();
-    for (const { listener, peers } of this.#ports.values())
-      if (peers.get(id) === port && peers.delete(id)) listener.disconnected(nodeId(id), 'its process ended');
+  #detach(id: string, own: Endpoint): void {
+    if (this.#endpoints.get(id) === own) this.#endpoints.delete(id);
+    own.peers.clear();
+    for (const { listener, peers } of this.#endpoints.values())
+      if (peers.get(id) === own && peers.delete(id)) listener.disconnected(nodeId(id), 'its process ended');
   }
 
   /**
-   * Periodically connects all nodes that can reach each other, with the same exchange of greetings as the
-   * real network.
+   * Periodically connects all nodes that can reach each other, with the same exchange of greetings
+   * (handshakes) as the real network.
    */
   #dial(): void {
     this.#clock.after(DIAL_EVERY_MS, () => this.#dial());
-    for (const [from, port] of this.#ports)
-      for (const [to, peer] of this.#ports) {
-        if (port === peer || port.peers.has(to) || !this.reaches(from, to) || !this.reaches(to, from))
-          continue;
-        const greeting = port.listener.greetingFor(nodeId(to));
+    for (const [from, own] of this.#endpoints)
+      for (const [to, peer] of this.#endpoints) {
+        if (own === peer || own.peers.has(to) || !this.reaches(from, to) || !this.reaches(to, from)) continue;
+        const greeting = own.listener.greetingFor(nodeId(to));
         const answer = peer.listener.greetingFor(nodeId(from));
         const admission = peer.listener.admit(greeting);
-        if (admission.kind === 'refused') port.listener.refused(nodeId(to), admission.why);
-        else if (port.listener.admit(answer).kind === 'admitted') {
-          port.peers.set(to, peer);
+        if (admission.kind === 'refused') own.listener.refused(nodeId(to), admission.why);
+        else if (own.listener.admit(answer).kind === 'admitted') {
+          own.peers.set(to, peer);
           peer.listener.accepted(nodeId(from), greeting);
-          port.listener.connected(nodeId(to), answer);
+          own.listener.connected(nodeId(to), answer);
         }
       }
   }
