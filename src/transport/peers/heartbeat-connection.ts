@@ -5,8 +5,8 @@ import { encodeFrames, encodeOpening, type HeartbeatOpening } from './protocol.t
 /** The main connection counts as backlogged once this much is queued on it: 20 ms at 100 Mbit/s. */
 export const BACKLOG_BYTES = 256 * 1024;
 /**
- * The main connection counts as backlogged for this much longer, because the kernel's buffers hold bytes that
- * Node no longer counts.
+ * A backlog is assumed to last this long after the queue was last that full, because the kernel's buffers
+ * hold bytes that Node no longer counts.
  */
 const BACKLOG_MS = 3_000;
 const REDIAL_MS = 1_000;
@@ -23,9 +23,13 @@ export class HeartbeatConnection {
   #socket: Socket | null = null;
   #isOpen = false;
   #dialledAtMs = -Infinity;
-  #backlogEnd: NodeJS.Timeout | null = null;
+  /** Closes this connection when the backlog is over. Null while there is no backlog. */
+  #backlogTimer: NodeJS.Timeout | null = null;
 
-  /** `main` is the open main connection, and `credential` is what it authenticated with. */
+  /**
+   * `main` is the open main connection, and `credential` is what it authenticated with. `opening` is the
+   * first frame to send, which ties the new connection to the main one.
+   */
   constructor(main: Socket, credential: Credentials, opening: HeartbeatOpening) {
     this.#main = main;
     this.#credential = credential;
@@ -42,8 +46,8 @@ export class HeartbeatConnection {
     mayOvertake: (frame: Uint8Array) => boolean,
   ): void {
     if (queuedBytes >= BACKLOG_BYTES)
-      this.#backlogEnd = this.#backlogEnd?.refresh() ?? setTimeout(() => this.close(), BACKLOG_MS);
-    if (this.#backlogEnd === null) return;
+      this.#backlogTimer = this.#backlogTimer?.refresh() ?? setTimeout(() => this.close(), BACKLOG_MS);
+    if (this.#backlogTimer === null) return;
     if (this.#socket === null) return this.#dial();
     if (!this.#isOpen || this.#socket.writableNeedDrain) return;
     const copies = frames.filter(mayOvertake);
@@ -52,8 +56,8 @@ export class HeartbeatConnection {
 
   /** Closes the connection until the next backlog. */
   close(): void {
-    clearTimeout(this.#backlogEnd ?? undefined);
-    this.#backlogEnd = null;
+    clearTimeout(this.#backlogTimer ?? undefined);
+    this.#backlogTimer = null;
     this.#socket?.destroy();
   }
 
@@ -62,14 +66,14 @@ export class HeartbeatConnection {
     if (host === undefined || port === undefined || performance.now() - this.#dialledAtMs < REDIAL_MS) return;
     this.#dialledAtMs = performance.now();
     const credential = this.#credential;
-    const socket = this.#use(connect({ host, port, noDelay: true }));
+    const socket = this.#adoptSocket(connect({ host, port, noDelay: true }));
     socket.once('connect', () => {
       if (credential.kind === 'plain') this.#open();
-      else this.#use(connectPsk(socket, credential.key)).once('secureConnect', () => this.#open());
+      else this.#adoptSocket(connectPsk(socket, credential.key)).once('secureConnect', () => this.#open());
     });
   }
 
-  #use(socket: Socket): Socket {
+  #adoptSocket(socket: Socket): Socket {
     this.#socket = socket;
     return socket
       .on('error', () => socket.destroy())
@@ -81,7 +85,7 @@ export class HeartbeatConnection {
   }
 
   #open(): void {
-    // `connectPsk` destroys the socket if the peer has no key.
+    // `connectPsk`, the TLS handshake with the shared key, destroys the socket if the peer has no key.
     if (this.#socket?.destroyed !== false) return;
     this.#isOpen = true;
     this.#socket.resume().write(encodeFrames([encodeOpening(this.#opening)]));

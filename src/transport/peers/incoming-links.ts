@@ -1,4 +1,11 @@
-/* Accepts, authenticates and reads the connections that other nodes open to this one. */
+/*
+ * Accepts, authenticates and reads the connections that other nodes open to this one. A connection passes
+ * through three stages:
+ * 1. `secureConnection` authenticates it by TLS with a shared key, unless `plain` connections are allowed.
+ * 2. `IncomingConnection` reads its *greeting*, the first frame, which identifies the node.
+ * 3. Once it is admitted, `IncomingLinks` makes it that peer's current connection, and its frames go to the
+ *    listener.
+ */
 
 import { randomBytes } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
@@ -36,7 +43,7 @@ interface IncomingLinksEvents {
 }
 
 /** An admitted peer's incoming connection. */
-interface Accepted {
+interface AdmittedPeer {
   readonly connection: IncomingConnection;
   /** The name of the credentials that it used. See `credentialName`. */
   readonly credentialName: string;
@@ -56,7 +63,7 @@ export class IncomingLinks {
    * its first frame.
    */
   readonly #ungreeted = new Set<IncomingConnection>();
-  readonly #peers = new Map<NodeId, Accepted>();
+  readonly #peers = new Map<NodeId, AdmittedPeer>();
   #lastSequence = 0;
 
   constructor(options: PeerLinksOptions, events: IncomingLinksEvents) {
@@ -132,11 +139,11 @@ export class IncomingLinks {
     socket.once('close', onClose);
     const { secretAdvice } = this.#options;
     const needsSecret = `${NEEDS_SECRET}${secretAdvice === undefined ? `. ${COPY_SECRET}` : `: ${secretAdvice}`}`;
-    secureConnection(socket, this.#credentials, needsSecret, (entry) => {
+    secureConnection(socket, this.#credentials, needsSecret, (secured) => {
       clearTimeout(authTimer);
       socket.off('close', onClose);
       this.#unauthenticated.delete(socket);
-      this.#enter(entry, sequence, remote);
+      this.#adopt(secured, sequence, remote);
     });
   }
 
@@ -148,7 +155,7 @@ export class IncomingLinks {
     else ungreeted?.close(why);
   }
 
-  #enter({ socket, credentialName: credential }: SecuredConnection, sequence: number, remote: string): void {
+  #adopt({ socket, credentialName: credential }: SecuredConnection, sequence: number, remote: string): void {
     const connection: IncomingConnection = new IncomingConnection(socket, this.#options, {
       outdatedReason: (peer) =>
         this.#isAccepted(credential) ? this.#outdatedReason(peer, sequence) : CREDENTIALS_REVOKED,
@@ -172,7 +179,7 @@ export class IncomingLinks {
   readonly #credentials = () => this.#options.credentials?.() ?? PLAIN;
 
   #isAccepted(credential: string): boolean {
-    return this.#credentials().some((open) => credentialName(open) === credential);
+    return this.#credentials().some((accepted) => credentialName(accepted) === credential);
   }
 
   /**
@@ -191,7 +198,7 @@ export class IncomingLinks {
    * Registers an admitted connection. It replaces any earlier one of that peer, which the peer has already
    * abandoned.
    */
-  #admitted(greeting: Greeting, accepted: Accepted): void {
+  #admitted(greeting: Greeting, accepted: AdmittedPeer): void {
     const peer = greeting.from;
     this.#ungreeted.delete(accepted.connection);
     const older = this.#peers.get(peer);
@@ -229,7 +236,10 @@ type State =
   | { readonly kind: 'over' };
 
 const CLOCK_INTERVAL_MS = 10_000;
-/** Longer than TCP takes to retransmit a lost packet. */
+/**
+ * A main connection that delivers nothing for this long counts as stalled. That is longer than TCP takes to
+ * retransmit a lost packet.
+ */
 const STALLED_MS = 500;
 /** Without further incoming data, a pending receipt is sent after this multiple of `receiptMs`. */
 const RECEIPT_DELAY_FACTOR = 1.5;
@@ -292,12 +302,12 @@ class IncomingConnection {
   #read(chunk: Uint8Array): void {
     const { serveHttp } = this.#options;
     if (this.#state.kind === 'unidentified' && serveHttp !== undefined && beginsHttp(chunk))
-      return this.#handOver(chunk, serveHttp);
+      return this.#handOverToHttp(chunk, serveHttp);
     if (this.#state.kind === 'refused' || this.#state.kind === 'over') return;
     const parsed = this.#parser.push(chunk);
     if (parsed.kind === 'broken') return this.close(`sent ${parsed.why}`);
     const frames = this.#state.kind === 'unidentified' ? this.#readOpening(parsed.frames) : parsed.frames;
-    if (this.#state.kind === 'heartbeats') return this.#state.main.#takeCopies(frames);
+    if (this.#state.kind === 'heartbeats') return this.#state.main.#receiveHeartbeatCopies(frames);
     if (this.#state.kind !== 'peer') return;
     this.#readAtMs = performance.now();
     this.#scheduleReceipt();
@@ -310,7 +320,7 @@ class IncomingConnection {
    * Heartbeat copies are accepted only while this connection delivers bytes. Otherwise a leader whose entries
    * cannot arrive would stay leader.
    */
-  #takeCopies(frames: readonly Uint8Array[]): void {
+  #receiveHeartbeatCopies(frames: readonly Uint8Array[]): void {
     const isStalled = performance.now() - this.#readAtMs > (this.#timeouts.stalledMs ?? STALLED_MS);
     if (this.#state.kind === 'peer' && !isStalled && frames.length > 0)
       this.#options.listener.received(this.#state.id, frames);
@@ -328,7 +338,7 @@ class IncomingConnection {
   }
 
   /** Passes an HTTP connection to `serve`, including the bytes already read. */
-  #handOver(first: Uint8Array, serve: (socket: Socket) => void): void {
+  #handOverToHttp(first: Uint8Array, serve: (socket: Socket) => void): void {
     const socket = this.#socket;
     this.#state = { kind: 'over' };
     clearTimeout(this.#timer);
@@ -364,8 +374,8 @@ class IncomingConnection {
     const outdatedReason = this.#events.outdatedReason(greeting.from);
     if (outdatedReason !== null) return this.close(outdatedReason);
     const greetingCheck = checkGreeting(greeting, { self, from: null, versions });
-    const judgement = greetingCheck.kind === 'admitted' ? listener.admit(greeting) : greetingCheck;
-    if (judgement.kind === 'refused') return this.#refuse(greeting.from, judgement.why);
+    const admission = greetingCheck.kind === 'admitted' ? listener.admit(greeting) : greetingCheck;
+    if (admission.kind === 'refused') return this.#refuse(greeting.from, admission.why);
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#state = { kind: 'peer', id: greeting.from };
@@ -441,7 +451,7 @@ function secureConnection(
   socket: Socket,
   credentials: () => readonly Credentials[],
   needsSecret: string,
-  onSecured: (entry: SecuredConnection) => void,
+  onSecured: (secured: SecuredConnection) => void,
 ): void {
   if (credentials().every(({ kind }) => kind === 'plain'))
     return onSecured({ socket, credentialName: 'plain' });
@@ -462,8 +472,8 @@ function secureConnection(
 }
 
 /**
- * Detects a TLS handshake. A greeting cannot start like one, because its length prefix would be above the
- * limit.
+ * Detects a TLS handshake by its record type (0x16) and version (3.x). A greeting cannot start like one,
+ * because its length prefix would be above the limit.
  */
 const beginsTls = ([first, second, third = 0]: Buffer): boolean =>
   first === 0x16 && second === 0x03 && third > 0;

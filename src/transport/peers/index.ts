@@ -55,8 +55,8 @@ export interface TcpNetworkOptions {
    */
   readonly secrets?: readonly string[];
   /**
-   * Set this to `taken` while a running cluster gets its first secret node by node, so that nodes without one
-   * can still connect.
+   * Whether plain (unauthenticated) connections are accepted (`taken`) despite `secrets`. The default is
+   * `refused`. Accept them only while a running cluster gets its first secret node by node.
    */
   readonly plain?: 'taken' | 'refused';
   /** Called with events of the connections, for a log. */
@@ -73,7 +73,7 @@ export interface TcpNetworkOptions {
  *
  * It listens at the node's own address, keeps a connection to each other node, and ends with the replica.
  * Without the option `secrets`, any program that reaches the port can pose as a node, and nothing is
- * encrypted. Then only the nodes may be able to reach it.
+ * encrypted. In that case, make sure that only the cluster's nodes can reach the port.
  *
  * `startReplica` then rejects with `ListenError` if the address cannot be listened on.
  * @param addresses `host:port` of each node by its name, this one included. A node that has moved is found
@@ -85,22 +85,22 @@ export function tcpNetwork(
   addresses: Readonly<Record<string, string>>,
   options: TcpNetworkOptions = {},
 ): (listener: PeerNetworkListener) => Promise<ReplicaNetwork> {
-  const known = new Map(Object.entries(readAddresses(addresses)));
+  const configured = new Map(Object.entries(readAddresses(addresses)));
   const { listenOn, observe = () => undefined } = options;
   const credentials = readCredentials(options);
   const listenAddress = listenOn === undefined ? undefined : readAddress('listenOn', listenOn);
   return async (listener) => {
-    // Read this node's own name from a greeting. Any recipient will do.
+    // Read this node's own name and protocol versions from a greeting (its handshake). Any recipient will do.
     const { from: self, versions } = listener.greetingFor(nodeId(''));
-    const own = known.get(self);
-    if (own === undefined)
+    const ownAddress = configured.get(self);
+    if (ownAddress === undefined)
       throw new ReplicaOptionsError(
-        `tcpNetwork also needs the address of ${self} itself; it has those of ${[...known.keys()].join(', ')}.`,
+        `tcpNetwork also needs the address of ${self} itself; it has those of ${[...configured.keys()].join(', ')}.`,
       );
     const links = new PeerLinks({
       self,
-      listenOn: listenAddress ?? readAddress(self, own),
-      peers: [...known].map(([name, address]) => ({ id: nodeId(name), address })),
+      listenOn: listenAddress ?? readAddress(self, ownAddress),
+      peers: [...configured].map(([name, address]) => ({ id: nodeId(name), address })),
       versions,
       listener,
       maxFrameBytes: MAX_FRAME_BYTES,
@@ -112,12 +112,13 @@ export function tcpNetwork(
     await links.open();
     return {
       maxCommandBytes: MAX_COMMAND_BYTES,
-      takesAddress: (id, address) => known.has(id) || parseAddress(address) !== undefined,
+      takesAddress: (id, address) => configured.has(id) || parseAddress(address) !== undefined,
       send: (to, frames) => links.send(to, frames),
+      // An address given to `tcpNetwork` overrides the one in the cluster's log.
       setPeers: (peers) =>
         links.setPeers(
           peers.map((peer) => {
-            const address = known.get(peer.id);
+            const address = configured.get(peer.id);
             return address === undefined ? peer : { id: peer.id, address };
           }),
         ),

@@ -1,4 +1,11 @@
-/* One outgoing connection to another node, and the choice of the address to dial. */
+/*
+ * One outgoing connection to another node (`OutgoingConnection`), the order in which that node's addresses
+ * are tried (`DialOrder`), and their DNS lookup.
+ *
+ * A connection begins with a *greeting* from each side, which identifies the node. After that this side sends
+ * frames, and the peer sends back only *receipts*, which show that it is reading. *Credentials* are a shared
+ * key for TLS, or `plain` for no authentication.
+ */
 
 import { connect, type LookupFunction, type Socket } from 'node:net';
 import { lookup } from 'node:dns/promises';
@@ -24,6 +31,7 @@ import type { PeerLinksOptions } from './peer-links.ts';
 /** Describes how an outgoing connection, or the attempt to open it, has ended. */
 export interface ConnectionEnd {
   readonly kind:
+    /** An established connection has ended. */
     | 'lost'
     /** Opening failed, because nothing listens at the address. */
     | 'not-listening'
@@ -70,7 +78,7 @@ export class OutgoingConnection {
   #state: 'opening' | 'open' | 'over' = 'opening';
   /** The timeout for opening, and later for unread data. */
   #deadline: NodeJS.Timeout | undefined;
-  /** Null if the peer does not support heartbeat connections. */
+  /** A second connection, on which heartbeats overtake a backlog. Null if the peer does not support it. */
   #heartbeats: HeartbeatConnection | null = null;
   #reportedQueueFull = false;
   #addressLabel: string;
@@ -101,10 +109,11 @@ export class OutgoingConnection {
   /** Sends frames in one write. Drops them if the connection is not open, or if its queue is full. */
   send(frames: readonly Uint8Array[]): void {
     if (this.#state !== 'open' || frames.length === 0) return;
-    const waiting = this.#socket.writableLength;
-    const queued = waiting + wireBytes(frames);
+    const bufferedBytes = this.#socket.writableLength;
+    const queued = bufferedBytes + wireBytes(frames);
     this.#heartbeats?.copy(frames, queued, this.#mayOvertake);
-    if (waiting > 0 && queued > this.#options.maxQueueBytes) return this.#reportQueueFull();
+    // An empty queue accepts frames of any size.
+    if (bufferedBytes > 0 && queued > this.#options.maxQueueBytes) return this.#reportQueueFull();
     const pieces = wirePieces(frames);
     // Corking combines several pieces into one system call.
     if (pieces.length > 1) this.#socket.cork();
@@ -184,8 +193,8 @@ export class OutgoingConnection {
         this.#reportedQueueFull = false;
       })
       .on('error', (error) => this.#failed(error))
-      .on('end', () => this.#brokenOff('closed the connection'))
-      .on('close', () => this.#brokenOff('closed the connection'));
+      .on('end', () => this.#closedByPeer('closed the connection'))
+      .on('close', () => this.#closedByPeer('closed the connection'));
   }
 
   /**
@@ -199,7 +208,7 @@ export class OutgoingConnection {
       const { code = '' } = (error ?? {}) as NodeJS.ErrnoException;
       const why = `${SECRET_MISMATCH}: ${this.#options.secretAdvice ?? COMPARE_SECRETS}`;
       // Without a TLS error, the peer's process may simply have exited.
-      return code.startsWith('ERR_SSL') ? this.#end(why, 'refused-by') : this.#brokenOff(why);
+      return code.startsWith('ERR_SSL') ? this.#end(why, 'refused-by') : this.#closedByPeer(why);
     }
     this.#credential = next;
     this.#otherCredentials = others;
@@ -264,8 +273,8 @@ export class OutgoingConnection {
   #handleGreeting(greeting: Greeting, clockMs: number | undefined, token: string | undefined): void {
     const { self, versions, listener, clocks } = this.#options;
     const greetingCheck = checkGreeting(greeting, { self, from: this.#peer, versions });
-    const judgement = greetingCheck.kind === 'admitted' ? listener.admit(greeting) : greetingCheck;
-    if (judgement.kind === 'refused') return this.#end(judgement.why, 'refused');
+    const admission = greetingCheck.kind === 'admitted' ? listener.admit(greeting) : greetingCheck;
+    if (admission.kind === 'refused') return this.#end(admission.why, 'refused');
     this.#clearDeadline();
     this.#state = 'open';
     if (token !== undefined)
@@ -288,11 +297,11 @@ export class OutgoingConnection {
     const { code } = error as NodeJS.ErrnoException;
     const why = describeSocketError(error);
     if (this.#state === 'opening' && code === 'ECONNREFUSED') this.#end(why, 'not-listening');
-    else if (code === 'ECONNRESET' || code === 'EPIPE') this.#brokenOff(why);
+    else if (code === 'ECONNRESET' || code === 'EPIPE') this.#closedByPeer(why);
     else this.#end(why);
   }
 
-  #brokenOff(why: string): void {
+  #closedByPeer(why: string): void {
     this.#end(why, this.#state === 'open' ? 'lost' : 'broken-off');
   }
 
@@ -334,8 +343,8 @@ const MAX_PER_NAME = 8;
 
 /**
  * Orders the addresses to try for a peer: where it last answered, then the address that it advertises, then
- * all others. The answering node must identify itself as that peer, so a wrong address only costs a moment.
- * Does no I/O.
+ * all others. A *round* is one pass through all of them. The answering node must identify itself as that
+ * peer, so a wrong address only costs a moment. Does no I/O.
  */
 export class DialOrder {
   /** The known addresses, most likely first. Never empty. */
@@ -356,7 +365,7 @@ export class DialOrder {
 
   /** Returns the address to try next. */
   next(): DialTarget {
-    if (this.#untried.length === 0) this.#untried = this.#round();
+    if (this.#untried.length === 0) this.#untried = this.#newRound();
     return this.#untried.shift() ?? { address: this.known[0] ?? '', nth: 0 };
   }
 
@@ -372,7 +381,7 @@ export class DialOrder {
     this.#answered = target;
   }
 
-  /** Restarts from the most likely address. A round is one pass through all addresses. */
+  /** Restarts from the most likely address. */
   restartRound(): void {
     this.#untried = [];
   }
@@ -390,14 +399,14 @@ export class DialOrder {
     this.#untried.unshift(target);
   }
 
-  #round(): DialTarget[] {
+  #newRound(): DialTarget[] {
     const targets = [this.#advertised, ...this.known].flatMap((address) =>
       address === null ? [] : [{ address, nth: 0 }],
     );
     const all = this.#answered === null ? targets : [this.#answered, ...targets];
-    const isFirst = ({ address, nth }: DialTarget, at: number): boolean =>
+    const isFirstOccurrence = ({ address, nth }: DialTarget, at: number): boolean =>
       all.findIndex((other) => other.address === address && other.nth === nth) === at;
-    return all.filter(isFirst);
+    return all.filter(isFirstOccurrence);
   }
 }
 
@@ -422,14 +431,14 @@ export function addressesOf(name: string): Promise<Addresses> {
  * A `lookup` for `connect` that picks a name's nth address, or its last if it has fewer. `found` receives
  * that address and the total count.
  */
-function lookupNth(nth: number, found: (address: string, count: number) => void): LookupFunction {
+function lookupNth(nth: number, onResolved: (address: string, count: number) => void): LookupFunction {
   return (name, _options, callback) => {
     addressesOf(name).then(
       (addresses) => {
-        const one = addresses[Math.min(nth, addresses.length - 1)];
-        if (one === undefined) return callback(new Error('has no address'), '');
-        found(one.address, addresses.length);
-        callback(null, one.address, one.family);
+        const chosen = addresses[Math.min(nth, addresses.length - 1)];
+        if (chosen === undefined) return callback(new Error('has no address'), '');
+        onResolved(chosen.address, addresses.length);
+        callback(null, chosen.address, chosen.family);
       },
       (error: NodeJS.ErrnoException) => callback(error, ''),
     );

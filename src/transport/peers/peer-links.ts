@@ -1,3 +1,12 @@
+/*
+ * The TCP network between a cluster's nodes. `PeerLinks` owns all connections, and has one `OutgoingLink` for
+ * each peer, which redials with backoff. `ExitDetector` infers from a refused redial that the peer's process
+ * has exited.
+ *
+ * A *frame* is one message. A *greeting* is a connection's first frame, which identifies its sender. The
+ * *listener* is the Raft node that receives the frames and the connection events.
+ */
+
 import type { Socket } from 'node:net';
 import { parseAddress, type Address } from '../../config/address.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
@@ -69,15 +78,15 @@ export class PeerLinks implements PeerNetwork {
   setPeers(peers: readonly PeerAddress[]): void {
     if (this.#state === 'not-open') this.#initialPeers = peers;
     if (this.#state !== 'open') return;
-    const wanted = new Map(
+    const listed = new Map(
       peers.filter(({ id }) => id !== this.#options.self).map((peer) => [peer.id, peer]),
     );
-    this.#incoming.closeAllExcept(new Set(wanted.keys()));
-    for (const id of this.#members.keys()) if (!wanted.has(id)) this.#hangUp(this.#members, id);
+    this.#incoming.closeAllExcept(new Set(listed.keys()));
+    for (const id of this.#members.keys()) if (!listed.has(id)) this.#hangUp(this.#members, id);
     // `places` is the public name of all the addresses at which a peer may be.
-    for (const { id, address, places: addresses = [address] } of wanted.values())
+    for (const { id, address, places: addresses = [address] } of listed.values())
       this.#dial(this.#members, id, addresses);
-    for (const id of this.#unlisted.keys()) if (wanted.has(id)) this.#hangUp(this.#unlisted, id);
+    for (const id of this.#unlisted.keys()) if (listed.has(id)) this.#hangUp(this.#unlisted, id);
   }
 
   /** Call this when the credentials have changed. Connections that used removed ones are replaced. */
@@ -235,18 +244,18 @@ class OutgoingLink {
   readonly #exitDetector: ExitDetector;
   readonly #dialOrder: DialOrder;
   #state: LinkState;
-  #failures = 0;
+  #failedRounds = 0;
   #openedAtMs = 0;
   /** The failed attempts of this round. A round tries the peer's addresses in turn. */
-  #failed: ConnectionEnd[] = [];
+  #roundFailures: ConnectionEnd[] = [];
   /** The failures reported for the last round, so that they are not repeated. */
-  #reported: ReadonlySet<string> = new Set();
+  #reportedFailures: ReadonlySet<string> = new Set();
 
   constructor(peer: NodeId, known: readonly string[], options: PeerLinksOptions) {
     this.#dialOrder = new DialOrder(known);
     this.#peer = peer;
     this.#options = options;
-    this.#exitDetector = new ExitDetector(() => this.#unreachable());
+    this.#exitDetector = new ExitDetector(() => this.#reportExit());
     this.#state = this.#dial();
   }
 
@@ -336,8 +345,8 @@ class OutgoingLink {
   #opened(greeting: Greeting, target: DialTarget): void {
     this.#openedAtMs = performance.now();
     this.#dialOrder.answeredAt(target);
-    this.#failed = [];
-    this.#reported = new Set();
+    this.#roundFailures = [];
+    this.#reportedFailures = new Set();
     this.#exitDetector.clear();
     this.#options.observe({ kind: 'connected', peer: this.#peer });
     this.#options.listener.connected(this.#peer, greeting);
@@ -347,7 +356,7 @@ class OutgoingLink {
     const delay = this.#redialDelay(end, target);
     this.#state = delay === 'at-once' ? this.#dial() : this.#waitToDial(delay);
     if (end.kind === 'lost') this.#reportLost(end.why);
-    else this.#failed.push(end);
+    else this.#roundFailures.push(end);
     if (delay !== 'at-once') this.#reportFailed();
   }
 
@@ -367,7 +376,7 @@ class OutgoingLink {
       this.#exitDetector.begin();
       this.#dialOrder.restartRound();
       if (performance.now() - this.#openedAtMs >= STABLE_MS) {
-        this.#failures = 0;
+        this.#failedRounds = 0;
         return 'at-once';
       }
     }
@@ -379,11 +388,11 @@ class OutgoingLink {
       this.#dialOrder.failedAt(target, addresses);
       if (!this.#dialOrder.isRoundOver) return 'at-once';
     }
-    this.#failures += 1;
-    return backoffMs(this.#failures, Math.random());
+    this.#failedRounds += 1;
+    return backoffMs(this.#failedRounds, Math.random());
   }
 
-  #unreachable(): void {
+  #reportExit(): void {
     this.#options.observe({ kind: 'gone', peer: this.#peer });
     this.#options.listener.unreachable(this.#peer);
   }
@@ -400,10 +409,10 @@ class OutgoingLink {
    */
   #reportFailed(): void {
     const peer = this.#peer;
-    const alreadyReported = this.#reported;
-    const failed = new Map(this.#failed.map((end) => [`${end.kind} ${end.at} ${end.why}`, end]));
-    this.#failed = [];
-    this.#reported = new Set(failed.keys());
+    const alreadyReported = this.#reportedFailures;
+    const failed = new Map(this.#roundFailures.map((end) => [`${end.kind} ${end.at} ${end.why}`, end]));
+    this.#roundFailures = [];
+    this.#reportedFailures = new Set(failed.keys());
     for (const [key, { kind, why, at }] of failed) {
       if (alreadyReported.has(key)) continue;
       if (kind === 'refused' || kind === 'refused-by') this.#options.observe({ kind, peer, why });
@@ -417,7 +426,7 @@ class OutgoingLink {
  * An exiting process resets its connections just before or after it stops listening. So a dial that is reset
  * is retried at once, up to this many times.
  */
-const MAX_BROKEN_OFF = 3;
+const MAX_RESET_RETRIES = 3;
 /** The range of the random delay before an exit is reported. */
 const MIN_REPORT_DELAY_MS = 1;
 const MAX_REPORT_DELAY_MS = 4;
@@ -431,14 +440,14 @@ const MAX_REPORT_DELAY_MS = 4;
  * at the same instant.
  */
 export class ExitDetector {
-  readonly #confirmed: () => void;
-  #state: 'none' | 'to-be-proved' | 'confirmed' = 'none';
-  #brokenOff = 0;
+  readonly #onExit: () => void;
+  #state: 'none' | 'suspected' | 'confirmed' = 'none';
+  #resetRetries = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  /** @param confirmed called after the wait, unless `clear` is called first. */
-  constructor(confirmed: () => void) {
-    this.#confirmed = confirmed;
+  /** @param onExit called after the random wait, unless `clear` is called first. */
+  constructor(onExit: () => void) {
+    this.#onExit = onExit;
   }
 
   /**
@@ -447,8 +456,8 @@ export class ExitDetector {
    */
   begin(): void {
     if (this.#state === 'confirmed') return;
-    this.#state = 'to-be-proved';
-    this.#brokenOff = 0;
+    this.#state = 'suspected';
+    this.#resetRetries = 0;
   }
 
   /** Clears the suspicion, because the peer was reached or has connected. */
@@ -457,11 +466,14 @@ export class ExitDetector {
     this.#state = 'none';
   }
 
-  /** Records a failed dial, and returns whether to dial again immediately. */
+  /**
+   * Records a failed dial, and returns whether to dial again immediately. `broken-off` is a reset during the
+   * handshake, and `not-listening` a refused connection, which confirms the exit.
+   */
   dialFailed(end: ConnectionEnd['kind']): 'dial-at-once' | 'dial-later' {
-    if (this.#state !== 'to-be-proved' || end === 'lost') return 'dial-later';
-    if (end === 'broken-off' && this.#brokenOff < MAX_BROKEN_OFF) {
-      this.#brokenOff += 1;
+    if (this.#state !== 'suspected' || end === 'lost') return 'dial-later';
+    if (end === 'broken-off' && this.#resetRetries < MAX_RESET_RETRIES) {
+      this.#resetRetries += 1;
       return 'dial-at-once';
     }
     if (end === 'not-listening') this.#confirm();
@@ -474,7 +486,7 @@ export class ExitDetector {
     const waitMs = MIN_REPORT_DELAY_MS + Math.random() * (MAX_REPORT_DELAY_MS - MIN_REPORT_DELAY_MS);
     this.#timer = setTimeout(() => {
       this.#state = 'none';
-      this.#confirmed();
+      this.#onExit();
     }, waitMs);
   }
 }

@@ -1,6 +1,11 @@
 /*
- * The wire format between nodes: length-prefixed frames, the JSON greeting that opens a connection, and
- * receipts.
+ * The wire format between nodes. Everything is sent in length-prefixed *frames*.
+ * - An *opening* is the first frame in each direction, in JSON. It is usually a *greeting*, which identifies
+ *   the node. It may also be a refusal, or start a *heartbeat connection*, on which short frames overtake a
+ *   backlog.
+ * - A *receipt* is a frame with which the accepting node shows that it is still reading.
+ *
+ * The timeouts of a connection are at the end of the file.
  */
 
 import { nodeId, type NodeId } from '../../base/ordered-log.ts';
@@ -15,7 +20,7 @@ interface FrameLimits {
   readonly frameBytes: number;
 }
 
-type Parsed =
+type ParseResult =
   | { readonly kind: 'frames'; readonly frames: readonly Uint8Array[] }
   /** The stream is invalid, and every later push returns this too. `why` is for the log. */
   | { readonly kind: 'broken'; readonly why: string };
@@ -31,8 +36,8 @@ export class FrameParser {
   #headerFilled = 0;
   #parts: Uint8Array[] = [];
   /** Bytes of the frame being read that have not arrived; 0 while its header is being read. */
-  #missing = 0;
-  #broken: Parsed | null = null;
+  #missingBytes = 0;
+  #broken: ParseResult | null = null;
 
   constructor(limits: FrameLimits) {
     this.#maxBytes = limits.firstFrameBytes;
@@ -41,20 +46,20 @@ export class FrameParser {
 
   /** Whether a frame's header has arrived, but not yet all of its content. */
   get isMidFrame(): boolean {
-    return this.#missing > 0;
+    return this.#missingBytes > 0;
   }
 
   /** Returns all frames that this chunk completes, in order. They may be views into the chunk. */
-  push(chunk: Uint8Array): Parsed {
+  push(chunk: Uint8Array): ParseResult {
     const frames: Uint8Array[] = [];
     let offset = 0;
     while (offset < chunk.length && this.#broken === null) {
-      if (this.#missing === 0) {
+      if (this.#missingBytes === 0) {
         this.#pushHeaderByte(chunk[offset] ?? 0);
         offset += 1;
         continue;
       }
-      const part = chunk.subarray(offset, offset + this.#missing);
+      const part = chunk.subarray(offset, offset + this.#missingBytes);
       offset += part.length;
       const frame = this.#pushPart(part);
       if (frame !== null) frames.push(frame);
@@ -71,13 +76,13 @@ export class FrameParser {
     if (length === 0) this.#broken = { kind: 'broken', why: 'an empty frame' };
     else if (length > this.#maxBytes) {
       this.#broken = { kind: 'broken', why: `a frame of ${length} bytes, longer than ${this.#maxBytes}` };
-    } else this.#missing = length;
+    } else this.#missingBytes = length;
   }
 
   /** Adds bytes to the current frame. Returns the frame if it is complete. */
   #pushPart(part: Uint8Array): Uint8Array | null {
-    this.#missing -= part.length;
-    if (this.#missing > 0) {
+    this.#missingBytes -= part.length;
+    if (this.#missingBytes > 0) {
       this.#parts.push(part);
       return null;
     }
@@ -89,7 +94,7 @@ export class FrameParser {
 }
 
 /** Frames up to this total size are copied into one buffer. Above it, the copy costs more than it saves. */
-const COPIED_BYTES = 16 * 1024;
+const MAX_COPIED_BYTES = 16 * 1024;
 
 /** Bytes that these frames take on the wire. */
 export function wireBytes(frames: readonly Uint8Array[]): number {
@@ -102,7 +107,7 @@ export function wireBytes(frames: readonly Uint8Array[]): number {
  * Encodes frames as a list of buffers for one write. Small frames are joined, and large ones are not copied.
  */
 export function wirePieces(frames: readonly Uint8Array[]): readonly Uint8Array[] {
-  if (wireBytes(frames) <= COPIED_BYTES) return [encodeFrames(frames)];
+  if (wireBytes(frames) <= MAX_COPIED_BYTES) return [encodeFrames(frames)];
   return frames.flatMap((frame) => {
     const header = Buffer.allocUnsafe(HEADER_BYTES);
     header.writeUInt32LE(frame.length, 0);
@@ -134,7 +139,7 @@ type Opening =
       readonly clockMs?: number | undefined;
       /**
        * Only in the accepting node's greeting. It accepts a heartbeat connection that presents this token.
-       * Releases up to 0.5.3 send none, and get none.
+       * Releases up to 0.5.3 send no token, so no heartbeat connection is opened to them.
        */
       readonly heartbeatToken?: string | undefined;
     }
@@ -152,8 +157,10 @@ export interface HeartbeatOpening {
   readonly token: string;
 }
 
+/** 1 to 64 visible ASCII characters. */
 const NAME = /^[\x21-\x7e]{1,64}$/;
 const HEX_32 = /^[0-9a-f]{32}$/;
+/** 1 to 300 characters, none of them a control character. */
 const ADDRESS = /^\P{C}{1,300}$/u;
 const HIGHEST_VERSION = 1_000_000;
 const MAX_REFUSAL_CHARACTERS = 2_000;
@@ -187,7 +194,7 @@ export function decodeOpening(frame: Uint8Array): Opening | null {
   const fields = fieldsOf(parseJson(frame));
   switch (fields['conclave']) {
     case 'greeting': {
-      const greeting = greetingIn(fields);
+      const greeting = parseGreeting(fields);
       const { clockMs, heartbeatToken } = fields;
       // Nothing depends on the clock, so an invalid value is treated as absent.
       return greeting === null
@@ -214,10 +221,10 @@ export function decodeOpening(frame: Uint8Array): Opening | null {
 }
 
 /** Ignores unknown fields, because a later version may add some and must still get a proper refusal. */
-function greetingIn(fields: Fields): Greeting | null {
+function parseGreeting(fields: Fields): Greeting | null {
   const { from, to, folderId, clusterId, formerFolderIds, address } = fields;
-  const versions = rangeIn(fields['versions']);
-  const reads = rangeIn(fields['reads']);
+  const versions = parseVersionRange(fields['versions']);
+  const reads = parseVersionRange(fields['reads']);
   if (versions === null || reads === null || !isPeerName(from) || !isPeerName(to)) return null;
   if (!isHex32(folderId) || !(clusterId === null || isHex32(clusterId))) return null;
   if (!Array.isArray(formerFolderIds) || !formerFolderIds.every(isHex32)) return null;
@@ -232,17 +239,17 @@ function greetingIn(fields: Fields): Greeting | null {
     process: isHex32(fields['process']) ? fields['process'] : undefined,
     clusterId,
     address,
-    client: addressIn(fields['client']),
-    http: addressIn(fields['http']),
+    client: parseAddress(fields['client']),
+    http: parseAddress(fields['http']),
     timings: typeof fields['timings'] === 'string' ? printable(fields['timings']) : undefined,
   };
 }
 
 /** Reads an optional address, which early versions do not send. */
-const addressIn = (value: unknown): string | undefined =>
+const parseAddress = (value: unknown): string | undefined =>
   typeof value === 'string' && (value === '' || ADDRESS.test(value)) ? value : undefined;
 
-function rangeIn(value: unknown): VersionRange | null {
+function parseVersionRange(value: unknown): VersionRange | null {
   const { lowest, highest } = fieldsOf(value);
   return isVersion(lowest) && isVersion(highest) ? { lowest, highest } : null;
 }
@@ -271,7 +278,7 @@ function printable(text: string): string {
   return text.replace(/\p{C}/gu, '?');
 }
 
-type Judgement = { readonly kind: 'admitted' } | { readonly kind: 'refused'; readonly why: string };
+type Admission = { readonly kind: 'admitted' } | { readonly kind: 'refused'; readonly why: string };
 
 interface ExpectedGreeting {
   readonly self: NodeId;
@@ -285,7 +292,7 @@ interface ExpectedGreeting {
 }
 
 /** Checks a greeting before the listener sees it: it must name the right two nodes, and share a version. */
-export function checkGreeting(greeting: Greeting, { self, from, versions }: ExpectedGreeting): Judgement {
+export function checkGreeting(greeting: Greeting, { self, from, versions }: ExpectedGreeting): Admission {
   if (greeting.to !== self) {
     return refused(
       `this is node "${self}", not "${greeting.to}"; compare the peer addresses in the configurations`,
@@ -302,17 +309,17 @@ export function checkGreeting(greeting: Greeting, { self, from, versions }: Expe
   const theirs = greeting.versions;
   if (theirs.lowest > versions.highest || theirs.highest < versions.lowest) {
     return refused(
-      `"${greeting.from}" speaks peer protocol ${range(theirs)} and "${self}" ${range(versions)}; upgrade the older node`,
+      `"${greeting.from}" speaks peer protocol ${formatRange(theirs)} and "${self}" ${formatRange(versions)}; upgrade the older node`,
     );
   }
   return { kind: 'admitted' };
 }
 
-function refused(why: string): Judgement {
+function refused(why: string): Admission {
   return { kind: 'refused', why };
 }
 
-function range(versions: VersionRange): string {
+function formatRange(versions: VersionRange): string {
   return versions.lowest === versions.highest
     ? `${versions.lowest}`
     : `${versions.lowest} to ${versions.highest}`;
@@ -325,6 +332,7 @@ function range(versions: VersionRange): string {
 const RECEIPT_KIND = 1;
 const CLOCK_BYTES = 8;
 
+/** Encodes a receipt with its length prefix. Filling the buffer with `RECEIPT_KIND` sets the first byte. */
 export function encodeReceipt(clockMs: number | undefined): Uint8Array {
   const frame = Buffer.alloc(clockMs === undefined ? 1 : 1 + CLOCK_BYTES, RECEIPT_KIND);
   if (clockMs !== undefined) frame.writeDoubleLE(clockMs, 1);
