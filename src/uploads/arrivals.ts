@@ -1,6 +1,6 @@
 /*
- * Tracks files that are on their way to this node: uploads in progress (*arrivals*), their limits, and
- * callers that wait for a file.
+ * Tracks files that are on their way to this node. An `Arrival` is one upload in progress, `admitUpload`
+ * limits how many run at once, and `FileWaiters` holds the callers that wait for a file.
  */
 
 import { open, type FileHandle } from 'node:fs/promises';
@@ -10,7 +10,7 @@ const CHUNK_BYTES = 64 * 1_024;
 const MAX_ARRIVALS = 64;
 const MAX_ARRIVALS_PER_ACCOUNT = MAX_ARRIVALS / 2;
 
-/** The temporary file of an upload in progress. */
+/** The temporary file of an upload in progress. `bytes` grows as it is written. */
 interface ArrivingFile {
   readonly path: string;
   readonly bytes: number;
@@ -29,14 +29,15 @@ export class Arrival {
   #waiting: (() => void)[] = [];
   /** Rejects with the reason when the upload is aborted. */
   readonly stopped: Promise<never>;
-  #stop: (reason: Error) => void = () => undefined;
+  #rejectStopped: (reason: Error) => void = () => undefined;
 
   /** @param finalPath the path of the finished file. */
   constructor(finalPath: string) {
     this.#finalPath = finalPath;
     this.stopped = new Promise((_, reject) => {
-      this.#stop = reject;
+      this.#rejectStopped = reject;
     });
+    // Avoids an unhandled rejection if no caller awaits it.
     this.stopped.catch(() => undefined);
   }
 
@@ -44,6 +45,7 @@ export class Arrival {
     return this.#state === 'aborted';
   }
 
+  /** Called once the temporary file exists, so that readers can start. */
   begin(file: ArrivingFile): void {
     this.#file = file;
     this.wakeReaders();
@@ -65,7 +67,7 @@ export class Arrival {
   /** Aborts the upload, unless it is complete. @param reason the error for the uploader. */
   abort(reason: Error): void {
     if (this.#state === 'arriving') this.#state = 'aborted';
-    this.#stop(reason);
+    this.#rejectStopped(reason);
     this.wakeReaders();
   }
 
@@ -73,15 +75,15 @@ export class Arrival {
   async *read(): AsyncGenerator<Uint8Array, Upload> {
     let handle: FileHandle | null = null;
     try {
-      for (let at = 0; ;) {
+      for (let offset = 0; ;) {
         if (this.#state === 'aborted') throw new Error('the upload was interrupted');
         const file = this.#file;
-        if (file !== null && at < file.bytes) {
+        if (file !== null && offset < file.bytes) {
           handle ??= await this.#open(file);
-          const chunk = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, file.bytes - at));
-          const { bytesRead } = await handle.read(chunk, 0, chunk.byteLength, at);
+          const chunk = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, file.bytes - offset));
+          const { bytesRead } = await handle.read(chunk, 0, chunk.byteLength, offset);
           if (bytesRead === 0) throw new Error('the upload is shorter than it was');
-          at += bytesRead;
+          offset += bytesRead;
           yield chunk.subarray(0, bytesRead);
         } else if (this.#state === 'arriving') await new Promise<void>((wake) => this.#waiting.push(wake));
         else return this.#state;
@@ -105,8 +107,8 @@ export class Arrival {
 export type Arrivals = Map<string, { readonly arrival: Arrival; readonly account: number }>;
 
 /**
- * Whether the account may start an upload. At the node's limit, it aborts the oldest upload of the busiest
- * account instead, if that account has at least two more than this one.
+ * Whether the account may start an upload. If the node is at its limit, this makes room by aborting the
+ * oldest upload of the busiest account, provided that account has at least two more uploads than this one.
  */
 export function admitUpload(
   arrivals: Arrivals,

@@ -5,12 +5,14 @@ import { writeAtomically, type FileFolder } from './file-folder.ts';
 import { KEEP_UNREFERENCED_MS } from './file-keeper.ts';
 import { isFileId, rethrowAsFolderError } from './upload.ts';
 
+/** The most deletions that are remembered. Beyond that, the oldest are dropped. */
 export const MAX_DELETED = 50_000;
 
 /**
- * The IDs of the files that were deleted within the last day. They keep an old upload ticket (a signed
- * permission to upload under an ID) or a leftover copy from restoring a deleted file. The Raft log has no
- * record of them, so each node keeps its own list on disk, with one `ID TIME` line each.
+ * The IDs of the uploaded files that were deleted within the last day (`KEEP_UNREFERENCED_MS`). Without this
+ * list, an old upload ticket (a signed permission to upload under an ID) or a leftover copy could restore a
+ * deleted file. The Raft log has no record of deleted files, so each node keeps its own list on disk, with
+ * one `ID TIME` line each.
  */
 export class DeletedFiles {
   readonly #folder: FileFolder;
@@ -40,7 +42,8 @@ export class DeletedFiles {
    * have been used.
    */
   isCompleteSince(sinceMs: number): boolean {
-    // A full list may have dropped deletions from before its oldest entry.
+    // A full list may have dropped deletions from before its oldest entry. Any other list has dropped none
+    // (0).
     const [oldestMs = 0] = this.#deletedAtMs.size < MAX_DELETED ? [] : this.#deletedAtMs.values();
     return sinceMs > Math.max(oldestMs, Date.now() - KEEP_UNREFERENCED_MS);
   }
@@ -50,10 +53,12 @@ export class DeletedFiles {
     if (ids.length === 0) return;
     const added = ids.map((id) => [id, Date.now()] as const);
     for (const [id, atMs] of added) {
+      // Deleting first moves the ID to the end, which keeps the map sorted by time.
       this.#deletedAtMs.delete(id);
       this.#deletedAtMs.set(id, atMs);
     }
     this.#prune();
+    // Usually append. Rewrite the whole list if it is new, or if most of its lines are obsolete.
     const isCompacting = this.#linesOnDisk === 0 || this.#linesOnDisk > 2 * this.#deletedAtMs.size;
     const entries = isCompacting ? [...this.#deletedAtMs] : added;
     this.#linesOnDisk = (isCompacting ? 0 : this.#linesOnDisk) + entries.length;
@@ -68,6 +73,7 @@ export class DeletedFiles {
       .catch(rethrowAsFolderError);
   }
 
+  /** Drops the oldest entries while they have expired or the list is too long. */
   #prune(): void {
     for (const id of this.#deletedAtMs.keys()) {
       if (this.#deletedAtMs.size <= MAX_DELETED && this.has(id)) return;

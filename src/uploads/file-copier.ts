@@ -1,3 +1,9 @@
+/*
+ * Transfers uploaded files between nodes, for `FileStore`, whose options are declared here too. A file is
+ * *referenced* once a chat message in the Raft log refers to it, and *unsent* until then. An *arrival* is an
+ * upload in progress.
+ */
+
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
 import type { NodeId } from '../base/ordered-log.ts';
@@ -18,7 +24,10 @@ export interface FileStoreOptions {
   readonly self: NodeId;
   readonly folder: FileFolder;
   readonly peers: FilePeers;
-  /** Returns the files that messages refer to. Null while the cluster's rules do not support files. */
+  /**
+   * Returns the files that messages refer to. Null until the cluster is upgraded to a version that supports
+   * files.
+   */
   readonly referencedFiles: () => ReferencedFiles | null;
   readonly members: () => readonly FileMember[];
   /** Whether this node has applied everything that the log held when it started. */
@@ -35,7 +44,7 @@ export interface FileStoreOptions {
 }
 
 /** Access to the files that this node is receiving. */
-interface Uploads {
+interface IncomingFiles {
   /** Returns the upload with this ID, if a client is sending it to this node now. */
   arrivalOf(id: string): Arrival | undefined;
   /** Stores a file that another node is sending. `metadata` returns null until the metadata has arrived. */
@@ -49,12 +58,12 @@ interface Uploads {
 export class FileCopier {
   readonly #options: FileStoreOptions;
   readonly #keeper: FileKeeper;
-  readonly #uploads: Uploads;
+  readonly #incoming: IncomingFiles;
 
-  constructor(options: FileStoreOptions, keeper: FileKeeper, uploads: Uploads) {
+  constructor(options: FileStoreOptions, keeper: FileKeeper, incoming: IncomingFiles) {
     this.#options = options;
     this.#keeper = keeper;
-    this.#uploads = uploads;
+    this.#incoming = incoming;
   }
 
   /**
@@ -64,7 +73,7 @@ export class FileCopier {
   async sendTo(id: string, to: NodeId): Promise<void> {
     const { peers, folder } = this.#options;
     try {
-      const arrival = this.#keeper.has(id) ? undefined : this.#uploads.arrivalOf(id);
+      const arrival = this.#keeper.has(id) ? undefined : this.#incoming.arrivalOf(id);
       if (arrival !== undefined) await peers.send(to, id, arrival.read());
       else {
         const checksum = await folder.storedChecksum(id);
@@ -77,6 +86,7 @@ export class FileCopier {
     }
   }
 
+  /** Fetches a missing file from that node, and reports the outcome to the keeper. */
   async fetch(id: string, from: NodeId): Promise<void> {
     const { folder, warn } = this.#options;
     try {
@@ -84,8 +94,8 @@ export class FileCopier {
       if (await this.#fetchFrom(from, id)) this.#keeper.onFetched(id, Date.now());
       else this.#keeper.onFetchFailed(id, 'absent', Date.now());
     } catch (error) {
-      // Only a problem with this node's own disk deserves a warning. `damaged` and `taken` are problems of
-      // the received file.
+      // Only a problem with this node's own disk deserves a warning. `damaged` (wrong checksum) and `taken`
+      // (another file has this ID) are problems of the received file.
       const isLocalFault =
         error instanceof FileFolderError && error.code !== 'damaged' && error.code !== 'taken';
       if (isLocalFault)
@@ -102,7 +112,7 @@ export class FileCopier {
     try {
       const referenced = this.#findReferenced(id);
       if (referenced !== null && referenced.checksum !== upload.checksum) throw new Error('another file');
-      await this.#uploads.receiveCopy(id, body, () => upload);
+      await this.#incoming.receiveCopy(id, body, () => upload);
       return true;
     } finally {
       // Closes the stream if it was not read to its end.

@@ -1,3 +1,8 @@
+/*
+ * Uploaded files on disk. `FileFolder` manages their folder. `IncomingFile` writes one file under a temporary
+ * name, and renames it once it is complete and durable.
+ */
+
 import { existsSync } from 'node:fs';
 import { mkdir, open, readFile, readdir, rename, rm, stat, statfs, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -44,7 +49,7 @@ export class FileFolder {
   clean(): Promise<void> {
     return this.writeQueue
       .run(async () => {
-        const names = new Set(await this.#names());
+        const names = new Set(await this.#fileNames());
         for (const name of names) {
           const path = join(this.path, name);
           const isLeftover = name.endsWith(PART_SUFFIX) && !this.unfinished.has(path);
@@ -63,7 +68,7 @@ export class FileFolder {
    */
   async list(): Promise<readonly HeldFile[]> {
     const files: HeldFile[] = [];
-    for (const name of await this.#names()) {
+    for (const name of await this.#fileNames()) {
       const file = isFileId(name) ? await this.statFile(name) : null;
       if (file !== null) files.push(file);
     }
@@ -79,7 +84,7 @@ export class FileFolder {
     }
   }
 
-  /** A value that changes when the folder is removed or replaced. */
+  /** A value that changes when the folder is removed or replaced. It is empty while the folder is missing. */
   async identity(): Promise<string> {
     try {
       const { dev, ino } = await stat(this.path);
@@ -154,7 +159,7 @@ export class FileFolder {
     }
   }
 
-  async #names(): Promise<readonly string[]> {
+  async #fileNames(): Promise<readonly string[]> {
     try {
       return await readdir(this.path);
     } catch {
@@ -179,7 +184,7 @@ export class IncomingFile {
   readonly #hash = createHash('sha256');
   #checksum: string | null = null;
   #bytes = 0;
-  #synced = 0;
+  #syncedBytes = 0;
 
   private constructor(folder: FileFolder, id: string, path: string, handle: FileHandle) {
     this.#folder = folder;
@@ -217,8 +222,8 @@ export class IncomingFile {
         }
       })
       .catch(rethrowAsFolderError);
-    if (this.#bytes - this.#synced < SYNC_EVERY_BYTES) return;
-    this.#synced = this.#bytes;
+    if (this.#bytes - this.#syncedBytes < SYNC_EVERY_BYTES) return;
+    this.#syncedBytes = this.#bytes;
     await writeQueue.run(() => this.#handle.datasync()).catch(rethrowAsFolderError);
   }
 
@@ -229,7 +234,7 @@ export class IncomingFile {
 
   /**
    * Syncs the file and gives it its final name.
-   * @param expectedChecksum the checksum in the message that refers to the file. It decides between two
+   * @param expectedChecksum the checksum in the chat message that refers to the file. It decides between two
    *   uploads with one ID. If it is null, the first upload stays.
    * @throws {FileFolderError} `damaged` if the bytes do not match `upload`, `taken` if a different file has
    *   this ID.

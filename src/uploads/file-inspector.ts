@@ -14,8 +14,8 @@ const TIMEOUT_S = 10;
 const IDLE_MS = 30_000;
 
 /**
- * Detects a file's type and dimensions from its first bytes. The decoders run in a worker thread, so no file
- * can block the node. If one crashes or times out, the thread is ended and the type is unknown.
+ * Detects an uploaded file's type and dimensions from its first bytes. The decoders run in a worker thread,
+ * so no file can block the node. If one crashes or times out, the thread is ended and the type is unknown.
  */
 export class FileInspector {
   readonly #createWorker: () => Worker;
@@ -25,7 +25,7 @@ export class FileInspector {
   #idleTimer: NodeJS.Timeout | null = null;
   #state: 'open' | 'closed' = 'open';
 
-  /** @param createWorker starts a thread that runs `file-look.ts`. */
+  /** @param createWorker starts a thread that runs the decoders, which are in `file-look.ts`. */
   constructor(createWorker: () => Worker, timeoutS = TIMEOUT_S) {
     this.#timeoutS = timeoutS;
     this.#createWorker = createWorker;
@@ -57,20 +57,21 @@ export class FileInspector {
 
   async #inspectInWorker(firstBytes: Uint8Array): Promise<FileInfo> {
     const worker = (this.#worker ??= this.#startWorker());
+    // Null if the worker exits or times out.
     const info = await new Promise<FileInfo | null>((resolve) => {
       // Counts timer callbacks instead of elapsed time, so that a paused machine does not cause a timeout.
       let seconds = 0;
       const timer = setInterval(() => {
         seconds += 1;
-        if (seconds > this.#timeoutS) end(null);
+        if (seconds > this.#timeoutS) finish(null);
       }, 1_000);
-      const onExit = (): void => end(null);
-      const end = (found: FileInfo | null): void => {
+      const onExit = (): void => finish(null);
+      const finish = (result: FileInfo | null): void => {
         clearInterval(timer);
-        worker.off('message', end).off('exit', onExit);
-        resolve(found);
+        worker.off('message', finish).off('exit', onExit);
+        resolve(result);
       };
-      worker.once('message', end).once('exit', onExit);
+      worker.once('message', finish).once('exit', onExit);
       worker.postMessage(firstBytes, []);
     });
     if (info === null) await this.#stopWorker();

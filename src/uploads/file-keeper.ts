@@ -1,3 +1,12 @@
+/*
+ * The replication policy for uploaded files, without I/O. File contents are not in the Raft log. An upload is
+ * first copied to a majority of the nodes, and a chat message in the log then refers to it by ID. A node that
+ * lacks such a file fetches it from the others.
+ *
+ * A file is *referenced* if a message refers to it, *held* if it is complete on this node's disk, and
+ * *missing* if it is referenced but not held.
+ */
+
 import type { NodeId } from '../base/ordered-log.ts';
 
 /** A task for `FileStore`, which reports the outcome of each `copy` and `fetch` once. */
@@ -33,12 +42,12 @@ interface Replication {
 }
 
 interface Retry {
-  /** Failed attempts so far. */
+  /** Failed attempts so far. The next one starts no earlier than `notBeforeMs`. */
   tries: number;
   notBeforeMs: number;
 }
 
-/** A missing file. The other nodes are asked for it in rounds. */
+/** A missing file. It is requested in rounds, each of which tries every other node once. */
 interface MissingFile extends Retry {
   /** How many nodes reported in this round that they lack it. */
   absent: number;
@@ -65,19 +74,13 @@ const DISK_FULL_PAUSE_MS = 2_000;
 /** For this long after its message was sent, a file may still be in transit to the last nodes. */
 export const RECENT_MS = 60_000;
 /** The longest pause between two rounds of fetching a missing file. */
-const LONGEST_WAIT_MS = 60_000;
+const MAX_ROUND_PAUSE_MS = 60_000;
 /** How long a file without a message is kept, because its message may still come. */
 export const KEEP_UNREFERENCED_MS = 24 * 3_600_000;
 /** How long an upload can be attached to a message. Later, a node may have removed it. */
 export const SENDABLE_FOR_MS = KEEP_UNREFERENCED_MS / 2;
 
-/**
- * Decides which files this node copies, fetches and removes. File contents are not in the Raft log: an upload
- * is first copied to a majority, and a message in the log then refers to it by ID.
- *
- * A file is *referenced* if such a message exists, and *held* if it is complete on this node's disk. This
- * class does no I/O. It receives events and emits `FileTask`s.
- */
+/** Decides which files this node copies, fetches and removes. It receives events, and emits `FileTask`s. */
 export class FileKeeper {
   readonly #self: NodeId;
   readonly #emitTask: (task: FileTask) => void;
@@ -110,10 +113,10 @@ export class FileKeeper {
     for (const [id, untilMs] of this.#recent) if (nowMs >= untilMs) this.#recent.delete(id);
     const missing = this.#missing.size;
     // In a cluster of one node, a missing file is lost.
-    const lost = this.#others.length === 0 ? missing : this.#lost.size;
-    let arriving = 0;
-    for (const id of this.#recent.keys()) if (this.#missing.has(id) && !this.#lost.has(id)) arriving += 1;
-    return { missing, lost, overdue: Math.max(0, missing - lost - arriving), recent: this.#recent.size };
+    const lost = this.#otherMembers.length === 0 ? missing : this.#lost.size;
+    let inTransit = 0;
+    for (const id of this.#recent.keys()) if (this.#missing.has(id) && !this.#lost.has(id)) inTransit += 1;
+    return { missing, lost, overdue: Math.max(0, missing - lost - inTransit), recent: this.#recent.size };
   }
 
   has(id: string): boolean {
@@ -133,7 +136,7 @@ export class FileKeeper {
     for (const id of this.#replications.keys()) this.#settleIfOnMajority(id);
   }
 
-  // ---- the disk ----
+  // ---- Files on this disk ----
 
   /** The IDs of the files on this disk. */
   get held(): IterableIterator<string> {
@@ -147,8 +150,8 @@ export class FileKeeper {
 
   /** One sender has finished or failed. */
   endArrival(id: string): void {
-    const others = (this.#arriving.get(id) ?? 0) - 1;
-    if (others > 0) this.#arriving.set(id, others);
+    const remainingSenders = (this.#arriving.get(id) ?? 0) - 1;
+    if (remainingSenders > 0) this.#arriving.set(id, remainingSenders);
     else this.#arriving.delete(id);
   }
 
@@ -158,8 +161,8 @@ export class FileKeeper {
   }
 
   /** The file is complete and durable on this disk. */
-  addHeld(id: string, sinceMs: number, nowMs: number): void {
-    this.#held.set(id, sinceMs);
+  addHeld(id: string, arrivedAtMs: number, nowMs: number): void {
+    this.#held.set(id, arrivedAtMs);
     this.#forgetMissing(id);
     const replication = this.#replications.get(id);
     if (replication === undefined) return;
@@ -174,7 +177,7 @@ export class FileKeeper {
     if (this.#referenced.has(id)) this.#markMissing(id);
   }
 
-  // ---- the log ----
+  // ---- Files that the log refers to ----
 
   /** Replaces the set of files that messages refer to. Returns the IDs that are no longer in it. */
   setReferenced(ids: Iterable<string>): readonly string[] {
@@ -200,7 +203,7 @@ export class FileKeeper {
     if (this.#held.delete(id)) this.#emitTask({ kind: 'remove', id });
   }
 
-  // ---- copies ----
+  // ---- Copying to a majority ----
 
   /** Starts copying a file to a majority. It must be on this disk, or arriving. */
   replicate(id: string, nowMs: number): void {
@@ -213,7 +216,7 @@ export class FileKeeper {
       dueAtMs: isHere ? nowMs + REPLICATION_TIMEOUT_MS : null,
     });
     this.#settleIfOnMajority(id);
-    this.#copy(id, nowMs);
+    this.#startCopies(id, nowMs);
   }
 
   onCopied(id: string, to: NodeId): void {
@@ -231,7 +234,7 @@ export class FileKeeper {
     replication.failed.set(to, { tries, notBeforeMs: nowMs + COPY_RETRY_MS * 2 ** Math.min(tries, 4) });
   }
 
-  // ---- what is missing ----
+  // ---- Fetching missing files ----
 
   /** Gives a missing file priority, because a download waits for it. */
   prioritize(id: string, nowMs: number): void {
@@ -239,7 +242,7 @@ export class FileKeeper {
     if (missingFile === undefined) return;
     this.#urgent.add(id);
     missingFile.notBeforeMs = nowMs;
-    this.#fetch(nowMs);
+    this.#startFetches(nowMs);
   }
 
   /** A fetch has succeeded. Call `addHeld` first. */
@@ -247,7 +250,7 @@ export class FileKeeper {
     this.#fetching.delete(id);
     // The message was deleted during the fetch.
     if (!this.#referenced.has(id) && this.#held.delete(id)) this.#emitTask({ kind: 'remove', id });
-    this.#fetch(nowMs);
+    this.#startFetches(nowMs);
   }
 
   /**
@@ -264,20 +267,20 @@ export class FileKeeper {
     if (missingFile === undefined) return;
     missingFile.tries += 1;
     if (reason === 'absent') missingFile.absent += 1;
-    const others = Math.max(1, this.#others.length);
+    const others = Math.max(1, this.#otherMembers.length);
     // Each round asks every other node. The pause between rounds doubles.
     const rounds = Math.floor(missingFile.tries / others);
     if (missingFile.tries % others === 0) {
       if (missingFile.absent >= others) this.#lost.add(id);
       else this.#lost.delete(id);
       missingFile.absent = 0;
-      missingFile.notBeforeMs = nowMs + Math.min(LONGEST_WAIT_MS, 250 * 2 ** Math.min(rounds, 10));
+      missingFile.notBeforeMs = nowMs + Math.min(MAX_ROUND_PAUSE_MS, 250 * 2 ** Math.min(rounds, 10));
       this.#urgent.delete(id);
       // Moves the file to the end, so that those which can be fetched now come first.
       this.#missing.delete(id);
       this.#missing.set(id, missingFile);
     }
-    this.#fetch(nowMs);
+    this.#startFetches(nowMs);
   }
 
   /**
@@ -288,9 +291,9 @@ export class FileKeeper {
   tick(nowMs: number, isCurrent: boolean): void {
     for (const [id, replication] of this.#replications) {
       if (replication.dueAtMs !== null && nowMs >= replication.dueAtMs) this.#settle(id, 'failed');
-      else this.#copy(id, nowMs);
+      else this.#startCopies(id, nowMs);
     }
-    if (isCurrent) this.#fetch(nowMs);
+    if (isCurrent) this.#startFetches(nowMs);
   }
 
   /** Removes files that have had no message for a day. Call it periodically. */
@@ -303,7 +306,7 @@ export class FileKeeper {
     }
   }
 
-  get #others(): readonly FileMember[] {
+  get #otherMembers(): readonly FileMember[] {
     return this.#members.filter(({ id }) => id !== this.#self);
   }
 
@@ -319,10 +322,10 @@ export class FileKeeper {
     this.#urgent.delete(id);
   }
 
-  #copy(id: string, nowMs: number): void {
+  #startCopies(id: string, nowMs: number): void {
     const replication = this.#replications.get(id);
     if (replication === undefined) return;
-    for (const { id: to, role } of this.#others) {
+    for (const { id: to, role } of this.#otherMembers) {
       // Learners fetch the file once a message refers to it.
       if (role !== 'voter' || replication.stored.has(to) || replication.copying.has(to)) continue;
       if (nowMs < (replication.failed.get(to)?.notBeforeMs ?? 0)) continue;
@@ -335,8 +338,8 @@ export class FileKeeper {
     const replication = this.#replications.get(id);
     if (replication === undefined) return;
     const voters = this.#members.filter(({ role }) => role === 'voter');
-    const stored = voters.filter((voter) => replication.stored.has(voter.id)).length;
-    if (stored * 2 > voters.length) this.#settle(id, 'safe');
+    const storedCount = voters.filter((voter) => replication.stored.has(voter.id)).length;
+    if (storedCount * 2 > voters.length) this.#settle(id, 'safe');
   }
 
   #settle(id: string, outcome: 'safe' | 'failed'): void {
@@ -348,8 +351,8 @@ export class FileKeeper {
    * Starts fetches up to the concurrency limit, urgent files first. Each retry of a file goes to the next
    * node.
    */
-  #fetch(nowMs: number): void {
-    const others = this.#others;
+  #startFetches(nowMs: number): void {
+    const others = this.#otherMembers;
     if (others.length === 0 || nowMs < this.#pausedUntilMs) return;
     for (const ids of [this.#urgent, this.#missing.keys()]) {
       for (const id of ids) {

@@ -4,8 +4,11 @@ import probe from 'probe-image-size/sync.js';
 import { UNKNOWN_FILE_INFO, type FileInfo } from './upload.ts';
 
 /*
- * The worker thread of `FileInspector`, which detects an upload's type and dimensions. It is a thread because
- * a decoder can be slow, or never return.
+ * The worker thread of `FileInspector`, which detects an upload's type and dimensions (`inspectBytes`). It is
+ * a thread because a decoder can be slow, or never return.
+ *
+ * Libraries do the parsing. The WebP, GIF and JPEG functions here cover cases in which the library finds no
+ * size, or a smaller one than a browser would decode.
  */
 
 const { avif, bmp, gif, jpeg, png, webp } = probe.parsers;
@@ -34,17 +37,21 @@ function webpHeaderAsFile(firstBytes: Uint8Array): Uint8Array {
   return header;
 }
 
+/** The marker bytes of a GIF's blocks, and the regular length of a graphic control extension. */
 const GIF = { extension: 0x21, control: 0xf9, controlBytes: 4, frame: 0x2c, trailer: 0x3b };
 
-/** The size of a GIF with all its frames. Browsers enlarge the picture for a frame beyond the header. */
+/**
+ * The size of a GIF with all its frames, or null if it is ambiguous. Browsers enlarge the picture for a frame
+ * that extends beyond the size in the header.
+ */
 function gifWithFrames(firstBytes: Uint8Array): ReturnType<typeof gif> {
   const header = gif(firstBytes);
   if (!header) return null;
   const size = { ...header };
   const byte = (at: number): number => firstBytes[at] ?? 0;
   const u16 = (at: number): number => byte(at) + 256 * byte(at + 1);
-  // The offset after an optional color table at `at`. Bit 7 of `flags` announces it, and bits 0 to 2 give its
-  // size.
+  // Returns the offset after an optional color table at `at`. Bit 7 of `flags` announces it, and bits 0 to 2
+  // give n for its 2^(n+1) colors of 3 bytes.
   const skipColorTable = (flags: number, at: number): number => at + (flags & 0x80 ? 6 << (flags & 7) : 0);
   // The blocks follow the 13-byte header, whose flags are in byte 10.
   for (let at = skipColorTable(byte(10), 13); at < firstBytes.length && byte(at) !== GIF.trailer; at += 1) {
@@ -65,17 +72,21 @@ function gifWithFrames(firstBytes: Uint8Array): ReturnType<typeof gif> {
 }
 
 const JPEG_START = Buffer.from('ffd8ff', 'hex');
-const MAX_JPEG_PARTS = 16;
+const MAX_EMBEDDED_PICTURES = 16;
 
-/** The size of a JPEG. Null if it embeds a larger gain map, which browsers decode for HDR screens. */
+/**
+ * The size of a JPEG. Null if it embeds a larger picture, such as a gain map, which browsers decode for HDR
+ * screens. Also null if it embeds too many pictures to check.
+ */
 function jpegWithGainMap(firstBytes: Uint8Array): ReturnType<typeof jpeg> {
   const size = jpeg(firstBytes);
   const bytes = Buffer.from(firstBytes);
   // `MPF` marks a multi-picture file. Each embedded picture begins with its own start marker.
   if (!size || !bytes.includes('MPF\0')) return size;
-  for (let parts = 0, at = 0; (at = bytes.indexOf(JPEG_START, at + 1)) > 0; parts += 1) {
+  for (let count = 0, at = 0; (at = bytes.indexOf(JPEG_START, at + 1)) > 0; count += 1) {
     const { width = 0, height = 0 } = jpeg(firstBytes.subarray(at)) ?? {};
-    if (parts === MAX_JPEG_PARTS || Math.max(width, height) > Math.max(size.width, size.height)) return null;
+    if (count === MAX_EMBEDDED_PICTURES || Math.max(width, height) > Math.max(size.width, size.height))
+      return null;
   }
   return size;
 }

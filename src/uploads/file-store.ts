@@ -1,6 +1,7 @@
 /*
- * The uploaded files on one node. `file-keeper.ts` decides what to copy, fetch and remove, and this file does
- * the I/O.
+ * The uploaded files on one node. `FileKeeper` decides what to copy, fetch and remove, and `FileStore` does
+ * the I/O. It uses `FileCopier` for transfers between nodes, and `Scrubber` to verify checksums in the
+ * background. A file is *sent* when a chat message with it is posted. An *arrival* is an upload in progress.
  */
 
 import { createReadStream } from 'node:fs';
@@ -33,6 +34,7 @@ const TOO_MANY_UPLOADS = 'too many uploads are in progress: try again in a momen
 const ALREADY_SENT = 'this file was already sent';
 const UPLOAD_TICKET_TOO_OLD = 'the ticket is too old: request a new one';
 const TICK_MS = 250;
+/** How often files that never got a message are removed. */
 const SWEEP_EVERY_MS = 3_600_000;
 /** How often the folder is listed, to notice files that were removed by hand. */
 const LIST_EVERY_MS = 300_000;
@@ -66,7 +68,7 @@ export class FileStore {
   readonly #throttle = new Throttle(BYTES_PER_SECOND);
   readonly #waiters = new FileWaiters();
   /** The operations in progress, which `close` waits for. */
-  readonly #work = new Set<Promise<unknown>>();
+  readonly #operations = new Set<Promise<unknown>>();
   #isCaughtUp = false;
   #ticker: NodeJS.Timeout | null = null;
   #tickedAtMs = 0;
@@ -97,7 +99,7 @@ export class FileStore {
   async begin(): Promise<void> {
     const { folder, warn } = this.#options;
     await folder.clean().catch((error: Error) => warn(error.message));
-    await this.#countUnsent(await this.#list());
+    await this.#countUnsent(await this.#rescanFolder());
     this.#ticker = setInterval(() => this.#tick(), this.#options.checkEveryMs ?? TICK_MS);
   }
 
@@ -129,7 +131,7 @@ export class FileStore {
     for (const id of this.#replicationWaiters.keys()) this.#settle(id, 'failed');
     this.#waiters.close();
     await this.#scrubber.close();
-    await Promise.allSettled(this.#work);
+    await Promise.allSettled(this.#operations);
   }
 
   /**
@@ -148,13 +150,15 @@ export class FileStore {
         new UploadError('broken-off', 'the upload was restarted'),
       );
     if (!this.#unsent.hasRoom(account)) throw new UploadError('too-many', TOO_MANY_UNSENT);
-    const busy = new UploadError('too-many', TOO_MANY_UPLOADS);
-    if (!admitUpload(this.#arrivals, account, (...other) => this.#abortUpload(...other, busy))) throw busy;
+    const busyError = new UploadError('too-many', TOO_MANY_UPLOADS);
+    if (!admitUpload(this.#arrivals, account, (...other) => this.#abortUpload(...other, busyError)))
+      throw busyError;
     const arrival = new Arrival(this.#options.folder.pathOf(id));
     this.#arrivals.set(id, { arrival, account });
+    // While it arrives, the upload counts against the account's limit under the key `arrival`.
     this.#unsent.add(arrival, account, 0);
     try {
-      return await this.#track(this.#receive(arrival, incoming));
+      return await this.#track(this.#storeUpload(arrival, incoming));
     } catch (error) {
       this.#abortUpload(id, arrival, error as Error);
       throw error;
@@ -164,7 +168,7 @@ export class FileStore {
     }
   }
 
-  /** Whether a message or a picture had this file within the last day, and none has it now. */
+  /** Whether the file was deleted within the last day, and nothing refers to it now. */
   wasDeleted(id: string): boolean {
     this.#readLogChanges();
     return this.#deleted.has(id) && this.#findReferenced(id) === null;
@@ -178,7 +182,7 @@ export class FileStore {
       throw new UploadError('sent-already', UPLOAD_TICKET_TOO_OLD);
   }
 
-  async #receive(arrival: Arrival, incoming: IncomingUpload): Promise<Upload> {
+  async #storeUpload(arrival: Arrival, incoming: IncomingUpload): Promise<Upload> {
     const { id, account, name, body, expectedBytes, maxBytes } = incoming;
     const file = await this.#options.folder.begin(id, expectedBytes);
     this.#keeper.beginArrival(id);
@@ -186,9 +190,9 @@ export class FileStore {
       // `stopped` rejects, so this throws the reason for the abort.
       if (arrival.isAborted) await arrival.stopped;
       arrival.begin(file);
-      const settled = this.#waitForReplication(id);
+      const replicated = this.#waitForReplication(id);
       this.#keeper.replicate(id, Date.now());
-      await this.#write(file, arrival, { account, body, maxBytes });
+      await this.#writeBody(file, arrival, { account, body, maxBytes });
       const upload = {
         id,
         name,
@@ -197,17 +201,18 @@ export class FileStore {
         checksum: file.checksum(),
         account,
       };
+      // The ID may have been used while the bytes arrived.
       this.#assertUnused(incoming);
       const wasHeld = this.#keeper.has(id);
       arrival.complete(upload);
       await file.commit(upload);
       this.#recordUpload(upload);
-      const outcome = await settled;
+      const outcome = await replicated;
       // A different upload with the same upload ticket may have been sent meanwhile, and replaced this one.
       this.#assertUnused(incoming);
       if (outcome === 'safe') return upload;
-      // The upload cannot be sent, and must not count against the account's limit. An earlier upload with
-      // this ID stays.
+      // Remove the file, because it cannot be sent and must not count against the account's limit. An earlier
+      // upload with this ID stays.
       if (!wasHeld) this.#keeper.removeReferenced(id);
       throw new UploadError('not-spread', 'the file could not be copied to a majority of the nodes');
     } catch (error) {
@@ -287,9 +292,9 @@ export class FileStore {
     const held = upload === null ? null : await folder.statFile(id);
     if (upload === null || held === null || upload.account !== account) return null;
     if (Date.now() - held.modifiedAtMs > SENDABLE_FOR_MS || this.wasDeleted(id)) return null;
-    const settled = this.#waitForReplication(id);
+    const replicated = this.#waitForReplication(id);
     this.#keeper.replicate(id, Date.now());
-    return (await settled) === 'safe' ? upload : null;
+    return (await replicated) === 'safe' ? upload : null;
   }
 
   /**
@@ -355,10 +360,10 @@ export class FileStore {
       this.#sweptAtMs = nowMs;
       this.#keeper.sweep(nowMs);
     }
-    if (nowMs - this.#listedAtMs >= LIST_EVERY_MS) this.#inBackground(this.#list());
+    if (nowMs - this.#listedAtMs >= LIST_EVERY_MS) this.#inBackground(this.#rescanFolder());
     if (nowMs - this.#polledAtMs >= POLL_EVERY_MS) {
       this.#polledAtMs = nowMs;
-      this.#inBackground(this.#listIfReplaced());
+      this.#inBackground(this.#rescanIfReplaced());
     }
     if (isCurrent && nowMs - this.#scrubbedAtMs >= SCRUB_EVERY_MS) this.#inBackground(this.#scrub(nowMs));
   }
@@ -377,6 +382,7 @@ export class FileStore {
     const wasCaughtUp = this.#isCaughtUp;
     this.#isCaughtUp = this.#options.isCurrent();
     if (changes.kind === 'everything') {
+      // The whole set was replaced. `setReferenced` returns the IDs that dropped out, which count as deleted.
       const ids = Array.from(referenced.all(), ({ id }) => id);
       for (const id of ids) this.#unsent.forget(id);
       this.#inBackground(this.#deleted.add(this.#keeper.setReferenced(ids)));
@@ -391,15 +397,16 @@ export class FileStore {
     }
   }
 
-  async #listIfReplaced(): Promise<void> {
-    const folder = await this.#options.folder.identity();
-    // The folder may have been created and removed since the last check.
-    const isGone = folder === '' && this.#keeper.held.next().done !== true;
-    if (folder !== this.#folderIdentity || isGone) await this.#list();
+  async #rescanIfReplaced(): Promise<void> {
+    const identity = await this.#options.folder.identity();
+    // An empty identity means that the folder is missing. If files are still recorded as held, it was created
+    // and removed since the last check.
+    const isGone = identity === '' && this.#keeper.held.next().done !== true;
+    if (identity !== this.#folderIdentity || isGone) await this.#rescanFolder();
   }
 
   /** Lists the folder, updates the record of held files, and repairs files of the wrong size. */
-  async #list(): Promise<readonly HeldFile[]> {
+  async #rescanFolder(): Promise<readonly HeldFile[]> {
     this.#listedAtMs = Date.now();
     const { folder } = this.#options;
     this.#folderIdentity = await folder.identity();
@@ -447,7 +454,7 @@ export class FileStore {
     }
   }
 
-  async #write(
+  async #writeBody(
     file: IncomingFile,
     arrival: Arrival,
     { account, body, maxBytes }: Pick<IncomingUpload, 'account' | 'body' | 'maxBytes'>,
@@ -516,8 +523,8 @@ export class FileStore {
 
   /** Registers an operation, so that `close` waits for it. */
   #track<Done>(work: Promise<Done>): Promise<Done> {
-    const untrack = (): void => void this.#work.delete(work);
-    this.#work.add(work);
+    const untrack = (): void => void this.#operations.delete(work);
+    this.#operations.add(work);
     work.then(untrack, untrack);
     return work;
   }

@@ -7,15 +7,16 @@ import type { FileFolder } from './file-folder.ts';
 const STEP_BYTES = 32 * 1_024;
 
 /**
- * Slowly verifies the checksums of all stored files, to find corruption while another node still has a good
- * copy.
+ * Slowly verifies the checksums of all uploaded files, to find corruption while another node still has a good
+ * copy. One pass over the files is a generator that pauses after each read, and each call of `step` resumes
+ * it once.
  */
 export class Scrubber {
   readonly #folder: FileFolder;
   readonly #listFiles: () => Iterable<ReferencedFile>;
   readonly #onDamaged: (file: ReferencedFile) => void;
   readonly #buffer = Buffer.alloc(STEP_BYTES);
-  #round: AsyncGenerator<void, void> | null = null;
+  #pass: AsyncGenerator<void, void> | null = null;
   #isRunning = false;
 
   /**
@@ -37,9 +38,9 @@ export class Scrubber {
     if (this.#isRunning) return false;
     this.#isRunning = true;
     try {
-      this.#round ??= this.#scrub();
-      const { done = false } = await this.#round.next();
-      if (done) this.#round = null;
+      this.#pass ??= this.#scrub();
+      const { done = false } = await this.#pass.next();
+      if (done) this.#pass = null;
       return done;
     } finally {
       this.#isRunning = false;
@@ -47,19 +48,19 @@ export class Scrubber {
   }
 
   async close(): Promise<void> {
-    await this.#round?.return();
+    await this.#pass?.return();
   }
 
   async *#scrub(): AsyncGenerator<void, void> {
     for (const file of this.#listFiles()) {
-      const checksum = yield* this.#read(file.id);
-      // `FileKeeper` handles missing files.
+      const checksum = yield* this.#hashFile(file.id);
+      // Null means that the file is missing, which `FileKeeper` handles.
       if (checksum !== null && checksum !== file.checksum) this.#onDamaged(file);
     }
   }
 
   /** Hashes a file, yielding after each piece. Returns its checksum, or null if it cannot be opened. */
-  async *#read(id: string): AsyncGenerator<void, string | null> {
+  async *#hashFile(id: string): AsyncGenerator<void, string | null> {
     const handle = await open(this.#folder.pathOf(id), 'r').catch(() => null);
     if (handle === null) return null;
     try {

@@ -1,4 +1,7 @@
-/** Limits of unsent uploads on one node. The chat page sends each file as soon as it is uploaded. */
+/**
+ * Limits on one node for *unsent* uploads, which no chat message refers to yet. They are rare, because the
+ * web client posts each file as soon as it is uploaded.
+ */
 const MAX_BYTES_PER_ACCOUNT = 250 * 2 ** 20;
 const MAX_TOTAL_BYTES = 2 ** 30;
 /** Each file counts as at least this many bytes, to cover its metadata file and folder entries. */
@@ -15,9 +18,12 @@ interface CountedUpload {
  * Counts uploads that no message refers to yet. Without a limit, one account could fill the disk with them.
  */
 export class UnsentUploads {
-  /** Finished uploads are keyed by ID, and unfinished ones by their `Arrival`. */
+  /**
+   * Finished uploads are keyed by file ID, and unfinished ones by the object that tracks their transfer
+   * (`Arrival`).
+   */
   readonly #uploads = new Map<unknown, CountedUpload>();
-  readonly #byAccount = new Map<number, number>();
+  readonly #bytesByAccount = new Map<number, number>();
   #totalBytes = 0;
 
   /**
@@ -28,7 +34,7 @@ export class UnsentUploads {
     this.forget(key);
     const upload = { account, bytes: Math.max(bytes, MIN_BYTES_PER_FILE) };
     this.#uploads.set(key, upload);
-    this.#count(upload, 1);
+    this.#adjustTotals(upload, 1);
   }
 
   /** Stops counting an upload that was sent or removed. */
@@ -36,23 +42,23 @@ export class UnsentUploads {
     const upload = this.#uploads.get(key);
     if (upload === undefined) return;
     this.#uploads.delete(key);
-    this.#count(upload, -1);
+    this.#adjustTotals(upload, -1);
   }
 
   /** Whether the account may store another upload. @param key an upload in progress, which is not counted. */
   hasRoom(account: number, key?: unknown): boolean {
     const excludedBytes = this.#uploads.get(key)?.bytes ?? 0;
-    const accountBytes = (this.#byAccount.get(account) ?? 0) - excludedBytes;
+    const accountBytes = (this.#bytesByAccount.get(account) ?? 0) - excludedBytes;
     return (
       accountBytes <
       Math.min(MAX_BYTES_PER_ACCOUNT, (MAX_TOTAL_BYTES - (this.#totalBytes - excludedBytes)) * ACCOUNT_SHARE)
     );
   }
 
-  #count({ account, bytes }: CountedUpload, sign: 1 | -1): void {
+  #adjustTotals({ account, bytes }: CountedUpload, sign: 1 | -1): void {
     this.#totalBytes += sign * bytes;
-    const accountBytes = (this.#byAccount.get(account) ?? 0) + sign * bytes;
-    if (accountBytes === 0) this.#byAccount.delete(account);
-    else this.#byAccount.set(account, accountBytes);
+    const accountBytes = (this.#bytesByAccount.get(account) ?? 0) + sign * bytes;
+    if (accountBytes === 0) this.#bytesByAccount.delete(account);
+    else this.#bytesByAccount.set(account, accountBytes);
   }
 }

@@ -1,3 +1,8 @@
+/*
+ * The types and errors that the modules for uploaded files share. File contents are not in the Raft log. A
+ * client first uploads a file, and then *sends* it by posting a chat message that refers to its ID.
+ */
+
 import type { Readable } from 'node:stream';
 import type { NodeId } from '../base/ordered-log.ts';
 
@@ -45,10 +50,10 @@ export const isFileId = (id: unknown): id is string => typeof id === 'string' &&
 export function readUpload(json: string): Upload | null {
   const fields = parseObject(json);
   const { id, name, type, bytes, checksum, width, height, account } = fields;
-  const isSize = (size: unknown): size is number | null => size === null || Number.isSafeInteger(size);
+  const isDimension = (size: unknown): size is number | null => size === null || Number.isSafeInteger(size);
   if (!isFileId(id) || typeof name !== 'string' || typeof type !== 'string') return null;
   if (!Number.isSafeInteger(bytes) || !Number.isSafeInteger(account)) return null;
-  if (typeof checksum !== 'string' || !CHECKSUM.test(checksum) || !isSize(width) || !isSize(height))
+  if (typeof checksum !== 'string' || !CHECKSUM.test(checksum) || !isDimension(width) || !isDimension(height))
     return null;
   return { id, name, type, bytes: Number(bytes), checksum, width, height, account: Number(account) };
 }
