@@ -50,7 +50,7 @@ const ENGLISH = {
   saidIn: '{name} in {room}',
 };
 
-async function texts() {
+async function loadTexts() {
   const cached = await (await caches.open('conclave-words')).match('/words');
   return cached === undefined ? ENGLISH : { ...ENGLISH, ...(await cached.json()) };
 }
@@ -62,7 +62,7 @@ async function texts() {
 self.addEventListener('push', (event) => event.waitUntil(onPush(event)));
 
 async function onPush(event) {
-  const { aMessage, saidIn } = await texts();
+  const { aMessage, saidIn } = await loadTexts();
   const { account = '', conversation = '', from = '', id = 0, text = '', room } = event.data?.json() ?? {};
   const address = `/#${encodeURIComponent(conversation)}/${id}`;
   const options = {
@@ -82,13 +82,13 @@ async function onPush(event) {
  * The browser has ended the push subscription. Only a page knows the account, and can register a new
  * subscription with the cluster.
  */
-self.addEventListener('pushsubscriptionchange', (event) => event.waitUntil(renew()));
+self.addEventListener('pushsubscriptionchange', (event) => event.waitUntil(requestRenewal()));
 
-async function renew() {
+async function requestRenewal() {
   const tabs = await chatTabs();
   for (const tab of tabs) tab.postMessage({ kind: 'renew' });
   if (tabs.length > 0) return;
-  const { openOnce, openOnceWhy } = await texts();
+  const { openOnce, openOnceWhy } = await loadTexts();
   await notify(openOnce, {
     body: openOnceWhy,
     tag: 'conclave-renew',
@@ -99,14 +99,14 @@ async function renew() {
 
 self.addEventListener('notificationclick', (event) => {
   event.notification.close();
-  event.waitUntil(show(event.notification.data ?? {}));
+  event.waitUntil(openMessage(event.notification.data ?? {}));
 });
 
 /**
  * Opens a message in the tab that requested its notification, or else in another open tab, or else in a new
  * one.
  */
-async function show({ address = '/', client }) {
+async function openMessage({ address = '/', client }) {
   const tabs = await chatTabs();
   const tab = tabs.find(({ id }) => id === client) ?? tabs[0];
   if (tab === undefined) return self.clients.openWindow(address);
@@ -123,16 +123,16 @@ async function chatTabs() {
 /** Serves an asset. A cached copy is never stale, because an asset's name changes with its content. */
 async function cacheFirst(request) {
   const cache = await caches.open(CACHE);
-  return (await cache.match(request)) ?? load(cache, request);
+  return (await cache.match(request)) ?? fetchAndCache(cache, request);
 }
 
 /** Serves the page from the server, or from the cache if the server is down. */
 async function networkFirst(request) {
   const cache = await caches.open(CACHE);
   const cached = await cache.match('/');
-  if (cached === undefined) return load(cache, request);
+  if (cached === undefined) return fetchAndCache(cache, request);
   try {
-    const response = await load(cache, request, AbortSignal.timeout(TIMEOUT_MS));
+    const response = await fetchAndCache(cache, request, AbortSignal.timeout(TIMEOUT_MS));
     // A 5xx status may come from a proxy whose server is down. The user must see other responses, such as a
     // password prompt.
     return response.status >= 500 ? cached : response;
@@ -142,16 +142,16 @@ async function networkFirst(request) {
 }
 
 /** Fetches a file, and caches it if it is valid. */
-async function load(cache, request, signal) {
+async function fetchAndCache(cache, request, signal) {
   const response = await fetch(request, { signal });
-  if (!response.ok || !(await isOurs(request, response.clone()))) return response;
+  if (!response.ok || !(await isFromConclave(request, response.clone()))) return response;
   await cache.put(request.mode === 'navigate' ? '/' : request, response.clone());
   await deleteOldFiles(cache);
   return response;
 }
 
 /** Whether a response comes from Conclave. A captive portal answers every request with its own page. */
-async function isOurs(request, response) {
+async function isFromConclave(request, response) {
   if (request.mode === 'navigate') return (await response.text()).includes('name="conclave-nodes"');
   return !/html/.test(response.headers.get('content-type') ?? '');
 }

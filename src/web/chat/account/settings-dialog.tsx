@@ -1,3 +1,9 @@
+/*
+ * The settings dialog, followed by one component for each setting. Settings of the account are saved with
+ * commands such as `profile|FIELD|VALUE`, where an empty value clears the field. `supports` hides the
+ * settings that the cluster is too old for.
+ */
+
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
@@ -95,23 +101,23 @@ function ProfileForm({ state, session }: ChatProps): JSX.Element {
   const person = state.people.get(keyOf(account));
   const saved = { name: person?.displayName ?? '', status: person?.status ?? '', away: person?.away ?? '' };
   // Each value is a tuple of the text, its setter, and a function that discards the unsaved draft.
-  const parts = {
+  const inputs = {
     name: useDraftText('profile name', saved.name),
     status: useDraftText('profile status', saved.status),
     away: useDraftText('profile away', saved.away),
   };
   const [expiryChoice, setExpiryChoice] = useState<StatusEnd>('same');
   const savedExpiry = person?.statusUntil ?? '';
-  const status = parts.status[0].trim();
+  const status = inputs.status[0].trim();
   const [result, setResult] = useState<StatusMessage | null>(null);
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
     setResult(null);
-    for (const part of PROFILE_FIELDS) {
-      const [typed, , discardDraft] = parts[part];
+    for (const fieldName of PROFILE_FIELDS) {
+      const [typed, , discardDraft] = inputs[fieldName];
       const text = typed.trim();
       const outcome: Outcome =
-        text === saved[part] ? { kind: 'done' } : await session.command(`profile|${part}|${text}`);
+        text === saved[fieldName] ? { kind: 'done' } : await session.command(`profile|${fieldName}|${text}`);
       if (outcome.kind === 'refused') return setResult({ kind: 'refused', text: outcome.why });
       discardDraft();
     }
@@ -126,13 +132,17 @@ function ProfileForm({ state, session }: ChatProps): JSX.Element {
     setExpiryChoice('same');
     setResult({ kind: 'done', text: say('savedNow') });
   };
-  const field = (part: (typeof PROFILE_FIELDS)[number], label: string, maxLength: number): JSX.Element => (
+  const field = (
+    fieldName: (typeof PROFILE_FIELDS)[number],
+    label: string,
+    maxLength: number,
+  ): JSX.Element => (
     <Field
       label={label}
-      autocomplete={part === 'name' ? 'name' : 'off'}
+      autocomplete={fieldName === 'name' ? 'name' : 'off'}
       maxLength={maxLength}
-      value={parts[part][0]}
-      onInput={parts[part][1]}
+      value={inputs[fieldName][0]}
+      onInput={inputs[fieldName][1]}
     />
   );
   return (
@@ -202,9 +212,10 @@ interface AccountSettingsProps {
   readonly onSignOut: () => void;
 }
 
-/** The user's password, devices, and signing out. */
+/** The section for the account: login settings, the connected server, and signing out. */
 function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsProps): JSX.Element {
-  // The number of unsent texts that signing out would discard.
+  // The number of texts that signing out would discard: unconfirmed and refused messages, drafts, and the
+  // unsent messages of other tabs.
   const unsentCount = state.outgoing.length + state.refused.length + drafts + session.unsentElsewhere;
   const { connection } = state;
   return (
@@ -290,7 +301,7 @@ function DoNotDisturbSettings({ state, session }: ChatProps): JSX.Element {
     await session.lists.load();
   };
   /** The value of the date and time input, such as `2026-12-24T08:00`. */
-  const [chosen, setChosen] = useState('');
+  const [customEnd, setCustomEnd] = useState('');
   return (
     <>
       <h3>{say('quiet')}</h3>
@@ -311,15 +322,15 @@ function DoNotDisturbSettings({ state, session }: ChatProps): JSX.Element {
             class="field-form"
             onSubmit={(event) => {
               event.preventDefault();
-              void pauseUntil(new Date(chosen));
+              void pauseUntil(new Date(customEnd));
             }}
           >
             <InputField
               label={say('quietOther')}
               type="datetime-local"
               required
-              value={chosen}
-              onText={setChosen}
+              value={customEnd}
+              onText={setCustomEnd}
             />
             <Button type="submit">{say('set')}</Button>
           </form>
@@ -334,11 +345,11 @@ function DoNotDisturbSettings({ state, session }: ChatProps): JSX.Element {
 function MarkAllReadButton({ state, session }: ChatProps): JSX.Element | null {
   const unread = [...state.conversations.values()].filter((conversation) => conversation.unread > 0);
   if (unread.length === 0) return null;
-  const read = (): void => {
+  const markAllRead = (): void => {
     for (const { name } of unread) session.marks.readAll(name);
     session.activity.readAll();
   };
-  return <Button onClick={read}>{say('readAll')}</Button>;
+  return <Button onClick={markAllRead}>{say('readAll')}</Button>;
 }
 
 const PUSH_TEXTS = {

@@ -1,4 +1,7 @@
-/* The components for single sign-on (SSO) through an OpenID Connect provider. */
+/*
+ * The components for single sign-on (SSO) through an OpenID Connect provider. An SSO login is valid for a
+ * limited time, and the user renews it by signing in at the provider again.
+ */
 
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -22,20 +25,20 @@ interface SsoButtonProps {
 
 /** Starts single sign-on. The provider redirects the browser back to this page. */
 export function SsoButton({ provider, variant = 'primary', label }: SsoButtonProps): JSX.Element {
-  const [isLeaving, setIsLeaving] = useState(false);
+  const [isRedirecting, setIsRedirecting] = useState(false);
   // The browser may restore the page from its back/forward cache with the old state.
   useEffect(() => {
-    const onPageShow = (): void => setIsLeaving(false);
+    const onPageShow = (): void => setIsRedirecting(false);
     addEventListener('pageshow', onPageShow);
     return () => removeEventListener('pageshow', onPageShow);
   }, []);
   if (!isSecureContext) return <p class="soft">{say('ssoInsecure', { name: provider })}</p>;
   const startLogin = (): void => {
-    setIsLeaving(true);
+    setIsRedirecting(true);
     void redirectToProvider();
   };
   return (
-    <Button variant={variant} disabled={isLeaving} onClick={startLogin}>
+    <Button variant={variant} disabled={isRedirecting} onClick={startLogin}>
       {label ?? say('signInWith', { name: provider })}
     </Button>
   );

@@ -1,6 +1,6 @@
 /*
- * Autocompletion in the composer: finds the word at the caret, and offers matching people, rooms, emoji or
- * commands.
+ * Autocompletion in the composer. `partialWordAt` finds the word at the caret, `useChoices` finds the
+ * matching people, rooms, emoji or commands, and `useCompletion` shows them as a list and handles its keys.
  */
 
 import type { JSX } from 'preact';
@@ -61,7 +61,7 @@ const DEBOUNCE_MS = 200;
 /** The autocomplete list above the composer for `@name`, `#room`, `:emoji:` and `/command`. */
 export function useCompletion(props: CompletionProps): Completion {
   const { field, text, caret } = props;
-  const partial = partialWordAt(text, caret);
+  const typedWord = partialWordAt(text, caret);
   /**
    * The option that the user has selected with the arrow keys, and the word that was being completed then.
    */
@@ -70,36 +70,36 @@ export function useCompletion(props: CompletionProps): Completion {
   );
   /** The offset of the word for which the user has closed the list. */
   const [closedAt, setClosedAt] = useState<number | null>(null);
-  const choices = useChoices(partial, props);
-  const isOpen = partial !== null && partial.start !== closedAt && choices.length > 0;
+  const choices = useChoices(typedWord, props);
+  const isOpen = typedWord !== null && typedWord.start !== closedAt && choices.length > 0;
   const [best] = choices;
-  const isPreselected = partial !== null && best !== undefined && isPrefixMatch(partial, best.names);
+  const isPreselected = typedWord !== null && best !== undefined && isPrefixMatch(typedWord, best.names);
   const defaultIndex = isPreselected ? 0 : -1;
-  const wordKey = `${partial?.start} ${partial?.word}`;
+  const wordKey = `${typedWord?.start} ${typedWord?.word}`;
   const selectedIndex = selection?.wordKey === wordKey ? selection.index : null;
   const move = (to: number): void => setSelection({ wordKey, index: (to + choices.length) % choices.length });
   /** The index of the option that Enter picks; -1 if Enter sends the message. */
   const activeIndex = selectedIndex === null ? defaultIndex : Math.min(selectedIndex, choices.length - 1);
   useEffect(() => {
-    if (partial === null) setClosedAt(null);
-  }, [partial === null]);
+    if (typedWord === null) setClosedAt(null);
+  }, [typedWord === null]);
 
   const choose = (choice: Choice | undefined): void => {
-    if (field.current === null || partial === null || choice === undefined) return;
-    const next = completed(text, partial, choice.text);
-    typeInto(field.current, partial.start, partial.end, next.text.slice(partial.start, next.caret));
+    if (field.current === null || typedWord === null || choice === undefined) return;
+    const next = completed(text, typedWord, choice.text);
+    typeInto(field.current, typedWord.start, typedWord.end, next.text.slice(typedWord.start, next.caret));
     field.current.setSelectionRange(next.caret, next.caret);
   };
   const handleKey = ({ key, shiftKey, ctrlKey, metaKey }: KeyboardEvent): boolean => {
     if (!isOpen || (key === 'Enter' && (shiftKey || ctrlKey || metaKey))) return false;
     // A name that was typed to its end needs no second Enter.
     const isFullyTyped =
-      selectedIndex === null && text.slice(partial.start, caret).toLowerCase() === best?.text.toLowerCase();
+      selectedIndex === null && text.slice(typedWord.start, caret).toLowerCase() === best?.text.toLowerCase();
     if (key === 'ArrowDown') move(activeIndex + 1);
     else if (key === 'ArrowUp') move(Math.max(activeIndex, 0) - 1);
     else if (key === 'Tab') choose(choices[Math.max(activeIndex, 0)]);
     else if (key === 'Enter' && activeIndex !== -1 && !isFullyTyped) choose(choices[activeIndex]);
-    else if (key === 'Escape') setClosedAt(partial.start);
+    else if (key === 'Escape') setClosedAt(typedWord.start);
     else return false;
     return true;
   };
@@ -137,13 +137,13 @@ export function useCompletion(props: CompletionProps): Completion {
 
 /** Returns the options for the word that is being typed, and loads the people or emoji that they need. */
 function useChoices(
-  partial: PartialWord | null,
+  typedWord: PartialWord | null,
   { people, conversation, session, text }: CompletionProps,
 ): readonly Choice[] {
   const [mentionables, setMentionables] = useState<readonly Mentionable[]>([]);
   const [emoji, setEmoji] = useState<readonly EmojiCategory[]>(cachedEmoji() ?? []);
   const { rooms } = useContext(NamesContext);
-  const kind = partial?.kind;
+  const kind = typedWord?.kind;
   // `people` is not a dependency. Loading re-renders the page, which may create a new function and load
   // again.
   useAsyncEffect([kind], async (isCurrent) => {
@@ -156,10 +156,10 @@ function useChoices(
     };
     if (kind === 'emoji') await loadList();
   });
-  const typedName = kind === 'person' ? (partial?.word ?? '') : '';
+  const typedName = kind === 'person' ? (typedWord?.word ?? '') : '';
   usePeopleSearch(session, typedName.length < 2 ? '' : typedName, DEBOUNCE_MS);
-  if (partial === null) return [];
-  const { word } = partial;
+  if (typedWord === null) return [];
+  const { word } = typedWord;
   if (kind === 'command') return commandChoices(word.toLowerCase(), conversation);
   if (kind === 'person') {
     const state = session.state.value;
@@ -174,26 +174,31 @@ function useChoices(
         .map(personChoice)
         .map((one) => ({ ...one, note })),
     ];
-    // `@devs` means the group, also if a person's name contains it.
+    // An exact match comes first, so that `@devs` means the members of `#devs` even if a person's name
+    // contains it.
     const isExact = ({ text }: Choice): number => Number(text.toLowerCase() === `@${word.toLowerCase()}`);
     return found.sort((a, b) => isExact(b) - isExact(a)).slice(0, MAX_SHOWN);
   }
   if (kind === 'room') {
     const choices = findNames(rooms, word, MAX_SHOWN);
-    // A command's argument gets the address, because a display name with a space can be ambiguous.
-    const isArgument = /^\/[a-z]+\s+$/i.test(text.slice(0, partial.start));
+    // A slash command's argument gets the room's unique name, because a display name with a space can be
+    // ambiguous.
+    const isArgument = /^\/[a-z]+\s+$/i.test(text.slice(0, typedWord.start));
     return choices.map((room) => ({ ...roomChoice(room), ...(isArgument && { text: `#${room.name}` }) }));
   }
-  return findEmoji(emoji, word, MAX_SHOWN).map(({ emoji: text, names: mentionables, label }) => ({
+  return findEmoji(emoji, word, MAX_SHOWN).map(({ emoji: text, names, label }) => ({
     text,
     picture: <span class="emoji">{text}</span>,
-    name: `:${mentionables[0] ?? ''}:`,
-    hint: label.replaceAll(' ', '_') === mentionables[0] ? '' : label,
-    names: [...mentionables, label.toLowerCase()],
+    name: `:${names[0] ?? ''}:`,
+    hint: label.replaceAll(' ', '_') === names[0] ? '' : label,
+    names: [...names, label.toLowerCase()],
   }));
 }
 
-/** Finds people, followed by the other names of `@all` that begin with the word. */
+/**
+ * Finds the matching people, followed by the matching aliases of `@all`, such as `@here`. The aliases replace
+ * the entry for `@all`.
+ */
 export function findMentions(names: readonly Mentionable[], word: string): readonly Mentionable[] {
   const found = findNames(names, word, MAX_SHOWN);
   const all = names.find(({ name }) => name === 'all');
@@ -221,7 +226,8 @@ export function findOutsiders(
   members: readonly Mentionable[],
   word: string,
 ): readonly Mentionable[] {
-  // The members are still loading, or the request failed and only `all` is listed.
+  // Too few entries mean that the members are still loading, or that the request failed and only `all` is
+  // listed. Everyone would then look like a non-member.
   if (members.length < Math.min(2, rooms.get(keyOf(conversation))?.members ?? 1)) return [];
   const memberKeys = new Set([account?.name ?? '', ...members.map(({ name }) => name)].map(keyOf));
   const others = [...people.values()].filter(({ name, isBot }) => !isBot && !memberKeys.has(keyOf(name)));
@@ -236,6 +242,7 @@ const personChoice = ({ name, displayName }: Mentionable): Choice => ({
   names: [name, displayName],
 });
 
+/** The option for mentioning all members of a room, as `@devs` does for `#devs`. */
 const groupChoice = ([name, room]: readonly [string, Room]): Choice => ({
   text: `@${name}`,
   picture: <Avatar name={room.name} />,
@@ -251,7 +258,7 @@ const groupChoice = ([name, room]: readonly [string, Room]): Choice => ({
 const commandChoices = (word: string, conversation: string): readonly Choice[] =>
   SLASH_COMMANDS.flatMap((command): Choice | [] => {
     const names: readonly string[] = command.names;
-    const name = names.find((it) => it === word) ?? names.find((it) => it.startsWith(word));
+    const name = names.find((alias) => alias === word) ?? names.find((alias) => alias.startsWith(word));
     if (name === undefined || ('needsRoom' in command && !isRoom(conversation))) return [];
     return { text: `/${name}`, picture: null, name: `/${name}`, hint: say(command.help), names: [name] };
   }).sort((a, b) => Number(b.text === `/${word}`) - Number(a.text === `/${word}`));
@@ -285,10 +292,17 @@ interface PartialWord {
  * two.
  */
 const MAX_UNITS = 70;
+/** Matches `@name` at the end of a text, but not inside a word such as an email address. */
 const PERSON = /(?:^|[^\w.-])@([\p{L}\p{M}\p{N}_.-]{0,32})$/u;
-/** `#17` is an issue number or the like, and `#` followed by a space is a heading. */
+/**
+ * Matches `#room` at the end of a text. It skips `#17`, which is an issue number or the like, and a lone `#`,
+ * which starts a heading.
+ */
 const ROOM = /(?:^|[^\w.#&/-])#(?!\d+$)([\p{L}\p{M}\p{N}_.-]{1,32})$/u;
-/** The colon must begin a word, so `10:30` and `Re:` do not match. */
+/**
+ * Matches `:name` at the end of a text. The colon must begin a word, so `10:30` and `Re:` do not match.
+ * Chinese and Japanese have no spaces, so there it may follow any character.
+ */
 const EMOJI =
   /(?:^|[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}]|[^\p{L}\p{M}\p{N}\p{Pe}:;=_./\\-]):([a-z0-9_+\u00df-\u00ff-]{2,32})$/iu;
 /** Emoticons that must not open the emoji list: `:D`, `:DD`, `:-P`, `:xD`, `:oo`, `:33`. */

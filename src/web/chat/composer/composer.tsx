@@ -1,3 +1,9 @@
+/*
+ * The composer is the field in which the user writes. `Composer` renders it. `useComposerTarget` tracks the
+ * message that is being replied to or edited, and `useTargetProps` turns that into props for `Composer`. A
+ * `ConversationLine` is one stored message.
+ */
+
 import type { ComponentChildren, JSX } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';
@@ -81,7 +87,7 @@ export function Composer(props: ComposerProps): JSX.Element {
    * The last sent message that may mention people. It is an object, so that sending the same text again
    * counts as a change.
    */
-  const [sent, setSent] = useState<{ readonly text: string } | null>(null);
+  const [lastSent, setLastSent] = useState<{ readonly text: string } | null>(null);
   const completion = useCompletion({ field, text, caret, people, conversation, session });
   const isNewOrChanged = editing === null || editing.text !== text;
   const hasFiles = editing === null && files?.hasFiles === true;
@@ -117,7 +123,7 @@ export function Composer(props: ComposerProps): JSX.Element {
     const withEmoji = withKnownEmoji(typed);
     if (editing !== null) return onSaveEdit(editing, withEmoji);
     onSend(withEmoji);
-    if (withEmoji.includes('@')) setSent({ text: withEmoji });
+    if (withEmoji.includes('@')) setLastSent({ text: withEmoji });
     changeText('');
     field.current?.focus();
   };
@@ -161,7 +167,9 @@ export function Composer(props: ComposerProps): JSX.Element {
         if (isSendable) commands.submit();
       }}
     >
-      {room !== null && sent !== null && <MentionedOutsiders room={room} sent={sent} session={session} />}
+      {room !== null && lastSent !== null && (
+        <MentionedOutsiders room={room} sent={lastSent} session={session} />
+      )}
       {commands.statusLine}
       {replyingTo !== null && editing === null && (
         <div class="editing">
@@ -328,7 +336,9 @@ export function useComposerTarget(
   const { name } = conversation;
   const [repliedTo, setRepliedTo] = useState<ConversationLine | null>(null);
   const [edited, setEdited] = useState<ConversationLine | null>(null);
-  const [parkedEdit, setParkedEdit] = useState<(Edit & { readonly line: ConversationLine }) | null>(null);
+  const [unfinishedEdit, setUnfinishedEdit] = useState<(Edit & { readonly line: ConversationLine }) | null>(
+    null,
+  );
   // Either message may have been deleted on another device.
   const editing = edited !== null && isNotDeleted(conversation, edited) ? edited : null;
   const replyingTo = repliedTo !== null && isNotDeleted(conversation, repliedTo) ? repliedTo : null;
@@ -339,20 +349,24 @@ export function useComposerTarget(
     drafts.saveEdit(name, null);
     drafts.restore(name, text);
   };
-  useAsyncEffect([name], async (isCurrent) => {
-    const find = async (id: number): Promise<ConversationLine | null> => {
-      const line = linesOf(conversation).find((one) => one.id === id) ?? (await session.annotations.find(id));
-      return line?.kind === 'deleted' ? null : line;
-    };
-    const replyId = drafts.replyIn(name);
-    const edit = drafts.editIn(name);
-    if (replyId > 0) void find(replyId).then((line) => isCurrent() && setRepliedTo(line));
-    if (edit === null) return;
-    const line = await find(edit.id);
-    if (!isCurrent()) return;
-    if (line === null) moveEditToDraft();
-    else setEdited(line);
-  });
+  /** Restores the reply or edit that is saved with the draft. A `replyId` of 0 means no reply. */ useAsyncEffect(
+    [name],
+    async (isCurrent) => {
+      const find = async (id: number): Promise<ConversationLine | null> => {
+        const line =
+          linesOf(conversation).find((one) => one.id === id) ?? (await session.annotations.find(id));
+        return line?.kind === 'deleted' ? null : line;
+      };
+      const replyId = drafts.replyIn(name);
+      const edit = drafts.editIn(name);
+      if (replyId > 0) void find(replyId).then((line) => isCurrent() && setRepliedTo(line));
+      if (edit === null) return;
+      const line = await find(edit.id);
+      if (!isCurrent()) return;
+      if (line === null) moveEditToDraft();
+      else setEdited(line);
+    },
+  );
   useEffect(() => {
     if (edited === null || editing !== null) return;
     setEdited(null);
@@ -360,10 +374,10 @@ export function useComposerTarget(
   }, [edited, editing]);
 
   /** Keeps a changed edit in memory, so that the user can resume it. */
-  const parkEdit = (): void => {
+  const keepUnfinishedEdit = (): void => {
     const savedEdit = drafts.editIn(name);
     const isChanged = savedEdit !== null && savedEdit.text !== withoutFile(editing)?.text;
-    if (editing !== null && isChanged) setParkedEdit({ ...savedEdit, line: editing });
+    if (editing !== null && isChanged) setUnfinishedEdit({ ...savedEdit, line: editing });
     drafts.saveEdit(name, null);
   };
   const replyTo = useCallback(
@@ -376,21 +390,21 @@ export function useComposerTarget(
   return {
     replyingTo,
     editing,
-    hasUnfinishedEdit: parkedEdit !== null && editing === null,
+    hasUnfinishedEdit: unfinishedEdit !== null && editing === null,
     replyTo,
     edit: (line) => {
-      if (line.id !== editing?.id) parkEdit();
+      if (line.id !== editing?.id) keepUnfinishedEdit();
       setEdited(line);
     },
     resumeEdit: () => {
-      if (parkedEdit === null) return;
-      drafts.saveEdit(name, parkedEdit);
-      setEdited(parkedEdit.line);
-      setParkedEdit(null);
+      if (unfinishedEdit === null) return;
+      drafts.saveEdit(name, unfinishedEdit);
+      setEdited(unfinishedEdit.line);
+      setUnfinishedEdit(null);
     },
     stopEditing: (how) => {
-      if (how === 'unfinished') parkEdit();
-      else setParkedEdit(null);
+      if (how === 'unfinished') keepUnfinishedEdit();
+      else setUnfinishedEdit(null);
       drafts.saveEdit(name, null);
       setEdited(null);
     },
@@ -411,7 +425,8 @@ type TargetProps = Pick<
 
 /**
  * Returns the composer's props for replying and editing. `conversation` is the message's conversation, even
- * in a thread view.
+ * in a thread view. An edit is sent with the message's ID in `changes`, and `about: 0` means that it is not a
+ * reply.
  */
 export function useTargetProps(
   target: ComposerTarget,
@@ -421,12 +436,12 @@ export function useTargetProps(
 ): TargetProps {
   const { replyingTo, editing } = target;
   // Editing a message with a file changes only the text.
-  const changed = useMemo(() => withoutFile(editing), [editing]);
+  const editingWithoutFile = useMemo(() => withoutFile(editing), [editing]);
   return {
     conversation,
     replyingTo,
     onCancelReply: () => target.replyTo(null),
-    editing: changed,
+    editing: editingWithoutFile,
     onSaveEdit: (line, text) => {
       target.stopEditing('done');
       session.send({ to: conversation, text: withItsFile(editing, text), about: 0, changes: line.id });
@@ -441,7 +456,8 @@ export function useTargetProps(
 }
 
 /**
- * Whether a message can still be edited or replied to. Lines that are not loaded are assumed to be unchanged.
+ * Whether a message can still be edited or replied to. It searches the newest pages and the `excerpt` of
+ * older history. A message that is not loaded is assumed to exist.
  */
 const isNotDeleted = ({ pages, excerpt }: Conversation, { id }: ConversationLine): boolean =>
   ![...pages, ...(excerpt?.pages ?? [])].some(({ lines }) =>

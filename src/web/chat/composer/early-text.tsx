@@ -1,3 +1,8 @@
+/*
+ * Keeps keystrokes from being lost while a new conversation is created and opened. The dialog shows a field
+ * for the first message, and its text is sent, or becomes the draft, once the conversation exists.
+ */
+
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { say } from '../i18n/say.ts';
@@ -40,7 +45,7 @@ export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: (
   const { current: typing } = useRef({ text, sentLength: 0, isBusy: false });
   useLayoutEffect(() => element.current?.focus(), [openCount]);
   const submittedText = (): string => typing.text.slice(0, typing.sentLength).trim();
-  const send = (): void => {
+  const markSubmitted = (): void => {
     typing.sentLength = typing.text.length;
   };
   const open: FirstMessage['open'] = async (prepare) => {
@@ -49,12 +54,12 @@ export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: (
     setOpenCount((now) => now + 1);
     const conversation = await prepare(() => submittedText() !== '');
     typing.isBusy = false;
-    const sent = submittedText();
-    const rest = typing.text.slice(typing.sentLength);
+    const submitted = submittedText();
+    const unsubmitted = typing.text.slice(typing.sentLength);
     typing.sentLength = 0;
     if (conversation === null) return;
-    if (sent !== '') session.send({ to: conversation, text: sent, about: 0 });
-    drafts.restore(conversation, rest.trimStart());
+    if (submitted !== '') session.send({ to: conversation, text: submitted, about: 0 });
+    drafts.restore(conversation, unsubmitted.trimStart());
     discardDraft();
     onClose();
     openConversation(conversation);
@@ -74,11 +79,11 @@ export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: (
         onKeyDown={(event) => {
           if (event.key !== 'Enter' || event.shiftKey || !isHardwareKey(event) || isImeKey(event)) return;
           if (typing.text.trim() === '') return event.preventDefault();
-          send();
+          markSubmitted();
           if (!typing.isBusy) event.currentTarget.form?.requestSubmit();
         }}
       />
     </label>
   );
-  return { field: openCount === 0 ? null : field, send, open };
+  return { field: openCount === 0 ? null : field, send: markSubmitted, open };
 }

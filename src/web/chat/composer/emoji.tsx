@@ -22,7 +22,10 @@ interface EmojiPickerProps {
   readonly onClose: () => void;
 }
 
-/** The emoji picker. It lists recent emoji first, or the results of a search. */
+/**
+ * The emoji picker. It lists recent emoji first, or the results of a search. `answerText` translates the
+ * category names.
+ */
 export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPickerProps): JSX.Element {
   const [categories, setCategories] = useState(cachedEmoji());
   const [hasFailed, setHasFailed] = useState(false);
@@ -43,8 +46,8 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
     recentEmoji.use(emoji);
     onPick(emoji);
   };
-  const shown = shownEmoji(categories ?? [], query, recentEmoji);
-  const first = shown[0]?.all[0]?.emoji;
+  const sections = shownEmoji(categories ?? [], query, recentEmoji);
+  const firstEmoji = sections[0]?.all[0]?.emoji;
   return (
     <Popup label={say('chooseEmoji')} anchor={anchor} onClose={onClose}>
       <div class="emoji-picker" onKeyDown={moveInGrid}>
@@ -56,11 +59,11 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
           value={query}
           onInput={({ currentTarget }) => setQuery(currentTarget.value)}
           onKeyDown={({ key }) => {
-            if (key === 'Enter' && query !== '' && first !== undefined) pick(first);
+            if (key === 'Enter' && query !== '' && firstEmoji !== undefined) pick(firstEmoji);
           }}
         />
         <div class="all">
-          {shown.map(({ name, all }) => (
+          {sections.map(({ name, all }) => (
             <section key={name} aria-label={answerText(name) ?? name}>
               <h3>{answerText(name) ?? name}</h3>
               <div>
@@ -84,7 +87,7 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
               {say('emojiMissing')} <Button onClick={load}>{say('tryAgain')}</Button>
             </p>
           )}
-          {query !== '' && categories !== null && first === undefined && (
+          {query !== '' && categories !== null && firstEmoji === undefined && (
             <p class="soft hint">{say('noEmojiCalled', { name: query })}</p>
           )}
         </div>
@@ -106,14 +109,15 @@ function shownEmoji(
     const all = findEmoji(categories, query, MAX_FOUND);
     return all.length === 0 ? [] : [{ name: say('emojiFound'), all }];
   }
-  const known = new Map(categories.flatMap(({ all }) => all.map((one) => [one.emoji, one])));
-  const used = last.map((emoji) => known.get(emoji) ?? { emoji, names: [], words: [], label: emoji });
-  return [{ name: say('emojiYours'), all: used }, ...categories];
+  const byEmoji = new Map(categories.flatMap(({ all }) => all.map((one) => [one.emoji, one])));
+  const recent = last.map((emoji) => byEmoji.get(emoji) ?? { emoji, names: [], words: [], label: emoji });
+  return [{ name: say('emojiYours'), all: recent }, ...categories];
 }
 
 /** The URL of the emoji list for each language. `bin/build/web.js` defines this constant. */
 declare const EMOJI: Readonly<Record<LanguageCode, string>>;
 
+/** The emoji list; null until it is loaded. */
 let known: readonly EmojiCategory[] | null = null;
 let loading: Promise<readonly EmojiCategory[] | null> | null = null;
 
@@ -194,7 +198,7 @@ function rankOf({ names, words, label }: Emoji, word: string): number | null {
 }
 
 /** One or more adjacent `:name:` codes. */
-const EMOJI_CODES = /(?::[a-z0-9_+-]+:)+/gi;
+const CODE_RUN = /(?::[a-z0-9_+-]+:)+/gi;
 
 /** Slack's codes for skin tones, which follow an emoji: `:+1::skin-tone-2:`. */
 const SKIN_TONES = Array.from('🏻🏼🏽🏾🏿', (tone, at) => [`skin-tone-${at + 2}`, tone] as const);
@@ -218,10 +222,10 @@ function emojiByName(categories: readonly EmojiCategory[]): ReadonlyMap<string, 
  * Replaces each known `:name:` with its emoji. Code, URLs and text like `key:value:more` are left unchanged.
  */
 export function expandEmojiCodes(text: string, categories: readonly EmojiCategory[]): string {
-  if (text.search(EMOJI_CODES) === -1) return text;
+  if (text.search(CODE_RUN) === -1) return text;
   const byName = emojiByName(categories);
   const replaceCodes = (prose: string): string =>
-    prose.replaceAll(EMOJI_CODES, (typed, at: number) => {
+    prose.replaceAll(CODE_RUN, (typed, at: number) => {
       const before = visibleBefore(prose, at);
       const after = visibleAfter(prose, at + typed.length);
       const isInWord = [before, after].some((char) => char === ':' || isWordChar(char));
@@ -253,8 +257,8 @@ export function lastEmoji(
 const CODE = /(?<!\w):[\w+-]+:/;
 
 /**
- * Whether a line is a webhook's or bot's notice that may contain a code such as `:tada:`. The composer
- * replaces codes before it sends a message.
+ * Whether a line of the history may contain a code such as `:tada:`. Only lines of the kind `notice`, which
+ * webhooks and bots write, do. The composer replaces codes before it sends a message.
  */
 const hasCodes = (line: ConversationLine | null | undefined): boolean =>
   line?.kind === 'notice' && CODE.test(line.text);

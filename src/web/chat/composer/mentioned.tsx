@@ -1,4 +1,9 @@
-/* Handles mentions in the composer: rooms mentioned as groups, and offers to invite mentioned non-members. */
+/*
+ * Two features of mentions in the composer.
+ * - `useGroups`: a room can be mentioned as a group, so that `@devs` mentions all members of `#devs`.
+ * - `MentionedOutsiders`: after a message is sent, it offers to invite the mentioned people who are not in
+ *   the room.
+ */
 
 import type { JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
@@ -15,7 +20,7 @@ import { useAsyncEffect } from '../ui/async-effect.ts';
 import { NamesContext } from '../ui/names-context.ts';
 
 /** A room with more members cannot be mentioned as a group, because their names would fill the screen. */
-const MAX_GROUP = 50;
+const MAX_GROUP_SIZE = 50;
 
 /**
  * Returns the user's rooms that can be mentioned as groups in a conversation, keyed by name without `#`. For
@@ -29,8 +34,8 @@ export function groupsIn({ rooms, people }: ChatState, conversation: string): Re
     const isTaken = name === 'all' || ALL_ALIASES.has(name) || people.has(name);
     // A mention would publish a private room's name and members. (`talk` is null unless the room is a group
     // conversation.)
-    const isPublic = room.entry === 'open' || key === keyOf(conversation);
-    if (isMember && isPublic && room.talk === null && !isTaken) groups.set(name, room);
+    const mayReveal = room.entry === 'open' || key === keyOf(conversation);
+    if (isMember && mayReveal && room.talk === null && !isTaken) groups.set(name, room);
   }
   return groups;
 }
@@ -57,26 +62,30 @@ export function useGroups(text: string, conversation: string, session: ChatSessi
   const isCurrentRoom = ({ name }: Room): boolean => keyOf(name) === keyOf(conversation);
   const otherRooms = [...mentionedRooms.values()].filter((room) => !isCurrentRoom(room));
   // The members are loaded again when the mentioned rooms or their sizes change.
-  const key = otherRooms.map(({ name, members }) => `${name} ${members}`).join();
+  const roomsKey = otherRooms.map(({ name, members }) => `${name} ${members}`).join();
   const [loaded, setLoaded] = useState({ key: '', members: new Map<string, readonly Member[]>() });
-  useAsyncEffect([key, session], async (isCurrent) => {
+  useAsyncEffect([roomsKey, session], async (isCurrent) => {
     const load = async ({ name }: Room) => [name, await session.members(name)] as const;
     const found = await Promise.all(otherRooms.map(load));
-    if (isCurrent()) setLoaded({ key, members: new Map(found) });
+    if (isCurrent()) setLoaded({ key: roomsKey, members: new Map(found) });
   });
-  const tooLarge = otherRooms.find(({ members }) => members > MAX_GROUP);
+  const tooLarge = otherRooms.find(({ members }) => members > MAX_GROUP_SIZE);
   const shouldMention = (name: string): boolean =>
     keyOf(name) !== keyOf(state.account?.name ?? '') && state.people.get(keyOf(name))?.isBot !== true;
   return {
-    isLoading: key !== '' && loaded.key !== key,
+    isLoading: roomsKey !== '' && loaded.key !== roomsKey,
     problem:
-      tooLarge === undefined ? null : say('groupTooLarge', { room: roomTitle(tooLarge), limit: MAX_GROUP }),
+      tooLarge === undefined
+        ? null
+        : say('groupTooLarge', { room: roomTitle(tooLarge), limit: MAX_GROUP_SIZE }),
     expand: (typed) =>
       withMentions(typed, (name) => {
         const room = mentionedRooms.get(name);
         if (room === undefined) return undefined;
         if (isCurrentRoom(room)) return '@all';
-        const names = (loaded.members.get(room.name) ?? []).map((it) => it.name).filter(shouldMention);
+        const names = (loaded.members.get(room.name) ?? [])
+          .map((member) => member.name)
+          .filter(shouldMention);
         return names.length === 0 ? room.name : `${room.name} (@${names.join(' @')})`;
       }),
   };
@@ -124,8 +133,8 @@ export function MentionedOutsiders({ room, sent, session }: MentionedOutsidersPr
 
 /** Returns the accounts that a text mentions and that are not members of the room. */
 async function outsidersIn(text: string, room: string, session: ChatSession): Promise<readonly string[]> {
-  const named = [...new Set(mentionedNames(text))].slice(0, MAX_GROUP);
-  const mentioned = named.filter((name) => name !== 'all' && mentions(text, name, { all: false }));
+  const candidates = [...new Set(mentionedNames(text))].slice(0, MAX_GROUP_SIZE);
+  const mentioned = candidates.filter((name) => name !== 'all' && mentions(text, name, { all: false }));
   if (mentioned.length === 0) return [];
   const members = new Set((await session.members(room)).map(({ name }) => keyOf(name)));
   // The user is a member, so an empty list means that the request failed.

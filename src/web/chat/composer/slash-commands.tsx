@@ -1,3 +1,8 @@
+/*
+ * Runs what the user submits in the composer: a plain message, or a slash command such as `/invite ann`.
+ * `readSlashCommand` parses a command into an `Effect`, which this file carries out.
+ */
+
 import type { JSX } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
 import { normalizeAllMentions } from '../../../chat/text/all-mentions.ts';
@@ -29,7 +34,10 @@ interface SlashCommandsProps {
 interface Feedback {
   readonly text: string;
   readonly button?: readonly [label: string, onUse: () => void];
-  /** If set, the feedback is shown only while the field contains exactly this text. */
+  /**
+   * If set, the feedback is shown only while the field contains exactly this text. With `''`, it disappears
+   * when the user types.
+   */
   readonly forText?: string;
 }
 
@@ -63,15 +71,18 @@ export function useSlashCommands(props: SlashCommandsProps): {
     onRestore(text);
     setFeedback({ text: reason });
   };
-  const sendCommands = async (lines: readonly string[], open?: string): Promise<void> => {
-    setFeedback({ text: say('oneMoment') });
-    const outcomes = await Promise.all(lines.map((line) => session.command(line)));
-    const refusals = new Set(outcomes.flatMap((outcome) => (outcome.kind === 'refused' ? outcome.why : [])));
-    if (refusals.size > 0) return fail([...refusals].join(' '));
-    if (lines[0]?.startsWith('profile|') === true) void session.lists.load();
-    setFeedback({ text: say('done'), forText: '' });
-    if (open !== undefined) location.hash = conversationAddress(open);
-  };
+  /** Sends protocol lines. On success, it goes to the conversation `open`, if given. `''` is the list of conversations. */ const sendCommands =
+    async (lines: readonly string[], open?: string): Promise<void> => {
+      setFeedback({ text: say('oneMoment') });
+      const outcomes = await Promise.all(lines.map((line) => session.command(line)));
+      const refusals = new Set(
+        outcomes.flatMap((outcome) => (outcome.kind === 'refused' ? outcome.why : [])),
+      );
+      if (refusals.size > 0) return fail([...refusals].join(' '));
+      if (lines[0]?.startsWith('profile|') === true) void session.lists.load();
+      setFeedback({ text: say('done'), forText: '' });
+      if (open !== undefined) location.hash = conversationAddress(open);
+    };
   const sendDirectMessage = async (to: string, words: string): Promise<void> => {
     const { rooms, conversations } = session.state.value;
     const isKnown = rooms.has(keyOf(to)) || conversations.has(keyOf(to)) || isPerson(to);
@@ -85,7 +96,8 @@ export function useSlashCommands(props: SlashCommandsProps): {
     else if (effect.kind === 'message') void sendDirectMessage(effect.to, effect.text);
     else if (effect.kind === 'search') search(effect.words);
     else if (effect.kind === 'leave') {
-      const room = session.state.value.rooms.get(keyOf(conversation));
+      /** Its `talk` is null for a named room, and set for a group conversation. */ const room =
+        session.state.value.rooms.get(keyOf(conversation));
       setFeedback({
         text: room?.talk === null ? leaveWarning(room) : say('leavingGroup'),
         button: [say('leave'), () => void sendCommands([`leave|${conversation}`], '')],
@@ -94,7 +106,8 @@ export function useSlashCommands(props: SlashCommandsProps): {
   };
   /** Runs the submitted command, after the field has been cleared. */
   const runCommand = async (): Promise<void> => {
-    // The page may not have all profiles. Without a working connection, it uses those that it has.
+    // Looks up the people that the command names, because the page may not have their profiles. Without a
+    // working connection, it uses those that it has.
     const words = session.state.value.connection.kind === 'connected' ? personWordsIn(text) : [];
     if (words.length > 0) await Promise.all(words.map((word) => session.findPeople(word)));
     const command = readSlashCommand(text, conversation, session.state.value);
@@ -105,31 +118,32 @@ export function useSlashCommands(props: SlashCommandsProps): {
     if ('name' in command) fail(commandErrorText(command));
     else run(command);
   };
-  const submit = (): void => {
-    const command = isEdit ? null : readSlashCommand(text, conversation, session.state.value);
-    if (command === null) post(text);
-    else if (command.kind === 'post') post(command.text);
-    else if ('name' in command && personWordsIn(text).length === 0)
-      setFeedback({
-        text: commandErrorText(command),
-        button: [say('sendAsMessage'), () => post(text)],
-        forText: text,
-      });
-    else {
-      setFeedback(null);
-      onType('');
-      void runCommand();
-    }
-  };
+  /** Shows a command's error at once, unless the command names people, whose lookup may resolve it. */ const submit =
+    (): void => {
+      const command = isEdit ? null : readSlashCommand(text, conversation, session.state.value);
+      if (command === null) post(text);
+      else if (command.kind === 'post') post(command.text);
+      else if ('name' in command && personWordsIn(text).length === 0)
+        setFeedback({
+          text: commandErrorText(command),
+          button: [say('sendAsMessage'), () => post(text)],
+          forText: text,
+        });
+      else {
+        setFeedback(null);
+        onType('');
+        void runCommand();
+      }
+    };
 
-  const shown: Feedback | null = heldText === null ? feedback : { text: say('oneMoment') };
-  if (shown === null || (shown.forText ?? text) !== text) return { submit, statusLine: null };
+  const shownFeedback: Feedback | null = heldText === null ? feedback : { text: say('oneMoment') };
+  if (shownFeedback === null || (shownFeedback.forText ?? text) !== text) return { submit, statusLine: null };
   const statusLine = (
     <div class="editing" role="status">
-      <span>{shown.text}</span>
-      {shown.button !== undefined && (
-        <button type="button" onClick={shown.button[1]}>
-          {shown.button[0]}
+      <span>{shownFeedback.text}</span>
+      {shownFeedback.button !== undefined && (
+        <button type="button" onClick={shownFeedback.button[1]}>
+          {shownFeedback.button[0]}
         </button>
       )}
       <button

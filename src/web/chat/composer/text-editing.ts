@@ -31,22 +31,24 @@ export function surround(field: HTMLTextAreaElement, marker: string): void {
 }
 
 /**
- * `[words](URL)` for a URL that is pasted over selected words; null if the paste should replace them, as in
- * code or in another link.
+ * Returns `[words](URL)` for a URL that is pasted over selected words. Returns null if the paste should
+ * simply replace them, as in code or in another link.
  */
 export function linkOver(text: string, start: number, end: number, pasted: string): string | null {
   const selected = text.slice(start, end);
   const words = selected.trim();
   if (words === '' || !/^https?:\/\/\S+$/.test(pasted.trim())) return null;
-  // The selection must lie within one stretch of prose. The odd parts of `splitProse` are code and URLs.
+  // The selection must lie within one stretch of prose. `splitProse` puts prose at even indexes, and code and
+  // URLs at odd ones. The search finds the part in which the selection starts, and leaves that part's end in
+  // `partEnd`.
   let partEnd = 0;
-  const part = splitProse(text).findIndex(({ length }) => (partEnd += length) > start);
-  const isLabel = /^[^[\n]*\]\(http/.test(text.slice(end));
-  if (part % 2 === 1 || partEnd < end || isLabel) return null;
+  const partIndex = splitProse(text).findIndex(({ length }) => (partEnd += length) > start);
+  const isInLinkLabel = /^[^[\n]*\]\(http/.test(text.slice(end));
+  if (partIndex % 2 === 1 || partEnd < end || isInLinkLabel) return null;
   const link = `[${words}](${pasted.trim().replaceAll('(', '%28').replaceAll(')', '%29')})`;
   const [first, second] = markup(link);
-  const isLink = first?.type === 'link' && second === undefined;
-  return isLink ? selected.replace(words, () => link) : null;
+  const parsesAsOneLink = first?.type === 'link' && second === undefined;
+  return parsesAsOneLink ? selected.replace(words, () => link) : null;
 }
 
 /** Handles a paste. If a URL is pasted over selected words, they become a link. */

@@ -1,4 +1,7 @@
-/* Shows the files in messages, and loads them from any node that is up. */
+/*
+ * Shows the files in messages, and profile pictures. Every node (server) of the cluster serves every file, so
+ * `useSource` tries the next node when one fails. A file that `isGone` was removed to free storage space.
+ */
 
 import { createContext, type JSX } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
@@ -18,14 +21,14 @@ const MEDIA = /^(video|audio)\/(mp4|webm|quicktime|mpeg|x-m4a|aac|ogg|wav|flac|x
 export const isPicture = ({ type, width, isGone }: SentFile): boolean =>
   !isGone && PICTURES.test(type) && width !== null;
 
-/** A file in a message: a picture, a player, or a line with its name. */
+/** A file in a message: a picture, a player, or a download link. */
 export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
   const { address, status, onError } = useSource(file);
   const openInGallery = useContext(GalleryContext);
   /** The playback position, to resume a video after its node fails. */
   const playbackTime = useRef(0);
-  if (file.isGone) return <FileLine file={file} address="" />;
-  if (status !== 'shown') return <FileLine file={file} address={address} status={status} />;
+  if (file.isGone) return <FileLink file={file} address="" />;
+  if (status !== 'shown') return <FileLink file={file} address={address} status={status} />;
   if (isPicture(file)) {
     const { width, height } = displaySize(file);
     return (
@@ -50,7 +53,7 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
       </button>
     );
   }
-  if (!MEDIA.test(file.type)) return <FileLine file={file} address={address} />;
+  if (!MEDIA.test(file.type)) return <FileLink file={file} address={address} />;
   const Player = file.type.startsWith('video/') ? 'video' : 'audio';
   return (
     <figure class="media">
@@ -69,7 +72,7 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
         onError={onError}
       />
       <figcaption>
-        <FileLine file={file} address={address} />
+        <FileLink file={file} address={address} />
       </figcaption>
     </figure>
   );
@@ -93,14 +96,14 @@ export const FileTiles = ({ lines }: { readonly lines: readonly ConversationLine
 
 const WHY_NOT_SHOWN = { unreachable: 'notReachable', unknown: 'cannotBeShown' } as const;
 
-interface FileLineProps {
+interface FileLinkProps {
   readonly file: SentFile;
   readonly address: string;
   /** Why the file is not shown inline. */
   readonly status?: Source['status'];
 }
 
-function FileLine({ file, address, status = 'shown' }: FileLineProps): JSX.Element {
+function FileLink({ file, address, status = 'shown' }: FileLinkProps): JSX.Element {
   const { name, bytes, isGone } = file;
   const extension = /\.(\w{1,5})$/.exec(name)?.[1] ?? say('file');
   const content = (
@@ -126,7 +129,10 @@ function FileLine({ file, address, status = 'shown' }: FileLineProps): JSX.Eleme
 
 const UNITS = ['byte', 'kilobyte', 'megabyte', 'gigabyte'];
 
-/** `812 bytes`, `81 kB`, `3.4 MB`. */
+/**
+ * Formats a size as `812 bytes`, `81 kB` or `3.4 MB`. The thresholds 999.5 and 99.5 keep the rounded number
+ * within three digits.
+ */
 export function sizeText(bytes: number): string {
   let value = bytes;
   let power = 0;
@@ -176,10 +182,10 @@ interface Source {
  */
 export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
   const addresses = addressesOf(file);
-  const [tries, setTries] = useState(0);
+  const [failures, setFailures] = useState(0);
   const [status, setStatus] = useState<Source['status']>('shown');
   useEffect(() => {
-    setTries(0);
+    setFailures(0);
     setStatus('shown');
   }, [file.id]);
   useEffect(() => {
@@ -193,16 +199,17 @@ export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
     };
   }, [status]);
   const onError = async (): Promise<void> => {
-    const next = tries + 1;
-    if (next % addresses.length !== 0) return setTries(next);
+    const next = failures + 1;
+    if (next % addresses.length !== 0) return setFailures(next);
     const isServed = await isServedByAny(addresses);
-    setTries(next);
-    // The nodes may have only just come back, so each is tried a second time.
+    setFailures(next);
+    // Every node has failed once more. The format is blamed only after two full rounds, because the nodes may
+    // have only just come back.
     if (!isServed) setStatus('unreachable');
     else if (next >= 2 * addresses.length) setStatus('unknown');
   };
   return {
-    address: addresses[tries % addresses.length] ?? '',
+    address: addresses[failures % addresses.length] ?? '',
     status,
     onError: () => void onError(),
   };

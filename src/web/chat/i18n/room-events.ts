@@ -5,7 +5,7 @@ import { roomTitle } from '../model/names.ts';
 import { say } from './say.ts';
 
 /** The translation key for each kind of room event. */
-const TEXTS = {
+const TRANSLATION_KEYS = {
   'made-operator': 'madeOperator',
   'made-member': 'madeMember',
   opened: 'openedRoom',
@@ -33,13 +33,17 @@ export function displayNameText(name: string, text: string, room: string): strin
 }
 
 /**
- * Translates an event of the kind `room`. An event from a later version keeps the node's text.
+ * Translates a change of a room's settings or roles. An unknown event, which a newer node may write, keeps
+ * its English text.
  * @param name the display name of the user who caused it.
- * @param shown returns the display name of an account.
  */
-export function roomEventText(name: string, text: string, shown: (account: string) => string): string {
+export function roomEventText(
+  name: string,
+  text: string,
+  displayNameOf: (account: string) => string,
+): string {
   const event = roomEventIn(text);
   if (event === null) return `${name} ${text}`;
   if (event.kind === 'renamed') return say('renamed', { name, from: event.from, to: event.to });
-  return say(TEXTS[event.kind], { name, other: 'name' in event ? shown(event.name) : '' });
+  return say(TRANSLATION_KEYS[event.kind], { name, other: 'name' in event ? displayNameOf(event.name) : '' });
 }

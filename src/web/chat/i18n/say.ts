@@ -1,4 +1,8 @@
-/* Translates the chat page's texts. `say` looks one up by key. */
+/*
+ * Translates the chat page's texts. This file picks the language and loads its texts, and `say` looks one up
+ * by key. A language has two tables: `texts` for the page itself, and `answers` for refusals from the server
+ * and for the names of emoji groups.
+ */
 
 import type { ComponentChildren } from 'preact';
 import { fetchJsonFromAnyNode } from '../../shared/connections/open-connection.ts';
@@ -17,10 +21,7 @@ type Translated<English> = {
  */
 type InlineText = Capitalize<string>;
 
-/**
- * A translation. It must have every key of the English texts, and may also translate inline texts. `answers`
- * holds the texts for a node's refusals, and the names of the emoji groups.
- */
+/** A translation. It must have every key of the English tables, and may also translate inline texts. */
 export interface Language {
   readonly texts: Translated<typeof texts> & { readonly [Text in InlineText]?: string };
   readonly answers: Translated<typeof answers>;
@@ -63,13 +64,14 @@ const isTag = (text: string): boolean => {
     return false;
   }
 };
-const tags = (globalThis.navigator?.languages ?? []).filter(isTag);
+const browserTags = (globalThis.navigator?.languages ?? []).filter(isTag);
 /** The region of the browser's first language, such as `-AT`; empty if it has none. */
-const regionSuffix = /-[A-Z]{2}\b/.exec(tags[0] ?? '')?.[0] ?? '';
-export const language = chosenLanguage() ?? tags.map(languageOfTag).find((code) => code !== null) ?? 'en';
+const regionSuffix = /-[A-Z]{2}\b/.exec(browserTags[0] ?? '')?.[0] ?? '';
+export const language =
+  chosenLanguage() ?? browserTags.map(languageOfTag).find((code) => code !== null) ?? 'en';
 
 /** The locale for dates and numbers. It combines the page's language with the user's region. */
-export const locale = tags.find((tag) => languageOfTag(tag) === language) ?? language + regionSuffix;
+export const locale = browserTags.find((tag) => languageOfTag(tag) === language) ?? language + regionSuffix;
 
 const pluralRules = new Intl.PluralRules(language);
 const numberFormat = new Intl.NumberFormat(locale);
@@ -96,13 +98,14 @@ export async function loadTranslations(): Promise<void> {
 type PlaceholdersIn<Text> = Text extends `${string}{${infer Placeholder}}${infer Rest}`
   ? Placeholder | PlaceholdersIn<Rest>
   : never;
+/** The placeholder names of a text, or of all its plural forms and their number `n`. */
 type PlaceholdersOf<Text> = Text extends string
   ? PlaceholdersIn<Text>
   : 'n' | PlaceholdersIn<Text[keyof Text]>;
 
 /**
  * The type of `say`. It requires a value for each placeholder of the text, and no second argument if there is
- * none.
+ * none. (`[X] extends [never]` tests for an empty union.)
  */
 type Say<English, Value = string | number, Result = string> = <
   const Name extends (keyof English & string) | InlineText,

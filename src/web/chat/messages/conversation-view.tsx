@@ -1,3 +1,9 @@
+/*
+ * The main panel, which shows the open conversation. A line is one item of its history, and a line's `about`
+ * is the ID of the message that it replies to, or 0. A comment is a reply that appears only in its thread. Of
+ * a room, `role` says whether the user is a member, and `rank` also distinguishes room operators.
+ */
+
 import type { JSX } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { parseFileText } from '../../../chat/text/file-address.ts';
@@ -94,16 +100,17 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
       void threadRootOf(session, line).then(({ id }) => thread.open(id, { shouldFocusComposer: true })),
     [session],
   );
-  const { actions, sheet } = useMessageSheets({
-    conversation,
-    state,
-    session,
-    recentEmoji,
-    onReply: hasComments(state, name) ? replyInThread : target.replyTo,
-    onEdit: target.edit,
-    onThread: thread.open,
-    onOutcome: (outcome) => setProblem(outcome.kind === 'done' ? '' : outcome.why),
-  });
+  /** `sheet` is the open popup of a message, such as its menu. */ const { actions, sheet } =
+    useMessageSheets({
+      conversation,
+      state,
+      session,
+      recentEmoji,
+      onReply: hasComments(state, name) ? replyInThread : target.replyTo,
+      onEdit: target.edit,
+      onThread: thread.open,
+      onOutcome: (outcome) => setProblem(outcome.kind === 'done' ? '' : outcome.why),
+    });
   // Runs only on opening. A conversation that is marked as unread while it is open must stay unread.
   useLayoutEffect(() => {
     if (readPosition.isKnown) session.marks.setOpen(conversation);
@@ -114,8 +121,8 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     if (id > 0 && location.hash === addressBefore) location.replace(lineAddress(name, id));
   };
   /**
-   * A link to a comment (a reply that appears only in its thread) opens the thread. The room then scrolls to
-   * `to` instead of `from`.
+   * Set after a link to a comment has opened its thread. While the route is `from`, the room scrolls to `to`,
+   * the thread's first message, instead.
    */
   const [redirect, setRedirect] = useState<{ readonly from: Route; readonly to: Route } | null>(null);
   useAsyncEffect([route], async (isCurrent) => {
@@ -150,8 +157,8 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     const replyTo = replyingTo === null ? null : { id: replyingTo.id, to: conversation.name };
     if (hasFiles && (replyTo === null || supports(state, 'fileReplies')))
       return session.files.send(conversation.name, text, replyTo);
-    // Before version 5 of the rules, a file cannot be a reply. The text is then sent as the reply, and the
-    // files follow.
+    // An older cluster cannot store a file as a reply. The text is then sent as the reply, and the files
+    // follow.
     const isReply = replyTo !== null && text.trim() !== '';
     if (!hasFiles || isReply) session.send({ to: conversation.name, text, about: replyTo?.id ?? 0 });
     if (hasFiles) session.files.send(conversation.name, isReply ? '' : text);
@@ -167,17 +174,19 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
       const text = parseFileText(message.text)?.caption ?? message.text;
       // A refused comment returns to its thread's composer, whose draft key is `/` and the ID of the thread's
       // first message.
-      const first = message.isComment === true ? message.about : 0;
-      drafts.restore(first > 0 ? `/${first}` : conversation.name, text);
-      if (first > 0) thread.open(first, { shouldFocusComposer: true });
+      const threadRootId = message.isComment === true ? message.about : 0;
+      drafts.restore(threadRootId > 0 ? `/${threadRootId}` : conversation.name, text);
+      if (threadRootId > 0) thread.open(threadRootId, { shouldFocusComposer: true });
     },
     onDismiss: (message) => session.dismiss(message),
   };
   /** Starts editing the user's last message, or the one before the message that is being edited. */
   const editPrevious = (): void => {
-    const mine = linesOf(conversation).filter((line) => isCountable(line) && keyOf(line.from) === keyOf(me));
-    const earlier = mine.findLast(({ id }) => id < (editing?.id ?? Infinity));
-    if (earlier !== undefined) target.edit(earlier);
+    const ownMessages = linesOf(conversation).filter(
+      (line) => isCountable(line) && keyOf(line.from) === keyOf(me),
+    );
+    const previous = ownMessages.findLast(({ id }) => id < (editing?.id ?? Infinity));
+    if (previous !== undefined) target.edit(previous);
   };
   const mayPin = isDirectOrGroup(state, name) || room?.rank === 'owner' || room?.rank === 'operator';
   const unpin = ({ id }: ConversationLine): void => void session.command(`unpin|${id}`).then(showOutcome);
@@ -304,7 +313,7 @@ const isLoopback = /^(localhost|127\.|\[::1\])/.test(location.hostname);
 function ConversationIntro({ name, state }: Pick<ConversationViewProps, 'name' | 'state'>): JSX.Element {
   const isAlone = state.people.size < 2 && state.online.size < 2;
   // Earlier lines may exist but be hidden, if the room does not show its history to new members.
-  const hasHidden = isRoom(name) && state.rooms.get(keyOf(name))?.past !== 'shown';
+  const hidesEarlierLines = isRoom(name) && state.rooms.get(keyOf(name))?.past !== 'shown';
   const nextSteps = isLoopback
     ? say('tryAlone')
     : sayWith('nobodyElse', { address: <b>{location.origin}</b> });
@@ -313,7 +322,7 @@ function ConversationIntro({ name, state }: Pick<ConversationViewProps, 'name' |
       <strong dir="auto" aria-hidden="true">
         {conversationName(state, name)}
       </strong>
-      <p>{isAlone ? nextSteps : say(hasHidden ? 'fromJoining' : 'noEarlier')}</p>
+      <p>{isAlone ? nextSteps : say(hidesEarlierLines ? 'fromJoining' : 'noEarlier')}</p>
     </>
   );
 }
@@ -392,7 +401,10 @@ function subtitleOf(name: string, { account, rooms, people, online, blocked }: C
   return [away === '' ? presence : say('away', { why: away }), status].filter(Boolean).join(' · ');
 }
 
-/** Whether no account has this name, because it was mistyped or the link is outdated. */
+/**
+ * Whether no account has this name, because it was mistyped or the link is outdated. `last` is the ID of the
+ * newest line, so above 0 it proves that the account exists.
+ */
 function useIsUnknownAccount({ name, last }: Conversation, session: ChatSession): boolean {
   const [isUnknown, setIsUnknown] = useState(false);
   useAsyncEffect([name, last, session], async (isCurrent) => {

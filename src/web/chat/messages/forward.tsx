@@ -54,8 +54,8 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
       comment: normalizeAllMentions(comment.trim(), isPerson),
       origin: location.origin,
     });
-    for (const one of [text, ...forwardedFiles(state, line, location.origin)])
-      session.send({ to, text: one, about: 0 });
+    for (const messageText of [text, ...forwardedFiles(state, line, location.origin)])
+      session.send({ to, text: messageText, about: 0 });
     onClose();
     location.hash = conversationAddress(to);
   };

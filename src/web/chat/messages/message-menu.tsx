@@ -1,9 +1,9 @@
 /*
- * The menu of a message.
- * To add a button, follow "Copy text" below. Write its label in English with `say`. The icons are in
- * `ui/elements.tsx`. To send a protocol line, use `onCommand` here, which shows refusals, and
- * `session.command` elsewhere. Logic that needs no browser goes in `model`. To find another component, look
- * up one of its texts in `i18n/en.ts`, and search for the key.
+ * The popup menu of a message.
+ * To add an item, copy the one for "Copy text". A new label can be written in English, as in `say('Print')`,
+ * and the icons are in `ui/elements.tsx`. An item sends a command to the server with `onCommand`, which shows
+ * refusals. Logic that needs no browser goes in `model`. To find another component, look up one of its texts
+ * in `i18n/en.ts`, and search for the key.
  */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
@@ -64,7 +64,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
     });
   };
   /** Saves the message to the user's notes, which are their conversation with themselves. */
-  const save = (): void => {
+  const saveToNotes = (): void => {
     if (notice === say('savedToNotes')) return;
     const state = session.state.value;
     const quote = forwardedText(state, line, { to: me, comment: '', origin: location.origin });
@@ -116,7 +116,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
               onClick={() => copy(say('linkCopied'), location.origin + messageAddress(line.id))}
             />
             <Item icon="forward" label={say('forward')} onClick={onForward} />
-            <Item icon="bookmark" label={say('saveToNotes')} onClick={save} />
+            <Item icon="bookmark" label={say('saveToNotes')} onClick={saveToNotes} />
           </>
         )}
         {pin !== null && (

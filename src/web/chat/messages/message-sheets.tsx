@@ -1,3 +1,9 @@
+/*
+ * Manages the popups of messages, here called sheets: the menu, the emoji picker and the forward dialog. At
+ * most one is open. It also decides which actions the user may take, and sends their commands, such as
+ * `react|ID|EMOJI`. A line's `about` is the ID of the message that it replies to, or 0.
+ */
+
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';
@@ -25,7 +31,7 @@ interface MessageSheetsProps {
   readonly onOutcome: (outcome: Outcome) => void;
 }
 
-/** A sheet is the popup that is open for one message: its menu, the emoji picker or the forward dialog. */
+/** The open popup, with its message and the element beside which it appears. */
 interface Sheet {
   readonly kind: 'menu' | 'emoji' | 'forward';
   readonly line: ConversationLine;
@@ -42,10 +48,11 @@ export function useMessageSheets(props: MessageSheetsProps): {
   const hasRepliesAndReactions = supports(state, 'repliesAndReactions');
   const me = state.account?.name ?? '';
   const react = async ({ id }: ConversationLine, emoji: string): Promise<void> => {
-    const given = session.state.value.conversations.get(keyOf(conversation.name))?.reactions.get(id) ?? [];
-    const isGiven = given.some((one) => one.emoji === emoji && hasReacted(one, me));
-    if (!isGiven) recentEmoji.use(emoji);
-    onOutcome(await session.command(`${isGiven ? 'unreact' : 'react'}|${id}|${emoji}`));
+    const reactions =
+      session.state.value.conversations.get(keyOf(conversation.name))?.reactions.get(id) ?? [];
+    const hasOwnReaction = reactions.some((one) => one.emoji === emoji && hasReacted(one, me));
+    if (!hasOwnReaction) recentEmoji.use(emoji);
+    onOutcome(await session.command(`${hasOwnReaction ? 'unreact' : 'react'}|${id}|${emoji}`));
   };
   const actions = useMemo(
     (): MessageActions => ({
@@ -62,7 +69,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
 
   const { kind, line, anchor } = open;
   // Leaves the state alone if another sheet has already replaced this one.
-  const onClose = (): void => setOpen((now) => (now === open ? null : now));
+  const onClose = (): void => setOpen((current) => (current === open ? null : current));
   if (kind === 'forward')
     return {
       actions,
@@ -111,7 +118,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
           ? () => void session.command(`unread|${line.id}`).then(onOutcome)
           : null
       }
-      onCommand={(typed) => void session.command(typed).then(onOutcome)}
+      onCommand={(command) => void session.command(command).then(onOutcome)}
       onClose={onClose}
     />
   );

@@ -1,6 +1,9 @@
 /*
- * The rows of a conversation's history. Each line is a message or an event. A line's `about` is the ID of the
- * message that it replies to, or 0.
+ * Renders a conversation's history. A `MessagePage` holds rows, a `Row` holds one `Message` or several as
+ * tiles, and the smaller parts of a message follow.
+ * A line is one item of the history, either a message or an event. Its `about` is the ID of the message that
+ * it replies to, or 0. A message with several files is stored as one line per file, and `further` holds those
+ * after the first. `shown` returns an account's display name.
  */
 
 import { Fragment, createContext, type JSX, type ComponentChildren } from 'preact';
@@ -93,16 +96,16 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
   // A different preceding line changes the layout of the first row. The measured height is then stale, and
   // would shift the viewport.
   useLayoutEffect(() => setHeight(null), [before?.id]);
-  const last = page.lines.at(-1)?.id ?? 0;
-  const received = Math.min(receivedUpTo, last);
+  const lastLineId = page.lines.at(-1)?.id ?? 0;
+  const received = Math.min(receivedUpTo, lastLineId);
   const firstUnreadHere = page.lines.some(({ id }) => id === firstUnread) ? firstUnread : 0;
-  const isFar = height !== null;
+  const isPlaceholder = height !== null;
   const { shown } = useContext(NamesContext);
   const joinSentences = useMemo(() => joinTexts(page.lines, shown), [page.lines, shown]);
   // Memoized rows let Preact skip diffing them.
   const rows = useMemo(
     () =>
-      isFar
+      isPlaceholder
         ? null
         : runsOf(lines, firstUnreadHere).map((messages, index, allRows) => (
             <Row
@@ -116,7 +119,7 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
             />
           )),
     [
-      isFar,
+      isPlaceholder,
       page.lines,
       lines.length,
       before,
@@ -135,7 +138,7 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
     const row = element.current?.querySelector(`[data-id="${targetLine.id}"]`) ?? null;
     if (row === null) setHeight(null);
     else onFound(row, targetLine);
-  }, [targetLine, isFar]);
+  }, [targetLine, isPlaceholder]);
   return (
     <ol class="lines" ref={element} style={height === null ? { height: '' } : { height: `${height}px` }}>
       {rows}
@@ -527,6 +530,10 @@ function EventText({ line }: { readonly line: ConversationLine }): JSX.Element {
   return <>{eventText(line, useContext(NamesContext))}</>;
 }
 
+/**
+ * Returns the sentence for an event. Depending on the kind, the line's `text` is an account, a room or the
+ * topic. A `clearing` records that an operator purged a user's messages.
+ */
 function eventText(line: ConversationLine, { shown, title }: Names): ComponentChildren {
   const { kind, text, conversation } = line;
   const name = shown(line.from);
@@ -549,8 +556,8 @@ function eventText(line: ConversationLine, { shown, title }: Names): ComponentCh
         ? say('removedYou', { name, room: title(text) })
         : say('youRemoved', { name: shown(conversation), room: title(text) });
     case 'clearing': {
-      const cleared = clearingIn(line)?.name;
-      return cleared === undefined ? text : say('clearedWords', { name: shown(cleared) });
+      const purgedUser = clearingIn(line)?.name;
+      return purgedUser === undefined ? text : say('clearedWords', { name: shown(purgedUser) });
     }
     case 'room':
       return displayNameText(name, text, conversation) ?? roomEventText(name, text, shown);

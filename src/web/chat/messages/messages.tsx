@@ -1,6 +1,7 @@
 /*
- * The scrolling list of a conversation's messages. It loads history on demand, reports which lines the user
- * has seen, and handles keys and copying.
+ * The scrolling list of a conversation's messages. `Messages` loads history on demand, scrolls to the first
+ * unread message or to a linked one, and reports which lines (messages and events) the user has seen. Below
+ * it are its hooks for scrolling and the read position, and the handlers for copying, keys and long presses.
  */
 
 import type { JSX } from 'preact';
@@ -33,14 +34,17 @@ import { useVisibleRows } from './visible-rows.ts';
 const RENDER_MARGIN = '1200px 0px';
 /** Within this distance of the bottom, the view counts as scrolled to the end. */
 const AT_END_PX = 80;
+/** Longer distances are scrolled without animation. */
 const MAX_SMOOTH_PX = 1_500;
 /**
  * The delays after which the scroll to the first unread message is repeated. Safari may shift the view while
  * nearby pages are rendered.
  */
-const SETTLING_MS = [0, 50, 200, 500];
-/** Scroll events later than this after that automatic scroll are attributed to the user. */
-const SETTLED_MS = 1_000;
+const RESCROLL_DELAYS_MS = [0, 50, 200, 500];
+/**
+ * Scroll events within this time after the scroll to the first unread message are not attributed to the user.
+ */
+const AUTO_SCROLL_MS = 1_000;
 /** How long the line that was jumped to is highlighted. */
 const HIGHLIGHT_MS = 2_500;
 /**
@@ -91,7 +95,8 @@ export function Messages(props: MessagesProps): JSX.Element {
   const { quoted, onMenu, onOlder, onNewer, onNewest, onSeen, onUnread, onReadAll } = props;
   const { firstUnread } = readPosition;
   const { shown: shownName } = useContext(NamesContext);
-  // An excerpt is a range of older history, which is shown instead of the newest lines after a jump.
+  // An excerpt is a range of older history, which is shown instead of the newest lines after a jump. `older`
+  // says whether more lines exist above the pages.
   const { pages, older } = conversation.excerpt ?? conversation;
   const replies = useContext(RepliesContext);
   const lastLine = lineBefore(pages, pages.length, replies);
@@ -108,15 +113,15 @@ export function Messages(props: MessagesProps): JSX.Element {
   useEffect(() => (top.current === null ? undefined : watch(top.current, setIsTopNear)), [watch]);
   useEffect(() => (bottom.current === null ? undefined : watch(bottom.current, setIsBottomNear)), [watch]);
   const [maxComments, setMaxComments] = useState(MAX_COMMENTS);
-  const comments = useMemo(
+  const commentCount = useMemo(
     () => pages.flatMap(({ lines }) => lines.filter(({ isComment }) => isComment)).length,
     [pages],
   );
-  const mayLoad = comments < maxComments;
+  const mayLoad = commentCount < maxComments;
   const loadMoreControl = mayLoad ? (
     say('loading')
   ) : (
-    <button class="as-link" type="button" onClick={() => setMaxComments(comments + MAX_COMMENTS)}>
+    <button class="as-link" type="button" onClick={() => setMaxComments(commentCount + MAX_COMMENTS)}>
       {say('loadMore')}
     </button>
   );
@@ -151,25 +156,25 @@ export function Messages(props: MessagesProps): JSX.Element {
     null,
   );
   const isTargetPending = route.line !== null && reachedTarget?.route !== route;
-  // The view stays at the bottom until the target line is loaded.
-  const isSettled = isPositioned && (!isTargetPending || hasScrolled.current);
+  // Nothing counts as seen while the view still waits at the bottom for the target line to load.
+  const mayReportSeen = isPositioned && (!isTargetPending || hasScrolled.current);
   // Reports the visible lines. At the end, all lines count as seen. Elsewhere, `from: Infinity` keeps them
   // unread until the user scrolls.
-  const visibleRows = useVisibleRows(scroller, isSettled, (seen) => {
-    const isFollowing = !isExcerpt && Math.abs(scroller.current?.scrollTop ?? 0) < AT_END_PX;
-    if (isFollowing && seen !== NOTHING_VISIBLE) onSeen({ ...seen, last: lastId(pages) ?? 0, isAtEnd: true });
+  const visibleRows = useVisibleRows(scroller, mayReportSeen, (seen) => {
+    const isAtBottom = !isExcerpt && Math.abs(scroller.current?.scrollTop ?? 0) < AT_END_PX;
+    if (isAtBottom && seen !== NOTHING_VISIBLE) onSeen({ ...seen, last: lastId(pages) ?? 0, isAtEnd: true });
     else onSeen(hasScrolled.current ? seen : { ...seen, from: Infinity });
   });
-  useEffect(visibleRows.check, [isSettled, isTargetPending, isAtNewest, onSeen]);
+  useEffect(visibleRows.check, [mayReportSeen, isTargetPending, isAtNewest, onSeen]);
   useEffect(visibleRows.checkSoon, [pages, older]);
   const onScroll = (): void => {
     updateIsAtEnd();
-    if (positionedAtMs.current > 0 && Date.now() - positionedAtMs.current > SETTLED_MS) markScrolled();
+    if (positionedAtMs.current > 0 && Date.now() - positionedAtMs.current > AUTO_SCROLL_MS) markScrolled();
     visibleRows.checkSoon();
   };
   // Whether to offer a jump to the first unread message. It is above the range seen, or the user has marked a
   // message as unread.
-  const hasSkipped =
+  const hasSkippedUnread =
     conversation.unread > 0 &&
     visibleRows.from !== null &&
     (hasUnreadBefore(conversation, visibleRows.from, me) || (conversation.unreadFrom > 0 && isAtNewest));
@@ -207,7 +212,7 @@ export function Messages(props: MessagesProps): JSX.Element {
       // Stops repeating once the user scrolls or a line arrives, so that the view is not pulled back to the
       // unread divider.
       const isUnchanged = (): boolean => !hasScrolled.current && newestId.current === conversation.last;
-      for (const afterMs of SETTLING_MS)
+      for (const afterMs of RESCROLL_DELAYS_MS)
         setTimeout(() => isUnchanged() && showUnread(scroller.current), afterMs);
       positionedAtMs.current = Date.now();
       return setIsPositioned(true);
@@ -298,7 +303,7 @@ export function Messages(props: MessagesProps): JSX.Element {
             text: plainTextWithNames(targetLine.text, shownName),
           })}
       </p>
-      {hasSkipped && (
+      {hasSkippedUnread && (
         <div class="to-end to-unread">
           <button type="button" onClick={onUnread}>
             <Icon name="up" />
@@ -337,12 +342,12 @@ function useScrollAnchor(
   useLayoutEffect(() => {
     const element = scroller.current;
     if (element === null) return;
-    const below = (page: Element): number =>
+    const distanceToEnd = (page: Element): number =>
       (page.parentElement?.getBoundingClientRect().bottom ?? 0) - page.getBoundingClientRect().bottom;
     const before = anchor.current;
-    if (before?.page.isConnected === true) element.scrollTop -= below(before.page) - before.below;
+    if (before?.page.isConnected === true) element.scrollTop -= distanceToEnd(before.page) - before.below;
     const last = isExcerpt ? [...element.querySelectorAll('.lines')].at(-1) : undefined;
-    anchor.current = last === undefined ? null : { page: last, below: below(last) };
+    anchor.current = last === undefined ? null : { page: last, below: distanceToEnd(last) };
     element.style.overflowAnchor = isExcerpt ? 'none' : '';
   }, [isExcerpt, pages]);
 }
@@ -415,9 +420,9 @@ export function useReadPosition(
   const hasUnread = conversation.unread > 0;
   useAsyncEffect([isLoaded], async (isCurrent) => {
     if (!isLoaded || isKnown) return;
-    const now = hasUnread ? await history.loadUnread(name) : null;
+    const loaded = hasUnread ? await history.loadUnread(name) : null;
     if (!isCurrent()) return;
-    if (now !== null) setReadUpTo(lastReadId(now, me));
+    if (loaded !== null) setReadUpTo(lastReadId(loaded, me));
     setIsKnown(true);
   });
   useEffect(() => {
@@ -426,7 +431,7 @@ export function useReadPosition(
   // Moves the divider up when the user marks an earlier message as unread.
   useEffect(() => {
     if (isKnown && conversation.unreadFrom > 0)
-      setReadUpTo((now) => Math.min(now ?? Infinity, conversation.unreadFrom - 1));
+      setReadUpTo((loaded) => Math.min(loaded ?? Infinity, conversation.unreadFrom - 1));
   }, [conversation.unreadFrom]);
   const { pages } = conversation.excerpt ?? conversation;
   const firstUnread = useMemo(

@@ -1,4 +1,7 @@
-/* Renders the text of a message, with its markup, mentions and files. */
+/*
+ * Renders the text of a message, with its markup, mentions and files. `markup` parses the text into a tree of
+ * parts, and `Part` renders each type. `shown` returns an account's display name.
+ */
 
 import { Component, type ComponentChildren, type JSX } from 'preact';
 import { useContext, useMemo } from 'preact/hooks';
@@ -38,12 +41,12 @@ function FormattedText({ text: fullText, from }: TextProps): JSX.Element {
   const { caption: text, files } = useMemo(() => parseAllFiles(fullText), [fullText]);
   const isAction = text.startsWith(ME);
   const parts = useMemo(() => markup(isAction ? text.slice(ME.length) : text), [text]);
-  const [file, second] = files;
+  const [file, secondFile] = files;
   if (file !== undefined)
     return (
       <>
         {text !== '' && <FormattedText text={text} from={from} />}
-        {second === undefined ? (
+        {secondFile === undefined ? (
           <FileView file={{ ...file, caption: text }} />
         ) : (
           <ol class="file-tiles">
@@ -96,6 +99,7 @@ const WithRoomLinks = ({ parts }: PartsProps): JSX.Element => (
   <EachPart parts={useContext(NamesContext).linkRooms(parts)} />
 );
 
+/** The ` (here)` that follows `@all` in a stored `@here`. */
 const HERE_SUFFIX = HERE.slice('@all'.length);
 
 /**

@@ -1,3 +1,9 @@
+/*
+ * The thread panel. A thread is a first message (its root) with all replies to it. A line is one stored
+ * message, and its `about` is the ID of the message that it replies to, or 0. A comment is a reply that
+ * appears only in the thread, and not in the room.
+ */
+
 import type { JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
@@ -57,19 +63,18 @@ const watchNothing = () => (): void => undefined;
 export function ThreadView(props: ThreadViewProps): JSX.Element {
   const { rootId, purpose, conversation, state, session, drafts, recentEmoji, refusals, onClose } = props;
   const { shown, me } = useContext(NamesContext);
-  const { known, isLoaded } = useThread(rootId, conversation, state, session);
+  const { known: fetchedLines, isLoaded } = useThread(rootId, conversation, state, session);
   const { pages, excerpt } = conversation;
   const lines = useMemo(
-    () => threadNow(known, [...(excerpt?.pages ?? []), ...pages]),
-    [known, pages, excerpt],
+    () => threadNow(fetchedLines, [...(excerpt?.pages ?? []), ...pages]),
+    [fetchedLines, pages, excerpt],
   );
   const page = useMemo(
     (): Page => ({ key: -rootId, lines: lines.map((line) => withoutRootQuote(line, rootId)) }),
     [lines],
   );
-  const ids = new Set([rootId, ...lines.map(({ id }) => id)]);
-  // `about` is the ID of the message that a line replies to.
-  const isInThread = ({ about }: { readonly about: number }): boolean => ids.has(about);
+  const lineIds = new Set([rootId, ...lines.map(({ id }) => id)]);
+  const isInThread = ({ about }: { readonly about: number }): boolean => lineIds.has(about);
   const edits = useMemo(() => pendingEdits(state), [state.outgoing]);
   const [problem, setProblem] = useState('');
   const showOutcome = (outcome: Outcome): void => setProblem(outcome.kind === 'done' ? '' : outcome.why);
@@ -79,8 +84,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const { replyingTo } = target;
   const targetProps = useTargetProps(target, conversation.name, session, showOutcome);
   const files = useFiles(draftKey, session, supports(state, 'fileReplies'), setProblem);
-  // Whether a reply is sent as a comment, which appears only in the thread. A checkbox also sends it to the
-  // room.
+  // Whether replies are sent as comments by default. A checkbox also sends one to the room.
   const staysInThread = useHasComments(rootId, conversation.name, state);
   const [alsoSendsToRoom, setAlsoSendsToRoom] = useState(false);
   const send = (text: string): void => {
@@ -96,9 +100,11 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
   };
   const editPrevious = (): void => {
-    const mine = lines.filter((line) => isText(line) && !line.isContinued && keyOf(line.from) === keyOf(me));
-    const earlier = mine.findLast(({ id }) => id < (target.editing?.id ?? Infinity));
-    if (earlier !== undefined) target.edit(earlier);
+    const ownMessages = lines.filter(
+      (line) => isText(line) && !line.isContinued && keyOf(line.from) === keyOf(me),
+    );
+    const previous = ownMessages.findLast(({ id }) => id < (target.editing?.id ?? Infinity));
+    if (previous !== undefined) target.edit(previous);
   };
   const room = state.rooms.get(keyOf(conversation.name));
   const { actions, sheet } = useMessageSheets({
@@ -117,10 +123,10 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     void session.people.ensure(lines.map(({ from }) => from));
   }, [session, page, isLoaded]);
   const scroller = useRef<HTMLDivElement>(null);
-  // Marks the visible replies as seen in Activity. They stay unread in the room, whose read mark cannot skip
-  // other messages.
+  // Marks the visible replies as read in Activity, the user's list of mentions and replies. They stay unread
+  // in the room, which stores only the last line read.
   const visibleRows = useVisibleRows(scroller, true, ({ first: top, last }) => {
-    if (hasUserFocus()) session.activity.markRead(({ id }) => ids.has(id) && id >= top && id <= last);
+    if (hasUserFocus()) session.activity.markRead(({ id }) => lineIds.has(id) && id >= top && id <= last);
   });
   useEffect(() => {
     visibleRows.checkSoon();
@@ -262,38 +268,38 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
 }
 
 /** Removes the quote from a direct reply to the thread's first message. */
-const withoutRootQuote = (line: ConversationLine, first: number): ConversationLine =>
-  line.about === first ? { ...line, about: 0 } : line;
+const withoutRootQuote = (line: ConversationLine, rootId: number): ConversationLine =>
+  line.about === rootId ? { ...line, about: 0 } : line;
 
 /**
  * Whether replies stay in this thread by default. The value is saved in `history.state`, so that a reply
  * written offline after a reload does not go to the room.
  */
-function useHasComments(first: number, name: string, state: ChatState): boolean {
+function useHasComments(rootId: number, name: string, state: ChatState): boolean {
   const stored = state.rooms.has(keyOf(name)) ? undefined : threadEntry().hasComments;
   const staysInThread = stored ?? hasComments(state, name);
   useLayoutEffect(() => {
-    if (threadEntry().thread === first)
-      history.replaceState({ thread: first, hasComments: staysInThread }, '');
+    if (threadEntry().thread === rootId)
+      history.replaceState({ thread: rootId, hasComments: staysInThread }, '');
   }, [staysInThread]);
   return staysInThread;
 }
 
 /** Loads a thread from the cluster, page by page. Until then, returns its first message if that is loaded. */
 function useThread(
-  first: number,
+  rootId: number,
   conversation: Conversation,
   state: ChatState,
   session: ChatSession,
 ): { readonly known: readonly ConversationLine[]; readonly isLoaded: boolean } {
-  const [loaded, setLoaded] = useState(() => [loadedLine(state, conversation.name, first) ?? []].flat());
+  const [loaded, setLoaded] = useState(() => [loadedLine(state, conversation.name, rootId) ?? []].flat());
   const [isLoaded, setIsLoaded] = useState(false);
   const isConnected = state.connection.kind === 'connected';
   // Reloads after a reconnection or a gap, because lines may have been missed.
-  useAsyncEffect([first, session, isConnected, conversation.gaps], async (isCurrent) => {
+  useAsyncEffect([rootId, session, isConnected, conversation.gaps], async (isCurrent) => {
     if (!isConnected) return;
     const lines: ConversationLine[] = [];
-    const track = (page: readonly ConversationLine[]): void => {
+    const addLines = (page: readonly ConversationLine[]): void => {
       const tracked = page.map((line) => [line.id, line] as const);
       session.state.change((now) => ({ ...now, quoted: new Map([...now.quoted, ...tracked]) }));
       lines.push(...page);
@@ -302,21 +308,21 @@ function useThread(
     // `cursor` is empty for the first page, `|ID` for later ones, and undefined after the last.
     let cursor: string | undefined = '';
     while (cursor !== undefined) {
-      const reply = await session.request(`thread|${first}${cursor}`);
+      const reply = await session.request(`thread|${rootId}${cursor}`);
       if (reply.code !== 'ok' || !isCurrent()) return;
-      track(reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []));
+      addLines(reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []));
       cursor = /^more(\|\d+)/.exec(reply.text)?.[1];
     }
     const furtherFiles = lines[0] === undefined ? [] : await loadFurtherFiles(session, lines[0]);
     if (!isCurrent()) return;
-    track(furtherFiles);
+    addLines(furtherFiles);
     setIsLoaded(true);
   });
   // Prefers the copies in `state.quoted`, which receive edits and deletions even if the room has not loaded
   // these lines.
-  const known = useMemo(
+  const fetchedLines = useMemo(
     () => loaded.flatMap((line) => (state.quoted.has(line.id) ? (state.quoted.get(line.id) ?? []) : line)),
     [loaded, state.quoted],
   );
-  return { known, isLoaded };
+  return { known: fetchedLines, isLoaded };
 }

@@ -1,3 +1,9 @@
+/*
+ * Finds out which messages the user has seen, so that they can be marked as read. A `VisibleRange` holds
+ * message IDs: `first` and `last` are on the screen now, and `from` is the oldest that the user has scrolled
+ * through without a jump.
+ */
+
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
 
@@ -90,7 +96,7 @@ const isCovered = (scroller: HTMLElement): boolean =>
 
 /**
  * Returns the IDs of the first and last message whose bottom edge is on the screen. Rows are in order, so a
- * binary search measures few of them.
+ * binary search measures few of them. Without rows, the range is empty (`Infinity` to 0).
  */
 function rowsOnScreen(scroller: HTMLElement): Pick<VisibleRange, 'first' | 'last'> {
   const rows = scroller.querySelectorAll<HTMLElement>('.message[data-id]');

@@ -1,6 +1,9 @@
 /*
  * Activity is the user's list of mentions, and of replies in their threads. These pure functions track which
- * of its entries are read, and group them into rows.
+ * of its entries are read, keep it up to date, and group it into rows.
+ * A line is one item of a conversation's history, and IDs grow over time across all rooms. A room's read mark
+ * (`readUpTo`) is the last line that the user has read there. A thread is identified by the ID of its first
+ * message.
  */
 
 import { mentions } from '../../../chat/text/mentions.ts';
@@ -44,7 +47,7 @@ export interface ReadEntries {
 export const isUnreadEntry = ({ upTo, also }: ReadEntries, { id }: ConversationLine): boolean =>
   id > upTo && !also.includes(id);
 
-/** Merges two sets of marks, such as those of two devices. */
+/** Merges two sets of read entries, such as those of two browsers. */
 export function mergeReadEntries(one: ReadEntries, other: ReadEntries): ReadEntries {
   const upTo = Math.max(one.upTo, other.upTo);
   return { upTo, also: [...new Set([...one.also, ...other.also])].filter((id) => id > upTo) };
@@ -97,15 +100,19 @@ export function initialReadEntries(
 ): ReadEntries {
   const isRead = ({ id, conversation, isComment }: ConversationLine): boolean =>
     (isFirstVisit || isComment !== true) && id <= (conversations.get(keyOf(conversation))?.readUpTo ?? 0);
-  const oldest = lines.findLast((line) => !isRead(line));
-  // Unread mentions may lie below the loaded entries.
+  const oldestUnread = lines.findLast((line) => !isRead(line));
+  // If older entries exist (`downTo` is not 0), unread mentions may be among them. `upTo` then stays at or
+  // below the read mark of each room that has some.
   const roomReadMarks =
     downTo === 0
       ? []
       : [...conversations.values()].flatMap((conversation) =>
           conversation.mentions > 0 ? conversation.readUpTo : [],
         );
-  const upTo = Math.min(oldest === undefined ? (lines[0]?.id ?? 0) : oldest.id - 1, ...roomReadMarks);
+  const upTo = Math.min(
+    oldestUnread === undefined ? (lines[0]?.id ?? 0) : oldestUnread.id - 1,
+    ...roomReadMarks,
+  );
   const also = lines.flatMap((line) => (line.id > upTo && isRead(line) ? line.id : []));
   return { upTo: isFirstVisit ? Math.max(1, upTo) : upTo, also };
 }
@@ -113,7 +120,8 @@ export function initialReadEntries(
 /** Applies an edit, a deletion or an operator's purge to the entries. */
 export function withChange(activity: Activity, line: ConversationLine): Activity {
   const [page] = applyChange([{ key: 0, lines: activity.lines }], line);
-  // A changed line keeps its other fields.
+  // `applyChange` works on pages of lines. It keeps a changed line's other fields, so the results are still
+  // entries.
   const lines = (page?.lines ?? []) as readonly Entry[];
   return lines === activity.lines ? activity : { ...activity, lines: lines.filter(isText) };
 }
@@ -132,25 +140,26 @@ export function mayAffectActivity(state: ChatState, line: ConversationLine, isPu
 }
 
 /**
- * Corrects the rooms' mention counts from the Activity entries. The cluster counts only replies to the user's
- * own messages, and ignores muted threads before version 6 of the rules.
+ * Corrects the rooms' mention counts from the Activity entries. The cluster's count can be too low, because
+ * it includes only replies to the user's own messages. It can be too high, because an older cluster does not
+ * leave out muted threads.
  */
 export function withMentionCounts(state: ChatState): ChatState {
   const { lines = [], downTo = 0 } = state.activity ?? {};
   const unmuted = new Set(entriesOf(state));
   const conversations = new Map(state.conversations);
   for (const key of new Set(lines.map(({ conversation }) => keyOf(conversation)))) {
-    const target = conversations.get(key);
-    if (target === undefined) continue;
+    const room = conversations.get(key);
+    if (room === undefined) continue;
     const unread = lines.filter(
-      (line) => keyOf(line.conversation) === key && line.id > target.readUpTo && line.isComment !== true,
+      (line) => keyOf(line.conversation) === key && line.id > room.readUpTo && line.isComment !== true,
     );
     const unmutedCount = unread.filter((line) => unmuted.has(line)).length;
-    const mentions = Math.min(unmutedCount, target.unread);
+    const mentions = Math.min(unmutedCount, room.unread);
     // The count may be lowered only if muted replies were left out, and the loaded entries reach back to the
     // read mark.
-    const isTooHigh = unmutedCount < unread.length && downTo <= target.readUpTo + 1;
-    if (target.mentions < mentions || isTooHigh) conversations.set(key, { ...target, mentions });
+    const isTooHigh = unmutedCount < unread.length && downTo <= room.readUpTo + 1;
+    if (room.mentions < mentions || isTooHigh) conversations.set(key, { ...room, mentions });
   }
   return { ...state, conversations };
 }

@@ -1,7 +1,10 @@
 /*
- * The state of the chat page, and the pure functions that update it. A line is one item of a conversation's
- * history, either a message or an event. Its `about` is the ID of the message that it replies to, edits or
- * deletes.
+ * The state of the chat page, and the pure functions that update it. Each `with…` function returns a changed
+ * copy.
+ * A line is one item of a conversation's history, either a message or an event. Its `about` is the ID of the
+ * message that it replies to, edits or deletes. A `Chat` is the cluster's summary of one conversation.
+ * `readUpTo`, the read mark, is the ID of the last line read. Of a room, `role` says whether the user is a
+ * member, and `rank` also distinguishes room operators.
  */
 
 import { roomEventIn } from '../../../chat/text/room-events.ts';
@@ -72,8 +75,8 @@ export interface ChatState {
   /** The new names of rooms that were renamed while the page was open, by `keyOf` the old names. */
   readonly renamed: ReadonlyMap<string, string>;
   /**
-   * The highest version of the chat's rules that the cluster is known to run; 0 if unknown. Test it with
-   * `supports`.
+   * The highest version of the server's chat logic (its rules) that the cluster is known to run; 0 if
+   * unknown. It determines the available features, which `supports` tests.
    */
   readonly rules: number;
   /** The end of do-not-disturb, as an ISO-8601 time; empty if it is off. */
@@ -85,7 +88,9 @@ export interface ChatState {
   readonly found: readonly ConversationLine[] | null;
   /** Older results may exist below this message ID; 0 if there are none. */
   readonly foundDownTo: number;
-  /** null if not loaded yet, or if the cluster does not support Activity. */
+  /**
+   * The user's mentions and thread replies; null if not loaded yet, or if the cluster does not support them.
+   */
   readonly activity: Activity | null;
   /** The list of conversations has been loaded. */
   readonly isLoaded: boolean;
@@ -110,7 +115,7 @@ export interface OwnAccount {
   readonly lastSsoLogin: string;
   /** When all logins expire without another single sign-on, as an ISO-8601 time; empty for never. */
   readonly ssoExpiry: string;
-  /** `none` if the account only uses single sign-on. */
+  /** `own` if the account has a password, and `none` if it only uses single sign-on. */
   readonly password: 'own' | 'none';
 }
 
@@ -157,10 +162,10 @@ export function withNewLine(
 ): ChatState {
   const isMine = keyOf(line.from) === keyOf(state.account?.name ?? '');
   if (isMine && line.kind === 'left') return withMembership(state, line.conversation, 'none');
-  const isEarly =
+  const isUnconfirmed =
     isMine &&
     state.outgoing.some(({ to, text }) => text === line.text && keyOf(to) === keyOf(line.conversation));
-  const pushedEarly = isEarly ? new Set([...state.pushedEarly, line.id]) : state.pushedEarly;
+  const pushedEarly = isUnconfirmed ? new Set([...state.pushedEarly, line.id]) : state.pushedEarly;
   const next = withRoomChange(state, line);
   const found =
     state.found && applyChange([{ key: 0, lines: state.found }], line).flatMap(({ lines }) => lines);
@@ -197,10 +202,17 @@ function unreadAfter(
  * new message since the request, or have one to be sent. `stateAtRequest` is the state at the time of the
  * request.
  */
-export function withChats(state: ChatState, chats: readonly Chat[], stateAtRequest: ChatState): ChatState {
+export function withChats(
+  state: ChatState,
+  summaries: readonly Chat[],
+  stateAtRequest: ChatState,
+): ChatState {
   const me = state.account?.name ?? '';
   const conversations = new Map(
-    chats.map((chat) => [keyOf(chat.name), withChat(state.conversations.get(keyOf(chat.name)), chat, me)]),
+    summaries.map((chat) => [
+      keyOf(chat.name),
+      withChat(state.conversations.get(keyOf(chat.name)), chat, me),
+    ]),
   );
   for (const [key, conversation] of state.conversations)
     if (!conversations.has(key) && conversation.last > (stateAtRequest.conversations.get(key)?.last ?? 0))
@@ -214,36 +226,37 @@ export function withChats(state: ChatState, chats: readonly Chat[], stateAtReque
  * Merges the cluster's summary of a conversation into the local copy. Messages and read marks that arrived
  * since the request take precedence.
  */
-function withChat(local: Conversation = newConversation(''), chat: Chat, me: string): Conversation {
-  // Reading resumes at the message that was marked as unread.
-  if (chat.unreadFrom > 0) {
-    const { last, time } = local.last > chat.last ? local : chat;
-    const marked = { ...local, ...chat, last, time, readUpTo: chat.unreadFrom - 1 };
-    return { ...marked, unread: Math.max(chat.unread, unreadIn(marked, me) ?? 0) };
+function withChat(local: Conversation = newConversation(''), summary: Chat, me: string): Conversation {
+  // The user has marked the message `unreadFrom` as unread, so the read mark moves back to just before it.
+  if (summary.unreadFrom > 0) {
+    const { last, time } = local.last > summary.last ? local : summary;
+    const marked = { ...local, ...summary, last, time, readUpTo: summary.unreadFrom - 1 };
+    return { ...marked, unread: Math.max(summary.unread, unreadIn(marked, me) ?? 0) };
   }
-  const readUpTo = Math.max(local.readUpTo, chat.readUpTo);
-  const receivedUpTo = Math.max(local.receivedUpTo, chat.receivedUpTo);
-  const isSummaryBehind = local.last > chat.last;
-  const { last, time } = isSummaryBehind ? local : chat;
-  const conversation: Conversation = { ...local, ...chat, last, time, readUpTo, receivedUpTo };
-  if (!isSummaryBehind && readUpTo === chat.readUpTo)
-    // The cluster's count is capped at `MAX_COUNTED`.
-    return chat.unread < MAX_COUNTED
+  const readUpTo = Math.max(local.readUpTo, summary.readUpTo);
+  const receivedUpTo = Math.max(local.receivedUpTo, summary.receivedUpTo);
+  const isSummaryBehind = local.last > summary.last;
+  const { last, time } = isSummaryBehind ? local : summary;
+  const conversation: Conversation = { ...local, ...summary, last, time, readUpTo, receivedUpTo };
+  if (!isSummaryBehind && readUpTo === summary.readUpTo)
+    // The summary is current. Its count is capped at `MAX_COUNTED`, so at the cap the loaded lines may give a
+    // higher one.
+    return summary.unread < MAX_COUNTED
       ? conversation
-      : { ...conversation, unread: Math.max(chat.unread, unreadIn(conversation, me) ?? 0) };
+      : { ...conversation, unread: Math.max(summary.unread, unreadIn(conversation, me) ?? 0) };
   if (readUpTo >= last) return { ...conversation, unread: 0, mentions: 0 };
   // The summary is stale. Counts the loaded lines if all unread ones are there, and otherwise estimates the
   // count.
   const newLines = linesOf(local).filter(
-    (line) => line.id > chat.last && isCountable(line) && keyOf(line.from) !== keyOf(me),
+    (line) => line.id > summary.last && isCountable(line) && keyOf(line.from) !== keyOf(me),
   );
-  const hasReadFurther = readUpTo > chat.readUpTo;
-  const estimate = hasReadFurther ? local.unread : chat.unread + newLines.length;
+  const hasReadFurther = readUpTo > summary.readUpTo;
+  const estimate = hasReadFurther ? local.unread : summary.unread + newLines.length;
   const unread = unreadIn(conversation, me) ?? estimate;
   return {
     ...conversation,
     unread,
-    mentions: Math.min(Math.max(local.mentions, hasReadFurther ? 0 : chat.mentions), unread),
+    mentions: Math.min(Math.max(local.mentions, hasReadFurther ? 0 : summary.mentions), unread),
   };
 }
 
@@ -363,7 +376,10 @@ function withRoomChange(state: ChatState, line: ConversationLine): ChatState {
   return { ...state, rooms: new Map(state.rooms).set(keyOf(room.name), changed) };
 }
 
-/** Applies the effect of a successful command at once, without waiting for the cluster's notice. */
+/**
+ * Applies the effect of a successful command at once, without waiting for the cluster's notice. A command
+ * looks like `join|#lobby` or `room|#lobby|SETTING|VALUE`.
+ */
 export function withCommandApplied(state: ChatState, command: string): ChatState {
   const [verb, name = '', ...options] = command.split('|');
   const key = keyOf(name);
@@ -417,6 +433,10 @@ function withSetting(state: ChatState, name: string, [setting, value = '']: read
   return { ...state, rooms: new Map(state.rooms).set(keyOf(name), changed) };
 }
 
+/**
+ * Maps a setting of the `room` command to the fields of `Room`. `entry` is who may join, `shows` is whether
+ * new members see earlier history, `writes` is who may write, and `topics` is who may set the topic.
+ */
 function settingChange(setting: string | undefined, value: string): Partial<Room> {
   switch (setting) {
     case 'entry':
@@ -435,11 +455,11 @@ function settingChange(setting: string | undefined, value: string): Partial<Room
 /** Replaces the reactions of these messages. */
 export function withReactions(
   conversation: Conversation,
-  now: readonly (readonly [id: number, reactions: readonly Reaction[]])[],
+  updates: readonly (readonly [id: number, reactions: readonly Reaction[]])[],
 ): Conversation {
-  if (now.length === 0) return conversation;
+  if (updates.length === 0) return conversation;
   const reactions = new Map(conversation.reactions);
-  for (const [id, all] of now) {
+  for (const [id, all] of updates) {
     if (all.length === 0) reactions.delete(id);
     else reactions.set(id, all);
   }
@@ -451,8 +471,8 @@ export function unknownQuotes(
   quoted: ChatState['quoted'],
   lines: readonly ConversationLine[],
 ): readonly number[] {
-  const wanted = lines.filter((line) => isText(line) && line.about > 0 && !quoted.has(line.about));
-  return [...new Set(wanted.map(({ about }) => about))];
+  const replies = lines.filter((line) => isText(line) && line.about > 0 && !quoted.has(line.about));
+  return [...new Set(replies.map(({ about }) => about))];
 }
 
 /** Applies an edit, a deletion or a purge (a line of the kind `clearing`) to the quoted messages. */

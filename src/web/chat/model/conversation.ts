@@ -1,6 +1,12 @@
 /*
- * A conversation as the page knows it, and the URL hashes that lead to one. A line is one item of its
- * history, either a message or an event. A line's `about` is the ID of the message that it replies to, or 0.
+ * A conversation (a room, a group conversation or direct messages) as the page knows it. The file has four
+ * parts:
+ * - the `Conversation` type, and tests on conversations and their lines
+ * - routes, which are the URL hashes that lead to a conversation
+ * - `refusalSentence`, which explains a refused command
+ * - the preview of a conversation for the sidebar
+ * A line is one item of a conversation's history, either a message or an event. Its `about` is the ID of the
+ * message that it replies to, or 0.
  */
 
 import { mentions } from '../../../chat/text/mentions.ts';
@@ -18,7 +24,7 @@ import type { Excerpt, Page } from './history.ts';
 export interface Conversation {
   /** `#lobby`, or the name of a person. */
   readonly name: string;
-  /** ID and time of its newest line, which may not be loaded. */
+  /** The ID and time of its newest line, which may not be loaded; 0 and empty if it has no lines. */
   readonly last: number;
   readonly time: string;
   /** The number of unread messages from others. 100 means 100 or more. */
@@ -44,7 +50,10 @@ export interface Conversation {
    * then stale.
    */
   readonly gaps: number;
-  /** The excerpt that is shown while the user looks at older messages. */
+  /**
+   * A range of older history, which is shown instead of `pages` after a jump; null while the newest lines are
+   * shown.
+   */
   readonly excerpt: Excerpt | null;
   /** The reactions to loaded messages, by message ID. */
   readonly reactions: ReadonlyMap<number, readonly Reaction[]>;
@@ -90,7 +99,10 @@ export const isDirectOrGroup = (state: Pick<ChatState, 'rooms'>, name: string): 
 /** The map key for a name. Names are case-insensitive. */
 export const keyOf = (name: string): string => name.toLowerCase();
 
-/** Whether a line is a message, as opposed to an event such as a join or a deletion. */
+/**
+ * Whether a line is a message, as opposed to an event such as a join or a deletion. A `notice` is a message
+ * from a webhook or bot.
+ */
 export const isText = ({ kind }: ConversationLine): boolean =>
   kind === 'text' || kind === 'edited' || kind === 'notice';
 
@@ -101,13 +113,16 @@ export const isText = ({ kind }: ConversationLine): boolean =>
 export const isCountable = (line: ConversationLine): boolean =>
   isText(line) && line.isComment !== true && line.isContinued !== true;
 
-/** Whether replies stay in their thread, unless the writer also sends them to the room. */
+/**
+ * Whether replies here are comments by default, which stay in their thread unless the writer also sends them
+ * to the room.
+ */
 export const hasComments = (state: ChatState, name: string): boolean =>
   supports(state, 'comments') && !isDirectOrGroup(state, name);
 
 /**
  * Whether a line marks its conversation as read, because the user wrote it. A reply does not, because its
- * author may have seen only the thread.
+ * author may have seen only the thread. Nothing does while the conversation is marked as unread.
  */
 export const marksAllRead = ({ unreadFrom }: Conversation, line: ConversationLine, me: string): boolean =>
   unreadFrom === 0 && isText(line) && line.about === 0 && keyOf(line.from) === keyOf(me);
@@ -148,7 +163,10 @@ export function isForMe(state: ChatState, line: ConversationLine): boolean {
   return keyOf(repliedTo?.from ?? '') === keyOf(me);
 }
 
-/** Whether a reply is in a muted thread, as far as the loaded messages show. */
+/**
+ * Whether a reply is in a muted thread. It follows the chain of replies up to the thread's first message, as
+ * far as those are loaded.
+ */
 export function isInMutedThread({ activity, quoted }: ChatState, { id, about }: ConversationLine): boolean {
   if (activity === null || activity.muted.length === 0) return false;
   let rootId = activity.lines.find((line) => line.id === id)?.thread ?? about;
@@ -177,6 +195,7 @@ export interface Route {
   readonly displayName?: string;
 }
 
+/** Splits a hash such as `#ann/17` into the conversation and an optional line ID. */
 const ADDRESS = /^#(.*?)(?:\/(\d{1,15}))?$/;
 /** A room, a person, or a deleted account (`ann~17`). */
 const CONVERSATION = /^#?[A-Za-z0-9_.-]{1,32}(?:~\d{1,15})?$/;
@@ -201,8 +220,8 @@ export const lineAddress = (name: string, id: number): string => `${conversation
 export const messageAddress = (id: number): string => `/#/${id}`;
 
 /**
- * Parses the hash of the page's address. The hash is untrusted, so an invalid name leads to the list and
- * never reaches a command.
+ * Parses the hash of the page's address. The hash is untrusted, so an invalid name never reaches a command.
+ * One that starts with `#` or is not ASCII may be a room's display name, and any other leads to the list.
  */
 export function parseRoute(hash: string): Route {
   if (hash === ACTIVITY_ADDRESS) return ACTIVITY;
@@ -212,16 +231,16 @@ export function parseRoute(hash: string): Route {
     const conversation = decodeURIComponent(address);
     const line = id === undefined ? null : Number(id);
     if (CONVERSATION.test(conversation)) return { conversation, line };
-    return /^#.|[^\0-~]/.test(conversation)
-      ? { conversation: null, line, displayName: conversation }
-      : LIST_ROUTE;
+    const mayBeDisplayName = /^#.|[^\0-~]/.test(conversation);
+    return mayBeDisplayName ? { conversation: null, line, displayName: conversation } : LIST_ROUTE;
   } catch {
     return LIST_ROUTE;
   }
 }
 
 /**
- * The refusal reasons whose subject is an existing person or conversation. In others, the subject is text
+ * A refusal has a reason and a subject, such as `blocked-by` and `ann`. This matches the reasons whose
+ * subject is an existing person or conversation, and so has a display name. In others, the subject is text
  * that the user typed.
  */
 const HAS_NAMED_SUBJECT =
@@ -234,9 +253,9 @@ const HAS_NAMED_SUBJECT =
  */
 export function refusalSentence(text: string, shown = (name: string): string => name): string {
   const refusal = refusalIn(text);
-  const named = refusal &&
+  const shownSubject = refusal &&
     HAS_NAMED_SUBJECT.test(refusal.reason) && { subject: shown(refusal.subject ?? '') };
-  const translation = refusal && answerText(refusal.reason, { ...refusal, ...named });
+  const translation = refusal && answerText(refusal.reason, { ...refusal, ...shownSubject });
   if (translation !== null) return translation;
   const plain = reasonText(text);
   return `${plain.charAt(0).toUpperCase()}${plain.slice(1)}${/[.!?]$/.test(plain) ? '' : '.'}`;

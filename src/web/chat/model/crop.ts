@@ -42,10 +42,10 @@ const distance = (a: Point, b: Point): number => Math.hypot(a.x - b.x, a.y - b.y
  * Follows a pointer, whose positions are fractions of the square's side. If another finger is down, the two
  * also zoom.
  */
-export function dragged(crop: Crop, size: Size, from: Point, to: Point, other?: Point): Crop {
-  if (other === undefined) return moveCrop(crop, size, from.x - to.x, from.y - to.y);
-  const before = distance(from, other);
-  const zoom = before === 0 ? crop.zoom : (crop.zoom * distance(to, other)) / before;
+export function dragged(crop: Crop, size: Size, from: Point, to: Point, secondFinger?: Point): Crop {
+  if (secondFinger === undefined) return moveCrop(crop, size, from.x - to.x, from.y - to.y);
+  const distanceBefore = distance(from, secondFinger);
+  const zoom = distanceBefore === 0 ? crop.zoom : (crop.zoom * distance(to, secondFinger)) / distanceBefore;
   const zoomed = { ...crop, zoom: Math.max(1, Math.min(zoom, MAX_ZOOM)) };
   // The point between the fingers moves half as far as one of them.
   return moveCrop(zoomed, size, (from.x - to.x) / 2, (from.y - to.y) / 2);

@@ -1,5 +1,6 @@
 /*
- * A cluster runs one version of the chat's rules, and the page offers only the features of that version.
+ * Which features the cluster supports. The server's chat logic (its rules) has a version number, which
+ * `state.rules` holds. All nodes run the same version, and the page offers only the features of that version.
  * See "What came with which version" in docs/protocol.md.
  */
 

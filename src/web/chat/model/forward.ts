@@ -1,4 +1,8 @@
-/* Builds the text with which a message is forwarded, or saved to the user's notes. */
+/*
+ * Builds the text with which a message is forwarded, or saved to the user's notes. A message carries its
+ * files as addresses (URLs) at the end of its text, so forwarding repeats those addresses. `origin` is the
+ * page's origin, and a line is one stored message.
+ */
 
 import { formatFileAddress, parseAllFiles } from '../../../chat/text/file-address.ts';
 import { splitProse } from '../../../chat/text/mentions.ts';
@@ -17,6 +21,7 @@ const MAX_QUOTE_BYTES = 5_000;
 const MAX_TEXT_BYTES = 7_900;
 /** Files with very long names can exceed this, and then continue in another message. */
 const MAX_ADDRESSES_BYTES = 4_000;
+/** The maximum length of the comment that the user can add, in characters. */
 export const MAX_COMMENT = 500;
 
 /**
@@ -84,9 +89,9 @@ export function furtherFiles(
 }
 
 /**
- * Lists the addresses of a message's files, as one string for each message that forwards them. The command
- * `files` cannot be used, because it refuses files that were sent before. Nodes add their origin only to a
- * text's last address, so the others get the page's.
+ * Lists the addresses of a message's files, in groups that each fit into one message. (The protocol's `files`
+ * command cannot be used, because it refuses files that were sent before.) Each address gets the page's
+ * origin, except the last of a group, to which the server adds its own.
  */
 function fileAddresses(state: ChatState, line: ConversationLine, origin: string): readonly string[] {
   const groups: string[][] = [];
@@ -96,7 +101,9 @@ function fileAddresses(state: ChatState, line: ConversationLine, origin: string)
     if (last && encodedBytes([...last, address].join(` ${origin}`)) < MAX_ADDRESSES_BYTES) last.push(address);
     else groups.push([address]);
   }
-  return groups.map((all) => all.map((one, at) => (at < all.length - 1 ? origin + one : one)).join(' '));
+  return groups.map((addresses) =>
+    addresses.map((address, at) => (at < addresses.length - 1 ? origin + address : address)).join(' '),
+  );
 }
 
 /** The texts with the files that do not fit into `forwardedText`. Usually there are none. */

@@ -1,6 +1,11 @@
 /*
- * Pure functions that maintain the loaded history of a conversation, which is stored in pages of lines. A
- * line is a message or an event. Its `about` is the ID of the message that it replies to, edits or deletes.
+ * Pure functions that maintain the loaded history of a conversation. It is stored in pages of lines, in up to
+ * two ranges:
+ * - `pages`: the newest lines
+ * - `excerpt`: older lines, while the user has jumped back to them
+ * The file also updates the unread count, and summarizes the replies to each message.
+ * A line is a message or an event. Its `about` is the ID of the message that it replies to, edits or deletes.
+ * A message with several files has one line for each, and all but the first have `isContinued` set.
  */
 
 import { clearingIn, isCleared, type ConversationLine } from '../../../client/server-line.ts';
@@ -21,7 +26,7 @@ export function withLine(conversation: Conversation, line: ConversationLine): Co
   };
 }
 
-/** Prepends older history. `older` is `more` if still older lines exist. */
+/** Prepends older lines to the newest range. `older` is `more` if still older lines exist. */
 export function withHistory(
   conversation: Conversation,
   lines: readonly ConversationLine[],
@@ -35,8 +40,8 @@ export function withHistory(
 }
 
 /**
- * Advances the read mark to this line, which the account has read on any device. An ID at or below the mark
- * changes nothing.
+ * Advances the read mark (`readUpTo`, the last line read) to this line. An ID at or below the mark changes
+ * nothing.
  */
 export function withRead(conversation: Conversation, id: number, me: string): Conversation {
   if (id <= conversation.readUpTo) return conversation;
@@ -48,11 +53,11 @@ export function withRead(conversation: Conversation, id: number, me: string): Co
 /** Returns the unread messages, as the cluster counts them; null if not all of them are loaded. */
 export function unreadLines(conversation: Conversation, me: string): readonly ConversationLine[] | null {
   const lines = linesOf(conversation);
-  const end = lines.findLastIndex(
+  const lastReadIndex = lines.findLastIndex(
     (line) => line.id <= conversation.readUpTo || marksAllRead(conversation, line, me),
   );
-  if (end === -1 && conversation.older !== 'nothing') return null;
-  return lines.slice(end + 1).filter((line) => isCountable(line) && keyOf(line.from) !== keyOf(me));
+  if (lastReadIndex === -1 && conversation.older !== 'nothing') return null;
+  return lines.slice(lastReadIndex + 1).filter((line) => isCountable(line) && keyOf(line.from) !== keyOf(me));
 }
 
 export const unreadIn = (conversation: Conversation, me: string): number | null =>
@@ -137,17 +142,17 @@ const pagesAfter = (pages: readonly Page[], last: number): readonly Page[] =>
   });
 
 /**
- * Concatenates two ranges. A message with several files has one line for each. If the border splits such a
- * message, its later lines move to the page of its first line.
+ * Concatenates two ranges. If the border splits a message with several files, its later lines move to the
+ * page of its first line.
  */
 function concatPages(older: readonly Page[], newer: readonly Page[]): readonly Page[] {
   const last = older.at(-1);
   const lines = newer[0]?.lines ?? [];
   const end = lines.findIndex(({ isContinued }) => isContinued !== true);
-  const further = end === -1 ? lines : lines.slice(0, end);
-  if (last === undefined || further.length === 0) return [...older, ...newer];
-  const whole = { ...last, lines: [...last.lines, ...further] };
-  return [...older.slice(0, -1), whole, ...pagesAfter(newer, lastId([whole]) ?? 0)];
+  const continuation = end === -1 ? lines : lines.slice(0, end);
+  if (last === undefined || continuation.length === 0) return [...older, ...newer];
+  const extendedPage = { ...last, lines: [...last.lines, ...continuation] };
+  return [...older.slice(0, -1), extendedPage, ...pagesAfter(newer, lastId([extendedPage]) ?? 0)];
 }
 
 /** A block of lines that is shown or hidden together, and only rendered again if one of them changes. */
@@ -161,8 +166,8 @@ export interface Page {
 const LINES_PER_PAGE = 40;
 
 /**
- * Whether a page of this length can be split before the line. The files of one message stay on one page, up
- * to twice its usual length.
+ * Whether a page of this length can be split before the line. It is never split inside a message. A file
+ * without a caption may share a row with the one before it, so the page then grows to twice its usual length.
  */
 const maySplit = (length: number, line: ConversationLine | undefined): boolean =>
   line?.isContinued !== true && length >= (line?.file?.caption === '' ? 2 : 1) * LINES_PER_PAGE;
@@ -187,17 +192,17 @@ const KINDS_WITH_ROW: ReadonlySet<string> = new Set([
 /** Adds a line to the newest ones. */
 function insert(pages: readonly Page[], line: ConversationLine): readonly Page[] {
   if (!hasRow(line)) return pages;
-  const end = pages.length - 1;
-  const page = pages[end];
+  const lastPageIndex = pages.length - 1;
+  const page = pages[lastPageIndex];
   const newest = page?.lines.at(-1)?.id ?? 0;
   if (page === undefined || (line.id > newest && maySplit(page.lines.length, line)))
     return [...pages, { key: line.id, lines: [line] }];
-  if (line.id > newest) return pages.with(end, { ...page, lines: [...page.lines, line] });
+  if (line.id > newest) return pages.with(lastPageIndex, { ...page, lines: [...page.lines, line] });
   // A later line has arrived first. Inserts this one among the newest lines, unless it is there already.
   const first = page.lines[0]?.id ?? 0;
   if (line.id < first || page.lines.some(({ id }) => id === line.id)) return pages;
   const lines = [...page.lines, line].sort((a, b) => a.id - b.id);
-  return pages.with(end, { ...page, lines });
+  return pages.with(lastPageIndex, { ...page, lines });
 }
 
 /**
@@ -232,7 +237,10 @@ export function applyChange(pages: readonly Page[], change: ConversationLine): r
   return pages.with(index, { ...page, lines });
 }
 
-/** Splits a range of history into pages. */
+/**
+ * Splits a range of history into pages, from the end, so that only the oldest page is short. A deleted line
+ * gets the text of its deletion, which names the operator who deleted it, if any.
+ */
 function paginate(history: readonly ConversationLine[]): readonly Page[] {
   const deletedBy = new Map(
     history.flatMap(({ kind, about, text }) => (kind === 'deletion' ? [[about, text]] : [])),
@@ -270,16 +278,16 @@ export const isReply = (line: ConversationLine): boolean =>
 export type ReplySummaries = ReadonlyMap<number, ReplySummary>;
 
 /**
- * Summarizes the direct and indirect replies among the loaded lines. Omits a single reply directly below its
- * message, even one with several pictures, because it is visible anyway. That does not apply to a comment,
- * which appears only in its thread.
+ * Summarizes the direct and indirect replies among the loaded lines, for the "3 replies" button below a
+ * message. It omits a message whose only reply is directly below it, because that reply is visible anyway. A
+ * comment (a reply that appears only in its thread) is not visible there, so it always counts.
  */
 export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
   const rootById = new Map<number, number>();
   const summaries = new Map<number, ReplySummary>();
   /** For each message whose only reply is directly below it: the last line of that reply. */
   const adjacentReplies = new Map<number, ConversationLine>();
-  let previousId = 0;
+  let previousVisibleId = 0;
   for (const line of pages.flatMap(({ lines }) => lines)) {
     const rootId = rootById.get(line.about) ?? line.about;
     if (isReply(line)) rootById.set(line.id, rootId);
@@ -290,12 +298,14 @@ export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
       const adjacentReply = adjacentReplies.get(rootId);
       // A file without a caption, directly after the same author's reply, is part of that reply.
       const extendsReply =
-        adjacentReply?.id === previousId && adjacentReply.from === line.from && line.file?.caption === '';
-      if (line.isComment !== true && (extendsReply || (count === 1 && previousId === rootId)))
+        adjacentReply?.id === previousVisibleId &&
+        adjacentReply.from === line.from &&
+        line.file?.caption === '';
+      if (line.isComment !== true && (extendsReply || (count === 1 && previousVisibleId === rootId)))
         adjacentReplies.set(rootId, line);
       else adjacentReplies.delete(rootId);
     }
-    if (line.isComment !== true) previousId = line.id;
+    if (line.isComment !== true) previousVisibleId = line.id;
   }
   for (const rootId of adjacentReplies.keys()) summaries.delete(rootId);
   return summaries;

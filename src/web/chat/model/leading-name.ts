@@ -28,7 +28,7 @@ interface LeadingName {
 /** The UTF-16 code units in which a name is looked for. The longest display name needs fewer. */
 const MAX_UNITS = 160;
 
-/** `ann`, `@ann` or `#lobby`, without the `@`; null if it is not a valid name. */
+/** Returns a typed `ann`, `@ann` or `#lobby` without the `@`; null if it is not a valid name. */
 export function nameIn(word: string): string | null {
   return nameFault(word.replace(/^[@#]/, '')) === null ? word.replace(/^@/, '') : null;
 }
@@ -37,7 +37,7 @@ export function nameIn(word: string): string | null {
  * Finds the rooms or people that these words name. A room's or account's own name takes precedence over a
  * display name.
  */
-function matches(known: KnownNames, words: string): readonly string[] {
+function findMatches(known: KnownNames, words: string): readonly string[] {
   if (isRoom(words)) return [findRoomByName(known, words) ?? []].flat();
   const typed = words.replace(/^@/, '').replaceAll(/ +/g, ' ');
   if (known.people.has(keyOf(typed))) return [known.people.get(keyOf(typed))?.name ?? typed];
@@ -54,12 +54,15 @@ function matches(known: KnownNames, words: string): readonly string[] {
  */
 export function readLeadingName(text: string, known: KnownNames): LeadingName | AmbiguousName | null {
   const [line = ''] = text.slice(0, MAX_UNITS).split('\n', 1);
-  /** The offset at which each match ends. */
+  /**
+   * Tries the first word, the first two words and so on, each with and without final punctuation. `ends` maps
+   * each matching name to the offset at which it ends.
+   */
   const ends = new Map<string, number>();
   for (const { index, 0: word } of line.matchAll(/\S+/g)) {
     const words = line.slice(0, index + word.length);
     for (const spelling of [words, words.replace(/[,:;.!?]$/, '')])
-      for (const name of matches(known, spelling)) ends.set(name, words.length);
+      for (const name of findMatches(known, spelling)) ends.set(name, words.length);
   }
   if (ends.size > 1) {
     const candidates = [...ends.keys()].map((name) => (isRoom(name) ? name : `@${name}`));

@@ -4,6 +4,10 @@ import { splitProse, HERE } from '../../../chat/text/mentions.ts';
 import { plainText } from '../../../chat/text/markup.ts';
 import { keyOf } from './conversation.ts';
 
+/**
+ * Matches `@name`, but not inside a word such as an email address. The name ends with a letter, a digit or
+ * `_`.
+ */
 const MENTION = /(?<![\w.-])@(\w(?:[\w.-]*\w)?)/g;
 
 /**
@@ -17,6 +21,7 @@ export const withMentions = (text: string, replace: (name: string) => string | u
     )
     .join('');
 
+/** Matches the character before a mention, and the name with any trailing dots and hyphens. */
 const MENTIONED_NAME = /(^|[^\w.-])@(\w[\w.-]*)/g;
 
 /**
@@ -31,6 +36,9 @@ export const withNames = (text: string, shown: (name: string) => string): string
     return `${before}@${shown(mentioned.slice(0, end))}${mentioned.slice(end)}`;
   });
 
-/** Returns a message as one line of plain text, with display names in its mentions. */
+/**
+ * Returns a message as one line of plain text, with display names in its mentions. `HERE` is the stored form
+ * of `@here`.
+ */
 export const plainTextWithNames = (text: string, shown: (name: string) => string): string =>
   withNames(plainText(text).replaceAll(HERE, '@here'), shown);

@@ -99,7 +99,7 @@ export function findNames<Person extends Mentionable>(
     .map(({ person }) => person);
 }
 
-const MAX_CHARACTERS = 32;
+const MAX_ACCOUNT_LENGTH = 32;
 /**
  * A person's two names. The account name has a limited alphabet, and the display name can have any letters.
  */
@@ -110,7 +110,10 @@ export interface AccountNames {
   readonly displayName: string;
 }
 
-/** Derives an account name: `Anna Müller` gets `anna.muller`. A valid account name is kept as typed. */
+/**
+ * Derives an account name: `Anna Müller` gets `anna.muller`. Accents are dropped, other characters become
+ * dots, and the ends are trimmed. A valid account name (`nameFault` returns null) is kept as typed.
+ */
 export function deriveAccountName(typed: string): AccountNames {
   const name = typed.normalize('NFC').trim().replaceAll(/\s+/g, ' ');
   if (name === '' || nameFault(name) === null) return { account: name, displayName: '' };
@@ -119,14 +122,14 @@ export function deriveAccountName(typed: string): AccountNames {
   const hasOtherScript = /[^\p{Script=Latin}\p{N}\p{P}\p{S}\s]/u.test(plain);
   const [account = ''] = /\w(?:.*\w)?/.exec(plain.replaceAll(/[^a-z0-9_-]+/g, '.')) ?? [];
   return {
-    account: hasOtherScript ? '' : account.slice(0, MAX_CHARACTERS),
+    account: hasOtherScript ? '' : account.slice(0, MAX_ACCOUNT_LENGTH),
     displayName: name.replaceAll('|', ' '),
   };
 }
 
 /** Suggests another account name after one was taken: `ann2`, `ann3`, … */
 export const nextAccount = (taken: string): string =>
-  taken.slice(0, MAX_CHARACTERS - 4).replace(/\d{0,3}$/, (digits) => `${Number(digits || 1) + 1}`);
+  taken.slice(0, MAX_ACCOUNT_LENGTH - 4).replace(/\d{0,3}$/, (digits) => `${Number(digits || 1) + 1}`);
 
 /** The result of resolving a typed account name or display name. */
 export type PersonMatch =

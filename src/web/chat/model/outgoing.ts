@@ -1,4 +1,11 @@
-/* Converts between the user's unconfirmed messages and the protocol lines that send them. */
+/*
+ * Converts between the user's unconfirmed messages and the protocol lines that send them. The client library
+ * saves only those lines, so the page parses them to show what is still pending. The lines are:
+ * - `3|TO|TEXT` for a plain message
+ * - `reply|ID|TEXT`, `comment|ID|TEXT` (a reply that stays in its thread) and `edit|ID|TEXT`
+ * - `file|TO|FILE|CAPTION`, and `answer|ID|FILE|CAPTION` for a reply with a file
+ * - `files|TARGET|FILES|CAPTION`, where the target is a conversation, `reply=ID` or `comment=ID`
+ */
 
 import { refusalSentence } from './conversation.ts';
 import { escapeText, decodeDeviceText } from '../../../chat/text/visible-text.ts';
@@ -32,7 +39,7 @@ export interface Refused extends Outgoing {
  */
 export type ConversationsById = Readonly<Record<number, string>>;
 
-/** Builds the protocol line that sends a text. Command `3` sends a plain message. */
+/** Builds the protocol line that sends a text. */
 export function formatSendLine({ to, text, about, changes, isComment }: Outgoing): string {
   if (changes !== undefined) return `edit|${changes}|${escapeText(text)}`;
   if (about > 0) return `${isComment === true ? 'comment' : 'reply'}|${about}|${escapeText(text)}`;
@@ -80,10 +87,13 @@ export const outgoingOf = (
 /** Returns the conversations of the messages that these texts reply to or edit. */
 export const conversationsById = (outgoing: readonly Outgoing[]): ConversationsById =>
   Object.fromEntries(
-    outgoing.flatMap(({ to, about, changes = about }) => (changes > 0 ? [[changes, to] as const] : [])),
+    outgoing.flatMap(({ to, about, changes: id = about }) => (id > 0 ? [[id, to] as const] : [])),
   );
 
-/** Returns the message that this reply permanently refuses, or null. */
+/**
+ * Returns the message that a server's reply permanently refuses, or null. A file without a caption has no
+ * text to keep, so it also yields null.
+ */
 export function refusedBy(
   reply: ClientReply,
   conversationById: ConversationsById,

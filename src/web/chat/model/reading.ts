@@ -1,6 +1,7 @@
 /*
- * Decides which messages count as read. A conversation's read mark (`readUpTo`) is the ID of the last line
- * that the user has read.
+ * Decides which messages count as read. A line is a message or an event in a conversation's history, and the
+ * read mark (`readUpTo`) is the ID of the last line that the user has read. `older` says whether lines exist
+ * before the loaded ones.
  */
 
 import type { ConversationLine } from '../../../client/server-line.ts';
@@ -41,12 +42,12 @@ export const textsAfter = (conversation: Conversation, id: number, me: string): 
 export function hasUnreadBefore(conversation: Conversation, id: number, me: string): boolean {
   const { pages, older } = conversation.excerpt ?? conversation;
   const lastRead = lastReadId(conversation, me);
-  const oldest = firstId(pages) ?? Infinity;
+  const oldestLoadedId = firstId(pages) ?? Infinity;
   const unread = textsAfter(conversation, lastRead, me);
-  if (id < oldest || (unread[0]?.id ?? Infinity) < id) return true;
-  if (older === 'nothing' || oldest <= lastRead) return false;
+  if (id < oldestLoadedId || (unread[0]?.id ?? Infinity) < id) return true;
+  if (older === 'nothing' || oldestLoadedId <= lastRead) return false;
   // The line at the read mark is not loaded, so unread messages may precede the loaded ones. The cluster's
   // unread count rules that out only if it is exact, and no higher than the loaded count.
-  const isCounted = conversation.excerpt === null && older === 'more' && conversation.unread < MAX_COUNTED;
-  return !isCounted || conversation.unread > unread.length;
+  const isCountExact = conversation.excerpt === null && older === 'more' && conversation.unread < MAX_COUNTED;
+  return !isCountExact || conversation.unread > unread.length;
 }

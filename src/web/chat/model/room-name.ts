@@ -24,18 +24,19 @@ export function findRoomByName({ rooms }: Pick<ChatState, 'rooms'>, typed: strin
 }
 
 /**
- * Writes German umlauts as `ae`, `oe` and `ue`. In French and Spanish, the dots are a diaeresis, which is
- * just dropped.
+ * Adds an `e` after each German umlaut. Its dots are dropped later, so `ü` becomes `ue`. In French and
+ * Spanish, the dots are a diaeresis, which is just dropped.
  */
-const withoutUmlauts = (text: string): string =>
+const addUmlautE = (text: string): string =>
   language === 'fr' || language === 'es' ? text : text.replaceAll(/[äöü]/gi, '$&e');
 
 /**
- * The nearest valid room name: `hut weekend` is `#hut-weekend`, and `Büro & Küche` is `#Buero-Kueche`.
- * Letters of other scripts stay, and make it invalid.
+ * Returns the nearest valid room name: `hut weekend` is `#hut-weekend`, and `Büro & Küche` is
+ * `#Buero-Kueche`. Latin letters lose their accents and keep their case. Letters of other scripts stay, and
+ * make the name invalid.
  */
 export function roomName(typed: string): string {
-  const name = withoutUmlauts(typed.normalize('NFC')).replaceAll(/(?![a-z])\p{Script=Latin}/giu, (letter) =>
+  const name = addUmlautE(typed.normalize('NFC')).replaceAll(/(?![a-z])\p{Script=Latin}/giu, (letter) =>
     letter === letter.toLowerCase() ? foldForSearch(letter) : foldForSearch(letter).toUpperCase(),
   );
   const words = name.replaceAll(/['’]/g, '').match(/[\p{L}\p{M}\p{N}_.-]+/gu) ?? [];

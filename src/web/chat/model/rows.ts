@@ -1,6 +1,9 @@
 /*
  * Decides which lines of a conversation (messages and events) are shown, and which of them are shown
- * together. A line's `about` is the ID of the message that it replies to, or 0.
+ * together.
+ * A line's `about` is the ID of the message that it replies to, or 0. A message with several files has one
+ * line for each, with consecutive IDs, and all but the first have `isContinued` set. A comment is a reply
+ * that appears only in its thread.
  */
 
 import { parseFileText } from '../../../chat/text/file-address.ts';
@@ -83,7 +86,8 @@ export type RowMessages = readonly [WholeMessage, ...WholeMessage[]];
 
 /**
  * Groups lines into rows. A row combines pictures that one person sent one after another. It also combines
- * files that were sent together without `isContinued`, even if others wrote in between.
+ * files that were sent together without `isContinued`, even if others wrote in between. No row crosses the
+ * divider above `firstUnread`.
  */
 export function runsOf(lines: readonly ConversationLine[], firstUnread: number): readonly RowMessages[] {
   const rows: [WholeMessage, ...WholeMessage[]][] = [];
@@ -109,7 +113,8 @@ export function runsOf(lines: readonly ConversationLine[], firstUnread: number):
 function belongsToRow(last: WholeMessage, line: WholeMessage, isAdjacent: boolean): boolean {
   if (last.further !== undefined || line.further !== undefined) return false;
   if (!isText(last) || !isText(line) || last.file === undefined || line.file?.caption !== '') return false;
-  // A forwarded message with several files has its own grid.
+  // A caption that holds a file itself belongs to a forwarded message with several files, which has its own
+  // grid.
   if (parseFileText(last.file.caption) !== null) return false;
   const arePictures = last.file.width !== null && line.file.width !== null;
   const withinMs = isAdjacent && arePictures ? GROUPING_MS : ONE_MESSAGE_MS;
@@ -120,8 +125,8 @@ function belongsToRow(last: WholeMessage, line: WholeMessage, isAdjacent: boolea
 const ALERT_TITLE = /^(?=\[?(?:FIRING|RESOLVED)\b)/m;
 
 /**
- * The text to show. An alert's title becomes a heading here, and not when it is posted, because bots match
- * its beginning.
+ * Returns the text to show. In a `notice` (a webhook's or bot's message), an alert's title becomes a heading.
+ * That happens here, and not when it is posted, because bots match the text's beginning.
  */
 export const shownText = ({ kind, text }: ConversationLine): string =>
   kind === 'notice' && !text.includes('```') ? text.replace(ALERT_TITLE, '# ') : text;
@@ -133,6 +138,7 @@ export const continuesGroup = (before: ConversationLine | undefined, from: strin
   keyOf(before.from) === keyOf(from) &&
   atMs - Date.parse(before.time) < GROUPING_MS;
 
+/** A sentence about joins names this many people, and counts the others. */
 const MAX_NAMED = 3;
 
 /**

@@ -106,17 +106,17 @@ export type CommandError =
   | { readonly kind: 'usage'; readonly name: string; readonly help: KnownCommand['help'] };
 
 /** Matches the start of a command, but not `/etc/hosts` or `// a comment`. */
-const COMMAND = /^(\/\/?)([a-z]+)(?:\s|$)/i;
+const COMMAND_START = /^(\/\/?)([a-z]+)(?:\s|$)/i;
 
 const commandNamed = (name: string): KnownCommand | undefined =>
-  SLASH_COMMANDS.find(({ names }) => names.some((it) => it === name.toLowerCase()));
+  SLASH_COMMANDS.find(({ names }) => names.some((alias) => alias === name.toLowerCase()));
 
 /**
  * Returns the words of a command that may start a person's name. Load the matching profiles before reading
  * it.
  */
 export function personWordsIn(text: string): readonly string[] {
-  const [start = '', slashes, name = ''] = COMMAND.exec(text) ?? [];
+  const [start = '', slashes, name = ''] = COMMAND_START.exec(text) ?? [];
   const command: SlashCommand | undefined = slashes === '/' ? commandNamed(name) : undefined;
   if (command?.nameWords === undefined) return [];
   const words = text.slice(start.length).match(/[^\s,@]+/g) ?? [];
@@ -132,7 +132,7 @@ export function readSlashCommand(
   conversation: string,
   known: KnownNames = emptyState,
 ): Effect | CommandError | AmbiguousName | null {
-  const [start, slashes, name = ''] = COMMAND.exec(text) ?? [];
+  const [start, slashes, name = ''] = COMMAND_START.exec(text) ?? [];
   if (start === undefined) return null;
   const command = commandNamed(name);
   if (slashes === '//') {

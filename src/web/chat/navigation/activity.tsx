@@ -1,6 +1,9 @@
 /*
- * Activity is the user's list of mentions, and of replies in their threads. A comment is a reply that appears
- * only in its thread.
+ * Activity is the user's list of mentions, and of replies in their threads. This file has its link in the
+ * sidebar, its view with the rows, and the button that mutes a thread.
+ * An entry is a message (a line). Its `thread` is the ID of its thread's first message, and its `about` that
+ * of the message it replies to; both are 0 if it is no reply. `downTo` is above 0 while older entries may
+ * exist. A comment is a reply that appears only in its thread.
  */
 
 import { Fragment, type JSX } from 'preact';
@@ -37,12 +40,12 @@ interface ActivityEntryProps {
 export function ActivityEntry({ state, isOpen }: ActivityEntryProps): JSX.Element | null {
   const { activity } = state;
   if (activity === null) return null;
-  const { length } = newActivity(state);
+  const { length: newCount } = newActivity(state);
   // If all loaded entries are new and older ones exist, the count is only a lower bound.
-  const mayBeMore = activity.downTo > 0 && length === entriesOf(state).length && length > 0;
+  const mayBeMore = activity.downTo > 0 && newCount === entriesOf(state).length && newCount > 0;
   return (
     <a
-      class={`entry room ${length > 0 ? 'unread' : ''}`}
+      class={`entry room ${newCount > 0 ? 'unread' : ''}`}
       href={`./${ACTIVITY_ADDRESS}`}
       aria-current={isOpen ? 'page' : undefined}
     >
@@ -50,9 +53,9 @@ export function ActivityEntry({ state, isOpen }: ActivityEntryProps): JSX.Elemen
         <Icon name="bell" />
       </span>
       <span class="name">{say('activity')}</span>
-      {length > 0 && (
+      {newCount > 0 && (
         <span class="count alerts">
-          {length}
+          {newCount}
           {mayBeMore && '+'}
           <span class="for-readers"> {say('unreadCounted')}</span>
         </span>
@@ -75,13 +78,13 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
   const [view, setView] = useState<'activity' | 'threads'>('activity');
   const threads = useThreads(state, session, view === 'threads');
   const me = state.account?.name ?? '';
-  const isThreads = view === 'threads' && threads.lines.length > 0;
+  const showsThreads = view === 'threads' && threads.lines.length > 0;
   const groups = useMemo(() => {
-    const lines = isThreads ? threads.lines.filter(({ id, thread }) => id !== thread) : entriesOf(state);
+    const lines = showsThreads ? threads.lines.filter(({ id, thread }) => id !== thread) : entriesOf(state);
     // Sorts by time, because an import assigns IDs room by room.
     const sorted = lines.toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time) || b.id - a.id);
-    return groupsOf(sorted, isThreads ? null : me);
-  }, [isThreads, threads.lines, activity?.lines, activity?.muted, me]);
+    return groupsOf(sorted, showsThreads ? null : me);
+  }, [showsThreads, threads.lines, activity?.lines, activity?.muted, me]);
   /**
    * Returns the message that a row quotes, which is the first of a thread, or the one that a mention replies
    * to.
@@ -92,7 +95,7 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
   };
   useEffect(() => {
     void session.people.ensure(groups.flatMap(({ lines }) => lines.map(({ from }) => from)));
-    for (const { kind, newest } of isThreads ? [] : groups) {
+    for (const { kind, newest } of showsThreads ? [] : groups) {
       const about = kind === 'replies' ? newest.thread : newest.about;
       void session.annotations.loadQuote({ kind: 'text', about, conversation: newest.conversation });
     }
@@ -105,7 +108,7 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
         </a>
         <div class="who">
           <h2>{say('activity')}</h2>
-          <p class="soft">{say(isThreads ? 'threadsAbout' : 'activityAbout')}</p>
+          <p class="soft">{say(showsThreads ? 'threadsAbout' : 'activityAbout')}</p>
         </div>
         {newActivity(state).length > 0 && (
           <button class="as-link read-all" type="button" onClick={() => session.activity.readAll()}>
@@ -116,10 +119,10 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
       <div class="activity">
         {threads.lines.length > 0 && (
           <div class="views">
-            <button type="button" aria-pressed={!isThreads} onClick={() => setView('activity')}>
+            <button type="button" aria-pressed={!showsThreads} onClick={() => setView('activity')}>
               {say('activityAll')}
             </button>
-            <button type="button" aria-pressed={isThreads} onClick={() => setView('threads')}>
+            <button type="button" aria-pressed={showsThreads} onClick={() => setView('threads')}>
               {say('yourThreads')}
             </button>
           </div>
@@ -140,8 +143,8 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
             );
           })}
         </ol>
-        {(isThreads ? threads.downTo : (activity?.downTo ?? 0)) > 0 && (
-          <Button onClick={() => void (isThreads ? threads.loadOlder() : session.activity.loadOlder())}>
+        {(showsThreads ? threads.downTo : (activity?.downTo ?? 0)) > 0 && (
+          <Button onClick={() => void (showsThreads ? threads.loadOlder() : session.activity.loadOlder())}>
             {say('activityOlder')}
           </Button>
         )}

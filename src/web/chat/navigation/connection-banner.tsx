@@ -1,3 +1,8 @@
+/*
+ * The banner for connection problems. The connection is `moving` while the page switches to another server,
+ * `alone` if no server can be reached, and `held` if a server is connected but cannot save anything.
+ */
+
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { say } from '../i18n/say.ts';
@@ -15,8 +20,8 @@ export function ConnectionBanner({
   readonly waiting: number;
 }): JSX.Element {
   const isElecting = connection.kind === 'held' && connection.trouble.kind === 'electing';
-  const isLong = useHasLastedLong(isElecting || connection.kind === 'moving');
-  const text = bannerText(connection, waiting, isLong);
+  const hasLastedLong = useHasLastedLong(isElecting || connection.kind === 'moving');
+  const text = bannerText(connection, waiting, hasLastedLong);
   return (
     <div
       class={`link-line ${connection.kind}`}
@@ -31,21 +36,21 @@ export function ConnectionBanner({
 
 /** Whether a condition has been true for `LONG_MS`. */
 export function useHasLastedLong(condition: boolean): boolean {
-  const [isLong, setIsLong] = useState(false);
+  const [hasLastedLong, setHasLastedLong] = useState(false);
   useEffect(() => {
-    setIsLong(false);
+    setHasLastedLong(false);
     if (!condition) return undefined;
-    const timer = setTimeout(() => setIsLong(true), LONG_MS);
+    const timer = setTimeout(() => setHasLastedLong(true), LONG_MS);
     return () => clearTimeout(timer);
   }, [condition]);
-  return condition && isLong;
+  return condition && hasLastedLong;
 }
 
 /**
  * Returns the banner's text, or null if there is nothing to report. `waiting` is the number of unsent
  * messages.
  */
-function bannerText(connection: ConnectionState, waiting: number, isLong: boolean): string | null {
+function bannerText(connection: ConnectionState, waiting: number, hasLastedLong: boolean): string | null {
   const sendLaterText = waiting === 0 ? say('kept') : say('keptMessages', { n: waiting });
   switch (connection.kind) {
     case 'connecting':
@@ -54,13 +59,13 @@ function bannerText(connection: ConnectionState, waiting: number, isLong: boolea
       return null;
     case 'moving':
       if (!navigator.onLine) return `${say('offline')} ${sendLaterText}`;
-      return isLong
+      return hasLastedLong
         ? `${say('serverGoneLong', { node: connection.from })} ${sendLaterText}`
         : say('serverGone', { node: connection.from });
     case 'alone':
       return `${say(navigator.onLine ? 'noServer' : 'offline')} ${sendLaterText}`;
     case 'held':
-      return troubleText(isLong ? { kind: 'too-few' } : connection.trouble, sendLaterText);
+      return troubleText(hasLastedLong ? { kind: 'too-few' } : connection.trouble, sendLaterText);
     default:
       return connection satisfies never;
   }

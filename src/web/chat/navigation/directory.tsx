@@ -1,6 +1,9 @@
 /*
- * The lists for finding people, rooms and messages: the directory dialog, the search results, and the
- * suggestions for new users.
+ * The three lists for finding people, rooms and messages: `Directory` (a dialog), `SearchResults` (in the
+ * sidebar) and `Suggestions` (for new users). They share the ranking of matches, and the entries at the end
+ * of the file.
+ * A room's `role` is the user's relation to it, `entry` is who may join, and `writes: 'nobody'` means that it
+ * is archived. Folding (`foldForSearch`) ignores case and accents.
  */
 
 import type { JSX } from 'preact';
@@ -108,7 +111,9 @@ const sortName = ({ name, displayName }: { readonly name: string; readonly displ
  */
 function exactness(state: Pick<ChatState, 'people' | 'rooms'>, name: string, query: string): number {
   const shown = state.rooms.get(keyOf(name))?.displayName ?? displayName(state.people, name);
-  const [wanted = '', ...labels] = [query, name, shown].map((it) => it.replace(/^[#@]/, '').toLowerCase());
+  const [wanted = '', ...labels] = [query, name, shown].map((label) =>
+    label.replace(/^[#@]/, '').toLowerCase(),
+  );
   if (labels.includes(wanted)) return 0;
   return labels.map(foldForSearch).includes(foldForSearch(wanted)) ? 1 : 2;
 }
@@ -271,7 +276,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
 
 /** Search filters, which are not highlighted in the results. */
 const FILTER = /^(?:from|in|after|before|has):/;
-/** A quoted phrase, or a word. `folded` has replaced all kinds of quotation marks. */
+/** A quoted phrase, or a word. `foldForSearch` has turned all kinds of quotation marks into `"`. */
 const TERM = /"([^"]+)"|\S+/g;
 const REGEX_SPECIALS = /[\\^$.*+?()[\]{}|]/g;
 /**
@@ -286,18 +291,19 @@ function HighlightedText({ text, query }: { readonly text: string; readonly quer
     foldForSearch(query).matchAll(TERM),
     ([word, phrase]) => phrase?.trim() ?? word,
   ).filter((word) => word !== '' && !FILTER.test(word));
-  const plain = foldForSearch(text);
+  const folded = foldForSearch(text);
   // If folding changed the length, the offsets of matches do not apply to the original text.
-  if (words.length === 0 || plain.length !== text.length) return <>{text}</>;
+  if (words.length === 0 || folded.length !== text.length) return <>{text}</>;
   const pattern = new RegExp(`(${words.map((word) => word.replaceAll(REGEX_SPECIALS, '\\$&')).join('|')})`);
-  const first = plain.search(pattern);
-  const from = first > MAX_MATCH_OFFSET ? text.lastIndexOf(' ', first - MAX_MATCH_OFFSET / 2) + 1 : 0;
-  let at = from;
+  const firstMatch = folded.search(pattern);
+  const start =
+    firstMatch > MAX_MATCH_OFFSET ? text.lastIndexOf(' ', firstMatch - MAX_MATCH_OFFSET / 2) + 1 : 0;
+  let at = start;
   return (
     <>
-      {from > 0 && '… '}
-      {plain
-        .slice(from)
+      {start > 0 && '… '}
+      {folded
+        .slice(start)
         .split(pattern)
         .map((part, index) => {
           const shown = text.slice(at, at + part.length);

@@ -1,4 +1,8 @@
-/* The views of a room in which the user cannot write, because it is read-only, not joined yet, or unknown. */
+/*
+ * The views of a room in which the user cannot write, because it is read-only, not joined yet, or unknown. A
+ * room's `entry` says who may join. Its `role` says whether the user is a member or invited, and its `rank`
+ * also shows a ban.
+ */
 
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
@@ -88,7 +92,7 @@ interface JoinRoomProps {
 
 /**
  * The view of a room that the user is not in, reached through a link or an invitation. If the room is
- * unknown, the user can create it.
+ * unknown, the user can create it. The option `all` of `create` lets new members read its history.
  */
 export function JoinRoom(props: JoinRoomProps): JSX.Element {
   const { name, state, session, refusals, draft, problem, onEnter } = props;
@@ -109,7 +113,7 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
     return say('invitedToBy', { name: shownName(state.people, room.invitedBy), room: title });
   };
   const decline = (): void => {
-    // The invitation stays in the list if this fails.
+    // `leave` declines an invitation. If that fails, the invitation stays in the list.
     void session.command(`leave|${name}`);
     location.hash = '';
   };

@@ -1,3 +1,8 @@
+/*
+ * The page's layout for a signed-in user: the sidebar, and the main panel that the route (the URL's hash)
+ * selects. The hooks below it follow the route, and maintain the unread badge and the expiry of statuses.
+ */
+
 import type { JSX } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { SettingsDialog } from '../account/settings-dialog.tsx';
@@ -42,15 +47,16 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   const announcement = useStore(tab.announced);
   const hasPushStopped = useStore(tab.push.hasStopped);
   const route = useRoute();
-  const open = route.conversation;
+  const openConversation = route.conversation;
   const showsActivity = route === ACTIVITY;
   const [showsAccount, setShowsAccount] = useState(false);
-  const name = state.account?.name ?? '';
-  const drafts = useMemo(() => tab.draftsOf(name), [tab, name]);
+  const accountName = state.account?.name ?? '';
+  const drafts = useMemo(() => tab.draftsOf(accountName), [tab, accountName]);
   const linkStatus = useMessageLink(route, session, state.account !== null);
   // If the address has a message ID, that ID decides, and a room's display name in it is ignored.
   const displayName = linkStatus === null ? route.displayName : undefined;
-  const showsList = open === null && linkStatus === null && displayName === undefined && !showsActivity;
+  const showsList =
+    openConversation === null && linkStatus === null && displayName === undefined && !showsActivity;
   const names = useMemo(() => namesOf(state), [state.account, state.people, state.online, state.rooms]);
   const portrait = useCallback(
     (account: string) => {
@@ -63,10 +69,10 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   useStatusExpiry(state.people, session);
   useUnreadBadge(unreadTotals(state));
   // If the open room is renamed, the address follows.
-  const renamed = open === null ? undefined : state.renamed.get(keyOf(open));
+  const newName = openConversation === null ? undefined : state.renamed.get(keyOf(openConversation));
   useEffect(() => {
-    if (renamed !== undefined) location.replace(conversationAddress(renamed));
-  }, [renamed]);
+    if (newName !== undefined) location.replace(conversationAddress(newName));
+  }, [newName]);
   // On a wide screen, the page reopens the last conversation, unless a link points elsewhere.
   const hasRestored = useRef(false);
   useEffect(() => {
@@ -79,20 +85,23 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
       conversations[0];
     const isWideScreen = matchMedia('(min-width: 46.01rem)').matches;
     // Reads the current address, because the user may have just followed a link.
-    const now = parseRoute(location.hash);
+    const currentRoute = parseRoute(location.hash);
     if (
-      now !== ACTIVITY &&
-      now.conversation === null &&
-      now.line === null &&
-      now.displayName === undefined &&
+      currentRoute !== ACTIVITY &&
+      currentRoute.conversation === null &&
+      currentRoute.line === null &&
+      currentRoute.displayName === undefined &&
       last !== undefined &&
       isWideScreen
     )
       location.replace(conversationAddress(last.name));
   }, [state.isLoaded]);
   // Reports which conversation is open. Its view then reports the visible lines through `onSeen`.
-  useLayoutEffect(() => tab.setView(open, NOTHING_VISIBLE), [tab, open]);
-  const onSeen = useCallback((seen: VisibleRange) => tab.setView(open, seen), [tab, open, state.isLoaded]);
+  useLayoutEffect(() => tab.setView(openConversation, NOTHING_VISIBLE), [tab, openConversation]);
+  const onSeen = useCallback(
+    (seen: VisibleRange) => tab.setView(openConversation, seen),
+    [tab, openConversation, state.isLoaded],
+  );
 
   const app = (
     <div class={`app ${showsList ? 'shows-list' : 'shows-conversation'}`}>
@@ -100,7 +109,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
       <Sidebar
         state={state}
         session={session}
-        open={open}
+        open={openConversation}
         showsActivity={showsActivity}
         drafts={drafts}
         hasPushStopped={hasPushStopped}
@@ -111,7 +120,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
           <ActivityView state={state} session={session} />
         ) : displayName !== undefined ? (
           <RoomByDisplayName key={displayName} typed={displayName} state={state} session={session} />
-        ) : open === null ? (
+        ) : openConversation === null ? (
           <div class="placeholder">
             <p role="status">{linkStatus ?? say('chooseConversation')}</p>
             {linkStatus !== null && <a href="#">{say('allConversations')}</a>}
@@ -119,8 +128,8 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
         ) : (
           <NamesContext.Provider value={names}>
             <ConversationView
-              key={keyOf(open)}
-              name={open}
+              key={keyOf(openConversation)}
+              name={openConversation}
               route={route}
               state={state}
               session={session}
@@ -189,17 +198,17 @@ function useMessageLink(
   session: ChatSession,
   isSignedIn: boolean,
 ): string | null {
-  const [missing, setMissing] = useState<number | null>(null);
+  const [missingId, setMissingId] = useState<number | null>(null);
   const id = conversation === null ? line : null;
   useAsyncEffect([id, session, isSignedIn], async (isCurrent) => {
     if (id === null || !isSignedIn) return;
     const found = await session.annotations.find(id);
     if (!isCurrent()) return;
-    if (found === null) setMissing(id);
+    if (found === null) setMissingId(id);
     else location.replace(lineAddress(found.conversation, found.id));
   });
   if (id === null) return null;
-  return say(missing === id ? 'messageGone' : 'messageSought');
+  return say(missingId === id ? 'messageGone' : 'messageSought');
 }
 
 /** Shows the number of unread messages in the tab's title and icon, and on the icon of an installed page. */

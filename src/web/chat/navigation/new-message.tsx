@@ -1,3 +1,8 @@
+/*
+ * The "New message" dialog. The protocol calls a group conversation `talk`: the command `talk|ann,ben`
+ * creates one and replies with `room=NAME`, and a room's `talk` field lists its other members.
+ */
+
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
@@ -31,12 +36,12 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
   const [problem, setProblem] = useState('');
   const me = state.account?.name ?? '';
   const add = (name: string): readonly string[] => {
-    const withName = (now: readonly string[]): readonly string[] =>
-      now.some((one) => keyOf(one) === keyOf(name)) ? now : [...now, name];
+    const withName = (current: readonly string[]): readonly string[] =>
+      current.some((one) => keyOf(one) === keyOf(name)) ? current : [...current, name];
     // Uses an updater, because the user may have picked another person from the list during the lookup.
     setChosen(withName);
     // The user may have started typing the next name during the lookup.
-    setTyped((now) => (now.startsWith(typed) ? now.slice(typed.length) : now));
+    setTyped((current) => (current.startsWith(typed) ? current.slice(typed.length) : current));
     return withName(chosen);
   };
   /** @returns all chosen people; null if the typed name does not identify one person. */
@@ -50,9 +55,9 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
   const firstMessage = useFirstMessage(session, drafts, onClose);
   /** Resolves with the name of the conversation to open; null if there is none. */
   const prepare = async (hasMessage: () => boolean): Promise<string | null> => {
-    const all = await addTyped();
-    const others = all?.filter((name) => keyOf(name) !== keyOf(me)) ?? [];
-    if (others.length <= 1) return others[0] ?? all?.[0] ?? null;
+    const recipients = await addTyped();
+    const others = recipients?.filter((name) => keyOf(name) !== keyOf(me)) ?? [];
+    if (others.length <= 1) return others[0] ?? recipients?.[0] ?? null;
     // The others see a group conversation as soon as it exists, so the `talk` command creates it only with
     // its first message.
     if (!hasMessage()) return findGroupConversation(session.state.value, others);

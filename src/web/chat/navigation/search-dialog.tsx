@@ -190,8 +190,9 @@ function resolveAccount(typed: string, { people, account }: SearchState): string
 }
 
 /**
- * Builds the arguments of the `search` request. Days begin in the user's time zone, and only existing
- * conversations can be searched.
+ * Builds the arguments of the `search` request, which are `TERMS` or `TERMS|CONVERSATION`. The first `in:`
+ * that names a known conversation becomes the second argument. `from:` is resolved to an account, and days
+ * begin in the user's time zone.
  */
 export function queryOf(typed: string, state: SearchState): string {
   const { conversations } = state;
@@ -204,7 +205,7 @@ export function queryOf(typed: string, state: SearchState): string {
       const conversation =
         name.toLowerCase() === 'in'
           ? [value, findRoomByName(state, value) ?? `#${value}`, resolveAccount(value, state)]
-              .map((it) => conversations.get(keyOf(it)))
+              .map((candidate) => conversations.get(keyOf(candidate)))
               .find(Boolean)
           : undefined;
       if (conversation !== undefined && within === '') {
@@ -224,8 +225,8 @@ export function queryOf(typed: string, state: SearchState): string {
 let currentSearch = '';
 
 /**
- * Searches messages, and stores them in `found`, newest first. An empty text ends the search. @param below
- * continues below this message ID.
+ * Searches messages, and stores them in `state.found`, newest first. An empty text ends the search.
+ * @param below continues the search below this message ID; 0 starts at the newest.
  */
 export async function search({ state, request }: ChatSession, typed: string, below = 0): Promise<void> {
   currentSearch = typed;
@@ -234,13 +235,13 @@ export async function search({ state, request }: ChatSession, typed: string, bel
   const query = queryOf(typed, state.value);
   // The request is `search|words|conversation|below`, so an empty conversation field must be added before
   // `below`.
-  const rest = below === 0 ? '' : `${query.includes('|') ? '' : '|'}|${below}`;
-  const { lines, text } = await request(`search|${query}${rest}`);
+  const pagingFields = below === 0 ? '' : `${query.includes('|') ? '' : '|'}|${below}`;
+  const { lines, text } = await request(`search|${query}${pagingFields}`);
   // Drops the reply if the user has started another search.
   if (currentSearch !== typed) return;
   const found = lines.flatMap((fields) => parseConversationLine(fields) ?? []);
-  const before = below === 0 ? [] : (state.value.found ?? []);
-  set({ found: [...before, ...found], foundDownTo: Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0) });
+  const earlierResults = below === 0 ? [] : (state.value.found ?? []);
+  set({ found: [...earlierResults, ...found], foundDownTo: Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0) });
 }
 
 /** Formats local midnight of a day with its UTC offset: `2026-03-01T00:00+01:00`. */

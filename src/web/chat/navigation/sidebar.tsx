@@ -1,3 +1,9 @@
+/*
+ * The sidebar, with the search field and the conversations in sections: For you (unread mentions),
+ * Favourites, Rooms, People and Archived. `open` is the name of the open conversation. A room in which
+ * `nobody` writes is archived.
+ */
+
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { SsoReminder } from '../account/single-sign-on.tsx';
@@ -78,7 +84,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
       (a, b) =>
         Number(lastMessageTime(a) < lastMessageTime(b)) - Number(lastMessageTime(a) > lastMessageTime(b)),
     );
-  const search = useRef<HTMLInputElement>(null);
+  const searchField = useRef<HTMLInputElement>(null);
   const list = useRef<HTMLDivElement>(null);
   const hasStarted = useRef(false);
   useEffect(() => {
@@ -89,7 +95,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   }, [open, state.isLoaded]);
   const hasDraft = (conversation: Conversation): boolean =>
     !isOpen(conversation) && drafts.hasDraft(conversation.name);
-  const link = (conversation: Conversation): JSX.Element => (
+  const renderLink = (conversation: Conversation): JSX.Element => (
     <li key={keyOf(conversation.name)}>
       {!isDirectOrGroup(state, conversation.name) ? (
         <RoomLink
@@ -113,7 +119,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
     </li>
   );
   useLayoutEffect(() => {
-    if (open === null && !showsActivity && hasKeyboard()) search.current?.focus();
+    if (open === null && !showsActivity && hasKeyboard()) searchField.current?.focus();
   }, []);
   const me = state.account?.name ?? '';
   const close = (): void => setDialog(null);
@@ -134,7 +140,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             <Icon name="search" />
             <span class="for-readers">{say('searchAll')}</span>
             <input
-              ref={search}
+              ref={searchField}
               type="search"
               placeholder={say('search')}
               value={query}
@@ -162,13 +168,13 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             {mentioned.length > 0 && (
               <>
                 <h2>{say('forYou')}</h2>
-                <ul>{mentioned.map(link)}</ul>
+                <ul>{mentioned.map(renderLink)}</ul>
               </>
             )}
             {starred.length > 0 && (
               <>
                 <h2>{say('favourites')}</h2>
-                <ul>{starred.map(link)}</ul>
+                <ul>{starred.map(renderLink)}</ul>
               </>
             )}
             <ConversationList
@@ -176,7 +182,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               title={say('rooms')}
               conversations={rooms.filter((room) => !isArchived(room))}
               isOpen={isOpen}
-              link={link}
+              link={renderLink}
             >
               <IconButton icon="list" label={say('allRooms')} onClick={() => setDialog('rooms')} />
               <IconButton icon="plus" label={say('newRoom')} onClick={() => setDialog('new-room')} />
@@ -186,7 +192,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               title={say('people')}
               conversations={people}
               isOpen={isOpen}
-              link={link}
+              link={renderLink}
             >
               <IconButton icon="person" label={say('allPeople')} onClick={() => setDialog('people')} />
               {supports(state, 'groupConversations') && (
@@ -199,7 +205,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
                 title={say('archived')}
                 conversations={archived}
                 isOpen={isOpen}
-                link={link}
+                link={renderLink}
               />
             )}
             {state.isLoaded && conversations.length < 4 && (
@@ -233,8 +239,8 @@ export function Sidebar(props: SidebarProps): JSX.Element {
           onSearch={(words) => {
             changeQuery(words);
             // On a narrow screen, the conversation covers the results.
-            if (search.current?.offsetParent === null) location.hash = '';
-            search.current?.focus();
+            if (searchField.current?.offsetParent === null) location.hash = '';
+            searchField.current?.focus();
           }}
           onShortcuts={() => setDialog('shortcuts')}
           onClose={() => setDialog((now) => (now === 'switcher' ? null : now))}
@@ -282,7 +288,7 @@ function useMentioned(
 
 /**
  * Moves from the search field through the list with the arrow keys. Enter in the search field opens the first
- * result.
+ * result, unless the field is empty and shows its placeholder.
  */
 function moveInList(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
   const { key, target, currentTarget } = event;
@@ -346,7 +352,7 @@ function ConversationList({
   title,
   conversations,
   isOpen,
-  link,
+  link: renderLink,
   children,
 }: ConversationListProps): JSX.Element {
   const [isCollapsed, setIsCollapsed] = useState(
@@ -373,7 +379,7 @@ function ConversationList({
         </h2>
         {children}
       </div>
-      <ul>{shown.map(link)}</ul>
+      <ul>{shown.map(renderLink)}</ul>
     </>
   );
 }

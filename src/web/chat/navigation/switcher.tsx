@@ -105,7 +105,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
   usePeopleSearch(session, query, DEBOUNCE_MS);
   useEffect(() => list.current?.children[selected]?.scrollIntoView({ block: 'nearest' }), [selected]);
   const people = findNames([...state.people.values()], query.replace(/^@/, ''), MAX_SHOWN).map(
-    (it) => it.name,
+    (person) => person.name,
   );
   const names = (query === '' ? recent : conversationsMatching(state, query, people)).slice(0, MAX_SHOWN);
   const optionCount = names.length + (query === '' ? 0 : 1);
@@ -187,6 +187,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
   );
 }
 
+/** The translation key of each action, followed by its keys. */
 const SHORTCUTS = [
   ['goTo', 'Ctrl+K'],
   ['keyNextConversation', 'Alt+↑', 'Alt+↓'],
@@ -204,12 +205,12 @@ const SHORTCUTS = [
 export const ShortcutList = ({ onClose }: { readonly onClose: () => void }): JSX.Element => (
   <Dialog title={say('shortcuts')} onClose={onClose}>
     <dl class="shortcuts">
-      {SHORTCUTS.map(([action, ...all]) => (
+      {SHORTCUTS.map(([action, ...keys]) => (
         <div key={action}>
           <dt>{say(action)}</dt>
           <dd>
-            {all.map((one) => (
-              <kbd key={one}>{keyLabel(one)}</kbd>
+            {keys.map((combination) => (
+              <kbd key={combination}>{keyLabel(combination)}</kbd>
             ))}
           </dd>
         </div>
@@ -230,14 +231,14 @@ function onGlobalKey(event: KeyboardEvent): void {
   if (altKey && (key === 'ArrowDown' || key === 'ArrowUp')) {
     event.preventDefault();
     nextEntry(key === 'ArrowDown' ? 1 : -1, shiftKey ? '.unread' : '')?.click();
-  } else if (isForField(event)) {
+  } else if (belongsInComposer(event)) {
     const conversation = event.target instanceof Element ? event.target.closest('.conversation') : null;
     (conversation ?? document).querySelector<HTMLElement>('.composer textarea')?.focus();
   }
 }
 
 /** Whether a key press types or pastes outside any field, and so should go to the composer. */
-function isForField({ key, altKey, ctrlKey, metaKey, target }: KeyboardEvent): boolean {
+function belongsInComposer({ key, altKey, ctrlKey, metaKey, target }: KeyboardEvent): boolean {
   if (target instanceof Element && target.closest('input, textarea, select') !== null) return false;
   const hasModifier = ctrlKey || metaKey;
   return hasModifier ? key.toLowerCase() === 'v' : !altKey && key !== ' ' && Array.from(key).length === 1;
@@ -247,12 +248,13 @@ function isForField({ key, altKey, ctrlKey, metaKey, target }: KeyboardEvent): b
  * Returns the sidebar entry after or before the open one, wrapping around. `which` is a CSS selector that
  * filters the entries.
  */
-function nextEntry(step: 1 | -1, which: string): HTMLElement | undefined {
+function nextEntry(step: 1 | -1, filter: string): HTMLElement | undefined {
   const entries = [
     ...document.querySelectorAll<HTMLElement>(
-      `.list:not([hidden]) .entry${which}, .list .entry[aria-current]`,
+      `.list:not([hidden]) .entry${filter}, .list .entry[aria-current]`,
     ),
   ];
-  const at = entries.findIndex((entry) => entry.hasAttribute('aria-current'));
+  /** -1 if none is open. A step down then goes to the first entry, and a step up to the last. */ const at =
+    entries.findIndex((entry) => entry.hasAttribute('aria-current'));
   return entries.at((Math.max(at, step === 1 ? -1 : 0) + step) % entries.length);
 }

@@ -1,4 +1,10 @@
-/* The details dialogs of a room, a group conversation and a direct conversation. */
+/*
+ * The details dialogs: `RoomDialog` for a room or a group conversation, and `PersonDialog` for direct
+ * messages. Their controls send protocol commands, such as `leave|#lobby`.
+ * Of a `Room`, `talk` lists the members of a group conversation, and is null for a named room. `entry` is who
+ * may join, and `past` is whether new members see earlier history. `rank` is the user's level in the room,
+ * and `role` is the same without the distinction of operators.
+ */
 
 import type { JSX } from 'preact';
 import { useCallback, useContext, useEffect, useState } from 'preact/hooks';
@@ -46,8 +52,7 @@ interface RoomDialogProps {
 export function RoomDialog(props: RoomDialogProps): JSX.Element {
   const { room, conversation, state, session, drafts, section, onClose } = props;
   const [isAdding, setIsAdding] = useState(false);
-  // `room.talk` lists the members of a group conversation, and is null for a named room. Adding people starts
-  // a new group conversation.
+  // Adding people to a group conversation starts a new one.
   if (isAdding)
     return <NewMessageDialog {...{ state, session, drafts, onClose }} members={room.talk ?? []} />;
   const me = state.account?.name ?? '';
@@ -180,15 +185,15 @@ interface RoomSettingsProps {
  * set the topic.
  */
 type Setting = 'entry' | 'shows' | 'writes' | 'topics';
-const NO_PROBLEM = { entry: '', shows: '', writes: '', topics: '' };
+const NO_PROBLEMS = { entry: '', shows: '', writes: '', topics: '' };
 
 /** The Settings tab, where the owner and room operators change the room's name and permissions. */
 function RoomSettings({ room, session, hasPostingRights }: RoomSettingsProps): JSX.Element {
   const { name, entry, past } = room;
-  const [problem, setProblem] = useState(NO_PROBLEM);
+  const [problem, setProblem] = useState(NO_PROBLEMS);
   const change = async (setting: Setting, value: string): Promise<void> => {
     const outcome = await session.command(`room|${name}|${setting}|${value}`);
-    setProblem({ ...NO_PROBLEM, [setting]: outcome.kind === 'done' ? '' : outcome.why });
+    setProblem({ ...NO_PROBLEMS, [setting]: outcome.kind === 'done' ? '' : outcome.why });
   };
   return (
     <>
@@ -258,7 +263,7 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
     setHooks(((await session.linesOf(`hooks|${room.name}`)) ?? []).map(readHook));
   }, [session, room.name]);
   useEffect(() => void load(), [load]);
-  const change = async (line: string): Promise<Outcome> => {
+  const sendAndReload = async (line: string): Promise<Outcome> => {
     const outcome = await session.command(line);
     setProblem(outcome.kind === 'done' ? '' : outcome.why);
     await load();
@@ -267,7 +272,7 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
   /** Creates a webhook with a random secret code. For an existing name, the new code replaces the old one. */
   const createHook = async (name: string): Promise<Outcome> => {
     const code = randomName();
-    const outcome = await change(`hook|${room.name}|${name}|${code}`);
+    const outcome = await sendAndReload(`hook|${room.name}|${name}|${code}`);
     setCreated(outcome.kind === 'done' ? { name, address: `${location.origin}/hooks/${code}` } : null);
     return outcome;
   };
@@ -305,7 +310,7 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
               <ConfirmButton
                 question={say('endHookAsk', { name: hook.name })}
                 yes={say('endHook')}
-                onYes={() => void change(`unhook|${room.name}|${hook.name}`)}
+                onYes={() => void sendAndReload(`unhook|${room.name}|${hook.name}`)}
               >
                 {say('end')}
                 <span class="for-readers"> {hook.name}</span>
@@ -347,7 +352,7 @@ export function PersonDialog({ conversation, state, session, onClose }: PersonDi
   const isBlocked = state.blocked.has(keyOf(name));
   const person = state.people.get(keyOf(name));
   const shown = shownName(state.people, name);
-  const change = async (): Promise<void> => {
+  const toggleBlock = async (): Promise<void> => {
     const outcome = await session.command(`${isBlocked ? 'unblock' : 'block'}|${name}`);
     setProblem(outcome.kind === 'done' ? '' : outcome.why);
   };
@@ -378,7 +383,7 @@ export function PersonDialog({ conversation, state, session, onClose }: PersonDi
         {say(isBlocked ? 'blockedNow' : 'blockMeans', { name: shown })}
       </p>
       <Problem text={problem} />
-      <Button variant={isBlocked ? 'plain' : 'danger'} onClick={() => void change()}>
+      <Button variant={isBlocked ? 'plain' : 'danger'} onClick={() => void toggleBlock()}>
         {say(isBlocked ? 'unblock' : 'block', { name: shown })}
       </Button>
     </Dialog>

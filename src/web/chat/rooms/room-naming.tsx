@@ -65,7 +65,10 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
   const firstMessage = useFirstMessage(session, drafts, onClose);
   /** The address that the user has typed; null while it follows the display name. */
   const [address, setAddress] = useState<string | null>(null);
-  /** The content of the address field; null if the typed name is its own address. */
+  /**
+   * Returns the content of the address field; null if no such field is needed, because the typed name is
+   * empty or valid as it is. (`nameFault` returns null for a valid name.)
+   */
   const addressFor = (typed: string): string | null =>
     hasDisplayNames && typedName(typed) !== '' && nameFault(typedName(typed)) !== null
       ? (address ?? suggestedName(typed))
@@ -88,19 +91,19 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
     if (refusal !== null) return refusal;
     const wanted = hasDisplayNames ? `#${typedName(typed)}` : roomName(typed);
     // `all` lets new members read the earlier history.
-    const option = entry === 'open' ? 'all' : 'invited|all';
-    const chosen = addressFor(typed);
-    const nameOption = chosen === null ? '' : `|name=${roomName(chosen)}`;
+    const options = entry === 'open' ? 'all' : 'invited|all';
+    const chosenAddress = addressFor(typed);
+    const nameOption = chosenAddress === null ? '' : `|name=${roomName(chosenAddress)}`;
     let outcome: Outcome = { kind: 'refused', why: '' };
     await firstMessage.open(async () => {
-      const { code, text, lines } = await session.request(`create|${wanted}|${option}${nameOption}`);
+      const { code, text, lines } = await session.request(`create|${wanted}|${options}${nameOption}`);
       outcome = code === 'ok' ? { kind: 'done' } : { kind: 'refused', why: session.explain(text) };
       if (code !== 'ok') return null;
       // The cluster adds a suffix to an address that is taken.
       const name = fieldReader(lines[0] ?? '')('room') || wanted;
       // Updates the state at once, as if these commands had succeeded.
       const equivalentCommands = [
-        `create|${name}|${option}`,
+        `create|${name}|${options}`,
         `room|${name}|display|${name === wanted ? '' : wanted.slice(1)}`,
       ];
       session.state.change((now) => equivalentCommands.reduce(withCommandApplied, now));
@@ -146,20 +149,26 @@ interface RoomNameSettingsProps {
 export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.Element {
   const { name, displayName = '' } = room;
   const hasDisplayNames = supports(session.state.value, 'roomDisplayNames');
-  /** @param keptDisplayName the display name to set again, because a rename clears it. */
-  const rename = async (next: string, keptDisplayName = ''): Promise<Outcome> => {
+  /**
+   * Changes the room's address. That clears its display name, so this sets `displayNameToRestore` again, if
+   * given.
+   */
+  const rename = async (next: string, displayNameToRestore = ''): Promise<Outcome> => {
     const outcome = await session.command(`room|${name}|name|${next}`);
     if (outcome.kind === 'refused') return outcome;
     location.replace(conversationAddress(next));
-    return keptDisplayName === '' ? outcome : session.command(`room|${next}|display|${keptDisplayName}`);
+    return displayNameToRestore === ''
+      ? outcome
+      : session.command(`room|${next}|display|${displayNameToRestore}`);
   };
-  const setName = async (typed: string): Promise<Outcome> => {
-    if (!hasDisplayNames) return rename(roomName(typed));
-    const next = typedName(typed);
-    if (`#${next}` === name) return session.command(`room|${name}|display|`);
-    if (nameFault(next) === null) return rename(`#${next}`);
-    return validateDisplayName(typed) ?? session.command(`room|${name}|display|${next}`);
-  };
+  /** The current address clears the display name, another valid one renames the room, and any other text becomes the display name. */ const setName =
+    async (typed: string): Promise<Outcome> => {
+      if (!hasDisplayNames) return rename(roomName(typed));
+      const next = typedName(typed);
+      if (`#${next}` === name) return session.command(`room|${name}|display|`);
+      if (nameFault(next) === null) return rename(`#${next}`);
+      return validateDisplayName(typed) ?? session.command(`room|${name}|display|${next}`);
+    };
   return (
     <>
       <FieldForm

@@ -1,3 +1,9 @@
+/*
+ * The people of a room, and the actions of its owner and operators on them. `member.rank` is that member's
+ * level, and `room.rank` is the user's own. The command `rank|ROOM|NAME|RANK` changes a level, and `none`
+ * lifts a ban or withdraws an invitation. `room.talk` is null unless the room is a group conversation.
+ */
+
 import type { JSX } from 'preact';
 import { useCallback, useContext, useEffect, useState } from 'preact/hooks';
 import type { Member, Outsider, Room } from '../../../client/rooms.ts';
@@ -47,17 +53,20 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
     setOutsiders(await session.outsiders(name));
   }, [session, name]);
   useEffect(() => void load(), [load, room.members]);
-  const change = async (line: string): Promise<void> => {
+  const sendAndReload = async (line: string): Promise<void> => {
     const outcome = await session.command(line);
     setProblem(outcome.kind === 'done' ? '' : outcome.why);
     await load();
   };
   const isOperator = rank === 'owner' || rank === 'operator';
-  const found = findNames(members ?? [], query.trim(), MAX_SHOWN);
+  const listedMembers = findNames(members ?? [], query.trim(), MAX_SHOWN);
   // Loads the profiles of listed members who have a picture. In a large cluster, not all profiles are loaded
   // in advance.
   useEffect(
-    () => void session.people.ensure(found.flatMap((it) => (it.picture === undefined ? [] : it.name))),
+    () =>
+      void session.people.ensure(
+        listedMembers.flatMap((member) => (member.picture === undefined ? [] : member.name)),
+      ),
     [session, members, query],
   );
   return (
@@ -82,13 +91,13 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
         <InputField label={say('findMember')} type="search" value={query} onText={setQuery} />
       )}
       <ul class="members">
-        {found.map((member) => (
+        {listedMembers.map((member) => (
           <MemberRow
             key={member.name}
             member={member}
             room={room}
             me={me}
-            onChange={(line) => void change(line)}
+            onChange={(line) => void sendAndReload(line)}
             onOpen={onClose}
           />
         ))}
@@ -105,7 +114,10 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
             </span>
             {(outsider.is === 'invited' || isOperator) && (
               <span class="actions">
-                <button type="button" onClick={() => void change(`rank|${name}|${outsider.name}|none`)}>
+                <button
+                  type="button"
+                  onClick={() => void sendAndReload(`rank|${name}|${outsider.name}|none`)}
+                >
                   {say(outsider.is === 'invited' ? 'withdraw' : 'letBack')}
                   <span class="for-readers"> {shown(outsider.name)}</span>
                 </button>

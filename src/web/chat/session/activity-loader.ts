@@ -1,3 +1,8 @@
+/*
+ * Loads Activity, the user's list of mentions and thread replies from all rooms. An entry is one such message
+ * (a line). A notice is a line starting with `!` that the server node pushes.
+ */
+
 import type { ClientReply } from '../../../client/client-types.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import {
@@ -30,10 +35,9 @@ export interface EntryPage {
 }
 
 /**
- * Maintains `state.activity`, the user's list of mentions and thread replies from all rooms. It has two
- * parts:
- * - The entries are loaded in pages, newest first. `activity|watch` returns a page, and makes the node push
- *   new entries as `!activity` notices.
+ * Maintains `state.activity`. It has two parts:
+ * - The entries are loaded in pages, newest first. The request `activity|watch` returns a page, and makes the
+ *   node push new entries as `!activity` notices.
  * - The marks record which entries are read (`done`) and which threads are muted (`muted`). `MarkStorage`
  *   keeps them in the cluster or the browser.
  */
@@ -165,7 +169,7 @@ export class ActivityLoader {
 
   /**
    * Loads the page of entries below a message ID, or the newest page if `below` is 0, and merges it with the
-   * known entries.
+   * known entries. `page` is a string if the request was refused, and `invalid` if the node does not know it.
    */
   async #loadPage(below: number): Promise<void> {
     const stateAtRequest = this.#state.value;
@@ -195,9 +199,11 @@ export class ActivityLoader {
       const downTo = older.length > 0 ? (known?.downTo ?? 0) : pageDownTo;
       // `done` is null if no read marks have been stored yet.
       const { done, muted } = known ?? this.#markStorage.load(this.#account);
-      // The open room may have been read since the request, but not its threads.
-      const marks = done ?? initialReadEntries(stateAtRequest, lines, downTo, this.#markStorage.isShared);
-      const activity = { lines, downTo, done: marks, muted };
+      // Derives the initial marks from the state at the time of the request. The open room may have been read
+      // since then, but not its threads.
+      const readEntries =
+        done ?? initialReadEntries(stateAtRequest, lines, downTo, this.#markStorage.isShared);
+      const activity = { lines, downTo, done: readEntries, muted };
       return withMentionCounts({ ...state, activity });
     });
     // Saves the initial marks. Otherwise a reload would derive them from the rooms' read marks again.

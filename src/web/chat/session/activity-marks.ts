@@ -7,7 +7,10 @@ import { mergeReadEntries, type Activity } from '../model/activity.ts';
 import { keyOf } from '../model/conversation.ts';
 import type { BrowserStorage } from './device-storage.ts';
 
-/** `done` is the set of read entries, and `muted` lists the IDs of the muted threads. */
+/**
+ * `done` is the set of read entries: all up to the ID `upTo`, and those in `also`. `muted` lists the IDs of
+ * the muted threads.
+ */
 export type Marks = Pick<Activity, 'done' | 'muted'>;
 
 /** Prefix of the storage key. The account name follows. */
@@ -62,7 +65,7 @@ export class MarkStorage {
 
   /**
    * Sends the changes to the cluster, or writes the marks to the browser's storage if the cluster does not
-   * store them.
+   * store them. `activity-read|ID` marks all entries up to that ID, and with `|only` just that one.
    */
   save(account: string, marks: Marks): void {
     const { done, muted } = marks;

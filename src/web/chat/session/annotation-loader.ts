@@ -1,3 +1,9 @@
+/*
+ * Annotations are what is shown with a message besides its text: reactions, pins, and the message that it
+ * quotes as a reply. A line is one item of a conversation's history, and lines are loaded in pages. A reply
+ * of the server that ends in `more|ID` continues at that ID.
+ */
+
 import type { ClientReply } from '../../../client/client-types.ts';
 import { readReactions } from '../../../client/messages.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
@@ -8,8 +14,8 @@ import { firstId, lastId, type Page } from '../model/history.ts';
 import type { Store } from './store.ts';
 
 /**
- * Loads reactions, pins and quoted messages for the messages that are shown. Notices report changes, but not
- * those during a disconnection.
+ * Loads the annotations of the messages that are shown. The server pushes changes, but not those during a
+ * disconnection.
  */
 export class AnnotationLoader {
   readonly #state: Store<ChatState>;
@@ -17,7 +23,7 @@ export class AnnotationLoader {
   /**
    * The pages whose reactions, and the conversations whose pins, were requested since the last connection.
    */
-  #requested = new Set<string>();
+  #requestedKeys = new Set<string>();
   /** The IDs of the quoted messages that are being loaded. */
   readonly #loadingQuotes = new Set<number>();
   #openConversation: string | null = null;
@@ -45,7 +51,7 @@ export class AnnotationLoader {
 
   /** Reloads the annotations of the open conversation, because changes may have been missed. */
   reload(): void {
-    this.#requested = new Set();
+    this.#requestedKeys = new Set();
     if (this.#openConversation !== null) this.load(this.#openConversation);
   }
 
@@ -126,8 +132,8 @@ export class AnnotationLoader {
 
   /** Records a request key, and returns whether it was new. */
   #markRequested(key: string): boolean {
-    const isNew = !this.#requested.has(key);
-    this.#requested.add(key);
+    const isNew = !this.#requestedKeys.has(key);
+    this.#requestedKeys.add(key);
     return isNew;
   }
 }

@@ -1,4 +1,10 @@
-/* Sends files: the queue of attachments, the preparation of photos and videos, and the upload to a node. */
+/*
+ * Sends files. `Attachments` takes each file through four steps, and the functions below it do the first two:
+ * 1. Prepare it, which removes its location and scales a photo down.
+ * 2. After the user presses Send, upload it over HTTP to any node, which returns its ID.
+ * 3. Wait for the other files of its message.
+ * 4. Post the message, with a protocol command that names the IDs.
+ */
 
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
@@ -197,10 +203,10 @@ export class Attachments {
     const [conversation] = this.#find(key);
     const keys = files.map((file) => file.key);
     const ids = files.flatMap(({ state }) => (state.kind === 'uploaded' ? state.id : []));
-    for (const one of keys) {
-      this.#change(one, { state: { kind: 'being-saved' } });
+    for (const fileKey of keys) {
+      this.#change(fileKey, { state: { kind: 'being-saved' } });
       // If the command is refused, only its files are retried.
-      this.#messageKeys.set(one, keys);
+      this.#messageKeys.set(fileKey, keys);
     }
     const command = commandFor(conversation, replyTo, ids.length);
     const reply = this.#session.request(`${command}|${ids.join()}|${escapeText(caption)}`, replyTo);
@@ -208,12 +214,13 @@ export class Attachments {
     this.#releaseCaption(key);
     const { code, text } = await reply;
     if (code === 'ok') {
-      for (const one of keys) this.#drop(one);
+      for (const fileKey of keys) this.#drop(fileKey);
       return;
     }
     this.#holdCaption(conversation, key, caption);
     const reason = this.#session.explain(text);
-    for (const one of keys) this.#change(one, { state: { kind: 'failed', why: reason, isFinal: false } });
+    for (const fileKey of keys)
+      this.#change(fileKey, { state: { kind: 'failed', why: reason, isFinal: false } });
   }
 
   /** Prepares files one at a time, because scaling a large photo takes 50 MB of memory. */
@@ -227,14 +234,14 @@ export class Attachments {
     if (this.#find(key)[1] === undefined) return;
     try {
       const { original, smaller } = await this.#tools.prepare(file);
-      const now = this.#find(key)[1];
-      if (now === undefined) return;
+      const current = this.#find(key)[1];
+      if (current === undefined) return;
       const preview = PREVIEWED.test(file.type) ? URL.createObjectURL(smaller ?? original) : null;
-      const state = now.state.kind === 'being-prepared' ? ({ kind: 'ready' } as const) : now.state;
+      const state = current.state.kind === 'being-prepared' ? ({ kind: 'ready' } as const) : current.state;
       this.#change(key, { original, smaller, preview, state });
     } catch {
       // A folder, or a file that was removed since.
-      this.#refuse(key, say('cannotBeRead'));
+      this.#failPermanently(key, say('cannotBeRead'));
     }
   }
 
@@ -243,16 +250,16 @@ export class Attachments {
    * is sent.
    */
   async #checkSize(conversation: string, key: number): Promise<void> {
-    const file = this.of(conversation).find((it) => it.key === key);
+    const file = this.of(conversation).find((attachment) => attachment.key === key);
     if (file?.state.kind !== 'ready') return;
     const { code, text } = await this.#session.request(`upload|${contentOf(file).size}`);
-    const now = this.#find(key)[1];
-    if (code !== 'ok' && now?.state.kind === 'ready' && now.version === file.version)
-      this.#refuse(key, this.#session.explain(text));
+    const current = this.#find(key)[1];
+    if (code !== 'ok' && current?.state.kind === 'ready' && current.version === file.version)
+      this.#failPermanently(key, this.#session.explain(text));
   }
 
   /** Marks a file as permanently failed, and returns its caption to the composer. */
-  #refuse(key: number, reason: string): void {
+  #failPermanently(key: number, reason: string): void {
     this.#returnCaption(this.#find(key)[0], key);
     this.#change(key, { caption: '', state: { kind: 'failed', why: reason, isFinal: true } });
   }
@@ -277,7 +284,7 @@ export class Attachments {
     if (file.preview !== null) URL.revokeObjectURL(file.preview);
     this.#prepared.delete(key);
     this.#messageKeys.delete(key);
-    this.#set(conversation, (all) => all.filter((it) => it.key !== key));
+    this.#set(conversation, (all) => all.filter((attachment) => attachment.key !== key));
   }
 
   of(conversation: string): readonly Attachment[] {
@@ -290,7 +297,7 @@ export class Attachments {
    */
   #find(key: number): readonly [conversation: string, file: Attachment | undefined] {
     for (const [conversation, all] of this.waiting.value) {
-      const file = all.find((it) => it.key === key);
+      const file = all.find((attachment) => attachment.key === key);
       if (file !== undefined) return [conversation, file];
     }
     return ['', undefined];
@@ -299,7 +306,9 @@ export class Attachments {
   #change(key: number, change: Partial<Attachment>): void {
     const [conversation, file] = this.#find(key);
     if (file !== undefined)
-      this.#set(conversation, (all) => all.map((it) => (it.key === key ? { ...it, ...change } : it)));
+      this.#set(conversation, (all) =>
+        all.map((attachment) => (attachment.key === key ? { ...attachment, ...change } : attachment)),
+      );
   }
 
   #set(conversation: string, next: (all: readonly Attachment[]) => readonly Attachment[]): void {
@@ -309,7 +318,7 @@ export class Attachments {
 
 /**
  * Returns the command and the target for posting files. `file` and `answer` (a reply with one file) also work
- * before version 6 of the chat's rules.
+ * on older clusters, which lack `files`.
  */
 function commandFor(conversation: string, replyTo: ReplyTarget | null, count: number): string {
   if (replyTo === null) return `${count > 1 ? 'files' : 'file'}|${conversation}`;
@@ -350,7 +359,10 @@ export async function prepare(file: File): Promise<Prepared> {
   return { original, smaller: PHOTOS.has(type) && !isAnimated(bytes) ? await scaleDown(original) : null };
 }
 
-/** Whether this is an animated WebP, according to its first chunk. A canvas would keep only one frame. */
+/**
+ * Whether this is an animated WebP, according to bit 1 of the flags in its first chunk (`VP8X`). A canvas
+ * would keep only one frame.
+ */
 const isAnimated = (bytes: Uint8Array): boolean =>
   String.fromCharCode(...bytes.subarray(8, 16)) === 'WEBPVP8X' && ((bytes[20] ?? 0) & 2) !== 0;
 
@@ -478,7 +490,8 @@ function postFile(
     request.addEventListener('load', () => {
       const { id, code = '' } = (request.response ?? {}) as UploadResponse;
       if (request.status === 200 && id !== undefined) resolve(id);
-      // Another node may not be full, or may have a majority.
+      // A 5xx status is not final, because another node may not be full, or may reach a majority of the
+      // cluster.
       else fail(say(UPLOAD_REFUSALS.get(code) ?? 'serverRefused'), request.status < 500);
     });
     signal.addEventListener('abort', () => request.abort(), { once: true });

@@ -1,4 +1,7 @@
-/* Connects the client library to the cluster's nodes over WebSockets. */
+/*
+ * Connects the client library to the cluster's nodes over WebSockets. It also lists the nodes that this page
+ * can reach, recognizes links to them, and makes random names.
+ */
 
 import type {
   ClientPlatform,
@@ -10,7 +13,14 @@ import type { ClientNode } from '../../../client/client-types.ts';
 import { openSocket, siteNodes } from '../../shared/connections/open-connection.ts';
 import { Store } from './store.ts';
 
-/** The options of the client library for a web page. */
+/**
+ * The options of the client library for a web page.
+ * - `as`: receive the messages of all the account's conversations.
+ * - `begin`: start with the node that served the page.
+ * - `flags`: lines include `isComment` and `isContinued`.
+ * - `learnNodes`: ignore the TCP addresses that nodes announce.
+ * - `passwords`: wait in a busy node's login queue, instead of retrying.
+ */
 export const webClientOptions = (): Pick<
   ShellOptions,
   'nodes' | 'as' | 'begin' | 'flags' | 'learnNodes' | 'limits' | 'passwords'

@@ -1,6 +1,7 @@
 /*
  * Stores the chat clients of this browser's tabs in `localStorage`, so that their logins and unsent messages
- * outlive a tab.
+ * outlive a tab. Each stored client is called a device. At most one tab holds a device at a time, and only
+ * that tab may write to it. The file also has an in-memory fallback for the browser's storage.
  */
 
 import { holdsPassword } from '../../../client/outbox.ts';
@@ -26,8 +27,8 @@ export interface Device {
   /** The conversations of the messages that its pending commands reply to or edit. */
   readonly conversationById: ConversationsById;
   /**
-   * The tab that holds the device, and when that tab was closed. `leftAtMs` is null if the tab may still be
-   * open.
+   * The tab that claimed the device last, and when that tab released it. `leftAtMs` is null if the tab may
+   * still be open.
    */
   readonly holder: { readonly tab: string; readonly leftAtMs: number | null } | null;
 }
@@ -132,9 +133,12 @@ export class DeviceStorage {
   }
 }
 
-/** Whether no tab holds the device. `open` contains the IDs of the open tabs. */
-export const isFree = ({ holder }: Device, open: ReadonlySet<string>): boolean =>
-  holder === null || holder.leftAtMs !== null || !open.has(holder.tab);
+/**
+ * Whether no tab holds the device, because it was never claimed, was released, or its tab is not among the
+ * open ones.
+ */
+export const isFree = ({ holder }: Device, openTabs: ReadonlySet<string>): boolean =>
+  holder === null || holder.leftAtMs !== null || !openTabs.has(holder.tab);
 
 /** Whether the open tabs must be polled, because a tab that crashed has not released its device. */
 export const hasHeldDevice = (devices: readonly Device[]): boolean =>
@@ -147,13 +151,13 @@ export const hasHeldDevice = (devices: readonly Device[]): boolean =>
  */
 export function chooseDevice(
   devices: readonly Device[],
-  open: ReadonlySet<string>,
-  own: string | null,
+  openTabs: ReadonlySet<string>,
+  ownDevice: string | null,
 ): Device | null {
-  const free = devices.filter((device) => isFree(device, open));
+  const free = devices.filter((device) => isFree(device, openTabs));
   const leftAt = ({ holder }: Device): number => holder?.leftAtMs ?? 0;
   return (
-    free.find(({ name }) => name === own) ??
+    free.find(({ name }) => name === ownDevice) ??
     free
       .filter(({ account }) => account !== null)
       .sort((a, b) => b.outgoing.length - a.outgoing.length || leftAt(b) - leftAt(a))[0] ??
@@ -168,10 +172,13 @@ export interface SignedInTab {
 }
 
 /** Finds an open tab that is signed in; null if there is none. */
-export function findSignedInTab(devices: readonly Device[], open: ReadonlySet<string>): SignedInTab | null {
+export function findSignedInTab(
+  devices: readonly Device[],
+  openTabs: ReadonlySet<string>,
+): SignedInTab | null {
   for (const device of devices) {
     const { account, holder } = device;
-    if (account !== null && holder !== null && !isFree(device, open)) return { tab: holder.tab, account };
+    if (account !== null && holder !== null && !isFree(device, openTabs)) return { tab: holder.tab, account };
   }
   return null;
 }

@@ -1,4 +1,9 @@
-/* Stores in the browser what the user has typed but not sent, and the emoji that they used last. */
+/*
+ * Stores in the browser what the user has typed but not sent, and the emoji that they used last.
+ * A conversation's stored draft is its held texts, one per line, followed by the text in the composer. A held
+ * text is the caption of a file that is still uploading. The composer hides it, but after a reload it is an
+ * ordinary part of the draft.
+ */
 
 import { keyOf } from '../model/conversation.ts';
 import type { Refused } from '../model/outgoing.ts';
@@ -7,9 +12,9 @@ import { Store } from './store.ts';
 
 const DRAFT_KEY = 'conclave.draft.';
 /** Key suffixes. They cannot collide, because no conversation's name contains a bar. */
-const REFUSED = '|refused';
-const REPLY = '|reply';
-const EDIT = '|edit';
+const REFUSED_SUFFIX = '|refused';
+const REPLY_SUFFIX = '|reply';
+const EDIT_SUFFIX = '|edit';
 
 /** An unfinished edit of one of the user's messages. */
 export interface Edit {
@@ -50,12 +55,12 @@ export class Drafts {
   /** Returns the text for a conversation's composer. */
   of(conversation: string): string {
     const all = this.#read(conversation);
-    const held = this.#heldIn(conversation);
+    const held = this.#heldPrefix(conversation);
     return (all.startsWith(held) ? all.slice(held.length) : all).replace(/\n$/, '');
   }
 
   save(conversation: string, text: string): void {
-    this.#write(conversation, this.#heldIn(conversation) + text);
+    this.#write(conversation, this.#heldPrefix(conversation) + text);
   }
 
   /**
@@ -63,10 +68,10 @@ export class Drafts {
    * back into the composer.
    */
   hold(conversation: string, text: string): HeldText {
-    const one = { text };
-    this.#changeHeld(conversation, (held) => [...held, one]);
+    const heldText = { text };
+    this.#changeHeld(conversation, (held) => [...held, heldText]);
     const release = (): void =>
-      this.#changeHeld(conversation, (held) => held.filter((other) => other !== one));
+      this.#changeHeld(conversation, (held) => held.filter((other) => other !== heldText));
     return {
       release,
       restore: (to) => {
@@ -86,10 +91,11 @@ export class Drafts {
   /**
    * Handles a storage change by another tab. The composer takes the new draft, unless the user has typed
    * something else here.
+   * @param before the stored value before that change.
    */
   changedElsewhere(key: string, before: string): void {
     const name = key.slice(this.#prefix.length);
-    if (!key.startsWith(this.#prefix) || name.includes('|') || this.#heldIn(name) !== '') return;
+    if (!key.startsWith(this.#prefix) || name.includes('|') || this.#heldPrefix(name) !== '') return;
     if ((this.#written.get(name) ?? before) !== before) return;
     this.#written.delete(name);
     this.revision.change((times) => times + 1);
@@ -97,47 +103,47 @@ export class Drafts {
 
   /** Returns the ID of the message that the draft replies to; 0 if none. */
   replyIn(conversation: string): number {
-    return Number(this.#read(conversation + REPLY)) || 0;
+    return Number(this.#read(conversation + REPLY_SUFFIX)) || 0;
   }
 
   saveReply(conversation: string, id: number): void {
-    this.#write(conversation + REPLY, id > 0 ? String(id) : '');
+    this.#write(conversation + REPLY_SUFFIX, id > 0 ? String(id) : '');
   }
 
   editIn(conversation: string): Edit | null {
-    return this.#json<Edit | null>(conversation + EDIT, null);
+    return this.#json<Edit | null>(conversation + EDIT_SUFFIX, null);
   }
 
   /** Whether the conversation has an unsent draft or edit. */
   hasDraft(conversation: string): boolean {
-    return (this.of(conversation).trim() || this.#read(conversation + EDIT)) !== '';
+    return (this.of(conversation).trim() || this.#read(conversation + EDIT_SUFFIX)) !== '';
   }
 
   saveEdit(conversation: string, edit: Edit | null): void {
-    this.#write(conversation + EDIT, edit === null ? '' : JSON.stringify(edit));
+    this.#write(conversation + EDIT_SUFFIX, edit === null ? '' : JSON.stringify(edit));
   }
 
   /** Moves the drafts of a room that was renamed. */
   move(from: string, to: string): void {
     this.restore(to, this.of(from));
     this.save(from, '');
-    for (const suffix of [REPLY, EDIT]) {
+    for (const suffix of [REPLY_SUFFIX, EDIT_SUFFIX]) {
       this.#write(to + suffix, this.#read(from + suffix));
       this.#write(from + suffix, '');
     }
   }
 
   refused(): readonly Refused[] {
-    return this.#json<readonly Refused[]>(REFUSED, []);
+    return this.#json<readonly Refused[]>(REFUSED_SUFFIX, []);
   }
 
   saveRefused(messages: readonly Refused[]): void {
-    this.#write(REFUSED, messages.length === 0 ? '' : JSON.stringify(messages));
+    this.#write(REFUSED_SUFFIX, messages.length === 0 ? '' : JSON.stringify(messages));
   }
 
   /** The number of stored drafts and edits. */
   get count(): number {
-    return this.#keys().filter((key) => !key.endsWith(REPLY) && !key.endsWith(REFUSED)).length;
+    return this.#keys().filter((key) => !key.endsWith(REPLY_SUFFIX) && !key.endsWith(REFUSED_SUFFIX)).length;
   }
 
   /** Deletes all drafts of the account at sign-out. */
@@ -146,7 +152,7 @@ export class Drafts {
     this.#written.clear();
   }
 
-  #heldIn(conversation: string): string {
+  #heldPrefix(conversation: string): string {
     return (this.#held.get(keyOf(conversation)) ?? []).map(({ text }) => `${text}\n`).join('');
   }
 

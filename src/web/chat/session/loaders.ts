@@ -1,6 +1,9 @@
 /*
- * The classes that load lists, history and profiles from the cluster into the page's state. They send lines
- * of the pipe protocol (docs/protocol.md).
+ * The classes that load data from the cluster into the page's state: `ListLoader`, `HistoryLoader` and
+ * `ProfileLoader`. They send requests in the pipe protocol (docs/protocol.md).
+ * A line is a message or an event in a conversation's history. A conversation holds its newest lines in
+ * `pages`, and `older` says whether more exist before them. After a jump to an old line, it also holds an
+ * excerpt, which is the range around that line.
  */
 
 import type { ClientReply } from '../../../client/client-types.ts';
@@ -83,14 +86,15 @@ export class ListLoader {
     const chats = await this.#request('chats');
     if (chats.code === 'ok')
       this.#state.change((state) => withChats(state, chats.lines.map(readChat), stateAtRequest));
-    // Subscribes first, so that no profile change during the loading is missed.
+    // `who|on` subscribes to changes of presence and profiles. It comes first, so that no change during the
+    // loading is missed.
     await this.#request('who|on');
     await this.#people.load();
     const who = await this.#request('who');
     if (who.code === 'ok') this.#set({ online: byKey(who.lines) });
     const blocked = await this.#request('blocked');
     if (blocked.code === 'ok') this.#state.change((state) => withBlocked(state, byKey(blocked.lines)));
-    // Version 5 of the rules is not announced, so this probes for it by listing the app passwords.
+    // Older clusters do not announce their version, so this detects the feature by listing the app passwords.
     if (!supports(this.#state.value, 'loginSettings') && (await this.#request('apps')).code === 'ok')
       this.#state.change((state) => withSupportFor(state, 'loginSettings'));
     await this.loadOwnAccount();
@@ -98,8 +102,8 @@ export class ListLoader {
   }
 
   /**
-   * Loads the account's private details. The protocol calls the last single sign-on `company`, and its expiry
-   * `lapses`.
+   * Loads the account's private details, which the reply lists as `NAME|key=value;key=value`. The protocol
+   * calls the last single sign-on `company`, and its expiry `lapses`.
    */
   async loadOwnAccount(): Promise<void> {
     const { account } = this.#state.value;
@@ -111,7 +115,7 @@ export class ListLoader {
     const field = (name: string): string =>
       fields
         .split(';')
-        .find((it) => it.startsWith(`${name}=`))
+        .find((pair) => pair.startsWith(`${name}=`))
         ?.slice(name.length + 1) ?? '';
     const password = field('password') === 'none' ? 'none' : 'own';
     const ownAccount = {
@@ -176,11 +180,17 @@ export class HistoryLoader {
   loadOlder(name: string, count = MAX_LINES): Promise<void> {
     const { excerpt, older, pages } = this.#conversation(name);
     return excerpt === null
-      ? this.#once(name, `before ${older === 'more' && firstId(pages)}`, () => this.#loadNewest(name, count))
-      : this.#once(name, `excerpt ${firstId(excerpt.pages)}`, () => this.#loadOlderThan(name, excerpt));
+      ? this.#loadOnce(name, `before ${older === 'more' && firstId(pages)}`, () =>
+          this.#loadNewest(name, count),
+        )
+      : this.#loadOnce(name, `excerpt ${firstId(excerpt.pages)}`, () => this.#loadOlderThan(name, excerpt));
   }
 
-  /** Loads what the account has not read, and the lines before it. @returns the conversation. */
+  /**
+   * Loads older lines until they reach the read mark (`readUpTo`, the last line read), and then corrects the
+   * unread count.
+   * @returns the conversation.
+   */
   async loadUnread(name: string): Promise<Conversation> {
     for (let requests = 0; requests < MAX_REQUESTS; requests += 1) {
       const conversation = this.#conversation(name);
@@ -197,7 +207,7 @@ export class HistoryLoader {
         return this.#conversation(name);
       }
       await this.loadOlder(name);
-      // The request failed.
+      // An unchanged conversation means that the request failed.
       if (this.#conversation(name) === conversation) return conversation;
     }
     const loaded = this.#conversation(name);
@@ -221,7 +231,7 @@ export class HistoryLoader {
     if (older === 'nothing') return;
     const from = older === 'more' ? firstId(pages) : undefined;
     const load = (): Promise<HistoryRange | null> => this.#fetchRange(name, 'before', from, count);
-    const outcome = await this.#apply(name, load, (conversation, range) =>
+    const outcome = await this.#loadAndApply(name, load, (conversation, range) =>
       withHistory(conversation, range.lines, range.beyond),
     );
     if (outcome === 'outdated') await this.#loadNewest(name, count);
@@ -232,8 +242,8 @@ export class HistoryLoader {
     const { excerpt } = this.#conversation(name);
     if (excerpt === null) return;
     const last = lastId(excerpt.pages);
-    await this.#once(name, `after ${last}`, async () => {
-      await this.#apply(
+    await this.#loadOnce(name, `after ${last}`, async () => {
+      await this.#loadAndApply(
         name,
         () => this.#fetchRange(name, 'after', last, MAX_LINES),
         (conversation, range) =>
@@ -255,7 +265,7 @@ export class HistoryLoader {
       const after = await this.#fetchRange(name, 'after', id, CONTEXT_LINES);
       return after && [before, after];
     };
-    await this.#apply(name, load, (conversation, [before, after]) =>
+    await this.#loadAndApply(name, load, (conversation, [before, after]) =>
       // Meanwhile the user may have jumped elsewhere or back to the end, or the newest lines may have arrived
       // and include this one.
       this.#jumpTargets.get(keyOf(name)) === id && !hasLine(conversation.pages, id)
@@ -274,7 +284,7 @@ export class HistoryLoader {
   async #loadOlderThan(name: string, { pages, older }: Excerpt): Promise<void> {
     if (older === 'nothing') return;
     const first = firstId(pages);
-    await this.#apply(
+    await this.#loadAndApply(
       name,
       () => this.#fetchRange(name, 'before', first, MAX_LINES),
       // The user may have opened another excerpt since the request.
@@ -284,10 +294,11 @@ export class HistoryLoader {
   }
 
   /**
-   * Runs `load`, and applies its result to the conversation. Drops a stale result: one that follows a gap,
-   * leaving the conversation, or a change of account.
+   * Runs `load`, and applies its result to the conversation.
+   * @returns `no-answer` if the request failed, or the user has left the conversation or changed the account.
+   * Returns `outdated` if the loaded lines were discarded meanwhile, which `gaps` counts.
    */
-  async #apply<Result>(
+  async #loadAndApply<Result>(
     name: string,
     load: () => Promise<Result | null>,
     change: (conversation: Conversation, result: Result) => Conversation,
@@ -332,7 +343,7 @@ export class HistoryLoader {
    * Runs `load`, or returns the running load of the same range. Other ranges must not be dropped, because the
    * view asks for each only once.
    */
-  #once(name: string, range: string, load: () => Promise<void>): Promise<void> {
+  #loadOnce(name: string, range: string, load: () => Promise<void>): Promise<void> {
     const key = `${keyOf(name)} ${range}`;
     const running = this.#loading.get(key) ?? load().finally(() => this.#loading.delete(key));
     this.#loading.set(key, running);
@@ -409,7 +420,10 @@ export class ProfileLoader {
     if (reply.code === 'ok') this.#cache(reply.lines.map(readPerson));
   }
 
-  /** Loads the profiles of these people, unless they are cached. */
+  /**
+   * Loads the profiles of these people, unless they are cached. A name with `~` belongs to a deleted account,
+   * which has none.
+   */
   async ensure(names: readonly string[]): Promise<void> {
     for (const name of new Set(names.map(keyOf))) {
       if (!supports(this.#state.value, 'profiles')) return;

@@ -87,15 +87,19 @@ export function readNotice(name: string, text: string): Notice {
 export function withPresence(
   online: ReadonlyMap<string, string>,
   name: string,
-  now: 'online' | 'offline',
+  presence: 'online' | 'offline',
 ): ReadonlyMap<string, string> {
   const changed = new Map(online);
-  if (now === 'online') changed.set(keyOf(name), name);
+  if (presence === 'online') changed.set(keyOf(name), name);
   else changed.delete(keyOf(name));
   return changed;
 }
 
-/** The state of the connection after an event of the client. */
+/**
+ * Returns the state of the connection after the client reports a new status. `moving` means that the page is
+ * switching to another node, `alone` that it reaches none, and `held` that a node is reached but cannot save
+ * anything.
+ */
 export function connectionAfter(connection: ConnectionState, status: ClientStatus): ConnectionState {
   switch (status.kind) {
     case 'connecting':

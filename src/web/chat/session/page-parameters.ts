@@ -21,7 +21,7 @@ export interface ResetLink {
   readonly ticket: string;
 }
 
-/** `#password=ann|TICKET` */
+/** Matches the hash of a password reset link, such as `#password=ann|TICKET`. */
 const RESET_LINK = /^#password=([\w.-]+)(?:\||%7C)([\w.-]+)$/;
 /** `#entry=TICKET`, with which the browser returns from the single sign-on provider. */
 const SSO_TICKET = /^#entry=([\w.-]+)$/;

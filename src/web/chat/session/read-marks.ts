@@ -1,3 +1,11 @@
+/*
+ * Tracks what the user has read. A conversation's read mark (`readUpTo`) is the ID of the last line (message
+ * or event) that was read. The user can also mark a conversation as unread from an earlier message, whose ID
+ * is `unreadFrom`; 0 means no such marking. The commands are:
+ * - `read|NAME|ID` moves the read mark. With `|seen`, it also clears the marking as unread.
+ * - `unread|ID` sets the marking as unread.
+ */
+
 import type { ClientReply } from '../../../client/client-types.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { withConversation, type ChatState } from '../model/chat-state.ts';
@@ -7,11 +15,7 @@ import { unreadLines, withRead } from '../model/history.ts';
 import { hasUnreadBefore, textsAfter, type VisibleRange } from '../model/reading.ts';
 import type { Store } from './store.ts';
 
-/**
- * Moves the account's read marks, and keeps the unread counts in step with them. A read mark is the last line
- * that the user has read in a conversation. The user can also mark a conversation as unread from an earlier
- * message, which `unreadFrom` records.
- */
+/** Moves the account's read marks, and keeps the unread counts in step with them. */
 export class ReadMarks {
   readonly #state: Store<ChatState>;
   readonly #request: (line: string) => Promise<ClientReply>;
@@ -48,20 +52,26 @@ export class ReadMarks {
     if (conversation === undefined || !this.#state.value.isLoaded) return;
     const staysUnread = conversation.unreadFrom > 0 && this.#reopened !== keyOf(name);
     if (staysUnread || last <= conversation.readUpTo || hasUnreadBefore(conversation, from, this.#me)) return;
-    if (conversation.unreadFrom === 0) return this.#move(conversation, last, `read|${name}|${last}`);
-    // The conversation was marked as unread, so the cluster's read mark is further on. `read` would clear the
-    // marking for all lines, so this moves the marking to the next unseen message.
-    const next =
+    if (conversation.unreadFrom === 0) return this.#moveMark(conversation, last, `read|${name}|${last}`);
+    // The conversation was marked as unread, so the cluster's read mark is further on. This moves the marking
+    // to the next unseen message, and clears it if there is none (0). In an excerpt of older history, that
+    // message may not be loaded, so the marking stays at `last`.
+    const nextUnreadId =
       textsAfter(conversation, last, this.#me)[0]?.id ?? (conversation.excerpt === null ? 0 : last);
-    if (next === 0) this.#reopened = null;
-    this.#move(conversation, last, next === 0 ? `read|${name}|${last}|seen` : `unread|${next}`, next);
+    if (nextUnreadId === 0) this.#reopened = null;
+    this.#moveMark(
+      conversation,
+      last,
+      nextUnreadId === 0 ? `read|${name}|${last}|seen` : `unread|${nextUnreadId}`,
+      nextUnreadId,
+    );
   }
 
   /** Marks the whole conversation as read. */
   readAll(name: string): void {
     const conversation = this.#conversation(name);
     if (conversation !== undefined && conversation.last > 0)
-      this.#move(conversation, conversation.last, `read|${name}|${conversation.last}|seen`);
+      this.#moveMark(conversation, conversation.last, `read|${name}|${conversation.last}|seen`);
   }
 
   /** Applies a read mark that the cluster has reported. Any device may have moved it. */
@@ -74,7 +84,7 @@ export class ReadMarks {
     if (!this.recount(name) && (this.#conversation(name)?.unread ?? 0) > 0) void this.#loadCounts();
   }
 
-  /** Handles an edit or a deletion, which may add or remove a mention. */
+  /** Handles an edit or a deletion of the message `about`, which may change the counts. */
   onChange({ kind, conversation: name, about }: ConversationLine): void {
     const state = this.#state.value;
     if (this.recount(name) || kind !== 'deletion' || !supports(state, 'comments')) return;
@@ -104,7 +114,7 @@ export class ReadMarks {
     return true;
   }
 
-  #move(conversation: Conversation, id: number, command: string, unreadFrom = 0): void {
+  #moveMark(conversation: Conversation, id: number, command: string, unreadFrom = 0): void {
     const { name } = conversation;
     this.#state.change((state) =>
       withConversation(state, name, () => ({ ...withRead(conversation, id, this.#me), unreadFrom })),

@@ -1,4 +1,7 @@
-/* Operations that span several lines: a thread, or a message with several files. */
+/*
+ * Operations that span several lines (stored messages): a thread, or a message with several files. Such a
+ * message has one line for each file, with consecutive IDs, and all but the first have `isContinued` set.
+ */
 
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from '../model/chat-state.ts';
@@ -20,16 +23,16 @@ export async function threadRootOf(
   { state, annotations }: { readonly state: Store<ChatState>; readonly annotations: AnnotationLoader },
   line: ConversationLine,
 ): Promise<ConversationLine> {
-  let first = line;
+  let root = line;
   let requests = 0;
-  while (first.about > 0 && requests < MAX_REQUESTS) {
-    const known = loadedLine(state.value, first.conversation, first.about);
+  while (root.about > 0 && requests < MAX_REQUESTS) {
+    const known = loadedLine(state.value, root.conversation, root.about);
     if (known === undefined) requests += 1;
-    const parent = known ?? (await annotations.find(first.about));
+    const parent = known ?? (await annotations.find(root.about));
     if (parent === null) break;
-    first = parent;
+    root = parent;
   }
-  return first;
+  return root;
 }
 
 /**

@@ -35,16 +35,16 @@ export async function redirectToProvider(): Promise<void> {
   const code = newSecretCode();
   sessionStorage.setItem(CODE_KEY, code);
   const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(code)));
-  const text = btoa(String.fromCharCode(...hash));
+  const base64 = btoa(String.fromCharCode(...hash));
   const promptParameter = browserStorage('localStorage').getItem(PROMPT_KEY) === null ? '' : '&ask=who';
   location.assign(
-    `/login?for=${text.replaceAll('+', '-').replaceAll('/', '_').replace(/=$/, '')}${promptParameter}`,
+    `/login?for=${base64.replaceAll('+', '-').replaceAll('/', '_').replace(/=$/, '')}${promptParameter}`,
   );
 }
 
 /**
- * Completes single sign-on, by sending the `vouch` command with the login ticket that the browser returned
- * with.
+ * Completes single sign-on. The `vouch` command logs in with the ticket that the browser returned with, and
+ * this tab's code. If either is missing, it sends `none`, which the server refuses.
  */
 export async function completeSsoLogin(session: ChatSession): Promise<SignInOutcome> {
   const code = sessionStorage.getItem(CODE_KEY) ?? 'none';

@@ -1,6 +1,6 @@
 import { browserStorage } from './device-storage.ts';
 
-/** Empty to follow the operating system. */
+/** The page's colour theme, which is stored in the browser. Empty to follow the operating system. */
 export type Theme = 'light' | 'dark' | '';
 
 const THEME_KEY = 'conclave.theme';

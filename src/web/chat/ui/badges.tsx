@@ -17,18 +17,21 @@ export const Lock = (): JSX.Element => (
   </span>
 );
 
-/** The number of unread messages: coloured for mentions, grey for others. */
+/**
+ * The number of unread messages. If some notify the user, such as mentions, it counts only those and is
+ * coloured. Otherwise it is grey.
+ */
 export function UnreadCount({ conversation }: { readonly conversation: Conversation }): JSX.Element | null {
-  const mentions = notifiedCount(conversation);
+  const alertCount = notifiedCount(conversation);
   const { unread, notify } = conversation;
   if (unread === 0 || notify === 'none') return null;
-  const shown = mentions > 0 ? mentions : unread;
+  const count = alertCount > 0 ? alertCount : unread;
   return (
-    <span class={`count ${mentions > 0 ? 'alerts' : ''}`}>
-      {shown >= 100 ? '99+' : shown}
+    <span class={`count ${alertCount > 0 ? 'alerts' : ''}`}>
+      {count >= 100 ? '99+' : count}
       <span class="for-readers">
         {' '}
-        {say(mentions > 0 && mentions < unread ? 'forYouCounted' : 'unreadCounted')}
+        {say(alertCount > 0 && alertCount < unread ? 'forYouCounted' : 'unreadCounted')}
       </span>
     </span>
   );

@@ -1,6 +1,7 @@
 /*
- * Controls that the chat page's dialogs share: a confirmation button, a one-field form, radio buttons, tabs
- * and a popup.
+ * Controls that the chat page's dialogs share: a confirmation button, a one-field form, a copyable text,
+ * radio buttons, tabs and a popup. It also has `useDraftText`, which remembers a field's text, and
+ * `moveInGrid` for arrow keys. `say` returns a translated text.
  */
 
 import type { ComponentChildren, JSX } from 'preact';
@@ -75,7 +76,10 @@ interface FieldFormProps {
   readonly value?: string;
   /** Distinguishes this field from others with the same label. */
   readonly scope?: string;
-  /** Whether an empty field is allowed. */
+  /**
+   * With `allowed`, an empty text is submitted too, and the field keeps its text afterwards. With `not-sent`,
+   * an empty text is ignored, and the field is cleared after a success.
+   */
   readonly empty?: 'allowed' | 'not-sent';
   readonly maxLength?: number;
   /** Returns a hint to show while the user types, or an empty string for none. */
@@ -231,7 +235,8 @@ export function Sections({
   const panel = useRef<HTMLDivElement>(null);
   const isByMouse = useRef(false);
   useEffect(() => {
-    // For keyboard users, the focus stays on the tabs.
+    // After a mouse click (whose `detail` is above 0), the first field gets the focus. For keyboard users, it
+    // stays on the tabs.
     if (isByMouse.current && hasKeyboard())
       panel.current?.querySelector<HTMLElement>(TEXT_FIELD_SELECTOR)?.focus();
   }, [chosen]);
@@ -298,8 +303,8 @@ export function Popup({ label, anchor, onClose, children }: PopupProps): JSX.Ele
     if (popup === null) return;
     const anchorBox = anchor.getBoundingClientRect();
     const popupBox = popup.getBoundingClientRect();
-    const isAbove = anchorBox.bottom + popupBox.height + MARGIN_PX > innerHeight;
-    const top = isAbove ? anchorBox.top - popupBox.height - 4 : anchorBox.bottom + 4;
+    const opensAbove = anchorBox.bottom + popupBox.height + MARGIN_PX > innerHeight;
+    const top = opensAbove ? anchorBox.top - popupBox.height - 4 : anchorBox.bottom + 4;
     const left =
       anchorBox.left + anchorBox.width / 2 > innerWidth / 2
         ? anchorBox.right - popupBox.width
@@ -350,12 +355,14 @@ function nextElement(
   if (key === 'ArrowLeft') return elements[at - 1];
   if (key !== 'ArrowDown' && key !== 'ArrowUp') return undefined;
   const here = from.getBoundingClientRect();
-  const rows = key === 'ArrowDown' ? elements.slice(at + 1) : elements.slice(0, at).toReversed();
+  const candidates = key === 'ArrowDown' ? elements.slice(at + 1) : elements.slice(0, at).toReversed();
   const isInOtherRow = (element: HTMLElement): boolean =>
     Math.abs(element.getBoundingClientRect().top - here.top) > here.height / 2;
-  const first = rows.findIndex(isInOtherRow);
-  const row = rows[first]?.getBoundingClientRect().top;
-  const inRow = rows.slice(first).filter((element) => element.getBoundingClientRect().top === row);
+  const rowStart = candidates.findIndex(isInOtherRow);
+  const rowTop = candidates[rowStart]?.getBoundingClientRect().top;
+  const inRow = candidates
+    .slice(rowStart)
+    .filter((element) => element.getBoundingClientRect().top === rowTop);
   const distance = (element: HTMLElement): number =>
     Math.abs(element.getBoundingClientRect().left - here.left);
   return inRow.sort((a, b) => distance(a) - distance(b))[0];

@@ -165,13 +165,13 @@ interface DialogProps {
  */
 export function useModal(onClose: () => void): RefObject<HTMLDialogElement | null> {
   const element = useRef<HTMLDialogElement>(null);
-  const latest = useRef(onClose);
-  latest.current = onClose;
+  const latestOnClose = useRef(onClose);
+  latestOnClose.current = onClose;
   useLayoutEffect(() => {
     const dialog = element.current;
     if (dialog === null) return;
     dialog.showModal();
-    new MutationObserver(() => latest.current()).observe(dialog, { attributeFilter: ['open'] });
+    new MutationObserver(() => latestOnClose.current()).observe(dialog, { attributeFilter: ['open'] });
   }, []);
   return element;
 }
@@ -247,7 +247,7 @@ export function Field(props: FieldProps): JSX.Element {
 }
 
 /** The greatest viewport height seen at each width, because a phone can be rotated. */
-const heights = new Map<number, number>();
+const maxHeightByWidth = new Map<number, number>();
 
 /**
  * Records the viewport's height, and returns how many pixels of it are covered, usually by an on-screen
@@ -255,8 +255,8 @@ const heights = new Map<number, number>();
  */
 export const measureCoveredHeight = (): number => {
   const { width, height } = visualViewport ?? { width: innerWidth, height: innerHeight };
-  const maxHeight = Math.max(height, heights.get(Math.round(width)) ?? 0);
-  heights.set(Math.round(width), maxHeight);
+  const maxHeight = Math.max(height, maxHeightByWidth.get(Math.round(width)) ?? 0);
+  maxHeightByWidth.set(Math.round(width), maxHeight);
   return maxHeight - height;
 };
 

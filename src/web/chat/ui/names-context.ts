@@ -1,3 +1,8 @@
+/*
+ * A Preact context with the lookups for names of people and rooms, so that the components of a message do not
+ * need the whole state. `keyOf` converts a name to lower case.
+ */
+
 import { createContext } from 'preact';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf } from '../model/conversation.ts';

@@ -1,6 +1,7 @@
 /*
- * Lets a page connect to any node of the cluster. The page's Content Security Policy allows only the nodes
- * that existed when it was served, so connections to newer nodes go through a worker (`worker.ts`).
+ * Lets a page reach any node of the cluster: it keeps the list of nodes, fetches JSON from any of them, and
+ * opens WebSockets and event streams. The page's Content Security Policy allows only the nodes that existed
+ * when it was served, so connections to newer nodes go through a worker (`worker.ts`).
  */
 
 /** The values of `WebSocket.CLOSED` and `EventSource.CLOSED`. */
@@ -18,7 +19,7 @@ let workerUrls: ReadonlySet<string> = new Set();
 export async function refreshNodes(): Promise<void> {
   await fetchNodes();
   const urls = siteNodes().map(({ url }) => url);
-  if (urls.every((url) => isAllowed(url) || workerUrls.has(url))) return;
+  if (urls.every((url) => isAllowedByCsp(url) || workerUrls.has(url))) return;
   workerUrls = new Set(urls);
   worker = new Worker(trustedScriptUrl('/connections.js'), { type: 'module' });
   // If the worker fails to load, the next call tries again.
@@ -29,16 +30,18 @@ export async function refreshNodes(): Promise<void> {
 
 /** Opens a WebSocket to a node, through the worker if necessary. */
 export const openSocket = (url: string): WebSocket =>
-  isAllowed(url.replace(/^ws/, 'http'))
+  isAllowedByCsp(url.replace(/^ws/, 'http'))
     ? new WebSocket(url)
     : (openRelayed({ kind: 'socket', url }) as unknown as WebSocket);
 
 /** Opens a stream of server-sent events from a node, through the worker if necessary. */
 export const openEvents = (url: string): EventSource =>
-  isAllowed(url) ? new EventSource(url) : (openRelayed({ kind: 'events', url }) as unknown as EventSource);
+  isAllowedByCsp(url)
+    ? new EventSource(url)
+    : (openRelayed({ kind: 'events', url }) as unknown as EventSource);
 
 /** Whether the page's Content Security Policy allows a direct connection to this URL. */
-function isAllowed(url: string): boolean {
+function isAllowedByCsp(url: string): boolean {
   const { origin } = new URL(url, location.href);
   return origin === location.origin || embeddedNodes().some((node) => new URL(node.url).origin === origin);
 }
@@ -136,7 +139,7 @@ export async function fetchJsonFromAnyNode(
   return null;
 }
 
-interface Policy {
+interface TrustedTypesPolicy {
   createScriptURL(url: string): string;
 }
 
@@ -146,7 +149,7 @@ interface Policy {
  */
 export function trustedScriptUrl(address: '/service-worker.js' | '/connections.js'): string {
   const { trustedTypes } = globalThis as {
-    trustedTypes?: { createPolicy(name: string, rules: Policy): Policy };
+    trustedTypes?: { createPolicy(name: string, rules: TrustedTypesPolicy): TrustedTypesPolicy };
   };
   const policy = trustedTypes?.createPolicy('conclave', { createScriptURL: () => address });
   return policy?.createScriptURL(address) ?? address;
