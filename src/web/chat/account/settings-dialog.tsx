@@ -42,7 +42,7 @@ interface SettingsDialogProps {
 export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
   const { state, session, notifier, push, drafts, onSignOut, onClose } = props;
   const profile: Section = {
-    title: say('yourself'),
+    title: say('profileSection'),
     content: (
       <>
         {supports(state, 'profilePictures') && <PictureSettings state={state} session={session} />}
@@ -113,11 +113,11 @@ function ProfileForm({ state, session }: ChatProps): JSX.Element {
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
     setResult(null);
-    for (const fieldName of PROFILE_FIELDS) {
-      const [typed, , discardDraft] = inputs[fieldName];
+    for (const name of PROFILE_FIELDS) {
+      const [typed, , discardDraft] = inputs[name];
       const text = typed.trim();
       const outcome: Outcome =
-        text === saved[fieldName] ? { kind: 'done' } : await session.command(`profile|${fieldName}|${text}`);
+        text === saved[name] ? { kind: 'done' } : await session.command(`profile|${name}|${text}`);
       if (outcome.kind === 'refused') return setResult({ kind: 'refused', text: outcome.why });
       discardDraft();
     }
@@ -132,17 +132,13 @@ function ProfileForm({ state, session }: ChatProps): JSX.Element {
     setExpiryChoice('same');
     setResult({ kind: 'done', text: say('savedNow') });
   };
-  const field = (
-    fieldName: (typeof PROFILE_FIELDS)[number],
-    label: string,
-    maxLength: number,
-  ): JSX.Element => (
+  const field = (name: (typeof PROFILE_FIELDS)[number], label: string, maxLength: number): JSX.Element => (
     <Field
       label={label}
-      autocomplete={fieldName === 'name' ? 'name' : 'off'}
+      autocomplete={name === 'name' ? 'name' : 'off'}
       maxLength={maxLength}
-      value={inputs[fieldName][0]}
-      onInput={inputs[fieldName][1]}
+      value={inputs[name][0]}
+      onInput={inputs[name][1]}
     />
   );
   return (
@@ -230,7 +226,7 @@ function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsP
       </p>
       <h3>{say('signOut')}</h3>
       <p class="soft">
-        {unsentCount === 0 ? say('signOutForgets') : say('signOutLoses', { n: unsentCount })}
+        {unsentCount === 0 ? say('signOutHelp') : say('signOutLosesUnsent', { n: unsentCount })}
       </p>
       {unsentCount === 0 ? (
         <Button variant="danger" onClick={onSignOut}>
@@ -239,7 +235,7 @@ function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsP
       ) : (
         <ConfirmButton
           variant="button danger"
-          question={say('lostAsk')}
+          question={say('confirmLoseUnsent')}
           yes={say('signOut')}
           onYes={onSignOut}
         >
@@ -251,10 +247,10 @@ function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsP
 }
 
 const NOTIFICATION_TEXTS = {
-  on: 'noticesOn',
-  off: 'noticesOff',
-  blocked: 'noticesBlocked',
-  unavailable: 'noticesInsecure',
+  on: 'notificationsOn',
+  off: 'notificationsOff',
+  blocked: 'notificationsBlocked',
+  unavailable: 'notificationsNeedHttps',
 } as const;
 
 /** The setting for notifications in this browser. */
@@ -273,7 +269,7 @@ function NotificationSettings({ notifier }: { readonly notifier: Notifier }): JS
           {say(notifications === 'on' ? 'turnOff' : 'turnOn')}
         </Button>
       )}
-      <p class="soft">{say('noticesWhich')}</p>
+      <p class="soft">{say('notificationsHelp')}</p>
     </>
   );
 }
@@ -355,7 +351,7 @@ function MarkAllReadButton({ state, session }: ChatProps): JSX.Element | null {
 const PUSH_TEXTS = {
   on: 'pushOn',
   off: 'pushOff',
-  blocked: 'noticesBlocked',
+  blocked: 'notificationsBlocked',
   'not-offered': 'pushNotOffered',
   'needs-installing': 'pushInstall',
   unavailable: 'pushUnavailable',

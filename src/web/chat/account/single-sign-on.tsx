@@ -59,7 +59,7 @@ export function SsoSettings({ provider, expiry }: SsoSettingsProps): JSX.Element
       <summary>{say('signInWith', { name: provider })}</summary>
       <div class="passwords">
         <p class="soft">
-          {expiry === '' ? say('ssoOffer', { name: provider }) : say('ssoAbout', { name: provider, day })}
+          {expiry === '' ? say('ssoOffer', { name: provider }) : say('ssoUntil', { name: provider, day })}
         </p>
         <SsoButton provider={provider} variant="plain" />
       </div>

@@ -211,7 +211,7 @@ export function findMentions(names: readonly Mentionable[], word: string): reado
     ...found.filter((one) => one !== all),
     ...aliases.map((name) => ({
       name,
-      displayName: name === 'here' ? say('everybodyPresent') : all.displayName,
+      displayName: name === 'here' ? say('mentionHereHint') : all.displayName,
     })),
   ];
 }

@@ -87,7 +87,7 @@ export function Composer(props: ComposerProps): JSX.Element {
    * The last sent message that may mention people. It is an object, so that sending the same text again
    * counts as a change.
    */
-  const [lastSent, setLastSent] = useState<{ readonly text: string } | null>(null);
+  const [sent, setSent] = useState<{ readonly text: string } | null>(null);
   const completion = useCompletion({ field, text, caret, people, conversation, session });
   const isNewOrChanged = editing === null || editing.text !== text;
   const hasFiles = editing === null && files?.hasFiles === true;
@@ -123,7 +123,7 @@ export function Composer(props: ComposerProps): JSX.Element {
     const withEmoji = withKnownEmoji(typed);
     if (editing !== null) return onSaveEdit(editing, withEmoji);
     onSend(withEmoji);
-    if (withEmoji.includes('@')) setLastSent({ text: withEmoji });
+    if (withEmoji.includes('@')) setSent({ text: withEmoji });
     changeText('');
     field.current?.focus();
   };
@@ -167,9 +167,7 @@ export function Composer(props: ComposerProps): JSX.Element {
         if (isSendable) commands.submit();
       }}
     >
-      {room !== null && lastSent !== null && (
-        <MentionedOutsiders room={room} sent={lastSent} session={session} />
-      )}
+      {room !== null && sent !== null && <MentionedOutsiders room={room} sent={sent} session={session} />}
       {commands.statusLine}
       {replyingTo !== null && editing === null && (
         <div class="editing">
@@ -182,12 +180,12 @@ export function Composer(props: ComposerProps): JSX.Element {
       )}
       {replyingTo !== null && hasFiles && !files.canReply && (
         <p class="hint" role="status">
-          {say(text.trim() === '' ? 'fileNoReply' : 'wordsReply')}
+          {say(text.trim() === '' ? 'replyNeedsText' : 'filesFollowReply')}
         </p>
       )}
       {editing !== null && (
         <div class="editing">
-          <span>{say('changingMessage')}</span>
+          <span>{say('editingMessage')}</span>
           <ConfirmButton
             key={editing.id}
             question={say('deleteForAll')}
@@ -204,9 +202,9 @@ export function Composer(props: ComposerProps): JSX.Element {
       )}
       {onResumeEdit !== null && (
         <div class="editing" role="status">
-          <span>{say('staysAsItWas')}</span>
+          <span>{say('editUnfinished')}</span>
           <button type="button" onClick={onResumeEdit}>
-            {say('goOnChanging')}
+            {say('continueEditing')}
           </button>
         </div>
       )}
@@ -336,9 +334,7 @@ export function useComposerTarget(
   const { name } = conversation;
   const [repliedTo, setRepliedTo] = useState<ConversationLine | null>(null);
   const [edited, setEdited] = useState<ConversationLine | null>(null);
-  const [unfinishedEdit, setUnfinishedEdit] = useState<(Edit & { readonly line: ConversationLine }) | null>(
-    null,
-  );
+  const [pausedEdit, setPausedEdit] = useState<(Edit & { readonly line: ConversationLine }) | null>(null);
   // Either message may have been deleted on another device.
   const editing = edited !== null && isNotDeleted(conversation, edited) ? edited : null;
   const replyingTo = repliedTo !== null && isNotDeleted(conversation, repliedTo) ? repliedTo : null;
@@ -349,24 +345,21 @@ export function useComposerTarget(
     drafts.saveEdit(name, null);
     drafts.restore(name, text);
   };
-  /** Restores the reply or edit that is saved with the draft. A `replyId` of 0 means no reply. */ useAsyncEffect(
-    [name],
-    async (isCurrent) => {
-      const find = async (id: number): Promise<ConversationLine | null> => {
-        const line =
-          linesOf(conversation).find((one) => one.id === id) ?? (await session.annotations.find(id));
-        return line?.kind === 'deleted' ? null : line;
-      };
-      const replyId = drafts.replyIn(name);
-      const edit = drafts.editIn(name);
-      if (replyId > 0) void find(replyId).then((line) => isCurrent() && setRepliedTo(line));
-      if (edit === null) return;
-      const line = await find(edit.id);
-      if (!isCurrent()) return;
-      if (line === null) moveEditToDraft();
-      else setEdited(line);
-    },
-  );
+  // Restores the reply or edit that is saved with the draft. A `replyId` of 0 means no reply.
+  useAsyncEffect([name], async (isCurrent) => {
+    const find = async (id: number): Promise<ConversationLine | null> => {
+      const line = linesOf(conversation).find((one) => one.id === id) ?? (await session.annotations.find(id));
+      return line?.kind === 'deleted' ? null : line;
+    };
+    const replyId = drafts.replyIn(name);
+    const edit = drafts.editIn(name);
+    if (replyId > 0) void find(replyId).then((line) => isCurrent() && setRepliedTo(line));
+    if (edit === null) return;
+    const line = await find(edit.id);
+    if (!isCurrent()) return;
+    if (line === null) moveEditToDraft();
+    else setEdited(line);
+  });
   useEffect(() => {
     if (edited === null || editing !== null) return;
     setEdited(null);
@@ -374,10 +367,10 @@ export function useComposerTarget(
   }, [edited, editing]);
 
   /** Keeps a changed edit in memory, so that the user can resume it. */
-  const keepUnfinishedEdit = (): void => {
+  const pauseEdit = (): void => {
     const savedEdit = drafts.editIn(name);
     const isChanged = savedEdit !== null && savedEdit.text !== withoutFile(editing)?.text;
-    if (editing !== null && isChanged) setUnfinishedEdit({ ...savedEdit, line: editing });
+    if (editing !== null && isChanged) setPausedEdit({ ...savedEdit, line: editing });
     drafts.saveEdit(name, null);
   };
   const replyTo = useCallback(
@@ -390,21 +383,21 @@ export function useComposerTarget(
   return {
     replyingTo,
     editing,
-    hasUnfinishedEdit: unfinishedEdit !== null && editing === null,
+    hasUnfinishedEdit: pausedEdit !== null && editing === null,
     replyTo,
     edit: (line) => {
-      if (line.id !== editing?.id) keepUnfinishedEdit();
+      if (line.id !== editing?.id) pauseEdit();
       setEdited(line);
     },
     resumeEdit: () => {
-      if (unfinishedEdit === null) return;
-      drafts.saveEdit(name, unfinishedEdit);
-      setEdited(unfinishedEdit.line);
-      setUnfinishedEdit(null);
+      if (pausedEdit === null) return;
+      drafts.saveEdit(name, pausedEdit);
+      setEdited(pausedEdit.line);
+      setPausedEdit(null);
     },
     stopEditing: (how) => {
-      if (how === 'unfinished') keepUnfinishedEdit();
-      else setUnfinishedEdit(null);
+      if (how === 'unfinished') pauseEdit();
+      else setPausedEdit(null);
       drafts.saveEdit(name, null);
       setEdited(null);
     },

@@ -45,7 +45,7 @@ export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: (
   const { current: typing } = useRef({ text, sentLength: 0, isBusy: false });
   useLayoutEffect(() => element.current?.focus(), [openCount]);
   const submittedText = (): string => typing.text.slice(0, typing.sentLength).trim();
-  const markSubmitted = (): void => {
+  const send = (): void => {
     typing.sentLength = typing.text.length;
   };
   const open: FirstMessage['open'] = async (prepare) => {
@@ -79,11 +79,11 @@ export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: (
         onKeyDown={(event) => {
           if (event.key !== 'Enter' || event.shiftKey || !isHardwareKey(event) || isImeKey(event)) return;
           if (typing.text.trim() === '') return event.preventDefault();
-          markSubmitted();
+          send();
           if (!typing.isBusy) event.currentTarget.form?.requestSubmit();
         }}
       />
     </label>
   );
-  return { field: openCount === 0 ? null : field, send: markSubmitted, open };
+  return { field: openCount === 0 ? null : field, send, open };
 }

@@ -111,7 +111,7 @@ function shownEmoji(
   }
   const byEmoji = new Map(categories.flatMap(({ all }) => all.map((one) => [one.emoji, one])));
   const recent = last.map((emoji) => byEmoji.get(emoji) ?? { emoji, names: [], words: [], label: emoji });
-  return [{ name: say('emojiYours'), all: recent }, ...categories];
+  return [{ name: say('recentEmoji'), all: recent }, ...categories];
 }
 
 /** The URL of the emoji list for each language. `bin/build/web.js` defines this constant. */

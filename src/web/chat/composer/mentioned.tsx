@@ -20,7 +20,7 @@ import { useAsyncEffect } from '../ui/async-effect.ts';
 import { NamesContext } from '../ui/names-context.ts';
 
 /** A room with more members cannot be mentioned as a group, because their names would fill the screen. */
-const MAX_GROUP_SIZE = 50;
+const MAX_GROUP = 50;
 
 /**
  * Returns the user's rooms that can be mentioned as groups in a conversation, keyed by name without `#`. For
@@ -69,23 +69,19 @@ export function useGroups(text: string, conversation: string, session: ChatSessi
     const found = await Promise.all(otherRooms.map(load));
     if (isCurrent()) setLoaded({ key: roomsKey, members: new Map(found) });
   });
-  const tooLarge = otherRooms.find(({ members }) => members > MAX_GROUP_SIZE);
+  const tooLarge = otherRooms.find(({ members }) => members > MAX_GROUP);
   const shouldMention = (name: string): boolean =>
     keyOf(name) !== keyOf(state.account?.name ?? '') && state.people.get(keyOf(name))?.isBot !== true;
   return {
     isLoading: roomsKey !== '' && loaded.key !== roomsKey,
     problem:
-      tooLarge === undefined
-        ? null
-        : say('groupTooLarge', { room: roomTitle(tooLarge), limit: MAX_GROUP_SIZE }),
+      tooLarge === undefined ? null : say('groupTooLarge', { room: roomTitle(tooLarge), limit: MAX_GROUP }),
     expand: (typed) =>
       withMentions(typed, (name) => {
         const room = mentionedRooms.get(name);
         if (room === undefined) return undefined;
         if (isCurrentRoom(room)) return '@all';
-        const names = (loaded.members.get(room.name) ?? [])
-          .map((member) => member.name)
-          .filter(shouldMention);
+        const names = (loaded.members.get(room.name) ?? []).map((one) => one.name).filter(shouldMention);
         return names.length === 0 ? room.name : `${room.name} (@${names.join(' @')})`;
       }),
   };
@@ -133,7 +129,7 @@ export function MentionedOutsiders({ room, sent, session }: MentionedOutsidersPr
 
 /** Returns the accounts that a text mentions and that are not members of the room. */
 async function outsidersIn(text: string, room: string, session: ChatSession): Promise<readonly string[]> {
-  const candidates = [...new Set(mentionedNames(text))].slice(0, MAX_GROUP_SIZE);
+  const candidates = [...new Set(mentionedNames(text))].slice(0, MAX_GROUP);
   const mentioned = candidates.filter((name) => name !== 'all' && mentions(text, name, { all: false }));
   if (mentioned.length === 0) return [];
   const members = new Set((await session.members(room)).map(({ name }) => keyOf(name)));

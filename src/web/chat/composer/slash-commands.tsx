@@ -71,18 +71,19 @@ export function useSlashCommands(props: SlashCommandsProps): {
     onRestore(text);
     setFeedback({ text: reason });
   };
-  /** Sends protocol lines. On success, it goes to the conversation `open`, if given. `''` is the list of conversations. */ const sendCommands =
-    async (lines: readonly string[], open?: string): Promise<void> => {
-      setFeedback({ text: say('oneMoment') });
-      const outcomes = await Promise.all(lines.map((line) => session.command(line)));
-      const refusals = new Set(
-        outcomes.flatMap((outcome) => (outcome.kind === 'refused' ? outcome.why : [])),
-      );
-      if (refusals.size > 0) return fail([...refusals].join(' '));
-      if (lines[0]?.startsWith('profile|') === true) void session.lists.load();
-      setFeedback({ text: say('done'), forText: '' });
-      if (open !== undefined) location.hash = conversationAddress(open);
-    };
+  /**
+   * Sends protocol lines. On success, it goes to the conversation `open`, if given. `''` is the list of
+   * conversations.
+   */
+  const sendCommands = async (lines: readonly string[], open?: string): Promise<void> => {
+    setFeedback({ text: say('oneMoment') });
+    const outcomes = await Promise.all(lines.map((line) => session.command(line)));
+    const refusals = new Set(outcomes.flatMap((outcome) => (outcome.kind === 'refused' ? outcome.why : [])));
+    if (refusals.size > 0) return fail([...refusals].join(' '));
+    if (lines[0]?.startsWith('profile|') === true) void session.lists.load();
+    setFeedback({ text: say('done'), forText: '' });
+    if (open !== undefined) location.hash = conversationAddress(open);
+  };
   const sendDirectMessage = async (to: string, words: string): Promise<void> => {
     const { rooms, conversations } = session.state.value;
     const isKnown = rooms.has(keyOf(to)) || conversations.has(keyOf(to)) || isPerson(to);
@@ -96,8 +97,8 @@ export function useSlashCommands(props: SlashCommandsProps): {
     else if (effect.kind === 'message') void sendDirectMessage(effect.to, effect.text);
     else if (effect.kind === 'search') search(effect.words);
     else if (effect.kind === 'leave') {
-      /** Its `talk` is null for a named room, and set for a group conversation. */ const room =
-        session.state.value.rooms.get(keyOf(conversation));
+      /** Its `talk` is null for a named room, and set for a group conversation. */
+      const room = session.state.value.rooms.get(keyOf(conversation));
       setFeedback({
         text: room?.talk === null ? leaveWarning(room) : say('leavingGroup'),
         button: [say('leave'), () => void sendCommands([`leave|${conversation}`], '')],
@@ -118,23 +119,23 @@ export function useSlashCommands(props: SlashCommandsProps): {
     if ('name' in command) fail(commandErrorText(command));
     else run(command);
   };
-  /** Shows a command's error at once, unless the command names people, whose lookup may resolve it. */ const submit =
-    (): void => {
-      const command = isEdit ? null : readSlashCommand(text, conversation, session.state.value);
-      if (command === null) post(text);
-      else if (command.kind === 'post') post(command.text);
-      else if ('name' in command && personWordsIn(text).length === 0)
-        setFeedback({
-          text: commandErrorText(command),
-          button: [say('sendAsMessage'), () => post(text)],
-          forText: text,
-        });
-      else {
-        setFeedback(null);
-        onType('');
-        void runCommand();
-      }
-    };
+  /** Shows a command's error at once, unless the command names people, whose lookup may resolve it. */
+  const submit = (): void => {
+    const command = isEdit ? null : readSlashCommand(text, conversation, session.state.value);
+    if (command === null) post(text);
+    else if (command.kind === 'post') post(command.text);
+    else if ('name' in command && personWordsIn(text).length === 0)
+      setFeedback({
+        text: commandErrorText(command),
+        button: [say('sendAsMessage'), () => post(text)],
+        forText: text,
+      });
+    else {
+      setFeedback(null);
+      onType('');
+      void runCommand();
+    }
+  };
 
   const shownFeedback: Feedback | null = heldText === null ? feedback : { text: say('oneMoment') };
   if (shownFeedback === null || (shownFeedback.forText ?? text) !== text) return { submit, statusLine: null };

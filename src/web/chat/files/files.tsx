@@ -113,7 +113,7 @@ function FileLink({ file, address, status = 'shown' }: FileLinkProps): JSX.Eleme
         {name}
       </span>
       <small>
-        {isGone ? say('removedForRoom') : sizeText(bytes)}
+        {isGone ? say('deletedToFreeSpace') : sizeText(bytes)}
         {status !== 'shown' && `, ${say(WHY_NOT_SHOWN[status])}`}
       </small>
     </>

@@ -10,7 +10,7 @@ const TRANSLATION_KEYS = {
   'made-member': 'madeMember',
   opened: 'openedRoom',
   closed: 'closedRoom',
-  voiced: 'voiced',
+  voiced: 'allowedToPost',
   silenced: 'silenced',
   'writes-all': 'allWrite',
   'writes-operators': 'operatorsOnlyWrite',
@@ -37,13 +37,9 @@ export function displayNameText(name: string, text: string, room: string): strin
  * its English text.
  * @param name the display name of the user who caused it.
  */
-export function roomEventText(
-  name: string,
-  text: string,
-  displayNameOf: (account: string) => string,
-): string {
+export function roomEventText(name: string, text: string, shownName: (account: string) => string): string {
   const event = roomEventIn(text);
   if (event === null) return `${name} ${text}`;
   if (event.kind === 'renamed') return say('renamed', { name, from: event.from, to: event.to });
-  return say(TRANSLATION_KEYS[event.kind], { name, other: 'name' in event ? displayNameOf(event.name) : '' });
+  return say(TRANSLATION_KEYS[event.kind], { name, other: 'name' in event ? shownName(event.name) : '' });
 }

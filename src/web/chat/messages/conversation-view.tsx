@@ -92,7 +92,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const onNewer = useCallback(() => void history.loadNewer(name), [history, name]);
   const people = useCallback(() => session.mentionable(name), [session, name]);
   const showOutcome = (outcome: Outcome): void =>
-    setProblem(outcome.kind === 'done' ? '' : say('notChangedWhy', { why: outcome.why }));
+    setProblem(outcome.kind === 'done' ? '' : say('editFailed', { why: outcome.why }));
   const targetProps = useTargetProps(target, conversation.name, session, showOutcome);
   const thread = useOpenThread();
   const replyInThread = useCallback(
@@ -100,17 +100,17 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
       void threadRootOf(session, line).then(({ id }) => thread.open(id, { shouldFocusComposer: true })),
     [session],
   );
-  /** `sheet` is the open popup of a message, such as its menu. */ const { actions, sheet } =
-    useMessageSheets({
-      conversation,
-      state,
-      session,
-      recentEmoji,
-      onReply: hasComments(state, name) ? replyInThread : target.replyTo,
-      onEdit: target.edit,
-      onThread: thread.open,
-      onOutcome: (outcome) => setProblem(outcome.kind === 'done' ? '' : outcome.why),
-    });
+  /** `sheet` is the open popup of a message, such as its menu. */
+  const { actions, sheet } = useMessageSheets({
+    conversation,
+    state,
+    session,
+    recentEmoji,
+    onReply: hasComments(state, name) ? replyInThread : target.replyTo,
+    onEdit: target.edit,
+    onThread: thread.open,
+    onOutcome: (outcome) => setProblem(outcome.kind === 'done' ? '' : outcome.why),
+  });
   // Runs only on opening. A conversation that is marked as unread while it is open must stay unread.
   useLayoutEffect(() => {
     if (readPosition.isKnown) session.marks.setOpen(conversation);
@@ -182,10 +182,8 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   };
   /** Starts editing the user's last message, or the one before the message that is being edited. */
   const editPrevious = (): void => {
-    const ownMessages = linesOf(conversation).filter(
-      (line) => isCountable(line) && keyOf(line.from) === keyOf(me),
-    );
-    const previous = ownMessages.findLast(({ id }) => id < (editing?.id ?? Infinity));
+    const mine = linesOf(conversation).filter((line) => isCountable(line) && keyOf(line.from) === keyOf(me));
+    const previous = mine.findLast(({ id }) => id < (editing?.id ?? Infinity));
     if (previous !== undefined) target.edit(previous);
   };
   const mayPin = isDirectOrGroup(state, name) || room?.rank === 'owner' || room?.rank === 'operator';
@@ -315,14 +313,14 @@ function ConversationIntro({ name, state }: Pick<ConversationViewProps, 'name' |
   // Earlier lines may exist but be hidden, if the room does not show its history to new members.
   const hidesEarlierLines = isRoom(name) && state.rooms.get(keyOf(name))?.past !== 'shown';
   const nextSteps = isLoopback
-    ? say('tryAlone')
-    : sayWith('nobodyElse', { address: <b>{location.origin}</b> });
+    ? say('firstUserHint')
+    : sayWith('inviteOthersHint', { address: <b>{location.origin}</b> });
   return (
     <>
       <strong dir="auto" aria-hidden="true">
         {conversationName(state, name)}
       </strong>
-      <p>{isAlone ? nextSteps : say(hidesEarlierLines ? 'fromJoining' : 'noEarlier')}</p>
+      <p>{isAlone ? nextSteps : say(hidesEarlierLines ? 'historySinceJoining' : 'noEarlier')}</p>
     </>
   );
 }
@@ -379,7 +377,7 @@ function ConversationHeader({
               {say('members', { n: room.members })}
             </button>
           )}
-          {isUnknown ? say('nobodyCalled') : subtitleOf(name, state)}
+          {isUnknown ? say('unknownAccount') : subtitleOf(name, state)}
         </p>
       </div>
       {onDetails !== null && (
@@ -397,7 +395,7 @@ function subtitleOf(name: string, { account, rooms, people, online, blocked }: C
   if (key === keyOf(account?.name ?? '')) return say('notes');
   if (blocked.has(key)) return say('youBlocked');
   const { away = '', status = '' } = people.get(key) ?? {};
-  const presence = say(online.has(key) ? 'online' : 'offlineKept');
+  const presence = say(online.has(key) ? 'online' : 'offlineDeliveredLater');
   return [away === '' ? presence : say('away', { why: away }), status].filter(Boolean).join(' · ');
 }
 

@@ -76,7 +76,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
               {conversationName(state, name)}
             </label>
           ))}
-          {matches.length === 0 && <p class="soft">{say('nothingCalled')}</p>}
+          {matches.length === 0 && <p class="soft">{say('noMatches')}</p>}
         </div>
         <InputField
           label={say('forwardComment')}

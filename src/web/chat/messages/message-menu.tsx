@@ -81,7 +81,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
   };
   const ownReactions = new Set(reactions.filter((one) => hasReacted(one, me)).map(({ emoji }) => emoji));
   return (
-    <Popup label={say('whatToDo')} anchor={anchor} onClose={onClose}>
+    <Popup label={say('messageActions')} anchor={anchor} onClose={onClose}>
       <div class="menu" onKeyDown={moveInGrid}>
         {hasRepliesAndReactions && (
           <div class="quick" role="group" aria-label={say('react')}>

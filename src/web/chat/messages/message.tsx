@@ -557,7 +557,7 @@ function eventText(line: ConversationLine, { shown, title }: Names): ComponentCh
         : say('youRemoved', { name: shown(conversation), room: title(text) });
     case 'clearing': {
       const purgedUser = clearingIn(line)?.name;
-      return purgedUser === undefined ? text : say('clearedWords', { name: shown(purgedUser) });
+      return purgedUser === undefined ? text : say('messagesPurged', { name: shown(purgedUser) });
     }
     case 'room':
       return displayNameText(name, text, conversation) ?? roomEventText(name, text, shown);

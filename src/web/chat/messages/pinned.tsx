@@ -52,7 +52,7 @@ function PinnedList({ pins, onUnpin, onClose }: PinnedProps & { readonly onClose
             <Text text={line.text} from={line.from} />
             <p class="actions">
               <a href={lineAddress(line.conversation, line.id)} onClick={onClose}>
-                {say('showWhereSaid')}
+                {say('showInConversation')}
               </a>
               {onUnpin !== null && (
                 <button type="button" onClick={() => onUnpin(line)}>

@@ -63,7 +63,7 @@ const watchNothing = () => (): void => undefined;
 export function ThreadView(props: ThreadViewProps): JSX.Element {
   const { rootId, purpose, conversation, state, session, drafts, recentEmoji, refusals, onClose } = props;
   const { shown, me } = useContext(NamesContext);
-  const { known: fetchedLines, isLoaded } = useThread(rootId, conversation, state, session);
+  const { fetchedLines, isLoaded } = useThread(rootId, conversation, state, session);
   const { pages, excerpt } = conversation;
   const lines = useMemo(
     () => threadNow(fetchedLines, [...(excerpt?.pages ?? []), ...pages]),
@@ -100,10 +100,8 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
   };
   const editPrevious = (): void => {
-    const ownMessages = lines.filter(
-      (line) => isText(line) && !line.isContinued && keyOf(line.from) === keyOf(me),
-    );
-    const previous = ownMessages.findLast(({ id }) => id < (target.editing?.id ?? Infinity));
+    const mine = lines.filter((line) => isText(line) && !line.isContinued && keyOf(line.from) === keyOf(me));
+    const previous = mine.findLast(({ id }) => id < (target.editing?.id ?? Infinity));
     if (previous !== undefined) target.edit(previous);
   };
   const room = state.rooms.get(keyOf(conversation.name));
@@ -291,7 +289,7 @@ function useThread(
   conversation: Conversation,
   state: ChatState,
   session: ChatSession,
-): { readonly known: readonly ConversationLine[]; readonly isLoaded: boolean } {
+): { readonly fetchedLines: readonly ConversationLine[]; readonly isLoaded: boolean } {
   const [loaded, setLoaded] = useState(() => [loadedLine(state, conversation.name, rootId) ?? []].flat());
   const [isLoaded, setIsLoaded] = useState(false);
   const isConnected = state.connection.kind === 'connected';
@@ -324,5 +322,5 @@ function useThread(
     () => loaded.flatMap((line) => (state.quoted.has(line.id) ? (state.quoted.get(line.id) ?? []) : line)),
     [loaded, state.quoted],
   );
-  return { known: fetchedLines, isLoaded };
+  return { fetchedLines, isLoaded };
 }

@@ -65,7 +65,7 @@ export function RefusedMessages({ refusals }: { readonly refusals: Refusals }): 
           <div class="body">
             <Text text={message.text} />
             <p class="problem">
-              {say(message.changes === undefined ? 'notSent' : 'notChanged', { why: message.why })}
+              {say(message.changes === undefined ? 'notSent' : 'notEdited', { why: message.why })}
             </p>
             <span class="actions">
               <button type="button" onClick={() => onRetry(message)}>
@@ -76,7 +76,7 @@ export function RefusedMessages({ refusals }: { readonly refusals: Refusals }): 
               </button>
               <ConfirmButton
                 variant=""
-                question={say('throwAway')}
+                question={say('confirmDiscard')}
                 yes={say('remove')}
                 no={say('keepIt')}
                 onYes={() => onDismiss(message)}

@@ -100,7 +100,7 @@ export function initialReadEntries(
 ): ReadEntries {
   const isRead = ({ id, conversation, isComment }: ConversationLine): boolean =>
     (isFirstVisit || isComment !== true) && id <= (conversations.get(keyOf(conversation))?.readUpTo ?? 0);
-  const oldestUnread = lines.findLast((line) => !isRead(line));
+  const unread = lines.findLast((line) => !isRead(line));
   // If older entries exist (`downTo` is not 0), unread mentions may be among them. `upTo` then stays at or
   // below the read mark of each room that has some.
   const roomReadMarks =
@@ -109,10 +109,7 @@ export function initialReadEntries(
       : [...conversations.values()].flatMap((conversation) =>
           conversation.mentions > 0 ? conversation.readUpTo : [],
         );
-  const upTo = Math.min(
-    oldestUnread === undefined ? (lines[0]?.id ?? 0) : oldestUnread.id - 1,
-    ...roomReadMarks,
-  );
+  const upTo = Math.min(unread === undefined ? (lines[0]?.id ?? 0) : unread.id - 1, ...roomReadMarks);
   const also = lines.flatMap((line) => (line.id > upTo && isRead(line) ? line.id : []));
   return { upTo: isFirstVisit ? Math.max(1, upTo) : upTo, also };
 }

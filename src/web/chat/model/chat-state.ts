@@ -202,17 +202,10 @@ function unreadAfter(
  * new message since the request, or have one to be sent. `stateAtRequest` is the state at the time of the
  * request.
  */
-export function withChats(
-  state: ChatState,
-  summaries: readonly Chat[],
-  stateAtRequest: ChatState,
-): ChatState {
+export function withChats(state: ChatState, chats: readonly Chat[], stateAtRequest: ChatState): ChatState {
   const me = state.account?.name ?? '';
   const conversations = new Map(
-    summaries.map((chat) => [
-      keyOf(chat.name),
-      withChat(state.conversations.get(keyOf(chat.name)), chat, me),
-    ]),
+    chats.map((chat) => [keyOf(chat.name), withChat(state.conversations.get(keyOf(chat.name)), chat, me)]),
   );
   for (const [key, conversation] of state.conversations)
     if (!conversations.has(key) && conversation.last > (stateAtRequest.conversations.get(key)?.last ?? 0))

@@ -101,8 +101,8 @@ function fileAddresses(state: ChatState, line: ConversationLine, origin: string)
     if (last && encodedBytes([...last, address].join(` ${origin}`)) < MAX_ADDRESSES_BYTES) last.push(address);
     else groups.push([address]);
   }
-  return groups.map((addresses) =>
-    addresses.map((address, at) => (at < addresses.length - 1 ? origin + address : address)).join(' '),
+  return groups.map((group) =>
+    group.map((address, at) => (at < group.length - 1 ? origin + address : address)).join(' '),
   );
 }
 

@@ -287,7 +287,7 @@ export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
   const summaries = new Map<number, ReplySummary>();
   /** For each message whose only reply is directly below it: the last line of that reply. */
   const adjacentReplies = new Map<number, ConversationLine>();
-  let previousVisibleId = 0;
+  let previousId = 0;
   for (const line of pages.flatMap(({ lines }) => lines)) {
     const rootId = rootById.get(line.about) ?? line.about;
     if (isReply(line)) rootById.set(line.id, rootId);
@@ -298,14 +298,12 @@ export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
       const adjacentReply = adjacentReplies.get(rootId);
       // A file without a caption, directly after the same author's reply, is part of that reply.
       const extendsReply =
-        adjacentReply?.id === previousVisibleId &&
-        adjacentReply.from === line.from &&
-        line.file?.caption === '';
-      if (line.isComment !== true && (extendsReply || (count === 1 && previousVisibleId === rootId)))
+        adjacentReply?.id === previousId && adjacentReply.from === line.from && line.file?.caption === '';
+      if (line.isComment !== true && (extendsReply || (count === 1 && previousId === rootId)))
         adjacentReplies.set(rootId, line);
       else adjacentReplies.delete(rootId);
     }
-    if (line.isComment !== true) previousVisibleId = line.id;
+    if (line.isComment !== true) previousId = line.id;
   }
   for (const rootId of adjacentReplies.keys()) summaries.delete(rootId);
   return summaries;

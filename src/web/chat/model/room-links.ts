@@ -19,22 +19,22 @@ export type RoomLinker = (parts: readonly Markup[]) => readonly Markup[];
 export function roomLinker(rooms: Iterable<Pick<Room, 'name' | 'displayName'>>): RoomLinker {
   const titles = [...rooms].flatMap(({ name, displayName }) => (displayName ? { name, displayName } : []));
   if (titles.length === 0) return (parts) => parts;
-  const nameByTitle = new Map(titles.map(({ name, displayName }) => [`#${displayName}`, name]));
-  const nameByLowerCaseTitle = new Map([...nameByTitle].map(([title, name]) => [title.toLowerCase(), name]));
-  const longestFirst = [...nameByTitle.keys()].sort((a, b) => b.length - a.length);
+  const byTitle = new Map(titles.map(({ name, displayName }) => [`#${displayName}`, name]));
+  const byLowerCase = new Map([...byTitle].map(([title, name]) => [title.toLowerCase(), name]));
+  const longestFirst = [...byTitle.keys()].sort((a, b) => b.length - a.length);
   const choices = longestFirst.map((title) => title.replaceAll(REGEX_SPECIALS, '\\$&')).join('|');
   // Chinese and Japanese have no spaces, so only a letter of an alphabet continues a word.
   const continuesWord = String.raw`[.-]?[\w\p{M}\p{sc=Latin}\p{sc=Cyrillic}\p{sc=Greek}]`;
-  /** Matches, at the start of a word, either a whole display name or a plain `#name`. */ const pattern =
-    new RegExp(String.raw`(?<![\w&/#])((?:${choices})(?!${continuesWord})|#\w(?:[\w.-]*\w)?)`, 'iu');
+  /** Matches, at the start of a word, either a whole display name or a plain `#name`. */
+  const pattern = new RegExp(
+    String.raw`(?<![\w&/#])((?:${choices})(?!${continuesWord})|#\w(?:[\w.-]*\w)?)`,
+    'iu',
+  );
   const split = (text: string): Markup[] =>
     text.split(pattern).flatMap((piece, at): Markup | [] => {
       // `split` puts the matches at odd indexes.
       if (at % 2 === 0) return piece === '' ? [] : { type: 'words', text: piece };
-      return {
-        type: 'room',
-        name: nameByTitle.get(piece) ?? nameByLowerCaseTitle.get(piece.toLowerCase()) ?? piece,
-      };
+      return { type: 'room', name: byTitle.get(piece) ?? byLowerCase.get(piece.toLowerCase()) ?? piece };
     });
   return (parts) => {
     const linked: (readonly Markup[])[] = [];

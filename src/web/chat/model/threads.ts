@@ -23,8 +23,7 @@ export function threadNow(
     for (const line of page.lines) {
       if (lines.has(line.id) || isInThread(line)) lines.set(line.id, line);
       const purge = clearingIn(line);
-      if (purge !== null)
-        for (const [id, threadLine] of lines) if (isCleared(purge, threadLine)) lines.delete(id);
+      if (purge !== null) for (const [id, one] of lines) if (isCleared(purge, one)) lines.delete(id);
     }
   return [...lines.values()].sort((a, b) => a.id - b.id);
 }

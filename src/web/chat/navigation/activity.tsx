@@ -40,7 +40,7 @@ interface ActivityEntryProps {
 export function ActivityEntry({ state, isOpen }: ActivityEntryProps): JSX.Element | null {
   const { activity } = state;
   if (activity === null) return null;
-  const { length: newCount } = newActivity(state);
+  const newCount = newActivity(state).length;
   // If all loaded entries are new and older ones exist, the count is only a lower bound.
   const mayBeMore = activity.downTo > 0 && newCount === entriesOf(state).length && newCount > 0;
   return (
@@ -108,7 +108,7 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
         </a>
         <div class="who">
           <h2>{say('activity')}</h2>
-          <p class="soft">{say(showsThreads ? 'threadsAbout' : 'activityAbout')}</p>
+          <p class="soft">{say(showsThreads ? 'threadsSubtitle' : 'activitySubtitle')}</p>
         </div>
         {newActivity(state).length > 0 && (
           <button class="as-link read-all" type="button" onClick={() => session.activity.readAll()}>

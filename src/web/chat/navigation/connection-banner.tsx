@@ -51,7 +51,7 @@ export function useHasLastedLong(condition: boolean): boolean {
  * messages.
  */
 function bannerText(connection: ConnectionState, waiting: number, hasLastedLong: boolean): string | null {
-  const sendLaterText = waiting === 0 ? say('kept') : say('keptMessages', { n: waiting });
+  const sendLaterText = waiting === 0 ? say('willSendLater') : say('pendingWillSendLater', { n: waiting });
   switch (connection.kind) {
     case 'connecting':
     case 'connected':

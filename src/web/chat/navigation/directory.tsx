@@ -73,7 +73,7 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
       <ul class="directory">{entries}</ul>
       {entries.length === 0 && (
         <p class="soft" role="status">
-          {say(state.isLoaded ? 'nothingCalled' : 'loading')}
+          {say(state.isLoaded ? 'noMatches' : 'loading')}
         </p>
       )}
       {kind === 'people' && <InviteColleague session={session} />}
@@ -111,9 +111,7 @@ const sortName = ({ name, displayName }: { readonly name: string; readonly displ
  */
 function exactness(state: Pick<ChatState, 'people' | 'rooms'>, name: string, query: string): number {
   const shown = state.rooms.get(keyOf(name))?.displayName ?? displayName(state.people, name);
-  const [wanted = '', ...labels] = [query, name, shown].map((label) =>
-    label.replace(/^[#@]/, '').toLowerCase(),
-  );
+  const [wanted = '', ...labels] = [query, name, shown].map((one) => one.replace(/^[#@]/, '').toLowerCase());
   if (labels.includes(wanted)) return 0;
   return labels.map(foldForSearch).includes(foldForSearch(wanted)) ? 1 : 2;
 }
@@ -268,7 +266,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
           ))}
       </ul>
       {lines !== null && state.foundDownTo > 0 && (
-        <Button onClick={() => void search(session, query, state.foundDownTo)}>{say('searchOn')}</Button>
+        <Button onClick={() => void search(session, query, state.foundDownTo)}>{say('searchOlder')}</Button>
       )}
     </div>
   );

@@ -29,7 +29,7 @@ export function ReadOnlyNotice({
 }): JSX.Element {
   return (
     <div class="read-only soft">
-      <p role="status">{say(room.writes === 'nobody' ? 'archivedHere' : 'fewWriteHere')}</p>
+      <p role="status">{say(room.writes === 'nobody' ? 'archivedHere' : 'onlyOperatorsPost')}</p>
       {draft !== '' && <ReadOnlyDraft text={draft} />}
     </div>
   );

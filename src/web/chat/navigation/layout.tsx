@@ -47,7 +47,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   const announcement = useStore(tab.announced);
   const hasPushStopped = useStore(tab.push.hasStopped);
   const route = useRoute();
-  const openConversation = route.conversation;
+  const openName = route.conversation;
   const showsActivity = route === ACTIVITY;
   const [showsAccount, setShowsAccount] = useState(false);
   const accountName = state.account?.name ?? '';
@@ -55,8 +55,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   const linkStatus = useMessageLink(route, session, state.account !== null);
   // If the address has a message ID, that ID decides, and a room's display name in it is ignored.
   const displayName = linkStatus === null ? route.displayName : undefined;
-  const showsList =
-    openConversation === null && linkStatus === null && displayName === undefined && !showsActivity;
+  const showsList = openName === null && linkStatus === null && displayName === undefined && !showsActivity;
   const names = useMemo(() => namesOf(state), [state.account, state.people, state.online, state.rooms]);
   const portrait = useCallback(
     (account: string) => {
@@ -69,7 +68,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   useStatusExpiry(state.people, session);
   useUnreadBadge(unreadTotals(state));
   // If the open room is renamed, the address follows.
-  const newName = openConversation === null ? undefined : state.renamed.get(keyOf(openConversation));
+  const newName = openName === null ? undefined : state.renamed.get(keyOf(openName));
   useEffect(() => {
     if (newName !== undefined) location.replace(conversationAddress(newName));
   }, [newName]);
@@ -97,10 +96,10 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
       location.replace(conversationAddress(last.name));
   }, [state.isLoaded]);
   // Reports which conversation is open. Its view then reports the visible lines through `onSeen`.
-  useLayoutEffect(() => tab.setView(openConversation, NOTHING_VISIBLE), [tab, openConversation]);
+  useLayoutEffect(() => tab.setView(openName, NOTHING_VISIBLE), [tab, openName]);
   const onSeen = useCallback(
-    (seen: VisibleRange) => tab.setView(openConversation, seen),
-    [tab, openConversation, state.isLoaded],
+    (seen: VisibleRange) => tab.setView(openName, seen),
+    [tab, openName, state.isLoaded],
   );
 
   const app = (
@@ -109,7 +108,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
       <Sidebar
         state={state}
         session={session}
-        open={openConversation}
+        open={openName}
         showsActivity={showsActivity}
         drafts={drafts}
         hasPushStopped={hasPushStopped}
@@ -120,7 +119,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
           <ActivityView state={state} session={session} />
         ) : displayName !== undefined ? (
           <RoomByDisplayName key={displayName} typed={displayName} state={state} session={session} />
-        ) : openConversation === null ? (
+        ) : openName === null ? (
           <div class="placeholder">
             <p role="status">{linkStatus ?? say('chooseConversation')}</p>
             {linkStatus !== null && <a href="#">{say('allConversations')}</a>}
@@ -128,8 +127,8 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
         ) : (
           <NamesContext.Provider value={names}>
             <ConversationView
-              key={keyOf(openConversation)}
-              name={openConversation}
+              key={keyOf(openName)}
+              name={openName}
               route={route}
               state={state}
               session={session}
@@ -208,7 +207,7 @@ function useMessageLink(
     else location.replace(lineAddress(found.conversation, found.id));
   });
   if (id === null) return null;
-  return say(missingId === id ? 'messageGone' : 'messageSought');
+  return say(missingId === id ? 'messageGone' : 'lookingForMessage');
 }
 
 /** Shows the number of unread messages in the tab's title and icon, and on the icon of an installed page. */

@@ -76,10 +76,10 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
   return (
     <Dialog title={say('newMessage')} onClose={onClose}>
       <form class="stack" onSubmit={submit}>
-        {members.length > 0 && <p class="soft">{say('addingStartsAnew')}</p>}
+        {members.length > 0 && <p class="soft">{say('addingStartsNewConversation')}</p>}
         <div class="field-form">
           <PersonField
-            label={say('toWhom')}
+            label={say('recipients')}
             typed={typed}
             onType={(next) => {
               setTyped(next);
@@ -95,7 +95,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
             type="submit"
             disabled={chosen.length === 0 && typed.trim() === ''}
           >
-            {say('writeToThem')}
+            {say('startWriting')}
           </Button>
         </div>
         {chosen.length > 0 && (

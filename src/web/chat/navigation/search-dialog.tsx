@@ -90,7 +90,7 @@ export function SearchDialog({
             value={keyOf(fields.within)}
             onChange={({ currentTarget }) => set({ within: currentTarget.value })}
           >
-            <option value="">{say('allOfThem')}</option>
+            <option value="">{say('inAllConversations')}</option>
             {listedConversations(state).map(({ name }) => (
               <option key={name} value={keyOf(name)}>
                 {conversationName(state, name)}

@@ -182,7 +182,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               title={say('rooms')}
               conversations={rooms.filter((room) => !isArchived(room))}
               isOpen={isOpen}
-              link={renderLink}
+              renderLink={renderLink}
             >
               <IconButton icon="list" label={say('allRooms')} onClick={() => setDialog('rooms')} />
               <IconButton icon="plus" label={say('newRoom')} onClick={() => setDialog('new-room')} />
@@ -192,7 +192,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               title={say('people')}
               conversations={people}
               isOpen={isOpen}
-              link={renderLink}
+              renderLink={renderLink}
             >
               <IconButton icon="person" label={say('allPeople')} onClick={() => setDialog('people')} />
               {supports(state, 'groupConversations') && (
@@ -205,7 +205,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
                 title={say('archived')}
                 conversations={archived}
                 isOpen={isOpen}
-                link={renderLink}
+                renderLink={renderLink}
               />
             )}
             {state.isLoaded && conversations.length < 4 && (
@@ -338,7 +338,7 @@ interface ConversationListProps {
   readonly title: string;
   readonly conversations: readonly Conversation[];
   readonly isOpen: (conversation: Conversation) => boolean;
-  readonly link: (conversation: Conversation) => JSX.Element;
+  readonly renderLink: (conversation: Conversation) => JSX.Element;
   /** Buttons beside the title. */
   readonly children?: ComponentChildren;
 }
@@ -352,7 +352,7 @@ function ConversationList({
   title,
   conversations,
   isOpen,
-  link: renderLink,
+  renderLink,
   children,
 }: ConversationListProps): JSX.Element {
   const [isCollapsed, setIsCollapsed] = useState(

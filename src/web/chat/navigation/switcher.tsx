@@ -254,7 +254,7 @@ function nextEntry(step: 1 | -1, filter: string): HTMLElement | undefined {
       `.list:not([hidden]) .entry${filter}, .list .entry[aria-current]`,
     ),
   ];
-  /** -1 if none is open. A step down then goes to the first entry, and a step up to the last. */ const at =
-    entries.findIndex((entry) => entry.hasAttribute('aria-current'));
+  /** -1 if none is open. A step down then goes to the first entry, and a step up to the last. */
+  const at = entries.findIndex((entry) => entry.hasAttribute('aria-current'));
   return entries.at((Math.max(at, step === 1 ? -1 : 0) + step) % entries.length);
 }

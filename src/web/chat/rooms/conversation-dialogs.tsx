@@ -139,7 +139,7 @@ function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutPro
       {Boolean(room.displayName) && <p class="soft">{say('shortNameIs', { room: name })}</p>}
       {room.entry === 'open' && (
         <p class="soft address">
-          {say('leads')}{' '}
+          {say('roomLinkLabel')}{' '}
           <a href={conversationAddress(name)}>
             {location.origin + location.pathname + conversationAddress(name)}
           </a>
@@ -163,10 +163,10 @@ function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutPro
 export function leaveWarning(room: Room): string {
   const { members, entry, role, past } = room;
   const name = roomTitle(room);
-  if (members === 1) return say('leavingAlone', { room: name });
+  if (members === 1) return say('leavingAsLastMember', { room: name });
   return [
-    past === 'shown' ? say('leavingShown', { room: name }) : say('leavingHidden'),
-    entry === 'open' ? '' : say('leavingClosed'),
+    past === 'shown' ? say('leavingKeepsHistory', { room: name }) : say('leavingLosesHistory'),
+    entry === 'open' ? '' : say('leavingPrivateRoom'),
     role === 'owner' ? say('leavingOwner') : '',
   ]
     .filter(Boolean)
@@ -209,16 +209,16 @@ function RoomSettings({ room, session, hasPostingRights }: RoomSettingsProps): J
         onChoose={(value) => void change('entry', value)}
       />
       <RadioGroup
-        legend={say('whatMayTheyRead')}
+        legend={say('newMembersCanRead')}
         chosen={past === 'shown' ? 'all' : 'joining'}
         options={[
-          ['all', say('earlierToo')],
-          ['joining', say('onlyLater')],
+          ['all', say('historyVisible')],
+          ['joining', say('historyHidden')],
         ]}
         problem={problem.shows}
         onChoose={(value) => void change('shows', value)}
       />
-      <p class="soft">{say('staysClosed')}</p>
+      <p class="soft">{say('hiddenHistoryStaysHidden')}</p>
       {hasPostingRights && (
         <>
           <RadioGroup
@@ -278,10 +278,10 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
   };
   return (
     <>
-      <p class="soft">{say('hookAbout')}</p>
+      <p class="soft">{say('webhookHelp')}</p>
       <FieldForm
         label={say('programName')}
-        button={say('make')}
+        button={say('generate')}
         scope={room.name}
         maxLength={28}
         onSubmit={(name) => createHook(name.replaceAll(' ', '-'))}
@@ -300,7 +300,7 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
             <span class="actions">
               <ConfirmButton
                 variant=""
-                question={say('hookReplaceAsk', { name: hook.name })}
+                question={say('confirmReplaceWebhook', { name: hook.name })}
                 yes={say('hookReplaceYes')}
                 onYes={() => void createHook(hook.name)}
               >
@@ -308,11 +308,11 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
                 <span class="for-readers"> {hook.name}</span>
               </ConfirmButton>
               <ConfirmButton
-                question={say('endHookAsk', { name: hook.name })}
-                yes={say('endHook')}
+                question={say('confirmDeleteWebhook', { name: hook.name })}
+                yes={say('deleteWebhook')}
                 onYes={() => void sendAndReload(`unhook|${room.name}|${hook.name}`)}
               >
-                {say('end')}
+                {say('revoke')}
                 <span class="for-readers"> {hook.name}</span>
               </ConfirmButton>
             </span>
@@ -328,7 +328,7 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
 function NewWebhookUrl({ name, address }: { readonly name: string; readonly address: string }): JSX.Element {
   return (
     <div class="new-address" role="status">
-      <Copyable label={say('addressFor', { name })} text={address} />
+      <Copyable label={say('webhookUrlFor', { name })} text={address} />
       <p class="soft">{say('tryIt')}</p>
       <pre>{`curl -d 'Hello' ${address}`}</pre>
     </div>
@@ -380,7 +380,7 @@ export function PersonDialog({ conversation, state, session, onClose }: PersonDi
         <NotifyChoice conversation={conversation} session={session} />
       )}
       <p class="soft" role="status">
-        {say(isBlocked ? 'blockedNow' : 'blockMeans', { name: shown })}
+        {say(isBlocked ? 'blockedNow' : 'blockHelp', { name: shown })}
       </p>
       <Problem text={problem} />
       <Button variant={isBlocked ? 'plain' : 'danger'} onClick={() => void toggleBlock()}>
@@ -408,7 +408,7 @@ function StarChoice({ conversation, session }: NotifyChoiceProps): JSX.Element {
         checked={chosen ?? conversation.isStarred}
         onChange={({ currentTarget }) => void choose(currentTarget.checked)}
       />
-      {say('keepAtTop')}
+      {say('favouriteLabel')}
       <span class="problem" role="alert">
         {problem}
       </span>
@@ -434,7 +434,7 @@ function NotifyChoice({ conversation, session }: NotifyChoiceProps): JSX.Element
       chosen={conversation.notify}
       options={[
         ['all', say('everyMessage')],
-        ['mentions', say(isRoom(conversation.name) ? 'myNameAndAll' : 'myName')],
+        ['mentions', say(isRoom(conversation.name) ? 'notifyMentionsAndAll' : 'notifyMentions')],
         ['none', say('nothing')],
       ]}
       problem={problem}

@@ -41,10 +41,8 @@ interface PersonFieldProps {
 export function PersonField(props: PersonFieldProps): JSX.Element {
   const { label, typed, current = typed, onType, session, exclude, onChoose, onEnter } = props;
   const [people, setPeople] = useState<readonly Mentionable[]>([]);
-  /** The index of the suggestion that the arrow keys have selected; -1 for none. */ const [
-    highlighted,
-    setHighlighted,
-  ] = useState(-1);
+  /** The index of the suggestion that the arrow keys have selected; -1 for none. */
+  const [highlighted, setHighlighted] = useState(-1);
   const [isOpen, setIsOpen] = useState(false);
   const id = useId();
   const word = withoutAtSign(current);
@@ -190,14 +188,12 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
   const { label, button, scope, accepts, session, exclude, onSubmit, onDone } = props;
   const [typed, setTyped] = useDraftText(`${scope} ${label}`, '');
   const [result, setResult] = useState<Outcome | null>(null);
-  /** Mutable state, which `submit` reads again after it has waited. */ const { current: form } = useRef({
-    typed,
-    isBusy: false,
-  });
+  /** Mutable state, which `submit` reads again after it has waited. */
+  const { current: form } = useRef({ typed, isBusy: false });
   form.typed = typed;
   const parts = accepts === 'one' ? [typed] : typed.split(',').map((part) => part.trim());
   // A display name with a comma would be split, so the list uses the account name instead.
-  const nameForList = (shown: string, name: string): string => (shown.includes(',') ? name : shown);
+  const listed = (shown: string, name: string): string => (shown.includes(',') ? name : shown);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     const wanted = [...new Set(parts.map(withoutAtSign))].filter((part) => part !== '');
@@ -207,10 +203,10 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
     const problems: string[] = [];
     for (const part of wanted) {
       const person = await resolvePerson(session, part);
-      /** It has a `why` if the name is unclear or the command is refused, and none for a partial match. */ const outcome =
-        person.kind === 'one' ? await onSubmit(person.name) : person;
+      /** It has a `why` if the name is unclear or the command is refused, and none for a partial match. */
+      const outcome = person.kind === 'one' ? await onSubmit(person.name) : person;
       if (outcome.kind === 'done') continue;
-      remaining.push('why' in outcome ? part : nameForList(outcome.shown, outcome.name));
+      remaining.push('why' in outcome ? part : listed(outcome.shown, outcome.name));
       if ('why' in outcome) problems.push(outcome.why);
     }
     form.isBusy = false;
@@ -235,9 +231,7 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
         exclude={exclude}
         onChoose={({ name }, uniqueName) =>
           setTyped(
-            accepts === 'one'
-              ? uniqueName
-              : [...parts.slice(0, -1), nameForList(uniqueName, name), ''].join(', '),
+            accepts === 'one' ? uniqueName : [...parts.slice(0, -1), listed(uniqueName, name), ''].join(', '),
           )
         }
       />

@@ -126,8 +126,8 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
           legend={say('whoMayJoin')}
           chosen={entry}
           options={[
-            ['open', say('everybodyReads')],
-            ['invited', say('invitedRead')],
+            ['open', say('entryOpen')],
+            ['invited', say('entryInvited')],
           ]}
           onChoose={setEntry}
         />
@@ -150,25 +150,26 @@ export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.
   const { name, displayName = '' } = room;
   const hasDisplayNames = supports(session.state.value, 'roomDisplayNames');
   /**
-   * Changes the room's address. That clears its display name, so this sets `displayNameToRestore` again, if
+   * Changes the room's address. That clears its display name, so this sets `oldDisplayName` again, if
    * given.
    */
-  const rename = async (next: string, displayNameToRestore = ''): Promise<Outcome> => {
+  const rename = async (next: string, oldDisplayName = ''): Promise<Outcome> => {
     const outcome = await session.command(`room|${name}|name|${next}`);
     if (outcome.kind === 'refused') return outcome;
     location.replace(conversationAddress(next));
-    return displayNameToRestore === ''
-      ? outcome
-      : session.command(`room|${next}|display|${displayNameToRestore}`);
+    return oldDisplayName === '' ? outcome : session.command(`room|${next}|display|${oldDisplayName}`);
   };
-  /** The current address clears the display name, another valid one renames the room, and any other text becomes the display name. */ const setName =
-    async (typed: string): Promise<Outcome> => {
-      if (!hasDisplayNames) return rename(roomName(typed));
-      const next = typedName(typed);
-      if (`#${next}` === name) return session.command(`room|${name}|display|`);
-      if (nameFault(next) === null) return rename(`#${next}`);
-      return validateDisplayName(typed) ?? session.command(`room|${name}|display|${next}`);
-    };
+  /**
+   * The current address clears the display name, another valid one renames the room, and any other text
+   * becomes the display name.
+   */
+  const setName = async (typed: string): Promise<Outcome> => {
+    if (!hasDisplayNames) return rename(roomName(typed));
+    const next = typedName(typed);
+    if (`#${next}` === name) return session.command(`room|${name}|display|`);
+    if (nameFault(next) === null) return rename(`#${next}`);
+    return validateDisplayName(typed) ?? session.command(`room|${name}|display|${next}`);
+  };
   return (
     <>
       <FieldForm

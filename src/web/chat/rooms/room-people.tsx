@@ -53,20 +53,17 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
     setOutsiders(await session.outsiders(name));
   }, [session, name]);
   useEffect(() => void load(), [load, room.members]);
-  const sendAndReload = async (line: string): Promise<void> => {
+  const run = async (line: string): Promise<void> => {
     const outcome = await session.command(line);
     setProblem(outcome.kind === 'done' ? '' : outcome.why);
     await load();
   };
   const isOperator = rank === 'owner' || rank === 'operator';
-  const listedMembers = findNames(members ?? [], query.trim(), MAX_SHOWN);
+  const listed = findNames(members ?? [], query.trim(), MAX_SHOWN);
   // Loads the profiles of listed members who have a picture. In a large cluster, not all profiles are loaded
   // in advance.
   useEffect(
-    () =>
-      void session.people.ensure(
-        listedMembers.flatMap((member) => (member.picture === undefined ? [] : member.name)),
-      ),
+    () => void session.people.ensure(listed.flatMap((one) => (one.picture === undefined ? [] : one.name))),
     [session, members, query],
   );
   return (
@@ -91,13 +88,13 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
         <InputField label={say('findMember')} type="search" value={query} onText={setQuery} />
       )}
       <ul class="members">
-        {listedMembers.map((member) => (
+        {listed.map((member) => (
           <MemberRow
             key={member.name}
             member={member}
             room={room}
             me={me}
-            onChange={(line) => void sendAndReload(line)}
+            onChange={(line) => void run(line)}
             onOpen={onClose}
           />
         ))}
@@ -114,11 +111,8 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
             </span>
             {(outsider.is === 'invited' || isOperator) && (
               <span class="actions">
-                <button
-                  type="button"
-                  onClick={() => void sendAndReload(`rank|${name}|${outsider.name}|none`)}
-                >
-                  {say(outsider.is === 'invited' ? 'withdraw' : 'letBack')}
+                <button type="button" onClick={() => void run(`rank|${name}|${outsider.name}|none`)}>
+                  {say(outsider.is === 'invited' ? 'withdraw' : 'liftBan')}
                   <span class="for-readers"> {shown(outsider.name)}</span>
                 </button>
               </span>
@@ -203,7 +197,7 @@ function MemberActions({
           type="button"
           onClick={() => onChange(`rank|${room.name}|${name}|${member.isSpeaker ? 'member' : 'speaker'}`)}
         >
-          {say(member.isSpeaker ? 'noLongerSpeaks' : 'letSpeak')}
+          {say(member.isSpeaker ? 'disallowPosting' : 'allowPosting')}
         </button>
       )}
       {room.rank === 'owner' && (
@@ -218,7 +212,7 @@ function MemberActions({
           </button>
           <ConfirmButton
             variant=""
-            question={say('makeOwnerAsk', { name: shown, room: roomTitle(room) })}
+            question={say('confirmMakeOwner', { name: shown, room: roomTitle(room) })}
             yes={say('makeOwner')}
             onYes={() => onChange(`owner|${room.name}|${name}`)}
           >
@@ -227,14 +221,14 @@ function MemberActions({
         </>
       )}
       <ConfirmButton
-        question={say('removeAsk', { name: shown, room: roomTitle(room) })}
+        question={say('confirmRemove', { name: shown, room: roomTitle(room) })}
         yes={say('remove')}
         onYes={() => onChange(`remove|${room.name}|${name}`)}
       >
         {say('remove')}
       </ConfirmButton>
       <ConfirmButton
-        question={say('banAsk', { name: shown, room: roomTitle(room) })}
+        question={say('confirmBan', { name: shown, room: roomTitle(room) })}
         yes={say('ban')}
         onYes={() => onChange(`rank|${room.name}|${name}|banned`)}
       >

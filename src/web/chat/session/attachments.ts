@@ -306,9 +306,7 @@ export class Attachments {
   #change(key: number, change: Partial<Attachment>): void {
     const [conversation, file] = this.#find(key);
     if (file !== undefined)
-      this.#set(conversation, (all) =>
-        all.map((attachment) => (attachment.key === key ? { ...attachment, ...change } : attachment)),
-      );
+      this.#set(conversation, (all) => all.map((one) => (one.key === key ? { ...one, ...change } : one)));
   }
 
   #set(conversation: string, next: (all: readonly Attachment[]) => readonly Attachment[]): void {
@@ -414,16 +412,15 @@ interface UploadResponse {
 }
 
 /** The keys of the error texts, by the code of the node's response. */
-const UPLOAD_REFUSALS = new Map<
-  string,
-  'uploadTooLarge' | 'uploadNoSpace' | 'uploadBusy' | 'connectionBroke'
->([
-  ['too-large', 'uploadTooLarge'],
-  ['full', 'uploadNoSpace'],
-  ['too-many', 'uploadBusy'],
-  ['not-spread', 'uploadBusy'],
-  ['broken-off', 'connectionBroke'],
-]);
+const UPLOAD_REFUSALS = new Map<string, 'uploadTooLarge' | 'uploadNoSpace' | 'uploadBusy' | 'connectionLost'>(
+  [
+    ['too-large', 'uploadTooLarge'],
+    ['full', 'uploadNoSpace'],
+    ['too-many', 'uploadBusy'],
+    ['not-spread', 'uploadBusy'],
+    ['broken-off', 'connectionLost'],
+  ],
+);
 
 interface Uploader extends Pick<FileSession, 'explain'> {
   readonly request: (line: string) => Promise<ClientReply>;
@@ -485,7 +482,7 @@ function postFile(
     request.upload.addEventListener('progress', ({ loaded, total }) =>
       onProgress(total === 0 ? 1 : loaded / total),
     );
-    request.addEventListener('error', () => fail(say('connectionBroke'), false));
+    request.addEventListener('error', () => fail(say('connectionLost'), false));
     request.addEventListener('abort', () => fail(say('cancelled'), true));
     request.addEventListener('load', () => {
       const { id, code = '' } = (request.response ?? {}) as UploadResponse;

@@ -100,7 +100,7 @@ export class DeviceStorage {
         JSON.stringify({ account, state: JSON.stringify(state), places: conversationById }),
       );
     } catch (cause) {
-      throw new ClientError('STATE_FILE', say('browserFull'), { cause });
+      throw new ClientError('STATE_FILE', say('storageFull'), { cause });
     }
   }
 
@@ -172,13 +172,10 @@ export interface SignedInTab {
 }
 
 /** Finds an open tab that is signed in; null if there is none. */
-export function findSignedInTab(
-  devices: readonly Device[],
-  openTabs: ReadonlySet<string>,
-): SignedInTab | null {
+export function findSignedInTab(devices: readonly Device[], open: ReadonlySet<string>): SignedInTab | null {
   for (const device of devices) {
     const { account, holder } = device;
-    if (account !== null && holder !== null && !isFree(device, openTabs)) return { tab: holder.tab, account };
+    if (account !== null && holder !== null && !isFree(device, open)) return { tab: holder.tab, account };
   }
   return null;
 }

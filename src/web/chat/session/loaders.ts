@@ -180,10 +180,8 @@ export class HistoryLoader {
   loadOlder(name: string, count = MAX_LINES): Promise<void> {
     const { excerpt, older, pages } = this.#conversation(name);
     return excerpt === null
-      ? this.#loadOnce(name, `before ${older === 'more' && firstId(pages)}`, () =>
-          this.#loadNewest(name, count),
-        )
-      : this.#loadOnce(name, `excerpt ${firstId(excerpt.pages)}`, () => this.#loadOlderThan(name, excerpt));
+      ? this.#once(name, `before ${older === 'more' && firstId(pages)}`, () => this.#loadNewest(name, count))
+      : this.#once(name, `excerpt ${firstId(excerpt.pages)}`, () => this.#loadOlderThan(name, excerpt));
   }
 
   /**
@@ -242,7 +240,7 @@ export class HistoryLoader {
     const { excerpt } = this.#conversation(name);
     if (excerpt === null) return;
     const last = lastId(excerpt.pages);
-    await this.#loadOnce(name, `after ${last}`, async () => {
+    await this.#once(name, `after ${last}`, async () => {
       await this.#loadAndApply(
         name,
         () => this.#fetchRange(name, 'after', last, MAX_LINES),
@@ -343,7 +341,7 @@ export class HistoryLoader {
    * Runs `load`, or returns the running load of the same range. Other ranges must not be dropped, because the
    * view asks for each only once.
    */
-  #loadOnce(name: string, range: string, load: () => Promise<void>): Promise<void> {
+  #once(name: string, range: string, load: () => Promise<void>): Promise<void> {
     const key = `${keyOf(name)} ${range}`;
     const running = this.#loading.get(key) ?? load().finally(() => this.#loading.delete(key));
     this.#loading.set(key, running);

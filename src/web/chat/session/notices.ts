@@ -75,7 +75,7 @@ export function readNotice(name: string, text: string): Notice {
         kind: 'logged-out',
         why:
           text === 'lapsed'
-            ? say('signedOutLapsed', { name: ssoProviderName() ?? '' })
+            ? say('ssoExpired', { name: ssoProviderName() ?? '' })
             : say(LOGOUT_REASONS[text as keyof typeof LOGOUT_REASONS] ?? 'signedOut'),
       };
     default:

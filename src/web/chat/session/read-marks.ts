@@ -56,14 +56,14 @@ export class ReadMarks {
     // The conversation was marked as unread, so the cluster's read mark is further on. This moves the marking
     // to the next unseen message, and clears it if there is none (0). In an excerpt of older history, that
     // message may not be loaded, so the marking stays at `last`.
-    const nextUnreadId =
+    const nextId =
       textsAfter(conversation, last, this.#me)[0]?.id ?? (conversation.excerpt === null ? 0 : last);
-    if (nextUnreadId === 0) this.#reopened = null;
+    if (nextId === 0) this.#reopened = null;
     this.#moveMark(
       conversation,
       last,
-      nextUnreadId === 0 ? `read|${name}|${last}|seen` : `unread|${nextUnreadId}`,
-      nextUnreadId,
+      nextId === 0 ? `read|${name}|${last}|seen` : `unread|${nextId}`,
+      nextId,
     );
   }
 

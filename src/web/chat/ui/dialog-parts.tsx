@@ -355,14 +355,12 @@ function nextElement(
   if (key === 'ArrowLeft') return elements[at - 1];
   if (key !== 'ArrowDown' && key !== 'ArrowUp') return undefined;
   const here = from.getBoundingClientRect();
-  const candidates = key === 'ArrowDown' ? elements.slice(at + 1) : elements.slice(0, at).toReversed();
+  const ahead = key === 'ArrowDown' ? elements.slice(at + 1) : elements.slice(0, at).toReversed();
   const isInOtherRow = (element: HTMLElement): boolean =>
     Math.abs(element.getBoundingClientRect().top - here.top) > here.height / 2;
-  const rowStart = candidates.findIndex(isInOtherRow);
-  const rowTop = candidates[rowStart]?.getBoundingClientRect().top;
-  const inRow = candidates
-    .slice(rowStart)
-    .filter((element) => element.getBoundingClientRect().top === rowTop);
+  const rowStart = ahead.findIndex(isInOtherRow);
+  const rowTop = ahead[rowStart]?.getBoundingClientRect().top;
+  const inRow = ahead.slice(rowStart).filter((element) => element.getBoundingClientRect().top === rowTop);
   const distance = (element: HTMLElement): number =>
     Math.abs(element.getBoundingClientRect().left - here.left);
   return inRow.sort((a, b) => distance(a) - distance(b))[0];

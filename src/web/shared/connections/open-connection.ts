@@ -19,7 +19,7 @@ let workerUrls: ReadonlySet<string> = new Set();
 export async function refreshNodes(): Promise<void> {
   await fetchNodes();
   const urls = siteNodes().map(({ url }) => url);
-  if (urls.every((url) => isAllowedByCsp(url) || workerUrls.has(url))) return;
+  if (urls.every((url) => cspAllows(url) || workerUrls.has(url))) return;
   workerUrls = new Set(urls);
   worker = new Worker(trustedScriptUrl('/connections.js'), { type: 'module' });
   // If the worker fails to load, the next call tries again.
@@ -30,18 +30,16 @@ export async function refreshNodes(): Promise<void> {
 
 /** Opens a WebSocket to a node, through the worker if necessary. */
 export const openSocket = (url: string): WebSocket =>
-  isAllowedByCsp(url.replace(/^ws/, 'http'))
+  cspAllows(url.replace(/^ws/, 'http'))
     ? new WebSocket(url)
     : (openRelayed({ kind: 'socket', url }) as unknown as WebSocket);
 
 /** Opens a stream of server-sent events from a node, through the worker if necessary. */
 export const openEvents = (url: string): EventSource =>
-  isAllowedByCsp(url)
-    ? new EventSource(url)
-    : (openRelayed({ kind: 'events', url }) as unknown as EventSource);
+  cspAllows(url) ? new EventSource(url) : (openRelayed({ kind: 'events', url }) as unknown as EventSource);
 
 /** Whether the page's Content Security Policy allows a direct connection to this URL. */
-function isAllowedByCsp(url: string): boolean {
+function cspAllows(url: string): boolean {
   const { origin } = new URL(url, location.href);
   return origin === location.origin || embeddedNodes().some((node) => new URL(node.url).origin === origin);
 }
