@@ -1,11 +1,12 @@
 /**
  * Keeps rarely read ("cold") bytes on disk instead of in memory. They last only as long as the process runs.
- * `HistoryFile` implements it, for the chat's old messages.
+ * `HistoryFile` implements it, for the chat's old messages. `put` returns a handle (`ColdBytes`) for reading
+ * the bytes back, and `PendingReads` lets a query wait for such reads without blocking.
  */
 export interface ColdStore {
   /** The size of the slabs (blocks of messages) that callers fill before they store them. */
   readonly slabBytes: number;
-  /** How many bytes of the newest slabs callers keep in memory. */
+  /** Callers keep their newest slabs in memory ("warm"), up to this many bytes, and `put` only older ones. */
   readonly warmBytes: number;
   /**
    * Takes ownership of the bytes, which must not change afterwards. They stay in memory until the store has

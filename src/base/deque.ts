@@ -1,9 +1,9 @@
-const FIRST_CAPACITY = 4;
+const INITIAL_CAPACITY = 4;
 
 /** A queue with constant-time access by index. It is a ring buffer, and allocates only when it grows. */
 export class Deque<T> {
   /** Its length is a power of two, so that an index is found by masking. */
-  #ring: (T | undefined)[] = emptyRing(FIRST_CAPACITY);
+  #ring: (T | undefined)[] = emptyRing(INITIAL_CAPACITY);
   #head = 0;
   #length = 0;
 
@@ -50,7 +50,7 @@ export class Deque<T> {
   }
 
   clear(): void {
-    this.#ring = emptyRing(FIRST_CAPACITY);
+    this.#ring = emptyRing(INITIAL_CAPACITY);
     this.#head = 0;
     this.#length = 0;
   }

@@ -1,6 +1,6 @@
 /**
- * Detects the encoding of a JSON text from its first bytes. JSON begins with an ASCII character, so a zero in
- * the first two bytes indicates UTF-16 without a byte order mark.
+ * Detects the encoding of a JSON text from its first two bytes. FF FE and FE FF are the byte order marks of
+ * UTF-16. Without a mark, a zero byte also indicates UTF-16, because JSON begins with an ASCII character.
  */
 export function detectJsonEncoding([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';

@@ -1,6 +1,6 @@
 const NEWLINE = 10;
 const CARRIAGE_RETURN = 13;
-const FIRST_CAPACITY = 256;
+const INITIAL_CAPACITY = 256;
 const NO_BYTES = new Uint8Array(0);
 
 export interface SplitLine {
@@ -13,6 +13,9 @@ export interface SplitLine {
  * Splits a byte stream into lines that end with `\n` or `\r\n`, in linear time. Besides the chunks that were
  * not read yet, it holds at most one unfinished line. A line above the limit is reported once, and the rest
  * of it is skipped.
+ *
+ * Most callers need only `push` and `next`. `chunk`, `skip` and `readFromChunk` are for a caller that parses
+ * whole lines directly from a chunk, and leaves the other lines to this class.
  */
 export class LineSplitter {
   readonly #maxLineBytes: number;
@@ -21,7 +24,7 @@ export class LineSplitter {
   /** The unfinished line. It is a copy, so that it does not keep a large chunk alive. */
   #partial = NO_BYTES;
   #partialBytes = 0;
-  #isSkipping = false;
+  #isSkippingLongLine = false;
 
   /** @param maxLineBytes the limit, without the line ending. */
   constructor(maxLineBytes: number) {
@@ -40,7 +43,7 @@ export class LineSplitter {
 
   /** Whether a line has begun whose newline was not read yet. */
   get isInLine(): boolean {
-    return this.#partialBytes > 0 || this.#isSkipping;
+    return this.#partialBytes > 0 || this.#isSkippingLongLine;
   }
 
   /** Queues a chunk without copying it. It must not change until it has been read. */
@@ -66,10 +69,10 @@ export class LineSplitter {
     this.skip(newline === -1 ? chunk.length : newline + 1);
     if (newline === -1) return this.#append(chunk);
     const piece = chunk.subarray(0, newline);
-    if (!this.isInLine) return this.#line(piece);
-    const tooLong = this.#append(piece);
+    if (!this.isInLine) return this.#toSplitLine(piece);
+    const tooLongLine = this.#append(piece);
     const line = this.endLine();
-    return tooLong ?? line;
+    return tooLongLine ?? line;
   }
 
   /** Drops the first bytes of `chunk`, for a caller that has read whole lines from it directly. */
@@ -82,8 +85,8 @@ export class LineSplitter {
 
   /** Ends the unfinished line as a newline would. Returns null if it is empty or was reported as too long. */
   endLine(): SplitLine | null {
-    this.#isSkipping = false;
-    return this.#partialBytes === 0 ? null : this.#line(this.#takePartial());
+    this.#isSkippingLongLine = false;
+    return this.#partialBytes === 0 ? null : this.#toSplitLine(this.#takePartial());
   }
 
   /** Drops everything that was not read. */
@@ -93,22 +96,22 @@ export class LineSplitter {
     this.endLine();
   }
 
-  #line(bytes: Uint8Array): SplitLine {
+  #toSplitLine(bytes: Uint8Array): SplitLine {
     const content = bytes[bytes.length - 1] === CARRIAGE_RETURN ? bytes.subarray(0, -1) : bytes;
     return { bytes: content, isTooLong: content.length > this.#maxLineBytes };
   }
 
   /** Adds to the unfinished line. Returns that line if it has become too long. */
   #append(piece: Uint8Array): SplitLine | null {
-    if (this.#isSkipping || piece.length === 0) return null;
+    if (this.#isSkippingLongLine || piece.length === 0) return null;
     const length = this.#partialBytes + piece.length;
     const endingBytes = piece[piece.length - 1] === CARRIAGE_RETURN ? 1 : 0;
     if (length - endingBytes > this.#maxLineBytes) {
-      this.#isSkipping = true;
+      this.#isSkippingLongLine = true;
       return { bytes: this.#partialBytes > 0 ? this.#takePartial() : piece, isTooLong: true };
     }
     if (length > this.#partial.length) {
-      const larger = new Uint8Array(Math.max(length, 2 * this.#partial.length, FIRST_CAPACITY));
+      const larger = new Uint8Array(Math.max(length, 2 * this.#partial.length, INITIAL_CAPACITY));
       larger.set(this.#partial);
       this.#partial = larger;
     }

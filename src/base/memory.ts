@@ -1,8 +1,15 @@
-/* Off-heap memory for messages and the log, and a bounded map that evicts its oldest entry. */
+/*
+ * Memory utilities.
+ * - `allocateUncounted` and its two copy functions: large buffers that V8 does not count when it schedules
+ *   garbage collections.
+ * - `SlabAllocator` and `ReusedSlabs`: allocators that cut small arrays out of large blocks ("slabs").
+ * - `copyIntoLarger`: grows a typed array.
+ * - `RecentMap`: a map of limited size.
+ */
 
 /** The size of a slab: a block of memory that is allocated at once and then cut into pieces. */
 export const SLAB_BYTES = 256 * 1024;
-/** The share of `allocateUncounted`'s bytes that V8 still counts: one in this many. */
+/** V8 still counts one in this many of the bytes that `allocateUncounted` returns. */
 const COUNTED_ONE_IN = 4;
 
 let allocatedBytes = 0;
@@ -42,22 +49,24 @@ export function copyFromUncounted(from: Uint8Array, to: Uint8Array, at: number):
 /**
  * V8 copies to and from shared memory word by word only if source and target have the same alignment.
  * Otherwise it copies single bytes, which takes six times as long. So the bytes pass through a scratch buffer
- * at offset `shift`, which matches the shared side's alignment.
+ * at `scratchOffset`, which matches the shared side's alignment.
  */
-function copyViaScratch(shift: number, from: Uint8Array, to: Uint8Array, at: number): void {
-  for (let done = 0; done < from.length; done += SCRATCH_BYTES) {
-    const part = from.subarray(done, done + SCRATCH_BYTES);
-    scratch.set(part, shift);
-    to.set(scratch.subarray(shift, shift + part.length), at + done);
+function copyViaScratch(scratchOffset: number, from: Uint8Array, to: Uint8Array, at: number): void {
+  for (let copiedBytes = 0; copiedBytes < from.length; copiedBytes += SCRATCH_BYTES) {
+    const part = from.subarray(copiedBytes, copiedBytes + SCRATCH_BYTES);
+    scratch.set(part, scratchOffset);
+    to.set(scratch.subarray(scratchOffset, scratchOffset + part.length), at + copiedBytes);
   }
 }
 
 /**
  * Larger pieces get their own allocation, because the rest of a slab is wasted when the next slab is started.
  */
-const LARGE_BYTES = SLAB_BYTES / 4;
+const LARGE_PIECE_BYTES = SLAB_BYTES / 4;
 
-/** Allocates byte arrays. */
+/**
+ * Allocates byte arrays. `cut` returns a new array of a given length, and `copy` a copy of an existing one.
+ */
 export type Allocator = Pick<SlabAllocator, 'cut' | 'copy'>;
 
 /**
@@ -70,7 +79,7 @@ export class SlabAllocator {
 
   /** Allocates `bytes` bytes, aligned to 8. */
   cut(bytes: number): Uint8Array {
-    if (bytes > LARGE_BYTES) return allocateUncounted(bytes);
+    if (bytes > LARGE_PIECE_BYTES) return allocateUncounted(bytes);
     if (this.#used + bytes > this.#slab.byteLength) {
       this.#slab = allocateUncounted(SLAB_BYTES);
       this.#used = 0;
@@ -100,23 +109,27 @@ const MAX_SPARE_SLABS = 4;
 export class ReusedSlabs {
   /** Oldest first. New pieces come from the last one. */
   readonly #slabs: ArrayBuffer[] = [];
+  /** Freed slabs that wait to be reused. */
   readonly #spare: ArrayBuffer[] = [];
   readonly #slabBytes: number;
-  /** Bytes allocated in the current slab. */
+  /**
+   * Bytes allocated in the current slab. Initially a whole slab's worth, so that the first `cut` starts a
+   * slab.
+   */
   #used: number;
-  /** The offset of the latest piece. */
-  #lastFrom: number;
+  /** The value of `#used` to which `undoLast` returns. */
+  #usedBeforeLastCut: number;
 
   constructor(slabBytes = REUSED_SLAB_BYTES) {
     this.#slabBytes = slabBytes;
     this.#used = slabBytes;
-    this.#lastFrom = slabBytes;
+    this.#usedBeforeLastCut = slabBytes;
   }
 
   /** Allocates `bytes` uninitialized bytes, aligned to 8. */
   cut(bytes: number): Uint8Array {
     if (bytes > this.#slabBytes * LARGE_FRACTION) {
-      this.#lastFrom = this.#used;
+      this.#usedBeforeLastCut = this.#used;
       return new Uint8Array(bytes);
     }
     if (this.#used + bytes > this.#slabBytes) {
@@ -125,7 +138,7 @@ export class ReusedSlabs {
     }
     const slab = this.#slabs.at(-1) ?? new ArrayBuffer(this.#slabBytes);
     const from = this.#used;
-    this.#lastFrom = from;
+    this.#usedBeforeLastCut = from;
     this.#used = (from + bytes + 7) & ~7;
     return new Uint8Array(slab, from, bytes);
   }
@@ -142,16 +155,16 @@ export class ReusedSlabs {
    * it.
    */
   undoLast(): void {
-    this.#used = this.#lastFrom;
+    this.#used = this.#usedBeforeLastCut;
   }
 
   /** Frees all slabs older than the one that holds this piece. Does nothing if no slab holds it. */
   freeBefore({ buffer }: Uint8Array): void {
-    const kept = this.#slabs.findIndex((slab) => slab === buffer);
-    for (const slab of this.#slabs.splice(0, Math.max(0, kept))) {
+    const slabIndex = this.#slabs.findIndex((slab) => slab === buffer);
+    for (const slab of this.#slabs.splice(0, Math.max(0, slabIndex))) {
       // Detaches the buffer, which empties every view of it.
-      const free = structuredClone(slab, { transfer: [slab] });
-      if (this.#spare.length < MAX_SPARE_SLABS) this.#spare.push(free);
+      const recycled = structuredClone(slab, { transfer: [slab] });
+      if (this.#spare.length < MAX_SPARE_SLABS) this.#spare.push(recycled);
     }
   }
 }

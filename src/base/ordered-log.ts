@@ -13,8 +13,8 @@ export interface OrderedLog {
   submit(command: Uint8Array): SubmitAnswer;
   /**
    * Cancels a command that is still queued on this node, and returns `withdrawn`: it will never be applied.
-   * Once the command has been numbered for sending, returns `in-doubt`. It may then still be applied, and the
-   * listener is notified if it is.
+   * Once the command has left the queue to be sent to the leader, returns `in-doubt`. It may then still be
+   * applied, and the listener is notified if it is.
    */
   withdraw(id: SubmissionId): 'withdrawn' | 'in-doubt';
   /**
@@ -31,7 +31,7 @@ export type SubmitAnswer =
   | { readonly kind: 'accepted'; readonly id: SubmissionId }
   /**
    * The command will not be applied. `full`: too many commands are queued. `stopping`: this node is shutting
-   * down. `no-room`: so many nodes have full disks that nothing can be committed.
+   * down. `no-room`: no disk space. So many nodes have full disks that nothing can be committed.
    */
   | { readonly kind: 'refused'; readonly reason: 'full' | 'stopping' | 'no-room' };
 
@@ -106,8 +106,10 @@ export interface StateMachine<Result> {
    */
   stateHash(): string;
   /**
-   * Switches to this version of the state machine's rules for all later commands. The version starts at 1,
-   * without a call, and only grows. Each switch is a log entry, so every replica switches at the same index.
+   * Switches to this version of the state machine's rules ("behaviour") for all later commands. Versions let
+   * a new release change what a command does, while old entries still replay as before. The version starts at
+   * 1, without a call, and only grows. Each switch is a log entry, so every replica switches at the same
+   * index.
    */
   behaviourChanged(version: number): void;
   /**
@@ -154,8 +156,8 @@ export interface StateRestore {
 }
 
 /**
- * Receives the outcomes of this node's submissions and reads. It is called from the log's turns (its units of
- * work on the event loop), never from within a call to `OrderedLog`.
+ * Receives the outcomes of this node's submissions and reads. The log calls it from its own tasks on the
+ * event loop, never from within a call to `OrderedLog`.
  */
 export interface LogListener<Result> {
   /** The command was applied on this replica, with this result. Calls come in the order of submission. */
@@ -171,7 +173,10 @@ export interface LogListener<Result> {
   readSafe(id: ReadId): void;
   /** A linearizable read is not possible at the moment. The caller may retry. */
   readFailed(id: ReadId, reason: string): void;
-  /** This node's incarnation has begun. Its submissions are numbered within that incarnation. */
+  /**
+   * A new incarnation of this node has been recorded in the log. The node's submissions are numbered within
+   * it.
+   */
   incarnationBegan(incarnation: Incarnation): void;
   /**
    * The cluster ended this node's incarnation because the node was unreachable for too long. Its client
@@ -179,8 +184,8 @@ export interface LogListener<Result> {
    */
   incarnationEnded(): void;
   /**
-   * Committed commands were applied, up to this index. Called once a turn, after the calls to `applied` of
-   * that turn.
+   * Committed commands were applied, up to this index. Called once per batch of work, after that batch's
+   * calls to `applied`.
    */
   caughtUp(index: number): void;
   /** This node's view of the current leader has changed. */

@@ -2,7 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { statfsSync } from 'node:fs';
 import { resolve } from 'node:path';
 
-/** The result of `statfs`. Node.js 20, 22 and 25 lack `frsize`, as do early releases of 24 and 26. */
+/**
+ * The result of `statfs`: `bavail` of the `blocks` are available. Node.js 20, 22 and 25 lack `frsize`, as do
+ * early releases of 24 and 26.
+ */
 interface BlockCounts {
   readonly bavail: number;
   readonly blocks: number;
@@ -27,7 +30,8 @@ const blockBytesByFolder = new Map<string, number>();
 export function diskSpace(folder: string, counts: BlockCounts = statfsSync(folder)): DiskSpace {
   const { bavail, blocks, bsize, frsize = 0 } = counts;
   if (blocks === 0) return { freeBytes: Infinity, sizeBytes: Infinity };
-  // Without `frsize`, trust a `bsize` of the usual size. A larger one is used only if `stat` fails too.
+  // Use `frsize` if Node reports it. Otherwise use `bsize` if it is at most the usual size. If it is larger,
+  // it may be a transfer size, so ask the `stat` program, and fall back to `bsize` only if that fails.
   const blockBytes = frsize || (bsize > USUAL_BLOCK_BYTES && blockBytesFromStat(folder)) || bsize;
   return { freeBytes: bavail * blockBytes, sizeBytes: blocks * blockBytes };
 }

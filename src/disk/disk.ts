@@ -1,3 +1,8 @@
+/*
+ * The interface between the Raft log and the file system (`Disk`), its errors, and the names and constants
+ * that all users of a data folder share. `NodeDisk` implements it with real files.
+ */
+
 /**
  * The Raft log's interface to one folder. It is kept small so that the simulator can replace it and tear
  * unsynced writes. Names are plain file names within the folder.
@@ -47,8 +52,8 @@ export interface Disk {
    */
   read(name: string, offset: number, into: Uint8Array, done: DiskReadDone): void;
   /**
-   * Creates an empty, growable file, replacing any file of that name. Until it is published, a crash may lose
-   * it.
+   * Creates an empty, growable file, replacing any file of that name. Until `publish` renames it, a crash may
+   * lose it.
    */
   create(name: string, done: DiskDone): void;
   /** Durably renames a created and synced file to its final name, replacing any file of that name. */
@@ -131,7 +136,10 @@ export function shortageOf({ code }: DiskError): Exclude<Lack, 'nothing'> | null
   return code === 'too-many-files' ? 'files' : null;
 }
 
-/** Records who owns a data folder. Its presence means that the rest of the folder is complete. */
+/**
+ * The file that records which cluster and node own a data folder. It is written last, so its presence means
+ * that the rest of the folder is complete.
+ */
 export const IDENTITY_FILE = 'identity.json';
 
 /** The settings of a node that joined a running cluster. Operators may edit it. */
@@ -170,7 +178,7 @@ export function systemCode(error: unknown): string {
 }
 
 /**
- * The sync interval for a large file that is being written. A single sync at the end would be slow, and would
- * delay the log's syncs.
+ * A large file is synced each time this many bytes have been written to it. A single sync at the end would be
+ * slow, and would delay the log's syncs.
  */
 export const SYNC_EVERY_BYTES = 4 * 1024 * 1024;

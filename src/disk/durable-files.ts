@@ -1,6 +1,9 @@
 /*
- * Crash-safe writes of small files, ownership of files that root creates, and polling of files for changes.
- * See `node-disk.ts` for the log's disk, and `folder-lock.ts` for locking.
+ * Helpers for small files such as keys and settings, in three parts:
+ * - crash-safe writes (`replaceFile`, `publishFile`, `makeFolder`),
+ * - changing the owner of files that root creates for a node (`adoptFile`, `adoptPath`, `adoptTree`),
+ * - polling files for changes (`WatchedFiles`).
+ * A parameter named `file` is an open file descriptor.
  */
 
 import {
@@ -66,10 +69,12 @@ export function publishFile(from: string, to: string): void {
   syncFolder(dirname(to));
 }
 
-/** Gives an open file the owner and permissions of the file `to`, which it is about to replace. */
-function copyPermissions(file: number, from: string, to: string): void {
-  const replaced = lstatSync(to, { throwIfNoEntry: false });
-  adoptFile(file, from, replaced);
+/**
+ * Gives an open file the owner and permissions of the file at `replacedPath`, which it is about to replace.
+ */
+function copyPermissions(file: number, currentPath: string, replacedPath: string): void {
+  const replaced = lstatSync(replacedPath, { throwIfNoEntry: false });
+  adoptFile(file, currentPath, replaced);
   if (replaced?.isFile() === true) fchmodSync(file, replaced.mode & 0o777);
 }
 
@@ -150,7 +155,7 @@ export function adoptFile(file: number, path: string, owner?: Owner): void {
   const opened = fstatSync(file);
   const atPath = lstatSync(path);
   if (opened.ino !== atPath.ino || opened.dev !== atPath.dev) return;
-  ignoringRefusal(() => fchownSync(file, ...idsOf(owner ?? lstatSync(dirname(path)))));
+  ignoreIfUnsupported(() => fchownSync(file, ...uidAndGid(owner ?? lstatSync(dirname(path)))));
 }
 
 /**
@@ -158,7 +163,7 @@ export function adoptFile(file: number, path: string, owner?: Owner): void {
  * follow a symlink.
  */
 export function adoptPath(path: string, owner?: Owner): void {
-  if (isRoot()) ignoringRefusal(() => lchownSync(path, ...idsOf(owner ?? lstatSync(dirname(path)))));
+  if (isRoot()) ignoreIfUnsupported(() => lchownSync(path, ...uidAndGid(owner ?? lstatSync(dirname(path)))));
 }
 
 /** Recursively gives a folder the same owner as the path `reference`. */
@@ -170,18 +175,17 @@ export function adoptTree(path: string, reference: string): void {
   adoptPath(path, owner);
 }
 
-const idsOf = ({ uid, gid }: Owner): [number, number] => [uid, gid];
+const uidAndGid = ({ uid, gid }: Owner): [number, number] => [uid, gid];
 
 /**
  * Ignores a refused change of owner. Some file systems have no owners, and on others root has no special
  * rights.
  */
-function ignoringRefusal(changeOwner: () => void): void {
+function ignoreIfUnsupported(changeOwner: () => void): void {
   try {
     changeOwner();
   } catch (error) {
-    if (!['EPERM', 'ENOTSUP', 'ENOSYS', 'EINVAL'].includes((error as NodeJS.ErrnoException).code ?? ''))
-      throw error;
+    if (!['EPERM', 'ENOTSUP', 'ENOSYS', 'EINVAL'].includes(systemCode(error))) throw error;
   }
 }
 
@@ -193,10 +197,10 @@ const POLL_EVERY_MS = 2_000;
  */
 export class WatchedFiles {
   readonly #files: readonly string[];
-  readonly #changed: (contents: readonly Buffer[]) => void;
-  readonly #failed: (error: Error) => void;
+  readonly #onChange: (contents: readonly Buffer[]) => void;
+  readonly #onError: (error: Error) => void;
   readonly #timer: NodeJS.Timeout;
-  #known: readonly Buffer[];
+  #lastContents: readonly Buffer[];
   #polling: Promise<void> | null = null;
 
   /**
@@ -210,9 +214,9 @@ export class WatchedFiles {
     listener: { changed(contents: readonly Buffer[]): void; failed(error: Error): void },
   ) {
     this.#files = files;
-    this.#known = known;
-    this.#changed = (contents) => listener.changed(contents);
-    this.#failed = (error) => listener.failed(error);
+    this.#lastContents = known;
+    this.#onChange = (contents) => listener.changed(contents);
+    this.#onError = (error) => listener.failed(error);
     this.#timer = setInterval(() => {
       this.#polling ??= this.#poll().finally(() => (this.#polling = null));
     }, POLL_EVERY_MS).unref();
@@ -228,12 +232,12 @@ export class WatchedFiles {
     try {
       contents = await Promise.all(this.#files.map((file) => readFile(file)));
     } catch (error) {
-      // Report the next successful read as a change.
-      this.#known = [];
-      return this.#failed(error as Error);
+      // Forget the contents, so that the next successful read is reported as a change.
+      this.#lastContents = [];
+      return this.#onError(error as Error);
     }
-    if (contents.every((bytes, index) => this.#known[index]?.equals(bytes) === true)) return;
-    this.#known = contents;
-    this.#changed(contents);
+    if (contents.every((bytes, index) => this.#lastContents[index]?.equals(bytes) === true)) return;
+    this.#lastContents = contents;
+    this.#onChange(contents);
   }
 }

@@ -1,3 +1,10 @@
+/*
+ * The lock that keeps two processes from using one data folder. The file `lock` holds JSON that describes the
+ * process that holds the lock (`Holder`). That process also keeps a kernel lock (flock) on the file. A lock
+ * is stale if its holder has exited. The parts below acquire and release the lock, identify the holder, and
+ * take the kernel lock.
+ */
+
 import { randomBytes } from 'node:crypto';
 import {
   closeSync,
@@ -19,7 +26,7 @@ import { adoptFile, makeFolder } from './durable-files.ts';
 import { DiskError, diskErrorCode, isNotFound } from './disk.ts';
 
 const LOCK_FILE = 'lock';
-const ATTEMPTS = 5;
+const MAX_ATTEMPTS = 5;
 
 export interface FolderLock {
   /** The name of the lock file. */
@@ -69,6 +76,7 @@ function acquireFreeingSpace(folder: string, path: string, freeSpace: () => void
 }
 
 interface HeldLock {
+  /** The JSON that this process wrote to the lock file. */
   readonly text: string;
   /** The descriptor that holds the kernel lock while it is open. */
   readonly file: number;
@@ -78,12 +86,12 @@ function acquire(folder: string, path: string): HeldLock {
   const text = JSON.stringify(thisProcess());
   try {
     makeFolder(folder);
-    for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
-      const held = openIfThere(path);
-      if (held === null) {
-        const file = claim(path, text);
+    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
+      const existingLock = openIfThere(path);
+      if (existingLock === null) {
+        const file = createLockFile(path, text);
         if (file !== null) return { text, file };
-      } else takeOver(folder, path, held);
+      } else removeIfStale(folder, path, existingLock);
     }
   } catch (cause) {
     const code = cause instanceof DiskError ? cause.code : diskErrorCode(cause);
@@ -99,7 +107,7 @@ function acquire(folder: string, path: string): HeldLock {
  * Atomically creates the lock file, already written and locked. @returns its descriptor, or null if a lock
  * file exists.
  */
-function claim(path: string, text: string): number | null {
+function createLockFile(path: string, text: string): number | null {
   const tempPath = tempPathOf(path);
   const file = openSync(tempPath, 'wx+', 0o600);
   try {
@@ -119,18 +127,18 @@ function claim(path: string, text: string): number | null {
 }
 
 /** Removes a stale lock. Throws if a process still holds it. */
-function takeOver(folder: string, path: string, file: number): void {
+function removeIfStale(folder: string, path: string, file: number): void {
   try {
-    const isHeld = takeKernelLock(file) === 'held-by-another';
+    const isKernelLocked = takeKernelLock(file) === 'held-by-another';
     const text = readFileSync(file, 'utf8');
     const holder = parseHolder(text);
     const isVisiblyRunning = holder !== null && isRunning(holder);
-    if (isVisiblyRunning || (isHeld && holder !== null && isElsewhere(holder)))
+    if (isVisiblyRunning || (isKernelLocked && holder !== null && isElsewhere(holder)))
       throw lockedError(folder, path, holder);
-    // Another process is taking over this stale lock.
-    if (isHeld) throw lockedError(folder, path, null);
+    // The recorded holder has exited, so the kernel lock belongs to another process that is taking over.
+    if (isKernelLocked) throw lockedError(folder, path, null);
     // Only the process that has the file locked removes it. It may have been removed before we locked it.
-    if (isStillAt(path, file)) removeStale(path, text);
+    if (isStillAt(path, file)) unlinkUnlessReplaced(path, text);
   } finally {
     closeSync(file);
   }
@@ -140,7 +148,7 @@ function takeOver(folder: string, path: string, file: number): void {
  * Removes a stale lock. Another process may already have replaced it with its own. So the file is first
  * renamed and reread, and is restored if its content differs.
  */
-function removeStale(path: string, stale: string): void {
+function unlinkUnlessReplaced(path: string, staleText: string): void {
   const tempPath = tempPathOf(path);
   try {
     renameSync(path, tempPath);
@@ -148,7 +156,7 @@ function removeStale(path: string, stale: string): void {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
     throw error;
   }
-  if (readFileSync(tempPath, 'utf8') !== stale) linkSync(tempPath, path);
+  if (readFileSync(tempPath, 'utf8') !== staleText) linkSync(tempPath, path);
   unlinkSync(tempPath);
 }
 
@@ -216,10 +224,10 @@ function diskFullError(folder: string, path: string, cause: unknown): DiskError 
  */
 interface Holder {
   readonly pid: number;
-  /** See `processStart`. Null if unavailable. */
+  /** The boot ID and the process's start time (see `processStart`). Null if unavailable. */
   readonly started: string | null;
   readonly host: string | null;
-  /** The PID namespace, which differs between containers. Null if unavailable. */
+  /** The PID namespace, such as `pid:[4026531836]`, which differs between containers. Null if unavailable. */
   readonly processes: string | null;
   /** When it took the lock, in ISO 8601. */
   readonly since: string | null;
@@ -293,7 +301,7 @@ const STAT_START_TIME_FIELD = 19;
  * Returns null if there is no /proc or no such process.
  */
 export function processStart(pid: number): string | null {
-  const fields = statOf(pid);
+  const fields = procStatFields(pid);
   const startTime = fields?.[STAT_START_TIME_FIELD];
   if (startTime === undefined) return null;
   return `${readText('/proc/sys/kernel/random/boot_id') ?? 'unknown boot'} ${startTime}`;
@@ -301,9 +309,11 @@ export function processStart(pid: number): string | null {
 
 /** Whether a process with this PID is running. Zombies do not count. */
 export function isAlive(pid: number): boolean {
-  const state = statOf(pid)?.[STAT_STATE_FIELD];
+  const state = procStatFields(pid)?.[STAT_STATE_FIELD];
+  // Z is a zombie, and X is dead.
   if (state === 'Z' || state === 'X') return false;
   try {
+    // Signal 0 only tests for existence. EPERM means that the process exists, but belongs to another user.
     process.kill(pid, 0);
     return true;
   } catch (error) {
@@ -311,7 +321,7 @@ export function isAlive(pid: number): boolean {
   }
 }
 
-function statOf(pid: number): readonly string[] | null {
+function procStatFields(pid: number): readonly string[] | null {
   const stat = readText(`/proc/${pid}/stat`);
   return stat === null ? null : stat.slice(stat.lastIndexOf(')') + 2).split(' ');
 }
@@ -330,7 +340,7 @@ const FLOCK_TIMEOUT_MS = 5_000;
 const INHERITED_DESCRIPTOR = 3;
 
 /** `impossible`: the `flock` program is missing, or the file system does not support such locks. */
-type KernelLock = 'taken' | 'held-by-another' | 'impossible';
+type KernelLock = 'acquired' | 'held-by-another' | 'impossible';
 
 /**
  * Takes a flock(2) lock on an open file. The lock applies across containers and, over NFS, across machines.
@@ -346,7 +356,7 @@ function takeKernelLock(file: number): KernelLock {
     timeout: FLOCK_TIMEOUT_MS,
     killSignal: 'SIGKILL',
   });
-  if (status === 0) return 'taken';
+  if (status === 0) return 'acquired';
   // BusyBox exits with 1 on every failure, but prints a message unless the lock is held.
   return status === 1 && stderr.byteLength === 0 ? 'held-by-another' : 'impossible';
 }

@@ -16,8 +16,8 @@ import type { NodeDisk } from './node-disk.ts';
 
 /**
  * The result of a folder check. `there`: the folder is intact. `written-again`: files were deleted and have
- * been restored. `gone`: the folder is missing, and this node cannot restore it. `what` describes the problem
- * and any fix for the operator.
+ * been restored. `gone`: the folder is missing, and this node cannot restore it. `what` is a message for the
+ * operator, with the problem and any fix.
  */
 export type FolderState =
   | { readonly kind: 'there' }
@@ -31,7 +31,8 @@ const INTACT: FolderState = { kind: 'there' };
  * unnoticed until the next start, and all data would be lost.
  *
  * `guard` keeps each data file open ("holds" it), so that its content survives deletion. Each `checkFolder`
- * then checks the folder and restores deleted files.
+ * then checks the folder and restores deleted files. All other methods delegate to `NodeDisk`. Those that
+ * create, rename or remove a file also update the set of held files.
  */
 export class GuardedDisk implements Disk {
   readonly #disk: NodeDisk;
@@ -60,7 +61,8 @@ export class GuardedDisk implements Disk {
    */
   checkFolder(): FolderState {
     if (this.#state === 'unguarded') return INTACT;
-    // Editors save by replacing the file, and that must not be undone.
+    // Operators may edit this file, and editors save by replacing it. Hold the new file, so that the edit is
+    // not mistaken for a deletion and undone.
     if (fs.existsSync(this.pathOf(JOINED_FILE))) this.#hold(JOINED_FILE);
     const missing = this.#held.missing();
     if (missing.length === 0) {
@@ -68,7 +70,7 @@ export class GuardedDisk implements Disk {
       this.#state = INTACT;
       return INTACT;
     }
-    const problem = this.#restoreBlocker(missing) ?? this.#restore(missing);
+    const problem = this.#reasonNotToRestore(missing) ?? this.#restore(missing);
     this.#state = problem === null ? INTACT : { kind: 'gone', what: problem };
     return problem === null
       ? {
@@ -122,8 +124,8 @@ export class GuardedDisk implements Disk {
 
   writeInOrder(name: string, parts: readonly FilePart[], done: DiskDone): void {
     this.#disk.writeInOrder(name, parts, (error) => {
-      // A segment from an earlier run is opened on first use, so `not-found` means that nothing was written
-      // yet.
+      // A log file from an earlier run is opened on first use. So `not-found` means that nothing was written
+      // yet, and the write can be repeated once the file is restored.
       if (error?.code === 'not-found' && this.checkFolder().kind === 'written-again')
         this.#disk.writeInOrder(name, parts, done);
       else done(error);
@@ -149,16 +151,16 @@ export class GuardedDisk implements Disk {
   }
 
   create(name: string, done: DiskDone): void {
-    this.#createGuarded(name, done, (made) => this.#disk.create(name, made));
+    this.#createGuarded(name, done, (onCreated) => this.#disk.create(name, onCreated));
   }
 
   publish(from: string, to: string, done: DiskDone): void {
     this.#held.drop(this.pathOf(from));
-    this.#createGuarded(to, done, (made) => this.#disk.publish(from, to, made));
+    this.#createGuarded(to, done, (onCreated) => this.#disk.publish(from, to, onCreated));
   }
 
   reserve(name: string, bytes: number, done: DiskDone): void {
-    this.#createGuarded(name, done, (made) => this.#disk.reserve(name, bytes, made));
+    this.#createGuarded(name, done, (onCreated) => this.#disk.reserve(name, bytes, onCreated));
   }
 
   remove(name: string): void {
@@ -175,7 +177,8 @@ export class GuardedDisk implements Disk {
   }
 
   #hold(name: string): void {
-    // A repair renames damaged files to `aside-…`. The operator may delete those, so they are not guarded.
+    // Repairing a damaged log renames its files to `aside-…`. The operator may delete those, so they are not
+    // guarded.
     if (this.#state !== 'unguarded' && !name.startsWith('aside-')) this.#held.hold(this.pathOf(name));
   }
 
@@ -183,11 +186,12 @@ export class GuardedDisk implements Disk {
    * Creates a file. The name is unguarded meanwhile, because the old file is about to be replaced and the new
    * one does not exist yet.
    */
-  #createGuarded(name: string, done: DiskDone, make: (made: DiskDone) => void): void {
-    // The folder now at this path may belong to another process.
+  #createGuarded(name: string, done: DiskDone, createFile: (onCreated: DiskDone) => void): void {
+    // Write nothing while the folder is gone, because whatever is now at its path may belong to another
+    // process.
     if (this.#isGone) return void setImmediate(done, this.#folderGoneError(name));
     this.#held.drop(this.pathOf(name));
-    make((error) => {
+    createFile((error) => {
       if (error === null) this.#hold(name);
       done(error);
     });
@@ -211,7 +215,7 @@ export class GuardedDisk implements Disk {
    * Returns why the folder must not be restored: it was moved, unmounted or replaced. Returns null if it was
    * just deleted.
    */
-  #restoreBlocker(missing: readonly string[]): string | null {
+  #reasonNotToRestore(missing: readonly string[]): string | null {
     const currentPath = missing.map((path) => this.#held.currentPath(path)).find((found) => found !== null);
     if (currentPath !== undefined) {
       const advice = 'If this node stops before that, do not start it until the folder is back';
@@ -247,12 +251,12 @@ export class GuardedDisk implements Disk {
 }
 
 /**
- * Whether the identity file at `path` names a different folder than the identity text `held`. An older copy
- * of the same folder does not count.
+ * Whether the identity file at `path` names a different folder than `heldIdentity`, the text of the identity
+ * file that this node holds open. An older copy of the same folder does not count.
  */
-function isOtherFolder(path: string, held: string): boolean {
+function isOtherFolder(path: string, heldIdentity: string): boolean {
   try {
-    return folderIdIn(fs.readFileSync(path, 'utf8')) !== folderIdIn(held);
+    return folderIdIn(fs.readFileSync(path, 'utf8')) !== folderIdIn(heldIdentity);
   } catch {
     return false;
   }
@@ -267,7 +271,7 @@ interface HeldFile {
   readonly inode: number;
 }
 
-const PIECE_BYTES = 1024 * 1024;
+const COPY_BUFFER_BYTES = 1024 * 1024;
 
 /**
  * Keeps a folder's files open. An open file survives the deletion of its name, so its content can still be
@@ -298,7 +302,7 @@ class HeldFiles {
 
   /** Returns the paths that no longer lead to their held file, in the order in which they were first held. */
   missing(): readonly string[] {
-    return [...this.#files].filter(([path, held]) => !leadsTo(path, held)).map(([path]) => path);
+    return [...this.#files].filter(([path, held]) => !isSameFile(path, held)).map(([path]) => path);
   }
 
   /**
@@ -347,7 +351,7 @@ class HeldFiles {
   }
 }
 
-function leadsTo(path: string, { device, inode }: HeldFile): boolean {
+function isSameFile(path: string, { device, inode }: HeldFile): boolean {
   try {
     const { dev, ino } = fs.statSync(path);
     return dev === device && ino === inode;
@@ -358,11 +362,11 @@ function leadsTo(path: string, { device, inode }: HeldFile): boolean {
 }
 
 function copyTo(copy: number, original: number): void {
-  const piece = Buffer.allocUnsafe(PIECE_BYTES);
+  const piece = Buffer.allocUnsafe(COPY_BUFFER_BYTES);
   for (let at = 0; ;) {
-    const read = fs.readSync(original, piece, 0, PIECE_BYTES, at);
-    if (read === 0) return;
-    writeWhole(copy, piece.subarray(0, read), at);
-    at += read;
+    const bytesRead = fs.readSync(original, piece, 0, COPY_BUFFER_BYTES, at);
+    if (bytesRead === 0) return;
+    writeWhole(copy, piece.subarray(0, bytesRead), at);
+    at += bytesRead;
   }
 }

@@ -62,9 +62,9 @@ export interface HistoryFileStatus {
 /** Consecutive pages of the file, which hold the bytes of one `put`. */
 class Extent {
   readonly length: number;
-  /** Null once they are written or released. */
+  /** The content, while it is still in memory. Null once it has been written or released. */
   bytes: Uint8Array | null;
-  /** The first page; null until a write begins. */
+  /** The number of the extent's first page in the file; null until a write begins. */
   firstPage: number | null = null;
   /** One checksum for each page. They stay in memory, so they also detect lost and misdirected writes. */
   checksums: readonly number[] = [];
@@ -89,6 +89,7 @@ interface PageRead {
   readonly extent: Extent;
   from: number;
   to: number;
+  /** True for a prefetch, whose pages go into the cache. False for `readAll`. */
   readonly isForCache: boolean;
   readonly waiting: ((bytes: Uint8Array) => void)[];
 }
@@ -97,6 +98,11 @@ interface PageRead {
  * The file in which a node keeps old messages. It is a local cache of the snapshot and the log, and is
  * discarded when the process ends. It has no timers, and does all I/O through `RawFile`, so the simulator
  * runs it unchanged.
+ *
+ * Each `put` stores one slab of messages in an extent (a run of pages), and returns a handle for reading it.
+ * Writes are queued, and reads go through a page cache. An extent is released when its handle is
+ * garbage-collected, or when its owner has not called `retain` for several calls of `sweep`. It is then
+ * overwritten with zeros, and its pages are reused.
  */
 export class HistoryFile implements ColdStore {
   readonly slabBytes: number;
@@ -109,10 +115,10 @@ export class HistoryFile implements ColdStore {
   /**
    * Space for reuse. Maps a length in pages to the first pages of released and zeroed extents of that length.
    */
-  readonly #free = new Map<number, number[]>();
+  readonly #freeExtents = new Map<number, number[]>();
   /** Cached pages, keyed by their number in the file. */
   readonly #cache: RecentMap<number, DataView>;
-  /** Extents to write, and released ones to overwrite with zeros. */
+  /** The write queue. An extent without `bytes` has been released, and is overwritten with zeros. */
   readonly #writes = new Set<Extent>();
   readonly #reads: PageRead[] = [];
   /** The page that `prefetch` last marked as recently used. */
@@ -186,14 +192,15 @@ export class HistoryFile implements ColdStore {
       prefetch: (at, bytes, pending) => this.#prefetch(extent, at, bytes, pending),
       readAllSync: () => {
         extent.onFree = undefined;
-        return extent.bytes ?? this.#readSync(extent, 0, this.#pagesOf(extent.length));
+        return extent.bytes ?? this.#readSync(extent, 0, this.#pagesIn(extent.length));
       },
       readAll: (done) => {
         extent.onFree = undefined;
         if (extent.bytes !== null) return done(extent.bytes);
-        // The callback keeps the handle from being collected during the read.
+        // The second callback references the handle, which keeps it from being garbage-collected during the
+        // read.
         const waiting = [done, () => handle.retain()];
-        this.#reads.push({ extent, from: 0, to: this.#pagesOf(extent.length), isForCache: false, waiting });
+        this.#reads.push({ extent, from: 0, to: this.#pagesIn(extent.length), isForCache: false, waiting });
         this.#readNext();
       },
       retain: () => {
@@ -204,7 +211,7 @@ export class HistoryFile implements ColdStore {
     return handle;
   }
 
-  #pagesOf(bytes: number): number {
+  #pagesIn(bytes: number): number {
     return Math.ceil(bytes / this.#pageBytes);
   }
 
@@ -255,19 +262,19 @@ export class HistoryFile implements ColdStore {
 
   /** Allocates pages and computes the checksums, before the first write. Returns the position in the file. */
   #allocate(extent: Extent): number {
-    const size = this.#pageBytes;
+    const pageBytes = this.#pageBytes;
     if (extent.firstPage === null) {
-      const pages = this.#pagesOf(extent.length);
-      extent.firstPage = this.#free.get(pages)?.pop() ?? this.#allocatedPages;
+      const pages = this.#pagesIn(extent.length);
+      extent.firstPage = this.#freeExtents.get(pages)?.pop() ?? this.#allocatedPages;
       this.#allocatedPages = Math.max(this.#allocatedPages, extent.firstPage + pages);
       extent.checksums = Array.from({ length: pages }, (_, page) =>
-        crc32(extent.bytes?.subarray(page * size, (page + 1) * size) ?? ''),
+        crc32(extent.bytes?.subarray(page * pageBytes, (page + 1) * pageBytes) ?? ''),
       );
     }
-    return extent.firstPage * size;
+    return extent.firstPage * pageBytes;
   }
 
-  #finishWrite(extent: Extent, what: 'bytes' | 'zeros', error: Error | null): void {
+  #finishWrite(extent: Extent, written: 'bytes' | 'zeros', error: Error | null): void {
     this.#status.writeError = error?.message ?? null;
     if (error !== null) {
       this.#writes.add(extent);
@@ -277,10 +284,10 @@ export class HistoryFile implements ColdStore {
     this.#status.fileBytes = Math.max(this.#status.fileBytes, first * this.#pageBytes + extent.length);
     extent.onFree?.();
     this.#dropBytes(extent);
-    if (what === 'bytes') return;
+    if (written === 'bytes') return;
     const pages = extent.checksums.length;
-    const free = this.#free.get(pages) ?? [];
-    this.#free.set(pages, free);
+    const free = this.#freeExtents.get(pages) ?? [];
+    this.#freeExtents.set(pages, free);
     free.push(first);
   }
 
@@ -292,27 +299,27 @@ export class HistoryFile implements ColdStore {
    */
   #window(extent: Extent, at: number, bytes: number): ColdWindow {
     if (extent.bytes !== null) return { view: viewOf(extent.bytes), start: at };
-    const size = this.#pageBytes;
-    const page = Math.floor(at / size);
-    const start = at - page * size;
-    if (start + bytes <= size) return { view: this.#page(extent, page), start };
+    const pageBytes = this.#pageBytes;
+    const page = Math.floor(at / pageBytes);
+    const start = at - page * pageBytes;
+    if (start + bytes <= pageBytes) return { view: this.#loadPage(extent, page), start };
     const joined = new Uint8Array(bytes);
     for (let done = 0, next = page; done < bytes; next += 1) {
-      const view = this.#page(extent, next);
+      const view = this.#loadPage(extent, next);
       const from = next === page ? start : 0;
-      const count = Math.min(size - from, bytes - done);
+      const count = Math.min(pageBytes - from, bytes - done);
       joined.set(new Uint8Array(view.buffer, from, count), done);
       done += count;
     }
     return { view: viewOf(joined), start: 0 };
   }
 
-  #cached({ firstPage: first, isReleased }: Extent, page: number): DataView | undefined {
+  #cachedPage({ firstPage: first, isReleased }: Extent, page: number): DataView | undefined {
     return first === null || isReleased ? undefined : this.#cache.get(first + page);
   }
 
-  #page(extent: Extent, page: number): DataView {
-    const cached = this.#cached(extent, page);
+  #loadPage(extent: Extent, page: number): DataView {
+    const cached = this.#cachedPage(extent, page);
     if (cached !== undefined) return cached;
     const view = viewOf(this.#readSync(extent, page, page + 1));
     this.#cache.set((extent.firstPage ?? 0) + page, view);
@@ -341,8 +348,8 @@ export class HistoryFile implements ColdStore {
   #prefetch(extent: Extent, at: number, bytes: number, pending: PendingReads): boolean {
     if (extent.bytes !== null) return true;
     let isCached = true;
-    for (let page = Math.floor(at / this.#pageBytes); page < this.#pagesOf(at + bytes); page++) {
-      const cached = this.#cached(extent, page);
+    for (let page = Math.floor(at / this.#pageBytes); page < this.#pagesIn(at + bytes); page++) {
+      const cached = this.#cachedPage(extent, page);
       if (cached !== undefined) {
         // Mark the page as recently used, so that this caller's other reads do not evict it.
         if (cached !== this.#lastTouchedPage) this.#cache.set((extent.firstPage ?? 0) + page, cached);
@@ -378,7 +385,8 @@ export class HistoryFile implements ColdStore {
   }
 
   #finishRead({ extent, from, isForCache, waiting }: PageRead, bytes: Uint8Array, error: Error | null): void {
-    // The slab of a prefetch may have been replaced and collected meanwhile.
+    // Skip a prefetch whose extent was released during the read, because its pages may hold other data by
+    // now.
     if (!isForCache || !extent.isReleased) {
       const problem = error ?? this.#verifyPages(extent, from, bytes);
       if (problem !== null) return this.#onFailure(new HistoryReadError(problem));
@@ -400,10 +408,10 @@ export class HistoryFile implements ColdStore {
     from: number,
     to: number,
   ): { readonly into: Uint8Array; readonly position: number } {
-    const size = this.#pageBytes;
+    const pageBytes = this.#pageBytes;
     this.#status.reads += 1;
-    const into = new Uint8Array(Math.min(to * size, length) - from * size);
-    return { into, position: ((first ?? 0) + from) * size };
+    const into = new Uint8Array(Math.min(to * pageBytes, length) - from * pageBytes);
+    return { into, position: ((first ?? 0) + from) * pageBytes };
   }
 
   /** Verifies the pages. Returns the problem, or null if they match what was written. */
@@ -413,10 +421,10 @@ export class HistoryFile implements ColdStore {
     bytes: Uint8Array,
   ): string | null {
     if (isReleased) return 'they were released before the read';
-    const size = this.#pageBytes;
-    for (let at = 0, page = from; at < bytes.length; at += size, page += 1)
-      if (crc32(bytes.subarray(at, at + size)) !== checksums[page])
-        return `wrong checksum at byte ${((first ?? 0) + page) * size}`;
+    const pageBytes = this.#pageBytes;
+    for (let at = 0, page = from; at < bytes.length; at += pageBytes, page += 1)
+      if (crc32(bytes.subarray(at, at + pageBytes)) !== checksums[page])
+        return `wrong checksum at byte ${((first ?? 0) + page) * pageBytes}`;
     return null;
   }
 }

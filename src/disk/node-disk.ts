@@ -13,7 +13,12 @@ import {
   type FilePart,
 } from './disk.ts';
 
-/** Implements `Disk` on a folder of the real file system. */
+/**
+ * Implements `Disk` on a folder of the real file system, with Node's `fs`. `disk.ts` documents each method.
+ *
+ * Operations run through the `#run…` methods, which convert errors to `DiskError`. Their `verb` is for the
+ * message "cannot VERB PATH". `FileHandles`, at the end of this file, caches the open file descriptors.
+ */
 export class NodeDisk implements Disk {
   readonly #folder: string;
   readonly #handles = new FileHandles();
@@ -52,7 +57,7 @@ export class NodeDisk implements Disk {
     return this.#runSync('read', path, () => {
       const file = fs.openSync(path, 'r');
       try {
-        return readAll(file, 0, allocateUncounted(fs.fstatSync(file).size));
+        return readFullySync(file, 0, allocateUncounted(fs.fstatSync(file).size));
       } finally {
         fs.closeSync(file);
       }
@@ -61,7 +66,7 @@ export class NodeDisk implements Disk {
 
   readRange(name: string, offset: number, into: Uint8Array): Uint8Array {
     const path = this.pathOf(name);
-    return this.#runSync('read', path, () => readAll(this.#handles.descriptor(path), offset, into));
+    return this.#runSync('read', path, () => readFullySync(this.#handles.descriptor(path), offset, into));
   }
 
   /** Drops the cached descriptor after the file was replaced. The new file is opened on next use. */
@@ -135,7 +140,7 @@ export class NodeDisk implements Disk {
       name,
       (error) => (error === null ? done(null, into.subarray(0, length)) : done(error, null)),
       (file, finish) =>
-        readInto(into, 0, file, offset, (error, read) => {
+        readFully(into, 0, file, offset, (error, read) => {
           length = read;
           finish(error);
         }),
@@ -144,7 +149,7 @@ export class NodeDisk implements Disk {
 
   create(name: string, done: DiskDone): void {
     const path = this.pathOf(name);
-    this.#runTracked('create', path, done, (finish) =>
+    this.#runAsync('create', path, done, (finish) =>
       fs.open(path, 'w+', 0o600, (error, descriptor) => {
         if (error !== null) return finish(error);
         this.#handles.adopt(path, descriptor);
@@ -160,7 +165,7 @@ export class NodeDisk implements Disk {
 
   publish(from: string, to: string, done: DiskDone): void {
     const path = this.pathOf(from);
-    this.#runTracked('rename', path, done, (finish) => {
+    this.#runAsync('rename', path, done, (finish) => {
       this.#handles.forget(path);
       this.#handles.forget(this.pathOf(to));
       fs.rename(path, this.pathOf(to), (error) => {
@@ -180,7 +185,7 @@ export class NodeDisk implements Disk {
   reserve(name: string, bytes: number, done: DiskDone): void {
     const path = this.pathOf(name);
     const tempPath = `${path}${TEMP_SUFFIX}`;
-    this.#runTracked('reserve', path, done, (finish) =>
+    this.#runAsync('reserve', path, done, (finish) =>
       fillWithZeros(tempPath, path, bytes, (error, descriptor) => {
         if (descriptor !== null) this.#handles.adopt(path, descriptor);
         finish(error);
@@ -205,7 +210,7 @@ export class NodeDisk implements Disk {
   }
 
   /** Runs an asynchronous operation that needs no cached descriptor. */
-  #runTracked(
+  #runAsync(
     verb: string,
     path: string,
     done: DiskDone,
@@ -253,16 +258,16 @@ export class NodeDisk implements Disk {
 }
 
 /** Reads until `into` is full or the file ends. */
-function readAll(file: number, offset: number, into: Uint8Array): Uint8Array {
+function readFullySync(file: number, offset: number, into: Uint8Array): Uint8Array {
   let read = 0;
-  for (let lastRead = 1; lastRead > 0 && read < into.byteLength; read += lastRead) {
-    lastRead = fs.readSync(file, into, read, into.byteLength - read, offset + read);
+  for (let lastCount = 1; lastCount > 0 && read < into.byteLength; read += lastCount) {
+    lastCount = fs.readSync(file, into, read, into.byteLength - read, offset + read);
   }
   return into.subarray(0, read);
 }
 
 /** Reads asynchronously until `target` is full or the file ends, continuing after short reads. */
-function readInto(
+function readFully(
   target: Uint8Array,
   from: number,
   file: number,
@@ -272,7 +277,7 @@ function readInto(
   fs.read(file, target, from, target.byteLength - from, offset + from, (error, read) => {
     const length = from + read;
     if (error !== null || read === 0 || length === target.byteLength) finish(error, length);
-    else readInto(target, length, file, offset, finish);
+    else readFully(target, length, file, offset, finish);
   });
 }
 
@@ -298,11 +303,11 @@ function writeChunks(file: number, offset: number, chunks: readonly Uint8Array[]
 
 /** Returns what remains of the chunks after their first `written` bytes. */
 function remainingChunks(chunks: readonly Uint8Array[], written: number): readonly Uint8Array[] {
-  let left = written;
+  let bytesToSkip = written;
   let at = 0;
   for (const chunk of chunks) {
-    if (left < chunk.byteLength) return [chunk.subarray(left), ...chunks.slice(at + 1)];
-    left -= chunk.byteLength;
+    if (bytesToSkip < chunk.byteLength) return [chunk.subarray(bytesToSkip), ...chunks.slice(at + 1)];
+    bytesToSkip -= chunk.byteLength;
     at += 1;
   }
   return [];
@@ -323,9 +328,9 @@ function diskError(verb: string, path: string, cause: unknown): DiskError {
 }
 
 /**
- * The zeros for one write. Linux may cache a large write as one unit, and ext4 then scans all its blocks on
- * every small write into it. With 1 MiB, writing a batch took 25% longer. Smaller sizes gain little, and each
- * write costs a trip through the thread pool.
+ * The zeros for one write of `fillWithZeros`. The size is a compromise. Linux may cache a large write as one
+ * unit, and ext4 then scans all its blocks on every small write into it: with 1 MiB, later appends to the log
+ * took 25% longer. Smaller sizes gain little, and each write costs a trip through the thread pool.
  */
 const ZEROS = new Uint8Array(256 * 1024);
 
@@ -339,31 +344,32 @@ type ReserveDone = (error: Error | null, descriptor: number | null) => void;
 function fillWithZeros(tempPath: string, path: string, bytes: number, done: ReserveDone): void {
   fs.open(tempPath, 'w+', 0o600, (error, file) => {
     if (error !== null) return done(error, null);
-    const giveUp = (error: Error): void => {
+    const abort = (error: Error): void => {
       fs.close(file, () => fs.unlink(tempPath, () => done(error, null)));
     };
     const publish = (): void => {
       fs.rename(tempPath, path, (error) => {
-        if (error !== null) return giveUp(error);
-        syncFolderAsync(dirname(path), (error) => (error === null ? done(null, file) : giveUp(error)));
+        if (error !== null) return abort(error);
+        syncFolderAsync(dirname(path), (error) => (error === null ? done(null, file) : abort(error)));
       });
     };
     const fill = (from: number): void => {
       if (from >= bytes) {
-        fs.fsync(file, (error) => (error === null ? publish() : giveUp(error)));
+        fs.fsync(file, (error) => (error === null ? publish() : abort(error)));
         return;
       }
       fs.write(file, ZEROS, 0, Math.min(ZEROS.byteLength, bytes - from), from, (error, written) => {
-        if (error !== null) return giveUp(error);
+        if (error !== null) return abort(error);
         const to = from + written;
+        // Sync whenever the write has crossed a multiple of `SYNC_EVERY_BYTES`.
         if (Math.floor(to / SYNC_EVERY_BYTES) === Math.floor(from / SYNC_EVERY_BYTES)) fill(to);
-        else fs.fdatasync(file, (error) => (error === null ? fill(to) : giveUp(error)));
+        else fs.fdatasync(file, (error) => (error === null ? fill(to) : abort(error)));
       });
     };
     try {
       adoptFile(file, tempPath);
     } catch (error) {
-      return giveUp(error as Error);
+      return abort(error as Error);
     }
     fill(0);
   });
@@ -406,17 +412,17 @@ class FileHandles {
     const replaced = this.#handles.get(path);
     this.#handles.delete(path);
     if (replaced !== undefined) this.#retire(replaced);
-    this.#keep(path, descriptor);
+    this.#addToCache(path, descriptor);
   }
 
   /** A descriptor for one synchronous operation. Throws what `openSync` throws. */
   descriptor(path: string): number {
-    return this.#handle(path).descriptor;
+    return this.#getOrOpen(path).descriptor;
   }
 
   /** A descriptor that stays open until `release` is called. */
   borrow(path: string): { readonly descriptor: number; readonly release: () => void } {
-    const handle = this.#handle(path);
+    const handle = this.#getOrOpen(path);
     handle.inFlight += 1;
     return { descriptor: handle.descriptor, release: this.#releaser(handle) };
   }
@@ -450,19 +456,19 @@ class FileHandles {
     this.#notifyIfIdle();
   }
 
-  #handle(path: string): Handle {
+  #getOrOpen(path: string): Handle {
     const open = this.#handles.get(path);
     if (open !== undefined) {
       this.#handles.delete(path);
       this.#handles.set(path, open);
       return open;
     }
-    return this.#keep(path, fs.openSync(path, 'r+'));
+    return this.#addToCache(path, fs.openSync(path, 'r+'));
   }
 
   /** Evicts before inserting, so that the new descriptor is not closed before its use. */
-  #keep(path: string, descriptor: number): Handle {
-    this.#closeOldest();
+  #addToCache(path: string, descriptor: number): Handle {
+    this.#evictIfFull();
     const handle: Handle = { descriptor, inFlight: 0, retired: false };
     this.#handles.set(path, handle);
     return handle;
@@ -477,7 +483,7 @@ class FileHandles {
     };
   }
 
-  #closeOldest(): void {
+  #evictIfFull(): void {
     for (const [path, handle] of this.#handles) {
       if (this.#handles.size < MAX_CACHED_DESCRIPTORS) return;
       if (handle.inFlight > 0) continue;

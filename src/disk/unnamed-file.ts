@@ -46,19 +46,19 @@ export class UnnamedFile implements RawFile {
   }
 
   read(into: Uint8Array, position: number, done: Done): void {
-    this.#start(into, done, (file, finish) => read(file, into, 0, into.length, position, finish));
+    this.#runAsync(into, done, (file, finish) => read(file, into, 0, into.length, position, finish));
   }
 
   write(bytes: Uint8Array, position: number, done: Done): void {
-    this.#start(bytes, done, (file, finish) => {
+    this.#runAsync(bytes, done, (file, finish) => {
       this.#growTo(position + bytes.length);
       write(file, bytes, 0, bytes.length, position, finish);
     });
   }
 
   /**
-   * The descriptor stays open until running calls have finished, because its number could be reused for the
-   * log.
+   * Closes the file once the running calls have finished. Closing earlier could send them to another file
+   * that reuses the descriptor number, such as the Raft log. Those calls never call back.
    */
   close(): void {
     this.#isClosed = true;
@@ -73,7 +73,7 @@ export class UnnamedFile implements RawFile {
     this.#size = bytes;
   }
 
-  #start(
+  #runAsync(
     buffer: Uint8Array,
     done: Done,
     call: (descriptor: number, finish: (error: Error | null, count: number) => void) => void,
@@ -94,7 +94,7 @@ export class UnnamedFile implements RawFile {
   #open(): number {
     if (this.#isClosed) throw new Error('the file is closed');
     if (this.#descriptor !== null) return this.#descriptor;
-    // A crash between the next two calls leaves an empty file.
+    // Remove any leftover first. A crash between creating and unlinking the file leaves an empty one.
     rmSync(this.#path, { force: true });
     this.#descriptor = openSync(this.#path, 'wx+', 0o600);
     rmSync(this.#path);

@@ -19,13 +19,14 @@ interface CertificateListener {
 
 /**
  * The TLS certificate that a node presents to clients. It is reloaded when its files change. Invalid files
- * leave the previous one in use.
+ * leave the previous one in use. Every hour it is checked for problems: a host name that it does not cover,
+ * expiry, and an incomplete chain (see `missingIssuer`).
  */
 export class Certificate {
   #files: CertificateFiles;
   readonly #listener: CertificateListener;
-  #watched: WatchedFiles;
-  readonly #hourly: NodeJS.Timeout;
+  #watcher: WatchedFiles;
+  readonly #checkTimer: NodeJS.Timeout;
   readonly #hosts: readonly string[];
   #inUse: LoadedCertificate;
 
@@ -36,21 +37,22 @@ export class Certificate {
   constructor(files: CertificateFiles, listener: CertificateListener, hosts: readonly string[] = []) {
     this.#hosts = hosts;
     const { certFile, keyFile } = files;
-    const bytes = [read(certFile), read(keyFile)] as const;
+    const bytes = [readOrThrow(certFile), readOrThrow(keyFile)] as const;
     this.#files = files;
     this.#listener = listener;
     this.#inUse = load(files, ...bytes);
-    this.#watched = this.#watch(bytes);
-    this.#hourly = setInterval(() => this.#check(), HOUR_MS).unref();
-    this.#check();
+    this.#watcher = this.#watch(bytes);
+    this.#checkTimer = setInterval(() => this.#reportProblems(), HOUR_MS).unref();
+    this.#reportProblems();
   }
 
   /** Switches to other files. Their certificate is used as soon as they are valid. */
   switchFiles(files: CertificateFiles): void {
-    void this.#watched.close();
+    void this.#watcher.close();
     this.#listener.onProblem(null);
     this.#files = files;
-    this.#watched = this.#watch([]);
+    // With no known contents, the first poll loads the files.
+    this.#watcher = this.#watch([]);
   }
 
   #watch(known: readonly Buffer[]): WatchedFiles {
@@ -82,8 +84,8 @@ export class Certificate {
   }
 
   async close(): Promise<void> {
-    clearInterval(this.#hourly);
-    await this.#watched.close();
+    clearInterval(this.#checkTimer);
+    await this.#watcher.close();
   }
 
   #reload(cert: Buffer, key: Buffer): void {
@@ -96,10 +98,10 @@ export class Certificate {
       );
     }
     this.#listener.changed();
-    this.#check();
+    this.#reportProblems();
   }
 
-  #check(): void {
+  #reportProblems(): void {
     const { expiresAt, missing } = this.#inUse;
     const leftMs = expiresAt.getTime() - Date.now();
     const day = expiresAt.toISOString().slice(0, 10);
@@ -126,13 +128,13 @@ interface LoadedCertificate {
   readonly context: SecureContext;
   readonly expiresAt: Date;
   readonly covers: (host: string) => boolean;
-  /** See `missingIssuer`. */
+  /** The issuer that the chain lacks, if any. */
   readonly missing: MissingIssuer | null;
 }
 
 /** @throws {ConfigError} if a node could not start with these files. */
 export const checkCertificate = (files: CertificateFiles): void =>
-  void load(files, read(files.certFile), read(files.keyFile));
+  void load(files, readOrThrow(files.certFile), readOrThrow(files.keyFile));
 
 function load({ certFile, keyFile }: CertificateFiles, cert: Buffer, key: Buffer): LoadedCertificate {
   const certificate = parse(certFile, 'is not a PEM certificate', () => new X509Certificate(cert));
@@ -159,7 +161,7 @@ function parse<Parsed>(file: string, problem: string, run: () => Parsed): Parsed
   }
 }
 
-function read(file: string): Buffer {
+function readOrThrow(file: string): Buffer {
   try {
     return readFileSync(file);
   } catch (cause) {
@@ -203,6 +205,8 @@ export function missingIssuer(pem: string): MissingIssuer | null {
     const issuer = others.find((other) => !chain.includes(other) && isIssuedBy(last, other));
     if (issuer === undefined) {
       const isPublic = last.infoAccess?.includes('CA Issuers') === true;
+      // Only a root is missing, which is normal. It is a trusted one, or presumably the private root above an
+      // intermediate authority.
       if ((chain.length > 1 && !isPublic) || hasTrustedIssuer(last)) return null;
       return { name: issuerName(last.issuer), fault: isPublic ? 'certain' : 'possible' };
     }
@@ -217,9 +221,9 @@ const isIssuedBy = (one: X509Certificate, issuer: X509Certificate): boolean =>
 
 function hasTrustedIssuer(certificate: X509Certificate): boolean {
   const files = [process.env['NODE_EXTRA_CA_CERTS'] ?? '', ...SYSTEM_FILES];
-  const isAmong = (pem: string): boolean =>
+  const hasIssuerIn = (pem: string): boolean =>
     certificatesIn(pem).some((authority) => isIssuedBy(certificate, authority));
-  return isAmong(rootCertificates.join('\n')) || files.some((file) => isAmong(textOf(file)));
+  return hasIssuerIn(rootCertificates.join('\n')) || files.some((file) => hasIssuerIn(readTextOrEmpty(file)));
 }
 
 function certificatesIn(pem: string): readonly X509Certificate[] {
@@ -233,7 +237,7 @@ function certificatesIn(pem: string): readonly X509Certificate[] {
   });
 }
 
-function textOf(file: string): string {
+function readTextOrEmpty(file: string): string {
   try {
     return readFileSync(file, 'latin1');
   } catch {

@@ -1,6 +1,10 @@
 /*
- * Derives the keys of nodes and operators from the cluster's secret, and runs the TLS handshakes that use
- * them as pre-shared keys (PSK).
+ * Authentication within a cluster, for nodes and for operators (the people who run it). Every key is derived
+ * from the cluster's shared secret, and used as a TLS pre-shared key (PSK). This file has three parts:
+ * 1. The keys: `peerKey` for nodes, `operatorKey` for a named operator, and `secretReaderKey` for any user
+ *    who can read the secret itself.
+ * 2. `Credentials`, the list of keys (or plaintext) that one end tries or accepts.
+ * 3. Both sides of the TLS handshake.
  */
 
 import { constants, createHash, hkdfSync, randomBytes } from 'node:crypto';
@@ -79,8 +83,8 @@ interface KnownOperator {
 /** Looks up an operator by key identity. Returns null if the identity is unknown or the key was revoked. */
 export type FindOperator = (identity: string) => KnownOperator | null;
 
-/** Matches the identity of a `holderKey`, and captures `USER@HOST` and the secret's ID. */
-const HOLDER_IDENTITY = /^conclave holder ([A-Za-z0-9._-]{1,32}@[A-Za-z0-9._-]{1,32}) ([0-9a-f]{8})$/;
+/** Matches the identity of a `secretReaderKey`, and captures `USER@HOST` and the secret's ID. */
+const SECRET_READER_IDENTITY = /^conclave holder ([A-Za-z0-9._-]{1,32}@[A-Za-z0-9._-]{1,32}) ([0-9a-f]{8})$/;
 
 /**
  * Derives an operator's key from the secret. Nodes can derive it too, so only the operator has to store it.
@@ -93,9 +97,8 @@ export function operatorKey(secret: string, { name, id }: Pick<Operator, 'name' 
 }
 
 /**
- * Derives the key of a *holder*, which is a user who can read the secret itself, as on a machine of the
- * cluster.
- * @param user and `host` are self-reported, and only used for logging.
+ * Derives the key of a user who can read the secret itself, as on a machine of the cluster. On the wire, such
+ * a user is called a `holder`. `user` and `host` are self-reported, and only used for logging.
  */
 export function holderKey(secret: string, user: string, host: string): SharedKey {
   const sanitize = (text: string): string => text.replace(/[^A-Za-z0-9._-]/g, '-').slice(0, 32) || '-';
@@ -110,8 +113,8 @@ export function holderKey(secret: string, user: string, host: string): SharedKey
  * client may offer hundreds of identities at once. The returned function never throws.
  */
 export function operatorFinder({ secrets, operators }: ClusterKeys): FindOperator {
-  const holders = new Map(secrets.map((secret) => [secretId(secret), derive(secret, 'holder')]));
-  const known = new Map(
+  const readerKeys = new Map(secrets.map((secret) => [secretId(secret), derive(secret, 'holder')]));
+  const namedOperators = new Map(
     secrets.flatMap((secret) =>
       operators.map((operator): readonly [string, KnownOperator] => {
         const { identity, key } = operatorKey(secret, operator);
@@ -120,23 +123,25 @@ export function operatorFinder({ secrets, operators }: ClusterKeys): FindOperato
     ),
   );
   return (identity) => {
-    const [, holderName, idOfSecret = ''] = HOLDER_IDENTITY.exec(identity) ?? [];
-    const key = holders.get(idOfSecret);
-    return holderName === undefined || key === undefined
-      ? (known.get(identity) ?? null)
-      : { name: holderName, key };
+    const [, readerName, idOfSecret = ''] = SECRET_READER_IDENTITY.exec(identity) ?? [];
+    const key = readerKeys.get(idOfSecret);
+    return readerName === undefined || key === undefined
+      ? (namedOperators.get(identity) ?? null)
+      : { name: readerName, key };
   };
 }
 
 /**
- * While a cluster has no secret, each node keeps a private one in this file. The node accepts anyone who
- * knows it as an operator, because a user who can read the data folder can already read all messages.
+ * While a cluster has no secret, each node keeps a private one in this file, its *folder key*. The node
+ * accepts anyone who knows it as an operator, because a user who can read the data folder can already read
+ * all messages.
  *
- * The file is in a subfolder because a node restores files that are deleted from the data folder itself. No
- * release looks into subfolders.
+ * The file is in a subfolder so that it can be deleted. A running node restores files that are deleted from
+ * the data folder itself, but no release looks into subfolders.
  */
 export const folderKeyFile = (nodeFolder: string): string => join(nodeFolder, 'notes', 'operator.key');
 
+/** The form of a secret from `newSecret`. */
 const SECRET_PATTERN = /^[A-Za-z0-9_-]{43}$/;
 
 /** Returns the secret in the file, or null if the file is unreadable or invalid. */
@@ -149,7 +154,7 @@ export function readFolderKey(file: string): string | null {
   }
 }
 
-/** The host part in the identity of a key from `folderKeyFile`: `NODE@folder` instead of `USER@HOST`. */
+/** The host part in the identity of a folder key: `NODE@folder` instead of `USER@HOST`. */
 export const FOLDER_HOST = 'folder';
 
 /** Returns the credentials to try with `node`, which excludes the folder keys of other nodes. */

@@ -1,3 +1,8 @@
+/*
+ * Reads, validates and writes the JSON file with a cluster's secrets, which authenticate its nodes and
+ * operators. There are several secrets while one is being replaced.
+ */
+
 import { readFileSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
@@ -57,9 +62,9 @@ export function parseSecretFile(bytes: Uint8Array, file: string): ClusterKeys {
   const checked = SecretFileContents.safeParse(json);
   if (checked.success) return checked.data;
   const [issue] = checked.error.issues;
-  const isSecret = issue?.path[0] === 'secrets' && issue.path.length > 1;
+  const isInvalidSecret = issue?.path[0] === 'secrets' && issue.path.length > 1;
   let what = issue?.message ?? 'is invalid';
-  if (isSecret) what = `must be a string of ${MIN_SECRET_CHARACTERS} to 200 characters`;
+  if (isInvalidSecret) what = `must be a string of ${MIN_SECRET_CHARACTERS} to 200 characters`;
   else if (issue?.code === 'unrecognized_keys') what = `contains the unknown key ${issue.keys[0] ?? ''}`;
   throw new ConfigError({ file, key: formatKeyPath(issue?.path ?? []), what: `${what}. ${REPAIR_ADVICE}.` });
 }
@@ -78,7 +83,7 @@ export function permissionWarning(file: string): string | null {
   return `other users of this machine can read the secret in ${file}. Run: chmod 600 ${file}`;
 }
 
-/** @throws {ConfigError} */
+/** Reads the file without parsing it. @throws {ConfigError} if it is missing or unreadable. */
 export function readSecretBytes(file: string): Buffer {
   try {
     return readFileSync(file);
