@@ -1,6 +1,7 @@
 /*
  * Part of the trace checker (`TraceChecker`), which verifies recorded runs of Raft. A trace has one line for
- * each event, and `reject` throws for a line that breaks a rule.
+ * each event, and `reject` throws for a line that breaks a rule. A node's log is modelled as `runs`, which
+ * are pairs of a term and the index of its last entry. `log.base` is the first index whose term is known.
  */
 
 import type { NodeModel } from './node-model.ts';
@@ -21,10 +22,10 @@ export class ClusterModel {
   /** For each term, the last entry that a node committed while it was in that term. */
   readonly #lastCommittedInTerm = new Map<number, TraceEntry>();
   /**
-   * Every message that was sent. It maps the other fields to the entries' terms, once for each variant (see
-   * `splitMessage`). The network may lose, delay and repeat messages, but not invent them.
+   * Every message that was sent, to check that the network never invents one. The key is the message without
+   * its entries. The value lists each sequence of entry terms that was sent with it (see `splitMessage`).
    */
-  readonly #sent = new Map<string, string[]>();
+  readonly #sentMessages = new Map<string, string[]>();
   #commit = 0;
 
   /** The highest commit index of any node. */
@@ -34,8 +35,8 @@ export class ClusterModel {
 
   /** Records a term's leader, and checks Election Safety (at most one leader per term). */
   recordLeader(line: TraceLine, term: number, leader: string): void {
-    const other = this.#leaders.get(term) ?? leader;
-    if (other !== leader) reject(line, `Election Safety: both ${other} and ${leader} lead term ${term}`);
+    const known = this.#leaders.get(term) ?? leader;
+    if (known !== leader) reject(line, `Election Safety: both ${known} and ${leader} lead term ${term}`);
     this.#leaders.set(term, leader);
   }
 
@@ -65,21 +66,22 @@ export class ClusterModel {
   }
 
   /**
-   * Records the commit of the entries after `after` up to the node's commit index, and checks State Machine
-   * Safety. `inTerm` is the term in which they were committed, or null if unknown.
+   * Records the commit of the entries after `oldCommit` up to the node's commit index. Checks State
+   * Machine Safety, and that all leaders of later terms have these entries (Leader Completeness). `inTerm` is
+   * the term in which they were committed, or null if unknown.
    */
-  recordCommit({ log, commit }: NodeModel, line: TraceLine, after: number, inTerm: number | null): void {
-    let from = Math.max(after + 1, log.base);
+  recordCommit({ log, commit }: NodeModel, line: TraceLine, oldCommit: number, inTerm: number | null): void {
+    let from = Math.max(oldCommit + 1, log.base);
     for (const [term, end] of log.runs) {
       const upTo = Math.min(end, commit);
       if (upTo < from) continue;
       // Terms never decrease along a log, so committed ranges of earlier terms must end before this one, and
       // later ones must start after it.
-      for (const [other, known] of this.#committedRanges)
-        if ((other < term && known.upTo >= from) || (other > term && known.from <= upTo))
+      for (const [otherTerm, known] of this.#committedRanges)
+        if ((otherTerm < term && known.upTo >= from) || (otherTerm > term && known.from <= upTo))
           reject(
             line,
-            `State Machine Safety: it commits entries ${from} to ${upTo} of term ${term}, where others committed term ${other}`,
+            `State Machine Safety: it commits entries ${from} to ${upTo} of term ${term}, where others committed term ${otherTerm}`,
           );
       const known = this.#committedRanges.get(term) ?? { from, upTo };
       this.#committedRanges.set(term, { from: Math.min(known.from, from), upTo: Math.max(known.upTo, upTo) });
@@ -89,14 +91,14 @@ export class ClusterModel {
     if (inTerm === null || commit <= (this.#lastCommittedInTerm.get(inTerm)?.index ?? 0)) return;
     const entry = { index: commit, term: log.termAt(commit) ?? 0 };
     this.#lastCommittedInTerm.set(inTerm, entry);
-    for (const [term, elected] of this.#logsAtElection)
-      if (term > inTerm) assertLeaderHasEntry(line, term, elected, entry);
+    for (const [term, leaderLog] of this.#logsAtElection)
+      if (term > inTerm) assertLeaderHasEntry(line, term, leaderLog, entry);
   }
 
   recordSent(message: TraceMessage): void {
     const [key, terms] = splitMessage(message);
-    const known = this.#sent.get(key) ?? [];
-    if (!known.includes(terms)) this.#sent.set(key, [...known, terms]);
+    const sentTerms = this.#sentMessages.get(key) ?? [];
+    if (!sentTerms.includes(terms)) this.#sentMessages.set(key, [...sentTerms, terms]);
   }
 
   /**
@@ -105,7 +107,7 @@ export class ClusterModel {
    */
   wasSent(message: TraceMessage): boolean {
     const [key, terms] = splitMessage(message);
-    return this.#sent.get(key)?.some((sent) => sent.startsWith(terms)) === true;
+    return this.#sentMessages.get(key)?.some((sent) => sent.startsWith(terms)) === true;
   }
 }
 

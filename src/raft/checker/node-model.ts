@@ -3,7 +3,7 @@ import { TermLog } from './term-log.ts';
 import type { TraceConf, TraceLine } from './trace-file.ts';
 
 /** What a disk holds. */
-interface OnDisk {
+interface DiskContent {
   readonly log: TermLog;
   readonly term: number;
   readonly vote: string | null;
@@ -13,19 +13,24 @@ interface OnDisk {
  * An unconfirmed write. `seq` is its write sequence number, and it makes the log durable up to `upTo`. `disk`
  * is the disk's content after it, or null if it was requested before the trace began.
  */
-interface Write {
+interface PendingWrite {
   readonly seq: number;
   upTo: number;
-  readonly disk: OnDisk | null;
+  readonly disk: DiskContent | null;
 }
 
 /**
- * The trace checker's model of one node, from a start to a crash. It is built only from the trace, which
- * calls a write sequence number `ticket`.
+ * One node as the trace checker sees it, from a start to a crash. The checker verifies recorded runs of Raft
+ * (traces), and updates this model from each line. The model holds the node's Raft state, the votes and
+ * acknowledgements that it has received, and which of its writes the disk has confirmed.
+ *
+ * Writes have increasing sequence numbers, which the trace calls `ticket`.
  */
 export class NodeModel {
-  /** The node's name. `server` is its server ID, which also identifies its data folder. */
+  /** The node's name. */
   readonly nid: string;
+
+  /** Its server ID, which is the name plus the ID of its data folder. */
   readonly server: string | undefined;
   isRunning = true;
   term: number;
@@ -37,7 +42,9 @@ export class NodeModel {
   base: number;
   /** Every entry up to here is on its disk, and has not been truncated since. */
   durable: number;
-  /** The memberships in its snapshot and log. The last one is current (dissertation §4.1). */
+  /**
+   * The memberships ("configurations") in its snapshot and log. The last one is current (dissertation §4.1).
+   */
   confs: readonly TraceConf[];
   /** The nodes that granted it a vote in `term`. */
   readonly votes: Set<string>;
@@ -53,8 +60,8 @@ export class NodeModel {
    */
   readonly upToDate: Set<string>;
   /** The disk's content after the confirmed writes, or null if it is unknown. */
-  #disk: OnDisk | null;
-  #writes: Write[];
+  #disk: DiskContent | null;
+  #pendingWrites: PendingWrite[];
   /** The sequence number of the write that makes the term and vote durable; 0 once it is confirmed. */
   #voteWriteSeq: number;
   /**
@@ -64,8 +71,8 @@ export class NodeModel {
   #termWriteSeq: number | null = 0;
 
   /**
-   * `line` is the `InitState` line with which the node's trace begins. It has `resumes` if the node was
-   * already running.
+   * `line` is the `InitState` line with which the node's trace begins. If the node was already running then,
+   * `line.resumes` holds its volatile state.
    */
   constructor(line: TraceLine) {
     const { nid, server, state, role, base, baseTerm = 0, terms = [], durable, confs = [], resumes } = line;
@@ -85,8 +92,8 @@ export class NodeModel {
     this.match = new Map(Object.entries(resumes?.match ?? {}));
     this.verified = resumes?.verified ?? 0;
     this.upToDate = new Set(resumes?.granted);
-    this.#writes = resumes?.writes.map(({ ticket: seq, upTo }) => ({ seq, upTo, disk: null })) ?? [];
-    this.#disk = this.#writes.length === 0 ? this.#currentState : null;
+    this.#pendingWrites = resumes?.writes.map(({ ticket: seq, upTo }) => ({ seq, upTo, disk: null })) ?? [];
+    this.#disk = this.#pendingWrites.length === 0 ? this.#currentState : null;
     this.#voteWriteSeq = resumes?.voteTicket ?? 0;
   }
 
@@ -111,8 +118,8 @@ export class NodeModel {
    * The possible disk contents after a crash: all confirmed writes plus any prefix of the others. Null stands
    * for an unknown state.
    */
-  get possibleDisks(): readonly (OnDisk | null)[] {
-    return [this.#disk, ...this.#writes.map(({ disk }) => disk)];
+  get possibleDisks(): readonly (DiskContent | null)[] {
+    return [this.#disk, ...this.#pendingWrites.map(({ disk }) => disk)];
   }
 
   enterTerm(): void {
@@ -126,13 +133,16 @@ export class NodeModel {
   /** Records a truncation. Entries after index `keep` are no longer durable, whatever the disk confirms. */
   truncate(keep: number): void {
     this.durable = Math.min(this.durable, keep);
-    for (const write of this.#writes) write.upTo = Math.min(write.upTo, keep);
+    for (const write of this.#pendingWrites) write.upTo = Math.min(write.upTo, keep);
   }
 
-  /** Records an unconfirmed write of the node's state after this step. */
+  /**
+   * Records an unconfirmed write of the node's state after this step. `hardState` is set if the write changes
+   * the term or vote.
+   */
   recordWrite({ ticket: seq = 0, hardState }: TraceLine, changesLog: boolean): void {
-    const upTo = changesLog ? this.log.lastIndex : (this.#writes.at(-1)?.upTo ?? this.durable);
-    this.#writes.push({ seq, upTo, disk: this.#currentState });
+    const upTo = changesLog ? this.log.lastIndex : (this.#pendingWrites.at(-1)?.upTo ?? this.durable);
+    this.#pendingWrites.push({ seq, upTo, disk: this.#currentState });
     if (hardState === undefined) return;
     this.#voteWriteSeq = seq;
     this.#termWriteSeq ??= seq;
@@ -140,16 +150,16 @@ export class NodeModel {
 
   /** Records that the disk has confirmed all writes up to this sequence number. */
   confirmWrites(seq: number): void {
-    const last = this.#writes.findLast((write) => write.seq <= seq);
+    const last = this.#pendingWrites.findLast((write) => write.seq <= seq);
     if (last === undefined) return;
-    this.#writes = this.#writes.filter((write) => write.seq > seq);
+    this.#pendingWrites = this.#pendingWrites.filter((write) => write.seq > seq);
     this.#disk = last.disk;
     this.durable = Math.max(this.durable, last.upTo);
     if (this.#voteWriteSeq <= seq) this.#voteWriteSeq = 0;
     if ((this.#termWriteSeq ?? Infinity) <= seq) this.#termWriteSeq = 0;
   }
 
-  get #currentState(): OnDisk {
+  get #currentState(): DiskContent {
     return { log: this.log, term: this.term, vote: this.vote };
   }
 }

@@ -1,3 +1,9 @@
+/*
+ * Reads a Raft core's state for a trace, which is a record of a run that an independent checker verifies.
+ * `observedStateOf` gives the summary after each step, and `captureCoreStart` the fuller state with which a
+ * trace begins.
+ */
+
 import type { Effect, RoleName } from '../core/effect.ts';
 import type { Input } from '../core/input.ts';
 import { votersOf, type VotingStatus } from '../core/membership.ts';
@@ -62,9 +68,11 @@ export interface CoreStart {
 
 /**
  * Captures a core's state for the start of a trace. `age` is `running` if the core has already taken steps.
+ * Its volatile state is then captured too.
  */
 export function captureCoreStart(core: Raft, age: 'new' | 'running'): CoreStart {
-  // `gate` holds the outgoing messages that wait for a disk write, and `durability` the unconfirmed writes.
+  // The core's private state is only reachable through its JSON copy. In that, `gate` holds the outgoing
+  // messages that wait for a disk write, and `durability.open` the unconfirmed writes.
   const { settings, log, membership, role, durability, gate } = JSON.parse(
     core.copy(),
     jsonReviver,
@@ -80,10 +88,11 @@ export function captureCoreStart(core: Raft, age: 'new' | 'running'): CoreStart 
     confs,
   };
   if (age === 'new') return start;
-  // `Resumed` describes each field and its text format.
+  // `Resumed` describes each field and its text format. Guests are nodes that receive the log before they are
+  // members. `voteTicket` is the sequence number of the write that stores the vote.
   const resumes: Resumed = {
-    // An acceptance may still be withheld until the disk confirms its entries, even after the node has left
-    // the follower role in which it verified them.
+    // The index up to which the log is known to match the leader's. An acceptance that still waits for the
+    // disk proves such a match too, even after the node has left the follower role.
     verified: Math.max(
       role.kind === 'follower' ? role.comparedIndex : 0,
       ...gate.map(({ message }) => (message.kind === 'append-entries-accepted' ? message.matchIndex : 0)),

@@ -1,6 +1,7 @@
 /*
- * The trace checker's rules for linearizable reads. `reject` throws for a trace line that breaks one, and
- * "it" in its messages means the node.
+ * The rules for linearizable reads in the trace checker, which verifies recorded runs of Raft. A trace has
+ * one line for each event. `reject` throws for a line that breaks a rule, and "it" in its messages means the
+ * node. `nid` is a node's name, and a heartbeat's `readSeq` is its round number.
  */
 
 import type { TermLog } from './term-log.ts';
@@ -32,9 +33,12 @@ export class ReadModel {
   readonly #requests = new Map<string, ReadRequest>();
   /** The newest round that each node has confirmed. */
   readonly #confirmedRounds = new Map<string, number>();
-  #round = 0;
+  #newestRound = 0;
 
-  /** `waiting`: the keys of reads that arrived before the trace began. */
+  /**
+   * `waiting`: the keys of reads that arrived before the trace began. They get commit index 0 and round -1,
+   * which pass the checks of both.
+   */
   constructor(waiting: readonly string[] = []) {
     for (const key of waiting) this.#requests.set(key, { commit: 0, round: -1 });
   }
@@ -53,16 +57,16 @@ export class ReadModel {
   }
 
   /**
-   * Checks one event that followed from `cause`. `leads` is true if the node is the leader at some moment of
-   * this step.
+   * Checks one event (`line`) of a step, whose input is `cause`. `isLeader` is true if the node is the leader
+   * at some moment of this step.
    */
-  checkEvent(node: NodeState, line: TraceLine, cause: TraceLine, leads: boolean): void {
+  checkEvent(node: NodeState, line: TraceLine, cause: TraceLine, isLeader: boolean): void {
     const { name, msg } = line;
-    if (name === 'SendHeartbeatRequest') this.#round = Math.max(this.#round, msg?.readSeq ?? 0);
+    if (name === 'SendHeartbeatRequest') this.#newestRound = Math.max(this.#newestRound, msg?.readSeq ?? 0);
     else if (name === 'SendReadIndexResponse' && msg?.reject === false) {
-      if (!leads) reject(line, 'it gives a read index and does not lead');
+      if (!isLeader) reject(line, 'it gives a read index and does not lead');
       this.#checkServed(node, line, `${msg.to}/${msg.readId}`, msg.index ?? 0);
-    } else if (name === 'ReadReady' && leads)
+    } else if (name === 'ReadReady' && isLeader)
       this.#checkServed(node, line, `${node.nid}/${line.readId}`, line.index ?? 0);
     else if (
       name === 'ReadReady' &&
@@ -72,9 +76,13 @@ export class ReadModel {
   }
 
   #recordRequest(key: string, { commit }: NodeState): void {
-    if (!this.#requests.has(key)) this.#requests.set(key, { commit, round: this.#round });
+    if (!this.#requests.has(key)) this.#requests.set(key, { commit, round: this.#newestRound });
   }
 
+  /**
+   * Checks that a leader serves a read at a safe index, and only after a majority has confirmed a later
+   * round.
+   */
   #checkServed({ nid, voters, log, term }: NodeState, line: TraceLine, key: string, index: number): void {
     if ((log.termAt(index) ?? term) !== term)
       reject(line, `its read index ${index} is an entry of an earlier term`);

@@ -1,7 +1,11 @@
 /*
- * The trace checker's rules for received messages. `reject` throws for a trace line that breaks one, and "it"
- * in its messages means the node. A message's `index` and `logTerm` are prevLogIndex and prevLogTerm in
- * AppendEntries, and the candidate's last entry in a vote request.
+ * The rules for received messages in the trace checker, which verifies recorded runs of Raft. A trace has one
+ * line for each event. `reject` throws for a line that breaks a rule, and "it" in its messages means the
+ * node. `msg.reject` is unrelated, and marks a negative response.
+ *
+ * A message's `index` and `logTerm` are prevLogIndex and prevLogTerm in AppendEntries, and the candidate's
+ * last entry in a vote request. `node.verified` is the index up to which the node's log is known to match its
+ * leader's.
  */
 
 import type { NodeModel } from './node-model.ts';
@@ -9,8 +13,9 @@ import { TermLog } from './term-log.ts';
 import { reject, type TraceLine, type TraceMessage } from './trace-file.ts';
 
 /**
- * Records what a node receives. Called after its term is updated and before its log changes. Returns the log
- * that the node must have after the step, or null if this input must not change a follower's log.
+ * Checks a received message, and records it in the node's model. Called after the model's term is updated and
+ * before its log changes. Returns the log that the node must have after the step. Returns null if there is no
+ * such expectation, and then only a leader's own appends may change the log.
  */
 export function checkReceive(node: NodeModel, line: TraceLine): TermLog | null {
   const { name, msg } = line;
@@ -18,7 +23,7 @@ export function checkReceive(node: NodeModel, line: TraceLine): TermLog | null {
   if (msg === undefined || !name.startsWith('Receive')) return null;
   if (msg.to !== node.nid) reject(line, `it receives what was sent to ${msg.to}`);
   const { log } = node;
-  const isCurrent = msg.term === node.term;
+  const isCurrentTerm = msg.term === node.term;
   const { index = 0, logTerm = 0 } = msg;
   // A node with a live leader ignores vote requests (dissertation §4.2.3).
   if (msg.term > node.term && !name.endsWith('VoteRequest'))
@@ -26,26 +31,27 @@ export function checkReceive(node: NodeModel, line: TraceLine): TermLog | null {
   switch (name) {
     case 'ReceiveRequestVoteRequest':
     case 'ReceivePreVoteRequest':
-      // A candidate whose log is less up-to-date than this one must be refused (§5.4.1).
+      // A candidate whose log is less up-to-date than this one must be refused (§5.4.1). Any other is
+      // recorded in `upToDate`, so that a later grant can be checked.
       if (logTerm < log.lastTerm || (logTerm === log.lastTerm && index < log.lastIndex)) return log;
       node.upToDate.add(`${msg.type}/${msg.from}@${msg.nextTerm ?? msg.term}`);
-      if (msg.type === 'request-vote' && isCurrent && node.vote === null && line.leader === null)
+      if (msg.type === 'request-vote' && isCurrentTerm && node.vote === null && line.leader === null)
         reject(line, 'it refuses its free vote to an up-to-date candidate (§5.2)');
       return log;
     case 'ReceivePreVoteResponse':
       if (msg.reject === false) node.preVotes.add(`${msg.from}@${msg.nextTerm}`);
       return null;
     case 'ReceiveAppendEntriesRequest':
-      return isCurrent ? logAfterAppend(node, msg) : log;
+      return isCurrentTerm ? logAfterAppend(node, msg) : log;
     case 'ReceiveHeartbeatRequest':
       // A heartbeat's commit index never exceeds what this node has accepted, so the logs match up to there.
-      if (isCurrent) node.verified = Math.max(node.verified, msg.commit ?? 0);
+      if (isCurrentTerm) node.verified = Math.max(node.verified, msg.commit ?? 0);
       return log;
     case 'ReceiveRequestVoteResponse':
-      if (isCurrent && msg.reject === false) node.votes.add(msg.from);
+      if (isCurrentTerm && msg.reject === false) node.votes.add(msg.from);
       return null;
     case 'ReceiveAppendEntriesResponse':
-      if (isCurrent && msg.reject === false)
+      if (isCurrentTerm && msg.reject === false)
         node.match.set(msg.from, Math.max(node.match.get(msg.from) ?? 0, index));
       return null;
     default:
@@ -69,6 +75,6 @@ function logAfterAppend(node: NodeModel, { index = 0, logTerm = 0, entries = [] 
 
 /** Returns the log after InstallSnapshot (Figure 13, rules 6 and 7). */
 function logAfterSnapshot({ log, commit, role }: NodeModel, { index = 0, logTerm = 0 }: TraceLine): TermLog {
-  const isRetained = role === 'leader' || index <= commit || log.termAt(index) === logTerm;
-  return isRetained ? log : TermLog.after(index, logTerm);
+  const keepsLog = role === 'leader' || index <= commit || log.termAt(index) === logTerm;
+  return keepsLog ? log : TermLog.after(index, logTerm);
 }

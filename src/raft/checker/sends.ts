@@ -1,16 +1,21 @@
 /*
- * The trace checker's rules for sent messages. `reject` throws for a trace line that breaks one, and "it" in
- * its messages means the node. `msg.reject` is unrelated, and marks a negative response.
+ * The rules for sent messages in the trace checker, which verifies recorded runs of Raft. A trace has one
+ * line for each event. `reject` throws for a line that breaks a rule, and "it" in its messages means the
+ * node. `msg.reject` is unrelated, and marks a negative response.
+ *
+ * In the node's model, `durable` is the last index on its disk, and `base` the last index dropped from its
+ * log. `verified` is how far its log is known to match its leader's, and `match` holds each follower's
+ * matchIndex. `upToDate` holds the vote requests of candidates whose log was up to date.
  */
 
 import type { NodeModel } from './node-model.ts';
 import { reject, type TraceLine, type TraceMessage } from './trace-file.ts';
 
 /**
- * Checks a message that a node sends against Raft's rules. `leads` is true if the node is the leader at some
- * moment of this step.
+ * Checks a message that a node sends against Raft's rules. `isLeader` is true if the node is the leader at
+ * some moment of this step.
  */
-export function checkSend(node: NodeModel, line: TraceLine, msg: TraceMessage, leads: boolean): void {
+export function checkSend(node: NodeModel, line: TraceLine, msg: TraceMessage, isLeader: boolean): void {
   if (msg.from !== node.nid) reject(line, `it sends as ${msg.from}`);
   if (msg.term !== node.term) reject(line, `it sends for term ${msg.term}`);
   if (!node.isTermDurable) reject(line, `term ${node.term} is not on its disk`);
@@ -37,7 +42,7 @@ export function checkSend(node: NodeModel, line: TraceLine, msg: TraceMessage, l
         reject(line, 'that log is not as up-to-date as its own (§5.4.1)');
       return;
     case 'SendAppendEntriesRequest':
-      if (!leads) reject(line, 'it does not lead');
+      if (!isLeader) reject(line, 'it does not lead');
       if (commit > node.commit) reject(line, `it announces commit index ${commit}, and has ${node.commit}`);
       // The leader's log must hold the entry at prevLogIndex (position 0), and each entry that it sends.
       for (const [position, entry] of [{ index, term: logTerm }, ...(msg.entries ?? [])].entries()) {
@@ -57,12 +62,12 @@ export function checkSend(node: NodeModel, line: TraceLine, msg: TraceMessage, l
         reject(line, `it accepts up to ${index}, and was sent less`);
       return;
     case 'SendHeartbeatRequest':
-      if (!leads) reject(line, 'it does not lead');
+      if (!isLeader) reject(line, 'it does not lead');
       if (commit > Math.min(node.commit, node.match.get(msg.to) ?? 0))
         reject(line, `it announces commit index ${commit}, which ${msg.to} is not known to have`);
       return;
     case 'SendTimeoutNow':
-      if (!leads) reject(line, 'it does not lead');
+      if (!isLeader) reject(line, 'it does not lead');
       // Only a removed leader that is stepping down may pick a successor that lacks entries.
       if (node.role === 'leader' && (node.match.get(msg.to) ?? 0) < log.lastIndex)
         reject(line, `it transfers leadership to ${msg.to}, which lacks entries (dissertation §3.10)`);

@@ -2,8 +2,8 @@
 type Run = readonly [term: number, upTo: number];
 
 /**
- * A log reduced to the terms of its entries, from `base` on. It is immutable, and run-length encoded, so its
- * size grows only with the number of terms.
+ * The trace checker's model of a Raft log, which holds only the terms of the entries from `base` on. It is
+ * immutable, and run-length encoded, so its size grows only with the number of terms.
  */
 export class TermLog {
   /** Terms before this index are not known. */
@@ -47,8 +47,8 @@ export class TermLog {
   /** Whether both logs end at the same index, and have the same terms wherever both are known. */
   isSameAs(other: TermLog): boolean {
     const from = Math.max(this.base, other.base);
-    const known = ({ runs }: TermLog): string => runs.filter(([, upTo]) => upTo >= from).join(' ');
-    return this === other || known(this) === known(other);
+    const knownRuns = ({ runs }: TermLog): string => runs.filter(([, upTo]) => upTo >= from).join(' ');
+    return this === other || knownRuns(this) === knownRuns(other);
   }
 
   toString(): string {

@@ -6,12 +6,16 @@ import { TermLog } from './term-log.ts';
 import { reject, type TraceLine, type TraceStep } from './trace-file.ts';
 
 /**
- * Checks a trace step by step against Figures 2, 3 and 13 of the Raft paper, and against the dissertation for
- * membership, reads, pre-votes and transfers. It shares no code with the core. It does not check timers, flow
- * control or progress.
+ * Checks a trace (a recorded run of Raft) step by step against Figures 2, 3 and 13 of the Raft paper, and
+ * against the dissertation for membership, reads, pre-votes and transfers. It shares no code with the core.
+ * It does not check timers, flow control or progress.
  *
- * A step is one input of one node (its `cause`) with the `events` that followed. `reject` throws with the
- * broken rule, and "it" in those messages means the node. `trace-file.ts` describes the fields.
+ * A step is one input of one node (its `cause`) with the `events` that followed. Each is a line of the trace,
+ * and carries the node's state after the step. A `NodeModel` holds the state before the step, and is updated
+ * as the checks pass. `reject` throws with the broken rule, and "it" in those messages means the node.
+ *
+ * Short field names: `nid` is the node's name, and `conf` a membership. A line's `log` is the last log index,
+ * `durable` the last index on disk, and `base` the last index dropped from the log.
  */
 export class TraceChecker {
   readonly #nodes = new Map<string, NodeModel>();
@@ -30,7 +34,7 @@ export class TraceChecker {
   checkStep(step: TraceStep): void {
     const { cause, events, nid } = step;
     for (const event of events)
-      if (stateOf(event) !== stateOf(cause)) reject(event, 'it has another state than its step');
+      if (stateAsText(event) !== stateAsText(cause)) reject(event, 'it has another state than its step');
     if (cause.name === 'InitState') return this.#checkStart(cause);
     const node = this.#nodes.get(nid);
     if (node?.isRunning !== true) return reject(cause, 'it does not run');
@@ -39,41 +43,41 @@ export class TraceChecker {
       return;
     }
     const wasLeader = node.role === 'leader' && node.term === cause.state.term;
-    const leads = wasLeader || cause.role === 'leader';
+    const isLeader = wasLeader || cause.role === 'leader';
     this.#checkRoleChange(node, step);
-    const expected = checkReceive(node, cause);
+    const expectedLog = checkReceive(node, cause);
     if (cause.msg !== undefined && this.#isComplete && !this.#cluster.wasSent(cause.msg))
       reject(cause, 'nobody has sent that');
     node.reads.recordInput(node, cause);
     if (events.some(({ name }) => name === 'BecomeCandidate')) checkCampaign(node, cause);
     // `Ready` is the disk's confirmation of all writes up to the sequence number `ticket`.
     if (cause.name === 'Ready') node.confirmWrites(cause.ticket ?? 0);
-    if (leads && !wasLeader) this.#checkElection(node, cause);
-    this.#checkLogChange(node, step, expected);
-    if (cause.state.commit !== node.commit) this.#checkCommit(node, cause, leads);
+    if (isLeader && !wasLeader) this.#checkElection(node, cause);
+    this.#checkLogChange(node, step, expectedLog);
+    if (cause.state.commit !== node.commit) this.#checkCommit(node, cause, isLeader);
     if (node.role === 'leader' && node.isConfCommitted && !node.voters.includes(nid))
       reject(cause, 'it still leads after its removal was committed (dissertation §4.2.2)');
     this.#checkCompaction(node, cause);
     for (const event of events) {
-      node.reads.checkEvent(node, event, cause, leads);
+      node.reads.checkEvent(node, event, cause, isLeader);
       if (event.msg === undefined) continue;
-      checkSend(node, event, event.msg, leads);
+      checkSend(node, event, event.msg, isLeader);
       if (this.#isComplete) this.#cluster.recordSent(event.msg);
     }
   }
 
   /**
-   * Handles `InitState`. Either a process starts from its disk, or the trace begins while it runs and its
-   * state is taken as given.
+   * Handles `InitState`. Either a process starts from its disk, or the trace begins while it runs. In that
+   * case `line.resumes` is set, and the state is taken as given.
    */
   #checkStart(line: TraceLine): void {
     const node = new NodeModel(line);
-    const before = this.#nodes.get(line.nid);
+    const previousRun = this.#nodes.get(line.nid);
     const { log, term, commit } = node;
     this.#nodes.set(line.nid, node);
     if (line.resumes === undefined) {
-      if (before?.isRunning === true) reject(line, 'it runs already');
-      if (before !== undefined && before.server === node.server && !couldRestart(before, node))
+      if (previousRun?.isRunning === true) reject(line, 'it runs already');
+      if (previousRun !== undefined && previousRun.server === node.server && !couldRestart(previousRun, node))
         reject(line, 'it comes back with another state than its disk can have had');
       if (commit !== (line.snapshot ?? 0) || line.role !== 'follower')
         reject(line, 'a node starts as a follower, with only its snapshot committed');
@@ -128,13 +132,13 @@ export class TraceChecker {
   }
 
   /**
-   * Checks and records the step's log changes. `expected` is the log that Raft's rules for receivers require,
-   * see `checkReceive`.
+   * Checks and records the step's log changes. `Replicate` is a leader's append to its own log. `expectedLog`
+   * is the log that Raft's rules for receivers require, or null if a follower's log must not change.
    */
-  #checkLogChange(node: NodeModel, { cause, events }: TraceStep, expected: TermLog | null): void {
+  #checkLogChange(node: NodeModel, { cause, events }: TraceStep, expectedLog: TermLog | null): void {
     const changes = events.filter(({ name }) => LOG_CHANGE_EVENTS.has(name));
     for (const change of changes) {
-      if (change.name !== 'Replicate' && expected === null)
+      if (change.name !== 'Replicate' && expectedLog === null)
         reject(change, "a follower's log changes on its own");
       if (change.name === 'InstallSnapshot') installSnapshot(node, change, cause.voters ?? []);
       else checkAppend(node, change);
@@ -142,8 +146,8 @@ export class TraceChecker {
     }
     for (const event of events) if (event.name === 'Persist') node.recordWrite(event, changes.length > 0);
     const { log, durable, voters } = node;
-    if (expected !== null && !expected.isSameAs(log))
-      reject(cause, `its log should have ${expected.toString()}, and has ${log.toString()}`);
+    if (expectedLog !== null && !expectedLog.isSameAs(log))
+      reject(cause, `its log should have ${expectedLog.toString()}, and has ${log.toString()}`);
     if (cause.log !== log.lastIndex) reject(cause, `its log ends at ${cause.log}, not at ${log.lastIndex}`);
     if (cause.durable !== durable)
       reject(cause, `it counts ${cause.durable} entries as durable, not ${durable}`);
@@ -155,17 +159,17 @@ export class TraceChecker {
    * Checks a new commit index. A leader needs a majority, and a follower needs a snapshot or the leader's
    * announcement.
    */
-  #checkCommit(node: NodeModel, cause: TraceLine, leads: boolean): void {
+  #checkCommit(node: NodeModel, cause: TraceLine, isLeader: boolean): void {
     const { commit } = cause.state;
     const { log, voters, commit: before } = node;
     if (commit < before) reject(cause, 'its commit index falls');
     if (commit > log.lastIndex) reject(cause, `it commits up to ${commit}, past the end of its log`);
-    if (leads) {
+    if (isLeader) {
       const matchIndexOf = (voter: string): number =>
         voter === node.nid ? node.durable : (node.match.get(voter) ?? 0);
-      const holders = voters.filter((voter) => matchIndexOf(voter) >= commit).length;
-      if (2 * holders <= voters.length)
-        reject(cause, `it commits entry ${commit}, which ${holders} of ${voters.length} voters hold`);
+      const votersWithEntry = voters.filter((voter) => matchIndexOf(voter) >= commit).length;
+      if (2 * votersWithEntry <= voters.length)
+        reject(cause, `it commits entry ${commit}, which ${votersWithEntry} of ${voters.length} voters hold`);
       if (log.termAt(commit) !== node.term)
         reject(cause, `it commits entry ${commit} of term ${log.termAt(commit)} by counting (§5.4.2)`);
     } else if (cause.name === 'ReceiveSnapshot') {
@@ -210,6 +214,7 @@ function installSnapshot(
   node.confs = [{ index, voters }];
 }
 
+/** Checks and records a log change that truncates the log after index `keep`, and then appends `entries`. */
 function checkAppend(node: NodeModel, change: TraceLine): void {
   const { keep = 0, entries = [] } = change;
   const isLeaderAppend = change.name === 'Replicate';
@@ -266,5 +271,5 @@ const EVENT_FOR_ROLE = new Map([
   ['leader', 'BecomeLeader'],
 ]);
 
-const stateOf = ({ state, role, log, durable }: TraceLine): string =>
+const stateAsText = ({ state, role, log, durable }: TraceLine): string =>
   `${state.term} ${state.vote} ${state.commit} ${role} ${log} ${durable}`;

@@ -1,6 +1,7 @@
 /*
- * The format of a trace, which lists the events of a run of Raft for the checker. It is documented in
- * test/simulation/trace/README.md, follows etcd's traces, and is the checker's only interface to the core.
+ * The format of a trace, which lists the events of a run of Raft for an independent checker. Each event is
+ * one line. The format follows etcd's traces, hence the short field names, and is documented in
+ * test/simulation/trace/README.md. It is the checker's only interface to the Raft core.
  */
 
 export interface TraceEntry {
@@ -10,18 +11,23 @@ export interface TraceEntry {
   readonly voters?: readonly string[];
 }
 
+/** A Raft message. Which of the optional fields it has depends on its `type`. */
 export interface TraceMessage {
   readonly from: string;
   readonly to: string;
   readonly type: string;
   readonly term: number;
+  /** In pre-votes, the term in which the sender would campaign. */
   readonly nextTerm?: number;
+  /** With `index`: the entry before `entries`, or a candidate's last entry. */
   readonly logTerm?: number;
   readonly index?: number;
   readonly isTransfer?: boolean;
   readonly entries?: readonly TraceEntry[];
   readonly commit?: number;
+  /** True in a negative response. */
   readonly reject?: boolean;
+  /** The number of a round of heartbeats that confirms leadership for reads. */
   readonly readSeq?: number;
   readonly readId?: number;
 }
@@ -39,7 +45,7 @@ export interface Resumed {
   /** On a leader, each follower's match index. */
   readonly match: Readonly<Record<string, number>>;
   readonly votes: readonly string[];
-  /** As `voter@term`. */
+  /** The pre-votes that it has received, as `voter@term`. */
   readonly preVotes: readonly string[];
   /** Other nodes' reads that wait for a majority to confirm this node's leadership, as `node/id`. */
   readonly reads: readonly string[];
@@ -49,7 +55,10 @@ export interface Resumed {
   readonly writes: readonly { readonly ticket: number; readonly upTo: number }[];
   /** The sequence number of the write that makes the term and vote durable; 0 if they already are. */
   readonly voteTicket: number;
-  /** Requests that it has granted, as `type/candidate@term`, whose response waits for the disk. */
+  /**
+   * Vote and pre-vote requests that it has granted, as `type/candidate@term`, whose response waits for the
+   * disk.
+   */
   readonly granted: readonly string[];
 }
 
@@ -79,15 +88,18 @@ export interface TraceLine {
   readonly snapshot?: number;
   readonly confs?: readonly TraceConf[];
   readonly resumes?: Resumed;
-  /* Only in snapshot lines. */
+  /*
+   * Only in snapshot lines. `index` and `logTerm` are the snapshot's last entry. `from` and `ofTerm` are its
+   * sender and the sender's term.
+   */
   readonly index?: number;
   readonly logTerm?: number;
   readonly voters?: readonly string[];
   readonly from?: string | number;
   readonly ofTerm?: number;
   /*
-   * Only in lines for log changes and writes. `keep` is the last index before the change, and `ticket` is the
-   * write sequence number.
+   * Only in lines for log changes and writes. The log is truncated after index `keep`, and `entries` follow.
+   * `ticket` is the write's sequence number.
    */
   readonly keep?: number;
   readonly entries?: readonly TraceEntry[];

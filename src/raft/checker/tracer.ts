@@ -14,8 +14,9 @@ interface TraceEvent {
 }
 
 /**
- * Turns the steps of Raft cores into a trace for `TraceChecker`. The format is documented in
- * test/simulation/trace/README.md. `nid` is always a node's name.
+ * Turns the steps of Raft cores into a trace, which lists a run's events for `TraceChecker` to verify. A step
+ * becomes one line for its input (the `cause`), and one for each effect. The format follows etcd's traces,
+ * and is documented in test/simulation/trace/README.md. `nid` is always a node's name.
  */
 export class Tracer {
   readonly #readMembership: ReadMembership;
@@ -68,14 +69,14 @@ export class Tracer {
     for (const effect of effects)
       if (effect.kind === 'read-ready')
         events.push({ name: 'ReadReady', readId: effect.id, index: effect.index });
-    if (events.length === 0 && !ALWAYS_TRACED.has(input.kind) && isSame(before, after)) return null;
-    const voters = input.kind === 'snapshot-received' ? this.#voters(input.meta.members) : {};
+    if (events.length === 0 && !ALWAYS_TRACED.has(input.kind) && isSameState(before, after)) return null;
+    const voters = input.kind === 'snapshot-received' ? this.#votersIn(input.meta.members) : {};
     return this.#buildStep(nid, after, { ...inputEvent(nid, input), ...voters }, events);
   }
 
   /**
-   * Returns the events for one `persist` effect: the log changes, then the write itself. `ticket` is its
-   * sequence number.
+   * Returns the events for one `persist` effect: the log changes, then the write itself. `ticket` is the
+   * write's sequence number, and `keep` is the last index that stays in the log before the new entries.
    */
   #writeEvents(
     effect: Extract<Effect, { kind: 'persist' }>,
@@ -91,7 +92,7 @@ export class Tracer {
         keep: truncateFrom === null ? (reset?.index ?? before.log) : truncateFrom - 1,
         entries: entries.map((entry) => ({
           ...summarizeEntry(entry),
-          ...(entry.kind === 'members' ? this.#voters(entry.payload) : {}),
+          ...(entry.kind === 'members' ? this.#votersIn(entry.payload) : {}),
         })),
       });
     if (hardState === null) return [...events, { name: 'Persist', ticket }];
@@ -100,7 +101,7 @@ export class Tracer {
     return [...events, { name: 'Persist', ticket, hardState: { term, vote } }];
   }
 
-  #voters(payload: Uint8Array): { readonly voters: readonly NodeId[] } {
+  #votersIn(payload: Uint8Array): { readonly voters: readonly NodeId[] } {
     return { voters: votersOf(this.#readMembership(payload)) };
   }
 
@@ -139,7 +140,7 @@ const ALWAYS_TRACED = new Set<Input['kind']>([
   'snapshot-received',
 ]);
 
-const isSame = (a: ObservedState, b: ObservedState): boolean =>
+const isSameState = (a: ObservedState, b: ObservedState): boolean =>
   a.term === b.term && a.vote === b.vote && a.commit === b.commit && a.role === b.role && a.log === b.log;
 
 /** Returns the first event of a step, which describes its input. */

@@ -1,4 +1,7 @@
-/* Binary encoding of numbers, bytes and strings, and CRC-32 helpers. */
+/*
+ * Binary encoding of numbers, bytes and strings (`ByteWriter`, `ByteReader`). The end of the file has CRC-32
+ * helpers that continue a checksum, combine two, and compute a short one quickly.
+ */
 
 import { crc32 } from 'node:zlib';
 
@@ -31,8 +34,8 @@ export function getU64(view: DataView, offset: number): number {
   const high = view.getUint32(offset + 4, true);
   if (high > 0x1f_ffff) throw new CodecError(`the number at byte ${offset} is above 2^53 - 1`);
   const low = view.getUint32(offset, true);
-  // V8 stores the result of the multiplication as a heap number even if it is small, which would enlarge
-  // every log entry.
+  // Skip the multiplication if possible. V8 stores its result as a heap number even if it is small, which
+  // would enlarge every log entry.
   return high === 0 ? low : high * TWO_TO_32 + low;
 }
 
@@ -141,20 +144,20 @@ export class ByteReader {
   }
 
   u8(): number {
-    return this.#view.getUint8(this.#take(1));
+    return this.#view.getUint8(this.#advance(1));
   }
 
   u32(): number {
-    return this.#view.getUint32(this.#take(4), true);
+    return this.#view.getUint32(this.#advance(4), true);
   }
 
   /** A whole number from 0 to 2^53 - 1. */
   u64(): number {
-    return getU64(this.#view, this.#take(8));
+    return getU64(this.#view, this.#advance(8));
   }
 
   f64(): number {
-    return this.#view.getFloat64(this.#take(8), true);
+    return this.#view.getFloat64(this.#advance(8), true);
   }
 
   /** One byte that is 0 or 1. */
@@ -166,7 +169,7 @@ export class ByteReader {
 
   /** Returns a view of the next bytes, which keeps the whole buffer alive. */
   raw(count: number): Uint8Array {
-    const start = this.#take(count);
+    const start = this.#advance(count);
     return this.#bytes.subarray(start, start + count);
   }
 
@@ -192,7 +195,7 @@ export class ByteReader {
     if (this.remaining !== 0) throw new CodecError(`${this.remaining} bytes too many`);
   }
 
-  #take(count: number): number {
+  #advance(count: number): number {
     const start = this.#offset;
     if (count > this.#bytes.byteLength - start) {
       throw new CodecError(`cut short: ${count} bytes wanted at byte ${start} of ${this.#bytes.byteLength}`);
@@ -208,6 +211,7 @@ export function continueChecksum(checksum: number, bytes: Uint8Array): number {
   return bytes.byteLength === 0 ? checksum : crc32(bytes, checksum);
 }
 
+/** The CRC-32 polynomial, with its bits reversed. */
 const POLYNOMIAL = 0xedb8_8320;
 
 /**
@@ -233,12 +237,12 @@ const ZERO_BYTE_FACTORS: readonly number[] = Array.from({ length: 52 }).reduce<n
 );
 
 /**
- * Returns the CRC-32 of two concatenated blocks from their CRCs, without reading them again. `bytes` is the
- * second block's length.
+ * Returns the CRC-32 of two concatenated blocks from their CRCs, without reading them again. It advances the
+ * first CRC over `secondLength` zero bytes, one power of two at a time, and XORs the second.
  */
-export function joinChecksums(first: number, second: number, bytes: number): number {
+export function joinChecksums(first: number, second: number, secondLength: number): number {
   let shifted = first;
-  for (let rest = bytes, power = 0; rest > 0; rest = Math.floor(rest / 2), power += 1)
+  for (let rest = secondLength, power = 0; rest > 0; rest = Math.floor(rest / 2), power += 1)
     if (rest % 2 === 1) shifted = multiplyModPolynomial(shifted, ZERO_BYTE_FACTORS[power] ?? 0);
   return (shifted ^ second) >>> 0;
 }

@@ -1,3 +1,9 @@
+/*
+ * The binary encoding of Raft's log entries (first half) and of the messages between nodes (second half). To
+ * "seal" an entry is to encode it with its term, index and checksum. Its cluster time is the leader's clock
+ * at that moment, which never decreases along the log.
+ */
+
 import { crc32 } from 'node:zlib';
 import { SlabAllocator, type Allocator } from '../../base/memory.ts';
 import { logIndex, term, type LogIndex, type Term } from '../core/ids.ts';
@@ -20,7 +26,7 @@ import type { AppendEntries, Message } from '../core/messages.ts';
 const ENTRY_HEADER_BYTES = 34;
 const VERSION = 1;
 const CRC_OFFSET = 4;
-const CHECKED_FROM = 8;
+const CHECKSUMMED_FROM = 8;
 
 const codeOfKind: Readonly<Record<EntryKind, number>> = {
   noop: 1,
@@ -34,8 +40,8 @@ const kindOfCode: ReadonlyMap<number, EntryKind> = new Map(
 );
 
 /**
- * Memory for the entries that this node encodes as the leader. Slab allocation suits them, because the log
- * drops entries in order.
+ * Memory for the entries that this node encodes as the leader. They are cut from large blocks (slabs), which
+ * suits them because the log drops entries in order.
  */
 const ownEntries = new SlabAllocator();
 
@@ -43,20 +49,20 @@ const ownEntries = new SlabAllocator();
  * Encodes a proposal as the entry with this term and index. This is the only time that the leader copies the
  * payload.
  */
-export const sealEntry: SealEntry = (term, index, proposal) => seal(ownEntries, term, index, proposal);
+export const sealEntry: SealEntry = (term, index, proposal) => encodeEntry(ownEntries, term, index, proposal);
 
 /**
- * Returns a `SealEntry` that allocates commands in `memory`. Other entries do not use it, because they are
- * rare and widely referenced.
+ * Returns a `SealEntry` that allocates entries of the kind `commands` in `memory`, which the caller may reuse
+ * later. Entries of other kinds do not use it, because they are rare and stay referenced for long.
  */
 export const sealEntryIn =
   (memory: Allocator): SealEntry =>
   (term, index, proposal) =>
-    seal(proposal.kind === 'commands' ? memory : ownEntries, term, index, proposal);
+    encodeEntry(proposal.kind === 'commands' ? memory : ownEntries, term, index, proposal);
 
-function seal(memory: Allocator, term: Term, index: LogIndex, proposal: Proposal): Entry {
+function encodeEntry(memory: Allocator, term: Term, index: LogIndex, proposal: Proposal): Entry {
   const { kind, clusterTimeMs } = proposal;
-  if (!isTime(clusterTimeMs))
+  if (!isValidTime(clusterTimeMs))
     throw new CodecError(`a cluster time must be a number of milliseconds, not ${clusterTimeMs}`);
   const bytes = memory.cut(ENTRY_HEADER_BYTES + proposal.payload.byteLength);
   const view = viewOf(bytes);
@@ -67,7 +73,7 @@ function seal(memory: Allocator, term: Term, index: LogIndex, proposal: Proposal
   view.setUint8(32, VERSION);
   view.setUint8(33, codeOfKind[kind]);
   bytes.set(proposal.payload, ENTRY_HEADER_BYTES);
-  view.setUint32(CRC_OFFSET, crc32(bytes.subarray(CHECKED_FROM)), true);
+  view.setUint32(CRC_OFFSET, crc32(bytes.subarray(CHECKSUMMED_FROM)), true);
   return { term, index, kind, clusterTimeMs, payload: bytes.subarray(ENTRY_HEADER_BYTES), bytes };
 }
 
@@ -88,9 +94,9 @@ export function decodeEntryIn(bytes: Uint8Array, view: DataView, offset: number)
   if (length < ENTRY_HEADER_BYTES || length > available) {
     throw new CodecError(`the entry at byte ${offset} claims ${length} bytes; ${available} are there`);
   }
-  const whole = bytes.subarray(offset, offset + length);
+  const entryBytes = bytes.subarray(offset, offset + length);
   if (
-    crc32(bytes.subarray(offset + CHECKED_FROM, offset + length)) !==
+    crc32(bytes.subarray(offset + CHECKSUMMED_FROM, offset + length)) !==
     view.getUint32(offset + CRC_OFFSET, true)
   ) {
     throw new CodecError(`the entry at byte ${offset} does not match its checksum`);
@@ -105,15 +111,15 @@ export function decodeEntryIn(bytes: Uint8Array, view: DataView, offset: number)
   if (kind === undefined)
     throw new CodecError(`the entry at byte ${offset} is of an unknown kind, ${view.getUint8(offset + 33)}`);
   const clusterTimeMs = view.getFloat64(offset + 24, true);
-  if (!isTime(clusterTimeMs))
+  if (!isValidTime(clusterTimeMs))
     throw new CodecError(`the entry at byte ${offset} has an impossible cluster time`);
   return {
     term: term(getU64(view, offset + 8)),
     index: logIndex(getU64(view, offset + 16)),
     kind,
     clusterTimeMs,
-    payload: whole.subarray(ENTRY_HEADER_BYTES),
-    bytes: whole,
+    payload: entryBytes.subarray(ENTRY_HEADER_BYTES),
+    bytes: entryBytes,
   };
 }
 
@@ -122,13 +128,13 @@ export function entryChecksum(view: DataView, offset: number): number {
   return view.getUint32(offset + CRC_OFFSET, true);
 }
 
-function isTime(ms: number): boolean {
+function isValidTime(ms: number): boolean {
   return Number.isFinite(ms) && ms >= 0;
 }
 
 /*
  * A message is one byte for its kind, then its fields in the order of core/messages.ts, terms and indexes as
- * u64. Both ends have agreed on the version of this encoding in their greeting, so no message repeats it.
+ * u64. Both ends agree on the version of this encoding when they connect, so no message repeats it.
  */
 const KIND = {
   'request-vote': 1,
@@ -308,6 +314,7 @@ function readAppendEntries(term: Term, reader: ByteReader, memory: Allocator): A
         `entry ${entry.index} has term ${entry.term}; from ${previous.term} to ${term} is possible here`,
       );
     }
+    // The caller may reuse `memory`, so entries that stay referenced for long are copied out of it.
     const needsNoCopy = entry.kind === 'commands' || memory === receivedEntries;
     entries.push(needsNoCopy ? entry : decodeEntry(receivedEntries.copy(entry.bytes), 0));
     offset += entry.bytes.byteLength;
