@@ -1,7 +1,11 @@
 /*
- * identity.json records which node and cluster own a data folder. It also records a *doubt*, which is a sign
- * that the folder has lost data. A repair deletes nothing: files are *set aside*, which means renamed to
- * `aside-…`.
+ * Who owns a data folder, and what happens to files that cannot be trusted. The file has three parts:
+ * 1. Reading and writing identity.json, which names the folder's node and cluster. It may also record a
+ *    `Doubt`, which is evidence that the folder has lost data and needs a repair.
+ * 2. `identifyFolder`, which checks at startup that the folder belongs to this node.
+ * 3. Setting files *aside*. A repair deletes nothing, but renames or copies files to `aside-NUMBER-…`.
+ *
+ * A *segment* is one file of the Raft log.
  */
 
 import { crc32 } from 'node:zlib';
@@ -15,8 +19,8 @@ import { isSnapshotFileName } from './snapshot-file.ts';
 import type { FolderOptions } from './open-folder.ts';
 
 /**
- * The format of identity.json. `format` and `check` keep their meaning in all future formats, so that a
- * flipped digit is not mistaken for a later format.
+ * The format version of identity.json. The fields `format` and `check` (a checksum) keep their meaning in all
+ * future versions, so that a flipped digit is not mistaken for a later one.
  */
 const FORMAT = 2;
 const RESTORE_ADVICE = `Nothing was changed. Restore the file; ${UNKNOWN_OWNER_ADVICE}`;
@@ -39,8 +43,8 @@ export interface Identity {
   /** The names of the last known voters, or empty if unknown. */
   readonly voters: readonly string[];
   /**
-   * True if the folder held a cluster's data that was set aside. Its node then never bootstraps another
-   * cluster.
+   * True if the folder once held a cluster's data, which was set aside. Its node then never bootstraps a new
+   * cluster, and can only join one.
    */
   readonly forgotCluster: boolean;
   /** A problem with the folder's data whose repair is not finished, or null. See `Doubt`. */
@@ -48,12 +52,15 @@ export interface Identity {
 }
 
 /**
- * What other nodes have proved about a log. It lacks entries (`incomplete`), or none of it can be trusted
- * (`useless`).
+ * The kind of data loss that other nodes have proved about this node's log. It lacks entries (`incomplete`),
+ * or none of it can be trusted (`useless`).
  */
 export type ForgottenLog = 'incomplete' | 'useless';
 
-/** A doubt as stored in identity.json. `aside` is the number under which its files are set aside. */
+/**
+ * A doubt as stored in identity.json. `aside` is the NUMBER in the names of the files that its repair sets
+ * aside.
+ */
 export interface StoredDoubt extends Doubt {
   readonly aside: number;
   /** The term of the last entry that is lost, if that is known. */
@@ -66,7 +73,7 @@ export interface StoredDoubt extends Doubt {
 }
 
 /** Obsolete fields. Releases 0.1 and 0.2 refuse an identity file without them. */
-const FOR_EARLIER_RELEASES = { formerFolderIds: [], membersIndex: 0, settledMembersIndex: 0 };
+const OBSOLETE_FIELDS = { formerFolderIds: [], membersIndex: 0, settledMembersIndex: 0 };
 
 /** Generates a unique folder ID. */
 export function newFolderId(randomBytes: (count: number) => Uint8Array): string {
@@ -90,7 +97,7 @@ export function readIdentity(disk: DiskReader): Identity | null {
 
 /** Creates or replaces identity.json, atomically and durably. */
 export function writeIdentity(disk: Disk, identity: Identity): void {
-  const fields = { format: FORMAT, ...FOR_EARLIER_RELEASES, ...identity };
+  const fields = { format: FORMAT, ...OBSOLETE_FIELDS, ...identity };
   const text = `${JSON.stringify({ ...fields, check: checksumOf(fields) }, null, 2)}\n`;
   disk.replaceFile(IDENTITY_FILE, new TextEncoder().encode(text));
 }
@@ -149,7 +156,7 @@ function isStoredDoubt(value: unknown): value is StoredDoubt {
 
 /**
  * Why a folder may lack data that this node has acknowledged.
- * - `suspect`: the log ends before its mark, which records how far it was durable. So the disk lost its tail.
+ * - `suspect`: the log ends before the position that it had recorded as durable, so the disk lost its tail.
  * - `damaged`: data is damaged or missing in the middle of the log, or in the snapshot that the log continues
  *   from.
  * - `lost`: the folder belongs to a cluster, and its log is gone.
@@ -165,9 +172,9 @@ export interface Doubt {
   readonly kind: DoubtKind;
   /** A message for the operator with the problem, how far the log is intact, and what was set aside. */
   readonly what: string;
-  /** Full path. */
+  /** The full path of the file with the problem. */
   readonly file: string;
-  /** Bytes from the beginning of the file. */
+  /** The position of the problem, in bytes from the beginning of the file. */
   readonly offset: number;
 }
 
@@ -194,15 +201,15 @@ export function identifyFolder(options: FolderOptions): Identity {
   if (!areMajorityWithout(nodeId, configured)) throw found.error;
   const forgotCluster = found.isOfCluster;
   const names = disk.list().filter(isLogOrSnapshot);
-  const aside = nextAside(disk.list());
-  for (const name of names) moveAside(disk, aside, found.doubt, name);
+  const asideNumber = nextAside(disk.list());
+  for (const name of names) moveAside(disk, asideNumber, found.doubt, name);
   if (disk.list().includes(IDENTITY_FILE))
-    copyAside(disk, aside, found.doubt, IDENTITY_FILE, disk.readFile(IDENTITY_FILE));
+    copyAside(disk, asideNumber, found.doubt, IDENTITY_FILE, disk.readFile(IDENTITY_FILE));
   const file = disk.pathOf(IDENTITY_FILE);
   const what =
-    `${found.summary} ${asideMessage(aside)} ` +
+    `${found.summary} ${asideMessage(asideNumber)} ` +
     'Nothing was deleted. This node starts with an empty folder. It cannot vote until it has copied everything from the others.';
-  const doubt: StoredDoubt = { kind: found.doubt, what, file, offset: 0, aside };
+  const doubt: StoredDoubt = { kind: found.doubt, what, file, offset: 0, aside: asideNumber };
   const identity = newIdentity(nodeId, newFolderId(randomBytes), { forgotCluster, doubt });
   writeIdentity(disk, identity);
   return identity;
@@ -273,8 +280,8 @@ export function isLogOrSnapshot(name: string): boolean {
 }
 
 /**
- * Whether the folder has a snapshot or a segment with records, in place or set aside. A merely reserved
- * segment does not count.
+ * Whether the folder has a snapshot or a segment with log records, in place or set aside. A segment that is
+ * only preallocated does not count.
  */
 function holdsRecords(disk: Disk): boolean {
   return disk.list().some((name) => {
@@ -314,6 +321,7 @@ export function asideName(number: number, reason: DoubtKind, name: string): stri
   return `aside-${String(number).padStart(4, '0')}-${reason}-${name}`;
 }
 
+/** `aside-NUMBER-REASON-`, and a copy number if the name was already in use. */
 const ASIDE_PREFIX = /^aside-\d{4,}-[a-z]+-(?:\d+-)?/;
 
 /** Returns a file's name without its aside prefix, if it has one. */
@@ -353,9 +361,9 @@ export function nextAside(names: readonly string[]): number {
 /** Moves a file aside, durably. */
 export function moveAside(disk: Disk, number: number, reason: DoubtKind, name: string): void {
   const names = disk.list();
-  let aside = asideName(number, reason, name);
-  for (let copy = 2; names.includes(aside); copy += 1) aside = asideName(number, reason, `${copy}-${name}`);
-  disk.rename(name, aside);
+  let target = asideName(number, reason, name);
+  for (let copy = 2; names.includes(target); copy += 1) target = asideName(number, reason, `${copy}-${name}`);
+  disk.rename(name, target);
 }
 
 /**
@@ -371,17 +379,17 @@ export function copyAside(
   bytes: Uint8Array,
 ): void {
   const names = disk.list();
-  let aside = asideName(number, reason, name);
-  for (let copy = 2; names.includes(aside); copy += 1) {
-    if (containsNonZeroBytes(disk.readFile(aside), bytes)) return;
-    aside = asideName(number, reason, `${copy}-${name}`);
+  let target = asideName(number, reason, name);
+  for (let copy = 2; names.includes(target); copy += 1) {
+    if (containsNonZeroBytes(disk.readFile(target), bytes)) return;
+    target = asideName(number, reason, `${copy}-${name}`);
   }
-  disk.replaceFile(aside, bytes);
+  disk.replaceFile(target, bytes);
 }
 
-/** Whether `kept` contains every non-zero byte of `bytes` at the same offset. */
-const containsNonZeroBytes = (kept: Uint8Array, bytes: Uint8Array): boolean =>
-  bytes.every((byte, at) => byte === 0 || byte === kept[at]);
+/** Whether `existingCopy` contains every non-zero byte of `bytes` at the same offset. */
+const containsNonZeroBytes = (existingCopy: Uint8Array, bytes: Uint8Array): boolean =>
+  bytes.every((byte, at) => byte === 0 || byte === existingCopy[at]);
 
 /** The number and total size of a folder's aside files. */
 export interface AsideFiles {

@@ -1,7 +1,11 @@
 /*
- * Reads the log's files, called *segments*: whole at startup (`readSegment`, `LogReplay`), and entry by entry
- * while the node runs (`EntryReader`). A segment's `identity` is a random ID that each of its records
- * repeats.
+ * Reads the Raft log's files, called *segments*, in two ways:
+ * - At startup, `readSegment` parses a whole file, and `LogReplay` rebuilds the log from its records.
+ * - While the node runs, `EntryReader` reads back entries that are no longer in memory.
+ *
+ * A segment holds *records*: an entry, a term and vote, a truncation or a reset. A *batch* is the records of
+ * one synced write, and is *torn* if a crash left it incomplete. A segment's `identity` is a random ID that
+ * each of its records repeats, so that stale bytes are never taken for records.
  */
 
 import { NO_INDEX, NO_TERM, logIndex, type LogIndex, type Term } from '../core/ids.ts';
@@ -104,12 +108,12 @@ export class LogReplay {
   keepsCommands = true;
   #hardState: HardState | null = null;
   /** True if earlier records were dropped, so a truncation may reach below the base. */
-  #beginsInTheMiddle: boolean;
+  #startsMidLog: boolean;
 
   /** `base` is the end of the log before the first replayed record. */
   constructor(base: LogPosition) {
     this.terms = new TermRuns(base);
-    this.#beginsInTheMiddle = base.index > 0;
+    this.#startsMidLog = base.index > 0;
   }
 
   get hardState(): HardState {
@@ -126,7 +130,7 @@ export class LogReplay {
     switch (record.kind) {
       case 'entry':
         this.terms.append(record.entry.index, record.entry.term);
-        this.entries.push(this.keepsCommands ? detached(record.entry) : withoutCommands(record.entry));
+        this.entries.push(this.keepsCommands ? detach(record.entry) : withoutCommands(record.entry));
         return;
       case 'truncate':
         this.#truncate(record.from, record.previousTerm);
@@ -134,7 +138,7 @@ export class LogReplay {
       case 'reset':
         this.terms.reset(record.base);
         this.entries.length = 0;
-        this.#beginsInTheMiddle = false;
+        this.#startsMidLog = false;
         return;
       case 'hard-state':
         this.#hardState = checkHardStateChange(this.#hardState ?? NO_HARD_STATE, record.hardState);
@@ -146,7 +150,7 @@ export class LogReplay {
 
   #truncate(from: LogIndex, previousTerm: Term): void {
     const { base } = this.terms;
-    if (this.#beginsInTheMiddle && from <= base.index && from > 0) {
+    if (this.#startsMidLog && from <= base.index && from > 0) {
       this.terms.reset({ index: logIndex(from - 1), term: previousTerm });
     } else this.terms.truncateFrom(from);
     this.entries.length = Math.max(0, from - 1 - this.terms.base.index);
@@ -154,14 +158,14 @@ export class LogReplay {
 }
 
 /**
- * Copies an entry that is not `commands`. Such entries stay in memory, and would otherwise keep their
- * segment's whole buffer alive.
+ * Copies an entry unless its kind is `commands`. The other kinds stay in memory for long, and would otherwise
+ * keep their segment's whole buffer alive.
  */
-const detached = (entry: Entry): Entry =>
+const detach = (entry: Entry): Entry =>
   entry.kind === 'commands' ? entry : decodeEntry(entry.bytes.slice(), 0);
 
 const withoutCommands = (entry: Entry): Entry =>
-  entry.kind === 'commands' ? withoutContent(entry) : detached(entry);
+  entry.kind === 'commands' ? withoutContent(entry) : detach(entry);
 
 /** Returns `after`. Throws if the term has decreased, or the vote has changed within a term (§5.2). */
 function checkHardStateChange(before: HardState, after: HardState): HardState {
@@ -184,15 +188,15 @@ export class ReusedFileBuffer {
   read(disk: Pick<DiskReader, 'readFile' | 'readRange'>, name: string): Uint8Array {
     const read = disk.readRange(name, 0, this.#memory);
     if (read.byteLength < this.#memory.byteLength) return read;
-    const whole = disk.readFile(name);
-    this.#memory = new Uint8Array(whole.byteLength + 1);
-    return whole;
+    const paddedBytes = disk.readFile(name);
+    this.#memory = new Uint8Array(paddedBytes.byteLength + 1);
+    return paddedBytes;
   }
 }
 
 /**
- * One complete batch, as found in a segment. A batch is the records of one synced write, and batches have
- * increasing numbers.
+ * One complete batch, as found in a segment. `batch` and `previousBatch` are batch numbers, which increase
+ * through the log. `start` and `end` are byte offsets.
  */
 export interface FoundBatch {
   readonly batch: number;
@@ -238,13 +242,14 @@ export function readSegment(
     lastBatch = next.batch.batch;
     next = readBatch(file, end, identity, lastBatch);
   }
+  // Scan the rest of the file. A record whose previous batch is beyond the last complete one proves damage.
   let highestBatch = lastBatch;
-  let later: SegmentReading['laterRecord'] = null;
+  let laterRecord: SegmentReading['laterRecord'] = null;
   for (const { offset, header } of recordHeadersFrom(file, end, identity)) {
     highestBatch = Math.max(highestBatch, header.batch);
-    if (header.previousBatch > lastBatch) later ??= { offset, batch: header.batch };
+    if (header.previousBatch > lastBatch) laterRecord ??= { offset, batch: header.batch };
   }
-  return { end, lastBatch, highestBatch, stopReason: next.stopReason, laterRecord: later };
+  return { end, lastBatch, highestBatch, stopReason: next.stopReason, laterRecord };
 }
 
 type BatchReading =
@@ -310,6 +315,7 @@ const BLOCK_BYTES = 256 * 1024;
  * How many read positions are cached, so that each follower's next read continues where its last one ended.
  */
 const MAX_CACHED_POSITIONS = 16;
+/** Where the term and the index lie in an encoded entry. */
 const TERM_OFFSET = 8;
 const INDEX_OFFSET = 16;
 
@@ -335,11 +341,11 @@ export class EntryReader {
 
   /** Reads these entries, which must be consecutive and durable. */
   read(wanted: readonly EntryId[], done: EntriesRead): void {
-    this.#open(wanted, [], done);
+    this.#continueRead(wanted, [], done);
   }
 
-  /** Continues in the segment of the next missing entry. */
-  #open(wanted: readonly EntryId[], found: readonly Entry[], done: EntriesRead): void {
+  /** Continues a read in the segment that holds the first entry of `wanted` that is not in `found` yet. */
+  #continueRead(wanted: readonly EntryId[], found: readonly Entry[], done: EntriesRead): void {
     const next = wanted[found.length];
     const name = next === undefined ? null : this.#segmentOf(next.index);
     if (next === undefined) {
@@ -350,9 +356,9 @@ export class EntryReader {
       done(null, 'for-now');
       return;
     }
-    const known = this.#positions.findLast(({ nextIndex }) => nextIndex === next.index)?.end;
-    if (known?.name === name) {
-      this.#scan(known, wanted, found, done);
+    const cachedPosition = this.#positions.findLast(({ nextIndex }) => nextIndex === next.index)?.end;
+    if (cachedPosition?.name === name) {
+      this.#scan(cachedPosition, wanted, found, done);
       return;
     }
     this.#disk.read(name, 0, new Uint8Array(RECORDS_START), (error, bytes) => {
@@ -385,27 +391,27 @@ export class EntryReader {
         done(null);
         return;
       }
-      const all = [...found, ...block.entries];
+      const foundSoFar = [...found, ...block.entries];
       const next = { ...start, position: start.position + block.end };
-      if (all.length === wanted.length) {
+      if (foundSoFar.length === wanted.length) {
         this.#advancePosition(wanted, next);
-        done(all);
+        done(foundSoFar);
       } else if (block.neededBytes === 'nothing' || bytes.byteLength < blockBytes)
-        this.#openNext(start.name, wanted, all, done);
-      else this.#scan(next, wanted, all, done, Math.max(BLOCK_BYTES, block.neededBytes));
+        this.#continueInNextSegment(start.name, wanted, foundSoFar, done);
+      else this.#scan(next, wanted, foundSoFar, done, Math.max(BLOCK_BYTES, block.neededBytes));
     });
   }
 
   /** Replaces the position where a read began with its end, so that one reader cannot evict the others. */
   #advancePosition(read: readonly EntryId[], end: ReadPosition): void {
-    const used = this.#positions.findIndex(({ nextIndex }) => nextIndex === read[0]?.index);
-    if (used !== -1) this.#positions.splice(used, 1);
+    const previous = this.#positions.findIndex(({ nextIndex }) => nextIndex === read[0]?.index);
+    if (previous !== -1) this.#positions.splice(previous, 1);
     this.#positions.push({ nextIndex: (read.at(-1)?.index ?? 0) + 1, end });
     if (this.#positions.length > MAX_CACHED_POSITIONS) this.#positions.shift();
   }
 
   /** Called at the end of a segment. The missing entries must be in another one. */
-  #openNext(
+  #continueInNextSegment(
     finishedSegment: string,
     wanted: readonly EntryId[],
     found: readonly Entry[],
@@ -413,7 +419,7 @@ export class EntryReader {
   ): void {
     const next = wanted[found.length];
     if (next === undefined || this.#segmentOf(next.index) === finishedSegment) done(null);
-    else this.#open(wanted, found, done);
+    else this.#continueRead(wanted, found, done);
   }
 }
 
@@ -456,14 +462,14 @@ function scanBlock(bytes: Uint8Array, identity: Uint8Array, wanted: readonly Ent
       return { entries, end, neededBytes: RECORD_HEADER_BYTES };
     const header = readRecordHeader(file, end, identity);
     if (header === null) return { entries, end, neededBytes: 'nothing' };
-    const whole = recordBytes(header.length);
-    if (end + whole > bytes.byteLength) return { entries, end, neededBytes: whole };
+    const paddedBytes = recordBytes(header.length);
+    if (end + paddedBytes > bytes.byteLength) return { entries, end, neededBytes: paddedBytes };
     const next = wanted[entries.length];
     if (next !== undefined && isWantedEntry(file, end + RECORD_HEADER_BYTES, header, next)) {
       const record = decodeBody(file, end + RECORD_HEADER_BYTES, header);
       if (record.kind === 'entry') entries.push(record.entry);
     }
-    end += whole;
+    end += paddedBytes;
   }
   return { entries, end, neededBytes: 'nothing' };
 }

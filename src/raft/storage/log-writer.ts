@@ -1,6 +1,10 @@
 /*
- * Appends to the log on disk. The log is a series of preallocated files, called *segments*. A *mark* in each
- * segment records how far it is durable, and a *sealed* mark adds that the log continues in the next segment.
+ * Opens the Raft log on disk (`openLog`, `startLog`), and appends to it (`LogWriter`).
+ *
+ * The log is a series of preallocated files, called *segments*. A *batch* is the records of one synced write.
+ * A *mark* in each segment's header block records how far the segment is durable, so that a later loss can be
+ * detected. A *sealed* mark adds that the log continues in the next segment. A segment is *covered* once a
+ * snapshot includes all its entries, and can then be deleted.
  */
 
 import { alignLogWithSnapshot } from '../core/align-log.ts';
@@ -72,10 +76,10 @@ export function startLog(options: LogOptions, found: FoundLog, repair: RepairOpt
     const { name, capacity } = found.current;
     rewriteUnmarked(disk, name, repair.isInDoubt ? { from: 0, to: capacity } : found.unmarked);
   }
-  const settled = makeDurable(disk, found);
-  const store = new LogWriter(options, settled);
-  const { hardState, tornTail } = settled.log;
-  const { base, log, reset } = alignLogWithSnapshot(snapshot, settled.log.base, settled.log.entries);
+  const durableLog = makeDurable(disk, found);
+  const store = new LogWriter(options, durableLog);
+  const { hardState, tornTail } = durableLog.log;
+  const { base, log, reset } = alignLogWithSnapshot(snapshot, durableLog.log.base, durableLog.log.entries);
   // The snapshot's term may be newer than the log's. That term had a leader, and this node did not vote in
   // it, or the vote would be on disk.
   const latestKnownTerm = term(Math.max(snapshot?.term ?? 0, repair.termAbove));
@@ -89,8 +93,9 @@ export function startLog(options: LogOptions, found: FoundLog, repair: RepairOpt
 }
 
 /**
- * Rewrites the bytes that no mark covers. A failed sync can leave pages in the system's cache that count as
- * written but never reached the disk. They read normally, and no later sync writes them.
+ * Rewrites the bytes that no mark covers, before anything relies on them. A failed sync can leave pages in
+ * the system's cache that count as written but never reached the disk. They read normally, even in the next
+ * process, and no later sync writes them.
  */
 function rewriteUnmarked(disk: Disk, name: string, { from, to }: FoundLog['unmarked']): void {
   for (let at = from; at < to; at += REWRITE_BLOCK_BYTES) {
@@ -145,45 +150,46 @@ interface QueuedBatch {
  * A write that failed for lack of space despite preallocation. Copy-on-write file systems need new space for
  * each write.
  */
-interface RefusedWrite {
+interface BlockedWrite {
   readonly lack: Lack;
   /** Retries the write. Null while a retry is in progress. */
   readonly retry: (() => void) | null;
 }
 
 /**
- * The space that the last available segment keeps for votes, no-ops, memberships and resets. The smaller of
- * the two values applies.
+ * The space that the last available segment keeps for votes, no-ops, memberships and resets. It is `bytes`,
+ * or the fraction `ofSegment` of a segment if that is less.
  */
-const ESSENTIAL_RESERVE = { bytes: 1024 * 1024, ofSegment: 1 / 4 };
+const ESSENTIAL_RESERVE_LIMITS = { bytes: 1024 * 1024, ofSegment: 1 / 4 };
 
 /**
- * Writes batches in order, with one sync per write. Batches that arrive meanwhile are written together with
- * the next one. The mark records how far the log is durable, and never more. It is written after the sync,
- * and becomes durable with the next one. When a segment is full, the log continues in the next one.
+ * Writes batches in order, with one sync per write. Batches that arrive meanwhile are queued, and written
+ * together with the next one. When a segment is full, the log continues in the next one. `DiskLogStore`
+ * documents the public methods.
  *
- * After a failed sync the system may drop the unwritten pages and still show them as written, even to the
- * next process. So a start rewrites everything that no mark covers before it relies on it.
+ * A mark must never claim more than is durable. So it is written after the sync of its records, and becomes
+ * durable with the next sync.
  *
- * The next segment is reserved as soon as one is begun, so a full disk is known with a whole segment left.
- * That reserve takes votes, no-ops, memberships, resets, and commands of earlier terms (`DiskSpace`). A write
- * that fails for lack of space or of file descriptors is kept and repeated.
+ * The next segment is reserved (preallocated) as soon as one is begun, so a full disk is detected with a
+ * whole segment left. That remainder is used for votes, no-ops, memberships, resets, and commands of earlier
+ * terms. A write that fails for lack of space or of file descriptors is retried. `lacks` names the missing
+ * resource, or is `nothing`.
  */
 class LogWriter implements DiskLogStore {
   readonly #disk: Disk;
   readonly #options: LogOptions;
   readonly #folderId: Uint8Array;
   readonly #reserver: SegmentReserver;
-  readonly #older: OlderSegments;
-  /** The terms of the log, including the waiting batches. */
+  readonly #olderSegments: OlderSegments;
+  /** The terms of the log, including the queued batches. */
   readonly #terms: TermRuns;
-  #waitingHardState: HardState;
-  readonly #waiting: QueuedBatch[] = [];
-  #waitingBytes = 0;
+  #queuedHardState: HardState;
+  readonly #queue: QueuedBatch[] = [];
+  #queuedBytes = 0;
   /** Bytes being written after the segment's position, which advances only once they are durable. */
   #writingBytes = 0;
   #state: 'idle' | 'busy' | 'failed' = 'idle';
-  #refusedWrite: RefusedWrite | null = null;
+  #blockedWrite: BlockedWrite | null = null;
   /** The shortage reported by the last alarm. */
   #reportedShortage: Lack = 'nothing';
   #segment: OpenSegment | null;
@@ -197,7 +203,7 @@ class LogWriter implements DiskLogStore {
   /** A snapshot covers the entries up to this index, so they need not be kept. */
   #coveredUpTo = 0;
   /** Whether the next batch begins a new segment, although it would fit into this one. */
-  #endsSegment = false;
+  #mustEndSegment = false;
 
   constructor(options: LogOptions, found: FoundLog) {
     this.#disk = options.disk;
@@ -206,10 +212,10 @@ class LogWriter implements DiskLogStore {
     this.#terms = found.terms;
     this.#end = found.end;
     this.#hardState = found.log.hardState;
-    this.#waitingHardState = found.log.hardState;
+    this.#queuedHardState = found.log.hardState;
     this.#highestBatch = found.highestBatch;
     this.#segment = found.current;
-    this.#older = new OlderSegments(found.older);
+    this.#olderSegments = new OlderSegments(found.older);
     this.#reserver = new SegmentReserver({
       disk: options.disk,
       sequence: found.spare?.sequence ?? (found.current?.sequence ?? found.older.at(-1)?.sequence ?? 0) + 1,
@@ -223,7 +229,7 @@ class LogWriter implements DiskLogStore {
     this.#reserver.prepare(0);
     this.#reader = new EntryReader(
       options.disk,
-      (index) => this.#older.fileNameFor(index) ?? this.#segment?.name ?? null,
+      (index) => this.#olderSegments.fileNameFor(index) ?? this.#segment?.name ?? null,
     );
   }
 
@@ -237,15 +243,15 @@ class LogWriter implements DiskLogStore {
     if (batch.truncateFrom !== null) this.#terms.truncateFrom(batch.truncateFrom);
     const records = recordsOf(batch, this.#terms.lastTerm);
     for (const entry of batch.entries) this.#terms.append(entry.index, entry.term);
-    this.#waitingHardState = batch.hardState ?? this.#waitingHardState;
-    const bodies = records.length === 0 ? [hardStateBody(this.#waitingHardState)] : records.map(encodeBody);
+    this.#queuedHardState = batch.hardState ?? this.#queuedHardState;
+    const bodies = records.length === 0 ? [hardStateBody(this.#queuedHardState)] : records.map(encodeBody);
     const bytes = bytesOf(bodies);
-    this.#waitingBytes += bytes;
-    this.#waiting.push({
+    this.#queuedBytes += bytes;
+    this.#queue.push({
       bodies,
       bytes,
       end: { index: this.#terms.lastIndex, term: this.#terms.lastTerm },
-      hardState: this.#waitingHardState,
+      hardState: this.#queuedHardState,
       drops: records.filter(({ kind }) => kind === 'truncate' || kind === 'reset'),
       done,
     });
@@ -260,10 +266,11 @@ class LogWriter implements DiskLogStore {
   endSegment(done: (lastIndex: number) => void): void {
     const sequence = this.#segment?.sequence;
     if (sequence === undefined || this.lacks !== 'nothing') return;
-    this.#endsSegment = true;
-    // Segments are removed only once a later one holds the term and vote, which an empty batch writes.
+    this.#mustEndSegment = true;
+    // Append an empty batch. It writes the term and vote to the new segment, without which the earlier ones
+    // cannot be removed.
     this.append({ hardState: null, reset: null, truncateFrom: null, entries: [] }, () => {
-      if (this.#segment?.sequence !== sequence) done(this.#older.list.at(-1)?.neededUpTo ?? 0);
+      if (this.#segment?.sequence !== sequence) done(this.#olderSegments.list.at(-1)?.neededUpTo ?? 0);
     });
   }
 
@@ -274,7 +281,7 @@ class LogWriter implements DiskLogStore {
   #dropCovered(): void {
     const { position = 0 } = this.#segment ?? {};
     if (this.#state === 'failed' || position <= RECORDS_START) return;
-    for (const { name } of this.#older.takeCovered(this.#coveredUpTo)) this.#disk.remove(name);
+    for (const { name } of this.#olderSegments.takeCovered(this.#coveredUpTo)) this.#disk.remove(name);
   }
 
   markEnd(): void {
@@ -286,17 +293,17 @@ class LogWriter implements DiskLogStore {
       this.#state = 'idle';
       this.#writeNext();
     };
-    const written = (): void => {
+    const onWritten = (): void => {
       this.#segment = mark.segment;
       this.#isMarked = true;
       proceed();
     };
-    // Nothing depends on the mark, so waiting batches are tried at once.
-    const refused = (lack: Lack): void => {
-      this.#setRefusedWrite({ lack, retry: () => this.markEnd() });
+    // Nothing depends on the mark, so if it cannot be written, continue with the queued batches at once.
+    const onShortage = (lack: Lack): void => {
+      this.#setBlockedWrite({ lack, retry: () => this.markEnd() });
       proceed();
     };
-    this.#disk.write(segment.name, mark.offset, [mark.bytes], this.#onWriteDone(written, refused));
+    this.#disk.write(segment.name, mark.offset, [mark.bytes], this.#onWriteDone(onWritten, onShortage));
   }
 
   get roomBytes(): number {
@@ -304,48 +311,48 @@ class LogWriter implements DiskLogStore {
   }
 
   /**
-   * The bytes still available for commands, including the rest of the last segment when the disk is full.
-   * `roomBytes` is the same, but 0 during a shortage.
+   * The bytes still available for commands, including the rest of the last segment when the disk is full. It
+   * is unlimited while a spare segment is ready and nothing is queued. `roomBytes` is the same, but 0 during
+   * a shortage.
    */
   get reserveBytes(): number {
     const spareBytes = this.#reserver.readyBytes;
-    if (this.#state === 'failed' || this.#refusedWrite !== null) return 0;
-    if (spareBytes > 0 && this.#waitingBytes === 0 && this.lacks === 'nothing')
-      return Number.MAX_SAFE_INTEGER;
+    if (this.#state === 'failed' || this.#blockedWrite !== null) return 0;
+    if (spareBytes > 0 && this.#queuedBytes === 0 && this.lacks === 'nothing') return Number.MAX_SAFE_INTEGER;
     const { capacity = 0, position = 0 } = this.#segment ?? {};
     const freeBytes = spareBytes > 0 ? spareBytes - RECORDS_START : capacity - position - this.#writingBytes;
-    const { bytes, ofSegment } = ESSENTIAL_RESERVE;
+    const { bytes, ofSegment } = ESSENTIAL_RESERVE_LIMITS;
     const essentialBytes = Math.min(bytes, this.#options.segmentBytes * ofSegment);
-    return Math.max(0, Math.floor(freeBytes - essentialBytes - this.#waitingBytes));
+    return Math.max(0, Math.floor(freeBytes - essentialBytes - this.#queuedBytes));
   }
 
   get lacks(): Lack {
-    return this.#refusedWrite?.lack ?? this.#reserver.lacks;
+    return this.#blockedWrite?.lack ?? this.#reserver.lacks;
   }
 
   retryReserve(): void {
     if (this.#state === 'failed') return;
-    if (this.#refusedWrite !== null) {
-      const { lack, retry } = this.#refusedWrite;
-      this.#refusedWrite = { lack, retry: null };
+    if (this.#blockedWrite !== null) {
+      const { lack, retry } = this.#blockedWrite;
+      this.#blockedWrite = { lack, retry: null };
       retry?.();
     }
     this.#reserver.retry();
   }
 
-  /** Writes as many waiting batches as fit into the segment, or starts the next segment. */
+  /** Writes as many queued batches as fit into the segment, or starts the next segment. */
   #writeNext(): void {
-    const [first] = this.#waiting;
+    const [first] = this.#queue;
     if (this.#state !== 'idle' || first === undefined) return;
     const segment = this.#segment;
     const startsNewSegment =
-      this.#endsSegment && this.#reserver.readyBytes > 0 && segment?.position !== RECORDS_START;
-    this.#endsSegment = false;
+      this.#mustEndSegment && this.#reserver.readyBytes > 0 && segment?.position !== RECORDS_START;
+    this.#mustEndSegment = false;
     const count = segment === null || startsNewSegment ? 0 : this.#countThatFit(segment);
     if (segment !== null && count > 0) {
       this.#state = 'busy';
-      const group = this.#waiting.splice(0, count);
-      for (const { bytes } of group) this.#waitingBytes -= bytes;
+      const group = this.#queue.splice(0, count);
+      for (const { bytes } of group) this.#queuedBytes -= bytes;
       this.#writeBatch(segment, group);
       return;
     }
@@ -360,7 +367,7 @@ class LogWriter implements DiskLogStore {
   #countThatFit(segment: OpenSegment): number {
     let freeBytes = segment.capacity - segment.position - bytesOf(this.#segmentPreamble(segment));
     let count = 0;
-    for (const { bytes } of this.#waiting) {
+    for (const { bytes } of this.#queue) {
       if (bytes > freeBytes) break;
       freeBytes -= bytes;
       count += 1;
@@ -373,6 +380,9 @@ class LogWriter implements DiskLogStore {
     return segment.position === RECORDS_START ? [hardStateBody(this.#hardState)] : [];
   }
 
+  /**
+   * Writes the queued batches in `group` as one numbered batch, along with the mark for the previous write.
+   */
   #writeBatch(segment: OpenSegment, group: readonly QueuedBatch[]): void {
     const last = group.at(-1);
     if (last === undefined) return;
@@ -390,7 +400,7 @@ class LogWriter implements DiskLogStore {
       this.#writingBytes = 0;
       this.#end = { index: last.end.index, term: last.end.term, batch };
       this.#hardState = last.hardState;
-      for (const { drops } of group) for (const record of drops) this.#older.apply(record);
+      for (const { drops } of group) for (const record of drops) this.#olderSegments.apply(record);
       this.#dropCovered();
       this.#state = 'idle';
       this.#writeNext();
@@ -406,9 +416,9 @@ class LogWriter implements DiskLogStore {
     const { name, sequence, bytes } = reserved;
     const identity = this.#options.randomBytes(SEGMENT_IDENTITY_BYTES);
     const previousBatch = this.#end.batch;
-    const follows = { firstIndex: this.#end.index + 1, previousBatch, previousTerm: this.#end.term };
-    const header = encodeHeader({ sequence, identity, folderId: this.#folderId, ...follows });
-    const begun: OpenSegment = {
+    const predecessor = { firstIndex: this.#end.index + 1, previousBatch, previousTerm: this.#end.term };
+    const header = encodeHeader({ sequence, identity, folderId: this.#folderId, ...predecessor });
+    const newSegment: OpenSegment = {
       name,
       sequence,
       identity,
@@ -418,12 +428,12 @@ class LogWriter implements DiskLogStore {
       cutTo: 0,
     };
     const proceed = (): void => {
-      if (this.#segment !== null) this.#older.add(this.#segment, follows);
-      this.#segment = begun;
+      if (this.#segment !== null) this.#olderSegments.add(this.#segment, predecessor);
+      this.#segment = newSegment;
       this.#isMarked = true;
       this.#state = 'idle';
-      // Reserve now, so that a full disk is detected with a whole segment left. Sooner is unsafe, because
-      // only the last segment may lack a header.
+      // Reserve the next segment now, so that a full disk is detected with a whole segment left. Sooner is
+      // unsafe, because only the last segment may lack a header.
       this.#reserver.prepare(0);
       this.#writeNext();
     };
@@ -440,31 +450,31 @@ class LogWriter implements DiskLogStore {
    */
   #write(name: string, parts: readonly FilePart[], next: () => void): void {
     const write = (): void => {
-      const refused = (lack: Lack): void => this.#setRefusedWrite({ lack, retry: write });
-      this.#disk.writeInOrder(name, parts, this.#onWriteDone(next, refused));
+      const onShortage = (lack: Lack): void => this.#setBlockedWrite({ lack, retry: write });
+      this.#disk.writeInOrder(name, parts, this.#onWriteDone(next, onShortage));
     };
     write();
   }
 
   /**
-   * Returns a write callback. It calls `next` on success and `refused` on a resource shortage. Any other
+   * Returns a write callback. It calls `next` on success and `onShortage` on a resource shortage. Any other
    * error fails the log.
    */
-  #onWriteDone(next: () => void, refused: (lack: Lack) => void): DiskDone {
+  #onWriteDone(next: () => void, onShortage: (lack: Lack) => void): DiskDone {
     return (error) => {
       if (this.#state === 'failed') return;
       const lack = error === null ? null : shortageOf(error);
-      if (lack !== null) refused(lack);
+      if (lack !== null) onShortage(lack);
       else if (error !== null) this.#fail(error);
       else {
-        this.#setRefusedWrite(null);
+        this.#setBlockedWrite(null);
         next();
       }
     };
   }
 
-  #setRefusedWrite(refused: RefusedWrite | null): void {
-    this.#refusedWrite = refused;
+  #setBlockedWrite(onShortage: BlockedWrite | null): void {
+    this.#blockedWrite = onShortage;
     this.#reportShortage();
   }
 
@@ -482,7 +492,7 @@ class LogWriter implements DiskLogStore {
   #fail(error: DiskError): void {
     if (this.#state === 'failed') return;
     this.#state = 'failed';
-    this.#waiting.length = 0;
+    this.#queue.length = 0;
     this.#options.onFailure(error);
   }
 }

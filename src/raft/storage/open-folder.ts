@@ -1,3 +1,12 @@
+/*
+ * Opens a node's data folder, which holds identity.json, the snapshots, and the Raft log's files
+ * (*segments*). `openFolder` checks the folder and repairs it if it has lost data. `truncateLog` is the main
+ * step of that repair. `readFolder`, at the end, only reads a folder, for disaster recovery.
+ *
+ * A *doubt* is the evidence of lost data that identity.json records until the repair is finished. A repair
+ * deletes nothing. It *sets files aside*, by renaming or copying them to `aside-NUMBER-…`.
+ */
+
 import { term } from '../core/ids.ts';
 import {
   DiskError,
@@ -68,11 +77,12 @@ export interface OpenedFolder {
   readonly forgotCluster: boolean;
   /** Durably stores the folder's cluster ID. */
   rememberCluster(clusterId: string): void;
-  /** Durably stores the voters, if there is disk space. */
+  /** Durably stores the voters. Returns `noted` on success, and `no-room` if there is no disk space. */
   rememberVoters(voters: readonly string[]): 'noted' | 'no-room';
   /**
-   * Durably records that this disk lost acknowledged data, as other nodes have proved. The next start treats
-   * the folder as in doubt, and sets the log aside if `log` is `useless`. Throws `DiskError`.
+   * Durably records that this disk lost acknowledged data, as other nodes have proved. `what` is the message
+   * for the operator. The next start repairs the folder, and sets the whole log aside if `log` is `useless`.
+   * Throws `DiskError`.
    */
   noteForgotten(what: string, log?: ForgottenLog): void;
 }
@@ -80,11 +90,10 @@ export interface OpenedFolder {
 /**
  * Opens a data folder, and loads its identity, its newest snapshot and the log after it.
  *
- * A folder that has lost acknowledged data becomes a new server. It gets a new ID, keeps what is intact, and
- * is readmitted by the other nodes. The repair has three steps:
- * 1. identity.json records the new ID and the *doubt* (the problem found). Nothing is changed before this.
- * 2. Data that is cut off or does not belong to the log is *set aside* (kept under another file name), and
- *    the log is truncated.
+ * A folder that has lost acknowledged data must not vote as before, so it becomes a new server. It gets a new
+ * ID, keeps what is intact, and is readmitted by the other nodes. The repair has three steps:
+ * 1. identity.json records the new ID and the doubt. Nothing is changed before this.
+ * 2. Data that is cut off or does not belong to the log is set aside, and the log is truncated.
  * 3. The doubt is removed from identity.json.
  *
  * After a crash, the next start repeats these steps with the same result (see `truncateLog`). A log is never
@@ -105,22 +114,23 @@ export interface OpenedFolder {
  */
 export function openFolder(options: FolderOptions): OpenedFolder {
   const { disk } = options;
-  const identity = setAllAside(disk, identifyFolder(options));
+  const identity = finishSettingAllAside(disk, identifyFolder(options));
   const snapshots = scanSnapshots(disk);
-  const finding = examine(options, identity, snapshots);
-  const aside = nextAside(disk.list());
+  const result = checkFolder(options, identity, snapshots);
+  const asideNumber = nextAside(disk.list());
   // No acknowledged data is missing, so the folder keeps its ID.
-  if (finding.kind === 'sound') {
-    for (const { name } of snapshots.invalid) moveAside(disk, aside, 'damaged', name);
-    return openCheckedFolder(options, identity, snapshots, finding.found);
+  if (result.kind === 'sound') {
+    for (const { name } of snapshots.invalid) moveAside(disk, asideNumber, 'damaged', name);
+    return openCheckedFolder(options, identity, snapshots, result.found);
   }
   // If a process died during a repair, the recorded doubt describes the problem better than the half-repaired
   // files do.
-  const doubt = identity.doubt ?? finding.doubt;
+  const doubt = identity.doubt ?? result.doubt;
   const identityWithDoubt = withDoubt(options, identity, doubt);
   writeIdentity(disk, identityWithDoubt);
   for (const { name } of snapshots.invalid) moveAside(disk, doubt.aside, doubt.kind, name);
-  if (finding.kept !== undefined) truncateLog(disk, finding.kept, { number: doubt.aside, why: doubt.kind });
+  if (result.prefix !== undefined)
+    truncateLog(disk, result.prefix, { number: doubt.aside, reason: doubt.kind });
   const snapshot = snapshots.newest?.meta ?? null;
   return openCheckedFolder(
     options,
@@ -148,13 +158,13 @@ export function dropCoveredLog(disk: Disk, nodeId: string): void {
 }
 
 /** Sets aside the whole log and all snapshots, if the recorded doubt still requires that. */
-function setAllAside(disk: Disk, identity: Identity): Identity {
+function finishSettingAllAside(disk: Disk, identity: Identity): Identity {
   const { doubt } = identity;
   if (doubt?.setsAllAside !== true) return identity;
   for (const name of disk.list().filter(isLogOrSnapshot)) moveAside(disk, doubt.aside, doubt.kind, name);
-  const done = { ...identity, doubt: { ...doubt, setsAllAside: false } };
-  writeIdentity(disk, done);
-  return done;
+  const updated = { ...identity, doubt: { ...doubt, setsAllAside: false } };
+  writeIdentity(disk, updated);
+  return updated;
 }
 
 /** Returns the voters stored in the folder, or else the configured nodes. */
@@ -179,19 +189,19 @@ function withDoubt(options: FolderOptions, identity: Identity, doubt: StoredDoub
   };
 }
 
-type Finding =
+type CheckResult =
   | { readonly kind: 'sound'; readonly found: FoundLog }
   /**
-   * `kept` is the prefix to truncate the log to. It is null if no part of the log is readable, and undefined
+   * `prefix` is the part of the log to keep when truncating it. It is null if no part is readable, and absent
    * if no truncation is needed.
    */
-  | { readonly kind: 'doubted'; readonly doubt: StoredDoubt; readonly kept?: ValidPrefix | null };
+  | { readonly kind: 'doubted'; readonly doubt: StoredDoubt; readonly prefix?: ValidPrefix | null };
 
 /**
  * Checks the log and the snapshots together, without changing them. Throws the problem if no other nodes can
  * restore the lost data.
  */
-function examine(options: FolderOptions, identity: Identity, snapshots: FoundSnapshots): Finding {
+function checkFolder(options: FolderOptions, identity: Identity, snapshots: FoundSnapshots): CheckResult {
   const { disk, nodeId } = options;
   const { newest } = snapshots;
   const recovery = tryRecoverLog({
@@ -202,29 +212,30 @@ function examine(options: FolderOptions, identity: Identity, snapshots: FoundSna
   });
   const canOthersRestore = areMajorityWithout(nodeId, votersOf(identity, options));
   if (recovery.kind === 'broken') {
-    const { problem, kept } = recovery;
+    const { problem, prefix } = recovery;
     // A sole voter may continue after losing its log's tail. Any other problem needs nodes that can restore
     // the data.
     const isSoleVotersLostTail =
-      problem instanceof LogSuspectError && kept !== null && isSoleVoter(identity, options);
+      problem instanceof LogSuspectError && prefix !== null && isSoleVoter(identity, options);
     if (!canOthersRestore && !isSoleVotersLostTail) throw problem;
     return {
       kind: 'doubted',
-      doubt: describeDoubt(options, snapshots, problem, kept, canOthersRestore),
-      kept,
+      doubt: describeDoubt(options, snapshots, problem, prefix, canOthersRestore),
+      prefix,
     };
   }
-  // The log is readable. If it is empty although the folder belongs to a cluster, the whole log was lost.
+  // The log is readable. If it has no write at all although the folder belongs to a cluster, the whole log
+  // was lost.
   const belongsToCluster = identity.clusterId !== null || newest !== null;
   if (!belongsToCluster || recovery.found.end.batch > 0) return { kind: 'sound', found: recovery.found };
   const file = disk.pathOf(IDENTITY_FILE);
-  const sentence = `this folder belongs to cluster ${identity.clusterId ?? 'unknown'}, but its log is empty: the log has been lost or removed.`;
+  const problemText = `this folder belongs to cluster ${identity.clusterId ?? 'unknown'}, but its log is empty: the log has been lost or removed.`;
   if (!canOthersRestore)
     throw new IdentityError(
       file,
-      `${sentence} Nothing was changed. Restore the log, because a node that has lost its log must not vote as if it were new. ${RECOVERY_ADVICE}`,
+      `${problemText} Nothing was changed. Restore the log, because a node that has lost its log must not vote as if it were new. ${RECOVERY_ADVICE}`,
     );
-  const what = `${file}: ${sentence} ${intactMessage(null, newest)} ${RECOVERY_MESSAGE}`;
+  const what = `${file}: ${problemText} ${intactMessage(null, newest)} ${RECOVERY_MESSAGE}`;
   return { kind: 'doubted', doubt: { kind: 'lost', what, file, offset: 0, aside: nextAside(disk.list()) } };
 }
 
@@ -233,16 +244,16 @@ function describeDoubt(
   { disk }: FolderOptions,
   { newest, invalid }: FoundSnapshots,
   problem: LogProblem,
-  kept: ValidPrefix | null,
+  prefix: ValidPrefix | null,
   canOthersRestore: boolean,
 ): StoredDoubt {
   const kind = problem instanceof LogSuspectError ? 'suspect' : 'damaged';
   const aside = nextAside(disk.list());
-  const names = namesSetAsideByTruncation(disk, kept, { number: aside, why: kind });
+  const names = namesSetAsideByTruncation(disk, prefix, { number: aside, reason: kind });
   const setAside = names.length === 0 ? '' : ` Set aside: ${names.join(', ')}.`;
   const unusable = invalid.map(({ name, why }) => ` The snapshot ${name} cannot be used: ${why}.`).join('');
   const nextStep = canOthersRestore ? RECOVERY_MESSAGE : SOLE_VOTER_MESSAGE;
-  const what = `${problem.summary}${unusable} ${intactMessage(kept, newest)}${setAside} ${nextStep}`;
+  const what = `${problem.summary}${unusable} ${intactMessage(prefix, newest)}${setAside} ${nextStep}`;
   const { file, offset } = problem;
   const lostTerm = problem instanceof LogSuspectError ? problem.mark.term : 0;
   return { kind, what, file, offset, aside, lostTerm };
@@ -253,8 +264,8 @@ const RECOVERY_MESSAGE =
 const SOLE_VOTER_MESSAGE =
   "Nothing was deleted. This is the cluster's only node, so it continues without the lost entries.";
 
-function intactMessage(kept: ValidPrefix | null, newest: StoredSnapshot | null): string {
-  const end = kept?.end ?? null;
+function intactMessage(prefix: ValidPrefix | null, newest: StoredSnapshot | null): string {
+  const end = prefix?.end ?? null;
   if (end !== null && end.index >= (newest?.meta.index ?? 0))
     return `The log is intact up to entry ${end.index} of term ${end.term}.`;
   if (newest !== null)
@@ -361,27 +372,27 @@ export interface FolderOptions {
   readonly keptCommands?: 'all' | 'of-short-log';
 }
 
-const ZEROS_BYTES = 1024 * 1024;
+const ZERO_BLOCK_BYTES = 1024 * 1024;
 
 /** The number and reason in the names of files that are set aside. */
 interface AsideLabel {
   readonly number: number;
-  readonly why: DoubtKind;
+  readonly reason: DoubtKind;
 }
 
 /** The names under which `truncateLog` sets files aside. */
 function namesSetAsideByTruncation(
   disk: Disk,
   prefix: ValidPrefix | null,
-  { number, why }: AsideLabel,
+  { number, reason }: AsideLabel,
 ): readonly string[] {
-  const last = prefix?.segment.sequence ?? 0;
-  const beyond = segmentsBeyond(disk, last).map((sequence) => segmentFileName(sequence));
+  const lastKeptSequence = prefix?.segment.sequence ?? 0;
+  const beyond = segmentsBeyond(disk, lastKeptSequence).map((sequence) => segmentFileName(sequence));
   const cut =
     prefix !== null && readLastSegment(disk, prefix).end > prefix.segment.position
       ? [prefix.segment.name]
       : [];
-  return [...cut, ...beyond].map((name) => asideName(number, why, name));
+  return [...cut, ...beyond].map((name) => asideName(number, reason, name));
 }
 
 /**
@@ -390,16 +401,16 @@ function namesSetAsideByTruncation(
  * the log is durable) for the new end. After a crash between any two steps, the log is still found broken and
  * is cut at the same offset.
  */
-function truncateLog(disk: Disk, prefix: ValidPrefix | null, { number, why }: AsideLabel): void {
+function truncateLog(disk: Disk, prefix: ValidPrefix | null, { number, reason }: AsideLabel): void {
   for (const sequence of segmentsBeyond(disk, prefix?.segment.sequence ?? 0).toReversed())
-    moveAside(disk, number, why, segmentFileName(sequence));
+    moveAside(disk, number, reason, segmentFileName(sequence));
   if (prefix === null) return;
   const { segment, end } = prefix;
-  const rest = readLastSegment(disk, prefix);
-  if (rest.end > segment.position) {
-    copyAside(disk, number, why, segment.name, rest.file.subarray(0, rest.end));
-    for (let at = segment.position; at < rest.end; at += ZEROS_BYTES)
-      disk.writeDurably(segment.name, at, new Uint8Array(Math.min(ZEROS_BYTES, rest.end - at)));
+  const lastSegment = readLastSegment(disk, prefix);
+  if (lastSegment.end > segment.position) {
+    copyAside(disk, number, reason, segment.name, lastSegment.file.subarray(0, lastSegment.end));
+    for (let at = segment.position; at < lastSegment.end; at += ZERO_BLOCK_BYTES)
+      disk.writeDurably(segment.name, at, new Uint8Array(Math.min(ZERO_BLOCK_BYTES, lastSegment.end - at)));
   }
   const mark = nextMark(segment, end, 'open');
   disk.writeDurably(segment.name, mark.offset, mark.bytes);
@@ -417,12 +428,12 @@ function readLastSegment(
   return { file, end: endOfData(file, Math.min(segment.position, file.byteLength)) };
 }
 
-function segmentsBeyond(disk: Disk, last: number): readonly number[] {
+function segmentsBeyond(disk: Disk, lastKeptSequence: number): readonly number[] {
   return disk
     .list()
     .map(sequenceOf)
     .filter((sequence) => sequence !== null)
-    .filter((sequence) => sequence > last);
+    .filter((sequence) => sequence > lastKeptSequence);
 }
 
 /** The readable contents of a data folder. */
@@ -446,6 +457,7 @@ interface FolderContents {
 export function readFolder(disk: DiskReader): FolderContents | null {
   const identity = readIdentity(disk);
   if (identity === null) return null;
+  // The candidates are the current files, and each numbered set of files that a repair has set aside.
   const asides = Array.from({ length: nextAside(disk.list()) - 1 }, (_, at) => asideReader(disk, at + 1));
   const logs = [disk, ...asides.toReversed()].map((reader) => readLog(reader, identity));
   return logs.reduce((latest, log) =>
@@ -467,14 +479,14 @@ const endsLater = (one: LogPosition, other: LogPosition): boolean =>
 
 function readLog(disk: DiskReader, identity: Identity): FolderContents {
   const stored = scanSnapshots(disk).newest;
-  const covered = stored?.meta ?? null;
+  const snapshotMeta = stored?.meta ?? null;
   const folderIds = [identity.folderId, ...identity.pastFolderIds];
-  const recovery = tryRecoverLog({ disk, folderIds, snapshot: covered });
+  const recovery = tryRecoverLog({ disk, folderIds, snapshot: snapshotMeta });
   const isSound = recovery.kind === 'sound';
-  const base = isSound ? recovery.found.log.base : (recovery.kept?.base ?? covered);
+  const base = isSound ? recovery.found.log.base : (recovery.prefix?.base ?? snapshotMeta);
   const found = isSound ? recovery.found.log.entries : recovery.entries;
-  const { log } = alignLogWithSnapshot(covered, base ?? BEGINNING, found);
-  const entries = log.filter(({ index }) => index > (covered?.index ?? 0));
+  const { log } = alignLogWithSnapshot(snapshotMeta, base ?? BEGINNING, found);
+  const entries = log.filter(({ index }) => index > (snapshotMeta?.index ?? 0));
   const name = stored === null ? '' : snapshotFileName({ ...stored.meta, checksum: stored.checksum });
   return {
     identity,

@@ -1,4 +1,8 @@
-/* The records in a log file, which is called a *segment*. A *batch* is the records of one synced write. */
+/*
+ * The encoding of the records in a Raft log file, which is called a *segment*. A record is a header and a
+ * body, and holds an entry, a term and vote, a truncation or a reset. A *batch* is the records of one synced
+ * write. It is *torn* if a crash left it incomplete.
+ */
 
 import { crc32 } from 'node:zlib';
 import { ByteReader, ByteWriter, CodecError, shortChecksum, putU64, viewOf } from '../codec/bytes.ts';
@@ -41,6 +45,10 @@ interface BatchStamp {
   readonly previousBatch: number;
 }
 
+/**
+ * A decoded header. `last` marks the last record of its batch, and `batch` and `previousBatch` are batch
+ * numbers.
+ */
 export interface RecordHeader {
   readonly length: number;
   readonly checksum: number;
@@ -104,7 +112,10 @@ function readU64(view: DataView, offset: number): number {
   return view.getUint32(offset, true) + view.getUint32(offset + 4, true) * 0x1_0000_0000;
 }
 
-/** Scans for all valid headers of this segment from an offset on, even after gaps. */
+/**
+ * Finds all valid headers of this segment from an offset on, even after gaps, by searching for the segment's
+ * identity.
+ */
 export function* recordHeadersFrom(
   file: RecordFile,
   from: number,
@@ -143,6 +154,7 @@ export interface RecordBody {
 
 export const NO_HARD_STATE: HardState = { term: NO_TERM, votedFor: null, standing: 'voting' };
 
+/** The codes of the record kinds in a header. */
 const ENTRY = 1;
 const HARD_STATE = 2;
 const TRUNCATE = 3;
@@ -225,12 +237,12 @@ export function decodeBody(
   const body = bytes.subarray(start, start + length);
   if (crc32(body) !== checksum) throw new CodecError('a record does not match its checksum');
   const reader = new ByteReader(body);
-  const record = readSmallBody(kindCode, reader);
+  const record = readNonEntryBody(kindCode, reader);
   reader.end();
   return record;
 }
 
-function readSmallBody(kindCode: number, reader: ByteReader): LogRecord {
+function readNonEntryBody(kindCode: number, reader: ByteReader): LogRecord {
   switch (kindCode) {
     case HARD_STATE:
       return {
@@ -293,7 +305,7 @@ export function encodeBatch(bodies: readonly RecordBody[], stamp: BatchStamp): E
   const gathered = new Uint8Array(bytes - referencedBytes);
   const view = viewOf(gathered);
   const chunks: Uint8Array[] = [];
-  let from = 0;
+  let chunkStart = 0;
   let at = 0;
   bodies.forEach((body, i) => {
     const { kindCode, checksum } = body;
@@ -301,15 +313,16 @@ export function encodeBatch(bodies: readonly RecordBody[], stamp: BatchStamp): E
     putRecordHeader(gathered, view, at, stamp, { kindCode, checksum, length, last: i === bodies.length - 1 });
     at += RECORD_HEADER_BYTES;
     if (isLarge(body)) {
-      chunks.push(gathered.subarray(from, at), body.bytes);
-      from = at;
+      chunks.push(gathered.subarray(chunkStart, at), body.bytes);
+      chunkStart = at;
     } else {
       gathered.set(body.bytes, at);
       at += length;
     }
+    // Skip the padding.
     at += recordBytes(length) - RECORD_HEADER_BYTES - length;
   });
-  if (at > from) chunks.push(gathered.subarray(from, at));
+  if (at > chunkStart) chunks.push(gathered.subarray(chunkStart, at));
   return { chunks, bytes };
 }
 

@@ -1,8 +1,13 @@
 /*
- * Reads and verifies the log at startup. The log is a series of numbered files, called *segments*, and a
- * *run* is a list of consecutive segment numbers. A *batch* is the records of one synced write. A *mark* in
- * each segment records how far it was durable, and a *sealed* mark adds that the log continues in the next
- * segment.
+ * Reads and verifies the Raft log at startup, without changing it. It works in three layers:
+ * - `tryRecoverLog` chooses the files to read. Old ones may be partly deleted, because a snapshot covers
+ *   them.
+ * - `recoverRun` and `readSegments` read those files, and retry with more or fewer of them if necessary.
+ * - `LogWalk` replays one file after the other, and tells a torn last write from real damage.
+ *
+ * The log is a series of numbered files, called *segments*, and a *run* is a list of consecutive segment
+ * numbers. A *batch* is the records of one synced write. A *mark* in each segment records how far it was
+ * durable, and a *sealed* mark adds that the log continues in the next segment.
  */
 
 import type { Entry } from '../core/entry.ts';
@@ -47,23 +52,25 @@ import {
 } from './log-reader.ts';
 
 /**
- * The most files that a short log has: one that the snapshot covers, the one being written, and the reserved
- * next one.
+ * The most segments that a log may have to count as short: one that the snapshot covers, the one being
+ * written, and the preallocated next one. Only a short log keeps commands in memory, see `keptCommands`.
  */
 const SHORT_LOG_SEGMENTS = 3;
+/** The result of `firstNeededIndex` if a run's headers do not show that it continues from the snapshot. */
+const NOT_CONTINUING = -1;
 
 /** A problem that makes a log unusable as it is. */
 export type LogProblem = LogDamagedError | LogSuspectError | LogForeignError;
 
 type Recovery =
-  { readonly kind: 'sound'; readonly found: FoundLog; readonly kept: ValidPrefix | null } | BrokenLog;
+  { readonly kind: 'sound'; readonly found: FoundLog; readonly prefix: ValidPrefix | null } | BrokenLog;
 
 interface BrokenLog {
   readonly kind: 'broken';
   readonly problem: LogProblem;
   /** The readable part of the log before the problem. */
-  readonly kept: ValidPrefix | null;
-  /** The entries of `kept`. */
+  readonly prefix: ValidPrefix | null;
+  /** The entries of `prefix`. */
   readonly entries: readonly Entry[];
 }
 
@@ -95,29 +102,34 @@ export function recoverLog(options: RecoverOptions): FoundLog {
   return recovery.found;
 }
 
-/** Like `recoverLog`, but returns a `LogProblem` together with the readable prefix instead of throwing it. */
+/**
+ * Like `recoverLog`, but returns a `LogProblem` together with the readable prefix instead of throwing it.
+ *
+ * Normally the segments form one run. If there are several, either a crash interrupted the deletion of old
+ * segments, which is harmless, or a needed segment is missing. It is harmless if the last run continues from
+ * the snapshot. Its headers usually show that. Sometimes only reading it does, because a truncation in it can
+ * reach back before its start.
+ */
 export function tryRecoverLog(options: RecoverOptions): Recovery {
   const { disk } = options;
-  const runs = runsOf(disk.list()).map((run) => ({ run, needed: firstNeededIndex(options, run) }));
-  const [last = { run: [], needed: -1 }] = runs.slice(-1);
-  // Gaps in the segment numbers split the log into runs. If the last run continues from the snapshot, earlier
-  // runs are leftovers of a deletion that a crash interrupted. Only reading the run may reveal this, because
-  // a truncation in it can reach back before its start.
+  const runs = runsOf(disk.list()).map((run) => ({ run, firstNeeded: firstNeededIndex(options, run) }));
+  const [lastRun = { run: [], firstNeeded: NOT_CONTINUING }] = runs.slice(-1);
   const leftovers = runs.slice(0, -1).flatMap(({ run }) => run);
-  const newest = recoverRun(options, last.run, last.needed, leftovers);
-  const isUsable = newest.kind === 'sound' && newest.found.current !== null;
-  if (last.needed >= 0 || runs.length <= 1 || isUsable) return newest;
-  // A needed segment is missing. Keep the last run that continues from the snapshot, and report the gap after
-  // it.
-  const keptRunIndex = runs.findLastIndex(({ needed }) => needed >= 0);
-  const keptRun = runs[keptRunIndex];
-  const [firstAfterGap = 0] = runs[keptRunIndex + 1]?.run ?? [];
-  const missing = keptRun === undefined ? firstAfterGap - 1 : (keptRun.run.at(-1) ?? 0) + 1;
-  const recovery = keptRun === undefined ? null : recoverRun(options, keptRun.run, keptRun.needed, []);
+  const fromLastRun = recoverRun(options, lastRun.run, lastRun.firstNeeded, leftovers);
+  const isUsable = fromLastRun.kind === 'sound' && fromLastRun.found.current !== null;
+  if (lastRun.firstNeeded !== NOT_CONTINUING || runs.length <= 1 || isUsable) return fromLastRun;
+  // A needed segment is missing. Salvage the last run that continues from the snapshot, if any, and report
+  // the gap after it.
+  const salvagedIndex = runs.findLastIndex(({ firstNeeded }) => firstNeeded !== NOT_CONTINUING);
+  const salvaged = runs[salvagedIndex];
+  const [firstAfterGap = 0] = runs[salvagedIndex + 1]?.run ?? [];
+  const missing = salvaged === undefined ? firstAfterGap - 1 : (salvaged.run.at(-1) ?? 0) + 1;
+  const recovery =
+    salvaged === undefined ? null : recoverRun(options, salvaged.run, salvaged.firstNeeded, []);
   return {
     kind: 'broken',
     problem: missingSegment(disk, missing, `${segmentFileName(firstAfterGap)} is there`),
-    kept: recovery?.kept ?? null,
+    prefix: recovery?.prefix ?? null,
     entries: entriesOf(recovery),
   };
 }
@@ -126,9 +138,9 @@ const entriesOf = (recovery: Recovery | null): readonly Entry[] =>
   (recovery?.kind === 'sound' ? recovery.found.log.entries : recovery?.entries) ?? [];
 
 /**
- * Returns the index in `run` of the first needed segment, or -1 if the run is unusable. That is the last
- * segment whose first entry is at most the snapshot's index + 1. Everything written after the snapshot is in
- * it or in later segments.
+ * Returns the index in `run` of the first needed segment, or `NOT_CONTINUING`. That is the last segment whose
+ * first entry is at most the snapshot's index + 1. Everything written after the snapshot is in it or in later
+ * segments.
  */
 function firstNeededIndex({ disk, folderIds, snapshot }: RecoverOptions, run: readonly number[]): number {
   return run.findLastIndex((sequence) => {
@@ -142,27 +154,28 @@ function firstNeededIndex({ disk, folderIds, snapshot }: RecoverOptions, run: re
 }
 
 /**
- * Reads a run. `needed` is the index of its first needed segment. Reading starts one segment earlier, because
- * a briefly absent follower may lack those entries. If that segment is unreadable, nothing is lost. It starts
- * further back only if no term and vote are found.
+ * Reads a run. `firstNeeded` is the index in it of the first segment that the snapshot does not make
+ * redundant. Reading starts one segment earlier, because a briefly absent follower may lack those entries. It
+ * starts further back only if no term and vote are found.
  */
 function recoverRun(
   options: RecoverOptions,
   run: readonly number[],
-  needed: number,
+  firstNeeded: number,
   leftovers: readonly number[],
 ): Recovery {
-  let start = Math.max(0, needed - 1);
+  let start = Math.max(0, firstNeeded - 1);
   let recovery = readSegments(options, run, start, leftovers);
   while (start > 0 && recovery.kind === 'sound' && !recovery.found.hasHardState) {
     start -= 1;
     recovery = readSegments(options, run, start, leftovers);
   }
-  if (recovery.kind === 'sound' || start >= needed) return recovery;
-  // The problem may be in a segment that is not needed, so try again without those.
-  const minimal = readSegments(options, run, needed, leftovers);
-  if (minimal.kind === 'sound') return minimal.found.hasHardState ? minimal : recovery;
-  return minimal.kept === null ? recovery : minimal;
+  if (recovery.kind === 'sound' || start >= firstNeeded) return recovery;
+  // The problem may be in a redundant segment, so try again without those. Prefer that result if it is
+  // complete, or at least has a readable prefix.
+  const neededOnly = readSegments(options, run, firstNeeded, leftovers);
+  if (neededOnly.kind === 'sound') return neededOnly.found.hasHardState ? neededOnly : recovery;
+  return neededOnly.prefix === null ? recovery : neededOnly;
 }
 
 /**
@@ -177,24 +190,26 @@ function readSegments(
 ): Recovery {
   const snapshotIndex = snapshot?.index ?? 0;
   const logWalk = new LogWalk(disk, folderIds);
-  const last = run.at(-1);
-  // A long log keeps no commands, because its last ones would occupy memory until all others are applied.
+  const lastSequence = run.at(-1);
+  // A long log keeps no commands in memory, because its last ones would stay there until all others are
+  // applied.
   const isShort = run.length - start <= SHORT_LOG_SEGMENTS;
   const keepsCommands = (sequence: number): boolean =>
-    keptCommands === 'all' || (isShort && sequence >= (last ?? 0) - 1);
+    keptCommands === 'all' || (isShort && sequence >= (lastSequence ?? 0) - 1);
   try {
     for (const sequence of run.slice(start))
-      logWalk.visit(sequence, sequence === last ? 'last' : 'inner', keepsCommands(sequence));
+      logWalk.visit(sequence, sequence === lastSequence ? 'last' : 'inner', keepsCommands(sequence));
     const found = logWalk.finish();
     const { base } = found.log;
     const sequence = run[start] ?? 0;
     const isVoteLost = start === 0 && found.end.batch > 0 && !found.hasHardState;
+    // An earlier segment is missing if there is a gap after the snapshot, or no term and vote were found.
     if (base.index > snapshotIndex || isVoteLost) {
       const what = `${segmentFileName(sequence)} continues after entry ${base.index} and the newest snapshot reaches entry ${snapshotIndex}`;
       return {
         kind: 'broken',
         problem: missingSegment(disk, Math.max(1, sequence - 1), what),
-        kept: null,
+        prefix: null,
         entries: [],
       };
     }
@@ -205,14 +220,14 @@ function readSegments(
     return {
       kind: 'sound',
       found: { ...found, older: [...skipped, ...found.older], covered },
-      kept: logWalk.prefix,
+      prefix: logWalk.prefix,
     };
   } catch (problem) {
     if (!isLogProblem(problem)) throw problem;
-    const kept = logWalk.prefix;
-    const hasNoGap = kept !== null && kept.base.index <= snapshotIndex;
-    if (!hasNoGap) return { kind: 'broken', problem, kept: null, entries: [] };
-    return { kind: 'broken', problem, kept, entries: logWalk.entries };
+    const prefix = logWalk.prefix;
+    const hasNoGap = prefix !== null && prefix.base.index <= snapshotIndex;
+    if (!hasNoGap) return { kind: 'broken', problem, prefix: null, entries: [] };
+    return { kind: 'broken', problem, prefix, entries: logWalk.entries };
   }
 }
 
@@ -277,7 +292,7 @@ interface VisitedSegment {
 class LogWalk {
   readonly #disk: DiskReader;
   readonly #folderIds: readonly string[];
-  readonly #files = new ReusedFileBuffer();
+  readonly #fileBuffer = new ReusedFileBuffer();
   readonly #older = new OlderSegments();
   #replay = new LogReplay(BEGINNING);
   #prefix: ValidPrefix | null = null;
@@ -304,11 +319,14 @@ class LogWalk {
     return this.#replay.entries.slice(0, end.index - base.index);
   }
 
-  /** Reads a segment. The walk may start at any segment whose predecessors were dropped. */
-  visit(sequence: number, rank: 'inner' | 'last', keepsCommands: boolean): void {
+  /**
+   * Reads a segment. `positionInRun` says whether it is the last of its run. The walk may start at any
+   * segment whose predecessors were dropped.
+   */
+  visit(sequence: number, positionInRun: 'inner' | 'last', keepsCommands: boolean): void {
     const name = segmentFileName(sequence);
     const file = this.#disk.pathOf(name);
-    const bytes = keepsCommands ? this.#disk.readFile(name) : this.#files.read(this.#disk, name);
+    const bytes = keepsCommands ? this.#disk.readFile(name) : this.#fileBuffer.read(this.#disk, name);
     if (bytes.byteLength < RECORDS_START) {
       throw new LogDamagedError({ file, offset: 0 }, `the file was cut to ${bytes.byteLength} bytes`);
     }
@@ -317,14 +335,14 @@ class LogWalk {
       case 'unknown-version':
         throw new LogFormatError(file, found.version, FORMAT_VERSION);
       case 'unreadable':
-        this.#acceptSpare(sequence, bytes, rank, found.why);
+        this.#acceptSpare(sequence, bytes, positionInRun, found.why);
         return;
       case 'header':
         this.#checkHeader(sequence, found.header);
         if (this.#current !== null) this.#older.add(this.#current.segment, found.header);
         this.#previous = this.#current;
         this.#replay.keepsCommands = keepsCommands;
-        this.#current = this.#read(name, bytes, found.header);
+        this.#current = this.#readRecords(name, bytes, found.header);
         return;
       default:
         found satisfies never;
@@ -364,9 +382,9 @@ class LogWalk {
    * Accepts a headerless segment as an unused spare. It must be the last one, hold no data, and not follow a
    * sealed segment.
    */
-  #acceptSpare(sequence: number, bytes: Uint8Array, rank: 'inner' | 'last', why: string): void {
+  #acceptSpare(sequence: number, bytes: Uint8Array, positionInRun: 'inner' | 'last', why: string): void {
     const at = { file: this.#disk.pathOf(segmentFileName(sequence)), offset: 0 };
-    if (rank === 'inner') throw new LogDamagedError(at, `${why}, though later segments exist`);
+    if (positionInRun === 'inner') throw new LogDamagedError(at, `${why}, though later segments exist`);
     if (endOfData(bytes, SECTOR_BYTES) > SECTOR_BYTES)
       throw new LogDamagedError(at, `${why}, though more records follow`);
     if (this.#current?.mark?.sealed === true) {
@@ -416,15 +434,17 @@ class LogWalk {
     this.#highestBatch = header.previousBatch;
   }
 
-  #read(name: string, bytes: Uint8Array, header: SegmentHeader): VisitedSegment {
+  /** Replays a segment's batches, and checks them against its newest mark. Throws `LogDamagedError`. */
+  #readRecords(name: string, bytes: Uint8Array, header: SegmentHeader): VisitedSegment {
     const mark = newestMark(bytes, header.identity);
     let markMatches = mark?.position === RECORDS_START;
-    // The last two batches may lack their marks, if the power failed before a sync made those durable. So
-    // `mustBeMarked` trails the last batch by two.
-    let secondLastBatch = 0;
-    let mustBeMarked = 0;
+    // The newest mark must not be too old, or it was lost. It may lag the last batch by two, because a mark
+    // is written with the next batch and may be lost in a power failure. So while the batches are read,
+    // `minMarkedBatch` holds the number of the batch two before the current one.
+    let batchBeforeLast = 0;
+    let minMarkedBatch = 0;
     const { sequence, identity } = header;
-    const segmentTo = (position: number): OpenSegment => ({
+    const segmentEndingAt = (position: number): OpenSegment => ({
       name,
       sequence,
       identity,
@@ -436,14 +456,14 @@ class LogWalk {
     const reading = readSegment(bytes, identity, this.#lastBatch, (found) => {
       this.#apply(name, found);
       this.#prefix = {
-        segment: segmentTo(found.end),
+        segment: segmentEndingAt(found.end),
         end: this.#endAt(found.batch),
         base: this.#replay.terms.base,
         hardState: this.#replay.hardState,
       };
-      mustBeMarked = secondLastBatch;
-      if (found.start > RECORDS_START) secondLastBatch = found.previousBatch;
-      if (mark?.position === found.end) markMatches = this.#matches(mark, found.batch);
+      minMarkedBatch = batchBeforeLast;
+      if (found.start > RECORDS_START) batchBeforeLast = found.previousBatch;
+      if (mark?.position === found.end) markMatches = this.#markMatchesReplay(mark, found.batch);
     });
     this.#lastBatch = reading.lastBatch;
     this.#highestBatch = Math.max(this.#highestBatch, reading.highestBatch, mark?.batch ?? 0);
@@ -460,15 +480,17 @@ class LogWalk {
         `the mark names byte ${mark.position} and entry ${mark.index} of term ${mark.term}, and the log has no such position`,
       );
     }
-    if ((mark?.batch ?? 0) < mustBeMarked) {
+    if ((mark?.batch ?? 0) < minMarkedBatch) {
       throw new LogDamagedError(
         this.#locate(name, SECTOR_BYTES),
-        `the mark of batch ${mustBeMarked} cannot be read any more`,
+        `the mark of batch ${minMarkedBatch} cannot be read any more`,
       );
     }
     const dataEnd = endOfData(bytes, reading.end);
+    // Bytes after the last complete batch are a torn write. `cutTo` records their end in later marks, so that
+    // they are reported only once. 0 means that there are none.
     const cutTo = dataEnd > reading.end ? dataEnd : 0;
-    return { segment: { ...segmentTo(reading.end), cutTo }, mark, reading, dataEnd };
+    return { segment: { ...segmentEndingAt(reading.end), cutTo }, mark, reading, dataEnd };
   }
 
   #apply(name: string, found: FoundBatch): void {
@@ -487,7 +509,7 @@ class LogWalk {
     }
   }
 
-  #matches(mark: Mark, batch: number): boolean {
+  #markMatchesReplay(mark: Mark, batch: number): boolean {
     const { lastIndex, lastTerm } = this.#replay.terms;
     return mark.batch === batch && mark.index === lastIndex && mark.term === lastTerm;
   }

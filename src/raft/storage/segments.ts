@@ -1,6 +1,11 @@
 /*
- * The files of the log, called *segments*: their header, their *marks* (which record how far a segment is
- * durable), and how they are reserved and dropped. A *batch* is the records of one synced write.
+ * The files of the Raft log, called *segments*. This file has four parts:
+ * 1. A segment's name and header.
+ * 2. Its *marks*, which record how far it is durable, so that lost data can be detected.
+ * 3. `OlderSegments`, which decides when a full segment can be deleted.
+ * 4. `SegmentReserver`, which preallocates the next segment.
+ *
+ * A *batch* is the log records of one synced write. It is *torn* if a crash left it incomplete.
  */
 
 import { crc32 } from 'node:zlib';
@@ -39,7 +44,7 @@ export const SEGMENT_IDENTITY_BYTES = 8;
 export const FOLDER_IDENTITY_BYTES = 16;
 
 const MAGIC = new TextEncoder().encode('CNCLVLOG');
-const VERSION_RANGE = [8, 12] as const;
+const VERSION_BYTES = [8, 12] as const;
 const CHECKED_FROM = 16;
 const FILE_NAME = /^log-(\d{10})\.seg$/;
 
@@ -106,7 +111,8 @@ export function readHeader(file: Uint8Array): HeaderReading {
     return { kind: 'unreadable', why: 'it has no segment header' };
   const version = view.getUint32(8, true);
   const isKnown = version === FORMAT_VERSION;
-  const checksum = crc32(bytes.subarray(CHECKED_FROM), isKnown ? 0 : crc32(bytes.subarray(...VERSION_RANGE)));
+  // The checksum of later versions also covers the version field.
+  const checksum = crc32(bytes.subarray(CHECKED_FROM), isKnown ? 0 : crc32(bytes.subarray(...VERSION_BYTES)));
   if (checksum !== view.getUint32(12, true)) {
     return { kind: 'unreadable', why: 'its header does not match its checksum' };
   }
@@ -129,6 +135,7 @@ const ZEROS = Buffer.alloc(64 * 1024);
 /** Returns the offset after the last nonzero byte, or `from` if all bytes from there on are zero. */
 export function endOfData(file: Uint8Array, from: number): number {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.byteLength);
+  // Skip the trailing zeros a block at a time, and then a byte at a time.
   let end = bytes.byteLength;
   while (end > from) {
     const start = Math.max(from, end - ZEROS.byteLength);
@@ -151,8 +158,8 @@ export interface OpenSegment {
   /** The counter of the newest mark, or 0 before the first. */
   readonly markCounter: number;
   /**
-   * The end offset of an incompletely written batch that was discarded when the log was opened; 0 if there
-   * was none.
+   * The end offset of a torn batch that was discarded when the log was opened, or 0 if there was none. Marks
+   * store it, so that the next start does not report the same bytes again.
    */
   readonly cutTo: number;
 }
@@ -220,7 +227,7 @@ export interface Mark {
   readonly cutTo: number;
 }
 
-/** Where a mark with this counter is written. */
+/** Where a mark with this counter is written. Successive marks alternate between the two slots. */
 export function markOffset(counter: number): number {
   return MARK_OFFSETS[counter % 2 === 0 ? 0 : 1];
 }
@@ -306,17 +313,17 @@ export class OlderSegments {
 
   /** Applies a later record. Entries that it truncates or resets are no longer needed. */
   apply(record: LogRecord): void {
-    if (record.kind === 'truncate') this.#needOnlyUpTo(record.from - 1);
-    if (record.kind === 'reset') this.#needOnlyUpTo(0);
+    if (record.kind === 'truncate') this.#capNeededUpTo(record.from - 1);
+    if (record.kind === 'reset') this.#capNeededUpTo(0);
   }
 
   /** Removes and returns the leading segments that a snapshot up to and including `index` covers. */
   takeCovered(index: number): readonly OlderSegment[] {
-    const needed = this.#segments.findIndex(({ neededUpTo }) => neededUpTo > index);
-    return this.#segments.splice(0, needed === -1 ? this.#segments.length : needed);
+    const firstNeeded = this.#segments.findIndex(({ neededUpTo }) => neededUpTo > index);
+    return this.#segments.splice(0, firstNeeded === -1 ? this.#segments.length : firstNeeded);
   }
 
-  #needOnlyUpTo(index: number): void {
+  #capNeededUpTo(index: number): void {
     this.#segments = this.#segments.map((segment) =>
       segment.neededUpTo > index ? { ...segment, neededUpTo: index } : segment,
     );
@@ -336,7 +343,7 @@ interface ReserverOptions {
   readonly sequence: number;
   /** Bytes of an ordinary segment. */
   readonly segmentBytes: number;
-  /** The size of the next segment's file if an earlier run left one, or else 0. */
+  /** The size of the next segment's file if an earlier process left one, or else 0. */
   readonly spareBytes: number;
   /** Called when an attempt to reserve has ended, so `take` may now succeed. */
   readonly onReady: () => void;
@@ -394,7 +401,7 @@ export class SegmentReserver {
       this.prepare(bytes);
       return null;
     }
-    const taken = {
+    const reserved = {
       name: segmentFileName(this.#sequence),
       sequence: this.#sequence,
       bytes: this.#spareBytes,
@@ -402,7 +409,7 @@ export class SegmentReserver {
     this.#sequence += 1;
     this.#spareBytes = 0;
     if (this.#state === 'idle') this.#wantedBytes = 0;
-    return taken;
+    return reserved;
   }
 
   /** Tries again if the last attempt failed for lack of a resource. */

@@ -1,3 +1,12 @@
+/*
+ * The format of a snapshot file, and three ways to read one:
+ * - `PieceReader` reads its *pieces*, which are the chunks of state that the state machine wrote.
+ * - `VerifiedFile` reads its raw bytes, to send them to a follower.
+ * - `scanSnapshots` finds and verifies the newest one at startup.
+ *
+ * The *start* of a file is its first 20 bytes, and the *head* is the metadata that follows them.
+ */
+
 import { crc32 } from 'node:zlib';
 import { ByteReader, CodecError, continueChecksum, putU64, viewOf } from '../codec/bytes.ts';
 import { logIndex, term } from '../core/ids.ts';
@@ -50,7 +59,7 @@ export const CHECKSUM_BYTES = 4;
 export const HEAD_START = 20;
 
 const MAGIC = new TextEncoder().encode('CNCLVSNP');
-const NO_PIECE = 0xffff_ffff;
+const TRAILER_MARKER = 0xffff_ffff;
 const META_BYTES = 24;
 const MAX_HEAD_BYTES = 16 * 1024 * 1024;
 const FILE_NAME = /^snapshot-(\d{16})-(\d{16})-([0-9a-f]{8})\.snap$/;
@@ -108,7 +117,7 @@ export function encodeTrailer(
 ): { readonly bytes: Uint8Array; readonly checksum: number } {
   const bytes = new Uint8Array(TRAILER_BYTES);
   const view = viewOf(bytes);
-  view.setUint32(0, NO_PIECE, true);
+  view.setUint32(0, TRAILER_MARKER, true);
   view.setUint32(4, pieces, true);
   putU64(view, 8, bytesBefore + TRAILER_BYTES);
   const checksum = continueChecksum(checksumBefore, bytes.subarray(0, TRAILER_BYTES - CHECKSUM_BYTES));
@@ -170,14 +179,14 @@ type NextPiece =
 function readPieceHeader(bytes: Uint8Array): NextPiece {
   const reader = new ByteReader(bytes);
   const length = reader.u32();
-  if (length === NO_PIECE) return { kind: 'end', pieces: reader.u32(), fileBytes: reader.u64() };
+  if (length === TRAILER_MARKER) return { kind: 'end', pieces: reader.u32(), fileBytes: reader.u64() };
   if (length > MAX_PIECE_BYTES) throw new CodecError(`a piece claims ${length} bytes`);
   return { kind: 'piece', bytes: length, checksum: reader.u32() };
 }
 
 /**
- * The size of one disk read, large enough to make its latency negligible. The caller decides how many pieces
- * to process per turn. It fits 32 pieces of the usual size, half the maximum, with their headers.
+ * The size of one disk read, large enough to make its latency negligible. It fits 32 pieces of the usual size
+ * (half the maximum) with their headers.
  */
 const BLOCK_BYTES = 16 * MAX_PIECE_BYTES + 32 * PIECE_HEADER_BYTES;
 
@@ -191,11 +200,11 @@ export class PieceReader implements SnapshotReader {
    * One buffer is filled while the caller processes the other. Allocating one per block would cost more than
    * the read.
    */
-  #reading: Uint8Array;
-  #processing: Uint8Array;
+  #readBuffer: Uint8Array;
+  #callerBuffer: Uint8Array;
   /** Where the next piece begins; 0 before the head was read. */
   #offset = 0;
-  #pieces = 0;
+  #pieceCount = 0;
   #isClosed = false;
 
   /** `onClose` is called once, when the reader is closed. */
@@ -204,8 +213,8 @@ export class PieceReader implements SnapshotReader {
     this.#name = name;
     this.#fileBytes = fileBytes;
     const blockBytes = Math.min(BLOCK_BYTES, fileBytes);
-    this.#reading = new Uint8Array(blockBytes);
-    this.#processing = new Uint8Array(blockBytes);
+    this.#readBuffer = new Uint8Array(blockBytes);
+    this.#callerBuffer = new Uint8Array(blockBytes);
     this.#onClose = onClose;
   }
 
@@ -224,7 +233,7 @@ export class PieceReader implements SnapshotReader {
     this.#disk.read(this.#name, 0, new Uint8Array(HEAD_START), (error, bytes) => {
       if (error !== null || bytes === null) return done(error, null);
       const start = readStart(bytes);
-      if (start.kind !== 'start') return done(this.#damaged(0, 'its beginning cannot be read'), null);
+      if (start.kind !== 'start') return done(this.#damageError(0, 'its beginning cannot be read'), null);
       this.#offset = HEAD_START + start.headBytes;
       this.#readPieces(done);
     });
@@ -232,25 +241,25 @@ export class PieceReader implements SnapshotReader {
 
   #readPieces(done: PiecesDone): void {
     const offset = this.#offset;
-    [this.#reading, this.#processing] = [this.#processing, this.#reading];
-    this.#disk.read(this.#name, offset, this.#reading, (error, block) => {
+    [this.#readBuffer, this.#callerBuffer] = [this.#callerBuffer, this.#readBuffer];
+    this.#disk.read(this.#name, offset, this.#readBuffer, (error, block) => {
       if (error !== null || block === null) return done(error, null);
       try {
-        done(null, this.#piecesIn(block));
+        done(null, this.#parsePieces(block));
       } catch (cause) {
         if (!(cause instanceof CodecError)) throw cause;
-        done(this.#damaged(this.#offset, cause.message), null);
+        done(this.#damageError(this.#offset, cause.message), null);
       }
     });
   }
 
   /** Returns the complete pieces at the start of a block, or null at the trailer. Throws `CodecError`. */
-  #piecesIn(block: Uint8Array): readonly Uint8Array[] | null {
+  #parsePieces(block: Uint8Array): readonly Uint8Array[] | null {
     const pieces: Uint8Array[] = [];
     let rest = block;
     // A piece that the block's end cuts off is read again with the next block.
     while (pieces.length === 0 || !isCutOff(rest)) {
-      const piece = this.#pieceIn(rest);
+      const piece = this.#parsePiece(rest);
       if (piece === null) break;
       pieces.push(piece);
       rest = rest.subarray(PIECE_HEADER_BYTES + piece.byteLength);
@@ -259,21 +268,21 @@ export class PieceReader implements SnapshotReader {
   }
 
   /** Returns the piece at the start of `bytes`, or null at the trailer. Throws `CodecError`. */
-  #pieceIn(bytes: Uint8Array): Uint8Array | null {
+  #parsePiece(bytes: Uint8Array): Uint8Array | null {
     const found = readPieceHeader(bytes);
     if (found.kind === 'end') {
-      if (found.pieces === this.#pieces && found.fileBytes === this.#fileBytes) return null;
-      throw new CodecError(`it ends after ${this.#pieces} pieces of ${found.pieces}`);
+      if (found.pieces === this.#pieceCount && found.fileBytes === this.#fileBytes) return null;
+      throw new CodecError(`it ends after ${this.#pieceCount} pieces of ${found.pieces}`);
     }
     const piece = bytes.subarray(PIECE_HEADER_BYTES, PIECE_HEADER_BYTES + found.bytes);
     if (piece.byteLength < found.bytes || crc32(piece) !== found.checksum)
       throw new CodecError('a piece does not match its checksum');
     this.#offset += PIECE_HEADER_BYTES + found.bytes;
-    this.#pieces += 1;
+    this.#pieceCount += 1;
     return piece;
   }
 
-  #damaged(offset: number, what: string): DiskError {
+  #damageError(offset: number, what: string): DiskError {
     const path = this.#disk.pathOf(this.#name);
     return new DiskError('io', path, `the snapshot ${path} is damaged at byte ${offset}: ${what}`);
   }
@@ -297,8 +306,8 @@ export class VerifiedFile implements SnapshotFile {
   readonly #disk: Disk;
   readonly #name: string;
   readonly #onClose: () => void;
-  /** The number of leading bytes that `#checksum` covers. */
-  #summedBytes = 0;
+  /** The number of bytes from the start of the file that `#verifyChunk` has processed. */
+  #verifiedBytes = 0;
   #checksum = 0;
 
   /** `onClose` is called when the file is closed. */
@@ -313,9 +322,9 @@ export class VerifiedFile implements SnapshotFile {
     this.#disk.read(this.#name, offset, new Uint8Array(bytes), (error, found) => {
       if (error !== null || found === null) done(error, found);
       else if (found.byteLength < bytes)
-        done(this.#damaged(`it ends at byte ${offset + found.byteLength}`), null);
+        done(this.#damageError(`it ends at byte ${offset + found.byteLength}`), null);
       else if (this.#verifyChunk(offset, found)) done(null, found);
-      else done(this.#damaged('it does not match its checksum any more'), null);
+      else done(this.#damageError('it does not match its checksum any more'), null);
     });
   }
 
@@ -329,25 +338,25 @@ export class VerifiedFile implements SnapshotFile {
    */
   #verifyChunk(offset: number, bytes: Uint8Array): boolean {
     if (offset === 0) {
-      this.#summedBytes = 0;
+      this.#verifiedBytes = 0;
       this.#checksum = 0;
     }
-    if (offset !== this.#summedBytes) return true;
-    const sumEnd = this.stored.bytes - CHECKSUM_BYTES;
-    const summed = Math.max(0, Math.min(bytes.byteLength, sumEnd - offset));
-    this.#checksum = continueChecksum(this.#checksum, bytes.subarray(0, summed));
-    this.#summedBytes += bytes.byteLength;
-    if (this.#summedBytes < sumEnd) return true;
-    // The last bytes store the checksum of the rest.
-    const tailBytes = new Uint8Array(CHECKSUM_BYTES);
-    viewOf(tailBytes).setUint32(0, this.stored.checksum, true);
+    if (offset !== this.#verifiedBytes) return true;
+    const checksumOffset = this.stored.bytes - CHECKSUM_BYTES;
+    const dataBytes = Math.max(0, Math.min(bytes.byteLength, checksumOffset - offset));
+    this.#checksum = continueChecksum(this.#checksum, bytes.subarray(0, dataBytes));
+    this.#verifiedBytes += bytes.byteLength;
+    if (this.#verifiedBytes < checksumOffset) return true;
+    // The file's last 4 bytes store the checksum of the rest. Compare those that are in this chunk.
+    const expectedTail = new Uint8Array(CHECKSUM_BYTES);
+    viewOf(expectedTail).setUint32(0, this.stored.checksum, true);
     const storedChecksumMatches = bytes
-      .subarray(summed)
-      .every((byte, at) => byte === tailBytes[offset + summed + at - sumEnd]);
+      .subarray(dataBytes)
+      .every((byte, at) => byte === expectedTail[offset + dataBytes + at - checksumOffset]);
     return storedChecksumMatches && this.#checksum === this.stored.checksum;
   }
 
-  #damaged(what: string): DiskError {
+  #damageError(what: string): DiskError {
     const path = this.#disk.pathOf(this.#name);
     return new DiskError('io', path, `the snapshot ${path} is damaged: ${what}`);
   }
@@ -376,18 +385,21 @@ export interface FoundSnapshots {
 export function scanSnapshots(disk: DiskReader): FoundSnapshots {
   const invalid: InvalidSnapshot[] = [];
   for (const name of disk.list().filter(isSnapshotFileName).toReversed()) {
-    const found = verifySnapshot(disk, name);
-    if (typeof found !== 'string') return { newest: found, invalid };
-    invalid.push({ name, why: found });
+    const snapshotOrReason = verifySnapshot(disk, name);
+    if (typeof snapshotOrReason !== 'string') return { newest: snapshotOrReason, invalid };
+    invalid.push({ name, why: snapshotOrReason });
   }
   return { newest: null, invalid };
 }
 
 /** Verifies a snapshot file and its name. Returns the snapshot, or the reason why it is invalid. */
 function verifySnapshot(disk: DiskReader, name: string): StoredSnapshot | string {
-  const found = readSnapshotFile(disk, name);
-  if (typeof found === 'string' || snapshotFileName({ ...found.meta, checksum: found.checksum }) === name)
-    return found;
+  const snapshotOrReason = readSnapshotFile(disk, name);
+  if (
+    typeof snapshotOrReason === 'string' ||
+    snapshotFileName({ ...snapshotOrReason.meta, checksum: snapshotOrReason.checksum }) === name
+  )
+    return snapshotOrReason;
   return 'its content does not match its file name';
 }
 
@@ -423,7 +435,8 @@ export function readSnapshotFile(disk: DiskReader, name: string): StoredSnapshot
 }
 
 /**
- * Computes the CRC-32 of a file without its last 4 bytes. Reads in blocks, because a snapshot may be large.
+ * Returns a file's size, the CRC-32 of all but its last 4 bytes, and those bytes (`last`). Reads in blocks,
+ * because a snapshot may be large.
  */
 function checksumFile(
   disk: DiskReader,
@@ -440,10 +453,10 @@ function checksumFile(
     // 4 more bytes follow.
     const hasFourMoreBytes = block.byteLength >= CHECKSUM_BYTES;
     if (hasFourMoreBytes) checksum = continueChecksum(checksum, tailBytes);
-    const all = hasFourMoreBytes ? block : Buffer.concat([tailBytes, block]);
-    const summed = Math.max(0, all.byteLength - CHECKSUM_BYTES);
-    checksum = continueChecksum(checksum, all.subarray(0, summed));
-    tailBytes = Uint8Array.from(all.subarray(summed));
+    const unsummed = hasFourMoreBytes ? block : Buffer.concat([tailBytes, block]);
+    const dataBytes = Math.max(0, unsummed.byteLength - CHECKSUM_BYTES);
+    checksum = continueChecksum(checksum, unsummed.subarray(0, dataBytes));
+    tailBytes = Uint8Array.from(unsummed.subarray(dataBytes));
     if (block.byteLength < CHECKSUM_BLOCK_BYTES) return { bytes, checksum, last: tailBytes };
   }
 }

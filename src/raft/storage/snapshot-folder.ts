@@ -39,11 +39,12 @@ const formatMB = (bytes: number): string => String(Number((bytes / 1e6).toPrecis
 
 /**
  * The snapshots of a folder, as files: the current one, older ones that are still being read, and those being
- * written.
+ * written. `SnapshotStore` documents the public methods.
  *
- * A snapshot is written to a temporary file, synced and renamed; only then is the previous one deleted.
- * Checksums of each piece and of the file are verified at every start and whenever it is sent. A leader
- * announces its snapshot's size, and the transfer starts only if there is disk space for it.
+ * `OwnSnapshot` writes this node's state, and `ReceivedSnapshot` a file that the leader sends. Both write to
+ * a temporary `PartFile`, which is then synced and renamed ("published"). Only then is the previous snapshot
+ * deleted. A file consists of a *head* (its metadata), *pieces* of state, and a trailer whose last 4 bytes
+ * are a checksum.
  */
 export class SnapshotFolder implements SnapshotStore {
   readonly #disk: Disk;
@@ -124,14 +125,14 @@ export class SnapshotFolder implements SnapshotStore {
     this.#shortage = 'nothing';
     const before = this.#newest;
     if (before !== null && before.meta.index > stored.meta.index) {
-      this.#retire(storedFileName(stored));
+      this.#deleteWhenUnused(storedFileName(stored));
       return;
     }
     this.#newest = stored;
     // An identical file may be marked for deletion while a reader still holds it.
     this.#outdated.delete(storedFileName(stored));
     if (before !== null && storedFileName(before) !== storedFileName(stored))
-      this.#retire(storedFileName(before));
+      this.#deleteWhenUnused(storedFileName(before));
   }
 
   #onFailed(error: DiskError): void {
@@ -146,7 +147,7 @@ export class SnapshotFolder implements SnapshotStore {
   }
 
   /** Deletes a snapshot file now, or when its last reader closes. */
-  #retire(name: string): void {
+  #deleteWhenUnused(name: string): void {
     if (this.#readers.has(name)) this.#outdated.add(name);
     else this.#disk.remove(name);
   }
@@ -158,8 +159,8 @@ export class SnapshotFolder implements SnapshotStore {
     return () => {
       if (!isPinned) return;
       isPinned = false;
-      const left = (this.#readers.get(name) ?? 1) - 1;
-      if (left > 0) this.#readers.set(name, left);
+      const remainingReaders = (this.#readers.get(name) ?? 1) - 1;
+      if (remainingReaders > 0) this.#readers.set(name, remainingReaders);
       else {
         this.#readers.delete(name);
         if (this.#outdated.delete(name)) this.#disk.remove(name);
@@ -173,8 +174,8 @@ export function obsoleteSnapshots(
   names: readonly string[],
   newest: StoredSnapshot | null,
 ): readonly string[] {
-  const kept = newest === null ? null : storedFileName(newest);
-  return names.filter((name) => isPartFileName(name) || (isSnapshotFileName(name) && name !== kept));
+  const newestName = newest === null ? null : storedFileName(newest);
+  return names.filter((name) => isPartFileName(name) || (isSnapshotFileName(name) && name !== newestName));
 }
 
 function storedFileName({ meta, checksum }: StoredSnapshot): string {
@@ -197,8 +198,8 @@ class OwnSnapshot implements SnapshotWriter {
   /** The encoded head, until the first write sends it to the file. */
   #head: readonly Uint8Array[];
   /** The buffer for one write, reused for the next. */
-  #gathered = new Uint8Array(0);
-  #pieces = 0;
+  #buffer = new Uint8Array(0);
+  #pieceCount = 0;
   /** The size and CRC-32 of the file so far. */
   #bytes = 0;
   #checksum = 0;
@@ -209,7 +210,7 @@ class OwnSnapshot implements SnapshotWriter {
     this.#part = part;
     this.#listener = listener;
     const head = encodeHead(meta);
-    this.#count(head);
+    this.#addToChecksum(head);
     this.#head = [head];
   }
 
@@ -221,18 +222,18 @@ class OwnSnapshot implements SnapshotWriter {
     let bytes = 0;
     for (const piece of pieces) {
       const { header, checksum } = encodePieceHeader(piece);
-      this.#count(header);
+      this.#addToChecksum(header);
       this.#checksum = joinChecksums(this.#checksum, checksum, piece.byteLength);
       this.#bytes += piece.byteLength;
-      bytes = this.#gather(bytes, header);
-      bytes = this.#gather(bytes, piece);
-      this.#pieces += 1;
+      bytes = this.#copyToBuffer(bytes, header);
+      bytes = this.#copyToBuffer(bytes, piece);
+      this.#pieceCount += 1;
     }
-    this.#append(this.#gathered.subarray(0, bytes), done);
+    this.#append(this.#buffer.subarray(0, bytes), done);
   }
 
   finish(done: (error: DiskError | null, stored: StoredSnapshot | null) => void): void {
-    const { bytes, checksum } = encodeTrailer(this.#pieces, this.#bytes, this.#checksum);
+    const { bytes, checksum } = encodeTrailer(this.#pieceCount, this.#bytes, this.#checksum);
     const stored = { meta: this.#meta, bytes: this.#bytes + bytes.byteLength, checksum };
     const failed = (error: DiskError): void => {
       this.#listener.failed(error);
@@ -254,14 +255,14 @@ class OwnSnapshot implements SnapshotWriter {
   }
 
   /** Copies bytes into the buffer at `at`, and returns the offset after them. */
-  #gather(at: number, bytes: Uint8Array): number {
+  #copyToBuffer(at: number, bytes: Uint8Array): number {
     const end = at + bytes.byteLength;
-    if (end > this.#gathered.byteLength) {
+    if (end > this.#buffer.byteLength) {
       const larger = new Uint8Array(2 * end);
-      larger.set(this.#gathered.subarray(0, at));
-      this.#gathered = larger;
+      larger.set(this.#buffer.subarray(0, at));
+      this.#buffer = larger;
     }
-    this.#gathered.set(bytes, at);
+    this.#buffer.set(bytes, at);
     return end;
   }
 
@@ -275,7 +276,7 @@ class OwnSnapshot implements SnapshotWriter {
   }
 
   /** Adds a chunk to the file's running size and checksum. */
-  #count(chunk: Uint8Array): void {
+  #addToChecksum(chunk: Uint8Array): void {
     this.#bytes += chunk.byteLength;
     this.#checksum = continueChecksum(this.#checksum, chunk);
   }
@@ -289,8 +290,8 @@ class ReceivedSnapshot implements SnapshotReceiver {
   /** The CRC-32 of the bytes received so far, without the file's last 4 bytes. */
   #checksum = 0;
   /** The file's first bytes up to the end of its head, and its last 4 bytes. */
-  #start: Uint8Array = new Uint8Array();
-  #last: Uint8Array = new Uint8Array();
+  #firstBytes: Uint8Array = new Uint8Array();
+  #tail: Uint8Array = new Uint8Array();
   #tooLong = false;
   #isAbandoned = false;
 
@@ -317,7 +318,7 @@ class ReceivedSnapshot implements SnapshotReceiver {
   }
 
   finish(done: (error: DiskError | null, stored: StoredSnapshot | null) => void): void {
-    const meta = this.#verified();
+    const meta = this.#verifiedMeta();
     if (meta === null) {
       // `done` must not be called synchronously, so it follows an empty write.
       this.#part.append([new Uint8Array()], (error) => {
@@ -344,34 +345,38 @@ class ReceivedSnapshot implements SnapshotReceiver {
     const at = this.received;
     this.#tooLong ||= at + bytes.byteLength > this.file.bytes;
     if (this.#tooLong) return;
-    const summed = Math.max(0, Math.min(bytes.byteLength, this.file.bytes - CHECKSUM_BYTES - at));
-    this.#checksum = continueChecksum(this.#checksum, bytes.subarray(0, summed));
-    this.#last = Buffer.concat([this.#last, bytes.subarray(summed)]);
-    // The head's length is only known once the first `HEAD_START` bytes are there, so the head is collected
-    // in two steps.
-    const wanted = this.#headEnd() - this.#start.byteLength;
-    if (wanted > 0) this.#start = Buffer.concat([this.#start, bytes.subarray(0, wanted)]);
-    const more = this.#headEnd() - this.#start.byteLength;
-    if (wanted > 0 && more > 0)
-      this.#start = Buffer.concat([this.#start, bytes.subarray(wanted, wanted + more)]);
+    const dataBytes = Math.max(0, Math.min(bytes.byteLength, this.file.bytes - CHECKSUM_BYTES - at));
+    this.#checksum = continueChecksum(this.#checksum, bytes.subarray(0, dataBytes));
+    this.#tail = Buffer.concat([this.#tail, bytes.subarray(dataBytes)]);
+    // Collect the head in two steps, because its length is only known once the first `HEAD_START` bytes are
+    // there.
+    const missingBytes = this.#headEnd() - this.#firstBytes.byteLength;
+    if (missingBytes > 0)
+      this.#firstBytes = Buffer.concat([this.#firstBytes, bytes.subarray(0, missingBytes)]);
+    const stillMissing = this.#headEnd() - this.#firstBytes.byteLength;
+    if (missingBytes > 0 && stillMissing > 0)
+      this.#firstBytes = Buffer.concat([
+        this.#firstBytes,
+        bytes.subarray(missingBytes, missingBytes + stillMissing),
+      ]);
   }
 
   /** Returns the offset at which the head ends, or `HEAD_START` while its length is unknown. */
   #headEnd(): number {
-    const start = readStart(this.#start);
+    const start = readStart(this.#firstBytes);
     return start.kind === 'start' ? HEAD_START + start.headBytes : HEAD_START;
   }
 
   /** Returns the snapshot's metadata, or null if the bytes are not the announced file. */
-  #verified(): SnapshotMeta | null {
+  #verifiedMeta(): SnapshotMeta | null {
     const { index, term, bytes, checksum } = this.file;
     if (this.#tooLong || this.received !== bytes || this.#checksum !== checksum) return null;
-    if (this.#last.byteLength !== CHECKSUM_BYTES || viewOf(this.#last).getUint32(0, true) !== checksum)
+    if (this.#tail.byteLength !== CHECKSUM_BYTES || viewOf(this.#tail).getUint32(0, true) !== checksum)
       return null;
-    const start = readStart(this.#start);
+    const start = readStart(this.#firstBytes);
     if (start.kind !== 'start') return null;
     try {
-      const meta = readHead(this.#start.subarray(HEAD_START), start.headChecksum);
+      const meta = readHead(this.#firstBytes.subarray(HEAD_START), start.headChecksum);
       return meta.index === index && meta.term === term ? meta : null;
     } catch (error) {
       if (error instanceof CodecError) return null;
@@ -388,7 +393,7 @@ class PartFile {
   readonly #name: string;
   #state: 'not-made' | 'open' | 'busy' | 'publishing' | 'gone' = 'not-made';
   #bytes = 0;
-  #unsynced = 0;
+  #unsyncedBytes = 0;
 
   constructor(disk: Disk, name: string) {
     this.#disk = disk;
@@ -448,12 +453,12 @@ class PartFile {
     this.#disk.write(this.#name, this.#bytes, chunks, (error) =>
       this.#afterOperation(error, done, () => {
         this.#bytes += bytes;
-        this.#unsynced += bytes;
+        this.#unsyncedBytes += bytes;
         const finish = (): void => {
           this.#state = 'open';
           done(null);
         };
-        if (this.#unsynced < SYNC_EVERY_BYTES) finish();
+        if (this.#unsyncedBytes < SYNC_EVERY_BYTES) finish();
         else this.#sync(done, finish);
       }),
     );
@@ -462,7 +467,7 @@ class PartFile {
   #sync(done: DiskDone, next: () => void): void {
     this.#disk.sync(this.#name, (error) =>
       this.#afterOperation(error, done, () => {
-        this.#unsynced = 0;
+        this.#unsyncedBytes = 0;
         next();
       }),
     );
@@ -486,7 +491,7 @@ function isPartFileName(name: string): boolean {
   return name.endsWith(PART_SUFFIX);
 }
 
-/** Returns the number in a temporary file's name, or 0 for any other file. */
+/** Returns the number in a temporary file's name (7 for `snapshot-own-7.part`), or 0 for any other file. */
 function partNumber(name: string): number {
   return isPartFileName(name) ? Number(/-(\d+)\.[a-z]+$/.exec(name)?.[1] ?? 0) : 0;
 }

@@ -1,6 +1,8 @@
 /*
- * The interfaces of the stores for the log and the snapshots, and their errors. The log is a series of
- * preallocated files, called *segments*.
+ * The interfaces through which Raft stores its log and its snapshots on disk, followed by the errors that
+ * opening them can throw. The log is a series of preallocated files, called *segments*, and the next one is
+ * always *reserved* (created) in advance. A snapshot is one file, made of *pieces* of the state machine's
+ * state.
  */
 
 import type { Entry } from '../core/entry.ts';
@@ -29,19 +31,19 @@ export interface RecoveredLog {
   /** The position before the first of `entries`. Index 0 and term 0 if the log starts at its first entry. */
   readonly base: LogPosition;
   readonly entries: readonly Entry[];
-  /** The file, offset and size of a torn tail that was cut off, for logging. */
+  /** The file, offset and size of an incomplete last write that was discarded, for logging. */
   readonly tornTail: { readonly file: string; readonly offset: number; readonly bytes: number } | null;
 }
 
 /**
  * Alarms about writes that fail temporarily. `no-space` means a full disk, `no-files` too many open files,
- * and `no-folder` a missing folder.
- * - Without a suffix, the log's next segment cannot be reserved. The space kept for votes remains.
- *   `room-again` ends the alarm.
- * - With `-for-note`, identity.json cannot be written. Nothing that depends on it is acknowledged.
- *   `noted-again` ends the alarm.
- * - With `-for-snapshot`, a snapshot cannot be written. The next snapshot tries again.
- *   `snapshot-written-again` ends the alarm.
+ * and `no-folder` a missing folder. A suffix says which write failed, and each has its own all-clear:
+ * - No suffix: the log's next segment cannot be reserved. The space kept for votes remains. It ends with
+ *   `room-again`.
+ * - `-for-note`: identity.json cannot be written. Nothing that depends on it is acknowledged. It ends with
+ *   `noted-again`.
+ * - `-for-snapshot`: a snapshot cannot be written, and the next one tries again. It ends with
+ *   `snapshot-written-again`.
  */
 export type LogStoreAlarm =
   | `no-${Exclude<Lack, 'nothing'>}${'' | '-for-note' | '-for-snapshot'}`
@@ -74,9 +76,9 @@ export interface DiskLogStore extends LogStore {
    */
   endSegment?(done: (lastIndex: number) => void): void;
   /**
-   * Bytes of `commands` entries that may be appended now, or 0 while the next segment cannot be reserved. It
-   * excludes the space kept for votes, no-ops, memberships and resets, which may always be appended. A larger
-   * append may wait for space, and so may all later ones.
+   * The free space for commands: the bytes of `commands` entries that may be appended now, or 0 while the
+   * next segment cannot be reserved. It excludes the space kept for votes, no-ops, memberships and resets,
+   * which may always be appended. A larger append may wait for space, and so may all later ones.
    */
   readonly roomBytes: number;
   /**
@@ -91,9 +93,9 @@ export interface DiskLogStore extends LogStore {
    */
   readonly lacks: Lack;
   /**
-   * Records how far the log is durable, if no batch is being written. Records before that mark that go
-   * missing later were lost by the disk. It is cheap, because it has no sync of its own and nothing waits for
-   * it. Call it periodically, after all other work.
+   * Writes a *mark*, which records how far the log is durable, unless a batch is being written. If data
+   * before the mark is missing later, the disk has lost it. It is cheap, because it has no sync of its own
+   * and nothing waits for it. Call it periodically, after all other work.
    */
   markEnd(): void;
   /**
@@ -184,6 +186,7 @@ export interface SnapshotReceiver {
 /** Receives an error or pieces. Both are null after the last piece. */
 export type PiecesDone = (error: DiskFailure, pieces: readonly Uint8Array[] | null) => void;
 
+/** A disk error, or null on success. */
 export type DiskFailure = Parameters<DiskDone>[0];
 
 /** A folder's snapshots. It holds the newest, and at most one being written and one being received. */
