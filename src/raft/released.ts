@@ -1,6 +1,7 @@
 /*
- * The public types, extended with obsolete members from earlier releases. Programs that use those members
- * still compile and run as before. Nothing in this project uses them.
+ * The Raft library's public types and constructors. They wrap the internal ones, and add obsolete members
+ * from earlier releases, so that programs that use those members still compile and run. Nothing in this
+ * project uses the obsolete members.
  */
 import type { LogListener, OrderedLog } from '../base/ordered-log.ts';
 import type { Effect as CoreEffect } from './core/effect.ts';
@@ -58,17 +59,18 @@ export interface ClusterNodeParts<Result> extends NodeParts<Result> {
 }
 
 /**
- * One node of a cluster, without I/O. It queues its inputs, and processes them when you call `turn`, so call
- * that whenever it has called `schedule`. `library/start-replica.ts` shows how to assemble one.
- * `replicaSettings()` returns the settings of `startReplica`, and `PromisedLog` turns its results into
- * promises.
+ * One node of a cluster, without I/O. It queues its inputs, and processes them when you call its method
+ * `turn`. Do that whenever it has called your `schedule` callback. `library/start-replica.ts` shows how to
+ * assemble one. `replicaSettings()` returns the settings of `startReplica`, and `PromisedLog` turns its
+ * results into promises.
  *
- * Given `tickMs`, it sleeps while nothing is due: call `tick` at `nextTickMs`, which each turn may change. A
- * `Ticker` does that if you give it `() => node.nextTickMs` and call its `look` after each turn.
+ * Given the option `tickMs`, it sleeps while nothing is due. Call `tick` at the time `nextTickMs`, which each
+ * `turn` may change. A `Ticker` does that if you give it `() => node.nextTickMs`, and call `Ticker.look`
+ * after each `turn` so that it rereads that time.
  *
- * If a later release of your program applies commands differently, declare its versions in `program`. Once
- * all members support the new rules and an operator requests `raise-version`, `behaviourChanged` is called at
- * the same index everywhere.
+ * If a later release of your program applies commands differently, declare the versions that it supports in
+ * the option `program`. Once all members support the new version and an operator requests `raise-version`,
+ * the state machine's `behaviourChanged` is called at the same index everywhere.
  */
 export type ClusterNode<Result> = Node<Result>;
 export const ClusterNode: new <Result>(
@@ -97,7 +99,7 @@ export async function openRaftFolder(options: RaftFolderOptions): Promise<RaftFo
     settledMembersIndex: 0,
     rememberSettledMembers: () => undefined,
   };
-  // Keep all commands in memory, because a program may take them from `recovered`, or use a store that cannot
-  // read them back.
+  // `all` keeps every command in memory, because a program may take them from `recovered`, or use a store
+  // that cannot read them back.
   return { ...(await open(options, 'all')), ...obsolete };
 }

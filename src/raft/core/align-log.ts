@@ -2,7 +2,9 @@ import type { Entry } from './entry.ts';
 import { invariantViolated } from './errors.ts';
 import type { LogPosition } from './snapshot-meta.ts';
 
-/** A log that is consistent with its snapshot. */
+/**
+ * A log that is consistent with its snapshot. `base` is the position just before the first entry of `log`.
+ */
 export interface AlignedLog {
   readonly base: LogPosition;
   readonly log: readonly Entry[];

@@ -19,8 +19,8 @@ export function advanceCommitIndex(state: RaftState, role: Leader): void {
   const durableOnMajority = reachedByMajority(durableIndexes);
   if (durableOnMajority <= state.commitIndex) return;
   if (state.log.termAt(durableOnMajority) === role.term) state.commitTo(durableOnMajority);
-  // Remember which voters formed this majority. New entries go to them first, and may be deferred for the
-  // others.
+  // Remember which voters had these entries on disk first. The leader sends new entries to them at once, and
+  // may batch those for the other followers.
   role.quickest = state.membership.inForce.voters.filter(
     (_, position) => (durableIndexes[position] ?? NO_INDEX) >= durableOnMajority,
   );

@@ -3,8 +3,8 @@ import type { Input } from './input.ts';
 import type { RaftState } from './state.ts';
 
 /**
- * Handles a local snapshot that has become durable. The entries that it covers may be dropped from the log
- * (§7).
+ * Handles a local snapshot that has become durable. Records it, unless a newer one is known, and drops the
+ * log's entries up to `dropUpTo`, which the newest snapshot must cover (§7).
  */
 export function onSnapshotTaken(
   state: RaftState,

@@ -1,13 +1,14 @@
 /*
- * Helpers that serialize a core's state as JSON for `Raft.copy`, so that a recorded run can be replayed from
- * it. Of the log the JSON includes only the terms, not the entries' contents or sizes.
+ * Helpers that serialize a Raft core's state as JSON, for `Raft.copy`. A recording (a stored list of the
+ * core's inputs) starts with such a copy, so that the inputs can be replayed. Of the log, the JSON includes
+ * only the terms, not the entries' contents or sizes.
  */
 
 import type { LogIndex, Term } from './ids.ts';
 import { ReadRounds } from './read-rounds.ts';
 import type { LogPosition } from './snapshot-meta.ts';
 
-/** A summary of a log, made of its base and the last index of each term after that. */
+/** A summary of a log: the position before its first entry (`base`), and the last index of each term. */
 export interface LogOutline {
   readonly base: LogPosition;
   readonly terms: readonly (readonly [term: Term, upTo: LogIndex])[];
@@ -20,8 +21,8 @@ export function jsonReplacer(_key: string, value: unknown): unknown {
 }
 
 /**
- * The reviver for `JSON.parse`. It restores maps, sets, and a leader's `ReadRounds`, which it recognizes by
- * the field `confirmedSeq`.
+ * The reviver for `JSON.parse`. It restores maps, sets, and a leader's `ReadRounds`, which is the only object
+ * in the state with a field `confirmedSeq`.
  */
 export function jsonReviver(_key: string, value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;

@@ -6,17 +6,17 @@ import type { LogPosition } from './snapshot-meta.ts';
 
 type Persist = Extract<Effect, { kind: 'persist' }>;
 
-/** A write that was requested and is not yet confirmed. */
-interface OpenWrite {
+/** A write that was requested and is not yet confirmed. `ticket` is its sequence number. */
+interface PendingWrite {
   readonly ticket: WriteSeq;
   readonly issuedAtTick: number;
   /** The index up to which this write makes the log durable. A later truncation lowers it. */
   upTo: LogIndex;
 }
 
-/** The writes collected during one step. */
+/** The changes that the current step has collected ("staged"). They go to the disk as one write. */
 interface Staged {
-  readonly write: OpenWrite;
+  readonly write: PendingWrite;
   hardState: HardState | null;
   reset: LogPosition | null;
   truncateFrom: LogIndex | null;
@@ -27,14 +27,18 @@ interface Staged {
 const NO_WRITE = writeSeq(0);
 
 /**
- * Tracks which writes were requested and which the disk has confirmed. Each write has an increasing sequence
- * number, which effects and recordings call `ticket`. Confirmations are matched by that number, never by
- * index or term, so that an old confirmation cannot count for entries that were overwritten later.
+ * Tracks which writes the Raft core has requested, and which the disk has confirmed. During a step, the
+ * `stage…` methods collect changes of the term and vote (`HardState`) and of the log. `takeStaged` turns them
+ * into one write, and `confirm` later records that it is durable.
+ *
+ * Each write has an increasing sequence number, which effects and `toJSON` call `ticket`. Confirmations are
+ * matched by that number, never by index or term, so that an old confirmation cannot count for entries that
+ * were overwritten later.
  */
 export class Durability {
-  #issued = NO_WRITE;
-  #confirmed = NO_WRITE;
-  #open: OpenWrite[] = [];
+  #lastIssued = NO_WRITE;
+  #lastConfirmed = NO_WRITE;
+  #pending: PendingWrite[] = [];
   #staged: Staged | null = null;
   #durableIndex: LogIndex;
   #hardState: HardState;
@@ -48,14 +52,14 @@ export class Durability {
   }
 
   /**
-   * Returns the state for recordings, so the keys must not change. Omits `#staged`, which is always null
-   * between steps.
+   * Returns the state as it is saved for replaying a run, so the keys must not change. Omits `#staged`, which
+   * is always null between steps.
    */
   toJSON() {
     return {
-      issued: this.#issued,
-      confirmed: this.#confirmed,
-      open: this.#open,
+      issued: this.#lastIssued,
+      confirmed: this.#lastConfirmed,
+      open: this.#pending,
       durableIndex: this.#durableIndex,
       hardState: this.#hardState,
       termTicket: this.#termWriteSeq,
@@ -66,9 +70,9 @@ export class Durability {
 
   /** Restores the state that `toJSON` returned. */
   recall(copy: ReturnType<Durability['toJSON']>): void {
-    this.#issued = copy.issued;
-    this.#confirmed = copy.confirmed;
-    this.#open = copy.open;
+    this.#lastIssued = copy.issued;
+    this.#lastConfirmed = copy.confirmed;
+    this.#pending = copy.open;
     this.#durableIndex = copy.durableIndex;
     this.#hardState = copy.hardState;
     this.#termWriteSeq = copy.termTicket;
@@ -96,7 +100,7 @@ export class Durability {
 
   /** The age in ticks of the oldest unconfirmed write, or 0 if there is none. */
   get oldestWaitTicks(): number {
-    const [oldest] = this.#open;
+    const [oldest] = this.#pending;
     return oldest === undefined ? 0 : this.#ticks - oldest.issuedAtTick;
   }
 
@@ -105,13 +109,13 @@ export class Durability {
   }
 
   isConfirmed(seq: WriteSeq): boolean {
-    return seq <= this.#confirmed;
+    return seq <= this.#lastConfirmed;
   }
 
   /** Returns the sequence number of the write that makes this entry durable. */
   ticketFor(index: LogIndex): WriteSeq {
     if (index <= this.#durableIndex) return NO_WRITE;
-    const write = this.#open.find((write) => write.upTo >= index);
+    const write = this.#pending.find((write) => write.upTo >= index);
     return write?.ticket ?? invariantViolated(`the disk was never asked for entry ${index}`);
   }
 
@@ -168,31 +172,34 @@ export class Durability {
    * Records that the disk has confirmed all writes up to this sequence number. A late or repeated
    * confirmation changes nothing.
    */
-  confirm(upTo: WriteSeq): void {
-    if (upTo > this.#issued)
-      invariantViolated(`the disk confirmed ticket ${upTo}, but only ${this.#issued} were issued`);
-    if (upTo <= this.#confirmed) return;
-    this.#confirmed = upTo;
-    const waiting = this.#open.findIndex((write) => write.ticket > upTo);
-    const done = this.#open.splice(0, waiting === -1 ? this.#open.length : waiting);
-    const last = done.at(-1);
+  confirm(seq: WriteSeq): void {
+    if (seq > this.#lastIssued)
+      invariantViolated(`the disk confirmed ticket ${seq}, but only ${this.#lastIssued} were issued`);
+    if (seq <= this.#lastConfirmed) return;
+    this.#lastConfirmed = seq;
+    const firstUnconfirmed = this.#pending.findIndex((write) => write.ticket > seq);
+    const confirmedWrites = this.#pending.splice(
+      0,
+      firstUnconfirmed === -1 ? this.#pending.length : firstUnconfirmed,
+    );
+    const last = confirmedWrites.at(-1);
     if (last !== undefined && last.upTo > this.#durableIndex) this.#durableIndex = last.upTo;
   }
 
   /** Returns this step's staged write, and starts one with the next sequence number if there is none. */
   #stage(): Staged {
     if (this.#staged !== null) return this.#staged;
-    this.#issued = writeSeq(this.#issued + 1);
-    const upTo = this.#open.at(-1)?.upTo ?? this.#durableIndex;
-    const write = { ticket: this.#issued, issuedAtTick: this.#ticks, upTo };
-    this.#open.push(write);
+    this.#lastIssued = writeSeq(this.#lastIssued + 1);
+    const upTo = this.#pending.at(-1)?.upTo ?? this.#durableIndex;
+    const write = { ticket: this.#lastIssued, issuedAtTick: this.#ticks, upTo };
+    this.#pending.push(write);
     this.#staged = { write, hardState: null, reset: null, truncateFrom: null, entries: [] };
     return this.#staged;
   }
 
-  /** Caps the durable index, and the `upTo` of every open write, at `kept`. */
-  #capDurableAt(kept: LogIndex): void {
-    if (this.#durableIndex > kept) this.#durableIndex = kept;
-    for (const write of this.#open) if (write.upTo > kept) write.upTo = kept;
+  /** Caps the durable index, and the `upTo` of every unconfirmed write, at `maxIndex`. */
+  #capDurableAt(maxIndex: LogIndex): void {
+    if (this.#durableIndex > maxIndex) this.#durableIndex = maxIndex;
+    for (const write of this.#pending) if (write.upTo > maxIndex) write.upTo = maxIndex;
   }
 }

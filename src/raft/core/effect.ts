@@ -1,3 +1,8 @@
+/*
+ * The outputs of the Raft core (`Effect`, at the end of this file), and the types of their fields. Section
+ * numbers and figures refer to the Raft paper, or to Ongaro's dissertation.
+ */
+
 import type { ReadId } from '../../base/ordered-log.ts';
 import type { Entry } from './entry.ts';
 import type { LogIndex, NodeId, Term, WriteSeq } from './ids.ts';
@@ -13,8 +18,8 @@ export interface HardState {
   readonly term: Term;
   readonly votedFor: NodeId | null;
   /**
-   * The server's voting status. It is always `voting`, because a server whose disk has lost data rejoins as a
-   * different server.
+   * The server's voting status, which remains in the stored format. The core always writes `voting`, because
+   * a server whose disk has lost data rejoins as a different server.
    */
   readonly standing: VotingStatus;
 }
@@ -85,9 +90,9 @@ export type Effect =
   /** The read may be served once this index has been applied here. */
   | { readonly kind: 'read-ready'; readonly id: ReadId; readonly index: LogIndex }
   | { readonly kind: 'read-failed'; readonly id: ReadId; readonly reason: ReadFailure }
-  /** The proposals of this `propose` were not appended, and never will be. */
+  /** The proposals of this `propose` input were not appended, and never will be. */
   | { readonly kind: 'proposal-refused'; readonly reason: ProposalRefusal; readonly leader: NodeId | null }
-  /** The membership entry of this `change-members` was not appended. */
+  /** The membership entry of this `change-members` input was not appended. */
   | { readonly kind: 'change-refused'; readonly reason: ChangeRefusal }
   /** The current membership changed by an append or a rollback, or it is now committed. */
   | { readonly kind: 'membership-changed'; readonly membership: Membership; readonly committed: boolean }

@@ -1,3 +1,9 @@
+/*
+ * Randomized election timeouts, in ticks of the core's clock. There is the ordinary timeout, and two shorter
+ * ones for a quick failover while the leader is *suspected* to be down. A leader is suspected when its
+ * connection was reset and a new one was refused.
+ */
+
 import type { RaftOptions } from './options.ts';
 
 /** The election timer, which runs while a node is not the leader (§5.2). */
@@ -14,10 +20,7 @@ export function drawElectionTimer({ electionTicks, random }: RaftOptions): Elect
   return { elapsedTicks: 0, timeoutTicks: electionTicks + random.below(electionTicks) };
 }
 
-/**
- * The interval between the first pre-vote rounds while the leader is suspected to be down. A leader is
- * suspected when its connection was reset and a new one was refused.
- */
+/** The shortest interval between pre-vote rounds while the leader is suspected. */
 const RETRY_TICKS = 2;
 /** The number of rounds after which that interval starts to double. */
 const QUICK_ROUNDS = 4;
@@ -27,8 +30,8 @@ const QUICK_ROUNDS = 4;
  * because other nodes may not suspect the leader yet. After that there is probably no majority, so the wait
  * doubles with each round, up to an election timeout.
  */
-export function drawRetryTimer(options: RaftOptions, roundsBefore: number): ElectionTimer {
-  const ticks = RETRY_TICKS * 2 ** Math.max(0, roundsBefore - QUICK_ROUNDS);
+export function drawRetryTimer(options: RaftOptions, earlierRounds: number): ElectionTimer {
+  const ticks = RETRY_TICKS * 2 ** Math.max(0, earlierRounds - QUICK_ROUNDS);
   if (ticks >= options.electionTicks) return drawElectionTimer(options);
   return { elapsedTicks: 0, timeoutTicks: ticks + options.random.below(ticks) };
 }
@@ -38,9 +41,9 @@ export function drawRetryTimer(options: RaftOptions, roundsBefore: number): Elec
  * between two candidates is retried quickly. Each failed election doubles it, up to an election timeout,
  * because with distant voters or slow disks a short election is never won.
  */
-export function drawSuspicionTimer(options: RaftOptions, electionsBefore: number): ElectionTimer {
+export function drawSuspicionTimer(options: RaftOptions, failedElections: number): ElectionTimer {
   const { heartbeatTicks, electionTicks, random } = options;
-  const ticks = heartbeatTicks * 2 ** electionsBefore;
+  const ticks = heartbeatTicks * 2 ** failedElections;
   if (ticks >= electionTicks) return drawElectionTimer(options);
   return { elapsedTicks: 0, timeoutTicks: ticks + random.below(ticks) };
 }

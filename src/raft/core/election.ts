@@ -8,7 +8,10 @@ import type { RaftState } from './state.ts';
 import { hasLiveLeader } from './stickiness.ts';
 import { isElectedBy, mayCampaign } from './voters.ts';
 
-/** Elections (§5.2, §5.4.1). The pre-vote phase is in `pre-vote.ts`. */
+/**
+ * Raft's elections (§5.2, §5.4.1): campaigning as a candidate, and voting. A vote counts, and is sent, only
+ * once it is durable. The pre-vote phase that precedes an election is in `pre-vote.ts`.
+ */
 
 /**
  * Starts an election. The node enters the next term and votes for itself. That vote is counted, and the
@@ -40,8 +43,8 @@ export function onTimeoutNow(state: RaftState, role: Follower, from: NodeId): vo
 }
 
 /**
- * A node with a live leader refuses a vote request without adopting its term, unless the request comes from a
- * leadership transfer.
+ * Whether to refuse a vote request without adopting its term. A node that has a live leader does so, unless
+ * the request comes from a leadership transfer (dissertation §4.2.3).
  */
 export function ignoresVoteRequest(state: RaftState, from: NodeId, { reason }: RequestVote): boolean {
   return reason === 'timeout' && hasLiveLeader(state, from);
@@ -53,11 +56,11 @@ export function ignoresVoteRequest(state: RaftState, from: NodeId, { reason }: R
  * too, because it may have been promoted without knowing it yet.
  */
 export function onRequestVote(state: RaftState, from: NodeId, message: RequestVote): void {
-  const free = state.votedFor === null && state.leader === null;
+  const isVoteAvailable = state.votedFor === null && state.leader === null;
   const granted =
-    (free || state.votedFor === from) &&
+    (isVoteAvailable || state.votedFor === from) &&
     state.log.isOutdatedOrEqualTo(message.lastLogTerm, message.lastLogIndex);
-  if (granted) grant(state, from);
+  if (granted) grantVote(state, from);
   answerRequestVote(state, from, granted ? 'granted' : 'refused');
 }
 
@@ -77,8 +80,8 @@ export function onRequestVoteResponse(
 /** Counts the candidate's own vote once it is durable. */
 export function countOwnVote(state: RaftState, role: Candidate): void {
   if (role.votes.has(state.id) || !state.durability.isConfirmed(state.durability.voteTicket)) return;
-  // The requests are sent only now. Restart the timer, so that the local write does not use up the voters'
-  // time.
+  // The vote requests were withheld until this write finished. Restart the timer, so that the time spent on
+  // it does not shorten the wait for the votes.
   role.timer = drawCampaignTimer(state);
   countVote(state, role, state.id);
 }
@@ -91,7 +94,10 @@ export function giveUpIfRemoved(state: RaftState, role: Follower | PreCandidate 
   if (role.kind !== 'follower' && !mayCampaign(state)) becomeFollower(state, state.term, null, 'removed');
 }
 
-/** Returns a candidate's timer, which starts shorter while the leader is suspected to be down. */
+/**
+ * Returns a candidate's timer. While the leader is suspected to be down, it starts short and grows with each
+ * failed election. Each term between that leader's and the current one was such an election.
+ */
 function drawCampaignTimer({ suspectedLeader, term, options }: RaftState): ElectionTimer {
   if (suspectedLeader === null) return drawElectionTimer(options);
   return drawSuspicionTimer(options, term - suspectedLeader.term - 1);
@@ -102,10 +108,10 @@ function countVote(state: RaftState, role: Candidate, voter: NodeId): void {
   if (isElectedBy(state, role.votes)) becomeLeader(state, role.votes);
 }
 
-function grant(state: RaftState, candidate: NodeId): void {
+function grantVote(state: RaftState, candidate: NodeId): void {
   state.voteFor(candidate);
   const { role } = state;
-  const voter = role.kind === 'follower' ? role : becomeFollower(state, state.term, null, 'election-lost');
+  const follower = role.kind === 'follower' ? role : becomeFollower(state, state.term, null, 'election-lost');
   // Granting a vote resets the election timer, so that the candidate has time to win (§5.2).
-  voter.timer = drawElectionTimer(state.options);
+  follower.timer = drawElectionTimer(state.options);
 }

@@ -14,9 +14,12 @@ interface Chunk {
 }
 
 /**
- * Stores consecutive entries by index. Entries are appended and truncated at the end, and dropped at the
- * front. Dropping frees their memory, and takes time proportional to the chunks dropped, not the entries
- * kept.
+ * The in-memory storage of the Raft log: consecutive entries by index, in chunks of fixed size. Entries are
+ * appended and truncated at the end, and *dropped* at the front. Dropping takes time proportional to the
+ * chunks dropped, not the entries kept.
+ *
+ * An entry can also be *released*. It then stays in the log with its index, term and size, but its bytes are
+ * only on disk.
  */
 export class EntryChunks {
   readonly #chunks: Chunk[] = [];
@@ -55,7 +58,7 @@ export class EntryChunks {
     if (chunk === undefined || chunk.number !== Math.floor(position / CHUNK_SIZE)) {
       // Chunks start at multiples of `CHUNK_SIZE`, so pad the slots before the very first entry.
       chunk = { number: Math.floor(position / CHUNK_SIZE), entries: [], bytesUpTo: [] };
-      for (let empty = 0; empty < position % CHUNK_SIZE; empty += 1) {
+      for (let slot = 0; slot < position % CHUNK_SIZE; slot += 1) {
         chunk.entries.push(null);
         chunk.bytesUpTo.push(0);
       }
@@ -108,9 +111,9 @@ export class EntryChunks {
     if (index >= this.#last) return;
     this.#last = index;
     for (let chunk = this.#chunks.at(-1); chunk !== undefined; chunk = this.#chunks.at(-1)) {
-      const keep = index - chunk.number * CHUNK_SIZE;
-      if (keep > 0) {
-        chunk.entries.length = Math.min(keep, chunk.entries.length);
+      const keptSlots = index - chunk.number * CHUNK_SIZE;
+      if (keptSlots > 0) {
+        chunk.entries.length = Math.min(keptSlots, chunk.entries.length);
         chunk.bytesUpTo.length = chunk.entries.length;
         return;
       }
@@ -135,6 +138,7 @@ export class EntryChunks {
     this.#released = Math.max(this.#released, index);
   }
 
+  /** Returns the cumulative size at this index, which is clamped to the stored range. */
   #bytesUpTo(index: number): number {
     if (index <= this.#base) return this.#bytesUpToBase;
     return (

@@ -4,16 +4,16 @@ import type { LogIndex, Term } from './ids.ts';
  * What an entry is for.
  * - `noop`: the first entry of a leader's term (§8).
  * - `commands`: a batch of numbered commands from one node.
- * - `incarnation`: records the start or end of one run of a node.
+ * - `incarnation`: records that a node's process has started or ended.
  * - `members`: the cluster's membership (dissertation §4). Every log starts with such an entry. It is the
  *   only kind whose payload the core reads.
- * - `version`: from here on, the cluster uses a later version of the data format or the rules.
+ * - `version`: from here on, the cluster uses a later version of the data format or of the state machine.
  */
 export type EntryKind = 'noop' | 'commands' | 'incarnation' | 'members' | 'version';
 
 /**
  * An immutable log entry. In a running node, old command entries have an empty `payload` and `bytes`, because
- * their content is only on disk (`isStored`).
+ * their content is only on disk (`isOnlyOnDisk`).
  */
 export interface Entry {
   /** The term of the leader that appended it. */
@@ -22,7 +22,10 @@ export interface Entry {
   readonly index: LogIndex;
   /** What it is for. */
   readonly kind: EntryKind;
-  /** Cluster time at which the leader appended it, in milliseconds. It never decreases along the log. */
+  /**
+   * The leader's clock when it appended the entry, in milliseconds, adjusted so that it never decreases along
+   * the log.
+   */
   readonly clusterTimeMs: number;
   /** A view into `bytes`. */
   readonly payload: Uint8Array;

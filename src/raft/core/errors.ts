@@ -11,9 +11,9 @@ export class RaftInvariantError extends Error {
 export class DiskForgotError extends RaftInvariantError {}
 
 /**
- * This log may differ from the cluster's at the same index and term, or has entries that the cluster lost. A
- * difference arises when a disk loses a vote, or a term that its node had led. The node must stop, and
- * restart with an empty log.
+ * This node's log has diverged from the cluster's: it may hold a different entry at the same index and term,
+ * or committed entries that the cluster has lost. The first can happen after a disk has lost a vote, or a
+ * term that its node had led. The node must stop, and restart with an empty log.
  */
 export class DifferentHistoryError extends DiskForgotError {}
 

@@ -9,8 +9,8 @@ import type { Message } from './messages.ts';
 const MAX_WITHHELD_WITH_READS = 10_000;
 
 /**
- * A message that waits until the disk confirms the write with the sequence number `ticket`. Recordings store
- * these field names.
+ * A message that waits until the disk confirms the write with the sequence number `ticket`. These field names
+ * are saved for replaying a run, and must not change.
  */
 interface Withheld {
   readonly ticket: WriteSeq;
@@ -20,8 +20,10 @@ interface Withheld {
 
 /**
  * Withholds outgoing messages until the write that they depend on is durable (dissertation §3.8). This is
- * inside the core, so that no driver can send a message too early. All withheld messages belong to the
- * current term, and a new term discards them.
+ * inside the Raft core, so that the code that does the I/O cannot send a message too early. All withheld
+ * messages belong to the current term, and a new term discards them.
+ *
+ * An "acceptance" is a follower's successful response to AppendEntries.
  */
 export class Gate {
   #withheld: Withheld[] = [];
@@ -33,8 +35,8 @@ export class Gate {
       : this.#withheld.findIndex(
           (held) => held.ticket === seq && held.to === to && held.message.kind === message.kind,
         );
-    // Keep one message per kind, peer and write, so that a stalled disk does not accumulate a response for
-    // every heartbeat.
+    // Replace a duplicate (same kind, peer and write), so that a stalled disk does not accumulate a response
+    // for every heartbeat. Read messages are never duplicates.
     if (duplicateIndex === -1) this.#withheld.push({ ticket: seq, to, message });
     else
       this.#withheld[duplicateIndex] = {
@@ -70,8 +72,8 @@ export class Gate {
     const released = this.#withheld.filter((held) => durability.isConfirmed(held.ticket));
     if (released.length === 0) return released;
     this.#withheld = this.#withheld.filter((held) => !durability.isConfirmed(held.ticket));
-    const accepted = released.reduce<Withheld | null>(highestAcceptance, null);
-    return released.filter((held) => held.message.kind !== 'append-entries-accepted' || held === accepted);
+    const highest = released.reduce<Withheld | null>(highestAcceptance, null);
+    return released.filter((held) => held.message.kind !== 'append-entries-accepted' || held === highest);
   }
 }
 
@@ -111,6 +113,7 @@ export function requiredWriteSeq(message: Message, durability: Durability): Writ
 const isReadMessage = ({ kind }: Message): boolean =>
   kind === 'read-index-request' || kind === 'read-index-response';
 
+/** Returns which of two duplicates to keep: the newer one, unless the older acceptance has a higher index. */
 function supersedingMessage(held: Message | undefined, message: Message): Message {
   if (held?.kind !== 'append-entries-accepted' || message.kind !== 'append-entries-accepted') return message;
   return held.matchIndex > message.matchIndex ? held : message;

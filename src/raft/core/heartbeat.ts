@@ -4,8 +4,8 @@ import type { Leader } from './role.ts';
 import type { RaftState } from './state.ts';
 
 /**
- * Sends one heartbeat (§5.2). It carries the number of the newest round of leadership checks for reads (see
- * `ReadRounds`), and the commit index capped at this follower's `matchIndex`.
+ * Sends one heartbeat (§5.2). `readSeq` is the number of the newest round of leadership checks for reads (see
+ * `ReadRounds`). `peer.commitTold` records the highest commit index that this follower was sent.
  */
 export function sendHeartbeat(state: RaftState, role: Leader, peer: Peer): void {
   const commitIndex = commitIndexFor(state, peer);
@@ -24,7 +24,7 @@ export function broadcastHeartbeats(state: RaftState, role: Leader): void {
 
 /**
  * Sends the new commit index to followers that did not get it with an AppendEntries, because their clients
- * are waiting for it. `commitTold` is the highest commit index that a follower was sent.
+ * are waiting for it.
  */
 export function broadcastCommit(state: RaftState, role: Leader): void {
   for (const peer of role.peers.values()) {
@@ -32,5 +32,6 @@ export function broadcastCommit(state: RaftState, role: Leader): void {
   }
 }
 
+/** The commit index for a heartbeat, capped at the entries that the follower is known to have. */
 const commitIndexFor = (state: RaftState, peer: Peer): LogIndex =>
   state.commitIndex < peer.matchIndex ? state.commitIndex : peer.matchIndex;

@@ -11,8 +11,8 @@ export type Term = number & { readonly [termBrand]: true };
 /** A position in the log. The first entry has index 1; 0 stands for "before the first". */
 export type LogIndex = number & { readonly [logIndexBrand]: true };
 /**
- * A write sequence number: the strictly increasing number of a write that the core requests. Confirming one
- * also confirms all earlier ones. The public API and recordings call it a `ticket`.
+ * A write sequence number: the strictly increasing number of a disk write that the core requests. Confirming
+ * one also confirms all earlier ones. The public API calls it a `ticket`.
  */
 export type WriteSeq = number & { readonly [writeSeqBrand]: true };
 

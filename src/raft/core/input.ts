@@ -10,13 +10,14 @@ export type Input =
   | { readonly kind: 'tick' }
   | { readonly kind: 'receive'; readonly from: NodeId; readonly message: Message }
   /**
-   * Part of a long message has arrived, and this peer's heartbeats or responses are queued behind it. This
-   * only prevents timeouts.
+   * Part of a long message has arrived, and this peer's heartbeats or responses are queued behind it. It
+   * counts as a sign of life, and only prevents timeouts.
    */
   | { readonly kind: 'arriving'; readonly from: NodeId }
   /**
-   * Append these if this node leads, otherwise emit `proposal-refused`. `awaited` is `here` if no client of
-   * another node waits for them.
+   * Append these if this node leads, otherwise emit `proposal-refused`. `awaited` says where clients wait for
+   * the result. With `here`, only this node's do, so the leader may defer sending the entries to some
+   * followers.
    */
   | {
       readonly kind: 'propose';
@@ -60,8 +61,8 @@ export type Input =
   /** This leader cannot commit, because its disk does not return entries that a follower needs. */
   | { readonly kind: 'log-reads-stalled' }
   /**
-   * Replicate the log to these guests (future members) too, until they are omitted from this list or become
-   * members.
+   * Replicate the log also to these "guests", which are nodes that catch up before they become members. That
+   * lasts until they are omitted from this list or become members.
    */
   | { readonly kind: 'guests'; readonly ids: readonly NodeId[] }
   /**

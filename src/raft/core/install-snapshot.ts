@@ -5,11 +5,11 @@ import type { SnapshotMeta } from './snapshot-meta.ts';
 import type { RaftState } from './state.ts';
 
 /**
- * Handles a complete, durable snapshot from a leader (InstallSnapshot RPC, Figure 13). The driver handles the
- * chunks (steps 1 to 5).
+ * Handles a complete, durable snapshot from a leader (InstallSnapshot RPC, Figure 13 of the Raft paper). The
+ * caller has already received and stored its chunks (steps 1 to 5).
  *
- * A snapshot from an earlier term's leader gets no response (step 1), but is still installed. Its entries
- * were committed, so the current leader has them too (§5.4.3).
+ * A snapshot from an earlier term's leader gets no response (step 1). It is still installed, unless this node
+ * leads. Its entries were committed, so the current leader has them too (§5.4.3).
  */
 export function onSnapshotReceived(
   state: RaftState,
@@ -26,13 +26,12 @@ function install(state: RaftState, meta: SnapshotMeta): void {
   // A late or duplicate snapshot has nothing new, and must not roll the state back.
   if (meta.index <= state.commitIndex) return;
   if (state.log.termAt(meta.index) === meta.term) {
-    // 6. "If existing log entry has same index and term as snapshot's last included entry, retain log entries
-    //    following it and reply": those before it are the same too (Log Matching), so they are applied from
-    //    the log.
+    // Step 6: the log already has the snapshot's last entry, and so all before it (Log Matching). Keep the
+    // log, and apply the entries from it.
     state.commitTo(meta.index);
   } else {
-    // 7. "Discard the entire log"
-    // 8. "Reset state machine using snapshot contents (and load snapshot's cluster configuration)"
+    // Steps 7 and 8: discard the entire log, and reset the state machine and the membership from the
+    // snapshot.
     state.resetTo(meta);
     state.emit({ kind: 'install-snapshot', meta });
   }

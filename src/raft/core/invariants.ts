@@ -1,3 +1,9 @@
+/*
+ * Raft's invariants, which the core asserts after every step. `observe` captures a few values before the
+ * step, and `assertStep` compares them with the state after it. `baseIndex` is the last index that was
+ * dropped from the log.
+ */
+
 import { invariantViolated } from './errors.ts';
 import { NO_INDEX, type LogIndex, type NodeId, type Term } from './ids.ts';
 import type { Leader } from './role.ts';
@@ -10,7 +16,7 @@ interface Observation {
   readonly commitIndex: LogIndex;
   readonly lastIndex: LogIndex;
   readonly baseIndex: LogIndex;
-  readonly leads: boolean;
+  readonly isLeader: boolean;
 }
 
 export function observe(state: RaftState): Observation {
@@ -20,7 +26,7 @@ export function observe(state: RaftState): Observation {
     commitIndex: state.commitIndex,
     lastIndex: state.log.lastIndex,
     baseIndex: state.log.baseIndex,
-    leads: state.role.kind === 'leader',
+    isLeader: state.role.kind === 'leader',
   };
 }
 
@@ -54,16 +60,16 @@ export function assertStep(before: Observation, state: RaftState): void {
 /** Checks that a snapshot covers all dropped entries, and covers only committed ones (§7). */
 function assertSnapshot(before: Observation, state: RaftState): void {
   const { baseIndex, baseTerm } = state.log;
-  const covered = state.snapshot?.index ?? NO_INDEX;
+  const snapshotIndex = state.snapshot?.index ?? NO_INDEX;
   if (baseIndex < before.baseIndex)
     invariantViolated(`the log begins after ${baseIndex}; it began after ${before.baseIndex}`);
-  if (baseIndex > covered)
-    invariantViolated(`the log begins after ${baseIndex}, but the newest snapshot ends at ${covered}`);
-  if (covered > state.commitIndex)
-    invariantViolated(`a snapshot ends at ${covered}, but only ${state.commitIndex} is committed`);
-  if (state.snapshot !== null && baseIndex === covered && baseTerm !== state.snapshot.term) {
+  if (baseIndex > snapshotIndex)
+    invariantViolated(`the log begins after ${baseIndex}, but the newest snapshot ends at ${snapshotIndex}`);
+  if (snapshotIndex > state.commitIndex)
+    invariantViolated(`a snapshot ends at ${snapshotIndex}, but only ${state.commitIndex} is committed`);
+  if (state.snapshot !== null && baseIndex === snapshotIndex && baseTerm !== state.snapshot.term) {
     invariantViolated(
-      `entry ${covered} is of term ${baseTerm} in the log and of term ${state.snapshot.term} in the snapshot`,
+      `entry ${snapshotIndex} is of term ${baseTerm} in the log and of term ${state.snapshot.term} in the snapshot`,
     );
   }
 }
@@ -71,7 +77,7 @@ function assertSnapshot(before: Observation, state: RaftState): void {
 function assertLeader(before: Observation, state: RaftState, role: Leader): void {
   if (role.term !== state.term)
     invariantViolated(`a leader of term ${role.term} was left in term ${state.term}`);
-  if (before.leads && before.term === state.term && state.log.lastIndex < before.lastIndex) {
+  if (before.isLeader && before.term === state.term && state.log.lastIndex < before.lastIndex) {
     invariantViolated(
       `a leader's log shrank from ${before.lastIndex} to ${state.log.lastIndex} (§5.3, append-only)`,
     );

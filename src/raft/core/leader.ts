@@ -1,3 +1,8 @@
+/*
+ * The leader's life cycle: taking office, its work on each tick, and the reasons to step down (no majority
+ * responds, or its disk stalls). Sending entries is in `replication-leader.ts`.
+ */
+
 import { broadcastHeartbeats } from './heartbeat.ts';
 import { throwDifferentHistory } from './errors.ts';
 import { logIndex, type NodeId } from './ids.ts';
@@ -31,21 +36,23 @@ import { countResponsive } from './voters.ts';
  * The extra election timeouts that a leader with stalled log reads waits after stepping down, so that the
  * others can elect a successor.
  */
-const ABSTAIN_TIMEOUTS = 4;
+const EXTRA_TIMEOUTS_AFTER_STALL = 4;
 
 /**
  * Becomes leader, appends the term's noop (§8) and sends it to all peers, which also announces the new
  * leader.
  */
 export function becomeLeader(state: RaftState, votes: ReadonlySet<NodeId>): void {
-  const next = logIndex(state.log.lastIndex + 1);
-  const peerOf = (id: NodeId): Peer => (votes.has(id) ? newOptimisticPeer(id, next) : newPeer(id, next));
+  const nextIndex = logIndex(state.log.lastIndex + 1);
+  const createPeer = (id: NodeId): Peer =>
+    votes.has(id) ? newOptimisticPeer(id, nextIndex) : newPeer(id, nextIndex);
   const role: Leader = {
     kind: 'leader',
     term: state.term,
-    noopIndex: next,
-    peers: new Map(state.membership.others.map((id) => [id, peerOf(id)])),
+    noopIndex: nextIndex,
+    peers: new Map(state.membership.others.map((id) => [id, createPeer(id)])),
     reads: new ReadRounds(),
+    // No follower is known to be fast yet, so the first entries go to all of them.
     quickest: [],
     asksAll: true,
     ticksSinceHeartbeat: 0,
@@ -84,7 +91,7 @@ export function onLogReadsStalled(state: RaftState): void {
   if (countResponsive(state, role, membership.otherVoters) < majorityOf(membership.inForce.voters.length))
     return;
   const follower = becomeFollower(state, state.term, null, 'disk-stalled');
-  const timeoutTicks = follower.timer.timeoutTicks + ABSTAIN_TIMEOUTS * options.electionTicks;
+  const timeoutTicks = follower.timer.timeoutTicks + EXTRA_TIMEOUTS_AFTER_STALL * options.electionTicks;
   follower.timer = { elapsedTicks: 0, timeoutTicks };
 }
 
@@ -99,8 +106,8 @@ export function recordContact(role: Leader, from: NodeId): Peer | undefined {
 }
 
 /**
- * Counts a heartbeat response toward confirming pending reads. It also shows that the link works, so
- * replication resumes in case messages were lost.
+ * Counts a heartbeat response toward confirming pending reads: `readSeq` echoes the number of the heartbeat
+ * round. The response also shows that the link works, so replication resumes in case messages were lost.
  */
 export function onHeartbeatResponse(
   state: RaftState,

@@ -1,7 +1,10 @@
 import type { Entry } from './entry.ts';
 import type { LogIndex, Term } from './ids.ts';
 
-/** The read-only view of the core's log that a driver gets. */
+/**
+ * The read-only view of the Raft core's log. Entries that a snapshot covers may have been dropped from its
+ * front.
+ */
 export interface LogView {
   /** The last index before the first entry: 0, or the last one that was dropped. */
   readonly baseIndex: LogIndex;
@@ -11,13 +14,13 @@ export interface LogView {
   /** Index of the last entry; baseIndex if there is none. */
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
-  /** Cluster time of the last entry in milliseconds, 0 before the first. */
+  /** The leader's clock when it appended the last entry, in milliseconds. 0 before the first. */
   readonly lastClusterTimeMs: number;
   /** Returns the term of the entry or base at this index, or undefined if it is unknown. */
   termAt(index: LogIndex): Term | undefined;
   /**
    * Throws if the entry does not exist or was dropped. The bytes of old commands are only on disk, see
-   * `isStored`.
+   * `isOnlyOnDisk`.
    */
   entryAt(index: LogIndex): Entry;
   /**

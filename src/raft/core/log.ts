@@ -18,25 +18,27 @@ export class Log implements LogView {
   #base: LogPosition;
   #baseTimeMs: number;
   #entries: EntryChunks;
-  readonly #measured: (value: number) => number;
+  readonly #recordOrReplay: (value: number) => number;
 
   /**
-   * `baseTimeMs` is the cluster time of the entry at the base, in milliseconds. Every result that depends on
-   * entry sizes passes through `measured`, so that it can be recorded and replayed (see `RaftOptions`).
+   * @param baseTimeMs the cluster time (the leader's timestamp) of the entry at the base.
+   * @param recordOrReplay receives every result that depends on entry sizes, and normally returns it. A
+   * replay has no entry contents, and returns the recorded result instead.
    */
   constructor(
     entries: readonly Entry[],
     base: LogPosition = ORIGIN,
     baseTimeMs = 0,
-    measured = (value: number): number => value,
+    recordOrReplay = (value: number): number => value,
   ) {
-    this.#measured = measured;
+    this.#recordOrReplay = recordOrReplay;
     this.#base = base;
     this.#baseTimeMs = baseTimeMs;
     this.#entries = new EntryChunks(base.index);
     this.append(entries);
   }
 
+  /** Summarizes the log as its base and the last index of each term. */
   outline(): LogOutline {
     const terms: [Term, LogIndex][] = [];
     for (let upTo = this.lastIndex; upTo > this.#base.index;) {
@@ -64,15 +66,15 @@ export class Log implements LogView {
   }
 
   get lastIndex(): LogIndex {
-    return this.#last?.index ?? this.#base.index;
+    return this.#lastEntry?.index ?? this.#base.index;
   }
 
   get lastTerm(): Term {
-    return this.#last?.term ?? this.#base.term;
+    return this.#lastEntry?.term ?? this.#base.term;
   }
 
   get lastClusterTimeMs(): number {
-    return this.#last?.clusterTimeMs ?? this.#baseTimeMs;
+    return this.#lastEntry?.clusterTimeMs ?? this.#baseTimeMs;
   }
 
   termAt(index: LogIndex): Term | undefined {
@@ -94,14 +96,14 @@ export class Log implements LogView {
       if (this.#entries.bytesBetween(from - 1, middle) <= maxBytes) last = middle;
       else high = middle - 1;
     }
-    last = this.#measured(last);
+    last = this.#recordOrReplay(last);
     const slice: Entry[] = [];
     for (let next: number = from; next <= last; next += 1) slice.push(this.entryAt(logIndex(next)));
     return slice;
   }
 
   bytesBetween(after: LogIndex, upTo: LogIndex): number {
-    return this.#measured(this.#entries.bytesBetween(after, upTo));
+    return this.#recordOrReplay(this.#entries.bytesBetween(after, upTo));
   }
 
   /** Bytes of the entries that are in memory. */
@@ -115,6 +117,7 @@ export class Log implements LogView {
    * @returns the oldest command entry that is still in memory.
    */
   release(upTo: LogIndex, keepBytes: number): Entry | null {
+    // Binary search for the highest index that leaves `keepBytes` after it.
     let low = this.#entries.released;
     let high: number = upTo;
     while (low < high) {
@@ -192,7 +195,7 @@ export class Log implements LogView {
     return index !== NO_INDEX && this.termAt(index) === wanted ? index : null;
   }
 
-  get #last(): Entry | undefined {
+  get #lastEntry(): Entry | undefined {
     return this.#entries.at(this.#entries.last);
   }
 

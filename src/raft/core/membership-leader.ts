@@ -13,7 +13,11 @@ import type { RaftState } from './state.ts';
 import { furthestAhead } from './transfer.ts';
 import { countResponsive } from './voters.ts';
 
-/** How a leader changes the membership: one voter at a time (dissertation §4.1). */
+/**
+ * How a leader changes the membership: one voter at a time (dissertation §4.1). Besides the members, its
+ * `peers` include future members that are catching up ("guests"), and removed nodes that have not learned of
+ * their removal yet.
+ */
 
 /** Appends a new membership. It takes effect on each node as soon as that node appends the entry. */
 export function changeMembers(
@@ -29,7 +33,7 @@ export function changeMembers(
   appendToOwnLog(state, role, [{ kind: 'members', clusterTimeMs, payload }]);
   updatePeers(state, role);
   replicateToAll(state, role);
-  // The current read round may be waiting only for the voter that was just removed.
+  // Pending reads may have been waiting only for the voter that was just removed.
   confirmReads(state, role);
 }
 
@@ -53,15 +57,14 @@ export function setGuests(state: RaftState, ids: readonly NodeId[]): void {
 
 /**
  * Stops replicating to a removed node once it was sent the commit of its removal, is unreachable, or would
- * need a snapshot. Removed nodes get no snapshots. `leavingAt` is the index of the removal. Call this last in
- * a step.
+ * need a snapshot. Removed nodes get no snapshots. Call this last in a step.
  */
 export function dropRemovedPeers(state: RaftState, role: Leader): void {
   for (const peer of role.peers.values()) {
-    const { id, leavingAt, commitTold, ticksSinceHeard, progress } = peer;
-    if (leavingAt === null || leavingAt > state.commitIndex) continue;
+    const { id, leavingAt: removalIndex, commitTold: sentCommit, ticksSinceHeard, progress } = peer;
+    if (removalIndex === null || removalIndex > state.commitIndex) continue;
     const wouldNeedSnapshot = progress.kind !== 'snapshot' && needsSnapshot(state, peer);
-    if (commitTold >= leavingAt || wouldNeedSnapshot || ticksSinceHeard >= state.options.electionTicks)
+    if (sentCommit >= removalIndex || wouldNeedSnapshot || ticksSinceHeard >= state.options.electionTicks)
       role.peers.delete(id);
   }
 }
@@ -104,10 +107,10 @@ function changeRefusalReason(state: RaftState, role: Leader, payload: Uint8Array
 
 /**
  * Updates the peers after a membership change. Removed nodes stay peers until they have learned of their
- * removal.
+ * removal, whose index is stored in `leavingAt`.
  */
 function updatePeers(state: RaftState, role: Leader): void {
-  // Forget which voters formed the last majority, because the voters have changed.
+  // `quickest` caches the voters that formed the last majority. Clear it, because the voters have changed.
   role.quickest = [];
   const { others, inForce } = state.membership;
   for (const id of others) {

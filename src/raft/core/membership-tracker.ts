@@ -19,14 +19,14 @@ const NO_MEMBERS: Configuration = { index: NO_INDEX, members: [], voters: [] };
  */
 export class MembershipTracker {
   readonly #self: NodeId;
-  readonly #read: ReadMembership;
+  readonly #readMembership: ReadMembership;
   /** The last membership that is known to be committed, and all that follow it in the log. */
   #configurations: Configuration[] = [];
   #others: readonly NodeId[] = [];
 
   constructor(self: NodeId, read: ReadMembership, snapshot: SnapshotMeta | null, log: Log) {
     this.#self = self;
-    this.#read = read;
+    this.#readMembership = read;
     this.reset(snapshot);
     const snapshotIndex = snapshot?.index ?? NO_INDEX;
     for (let index = logIndex(snapshotIndex + 1); index <= log.lastIndex; index = logIndex(index + 1)) {
@@ -73,7 +73,7 @@ export class MembershipTracker {
   /** A membership takes effect as soon as its entry is appended. */
   appended(entries: readonly Entry[]): void {
     for (const { kind, index, payload } of entries) {
-      if (kind === 'members') this.#add(index, this.#read(payload));
+      if (kind === 'members') this.#add(index, this.#readMembership(payload));
     }
   }
 
@@ -85,14 +85,14 @@ export class MembershipTracker {
   /** The log was replaced by this snapshot, or is empty. */
   reset(snapshot: SnapshotMeta | null): void {
     this.#setConfigurations([]);
-    if (snapshot !== null) this.#add(snapshot.index, this.#read(snapshot.members));
+    if (snapshot !== null) this.#add(snapshot.index, this.#readMembership(snapshot.members));
   }
 
   /** Drops the memberships before the last committed one, which can never be rolled back. */
   forgetBefore(commitIndex: LogIndex): void {
     if (this.#configurations.length < 2) return;
-    const last = this.#configurations.findLastIndex(({ index }) => index <= commitIndex);
-    if (last > 0) this.#configurations.splice(0, last);
+    const lastCommitted = this.#configurations.findLastIndex(({ index }) => index <= commitIndex);
+    if (lastCommitted > 0) this.#configurations.splice(0, lastCommitted);
   }
 
   #add(index: LogIndex, membership: Membership): void {

@@ -29,9 +29,9 @@ export type ReadMembership = (payload: Uint8Array) => Membership;
 
 /**
  * Whether a node is a member with its current data folder. A `recovering` node has a new or emptied folder,
- * and has not been readmitted yet. The public API calls this `Standing`, and fields of this type `standing`.
+ * and has not been readmitted yet. The public API calls this type `Standing`, and its fields `standing`.
  *
- * The core assumes that a server never loses data, because a node with another folder counts as another
- * server (see `NodeCore`). So the core fills in `voting` wherever earlier releases expect this value.
+ * The core itself always stores `voting`. To the core, a node with another folder is simply another server,
+ * so no server ever loses data.
  */
 export type VotingStatus = 'voting' | 'recovering';

@@ -1,3 +1,9 @@
+/*
+ * The messages between Raft cores. Section numbers and figures refer to the Raft paper, or to Ongaro's
+ * dissertation. Unlike in the paper, heartbeats are a separate message, and the response to AppendEntries is
+ * split into an acceptance and a rejection.
+ */
+
 import type { Entry } from './entry.ts';
 import type { LogIndex, Term } from './ids.ts';
 import type { VotingStatus } from './membership.ts';
@@ -100,9 +106,15 @@ export interface AppendEntriesRejected {
 export interface Heartbeat {
   readonly kind: 'heartbeat';
   readonly term: Term;
-  /** min(commitIndex, matchIndex of this follower): never past what was verified there. */
+  /**
+   * The leader's commit index, capped at this follower's matchIndex, so that it never covers unverified
+   * entries.
+   */
   readonly commitIndex: LogIndex;
-  /** The leader's newest read round (see `ReadRounds`). The response echoes it (dissertation §6.4). */
+  /**
+   * The number of the leader's newest round of heartbeats for confirming reads. The response echoes it
+   * (dissertation §6.4).
+   */
   readonly readSeq: number;
 }
 

@@ -3,8 +3,8 @@ import { NO_INDEX } from './ids.ts';
 import type { RaftOptions } from './options.ts';
 
 /**
- * Throws `RaftInvariantError` for options that indicate a bug in the driver. User input is validated much
- * earlier.
+ * Throws `RaftInvariantError` for options of the Raft core that indicate a bug in its caller. User input is
+ * validated much earlier. `hardState` is the saved term, vote and voting status (`standing`).
  */
 export function assertOptions(options: RaftOptions): void {
   const { electionTicks, heartbeatTicks, hardState, log } = options;
@@ -26,8 +26,8 @@ export function assertOptions(options: RaftOptions): void {
 }
 
 /**
- * Throws unless the log continues from the snapshot or overlaps it. `alignLogWithSnapshot` ensures that
- * beforehand.
+ * Throws unless the log continues from the snapshot or overlaps it. `base` is the position before the log's
+ * first entry.
  */
 function assertSnapshotFits({ snapshot, base, log }: RaftOptions): void {
   const snapshotIndex = snapshot?.index ?? NO_INDEX;

@@ -38,15 +38,16 @@ export interface RaftOptions {
   /** The entries after `base`, as found on disk. */
   readonly log: readonly Entry[];
   /**
-   * Resumes from this serialized state, the parsed result of `Raft.copy`. `log`, `base`, `snapshot` and
-   * `hardState` must match it.
+   * Resumes from this serialized state, the parsed result of `Raft.copy`, in order to replay a recorded run.
+   * `log`, `base`, `snapshot` and `hardState` must match it.
    */
   readonly copy?: StateCopy;
-  /** A hook for recording. It is called with each input before the core processes it. */
+  /** An input listener, for recording a run. It is called with each input before the core processes it. */
   readonly hears?: (input: Input) => void;
   /**
-   * A hook for recording and replay. It is called with every number that depends on entry sizes, and the core
-   * uses the returned value. A recording stores these values, and a replay supplies them.
+   * A hook for recording and replaying a run, which stores no entry contents. It is called with every number
+   * that depends on entry sizes, and the core uses the returned value. A recorder saves the number and
+   * returns it, and a replay returns the saved one.
    */
   readonly measured?: (value: number) => number;
   /** Uncommitted bytes above which a leader refuses proposals. */
@@ -56,8 +57,8 @@ export interface RaftOptions {
   /** The limit for entry bytes sent to one follower and not yet acknowledged. */
   readonly maxInflightBytes: number;
   /**
-   * Entry bytes that may be deferred until the next tick for a follower that the majority does not need. The
-   * default, 0, defers nothing.
+   * How many bytes of entries a leader may defer ("put off") until the next tick, for a follower that it does
+   * not need for a majority. The default, 0, defers nothing.
    */
   readonly putOffBytes?: number;
 }

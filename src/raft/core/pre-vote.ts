@@ -10,8 +10,9 @@ import { hasLiveLeader } from './stickiness.ts';
 import { isElectedBy, mayCampaign } from './voters.ts';
 
 /**
- * Pre-vote checks whether an election could be won (dissertation §9.6). It changes no term, no vote and no
- * other node's timer.
+ * Pre-vote checks whether an election could be won, before a node starts it (dissertation §9.6). It changes
+ * no term, no vote and no other node's timer. This file has both sides: starting a round and counting its
+ * votes, and responding to others. A node in this phase is a *pre-candidate*.
  */
 
 /**
@@ -126,8 +127,8 @@ function countPreVote(state: RaftState, role: PreCandidate, voter: NodeId): void
  * timer.
  */
 function clearLeaderAndRestartTimer(state: RaftState, role: Follower | PreCandidate | Candidate): void {
-  const idle = role.kind === 'follower' && role.leader === null;
-  const follower = idle ? role : becomeFollower(state, state.term, null, 'leader-lost');
+  const isLeaderlessFollower = role.kind === 'follower' && role.leader === null;
+  const follower = isLeaderlessFollower ? role : becomeFollower(state, state.term, null, 'leader-lost');
   follower.timer = drawElectionTimer(state.options);
 }
 

@@ -1,3 +1,8 @@
+/*
+ * What a leader knows about each follower's log (`Peer`), and how acknowledgements and rejections change
+ * that.
+ */
+
 import { logIndex, NO_INDEX, type LogIndex, type NodeId } from './ids.ts';
 import type { Log } from './log.ts';
 import type { AppendEntriesRejected } from './messages.ts';
@@ -20,8 +25,8 @@ export type Progress =
   | { readonly kind: 'snapshot'; readonly sent: LogPosition };
 
 /**
- * A leader's state for one follower (Figure 2, volatile state on leaders). Recordings store these field
- * names.
+ * A leader's state for one follower (Figure 2, volatile state on leaders). The field names are saved for
+ * replaying a run, and must not change.
  */
 export interface Peer {
   readonly id: NodeId;
@@ -46,7 +51,7 @@ export interface Peer {
   /** Whether it has sent this leader a vote or any other message. */
   hasAnswered: boolean;
   /**
-   * Failed rounds: the number of consecutive times that it rejected pipelined entries without making
+   * The number of consecutive failed ("vain") rounds, in which it rejected pipelined entries without making
    * progress.
    */
   vainRounds: number;
@@ -59,7 +64,8 @@ export interface Peer {
 const MAX_FAILED_ROUNDS = 2;
 
 /**
- * Whether the follower keeps accepting nothing. It is then sent one entry at a time, until it accepts one.
+ * Whether the follower has repeatedly failed to accept any entry. It is then sent one entry at a time, until
+ * it accepts one.
  */
 export const isStalled = ({ vainRounds }: Peer): boolean => vainRounds >= MAX_FAILED_ROUNDS;
 
@@ -112,9 +118,9 @@ export function tickPeer(peer: Peer): void {
 }
 
 /**
- * Records that the follower has everything up to `matchIndex`. A late, lower acknowledgement changes nothing.
- * The `snapshot` state ends once the follower has reached the snapshot that was sent, or the base of the
- * leader's log.
+ * Records that the follower has everything up to `matchIndex`, and switches to `replicate` once the logs are
+ * known to match. A late, lower acknowledgement changes nothing. The `snapshot` state ends once the follower
+ * has reached the snapshot that was sent, or `base`, the last index dropped from the leader's log.
  */
 export function acknowledge(peer: Peer, matchIndex: LogIndex, base: LogIndex): void {
   const { progress } = peer;

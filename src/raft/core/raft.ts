@@ -40,9 +40,11 @@ export interface PeerProgress {
 }
 
 /**
- * One server of a Raft group (Figure 2), with no I/O, clock or randomness of its own. Each step takes one
- * input and returns its effects. The same inputs always give the same effects. The constructor has no side
- * effects.
+ * One server of a Raft group (Figure 2 of the paper), with no I/O, clock or randomness of its own. Its
+ * caller, the *driver*, passes inputs to `step` and performs the returned effects. The same inputs always
+ * give the same effects. The constructor has no side effects.
+ *
+ * This class only dispatches the inputs and exposes the state. The algorithm is in the neighbouring modules.
  */
 export class Raft {
   readonly #state: RaftState;
@@ -67,6 +69,7 @@ export class Raft {
    */
   step(input: Input): readonly Effect[] {
     const state = this.#state;
+    // An optional listener that records the inputs.
     state.options.hears?.(input);
     const before = observe(state);
     this.#dispatch(input);
@@ -83,8 +86,8 @@ export class Raft {
    * committed, locally durable entries are released. A driver that releases unapplied entries must read them
    * from disk itself.
    *
-   * Afterwards an AppendEntries may contain entries without bytes (`isStored`), which the driver must read
-   * from disk before sending. A driver that never calls this gets no such entries.
+   * Afterwards an AppendEntries may contain entries with empty `bytes`, which the driver must read from disk
+   * before sending. A driver that never calls this gets no such entries.
    * @returns the oldest command entry that is still in memory.
    */
   release(upTo: LogIndex, keepBytes: number): Entry | null {
@@ -191,14 +194,14 @@ export class Raft {
     return this.#followers.filter(({ isGuest }) => !isGuest).map(progressOf);
   }
 
-  /** On a leader, the nodes that receive the log before they become members. */
+  /** On a leader, the "guests": nodes that receive the log before they become members. */
   get guests(): readonly PeerProgress[] {
     return this.#followers.filter(({ isGuest }) => isGuest).map(progressOf);
   }
 
   /**
    * Whether this node leads, has uncommitted entries, and has deferred ("put off") sending entries to some
-   * follower.
+   * follower. A leader batches entries for followers that it does not need for a majority.
    */
   get hasPutOff(): boolean {
     const { role, log, commitIndex } = this.#state;

@@ -20,15 +20,16 @@ export interface PendingRead {
 const MAX_PENDING_READS = 10_000;
 
 /**
- * The read rounds of one leader's term (dissertation §6.4). A round is a numbered heartbeat broadcast that
- * confirms leadership. Numbers are never reused, so a response to an earlier round cannot confirm a later
- * read. At most one round is in progress, and reads that arrive meanwhile share the next.
+ * The read rounds of one leader's term (dissertation §6.4). A round is a heartbeat broadcast that confirms
+ * leadership, and `seq` is its number. Numbers are never reused, so a response to an earlier round cannot
+ * confirm a later read. At most one round is in progress, and reads that arrive meanwhile share the next.
  */
 export class ReadRounds {
   #newestSeq = 0;
   #confirmedSeq = 0;
   #pending: PendingRead[] = [];
 
+  /** Restores the state that `toJSON` returned. */
   static from(copy: object): ReadRounds {
     const rounds = new ReadRounds();
     const { newestSeq, confirmedSeq, pending } = copy as ReturnType<ReadRounds['toJSON']>;
@@ -75,8 +76,8 @@ export class ReadRounds {
       invariantViolated(`read round ${seq} was confirmed, but the newest is ${this.#newestSeq}`);
     if (seq <= this.#confirmedSeq) return [];
     this.#confirmedSeq = seq;
-    const waiting = this.#pending.findIndex((read) => read.seq > seq);
-    return this.#pending.splice(0, waiting === -1 ? this.#pending.length : waiting);
+    const firstUnconfirmed = this.#pending.findIndex((read) => read.seq > seq);
+    return this.#pending.splice(0, firstUnconfirmed === -1 ? this.#pending.length : firstUnconfirmed);
   }
 
   /** Removes and returns all pending reads. Called when the leader steps down. */

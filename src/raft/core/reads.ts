@@ -10,13 +10,17 @@ import type { Follower, Leader, Role } from './role.ts';
 import type { RaftState } from './state.ts';
 
 /**
- * ReadIndex (dissertation §6.4). The leader serves reads, and followers forward theirs to it. A read is
- * served once a majority has confirmed a *round*, which is a numbered heartbeat broadcast (see `ReadRounds`).
+ * Linearizable reads with ReadIndex (dissertation §6.4). The leader serves reads, and followers forward
+ * theirs to it. A read is served once a majority has confirmed a *round*, which is a numbered heartbeat
+ * broadcast (see `ReadRounds`). On a leader, `role.reads` holds the rounds and their reads. On a follower, it
+ * holds the forwarded reads.
  */
 
 const MAX_FORWARDED_READS = 10_000;
 
-/** Handles the driver's request for a ReadIndex, which is the index to apply before a linearizable read. */
+/**
+ * Handles this node's own request for a ReadIndex, which is the index to apply before a linearizable read.
+ */
 export function read(state: RaftState, id: ReadId): void {
   const { role } = state;
   switch (role.kind) {
@@ -28,7 +32,7 @@ export function read(state: RaftState, id: ReadId): void {
       return;
     case 'pre-candidate':
     case 'candidate':
-      fail(state, id, 'no-leader');
+      failLocalRead(state, id, 'no-leader');
       return;
     default:
       role satisfies never;
@@ -56,11 +60,11 @@ export function refuseReadIndexRequest(state: RaftState, to: NodeId, { id }: Rea
 export function onReadIndexResponse(state: RaftState, from: NodeId, response: ReadIndexResponse): void {
   const { role } = state;
   if (role.kind !== 'follower' || role.leader !== from) return;
-  const waiting = role.reads.get(response.id);
-  if (waiting === undefined) return;
+  const forwarded = role.reads.get(response.id);
+  if (forwarded === undefined) return;
   role.reads.delete(response.id);
-  if (response.readIndex === null) fail(state, waiting.id, 'refused-by-leader');
-  else state.emit({ kind: 'read-ready', id: waiting.id, index: response.readIndex });
+  if (response.readIndex === null) failLocalRead(state, forwarded.id, 'refused-by-leader');
+  else state.emit({ kind: 'read-ready', id: forwarded.id, index: response.readIndex });
 }
 
 /**
@@ -84,18 +88,21 @@ function confirmedByMajority(state: RaftState, role: Leader): number {
   return reachedByMajority(seqs);
 }
 
-/** Starts the next round with the regular heartbeat, even if the current round was never confirmed. */
+/**
+ * Called just before a regular heartbeat, which then carries the next round if reads are waiting for one.
+ * That happens even if the current round was never confirmed.
+ */
 export function beginWaitingRound(role: Leader): void {
   if (role.reads.wantsNext) role.reads.begin();
 }
 
 /** Fails forwarded reads after an election timeout, because the request or response may have been lost. */
 export function tickForwardedReads(state: RaftState, role: Follower): void {
-  for (const [requestId, waiting] of role.reads) {
-    waiting.waitedTicks += 1;
-    if (waiting.waitedTicks < state.options.electionTicks) continue;
+  for (const [requestId, forwarded] of role.reads) {
+    forwarded.waitedTicks += 1;
+    if (forwarded.waitedTicks < state.options.electionTicks) continue;
     role.reads.delete(requestId);
-    fail(state, waiting.id, 'timed-out');
+    failLocalRead(state, forwarded.id, 'timed-out');
   }
 }
 
@@ -104,7 +111,7 @@ export function tickForwardedReads(state: RaftState, role: Follower): void {
  */
 export function abandonReads(state: RaftState, role: Role): void {
   if (role.kind === 'follower') {
-    for (const { id } of role.reads.values()) fail(state, id, 'leadership-lost');
+    for (const { id } of role.reads.values()) failLocalRead(state, id, 'leadership-lost');
     role.reads.clear();
   }
   if (role.kind === 'leader') {
@@ -137,11 +144,11 @@ function beginRound(state: RaftState, role: Leader): void {
 
 function forwardRead(state: RaftState, role: Follower, id: ReadId): void {
   if (role.leader === null) {
-    fail(state, id, 'no-leader');
+    failLocalRead(state, id, 'no-leader');
     return;
   }
   if (role.reads.size >= MAX_FORWARDED_READS) {
-    fail(state, id, 'too-many');
+    failLocalRead(state, id, 'too-many');
     return;
   }
   const requestId = state.takeReadRequestNumber();
@@ -155,7 +162,7 @@ function serve(state: RaftState, { reader, readIndex }: PendingRead): void {
 }
 
 function refuse(state: RaftState, reader: Reader, reason: ReadFailure): void {
-  if (reader.kind === 'local') fail(state, reader.id, reason);
+  if (reader.kind === 'local') failLocalRead(state, reader.id, reason);
   else respondToFollower(state, reader, null);
 }
 
@@ -167,6 +174,6 @@ function respondToFollower(
   state.send(reader.peer, { kind: 'read-index-response', term: state.term, id: reader.id, readIndex });
 }
 
-function fail(state: RaftState, id: ReadId, reason: ReadFailure): void {
+function failLocalRead(state: RaftState, id: ReadId, reason: ReadFailure): void {
   state.emit({ kind: 'read-failed', id, reason });
 }

@@ -1,3 +1,8 @@
+/*
+ * The entry point for messages from other nodes. It compares their term with the current one, and passes each
+ * to its handler.
+ */
+
 import {
   answerRequestVote,
   onRequestVote,
@@ -41,9 +46,9 @@ export function receive(state: RaftState, from: NodeId, message: Message): void 
 }
 
 /**
- * Treats a partly received message as a sign of life, on both leaders and followers. A follower whose
+ * Treats a partly received long message as a sign of life, on both leaders and followers. A follower whose
  * heartbeat is overdue responds as if it had arrived, so that the leader's check-quorum passes. That response
- * confirms no read round.
+ * has `readSeq` 0, so that it confirms no read.
  */
 export function onArriving(state: RaftState, from: NodeId): void {
   const { role, term, options } = state;
@@ -56,10 +61,9 @@ export function onArriving(state: RaftState, from: NodeId): void {
 }
 
 /**
- * Throws if a message with a higher term proves that this node's disk lost that term. Acceptances go only to
- * a term's leader, which made the term durable before it led. So an acceptance with a higher term is such a
- * proof, and this node must not vote in that term.
- * A vote received for a lost term is harmless, because that candidacy is over.
+ * Called for a message with a higher term. Throws if it is an acceptance of entries. Those go only to a
+ * term's leader, which made the term durable before it led. So this node's disk has lost that term, and the
+ * node must not vote in it. A vote received for a lost term is harmless, because that candidacy is over.
  */
 function assertTermNotLost(state: RaftState, from: NodeId, message: Message): void {
   if (message.kind !== 'append-entries-accepted') return;
@@ -70,8 +74,8 @@ function assertTermNotLost(state: RaftState, from: NodeId, message: Message): vo
 
 function adoptHigherTerm(state: RaftState, from: NodeId, message: Message): void {
   assertTermNotLost(state, from, message);
-  const target = state.role.kind === 'leader' ? state.role.transfer?.target : undefined;
-  const isTransfer = message.kind === 'request-vote' && from === target;
+  const transferTarget = state.role.kind === 'leader' ? state.role.transfer?.target : undefined;
+  const isTransfer = message.kind === 'request-vote' && from === transferTarget;
   const isFromLeader =
     message.kind === 'append-entries' || message.kind === 'heartbeat' || message.kind === 'timeout-now';
   if (isFromLeader) becomeFollower(state, message.term, from, 'leader-found');

@@ -8,8 +8,12 @@ import type { Follower } from './role.ts';
 import type { RaftState } from './state.ts';
 
 /**
- * The follower's side of replication (§5.3, AppendEntries RPC in Figure 2). All messages here are of the
- * current term.
+ * The follower's side of replication (§5.3, AppendEntries RPC in Figure 2), including heartbeats. All
+ * messages here are of the current term.
+ *
+ * A follower tracks two indexes for its leader. Up to `comparedIndex`, its log was verified to match the
+ * leader's. Up to `knownIndex`, the leader knows that it had the entries on disk, so a mismatch there proves
+ * that this disk has lost data.
  */
 
 export function onAppendEntries(state: RaftState, from: NodeId, message: AppendEntries): void {
@@ -17,10 +21,10 @@ export function onAppendEntries(state: RaftState, from: NodeId, message: AppendE
   const { prevLogIndex, prevLogTerm, entries, leaderCommit } = message;
   // Entries covered by a snapshot are committed, so they match every leader's, even though their terms are no
   // longer known.
-  const isCovered = prevLogIndex < state.log.baseIndex;
-  if (!isCovered && state.log.termAt(prevLogIndex) !== prevLogTerm) {
+  const isInSnapshot = prevLogIndex < state.log.baseIndex;
+  if (!isInSnapshot && state.log.termAt(prevLogIndex) !== prevLogTerm) {
     assertNoEntriesLost(follower, prevLogIndex);
-    state.send(from, rejectionOf(state, message));
+    state.send(from, buildRejection(state, message));
     return;
   }
   assertWellFormed(message);
@@ -35,7 +39,7 @@ export function onAppendEntries(state: RaftState, from: NodeId, message: AppendE
   if (verified > follower.comparedIndex) follower.comparedIndex = verified;
   state.commitTo(leaderCommit < verified ? leaderCommit : verified);
   // If the leader probed inside the snapshot, let it skip ahead, because all committed entries match.
-  accept(state, from, isCovered && verified < state.commitIndex ? state.commitIndex : verified);
+  accept(state, from, isInSnapshot && verified < state.commitIndex ? state.commitIndex : verified);
 }
 
 /** Sends an acceptance. `RaftState.send` withholds it until everything up to `matchIndex` is durable. */
@@ -64,12 +68,12 @@ export function onHeartbeat(state: RaftState, from: NodeId, { commitIndex, readS
 /** Follows the sender as the leader of the current term, and resets the election timer (§5.2). */
 export function followLeader(state: RaftState, from: NodeId): Follower {
   state.suspectedLeader = null;
-  const follower = followerOf(state, from);
+  const follower = ensureFollowerOf(state, from);
   follower.timer = drawElectionTimer(state.options);
   return follower;
 }
 
-function followerOf(state: RaftState, from: NodeId): Follower {
+function ensureFollowerOf(state: RaftState, from: NodeId): Follower {
   const { role } = state;
   if (role.kind === 'leader')
     invariantViolated(`${from} leads term ${state.term}, and so does this node (§5.2)`);
@@ -96,14 +100,14 @@ function overwriteFrom(state: RaftState, conflict: LogIndex, entries: readonly E
  * Throws if the log differs at an index that this node had already acknowledged to this leader. That means
  * that the disk was rolled back.
  */
-function assertNoEntriesLost({ leader, knownIndex }: Follower, differsAt: LogIndex): void {
-  if (differsAt > knownIndex) return;
+function assertNoEntriesLost({ leader, knownIndex: acknowledged }: Follower, differsAt: LogIndex): void {
+  if (differsAt > acknowledged) return;
   throwDiskForgot(
     `the leader ${leader} knows that this node had its entry ${differsAt} on disk, but another one is there: the disk has lost entries`,
   );
 }
 
-function rejectionOf(state: RaftState, { prevLogIndex }: AppendEntries): AppendEntriesRejected {
+function buildRejection(state: RaftState, { prevLogIndex }: AppendEntries): AppendEntriesRejected {
   const localTerm = state.log.termAt(prevLogIndex);
   if (prevLogIndex <= state.commitIndex) {
     throwLeaderLacksCommitted(state, prevLogIndex);
@@ -123,9 +127,9 @@ function rejectionOf(state: RaftState, { prevLogIndex }: AppendEntries): AppendE
  * scratch, because no majority depends on it. A voter stops permanently.
  */
 function throwLeaderLacksCommitted({ term, log, membership, id }: RaftState, index: LogIndex): never {
-  const what = `the leader of term ${term} lacks the committed entry ${index} of term ${log.termAt(index)}`;
-  if (membership.isVoter(id)) invariantViolated(`${what} (§5.4)`);
-  throwDifferentHistory(`${what}, which this learner has: the voters' disks have lost it`);
+  const problem = `the leader of term ${term} lacks the committed entry ${index} of term ${log.termAt(index)}`;
+  if (membership.isVoter(id)) invariantViolated(`${problem} (§5.4)`);
+  throwDifferentHistory(`${problem}, which this learner has: the voters' disks have lost it`);
 }
 
 function assertWellFormed({ term, prevLogIndex, prevLogTerm, entries }: AppendEntries): void {

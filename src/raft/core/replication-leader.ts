@@ -10,24 +10,24 @@ import type { RaftState } from './state.ts';
 import { continueTransfer } from './transfer.ts';
 
 /*
- * The leader's side of replication (§5.3).
+ * The leader's side of replication (§5.3): appending proposals, sending entries and snapshots, and handling
+ * the responses.
  *
- * Each message wakes a follower, its disk and the leader, but a commit needs only a majority. So under load,
- * new entries go immediately to the voters that formed the last majority. For the other followers they are
- * deferred ("put off") until the next tick:
+ * One optimization runs through the file. Each message costs a follower a disk write, but a commit needs only
+ * a majority. So under load, new entries go immediately only to the voters that formed the last majority
+ * (`role.quickest`). For the other followers they are deferred until the next tick, up to `putOffBytes`.
  *
- * 1. After each tick, the next entries go to all. So a lone command is never deferred, and a slow disk costs
- *    at most one tick.
+ * 1. After each tick, the next entries go to all followers (`role.asksAll`). So a lone command is never
+ *    deferred, and a slow disk costs at most one tick.
  * 2. If the leader's disk was not in that majority, or the leader is being removed, one more follower is
  *    needed.
- * 3. If there is no majority after a millisecond, the deferred entries are sent to all (`CoreRunner.hedge`).
+ * 3. If there is no majority after a millisecond, the caller has the deferred entries sent to all (`hurry`).
  * 4. Only commands that no other node waits for are deferred.
  * 5. A follower gets its entries immediately when there is output for its clients (`hurry`), when it requests
- *    a read, before a leadership transfer, when the membership changes, and when more than `putOffBytes` have
- *    accumulated.
+ *    a read, before a leadership transfer, and when the membership changes.
  *
  * A deferred entry is equivalent to a slow message. The cost is that if two nodes are lost at once, the
- * remaining follower may lack the newest tick of the log.
+ * remaining follower may lack the entries of the last tick.
  */
 
 /**
@@ -50,9 +50,9 @@ export function propose(
     state.emit({ kind: 'proposal-refused', reason: 'too-much-uncommitted', leader: state.id });
   } else {
     appendToOwnLog(state, role, proposals);
-    const isForAll = role.asksAll || awaited === 'anywhere';
+    const sendsToAll = role.asksAll || awaited === 'anywhere';
     for (const peer of role.peers.values())
-      if (isForAll || !mayDefer(state, role, peer)) replicateTo(state, role, peer);
+      if (sendsToAll || !mayDefer(state, role, peer)) replicateTo(state, role, peer);
     role.asksAll = false;
   }
 }
@@ -65,6 +65,7 @@ export function propose(
 function mayDefer({ log, options }: RaftState, role: Leader, peer: Peer): boolean {
   const { putOffBytes = 0 } = options;
   if (putOffBytes === 0 || role.quickest.length === 0 || role.quickest.includes(peer.id)) return false;
+  // Never defer for a follower that is catching up or being removed, or during a leadership transfer.
   if (peer.progress.kind !== 'replicate' || peer.leavingAt !== null || role.transfer !== null) return false;
   return log.bytesBetween(logIndex(peer.nextIndex - 1), log.lastIndex) <= putOffBytes;
 }
@@ -89,8 +90,8 @@ export function hasDeferred(state: RaftState, peer: Peer): boolean {
 /** Whether so much is in flight to this follower that the next entry must wait for an acknowledgement. */
 function isWindowFull({ log, options }: RaftState, peer: Peer): boolean {
   if (!hasInflight(peer)) return false;
-  const next = log.bytesBetween(logIndex(peer.nextIndex - 1), peer.nextIndex);
-  return isStalled(peer) || inflightBytes(peer, log) + next > options.maxInflightBytes;
+  const nextEntryBytes = log.bytesBetween(logIndex(peer.nextIndex - 1), peer.nextIndex);
+  return isStalled(peer) || inflightBytes(peer, log) + nextEntryBytes > options.maxInflightBytes;
 }
 
 /**
@@ -107,6 +108,7 @@ export function hurry(state: RaftState, to: NodeId | null): void {
   const peer = role.kind === 'leader' ? role.peers.get(to) : undefined;
   if (role.kind !== 'leader' || peer?.progress.kind !== 'replicate' || needsSnapshot(state, peer)) return;
   replicateTo(state, role, peer);
+  // If the last commit index sent to it (`commitTold`) is outdated, send the new one in an empty message.
   if (peer.commitTold < state.commitIndex && peer.commitTold < peer.nextIndex - 1)
     sendAppend(state, role, peer, prevLogPosition(state, peer), []);
 }
@@ -117,9 +119,9 @@ export function appendToOwnLog(state: RaftState, role: Leader, proposals: readon
     invariantViolated(`a leader of term ${role.term} cannot append in term ${state.term}`);
   let index = state.log.lastIndex;
   let clusterTimeMs = state.log.lastClusterTimeMs;
-  const entries = proposals.map(({ kind, payload, clusterTimeMs: wantedMs }) => {
+  const entries = proposals.map(({ kind, payload, clusterTimeMs: proposedMs }) => {
     index = logIndex(index + 1);
-    clusterTimeMs = Math.max(clusterTimeMs, wantedMs);
+    clusterTimeMs = Math.max(clusterTimeMs, proposedMs);
     return state.options.seal(role.term, index, { kind, payload, clusterTimeMs });
   });
   state.append(entries);
@@ -213,7 +215,7 @@ export function onSnapshotNotSent(state: RaftState, to: NodeId): void {
 export const needsSnapshot = (state: RaftState, peer: Peer): boolean => peer.nextIndex <= state.log.baseIndex;
 
 function sendSnapshot(state: RaftState, role: Leader, peer: Peer): void {
-  // A removed node need not catch up again.
+  // `leavingAt` is set for a removed node, which need not catch up again.
   if (peer.leavingAt !== null) return;
   const meta =
     state.snapshot ??
@@ -222,7 +224,7 @@ function sendSnapshot(state: RaftState, role: Leader, peer: Peer): void {
   state.emit({ kind: 'send-snapshot', to: peer.id, term: role.term, meta });
 }
 
-/** Returns the next entries to send, at least one if any is unsent. */
+/** Returns the next entries to send, at least one if any is unsent. A stalled follower gets only that one. */
 function nextEntries({ log }: RaftState, peer: Peer, maxBytes: number): readonly Entry[] {
   return log.slice(peer.nextIndex, log.lastIndex, isStalled(peer) ? 0 : maxBytes);
 }
@@ -248,7 +250,8 @@ function sendAppend(
     entries,
     leaderCommit: state.commitIndex,
   });
-  // The follower commits only as far as this message verifies its log.
+  // The follower commits only as far as this message verifies its log. `commitTold` records the highest
+  // commit index that it was sent.
   const verified = prev.index + entries.length;
   const sentCommitIndex: LogIndex = verified < state.commitIndex ? logIndex(verified) : state.commitIndex;
   if (sentCommitIndex > peer.commitTold) peer.commitTold = sentCommitIndex;

@@ -10,8 +10,8 @@ const MAX_ENTRIES = 20_000_000;
 const NO_BYTES = new Uint8Array();
 
 /**
- * Creates a core that resumes from the JSON of `Raft.copy`, to replay a recording. `callbacks` holds the
- * functions that the core calls during a step.
+ * Creates a Raft core from the state that `Raft.copy` serialized, in order to replay recorded inputs on it.
+ * `callbacks` holds the functions that the core calls during a step.
  */
 export function restoreCore(
   copy: string,

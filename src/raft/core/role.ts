@@ -5,8 +5,8 @@ import type { Peer } from './progress.ts';
 import type { ReadRounds } from './read-rounds.ts';
 
 /**
- * Each role holds its own state, so that this state is discarded when the role changes. Recordings store the
- * field names of these types.
+ * The four Raft roles. Each holds its own state, so that this state is discarded when the role changes. The
+ * field names are saved in the files from which a run can be replayed, so they must not change.
  */
 export type Role = Follower | PreCandidate | Candidate | Leader;
 
@@ -15,13 +15,14 @@ export interface Follower {
   /** The leader of this term, once a message from it has arrived. */
   readonly leader: NodeId | null;
   timer: ElectionTimer;
-  /** Reads that were forwarded to the leader, by request ID. */
+  /** Linearizable reads that were forwarded to the leader and wait for its response, by request ID. */
   readonly reads: Map<number, ForwardedRead>;
-  /** The index up to which this log was verified to match the leader's. */
+  /** The verified index: up to here, this log was compared with the leader's and matches it. */
   comparedIndex: LogIndex;
   /**
-   * The highest commit index from this leader's heartbeats. It never exceeds what this node has acknowledged,
-   * so a mismatch up to there proves data loss.
+   * The index up to which the leader knows that this node has the entries on disk. It is the highest commit
+   * index in that leader's heartbeats, which never exceeds what this node has acknowledged. A mismatch up to
+   * here proves that this disk has lost data.
    */
   knownIndex: LogIndex;
 }
@@ -62,18 +63,19 @@ export interface Leader {
    */
   readonly noopIndex: LogIndex;
   /**
-   * All other members, the guests (see `Peer.isGuest`), and the removed nodes that have not been notified
-   * yet.
+   * The nodes that it replicates to: all other members, future members that are catching up, and removed
+   * nodes that have not been notified yet.
    */
   readonly peers: Map<NodeId, Peer>;
   readonly reads: ReadRounds;
   /**
-   * The voters that formed the last commit's majority. New entries go to them first (see `mayDefer`). Empty
-   * before the first commit.
+   * The fastest voters, which formed the last commit's majority. New entries go to them immediately, and may
+   * be batched for the others. Empty before the first commit.
    */
   quickest: readonly NodeId[];
   /**
-   * Whether the next entries go to all followers, which shows whose disks are fastest now. Set on each tick.
+   * "Send to all": whether the next entries go to every follower instead of only to `quickest`. It is set on
+   * each tick, so that the leader finds out again who is fastest.
    */
   asksAll: boolean;
   ticksSinceHeartbeat: number;
@@ -83,8 +85,9 @@ export interface Leader {
 
 /** A leadership transfer in progress (dissertation §3.10). */
 export interface Transfer {
-  /** The requested target. Null means the first voter that has the whole log. */
+  /** The target that the caller requested, or null if any voter will do. */
   readonly wished: NodeId | null;
+  /** The current target. If none was requested, it may change until some voter has the whole log. */
   target: NodeId;
   elapsedTicks: number;
 }

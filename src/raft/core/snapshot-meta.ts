@@ -12,7 +12,7 @@ export interface SnapshotMeta {
   readonly index: LogIndex;
   /** lastIncludedTerm */
   readonly term: Term;
-  /** Cluster time of the entry at `index`, in milliseconds. */
+  /** The leader's timestamp of the entry at `index`, in milliseconds. */
   readonly clusterTimeMs: number;
   /**
    * Payload of the last `members` entry up to `index`: the membership as of the snapshot (dissertation §5.1).

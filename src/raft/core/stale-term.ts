@@ -30,8 +30,8 @@ export function answerStale(
       });
       return;
     case 'heartbeat':
-      // Do not echo the round. Each term numbers its rounds anew, and the sender may lead our term by the
-      // time this arrives.
+      // `readSeq` numbers the heartbeat rounds that confirm reads. Send 0 instead of echoing it, because each
+      // term numbers its rounds anew, and the sender may lead our term by the time this arrives.
       state.send(from, { kind: 'heartbeat-response', term, readSeq: 0 });
       return;
     case 'read-index-request':

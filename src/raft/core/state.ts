@@ -29,7 +29,11 @@ export type StateCopy = Omit<ReturnType<RaftState['toJSON']>, 'membership' | 'du
   readonly gate: ReturnType<Gate['toJSON']>;
 };
 
-/** The state of one server (Figure 2), and the effects that the current step has gathered so far. */
+/**
+ * The state of one Raft server (Figure 2), and the effects that the current step has gathered so far. The
+ * methods that change the term or vote, or that append to, truncate or reset the log, also stage the matching
+ * disk write in `durability`.
+ */
 export class RaftState {
   readonly options: RaftOptions;
   readonly id: NodeId;
@@ -48,6 +52,10 @@ export class RaftState {
   #term: Term;
   #votedFor: NodeId | null;
   #effects: Effect[] = [];
+  /**
+   * What the last `role-changed` effect reported. `#announcedMembership` is the same for
+   * `membership-changed`.
+   */
   #announced: { readonly role: Role['kind']; readonly term: Term; readonly leader: NodeId | null };
   #announcedMembership: { readonly inForce: Configuration; readonly committed: boolean };
   #nextReadRequest: number;
@@ -66,15 +74,15 @@ export class RaftState {
     this.role = newFollower(null, drawElectionTimer(options));
     this.#announced = { role: this.role.kind, term: this.#term, leader: null };
     this.#announcedMembership = { inForce: this.membership.inForce, committed: this.membershipCommitted };
-    // Start at a random ID, so that a late response to a request from before a restart cannot confirm a new
-    // read.
+    // Start at a random ID below 2^52, so that a late response to a request from before a restart cannot
+    // confirm a new read.
     this.#nextReadRequest = options.random.below(2 ** 31) * 2 ** 21;
     // A leader's snapshot may have become durable before its term did.
     if (snapshot !== null && snapshot.term > this.#term) this.enterTerm(snapshot.term, null);
     if (options.copy !== undefined) this.#restore(options.copy);
   }
 
-  /** Returns the state for `Raft.copy`. Recordings store these keys. */
+  /** Returns the state for `Raft.copy`. It is saved for replaying a run, so the keys must not change. */
   toJSON() {
     const { commitIndex, snapshot, suspectedLeader, log, membership, durability, gate, role } = this;
     const { id, electionTicks, heartbeatTicks, putOffBytes = 0 } = this.options;
@@ -111,7 +119,7 @@ export class RaftState {
     return this.role.kind === 'follower' ? this.role.leader : null;
   }
 
-  /** Whether the membership in force is known to be committed. */
+  /** Whether the current membership is known to be committed. */
   get membershipCommitted(): boolean {
     return this.membership.inForce.index <= this.commitIndex;
   }

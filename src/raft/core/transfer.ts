@@ -5,7 +5,7 @@ import type { RaftState } from './state.ts';
 
 /**
  * Leadership transfer (dissertation §3.10): refuse proposals, bring the target up to date, then send it
- * TimeoutNow.
+ * TimeoutNow. `transfer.wished` is the target that the caller requested, or null if any voter will do.
  */
 
 /** Starts a transfer. Does nothing if this node does not lead, or if `to` is not another voter. */
@@ -19,8 +19,8 @@ export function startTransfer(state: RaftState, to: NodeId | null): void {
 }
 
 /**
- * Sends TimeoutNow once the target has the whole log. If no node was requested (`wished` is null), the target
- * is the first that has it, and does not change after that.
+ * Sends TimeoutNow once the target has the whole log. If no node was requested, the target is the first voter
+ * that has it, and does not change after that.
  */
 export function continueTransfer(state: RaftState, role: Leader): void {
   const { transfer } = role;
