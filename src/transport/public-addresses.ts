@@ -7,7 +7,7 @@ import { lookup as lookUp } from 'node:dns';
 import { BlockList, isIPv4, type LookupFunction } from 'node:net';
 
 /** IPv4 networks that are not on the public internet (IANA's special-purpose registry). */
-const SPECIAL = [
+const SPECIAL_IPV4 = [
   ['0.0.0.0', 8],
   ['10.0.0.0', 8],
   ['100.64.0.0', 10],
@@ -24,7 +24,7 @@ const SPECIAL = [
   ['224.0.0.0', 3],
 ] as const;
 /** Special-purpose IPv6 networks within the global range 2000::/3. Some of them tunnel to IPv4 addresses. */
-const SPECIAL_6 = [
+const SPECIAL_IPV6 = [
   ['2001::', 23],
   ['2001:db8::', 32],
   ['2002::', 16],
@@ -32,30 +32,30 @@ const SPECIAL_6 = [
 ] as const;
 
 const special = new BlockList();
-for (const [network, bits] of SPECIAL) special.addSubnet(network, bits, 'ipv4');
-for (const [network, bits] of SPECIAL_6) special.addSubnet(network, bits, 'ipv6');
-const global = new BlockList();
-global.addSubnet('2000::', 3, 'ipv6');
+for (const [network, bits] of SPECIAL_IPV4) special.addSubnet(network, bits, 'ipv4');
+for (const [network, bits] of SPECIAL_IPV6) special.addSubnet(network, bits, 'ipv6');
+const globalIpv6 = new BlockList();
+globalIpv6.addSubnet('2000::', 3, 'ipv6');
 
 export const isPublic = (address: string): boolean =>
   isIPv4(address)
     ? !special.check(address, 'ipv4')
-    : global.check(address, 'ipv6') && !special.check(address, 'ipv6');
+    : globalIpv6.check(address, 'ipv6') && !special.check(address, 'ipv6');
 
 /**
  * A DNS lookup that fails if any address is not public, because a name could point into the private network.
  */
-export const publicLookup: LookupFunction = (hostname, options, found) => {
+export const publicLookup: LookupFunction = (hostname, options, callback) => {
   lookUp(hostname, { ...options, all: true }, (error, addresses) => {
     if (error !== null) {
-      found(error, '', 0);
+      callback(error, '', 0);
       return;
     }
     const nonPublic = addresses.find(({ address }) => !isPublic(address));
     const [first] = addresses;
     if (nonPublic !== undefined || first === undefined)
-      found(new Error(`${hostname} has the address ${nonPublic?.address}, which is not public`), '', 0);
-    else if (options.all === true) found(null, addresses);
-    else found(null, first.address, first.family);
+      callback(new Error(`${hostname} has the address ${nonPublic?.address}, which is not public`), '', 0);
+    else if (options.all === true) callback(null, addresses);
+    else callback(null, first.address, first.family);
   });
 };

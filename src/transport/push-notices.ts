@@ -1,6 +1,9 @@
 /*
- * Web Push notifications: when to send them (`PushNotices`), and how to encrypt, sign and deliver them
- * (`PushSender`).
+ * Web Push notifications ("notices"). `PushNotices` decides when to send them, and `PushSender` delivers them
+ * to the browsers' push services. The rest of the file checks the services' addresses, encrypts payloads, and
+ * signs requests (VAPID).
+ * A user can pause notifications, which is called being "quiet". Those that fall into the pause are deferred
+ * until it ends.
  */
 
 import { createECDH, createHash, randomBytes } from 'node:crypto';
@@ -36,8 +39,11 @@ const MAX_WAITING = 10_000;
 /** The interval for resubmitting a new signing key, which is lost if there is no leader. */
 const KEY_RETRY_MS = 10_000;
 const MAX_CONCURRENT = 8;
-const WARNS_EVERY_MS = 600_000;
-/** The most deferred messages of an account in one conversation. The first and the newest ones are kept. */
+const WARN_INTERVAL_MS = 600_000;
+/**
+ * The most deferred messages of an account in one conversation. Beyond that, the second oldest is dropped, so
+ * that the first and the newest ones remain.
+ */
 const MAX_DEFERRED_IDS = 100;
 /** How many deferred conversations one poll checks, in rotation, for the end of their pause. */
 const DEFERRED_PER_POLL = 100;
@@ -55,7 +61,7 @@ interface PendingNotification {
   readonly dueMs: number;
   /** The deadline for retries. */
   readonly untilMs: number;
-  /** One browser's address, or null for all browsers of the account. */
+  /** One browser's push address, for a retry; null for all browsers of the account. */
   readonly browser: string | null;
 }
 
@@ -70,8 +76,8 @@ export class PushNotices {
   readonly #deferred = new Map<string, Deferred>();
   #jobs: (() => Promise<void>)[] = [];
   #inFlight = 0;
-  #madeKeyMs = Number.NEGATIVE_INFINITY;
-  #warnedMs = Number.NEGATIVE_INFINITY;
+  #keySubmittedAtMs = Number.NEGATIVE_INFINITY;
+  #warnedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: PushNoticesParts) {
     this.#parts = parts;
@@ -98,25 +104,27 @@ export class PushNotices {
       return;
     }
     const nowMs = this.#parts.nowMs();
-    if (integrations.key === null && nowMs - this.#madeKeyMs >= KEY_RETRY_MS) {
-      this.#madeKeyMs = nowMs;
+    // The cluster has no signing key yet, so propose one.
+    if (integrations.key === null && nowMs - this.#keySubmittedAtMs >= KEY_RETRY_MS) {
+      this.#keySubmittedAtMs = nowMs;
       this.#parts.submit({ kind: 'sign-push', key: newPushKey() });
     }
     const wallTimeMs = this.#parts.wallTimeMs();
     const isQuiet = (account: AccountIndex): boolean =>
       integrations.quietUntilMs(account, wallTimeMs) > wallTimeMs;
+    // Check the deferred entries in rotation. One whose user is still quiet moves to the back of the map.
     let checksLeft = Math.min(this.#deferred.size, DEFERRED_PER_POLL);
     for (const [key, deferred] of this.#deferred) {
       if (checksLeft-- === 0) break;
       this.#deferred.delete(key);
       if (isQuiet(deferred.account)) this.#deferred.set(key, deferred);
-      else this.#jobs.push(() => this.#release(deferred));
+      else this.#jobs.push(() => this.#sendDeferred(deferred));
     }
     const due = this.#waiting.filter(({ dueMs }) => dueMs <= nowMs);
     this.#waiting = this.#waiting.filter(({ dueMs }) => dueMs > nowMs);
-    for (const it of due) {
-      if (isQuiet(it.account)) this.#jobs.push(() => this.#defer(it));
-      else this.#queueSends(it);
+    for (const pending of due) {
+      if (isQuiet(pending.account)) this.#jobs.push(() => this.#defer(pending));
+      else this.#queueSends(pending);
     }
     this.#runJobs();
   }
@@ -139,7 +147,7 @@ export class PushNotices {
   }
 
   /** Sends the newest deferred message that still causes a notification. */
-  async #release({ account, ids }: Deferred): Promise<void> {
+  async #sendDeferred({ account, ids }: Deferred): Promise<void> {
     for (const id of ids.toReversed()) {
       if ((await this.#noticeFor(account, id)) === null) continue;
       const dueMs = this.#parts.nowMs();
@@ -149,6 +157,7 @@ export class PushNotices {
     }
   }
 
+  /** Builds the notification for a message; null if the account should not get one now. */
   async #noticeFor(account: AccountIndex, id: MessageId): Promise<PushNotice | null> {
     const { views } = this.#parts;
     const conversations = views.conversations();
@@ -158,8 +167,8 @@ export class PushNotices {
     return integrations?.isPushEnabled === true ? integrations.noticeFor(account, id, activityMatch) : null;
   }
 
-  #enqueue(waiting: PendingNotification): void {
-    if (this.#waiting.length < MAX_WAITING) this.#waiting.push(waiting);
+  #enqueue(pending: PendingNotification): void {
+    if (this.#waiting.length < MAX_WAITING) this.#waiting.push(pending);
   }
 
   #runJobs(): void {
@@ -167,13 +176,13 @@ export class PushNotices {
       const next = this.#jobs.shift();
       if (next === undefined) return;
       this.#inFlight += 1;
-      const release = (): void => {
+      const onJobDone = (): void => {
         this.#inFlight -= 1;
         this.#runJobs();
       };
       // Continue in the next turn. Most jobs send nothing and finish immediately, so thousands could
       // otherwise run in this one.
-      void next().finally(() => setImmediate(release));
+      void next().finally(() => setImmediate(onJobDone));
     }
   }
 
@@ -186,6 +195,7 @@ export class PushNotices {
     const { key, contact, services } = integrations;
     const sent = await sender.send(browser, notice, { key, contact, services });
     if ('why' in sent) this.#warn(sent.why);
+    // `end-push` deletes the subscription.
     if (sent.kind === 'gone') submit({ kind: 'end-push', address: browser.address });
     else if (sent.kind === 'later' && nowMs() + sent.afterMs <= untilMs)
       this.#enqueue({ account, id, browser: browser.address, dueMs: nowMs() + sent.afterMs, untilMs });
@@ -193,13 +203,16 @@ export class PushNotices {
 
   #warn(why: string): void {
     const nowMs = this.#parts.nowMs();
-    if (nowMs - this.#warnedMs < WARNS_EVERY_MS) return;
-    this.#warnedMs = nowMs;
+    if (nowMs - this.#warnedAtMs < WARN_INTERVAL_MS) return;
+    this.#warnedAtMs = nowMs;
     this.#parts.warn(why);
   }
 }
 
-/** The sender's identity, and the allowed services. */
+/**
+ * The cluster's push settings: its private signing key, the contact address for the services, and the
+ * services that an operator has added.
+ */
 interface PushRules {
   readonly key: string;
   readonly contact: string | null;
@@ -222,15 +235,15 @@ const MAX_CHARACTERS = 500;
 const MAX_PAYLOAD_BYTES = 3_993;
 const CONTACT_ADVICE =
   'Apple takes notices only from who names a real mail address: npx --no conclave people push on --contact ADDRESS';
-const DEFAULT_PAUSE_MS = 60_000;
+const DEFAULT_BACKOFF_MS = 60_000;
 /**
- * The pause after a service did not respond. Otherwise a node without internet access would wait in vain for
- * each message.
+ * The backoff after a service did not respond. Otherwise a node without internet access would wait in vain
+ * for each message.
  */
-const UNREACHABLE_PAUSE_MS = 60_000;
-/** Caps `Retry-After`, because a pause affects all browsers that use the service. */
-const LONGEST_SERVICE_PAUSE_MS = 3_600_000;
-const MAX_PAUSED_SERVICES = 1_000;
+const UNREACHABLE_BACKOFF_MS = 60_000;
+/** Caps `Retry-After`, because a backoff affects all browsers that use the service. */
+const MAX_BACKOFF_MS = 3_600_000;
+const MAX_BACKOFF_ENTRIES = 1_000;
 
 /**
  * Sends notifications to the push services of browsers, and backs off from a service that is overloaded or
@@ -240,7 +253,7 @@ export class PushSender {
   readonly #tokens = new PushTokens();
   readonly #ca: string | undefined;
   /** For each service's origin, the time until which it gets no requests. */
-  readonly #pauses = new Map<string, number>();
+  readonly #backoffUntilMs = new Map<string, number>();
 
   constructor(ca?: string) {
     this.#ca = ca;
@@ -250,7 +263,7 @@ export class PushSender {
     const target = pushTarget(to.address, rules.services);
     if (target === null) return { kind: 'lost', why: 'nodes may not call the address of this browser' };
     const { origin } = target.url;
-    const pauseMs = (this.#pauses.get(origin) ?? 0) - performance.now();
+    const pauseMs = (this.#backoffUntilMs.get(origin) ?? 0) - performance.now();
     if (pauseMs > 0) return { kind: 'later', afterMs: pauseMs };
     let sent = await this.#attempt(target, to, notice, rules);
     if (sent === 'too-large') sent = await this.#attempt(target, to, { ...notice, text: '' }, rules);
@@ -287,28 +300,32 @@ export class PushSender {
       if (status === 401 || status === 403)
         return { kind: 'lost', why: `${origin} answers ${status}. ${CONTACT_ADVICE}` };
       if (status !== 429 && status < 500) return { kind: 'lost', why: `${origin} answers ${status}` };
-      return this.#pause(origin, retryAfterMs ?? DEFAULT_PAUSE_MS);
+      return this.#backOff(origin, retryAfterMs ?? DEFAULT_BACKOFF_MS);
     } catch (error) {
-      // If the service did get it, the browser shows only one, because both have the same tag.
+      // Retrying is safe. If the service did get the first one, the browser shows only one, because both have
+      // the same tag.
       const why = `${origin} cannot be reached: ${(error as Error).message}`;
-      return { ...this.#pause(origin, UNREACHABLE_PAUSE_MS), why };
+      return { ...this.#backOff(origin, UNREACHABLE_BACKOFF_MS), why };
     }
   }
 
-  #pause(origin: string, requestedMs: number): Extract<Sent, { kind: 'later' }> {
-    const afterMs = Math.min(requestedMs, LONGEST_SERVICE_PAUSE_MS);
-    if (this.#pauses.size >= MAX_PAUSED_SERVICES) this.#pauses.clear();
-    this.#pauses.set(origin, performance.now() + afterMs);
+  #backOff(origin: string, requestedMs: number): Extract<Sent, { kind: 'later' }> {
+    const afterMs = Math.min(requestedMs, MAX_BACKOFF_MS);
+    if (this.#backoffUntilMs.size >= MAX_BACKOFF_ENTRIES) this.#backoffUntilMs.clear();
+    this.#backoffUntilMs.set(origin, performance.now() + afterMs);
     return { kind: 'later', afterMs };
   }
 }
 
-/** Serializes a notification. Its text is cut between graphemes, so that the whole fits. */
+/**
+ * Serializes a notification. If it is too large, graphemes are dropped from the end of its text until it
+ * fits.
+ */
 function payloadOf(notice: PushNotice): string {
-  const start = firstGraphemes(notice.text, MAX_CHARACTERS);
-  let bytesLeft = MAX_PAYLOAD_BYTES - jsonBytes({ ...notice, text: start });
+  const beginning = firstGraphemes(notice.text, MAX_CHARACTERS);
+  let bytesLeft = MAX_PAYLOAD_BYTES - jsonBytes({ ...notice, text: beginning });
   const graphemes =
-    bytesLeft < 0 ? Array.from(new Intl.Segmenter().segment(start), (it) => it.segment) : [start];
+    bytesLeft < 0 ? Array.from(new Intl.Segmenter().segment(beginning), (part) => part.segment) : [beginning];
   while (bytesLeft < 0 && graphemes.length > 0) bytesLeft += jsonBytes(graphemes.pop()) - '""'.length;
   return JSON.stringify({ ...notice, text: graphemes.join('') });
 }
@@ -339,21 +356,21 @@ interface PushTarget {
 }
 
 /**
- * Checks a client's push address against the allowed services; null if nodes may not call it. @param added
- * the operator's services, as `host:port`.
+ * Checks a client's push address against the allowed services; null if nodes may not call it. @param
+ * extraServices the services that an operator has added, as `host:port`.
  */
-export function pushTarget(address: string, added: readonly string[]): PushTarget | null {
+export function pushTarget(address: string, extraServices: readonly string[]): PushTarget | null {
   const url = URL.canParse(address) ? new URL(address) : null;
   if (url?.protocol !== 'https:' || url.username !== '' || url.password !== '') return null;
   const port = url.port === '' ? '443' : url.port;
-  if (added.includes(`${url.hostname}:${port}`)) return { url, reach: 'any' };
+  if (extraServices.includes(`${url.hostname}:${port}`)) return { url, reach: 'any' };
   return port === '443' && SERVICES.some((service) => service.test(url.hostname))
     ? { url, reach: 'public' }
     : null;
 }
 
-export const mayPushTo = (address: string, added: readonly string[]): boolean =>
-  pushTarget(address, added) !== null;
+export const mayPushTo = (address: string, extraServices: readonly string[]): boolean =>
+  pushTarget(address, extraServices) !== null;
 
 const TIMEOUT_MS = 10_000;
 /** A response is read up to this size, so that the connection can be reused. */
@@ -412,12 +429,12 @@ function retryAfterMs(header: string | undefined): number | null {
 
 /** Encrypts a text that only one browser can read (RFC 8291). Throws if the browser's key is invalid. */
 function encryptNotice(text: string, { key, auth }: { readonly key: string; readonly auth: string }): Buffer {
-  const own = createECDH('prime256v1');
-  own.generateKeys();
+  const senderKeys = createECDH('prime256v1');
+  senderKeys.generateKeys();
   return ece.encrypt(Buffer.from(text), {
     version: 'aes128gcm',
     dh: key,
-    privateKey: own,
+    privateKey: senderKeys,
     salt: randomBytes(16).toString('base64url'),
     authSecret: auth,
   });
@@ -425,7 +442,7 @@ function encryptNotice(text: string, { key, auth }: { readonly key: string; read
 
 /** Tokens are valid for 24 hours at most. */
 const TOKEN_LIFETIME = '12h';
-const RENEWED_AFTER_MS = 6 * 3_600_000;
+const TOKEN_RENEWAL_MS = 6 * 3_600_000;
 const MAX_TOKENS = 100;
 
 /** A cached `Authorization` header for a push service. */
@@ -436,19 +453,19 @@ interface Token {
 
 /** Identifies the sender to each push service (RFC 8292). */
 class PushTokens {
-  readonly #known = new Map<string, Token>();
+  readonly #cache = new Map<string, Token>();
 
   /**
    * Returns the `Authorization` header. `contact` is where the service can report problems. `nowMs` is
    * wall-clock time, which services check.
    */
   async headerFor(origin: string, key: string, contact: string | null, nowMs: number): Promise<string> {
-    const name = [origin, key, contact].join(' ');
-    const known = this.#known.get(name);
-    if (known !== undefined && Math.abs(nowMs - known.madeMs) < RENEWED_AFTER_MS) return known.header;
+    const cacheKey = [origin, key, contact].join(' ');
+    const cached = this.#cache.get(cacheKey);
+    if (cached !== undefined && Math.abs(nowMs - cached.madeMs) < TOKEN_RENEWAL_MS) return cached.header;
     const header = await headerOf(origin, key, contact);
-    if (this.#known.size >= MAX_TOKENS) this.#known.clear();
-    this.#known.set(name, { header, madeMs: nowMs });
+    if (this.#cache.size >= MAX_TOKENS) this.#cache.clear();
+    this.#cache.set(cacheKey, { header, madeMs: nowMs });
     return header;
   }
 }
@@ -457,13 +474,13 @@ async function headerOf(origin: string, key: string, contact: string | null): Pr
   const publicKey = publicKeyOf(key);
   // Skip the byte that gives the point's format.
   const point = Buffer.from(publicKey, 'base64url').subarray(1);
-  const [x, y] = [point.subarray(0, 32), point.subarray(32)].map((it) => it.toString('base64url'));
-  const signing = await importJWK({ kty: 'EC', crv: 'P-256', d: key, x: x ?? '', y: y ?? '' }, 'ES256');
+  const [x, y] = [point.subarray(0, 32), point.subarray(32)].map((half) => half.toString('base64url'));
+  const signingKey = await importJWK({ kty: 'EC', crv: 'P-256', d: key, x: x ?? '', y: y ?? '' }, 'ES256');
   const token = new SignJWT(contact === null ? {} : { sub: contact })
     .setProtectedHeader({ typ: 'JWT', alg: 'ES256' })
     .setAudience(origin)
     .setExpirationTime(TOKEN_LIFETIME);
-  return `vapid t=${await token.sign(signing)}, k=${publicKey}`;
+  return `vapid t=${await token.sign(signingKey)}, k=${publicKey}`;
 }
 
 const CURVE = 'prime256v1';

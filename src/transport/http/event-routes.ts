@@ -1,3 +1,9 @@
+/*
+ * Streams a node's events to the pages that watch the cluster, as server-sent events (`addEventsRoute`) or
+ * over a WebSocket (`EventSockets`). Both kinds of reader share a limited number of slots (`takeSlot`), and
+ * `StreamReader` bounds the memory that a slow one uses.
+ */
+
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { WebSocket } from 'ws';
 import { ClientAddresses } from './http-gate.ts';
@@ -110,31 +116,34 @@ const MAX_READERS = 64;
 /** The reader slots that are reserved for the node's own machine. */
 const RESERVED_LOCAL_SLOTS = 8;
 
-/** The reader slots of each stream. A slot holds the function that disconnects its reader. */
-const readers = new WeakMap<EventStream, FairSlots<() => void>>();
+/**
+ * The reader slots of each stream. A slot's `owner` is the reader's address, and its `holder` is the function
+ * that disconnects the reader.
+ */
+const slotsByStream = new WeakMap<EventStream, FairSlots<() => void>>();
 
 /**
- * Takes a reader slot. When all are taken, it evicts a reader from an address that has more of them.
- * @param end disconnects this reader if it is evicted.
- * @returns a function that frees the slot; null if this address gets none.
+ * Takes a reader slot. When all are in use, it evicts a reader from an address that has more of them. @param
+ * disconnect is called if this reader is evicted later. @returns a function that frees the slot; null if this
+ * address gets none.
  */
-export function takeSlot(stream: EventStream, address: string, end: () => void): (() => void) | null {
-  const slots = readers.get(stream) ?? new FairSlots(MAX_READERS);
-  readers.set(stream, slots);
+export function takeSlot(stream: EventStream, address: string, disconnect: () => void): (() => void) | null {
+  const slots = slotsByStream.get(stream) ?? new FairSlots(MAX_READERS);
+  slotsByStream.set(stream, slots);
   const owner = rateLimitKey(address);
   if (slots.isFull) {
     const evictable = slots.nextToEvict();
-    const ownCount = slots.countOf(owner);
+    const slotsHeld = slots.countOf(owner);
     // Evict only if the other address holds at least two more slots than this one, or if a reserved slot is
     // due to the node's own machine.
     const hasReservedSlot =
-      isOwnMachine(owner) && ownCount < RESERVED_LOCAL_SLOTS && evictable?.owner !== owner;
-    if (evictable === undefined || (evictable.count <= ownCount + 1 && !hasReservedSlot)) return null;
+      isOwnMachine(owner) && slotsHeld < RESERVED_LOCAL_SLOTS && evictable?.owner !== owner;
+    if (evictable === undefined || (evictable.count <= slotsHeld + 1 && !hasReservedSlot)) return null;
     slots.release(evictable.owner, evictable.holder);
     evictable.holder();
   }
-  slots.take(owner, end);
-  return () => slots.release(owner, end);
+  slots.take(owner, disconnect);
+  return () => slots.release(owner, disconnect);
 }
 
 /** The part of an HTTP response that a stream is written to. */
@@ -148,7 +157,7 @@ interface StreamOutput {
  * The limit of bytes buffered for one reader. A slower reader is disconnected, and gets the current state
  * when it reconnects.
  */
-const MAX_WAITING_BYTES = 256 * 1_024;
+const MAX_BUFFERED_BYTES = 256 * 1_024;
 /** While more than this is buffered, a reader skips replaceable messages. */
 const SLOW_BYTES = 16 * 1_024;
 
@@ -163,10 +172,11 @@ export class StreamReader {
     this.#frame = frame;
   }
 
+  /** Writes a message, unless the reader is too slow for it. */
   take(json: string, priority: 'needed' | 'replaceable'): void {
-    const waiting = this.#output.writableLength;
-    if (priority === 'replaceable' && waiting > SLOW_BYTES) return;
-    if (waiting > MAX_WAITING_BYTES) this.#output.destroy();
+    const bufferedBytes = this.#output.writableLength;
+    if (priority === 'replaceable' && bufferedBytes > SLOW_BYTES) return;
+    if (bufferedBytes > MAX_BUFFERED_BYTES) this.#output.destroy();
     else this.#output.write(this.#frame(json));
   }
 }

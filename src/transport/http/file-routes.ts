@@ -1,3 +1,10 @@
+/*
+ * Uploads and downloads of the files that are attached to messages. An upload is authorized by an upload
+ * ticket, a signed and expiring token that a client gets over its chat connection. A download needs only the
+ * file's unguessable URL. After the routes, this file has the parsing of multipart forms and the format of
+ * tickets.
+ */
+
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import fastifySend from '@fastify/send';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -21,7 +28,10 @@ import { admits } from './admin/admin-guard.ts';
 /** What the file routes need from the node. */
 export interface FileRouteSource {
   readonly store: FileStore;
-  /** Null before version 4 of the rules. */
+  /**
+   * Read-only access to the files' metadata; null until the cluster is upgraded to version 4 of the chat
+   * rules, which introduced files.
+   */
   readonly views: () => FileViews | null;
   /**
    * Whether an account may still upload. An upload ticket is valid for hours, so the account may have been
@@ -70,7 +80,11 @@ const INLINE_TYPES = new Set([
 const policyFor = (type: string): string =>
   `default-src 'none'; img-src 'self'; media-src 'self'; sandbox${/^(?:video|audio)\//.test(type) ? ' allow-same-origin' : ''}`;
 
-const STATUS: Readonly<Record<UploadFault | FileFolderFault, number>> = {
+/**
+ * The HTTP status for each error code of the file store. `not-spread` means that too few nodes stored a copy,
+ * and `taken` that the file ID is in use.
+ */
+const STATUS_BY_FAULT: Readonly<Record<UploadFault | FileFolderFault, number>> = {
   'too-large': 413,
   'broken-off': 400,
   'sent-already': 409,
@@ -99,7 +113,7 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
     });
     uploads.post('/files', admits('anyone'), async (request, reply) => {
       setUploadCors(request, reply, source);
-      return receive(request, reply, source);
+      return receiveUpload(request, reply, source);
     });
     done();
   });
@@ -110,7 +124,7 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
     admits('anyone'),
     async (request, reply) => {
       const { id, name } = request.params;
-      const file = await find(source.views, untilCurrent, id);
+      const file = await findFile(source.views, untilCurrent, id);
       // The name must match, so that a link cannot rename the file.
       if (file === null || file.name !== name)
         return refuse(reply, 404, 'not-found', 'There is no such file, or not any more.');
@@ -148,7 +162,7 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
  * Looks up a file. On a miss it catches up and retries, because this node may not have applied the file's
  * message yet.
  */
-async function find(
+async function findFile(
   views: FileRouteSource['views'],
   untilCurrent: () => Promise<unknown>,
   id: string,
@@ -179,8 +193,8 @@ function statusByEtag(headers: IncomingHttpHeaders, etag: string): 200 | 304 | 4
   const matchesEtag = (header = '*'): boolean =>
     header.split(',').some((tag) => ['*', etag].includes(tag.trim()));
   if (!matchesEtag(headers['if-match'])) return 412;
-  const { 'if-none-match': known } = headers;
-  return known !== undefined && matchesEtag(known.replaceAll('W/', '')) ? 304 : 200;
+  const { 'if-none-match': cachedTags } = headers;
+  return cachedTags !== undefined && matchesEtag(cachedTags.replaceAll('W/', '')) ? 304 : 200;
 }
 
 /** Sends a file, or the requested range of it. */
@@ -193,8 +207,8 @@ async function sendBytes(
 ): Promise<FastifyReply> {
   const { raw } = request;
   const { range, 'if-range': ifRange = etag } = raw.headers;
-  // Our ETag is the same on all nodes. The plug-in would derive its own from the local modification time, so
-  // remove the conditional headers.
+  // Our ETag is the same on all nodes. `fastifySend` would derive its own from the local modification time,
+  // so it gets no conditional headers, only the range.
   raw.headers = ifRange === etag && range !== undefined ? { range } : {};
   const { statusCode, headers, stream } = await fastifySend(raw, `/${id}`, {
     root: store.path,
@@ -207,7 +221,7 @@ async function sendBytes(
 }
 
 /** Handles `POST /files`. Checks the upload ticket and the size, and streams the body into the file store. */
-async function receive(
+async function receiveUpload(
   request: FastifyRequest,
   reply: FastifyReply,
   source: FileRouteSource,
@@ -256,7 +270,7 @@ async function receive(
     }
     if (error instanceof UploadError && error.code === 'too-large') return tooLarge(reply, maxBytes);
     if (!(error instanceof UploadError || error instanceof FileFolderError)) throw error;
-    return refuse(reply, STATUS[error.code], error.code, `Nothing was uploaded: ${error.message}.`);
+    return refuse(reply, STATUS_BY_FAULT[error.code], error.code, `Nothing was uploaded: ${error.message}.`);
   } finally {
     server.emit(TRANSFER_ENDED, socket);
   }
@@ -318,14 +332,14 @@ export function fileInForm(request: IncomingMessage): Promise<FormFile | null> {
       return resolve(null);
     }
     const formFailed = new Promise<never>((_, reject) => {
-      const end = (error: Error): void => {
+      const fail = (error: Error): void => {
         request.unpipe(parser);
         reject(error);
         resolve(null);
       };
-      parser.on('error', (error) => end(error as Error));
+      parser.on('error', (error) => fail(error as Error));
       request.once('close', () => {
-        if (!request.readableEnded) end(new Error('the form broke off'));
+        if (!request.readableEnded) fail(new Error('the form broke off'));
       });
     });
     formFailed.catch(() => undefined);
@@ -349,11 +363,11 @@ async function* bodyOf(
   formParsed: Promise<void>,
   formFailed: Promise<never>,
 ): AsyncGenerator<Uint8Array> {
-  const pieces = file[Symbol.asyncIterator]();
+  const chunks = file[Symbol.asyncIterator]();
   for (;;) {
-    const piece = await Promise.race([pieces.next(), formFailed]);
-    if (piece.done === true) break;
-    yield piece.value;
+    const chunk = await Promise.race([chunks.next(), formFailed]);
+    if (chunk.done === true) break;
+    yield chunk.value;
   }
   await Promise.race([formParsed, formFailed]);
 }
@@ -369,6 +383,7 @@ interface UploadTicket {
   readonly untilMs: number;
 }
 
+/** Matches `fileId.account.untilMs.signature`. */
 const UPLOAD_TICKET_PATTERN = /^([0-9a-f]{32})\.([1-9][0-9]{0,15})\.([1-9][0-9]{0,15})\.([A-Za-z0-9_-]{43})$/;
 
 /**

@@ -1,6 +1,7 @@
 /*
- * Determines where an HTTP request comes from: which hosts and origins a node accepts, and which address a
- * client behind a proxy has.
+ * Determines where an HTTP request comes from. The first half (`HttpGate`) decides which `Host` and `Origin`
+ * headers a node accepts. The second half (`ClientAddresses`) finds the IP address of a client, which may be
+ * behind a proxy.
  */
 
 import type { IncomingMessage } from 'node:http';
@@ -23,15 +24,15 @@ export class HttpGate {
   readonly #origins: () => readonly string[];
 
   /**
-   * @param own the host that the node is configured to listen on, unless it is a wildcard.
-   * @param origins additional origins of the nodes' own pages.
+   * @param ownHosts the host that the node is configured to listen on, unless it is a wildcard. @param
+   * origins additional origins of the nodes' own pages.
    */
   constructor(
-    own: readonly string[],
+    ownHosts: readonly string[],
     nodes: () => readonly SiteNode[],
     origins: () => readonly string[] = () => [],
   ) {
-    this.#ownHosts = own;
+    this.#ownHosts = ownHosts;
     this.#nodes = nodes;
     this.#origins = origins;
   }
@@ -52,6 +53,7 @@ export class HttpGate {
   hasAllowedOrigin({ headers }: IncomingMessage): boolean {
     const { origin, host } = headers;
     if (origin === undefined) return true;
+    // The page came from this very server.
     if (host !== undefined && /^https?:\/\/(.*)$/.exec(origin)?.[1] === host.toLowerCase()) return true;
     return isOriginOf([...this.#nodes(), ...this.#origins().map((url) => ({ id: '', url }))], origin);
   }
@@ -73,13 +75,13 @@ export class HttpGate {
 }
 
 /**
- * Whether the Host header is a loopback name or one of `own`, ignoring the port. This blocks DNS rebinding,
- * where a page sends its own host name.
+ * Whether the Host header is a loopback name or one of `ownHosts`, ignoring the port. This blocks DNS
+ * rebinding, where a page sends its own host name.
  */
-export function isAllowedHost(header: string | undefined, own: readonly string[]): boolean {
+export function isAllowedHost(header: string | undefined, ownHosts: readonly string[]): boolean {
   if (header === undefined) return false;
   const host = hostOf(header);
-  return host !== undefined && [...LOOPBACK, ...own].some((allowed) => normalizeHost(allowed) === host);
+  return host !== undefined && [...LOOPBACK, ...ownHosts].some((allowed) => normalizeHost(allowed) === host);
 }
 
 const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
@@ -128,7 +130,7 @@ export const publicUrls = (
 ): ReadonlyMap<string, string> =>
   new Map(
     [...members, ...nodes].flatMap(({ id }) => {
-      const { publicUrl = publicUrlIn(shared, id), https } = nodes.find((it) => it.id === id) ?? {};
+      const { publicUrl = publicUrlIn(shared, id), https } = nodes.find((node) => node.id === id) ?? {};
       const url = publicUrl ?? (https && `https://${formatAddress(https)}`);
       return url === undefined ? [] : [[id, url]];
     }),
@@ -136,8 +138,8 @@ export const publicUrls = (
 
 /** Whether an origin belongs to a node. `localhost` and `127.0.0.1` count as the same host. */
 export function isOriginOf(nodes: readonly SiteNode[], origin: string): boolean {
-  const wanted = normalizeOrigin(origin);
-  return wanted !== null && nodes.some(({ url }) => normalizeOrigin(url) === wanted);
+  const normalized = normalizeOrigin(origin);
+  return normalized !== null && nodes.some(({ url }) => normalizeOrigin(url) === normalized);
 }
 
 function normalizeOrigin(url: string): string | null {
@@ -190,15 +192,16 @@ export interface Sender {
  * `X-Forwarded-For` stays in memory while a WebSocket is open. Only its end is kept, because only the last
  * entries can be trusted.
  */
-const MAX_FORWARDED = 1_000;
+const MAX_FORWARDED_LENGTH = 1_000;
 /**
- * Returns the last `MAX_FORWARDED` characters as a copy, because a slice would keep the whole text in memory.
+ * Returns the last `MAX_FORWARDED_LENGTH` characters as a copy, because a slice would keep the whole text in
+ * memory.
  */
 const tailOf = (text: string): string =>
-  text.length <= MAX_FORWARDED ? text : Buffer.from(text.slice(-MAX_FORWARDED)).toString();
+  text.length <= MAX_FORWARDED_LENGTH ? text : Buffer.from(text.slice(-MAX_FORWARDED_LENGTH)).toString();
 
 export function senderOf(request: RequestHead): Sender {
-  const { remoteAddress = UNKNOWN, localAddress } = request.socket;
+  const { remoteAddress = UNKNOWN_ADDRESS, localAddress } = request.socket;
   const { host = '', origin = '' } = request.headers;
   const direct = normalizeAddress(remoteAddress);
   return {
@@ -206,7 +209,7 @@ export function senderOf(request: RequestHead): Sender {
     isOwnMachine: isLoopback(direct) || direct === normalizeAddress(localAddress ?? ''),
     isThroughProxy: isThroughProxy(request),
     forwarded: tailOf(String(request.headers['x-forwarded-for'] ?? '')),
-    names: [`http://${host}`, origin].map(nameInUrl),
+    names: [`http://${host}`, origin].map(hostnameOf),
   };
 }
 
@@ -214,11 +217,12 @@ export function senderOf(request: RequestHead): Sender {
  * The address used for clients behind a local proxy that does not forward their addresses. They get the
  * limits of remote clients.
  */
-const UNKNOWN = 'unknown';
+const UNKNOWN_ADDRESS = 'unknown';
 
 /**
- * Finds the client's address, for limits. Only the operator's own proxies are trusted to name it in
- * `X-Forwarded-For`.
+ * Finds the client's address, for per-address limits. Only the operator's own proxies are trusted to name it
+ * in `X-Forwarded-For`. They are listed in the setting `strangers.httpProxies` (`strangers` is the section
+ * for abuse limits).
  */
 export class ClientAddresses {
   readonly #rules: ProxyRules;
@@ -229,10 +233,12 @@ export class ClientAddresses {
     this.#trustedProxies = new Networks(() => rules.httpProxies ?? NONE);
   }
 
+  /** Returns the address of a request's client. */
   of(request: RequestHead): string {
     return this.find(senderOf(request));
   }
 
+  /** Like `of`, for a `Sender` that was saved from an earlier request. */
   find(sender: Sender): string {
     const { direct, isOwnMachine, forwarded } = sender;
     // The peer is not a trusted proxy, so it counts as the client.
@@ -251,7 +257,8 @@ export class ClientAddresses {
     const trusts = (address: string, hop: number): boolean =>
       hop === 0 || isLoopback(address) || this.#trustedProxies.has(address);
     const clientAddress = proxyAddr({ headers, socket: { remoteAddress: direct } } as never, trusts);
-    // Accept the result, unless it is no IP address, or a local proxy did not forward the client's address.
+    // Use the result, except in two cases: it is no IP address, or a local proxy did not forward the client's
+    // address.
     if (isIP(clientAddress) !== 0 && !(forwarded === '' && isOwnMachine && this.#isProxied(sender)))
       return clientAddress;
     this.#rules.onTrouble?.(
@@ -260,17 +267,17 @@ export class ClientAddresses {
         ? 'does not name its clients. Have it send X-Forwarded-For'
         : `sends an X-Forwarded-For in which no address can be read: ${JSON.stringify(forwarded.slice(0, 60))}. Have it send the address of its client`,
     );
-    return isOwnMachine ? UNKNOWN : direct;
+    return isOwnMachine ? UNKNOWN_ADDRESS : direct;
   }
 
   /** Whether a client that seems to be on this machine really comes from outside. */
   #isProxied(sender: Sender): boolean {
-    const publicNames = (this.#rules.publicUrls ?? NONE).map(nameInUrl);
+    const publicNames = (this.#rules.publicUrls ?? NONE).map(hostnameOf);
     return sender.isThroughProxy || sender.names.some((name) => publicNames.includes(name));
   }
 }
 
-const nameInUrl = (url: string): string => (URL.canParse(url) ? new URL(url).hostname : '');
+const hostnameOf = (url: string): string => (URL.canParse(url) ? new URL(url).hostname : '');
 
 /**
  * Strips the port, brackets and quotes that some proxies add to an address. Text that is no address is only

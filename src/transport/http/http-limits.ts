@@ -46,16 +46,16 @@ const TURN_MS = 5;
 
 /**
  * Defers requests to a later iteration once handlers have used up the budget. Otherwise a burst of requests
- * would block the event loop.
+ * would block the event loop. The first request of an iteration starts the budget.
  */
 export function limitHandlerTime(app: FastifyInstance): void {
-  let untilMs: number | null = null;
+  let budgetEndMs: number | null = null;
   const admit = (handle: () => void): void => {
-    if (untilMs === null) {
-      untilMs = performance.now() + TURN_MS;
-      setImmediate(() => (untilMs = null));
+    if (budgetEndMs === null) {
+      budgetEndMs = performance.now() + TURN_MS;
+      setImmediate(() => (budgetEndMs = null));
     }
-    if (performance.now() < untilMs) handle();
+    if (performance.now() < budgetEndMs) handle();
     else setImmediate(admit, handle);
   };
   app.addHook('preHandler', (_request, _reply, done) => admit(done));
@@ -89,8 +89,9 @@ async function* sendThenLinger(
 }
 
 /**
- * A fixed number of slots, shared fairly. An owner can take any number while some are free. When all are
- * taken, the owner with the most loses one, so one address cannot lock out the others.
+ * A fixed number of slots, shared fairly. A `holder`, such as a socket, occupies one slot on behalf of an
+ * `owner`, such as an IP address. An owner can take any number while some are free. When all are in use, the
+ * caller evicts from the owner with the most, so one address cannot lock out the others.
  */
 export class FairSlots<Holder> {
   readonly #capacity: number;
@@ -141,13 +142,13 @@ export class FairSlots<Holder> {
   }
 }
 
-const MAX_KEYS = 10_000;
+const MAX_LIMITER_KEYS = 10_000;
 
 /** A rate limiter with one token bucket per key, such as an address. It keeps a bounded number of keys. */
 export class KeyedRateLimiter {
   readonly #limit: RateLimit;
-  /** The most recently used key is last. */
-  readonly #buckets = new RecentMap<string, TokenBucket>(MAX_KEYS);
+  /** When the map is full, the least recently used key is dropped. */
+  readonly #buckets = new RecentMap<string, TokenBucket>(MAX_LIMITER_KEYS);
 
   constructor(atOnce: number, perSecond: number) {
     this.#limit = { atOnce, perSecond };

@@ -1,4 +1,8 @@
-/* The HTTP server of a node. Each `…-routes.ts` beside it adds the routes of one subject. */
+/*
+ * The HTTP server of a node. `buildHttpApp` sets up the checks that every request passes, and adds the
+ * routes, most of which are in the `…-routes.ts` files. `startHttpServer` adds WebSockets and connection
+ * limits, and listens.
+ */
 
 import type { IncomingMessage } from 'node:http';
 import { createServer, type Server, type Socket } from 'node:net';
@@ -57,7 +61,10 @@ export interface HttpServerOptions {
   readonly origins?: () => readonly string[];
   /** The operators' keys. */
   readonly findOperator?: FindOperator | undefined;
-  /** What the operator keys are derived from. The default is the cluster's secret. */
+  /**
+   * What the operator keys are derived from: the cluster's `secret` or a file in the node's data `folder`.
+   * The default is `secret` if `findOperator` is given.
+   */
   readonly operatorKeySource?: OperatorRules['keySource'];
   /** The operator's proxies in front of this server. */
   readonly proxies?: ProxyRules;
@@ -79,7 +86,7 @@ export interface HttpServerOptions {
   readonly mail?: MailSource;
   /** Uploads and downloads. */
   readonly files?: Omit<FileRouteSource, 'isFromUs'> | undefined;
-  /** The pipe protocol over WebSocket, for web pages. */
+  /** The chat's line protocol (its fields are separated by pipes) over WebSocket, for web pages. */
   readonly pipe?: PipeServer;
   /** IRC over WebSocket, for IRC clients in browsers. */
   readonly irc?: IrcServer;
@@ -98,9 +105,10 @@ const REQUEST_TIMEOUT_MS = 10_000;
 const MAX_HEADER_BYTES = 16 * 1_024;
 const MAX_BODY_BYTES = 16 * 1_024;
 /** The limit of requests per connection. The last response has `Connection: close`. */
-const MAX_REQUESTS = 100;
+const MAX_REQUESTS_PER_SOCKET = 100;
 /**
- * The routes that need no valid `Host` header from old monitoring programs. They reveal nothing to web pages.
+ * The health checks, which simple monitoring programs may request without a valid `Host` header. They reveal
+ * nothing to web pages.
  */
 const HEALTH_PATHS = new Set(['/healthz', '/readyz']);
 
@@ -159,9 +167,9 @@ function openListener(server: Server, host: string, port: number): Promise<Serve
 const hasProxy = (proxies: ProxyRules = {}): boolean => (proxies.publicUrls ?? []).length > 0;
 
 /** Returns all routes of an application, and who may use each. */
-export const routesOf = (app: FastifyInstance): readonly Route[] => routes.get(app) ?? [];
+export const routesOf = (app: FastifyInstance): readonly Route[] => routesByApp.get(app) ?? [];
 
-const routes = new WeakMap<FastifyInstance, readonly Route[]>();
+const routesByApp = new WeakMap<FastifyInstance, readonly Route[]>();
 
 /** Builds the Fastify application without listening, so that tests can call `inject`. */
 export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>): FastifyInstance {
@@ -194,7 +202,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
     },
     // Percent-encoding turns one character of a non-Latin file name into up to nine.
     routerOptions: { maxParamLength: 1_000 },
-    maxRequestsPerSocket: MAX_REQUESTS,
+    maxRequestsPerSocket: MAX_REQUESTS_PER_SOCKET,
     http: { maxHeaderSize: MAX_HEADER_BYTES, headersTimeout: REQUEST_TIMEOUT_MS, requireHostHeader: false },
   });
   const gate = createGate(options);
@@ -206,26 +214,26 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
       return hasProxy(proxies) ? 'by a proxy' : 'directly';
     },
   });
-  const requests = new WeakMap<Socket, number>();
-  routes.set(app, watchRoutes(app));
+  const requestCounts = new WeakMap<Socket, number>();
+  routesByApp.set(app, watchRoutes(app));
   app.decorateRequest('operator', '');
 
   boundBodies(app, REQUEST_TIMEOUT_MS);
   limitHandlerTime(app);
   app.addHook('onRequest', async (request, reply) => {
     setSafetyHeaders(reply);
-    const count = (requests.get(request.socket) ?? 0) + 1;
-    requests.set(request.socket, count);
+    const count = (requestCounts.get(request.socket) ?? 0) + 1;
+    requestCounts.set(request.socket, count);
     // Node's own limit only sets the header, and leaves the connection open.
-    if (count === MAX_REQUESTS) reply.header('connection', 'close');
+    if (count === MAX_REQUESTS_PER_SOCKET) reply.header('connection', 'close');
     const { origin } = request.headers;
     // A page served by one node may read the responses of the others.
     if (origin !== undefined && request.method === 'GET' && gate.hasAllowedOrigin(request.raw))
       reply.headers({ 'access-control-allow-origin': origin, vary: 'origin' });
-    if (operatorKeySource === 'folder' && !isOldMonitor(request) && isThroughProxy(request.raw))
+    if (operatorKeySource === 'folder' && !isLegacyHealthCheck(request) && isThroughProxy(request.raw))
       onProxied?.();
-    // Check `Host` against DNS rebinding, except for requests with a key, old health checks and webhooks.
-    const skipsHostCheck = isAuthenticated(request) || isOldMonitor(request) || isHookRequest(request);
+    // Check `Host` against DNS rebinding, except for requests with a key, legacy health checks and webhooks.
+    const skipsHostCheck = isAuthenticated(request) || isLegacyHealthCheck(request) || isHookRequest(request);
     if (!skipsHostCheck && !gate.hasAllowedHost(request.raw))
       return reply.code(421).send({
         code: 'wrong-host',
@@ -249,7 +257,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
     });
   });
   app.setErrorHandler(async (error, _request, reply) => {
-    const status = statusOf(error);
+    const status = clientErrorOr500(error);
     await reply.code(status).send({
       code: status < 500 ? 'bad-request' : 'internal',
       message:
@@ -259,8 +267,8 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
 
   app.get('/status', admits('anyone'), (request) => {
     const status = source.status();
-    // The hash covers all messages. By comparing it before and after a message, a caller could test guesses
-    // of its text.
+    // `stateHash` covers all messages. By comparing it before and after a message, an untrusted caller could
+    // test guesses of its text.
     return guard.isTrusted(request) ? status : { ...status, stateHash: '', nodeJs: undefined };
   });
   app.get('/healthz', admits('anyone'), () => ({ alive: true }));
@@ -299,12 +307,15 @@ function createGate({
   return new HttpGate(isWildcardHost(address.host) ? [] : [address.host], nodes, origins);
 }
 
-/** Limits the number of connections. An address with many connections evicts only its own. */
+/**
+ * Limits the number of connections. At the limit, a new connection closes the oldest one of the address that
+ * has the most.
+ */
 function boundConnections(server: Server, maxConnections: number): void {
   const slots = new FairSlots<Socket>(maxConnections);
   const owners = new WeakMap<Socket, string>();
-  const leave = (socket: Socket): void => slots.release(owners.get(socket) ?? '', socket);
-  const enter = (socket: Socket): void => {
+  const releaseSlot = (socket: Socket): void => slots.release(owners.get(socket) ?? '', socket);
+  const takeSlot = (socket: Socket): void => {
     const owner = rateLimitKey(socket.remoteAddress ?? '');
     const isFull = slots.isFull;
     owners.set(socket, owner);
@@ -312,23 +323,23 @@ function boundConnections(server: Server, maxConnections: number): void {
     if (isFull) slots.nextToEvict()?.holder.destroy();
   };
   server.on('connection', (socket: Socket) => {
-    enter(socket);
-    socket.once('close', () => leave(socket));
+    takeSlot(socket);
+    socket.once('close', () => releaseSlot(socket));
   });
-  // Uploads have their own limit.
-  server.on(TRANSFER_STARTED, leave);
+  // A connection gives up its slot during an upload, because uploads have their own limit.
+  server.on(TRANSFER_STARTED, releaseSlot);
   server.on(TRANSFER_ENDED, (socket: Socket) => {
-    if (!socket.destroyed) enter(socket);
+    if (!socket.destroyed) takeSlot(socket);
   });
   // A WebSocket counts as a client of the chat instead.
-  server.on('upgrade', (_request: IncomingMessage, socket: Socket) => leave(socket));
+  server.on('upgrade', (_request: IncomingMessage, socket: Socket) => releaseSlot(socket));
 }
 
 /**
  * Whether this is a health check without a Host header, or in HTTP/1.0. No browser sends those, so it cannot
  * be DNS rebinding.
  */
-function isOldMonitor({ headers, raw, routeOptions }: FastifyRequest): boolean {
+function isLegacyHealthCheck({ headers, raw, routeOptions }: FastifyRequest): boolean {
   const isNonBrowser = (headers.host ?? '') === '' || raw.httpVersion === '1.0';
   return isNonBrowser && HEALTH_PATHS.has(routeOptions.url ?? '');
 }
@@ -349,7 +360,7 @@ function setSafetyHeaders(reply: FastifyReply): void {
   });
 }
 
-function statusOf(error: unknown): number {
+function clientErrorOr500(error: unknown): number {
   const status = error instanceof Error ? (error as { statusCode?: unknown }).statusCode : undefined;
   return typeof status === 'number' && status >= 400 && status < 500 ? status : 500;
 }

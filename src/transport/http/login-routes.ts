@@ -1,4 +1,8 @@
-/* The routes that a browser opens outside the chat page: single sign-on, and the links in emails. */
+/*
+ * The routes that a browser opens outside the chat page: single sign-on through an OpenID Connect provider
+ * (`addLoginRoutes`), and the links in emails (`addMailRoutes`). Both respond with the small HTML page that
+ * `sendNotice` renders.
+ */
 
 import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -14,12 +18,12 @@ import { withCallbackTimeout } from './timeouts.ts';
 
 const COOKIE = 'conclave-login';
 /** The format of `for=HASH`, which is the hash of a code that the chat page generates for one sign-in. */
-const HASH = /^[A-Za-z0-9_-]{43}$/;
+const HASH_PATTERN = /^[A-Za-z0-9_-]{43}$/;
 /**
  * The rate limit for attempts per address, because each one calls the provider with the chat's credentials.
  */
-const BURST = 20;
-const PER_SECOND = 0.2;
+const ATTEMPT_BURST = 20;
+const ATTEMPTS_PER_SECOND = 0.2;
 
 /** Shown when single sign-on is unavailable. */
 const FALLBACK_ADVICE =
@@ -27,11 +31,11 @@ const FALLBACK_ADVICE =
 
 /**
  * Adds the single sign-on routes. `GET /login?for=HASH` redirects to the provider. With `ask=who`, the
- * provider shows its account chooser. `GET /login/done` is the callback, which redirects to the chat page
- * with a login ticket. Any node can handle the callback.
+ * provider shows its account chooser. `GET /login/done` is the callback. It redirects to the chat page with a
+ * login ticket, a short-lived token that the page presents to log in. Any node can handle the callback.
  */
 export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addresses: ClientAddresses): void {
-  const attemptLimiter = new KeyedRateLimiter(BURST, PER_SECOND);
+  const attemptLimiter = new KeyedRateLimiter(ATTEMPT_BURST, ATTEMPTS_PER_SECOND);
 
   /**
    * Runs one rate-limited step of a sign-in, and redirects to the URL that it returns. A provider error
@@ -70,7 +74,7 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
     admits('anyone'),
     (request, reply) => {
       const { for: hash = '', ask } = request.query;
-      if (!HASH.test(hash)) return sendNotice(reply, 400, 'Start the sign-in from the chat page.');
+      if (!HASH_PATTERN.test(hash)) return sendNotice(reply, 400, 'Start the sign-in from the chat page.');
       const prompt = ask === 'who' ? 'select_account' : null;
       return attempt(request, reply, async () =>
         redirectToProvider(reply, await logins.begin(hash, prompt, cookieIn(request))),
@@ -81,8 +85,8 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
     attempt(request, reply, async () => {
       const [, query = ''] = /\?(.*)$/s.exec(request.url) ?? [];
       const cookie = cookieIn(request);
-      const restarted = await logins.retry(query, cookie);
-      if (restarted !== null) return redirectToProvider(reply, restarted);
+      const retryRedirect = await logins.retry(query, cookie);
+      if (retryRedirect !== null) return redirectToProvider(reply, retryRedirect);
       const loginTicket = await logins.finish(query, cookie);
       setCookie(reply, logins.cookieWithout(query, cookie));
       return `/#entry=${loginTicket}`;
@@ -177,7 +181,7 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
   });
 }
 
-/** Returns helpers that respond with pages in the request's language. */
+/** Returns the texts (`words`) in the request's language, and helpers that respond with pages in it. */
 function pagesFor({ headers }: FastifyRequest) {
   const language = languageFor(headers['accept-language']);
   const words: MailTexts = MAIL_TEXTS[language];

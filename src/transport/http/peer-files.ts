@@ -1,6 +1,7 @@
 /*
- * HTTP between nodes, on the peer port. It copies files, and carries a few messages that stay out of the Raft
- * log.
+ * HTTP between nodes, on the peer port. It copies uploaded files, and carries a few messages that stay out of
+ * the Raft log. `PeerFilesServer` is the server side, and `HttpPeers` the client side. An upload is "unsent"
+ * until a chat message refers to it.
  */
 
 import {
@@ -43,7 +44,10 @@ const CHECKSUM_HEADER = 'conclave-checksum';
 const HEAP_PATH = '/heap';
 const HEAP_HEADER = 'conclave-heap';
 const HEAP_TIMEOUT_MS = 3_000;
-/** Long enough for a password hash on an overloaded machine, which would otherwise be computed twice. */
+/**
+ * The timeout of encrypted requests. It is long enough for a peer to hash a password on an overloaded
+ * machine. After a timeout, the hash would be computed a second time.
+ */
 const CONFIDENTIAL_TIMEOUT_MS = 20_000;
 /**
  * The idle timeout between nodes. It is long, because a file is relayed while a client uploads it, and that
@@ -51,7 +55,7 @@ const CONFIDENTIAL_TIMEOUT_MS = 20_000;
  */
 const PEER_IDLE_TIMEOUT_MS = 60_000;
 
-const PATH = /^\/([0-9a-f]{32})$/;
+const FILE_PATH = /^\/([0-9a-f]{32})$/;
 
 /**
  * Serves files to the other nodes over HTTP on the peer port, secured like all connections there. `PUT /ID`
@@ -86,39 +90,39 @@ export class PeerFilesServer {
   }
 
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const id = PATH.exec(request.url ?? '')?.[1];
+    const id = FILE_PATH.exec(request.url ?? '')?.[1];
     const clusterId = this.#clusterId();
-    if (clusterId === null || request.headers[CLUSTER_HEADER] !== clusterId) return end(response, 403);
+    if (clusterId === null || request.headers[CLUSTER_HEADER] !== clusterId) return respond(response, 403);
     if (request.url === HEAP_PATH) {
       response.setHeader(HEAP_HEADER, getHeapStatistics().heap_size_limit);
-      return end(response, 204);
+      return respond(response, 204);
     }
     const messageHandler = request.method === 'PUT' ? this.messageHandlers.get(request.url ?? '') : undefined;
     if (messageHandler !== undefined) {
-      const body = await bodyOf(request);
-      if (body === null) return end(response, 413);
+      const body = await readText(request);
+      if (body === null) return respond(response, 413);
       messageHandler(body);
-      return end(response, 204);
+      return respond(response, 204);
     }
     const handler = request.method === 'PUT' ? this.confidentialHandlers.get(request.url ?? '') : undefined;
     if (handler !== undefined) {
-      if (!(request.socket instanceof TLSSocket)) return end(response, 403);
-      const body = await bodyOf(request);
-      return body === null ? end(response, 413) : void response.end(await handler(body));
+      if (!(request.socket instanceof TLSSocket)) return respond(response, 403);
+      const body = await readText(request);
+      return body === null ? respond(response, 413) : void response.end(await handler(body));
     }
-    if (!isFileId(id)) return end(response, 404);
+    if (!isFileId(id)) return respond(response, 404);
     switch (request.method) {
       case 'HEAD': {
         const { [CHECKSUM_HEADER]: checksum = null } = request.headers;
         const isHere = await this.#store.holdsUnsent(id, checksum === null ? null : String(checksum));
-        return end(response, isHere ? 200 : 404);
+        return respond(response, isHere ? 200 : 404);
       }
       case 'PUT':
-        await this.#store.receiveCopy(id, request, () => uploadIn(request.trailers[UPLOAD_HEADER]));
-        return end(response, 204);
+        await this.#store.receiveCopy(id, request, () => parseUploadHeader(request.trailers[UPLOAD_HEADER]));
+        return respond(response, 204);
       default: {
         const file = await this.#store.open(id);
-        if (file === null) return end(response, 404);
+        if (file === null) return respond(response, 404);
         response.setHeader(UPLOAD_HEADER, encodeURIComponent(JSON.stringify(file.upload)));
         response.setHeader('content-length', file.upload.bytes);
         // From Node 24 on, `pipeline` leaves its source open if the peer has already disconnected.
@@ -131,19 +135,19 @@ export class PeerFilesServer {
 const MAX_TEXT_BYTES = 1_024 * 1_024;
 
 /** Reads a body as text; null if it is too long. */
-async function bodyOf(request: IncomingMessage): Promise<string | null> {
-  const pieces: Buffer[] = [];
+async function readText(request: IncomingMessage): Promise<string | null> {
+  const chunks: Buffer[] = [];
   let bytes = 0;
-  for await (const piece of request as AsyncIterable<Buffer>) {
-    bytes += piece.length;
+  for await (const chunk of request as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
     if (bytes > MAX_TEXT_BYTES) return null;
-    pieces.push(piece);
+    chunks.push(chunk);
   }
-  return Buffer.concat(pieces).toString();
+  return Buffer.concat(chunks).toString();
 }
 
 /** Parses a file's metadata from a header or trailer. */
-function uploadIn(header: string | readonly string[] | undefined) {
+function parseUploadHeader(header: string | readonly string[] | undefined) {
   try {
     return readUpload(decodeURIComponent(String(header ?? '')));
   } catch {
@@ -151,7 +155,7 @@ function uploadIn(header: string | readonly string[] | undefined) {
   }
 }
 
-function end(response: ServerResponse, status: number): void {
+function respond(response: ServerResponse, status: number): void {
   response.writeHead(status).end();
 }
 
@@ -168,7 +172,7 @@ function fail(response: ServerResponse, error: unknown): void {
 interface HttpPeersOptions {
   /** The `host:port` of a node's peer port; null if unknown. */
   readonly addressOf: (node: NodeId) => string | null;
-  /** The credentials for connections, tried in this order. */
+  /** The credentials for connections, tried in this order. The kind `plain` is unencrypted TCP. */
   readonly credentials: () => readonly Credentials[];
   readonly clusterId: () => string | null;
 }
@@ -195,14 +199,15 @@ export class HttpPeers implements FilePeers {
   }
 
   /**
-   * Streams a file to another node. Its metadata follows in a trailer. Rejects unless the node has stored it.
+   * Streams a file to another node. `source` yields the bytes, and finally returns the metadata, which is
+   * sent in a trailer. Rejects unless the node has stored the file.
    */
   async send(to: NodeId, id: string, source: FileSource): Promise<void> {
     const request = await this.#beginRequest(to, 'PUT', id);
     try {
       request.setHeader('trailer', UPLOAD_HEADER);
       const responsePromise = responseOf(request);
-      // A refusal may arrive before the end. Then nothing more is sent.
+      // A response that arrives before the body has ended is a refusal. Then nothing more is sent.
       const refused = responsePromise.then((response) => {
         throw new Error(`answered ${response.statusCode}`);
       });
@@ -226,13 +231,14 @@ export class HttpPeers implements FilePeers {
   }
 
   /** Whether a node has this upload, to which no message refers yet. */
-  async holdsUnsent(at: NodeId, id: string, checksum: string | null): Promise<boolean> {
-    const request = await this.#beginRequest(at, 'HEAD', id);
+  async holdsUnsent(node: NodeId, id: string, checksum: string | null): Promise<boolean> {
+    const request = await this.#beginRequest(node, 'HEAD', id);
     if (checksum !== null) request.setHeader(CHECKSUM_HEADER, checksum);
     request.end();
     return (await responseOf(request)).resume().statusCode === 200;
   }
 
+  /** Downloads a file and its metadata from a node; null if the node does not have it. */
   async fetch(
     from: NodeId,
     id: string,
@@ -240,7 +246,7 @@ export class HttpPeers implements FilePeers {
     const request = await this.#beginRequest(from, 'GET', id);
     request.end();
     const response = await responseOf(request);
-    const upload = uploadIn(response.headers[UPLOAD_HEADER]);
+    const upload = parseUploadHeader(response.headers[UPLOAD_HEADER]);
     if (response.statusCode === 200 && upload !== null) return { upload, body: response };
     response.destroy();
     if (response.statusCode === 404) return null;
@@ -275,7 +281,7 @@ export class HttpPeers implements FilePeers {
     const deadline = setTimeout(() => request.destroy(new Error('timed out')), CONFIDENTIAL_TIMEOUT_MS);
     try {
       const response = await responseOf(request.end(text));
-      const body = await bodyOf(response);
+      const body = await readText(response);
       if (response.statusCode !== 200 || body === null) throw new Error(`answered ${response.statusCode}`);
       return body;
     } finally {
@@ -287,13 +293,13 @@ export class HttpPeers implements FilePeers {
   async #beginRequest(
     node: NodeId,
     method: string,
-    id: string,
+    resource: string,
     credentials = this.#options.credentials(),
   ): Promise<ClientRequest> {
     const socket = await this.#connect(node, credentials);
     const request = httpRequest({
       method,
-      path: `/${id}`,
+      path: `/${resource}`,
       headers: { [CLUSTER_HEADER]: this.#options.clusterId() ?? '', connection: 'close' },
       createConnection: () => socket,
     });

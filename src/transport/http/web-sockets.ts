@@ -1,3 +1,9 @@
+/*
+ * WebSockets on the HTTP port. `openWebSockets` accepts them and detects dead ones with pings. The two
+ * handlers below it adapt a WebSocket to the byte stream of a chat server: one for the pipe protocol (the
+ * chat's own line protocol, with fields separated by pipes) and one for IRC.
+ */
+
 import { STATUS_CODES, type IncomingMessage, type Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
@@ -14,7 +20,7 @@ const MAX_MESSAGE_BYTES = 64 * 1_024;
 const PING_EVERY_MS = 20_000;
 
 /** How long a refused client has to read the response. */
-const REFUSED_FOR_MS = 2_000;
+const REFUSAL_LINGER_MS = 2_000;
 
 /** Handles the WebSockets of one path. */
 export type SocketHandler = (socket: WebSocket, tcp: Socket, request: IncomingMessage) => void;
@@ -50,6 +56,10 @@ export function openWebSockets(
   });
 }
 
+/**
+ * Pings the client, and closes a dead connection. Each ping carries the number of bytes written so far, so
+ * its pong shows how many have arrived.
+ */
 function keepAlive(socket: WebSocket, tcp: Socket): void {
   const liveness = new LivenessCheck(PING_EVERY_MS);
   const ping = setInterval(() => {
@@ -72,11 +82,11 @@ function refuse(tcp: Duplex, [status, message]: Refusal): void {
     ].join('\r\n'),
   );
   // Nothing more is read, and some clients never close the connection.
-  setTimeout(() => tcp.destroy(), REFUSED_FOR_MS).unref();
+  setTimeout(() => tcp.destroy(), REFUSAL_LINGER_MS).unref();
 }
 
 /** A browser that reads more slowly than this is treated as disconnected. */
-const SLOWEST_BYTES_A_SECOND = 1_000;
+const MIN_BYTES_PER_SECOND = 1_000;
 
 /** A socket's counters, since it was opened. */
 interface Counters {
@@ -109,8 +119,8 @@ export class LivenessCheck {
   check({ bytesRead, bytesWritten }: Counters): 'there' | 'gone' {
     this.#silentIntervals = bytesRead === this.#bytesRead ? this.#silentIntervals + 1 : 0;
     this.#bytesRead = bytesRead;
-    const neededMs = ((bytesWritten - this.#acknowledgedBytes) * 1_000) / SLOWEST_BYTES_A_SECOND;
-    return this.#silentIntervals * this.#intervalMs > neededMs ? 'gone' : 'there';
+    const deliveryMs = ((bytesWritten - this.#acknowledgedBytes) * 1_000) / MIN_BYTES_PER_SECOND;
+    return this.#silentIntervals * this.#intervalMs > deliveryMs ? 'gone' : 'there';
   }
 }
 
@@ -122,8 +132,8 @@ interface ClientContext {
 }
 
 /**
- * Describes a WebSocket's client. The values follow the current settings, because the socket may stay open
- * for days.
+ * Describes a WebSocket's client: `reach` says whether it may be remote, and `from` returns its IP address.
+ * Both are evaluated on each use, because the settings may change while the socket is open.
  */
 function clientOf({ reach, addresses }: ClientContext, request: IncomingMessage) {
   const sender = senderOf(request);
@@ -164,11 +174,11 @@ class WebSocketStream extends Duplex {
     super({ allowHalfOpen: true });
     this.#socket = socket;
     socket.on('message', (data: Buffer) => {
-      const isWhole = data.at(-1) === NEWLINE[0];
+      const endsWithNewline = data.at(-1) === NEWLINE[0];
       // Stops reading while the output is full.
-      if (!this.push(isWhole ? data : Buffer.concat([data, NEWLINE]))) socket.pause();
+      if (!this.push(endsWithNewline ? data : Buffer.concat([data, NEWLINE]))) socket.pause();
     });
-    // Followed by `close`.
+    // Errors need no handling, because `close` follows.
     socket.on('error', () => {});
     socket.on('close', () => this.push(null));
   }
@@ -207,7 +217,7 @@ export const ircSocketHandler =
   };
 
 /** Messages are bytes for clients that ask for this subprotocol, and text for all others. */
-const BINARY = 'binary.ircv3.net';
+const BINARY_SUBPROTOCOL = 'binary.ircv3.net';
 const LINE_END = Buffer.from('\r\n');
 
 /**
@@ -224,7 +234,7 @@ class IrcWebSocket extends Duplex {
       // Stops reading while the output is full.
       if (!this.push(Buffer.concat([data, LINE_END]))) socket.pause();
     });
-    // Followed by `close`.
+    // Errors need no handling, because `close` follows.
     socket.on('error', () => undefined);
     socket.on('close', () => this.push(null));
   }
@@ -237,7 +247,7 @@ class IrcWebSocket extends Duplex {
   override _write(line: Buffer, _encoding: BufferEncoding, done: (error?: Error | null) => void): void {
     const end = line.lastIndexOf(LINE_END);
     const message = end === -1 ? line : line.subarray(0, end);
-    this.#socket.send(message, { binary: this.#socket.protocol === BINARY }, done);
+    this.#socket.send(message, { binary: this.#socket.protocol === BINARY_SUBPROTOCOL }, done);
   }
 
   override _final(done: () => void): void {

@@ -1,4 +1,8 @@
-/* Decodes the body of a webhook request into a text, or into the fields of a form. */
+/*
+ * Decodes the body of a webhook request into a text, or into the fields of a form. Senders are often shell
+ * scripts that mislabel their content and don't escape it. So the format is guessed from the body, and fields
+ * that look like credentials are never posted.
+ */
 
 import { isUtf8 } from 'node:buffer';
 import { Busboy } from '@fastify/busboy';
@@ -19,29 +23,32 @@ export type Body =
 export const MAX_FIELDS = 100;
 
 /**
- * Detects the format from the body, because `curl -d` labels any text as a form.
- * @param type the `Content-Type`.
+ * Detects the format from the body, because `curl -d` labels any text as a form. It tries a multipart form, a
+ * binary file (refused), a URL-encoded form, and finally plain text.
  */
-export async function decodeBody(bytes: Buffer, type: string): Promise<Body> {
-  const text = decode(bytes, type);
+export async function decodeBody(bytes: Buffer, contentType: string): Promise<Body> {
+  const text = decode(bytes, contentType);
+  // A multipart body has a `--boundary` line, followed by a `Content-…` header.
   const firstPart = /^--(.{1,100})\r?\ncontent-[\w-]{1,30}:/im.exec(text);
   const hasField = /^content-disposition: *form-data/im.test(text);
-  if (firstPart !== null && hasField && (firstPart.index === 0 || /^multipart\//i.test(type)))
+  if (firstPart !== null && hasField && (firstPart.index === 0 || /^multipart\//i.test(contentType)))
     return multipartForm(bytes, firstPart[1] ?? '');
   if (text.includes('\0') && !isUtf8(bytes)) return { kind: 'refused', why: 'file' };
-  return urlEncodedForm(text, type) ?? plainText(text);
+  return urlEncodedForm(text, contentType) ?? plainText(text);
 }
 
 /**
- * Prefers Unicode to the declared charset, which is often a library's default. The fallback is Windows-1252.
+ * Decodes bytes to text. Prefers Unicode to the declared charset, which is often a library's default. The
+ * declared charset is used only if the Unicode reading has garbage in it. The fallback is Windows-1252.
  */
-function decode(bytes: Buffer, type: string): string {
+function decode(bytes: Buffer, contentType: string): string {
   const unicode = decodeText(bytes);
-  if (isUtf8(bytes) && !/utf-16/i.test(type)) return unicode;
+  if (isUtf8(bytes) && !/utf-16/i.test(contentType)) return unicode;
   // oxlint-disable-next-line no-control-regex -- These are the high bytes of UTF-16.
   if (!/[\0-\x06\ufffd]/.test(unicode)) return unicode;
+  // At least one multi-byte character was valid.
   const isMostlyUtf8 = /[\x80-\ufffc]/.test(unicode);
-  const [, charset = isMostlyUtf8 ? 'utf-8' : 'latin1'] = /charset="?([\w-]+)/i.exec(type) ?? [];
+  const [, charset = isMostlyUtf8 ? 'utf-8' : 'latin1'] = /charset="?([\w-]+)/i.exec(contentType) ?? [];
   try {
     const decoder = new TextDecoder(charset);
     // Unless it streams, Node 20 decodes Windows-1252 without the euro sign and typographic quotes.
@@ -51,44 +58,57 @@ function decode(bytes: Buffer, type: string): string {
   }
 }
 
+/** Matches `name=value`. */
 const FIELD = /^([\w.%[\]-]{1,64})=(.*)/s;
-/** Any other `&` is part of a value that its sender did not encode. */
+/**
+ * Matches an `&` that ends the text or precedes `name=`. Any other `&` is part of a value that its sender did
+ * not encode.
+ */
 const SEPARATOR = /&(?=[\w.%[\]-]{1,64}=|$)/;
 
 /**
- * Returns null for plain text, which may look like a form, as `load=5` does. A form has a field that we know.
+ * Parses `a=1&b=2`. Plain text may look like that too, as `load=5` does. So the text counts as a form only if
+ * it has Slack's field `payload` or `text`, or a credential. Returns null otherwise.
  */
-function urlEncodedForm(text: string, type: string): Body | null {
+function urlEncodedForm(text: string, contentType: string): Body | null {
   if (!FIELD.test(text)) return null;
   const form: Form = text.split(SEPARATOR, MAX_FIELDS + 1).map((field) => {
     const [, name = '', value = ''] = FIELD.exec(field) ?? [];
     // A sender that leaves spaces in a text means its plus signs literally.
-    const isLiteral = name !== 'payload' && value.includes(' ');
+    const hasLiteralPlus = name !== 'payload' && value.includes(' ');
     return [
-      percentDecoded(name, type),
-      percentDecoded(isLiteral ? value.replaceAll('+', '%2B') : value, type),
+      percentDecoded(name, contentType),
+      percentDecoded(hasLiteralPlus ? value.replaceAll('+', '%2B') : value, contentType),
     ];
   });
+  // A properly encoded form has no whitespace, and no `&` except between fields.
   const isEncoded = !/\s|&(?![^&=]{1,64}=|$)/.test(text.trim());
-  // In `level=error url=https://example.com/?a=1&text=b`, the fields belong to the URL.
+  // Detects a log line that contains a URL. In `level=error url=https://example.com/?a=1&text=b`, the fields
+  // belong to the URL.
   const isLogLine = /^(?!text=|payload=)[^\s&]*\s[^&?]*\?[^\s&?]+&/.test(text);
-  const isKnown = ([name]: Form[number]): boolean =>
-    (!isLogLine && (name === 'payload' || (name === 'text' && !/^text\/plain/i.test(type)))) ||
+  const provesForm = ([name]: Form[number]): boolean =>
+    (!isLogLine && (name === 'payload' || (name === 'text' && !/^text\/plain/i.test(contentType)))) ||
     (isEncoded && isCredential(name));
-  if (!form.some(isKnown)) return null;
+  if (!form.some(provesForm)) return null;
   return form.length > MAX_FIELDS ? { kind: 'refused', why: 'bad-form' } : { kind: 'form', form };
 }
 
 /**
- * Matches a field that `curl -d` has joined to plain text, or else the query of a URL, which stays as it is.
+ * `curl -d 'disk full' -d token=abc` sends `disk full&token=abc`. The second alternative matches such an
+ * appended field, and captures its name and value. The first matches the query of a URL, so that its fields
+ * are left alone.
  */
 const JOINED_FIELD = /\?\w[^\s"]*|&([\w.%[\]-]{1,64})=([^\s&]*)(?=&|\s*$)/g;
 
-/** Returns the text without the credential of `curl -d 'disk full' -d token=abc`. */
+/**
+ * Returns plain text without any credential that was appended as a field. Refuses it if an appended `channel`
+ * names a user.
+ */
 function plainText(body: string): Body {
-  // Nothing is joined to JSON that ends the body.
+  // A body that begins and ends like JSON has no appended field.
   if (/^\s*[{[]/.test(body) && /[}\]]\s*$/.test(body)) return { kind: 'text', text: body };
   let isForUser = false;
+  // The extra `&` lets a field at the very start match too. It is sliced off below.
   const text = `&${body}`.replace(JOINED_FIELD, (field, name = '', value = '') => {
     isForUser ||= name === 'channel' && isUser(percentDecoded(value, ''));
     return isCredential(name) ? '' : field;
@@ -96,37 +116,42 @@ function plainText(body: string): Body {
   return isForUser ? { kind: 'refused', why: 'direct-message' } : { kind: 'text', text: text.slice(1) };
 }
 
-/** Whether the value of the field `channel` names a user. */
+/** Whether the value of the field `channel` names a user, as in `@ann`. */
 export const isUser = (channel: unknown): boolean =>
   typeof channel === 'string' && channel.trimStart().startsWith('@');
 
 const SPACE = 0x20;
 const PERCENT = 0x25;
 const PLUS = 0x2b;
+/** The value of each byte as a hex digit. */
 const HEX_DIGITS = Array.from({ length: 256 }, (_, byte) => Number.parseInt(String.fromCharCode(byte), 16));
 /** NaN if the byte is not a hex digit. */
 export const hexDigit = (byte = 0): number => HEX_DIGITS[byte] ?? NaN;
 
-/** Decodes a name or value of a form in one pass. Stray percent signs are kept. */
-function percentDecoded(encoded: string, type: string): string {
+/**
+ * Decodes `%XX` and `+` in a form's name or value, in place and in one pass. Stray percent signs stay as they
+ * are.
+ */
+function percentDecoded(encoded: string, contentType: string): string {
   const bytes = Buffer.from(encoded);
   let length = 0;
-  for (let at = 0; at < bytes.length; at += 1) {
-    const byte = bytes[at] ?? 0;
-    const unescaped = byte === PERCENT ? 16 * hexDigit(bytes[at + 1]) + hexDigit(bytes[at + 2]) : NaN;
+  for (let index = 0; index < bytes.length; index += 1) {
+    const byte = bytes[index] ?? 0;
+    const unescaped = byte === PERCENT ? 16 * hexDigit(bytes[index + 1]) + hexDigit(bytes[index + 2]) : NaN;
     const isEscape = unescaped >= 0;
-    if (isEscape) at += 2;
+    if (isEscape) index += 2;
     const literal = byte === PLUS ? SPACE : byte;
     bytes[length++] = isEscape ? unescaped : literal;
   }
-  return decode(bytes.subarray(0, length), type);
+  return decode(bytes.subarray(0, length), contentType);
 }
 
 /** Parses a form as `curl -F` sends it. */
 function multipartForm(bytes: Buffer, boundary: string): Promise<Body> {
-  const bad: Body = { kind: 'refused', why: 'bad-form' };
+  const badForm: Body = { kind: 'refused', why: 'bad-form' };
+  // Splitting at the boundaries gives one piece per field, plus one before and one after them.
   if (bytes.toString().split(`--${boundary}`, MAX_FIELDS + 3).length > MAX_FIELDS + 2)
-    return Promise.resolve(bad);
+    return Promise.resolve(badForm);
   return new Promise<Body>((resolve, reject) => {
     const form: Form[number][] = [];
     new Busboy({
@@ -140,5 +165,5 @@ function multipartForm(bytes: Buffer, boundary: string): Promise<Body> {
       .on('finish', () => resolve({ kind: 'form', form }))
       .on('error', reject)
       .end(bytes);
-  }).catch(() => bad);
+  }).catch(() => badForm);
 }

@@ -1,4 +1,7 @@
-/* Extracts the text to post from the body of a webhook request. */
+/*
+ * Extracts the text to post from the body of a webhook request, which is a Slack-style JSON message, a form,
+ * or plain text. Malformed JSON is repaired where possible, and credentials are left out.
+ */
 
 import { normalizeAllMentions } from '../../chat/text/all-mentions.ts';
 import { asText, webhookText } from '../../chat/text/slack-text.ts';
@@ -21,30 +24,33 @@ const LOOKS_LIKE_JSON = /^\s*(?:\{|\[\s*\{)/;
 /** A field with a string value in malformed JSON. */
 const JSON_FIELD = /["']([\w-]{1,64})["'] {0,9}: {0,9}["']([^"']*)["'],?/g;
 
-type Posted = Exclude<Body, { readonly kind: 'form' }>;
+type TextOrRefusal = Exclude<Body, { readonly kind: 'form' }>;
 
-const FOR_ONE_USER: Posted = { kind: 'refused', why: 'direct-message' };
+const DIRECT_MESSAGE_REFUSAL: TextOrRefusal = { kind: 'refused', why: 'direct-message' };
 
 /**
  * Returns the text to post for a body that holds JSON, a form or plain text.
  * @param type the `Content-Type`.
  */
-export function postedText(body: Body, type: string, isAccount: (name: string) => boolean): Posted {
+export function postedText(body: Body, type: string, isAccount: (name: string) => boolean): TextOrRefusal {
   if (body.kind === 'refused') return body;
   const found = body.kind === 'form' ? textInForm(body.form) : textIn(body.text, type);
   if (found.kind === 'refused') return found;
   // Bound the work before the exact cut. Twice the limit is enough, because a character takes at least a
   // byte, and CRLF shrinks to one.
-  const start = withoutTerminalCodes(found.text)
+  const beginning = withoutTerminalCodes(found.text)
     .trim()
     .slice(0, 2 * MAX_BYTES + 2);
-  const text = truncate(normalizeAllMentions(start.replaceAll(/\r\n?/g, '\n'), isAccount));
+  const text = truncate(normalizeAllMentions(beginning.replaceAll(/\r\n?/g, '\n'), isAccount));
   return text === '' ? { kind: 'refused', why: 'no-text' } : { kind: 'text', text };
 }
 
-/** Reads the field `payload` like a body. Without it, each field that may be posted becomes a line. */
-function textInForm(form: Form): Posted {
-  if (form.some(([name, value]) => name === 'channel' && isUser(value))) return FOR_ONE_USER;
+/**
+ * If the form has Slack's field `payload`, reads that like a whole body. Otherwise each field that may be
+ * posted becomes a line.
+ */
+function textInForm(form: Form): TextOrRefusal {
+  if (form.some(([name, value]) => name === 'channel' && isUser(value))) return DIRECT_MESSAGE_REFUSAL;
   const payload = form.find(([name]) => name === 'payload');
   if (payload !== undefined) return textIn(payload[1]);
   const text = form.flatMap(([name, value]) => (mayPost(name) ? value : [])).join('\n');
@@ -52,7 +58,8 @@ function textInForm(form: Form): Posted {
   return isSlack ? textInMessages([{ text }]) : textIn(text);
 }
 
-function textIn(text: string, type = ''): Posted {
+/** Extracts the text from a body that is JSON or plain text. */
+function textIn(text: string, type = ''): TextOrRefusal {
   const isJson = /^application\/(?:[\w.-]+\+)?json/i.test(type);
   if (!isJson && !LOOKS_LIKE_JSON.test(text)) return { kind: 'text', text };
   const message = parseLenientJson(text);
@@ -61,22 +68,23 @@ function textIn(text: string, type = ''): Posted {
   return textInMessages(Array.isArray(message) ? message : [message]);
 }
 
-const textInMessages = (messages: readonly unknown[]): Posted =>
-  messages.some((it) => isObject(it) && isUser(it['channel']))
-    ? FOR_ONE_USER
+/** Renders Slack-style messages as text. Refuses them if one is addressed to a user. */
+const textInMessages = (messages: readonly unknown[]): TextOrRefusal =>
+  messages.some((message) => isObject(message) && isUser(message['channel']))
+    ? DIRECT_MESSAGE_REFUSAL
     : { kind: 'text', text: webhookText(messages, MAX_BYTES) };
 
 /**
- * Returns the text without its credentials, but otherwise unchanged, because plain text may begin with a
- * brace, too.
+ * Removes credentials from a text that looks like JSON but does not parse. The rest stays unchanged, because
+ * plain text may begin with a brace, too.
  */
-function textInMalformedJson(json: string): Posted {
+function textInMalformedJson(json: string): TextOrRefusal {
   let isForUser = false;
   const text = json.replace(JSON_FIELD, (field, name: string, value: string) => {
     isForUser ||= name === 'channel' && isUser(value);
     return isCredential(name) ? '' : field;
   });
-  return isForUser ? FOR_ONE_USER : { kind: 'text', text };
+  return isForUser ? DIRECT_MESSAGE_REFUSAL : { kind: 'text', text };
 }
 
 /**
@@ -97,11 +105,12 @@ function parseLenientJson(text: string): unknown {
  */
 function repairJsonEscapes(json: string): string {
   const bytes = Buffer.from(json);
+  // In the worst case each byte becomes a six-byte escape, `\u00XX`.
   const out = Buffer.allocUnsafe(6 * bytes.length);
   let length = 0;
   let isInString = false;
-  for (let at = 0; at < bytes.length; at += 1) {
-    const byte = bytes[at] ?? 0;
+  for (let index = 0; index < bytes.length; index += 1) {
+    const byte = bytes[index] ?? 0;
     if (isInString && byte < SPACE) {
       length = out.writeUInt32BE(0x5c753030, length); // The four bytes of `\u00`.
       out[length++] = HEX.charCodeAt(byte >> 4);
@@ -111,11 +120,12 @@ function repairJsonEscapes(json: string): string {
     out[length++] = byte;
     if (byte === QUOTE) isInString = !isInString;
     else if (byte === BACKSLASH && isInString)
-      out[length++] = beginsEscape(bytes, at) ? (bytes[++at] ?? 0) : BACKSLASH;
+      out[length++] = beginsEscape(bytes, index) ? (bytes[++index] ?? 0) : BACKSLASH;
   }
   return out.toString('utf8', 0, length);
 }
 
+/** Whether the backslash at this index begins a valid JSON escape. */
 function beginsEscape(bytes: Buffer, at: number): boolean {
   if (bytes[at + 1] !== LETTER_U) return ESCAPES.has(bytes[at + 1] ?? 0);
   for (let digit = at + 2; digit < at + 6; digit += 1) if (Number.isNaN(hexDigit(bytes[digit]))) return false;
@@ -127,7 +137,7 @@ function truncate(text: string): string {
   const bytes = Buffer.from(text);
   if (bytes.length <= MAX_BYTES) return text;
   let end = MAX_BYTES - Buffer.byteLength(ELLIPSIS);
-  // Don't cut inside a UTF-8 character.
+  // Don't cut inside a UTF-8 character, whose continuation bytes are `10xxxxxx`.
   while (((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1;
   return `${bytes.toString('utf8', 0, end)}${ELLIPSIS}`;
 }

@@ -1,3 +1,8 @@
+/*
+ * Incoming webhooks, through which other programs post messages to a room. The secret code in the URL
+ * identifies the webhook. The cluster stores only its hash, the `key`.
+ */
+
 import { setImmediate } from 'node:timers/promises';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { IntegrationViews } from '../../chat/views/integration-views.ts';
@@ -22,7 +27,7 @@ const MAX_BODY_BYTES = 256 * 1_024;
  * posted.
  */
 const POST_TIMEOUT_MS = 6_000;
-/** Larger bodies are parsed one per iteration of the event loop. */
+/** Larger bodies are queued, and only one of them is parsed per iteration of the event loop. */
 const SMALL_BODY_BYTES = 2_000;
 const HOOK_PATH = '/hooks/:code';
 
@@ -58,11 +63,13 @@ export const isHookRequest = ({ routeOptions }: FastifyRequest): boolean => rout
  * with type `text/html` as an error. Alertmanager retries after a 5xx status, so temporary failures use one.
  */
 export function addHookRoute(app: FastifyInstance, source: HookSource, addresses: ClientAddresses): void {
-  const wrongCodes = new KeyedRateLimiter(20, 1);
-  // Twice the chat's own limit. The chat refuses excess posts itself, but parsing them takes time.
-  const posts = new KeyedRateLimiter(2 * MAX_BURST, 2);
-  // Resolves in the iteration of the event loop that was last given to a large body.
-  let lastTurn = Promise.resolve();
+  // Per address, 20 wrong codes at once and then one per second.
+  const wrongCodeLimiter = new KeyedRateLimiter(20, 1);
+  // Per webhook, twice the chat's own limit. The chat refuses excess posts itself, but parsing them takes
+  // time.
+  const postLimiter = new KeyedRateLimiter(2 * MAX_BURST, 2);
+  // A promise chain that gives each large body its own iteration of the event loop.
+  let largeBodyQueue = Promise.resolve();
 
   /** Checks the code and the rate limits before the body is read. */
   async function authorize(
@@ -71,7 +78,7 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
   ): Promise<FastifyReply | undefined> {
     const addressKey = rateLimitKey(addresses.of(request.raw));
     const nowMs = performance.now();
-    if (wrongCodes.isLimited(addressKey, nowMs))
+    if (wrongCodeLimiter.isLimited(addressKey, nowMs))
       return retryLater(reply, 'Too many wrong codes have come from this address.');
     const key = hookKeyOf(request.params.code);
     const isKnown = (): boolean => source.views()?.hasHook(key) === true;
@@ -79,11 +86,11 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
     if (!isKnown() && !(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS)))
       return retryLater(reply, 'Nothing was posted: the node could not reach the others.');
     if (!isKnown()) {
-      wrongCodes.consume(addressKey, nowMs);
+      wrongCodeLimiter.consume(addressKey, nowMs);
       return sendText(reply, 404, 'No webhook has this code.');
     }
-    if (posts.isLimited(key, nowMs)) return sendRefusal(reply, refused('hook-busy', '', MAX_BURST));
-    posts.consume(key, nowMs);
+    if (postLimiter.isLimited(key, nowMs)) return sendRefusal(reply, refused('hook-busy', '', MAX_BURST));
+    postLimiter.consume(key, nowMs);
     return undefined;
   }
 
@@ -95,7 +102,7 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
     hooks.post<HookParams & { Body?: Buffer }>(HOOK_PATH, options, async (request, reply) => {
       const { body = Buffer.alloc(0), headers } = request;
       const type = headers['content-type'] ?? '';
-      if (body.length > SMALL_BODY_BYTES) await (lastTurn = lastTurn.then(() => setImmediate()));
+      if (body.length > SMALL_BODY_BYTES) await (largeBodyQueue = largeBodyQueue.then(() => setImmediate()));
       const isAccount = (name: string): boolean => source.views()?.hasAccount(name) === true;
       const posted = postedText(await decodeBody(body, type), type, isAccount);
       if (posted.kind === 'refused') return sendText(reply, ...BODY_FAULTS[posted.why]);
@@ -118,8 +125,10 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
   });
 }
 
+/** Responds to a post that the chat refused. Temporary refusals get a 503, so that the sender retries. */
 function sendRefusal(reply: FastifyReply, result: ChatResult): FastifyReply {
-  // The text of a refusal does not depend on the request, so `help` stands in for one.
+  // `replyTo` needs a request, but the text of a refusal does not depend on it, so `help` is a placeholder.
+  // `replyTo` has no text for a `collected` result (the contents of a mailbox).
   const { text } = result.kind === 'collected' ? { text: '' } : replyTo({ kind: 'help' }, result);
   // Ask for a retry, so that the message is not lost if an operator turns webhooks back on.
   if (result.kind === 'refused' && result.why === 'banned' && result.subject === RESTORED)
@@ -127,7 +136,7 @@ function sendRefusal(reply: FastifyReply, result: ChatResult): FastifyReply {
       reply,
       'Nothing was posted: the chat was restored from a backup, and its webhooks are still off.',
     );
-  // The caller may have left the room, and must not learn its current name.
+  // The room is archived. The usual text would reveal its current name to a caller who may have left it.
   if (result.kind === 'refused' && result.why === 'nobody-writes')
     return sendText(reply, 403, 'Nothing was posted: the room is archived.');
   const message = `Nothing was posted: ${withoutBrackets(text)}.`;
@@ -146,9 +155,12 @@ const sendText = (reply: FastifyReply, status: number, text: string): FastifyRep
 
 /** What the route needs of the node. */
 export interface HookSource {
-  /** Null while the cluster's rules version has no webhooks. */
+  /** Read access to webhooks and accounts; null until the cluster is upgraded to a version with webhooks. */
   readonly views: () => Pick<IntegrationViews, 'hasHook' | 'hasAccount'> | null;
-  /** Whether this node applies, within the timeout, everything acknowledged before the call. */
+  /**
+   * Waits until this node has applied everything acknowledged before the call. Resolves with false after
+   * `ms`.
+   */
   readonly isCurrentWithin: (ms: number) => Promise<boolean>;
   readonly nodeCommands: Pick<NodeCommands, 'submit'>;
 }

@@ -13,21 +13,23 @@ import { idOfName } from '../../chat/state/people.ts';
  */
 
 /**
- * Picks an unused client ID for a guest at random, so that two nodes admitting the same nick at once rarely
- * collide.
+ * Picks a client ID for a guest. A nick has several possible guest IDs, and this takes an unused one at
+ * random, so that two nodes admitting the same nick at once rarely collide. If all are in use, it returns a
+ * random ID.
  */
 export function guestId({ chat, newId }: Pick<IrcContext, 'chat' | 'newId'>, nick: string): string {
   const randomId = newId();
-  const ids = [...guestIdsOf(chat, nick)].filter((it) => chat.client(clientKeyOf(it)) === undefined);
-  return ids[Number.parseInt(clientKeyOf(randomId).slice(0, 8), 16) % Math.max(1, ids.length)] ?? randomId;
+  const free = [...guestIdsOf(chat, nick)].filter((id) => chat.client(clientKeyOf(id)) === undefined);
+  // The first 32 bits of the random ID's hash serve as the random number.
+  return free[Number.parseInt(clientKeyOf(randomId).slice(0, 8), 16) % Math.max(1, free.length)] ?? randomId;
 }
 
 export const POLL_EVERY_MS = 1_000;
 /** The grace period, in which the guest's own node or the next client with this nick may clean up first. */
 const GRACE_PERIOD_MS = 10_000;
 /**
- * The limits of one scan, for all accounts and for those without a password. Each of the latter takes a
- * millisecond of hashing.
+ * One scan examines at most `MAX_NAMES` accounts, and at most `MAX_WITHOUT_PASSWORD` offline ones without a
+ * password. Checking whether one of those is a guest takes a millisecond of hashing.
  */
 const MAX_NAMES = 1_000;
 const MAX_WITHOUT_PASSWORD = 8;
@@ -39,7 +41,7 @@ export class AbandonedGuests {
   readonly #chat: ChatViews;
   /** When each guest's account was first seen without a connection. */
   readonly #offlineSince = new Map<string, number>();
-  #cursor = 0;
+  #nextNameIndex = 0;
 
   constructor(chat: ChatViews) {
     this.#chat = chat;
@@ -57,17 +59,17 @@ export class AbandonedGuests {
 
   #scanNextBatch(nowMs: number): void {
     const names = this.#chat.freezeNames();
-    const end = Math.min(names.length, this.#cursor + MAX_NAMES);
+    const end = Math.min(names.length, this.#nextNameIndex + MAX_NAMES);
     let hashesLeft = MAX_WITHOUT_PASSWORD;
-    for (; this.#cursor < end && hashesLeft > 0; this.#cursor += 1) {
-      const name = names.at(this.#cursor);
+    for (; this.#nextNameIndex < end && hashesLeft > 0; this.#nextNameIndex += 1) {
+      const name = names.at(this.#nextNameIndex);
       const account =
         name === undefined || this.#offlineSince.has(name) ? null : this.#offlineAccountWithoutPassword(name);
       if (name === undefined || account === null) continue;
       hashesLeft -= 1;
       if (guestClientKeyOf(this.#chat, name, account) !== null) this.#offlineSince.set(name, nowMs);
     }
-    if (this.#cursor >= names.length) this.#cursor = 0;
+    if (this.#nextNameIndex >= names.length) this.#nextNameIndex = 0;
   }
 
   /** Returns the account if it has no password and is offline, and otherwise null. */

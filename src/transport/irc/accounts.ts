@@ -7,15 +7,21 @@ import type { IrcSession, Person } from './session.ts';
 import { idOfName } from '../../chat/state/people.ts';
 
 /*
- * Logins, nick changes and new accounts for IRC clients. A guest is a client with a temporary account that
- * has no password. Strings such as `join|#room` are commands of the pipe protocol.
+ * Logins, nick changes and new accounts for IRC clients.
+ * `session.person` is the logged-in user, or null before a login. A guest is a client with a temporary
+ * account that has no password. A mask is IRC's `nick!user@host`. Three-digit strings are IRC numeric
+ * replies, and strings such as `join|#room` are commands of the pipe protocol, the chat's own line protocol.
+ * A `Flow` is a coroutine that waits for the chat's replies with `yield*`.
  */
 
 /** The form of a new account's name, valid both in IRC and in the chat. */
 export const NEW_NICK = /^[A-Za-z_][A-Za-z0-9_-]{0,31}$/;
 export const NEW_NICK_HINT =
   'A new nick must start with a letter or _, and have up to 32 characters of A-Z a-z 0-9 _ -';
-/** `ann@phone` is the account `ann` on its device `phone`. */
+/**
+ * Matches a login name. `ann@phone` or `ann/phone` is the account `ann` on a device (one of its clients)
+ * named `phone`.
+ */
 const LOGIN = /^([^@/]+)(?:[@/]([A-Za-z0-9_.-]{1,32}))?$/;
 
 /** The credentials that a client logs in with. */
@@ -26,6 +32,7 @@ export interface Login {
   readonly password: string;
 }
 
+/** Parses a login name; null if it is malformed. */
 export function loginOf(name: string, password: string): Login | null {
   const [, account, device = ''] = LOGIN.exec(name) ?? [];
   return account === undefined || /[|\s]/.test(account) ? null : { account, device, password };
@@ -82,10 +89,10 @@ const AWAY_NICK =
 /** An account's nick cannot change. A nick such as `ann|away` sets the away message instead. */
 function* refuseNick(session: IrcSession, { name }: Person, nick: string): Flow {
   const suffix = isSameName(nick.slice(0, name.length), name) ? nick.slice(name.length) : '';
-  const [, word] = AWAY_NICK.exec(suffix) ?? [];
-  if (word === undefined)
+  const [, awayWord] = AWAY_NICK.exec(suffix) ?? [];
+  if (awayWord === undefined)
     return session.reply('447', 'Your nick is your account name. Use /setname to change your display name');
-  const reply = yield* request(session, `profile|away|${word.toLowerCase()}`);
+  const reply = yield* request(session, `profile|away|${awayWord.toLowerCase()}`);
   if (reply.code === 'ok') session.reply('306', 'You have been marked as being away, until you type /away');
   return session.reply('447', `Your nick stays ${name}, because it is your account name`);
 }
@@ -128,7 +135,7 @@ function announceNick(session: IrcSession, formerMask: string): void {
 
 /**
  * Records that this user's client has quit, and notifies the other nodes. Calls back once they have been
- * notified.
+ * notified. The event is `gone` for a guest, whose account is deleted, and `quit` for anyone else.
  */
 export function recordQuit(
   session: IrcSession,
@@ -192,8 +199,8 @@ export function* createAccount(
   if (created.code !== 'ok') return sendReply(created);
   const attached = yield* registration.attach({ account: name, device: '', password });
   sendReply(created);
-  // The pipe command `welcome` joins the default rooms. If the login failed, the account still exists, and
-  // the usual login can try again.
+  // `attach` has logged the client in, and the pipe command `welcome` joins the default rooms. If the login
+  // failed, the account still exists, and the usual login can try again with this password.
   if (attached.code === 'ok') yield* request(session, 'welcome');
   else registration.pass(password);
   return registration.proceed();
@@ -202,10 +209,11 @@ export function* createAccount(
 /** Gives a guest's account a password, so that it outlives the connection. */
 function* promoteGuest(session: IrcSession, guest: Person, password: string): Flow<ChatReply> {
   const { context } = session;
+  // The empty field is the old password.
   const reply = yield* requestWithRetries(session, `password||${password}`);
   if (reply.code !== 'ok') return reply;
-  // The account's next client continues at this read position, because the guest's client ID can be derived
-  // from the nick.
+  // The connection keeps its guest client ID. That ID can be derived from the nick, so the account's next
+  // client finds it and continues at the same read position.
   session.person = { ...guest, isGuest: false };
   context.guestList.forget(guest.name);
   context.localClients.notifyRegistered(guest.name);

@@ -1,6 +1,8 @@
 /*
- * IRC commands are translated into the chat's own line protocol, the pipe protocol. This file holds the
- * in-process connections that carry them, and handles the lines that the chat pushes back.
+ * IRC commands are translated into the chat's own line protocol, the pipe protocol, whose server is the "pipe
+ * service". `ChatLink` is one in-process connection to it, and `ChatLinks` holds those of one IRC client.
+ * `handlePush` routes the lines that the service sends without a request. A guest is an IRC client with a
+ * temporary account.
  */
 
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
@@ -19,7 +21,7 @@ export interface ChatListener {
 /** The sending side of a connection to the pipe service. */
 export interface ChatPipe {
   write(text: string): void;
-  /** Closes the connection once the service has taken what was written. */
+  /** Closes the connection once the service has read what was written. */
   end(): void;
 }
 
@@ -31,11 +33,14 @@ export interface ChatReply {
   /** A code of the pipe protocol: `ok`, `denied`, `unavailable` … */
   readonly code: string;
   readonly text: string;
-  /** The lines before the last one. */
+  /** The earlier lines of a reply that has several. `text` is the last one. */
   readonly lines: readonly string[];
 }
 
-/** A line that the pipe service sends without a request. */
+/**
+ * Output that the pipe service sends without a request: a `line` of a conversation (a message or an event),
+ * or a `notice` of the form `word|rest`.
+ */
 export type ChatPush =
   | { readonly kind: 'line'; readonly text: string }
   | { readonly kind: 'notice'; readonly word: string; readonly rest: string };
@@ -46,16 +51,16 @@ export type ChatPush =
  */
 const ACKNOWLEDGE_EVERY = 256;
 /** The most characters to buffer. Above that, the connection is not read. */
-const MAX_WAITING_CHARACTERS = 16 * 1_024;
+const MAX_BUFFERED_CHARACTERS = 16 * 1_024;
 
-const LINE_BREAK: ChatReply = { code: 'invalid', text: 'line breaks are not allowed', lines: [] };
-const CUT_OFF: ChatReply = { code: 'unavailable', text: 'the connection has ended', lines: [] };
+const LINE_BREAK_REPLY: ChatReply = { code: 'invalid', text: 'line breaks are not allowed', lines: [] };
+const CUT_OFF_REPLY: ChatReply = { code: 'unavailable', text: 'the connection has ended', lines: [] };
 
 /** One connection to the pipe service in this process. Numbers commands, and matches the answers. */
 export class ChatLink implements ChatListener {
   readonly #pipe: ChatPipe;
   #onPush: (push: ChatPush) => void;
-  readonly #waiting = new Map<
+  readonly #pendingByTag = new Map<
     string,
     { readonly onReply: (reply: ChatReply) => void; readonly lines: string[] }
   >();
@@ -71,11 +76,11 @@ export class ChatLink implements ChatListener {
   #offset = 0;
   /**
    * The state of the connection.
-   * - `ended`: the service has closed the connection.
+   * - `ended`: the service has closed it, and buffered lines are still being processed.
    * - `cut-off`: the service has closed it, and the pending commands have been failed.
-   * - `over`: this side has closed it.
+   * - `closed-by-us`: this side has closed it.
    */
-  #state: 'open' | 'ended' | 'cut-off' | 'over' = 'open';
+  #state: 'open' | 'ended' | 'cut-off' | 'closed-by-us' = 'open';
 
   constructor(open: OpenChat, onPush: (push: ChatPush) => void) {
     this.#onPush = onPush;
@@ -86,16 +91,16 @@ export class ChatLink implements ChatListener {
   request(command: string, callback: (reply: ChatReply) => void): void {
     // A SASL message may contain any bytes, and a line break would inject another command.
     if (/[\r\n]/.test(command)) {
-      callback(LINE_BREAK);
+      callback(LINE_BREAK_REPLY);
       return;
     }
-    if (this.#isOver) {
-      callback(CUT_OFF);
+    if (this.#isUnusable) {
+      callback(CUT_OFF_REPLY);
       return;
     }
     const tag = String(this.#nextNumber);
     this.#nextNumber += 1;
-    this.#waiting.set(tag, { onReply: callback, lines: [] });
+    this.#pendingByTag.set(tag, { onReply: callback, lines: [] });
     this.#pipe.write(`#${tag}|${command}\n`);
     if (this.#role === 'client' && this.#nextNumber >= this.#acknowledgedBelow + ACKNOWLEDGE_EVERY)
       this.#acknowledgeResults();
@@ -109,7 +114,7 @@ export class ChatLink implements ChatListener {
   }
 
   received(text: string): void {
-    if (this.#isOver) return;
+    if (this.#isUnusable) return;
     this.#buffer = this.#buffer.slice(this.#offset) + text;
     this.#offset = 0;
   }
@@ -133,7 +138,7 @@ export class ChatLink implements ChatListener {
   }
 
   get isBusy(): boolean {
-    return this.bufferedCharacters > MAX_WAITING_CHARACTERS;
+    return this.bufferedCharacters > MAX_BUFFERED_CHARACTERS;
   }
 
   /**
@@ -152,21 +157,21 @@ export class ChatLink implements ChatListener {
     return this.#state === 'cut-off';
   }
 
-  get #isOver(): boolean {
-    return this.#state === 'cut-off' || this.#state === 'over';
+  get #isUnusable(): boolean {
+    return this.#state === 'cut-off' || this.#state === 'closed-by-us';
   }
 
   /** Fails all pending and future commands. */
   cutOff(): void {
     this.#state = 'cut-off';
-    const waiting = [...this.#waiting.values()];
-    this.#waiting.clear();
-    for (const { onReply } of waiting) onReply(CUT_OFF);
+    const pending = [...this.#pendingByTag.values()];
+    this.#pendingByTag.clear();
+    for (const { onReply } of pending) onReply(CUT_OFF_REPLY);
   }
 
   /** Closes the connection. */
   end(): void {
-    this.#state = 'over';
+    this.#state = 'closed-by-us';
     this.#onPush = () => undefined;
     this.#pipe.end();
   }
@@ -185,16 +190,19 @@ export class ChatLink implements ChatListener {
     });
   }
 
-  /** Acknowledges earlier results, so that the chat can discard them. */
+  /**
+   * Acknowledges all results before the oldest pending command (pipe command `settle`), so that the chat can
+   * discard them.
+   */
   #acknowledgeResults(): void {
-    const [oldest = String(this.#nextNumber)] = this.#waiting.keys();
+    const [oldest = String(this.#nextNumber)] = this.#pendingByTag.keys();
     this.#acknowledgedBelow = Number(oldest);
     this.#pipe.write(`settle|${oldest}\n`);
   }
 
   /**
    * Dispatches a line by its prefix. `@` marks a conversation's line, `!` a notice, and `#` the reply to a
-   * numbered command.
+   * numbered command. In a reply, the code `+` means that more lines follow.
    */
   #handleLine(line: string): void {
     if (line.startsWith('@')) this.#onPush({ kind: 'line', text: line.slice(1) });
@@ -204,13 +212,13 @@ export class ChatLink implements ChatListener {
     } else if (line.startsWith('#')) {
       const [tag, answer] = splitAtBar(line.slice(1));
       const [code, text] = splitAtBar(answer);
-      const pending = this.#waiting.get(tag);
+      const pending = this.#pendingByTag.get(tag);
       if (pending === undefined) return;
       if (code === '+') {
         pending.lines.push(text);
         return;
       }
-      this.#waiting.delete(tag);
+      this.#pendingByTag.delete(tag);
       pending.onReply({ code, text, lines: pending.lines });
     }
   }
@@ -257,24 +265,24 @@ export class ChatLinks {
   }
 
   get isBusy(): boolean {
-    return this.#links.some((it) => it.isBusy);
+    return this.#links.some((link) => link.isBusy);
   }
 
   get bufferedCharacters(): number {
-    return this.#links.reduce((sum, it) => sum + it.bufferedCharacters, 0);
+    return this.#links.reduce((sum, link) => sum + link.bufferedCharacters, 0);
   }
 
   get hasLine(): boolean {
-    return this.#links.some((it) => it.hasLine);
+    return this.#links.some((link) => link.hasLine);
   }
 
   processLine(): void {
-    this.#links.find((it) => it.hasLine)?.processLine();
+    this.#links.find((link) => link.hasLine)?.processLine();
   }
 
   /** Whether the service has just closed a connection, or the only remaining one is cut off. */
   get hasEnded(): boolean {
-    return this.#links.some((it) => it.hasEnded) || (this.#links.length === 1 && this.first.isCutOff);
+    return this.#links.some((link) => link.hasEnded) || (this.#links.length === 1 && this.first.isCutOff);
   }
 
   /**
@@ -283,7 +291,7 @@ export class ChatLinks {
    */
   failEndedLink(): 'all' | 'one' {
     const lost = this.#links.length > 1 ? 'one' : 'all';
-    this.#links.find((it) => it.hasEnded)?.cutOff();
+    this.#links.find((link) => link.hasEnded)?.cutOff();
     return lost;
   }
 

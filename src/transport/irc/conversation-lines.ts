@@ -1,6 +1,10 @@
 /*
- * Converts the chat's messages, events and reactions to IRC messages. Each client gets them in the form that
- * its IRCv3 capabilities allow.
+ * Converts the chat's messages and events (`conversationLines`) and reactions (`Reactions`) to IRC messages.
+ * Each client gets them in the form that its IRCv3 capabilities allow. The file also has the lookups of a
+ * user's IRC account, real name and away message.
+ * A `Line` is one item of a conversation's history, and a `ServerLine` is one IRC message. A line's `about`
+ * is the ID of the message that it replies to, edits or deletes, or 0 if there is none. Its `conversation` is
+ * a `#room` or, for direct messages, the other user's name.
  */
 
 import { RecentMap } from '../../base/memory.ts';
@@ -42,7 +46,7 @@ export function conversationLines(session: IrcSession, line: Line): readonly Ser
   const { capabilities } = session;
   const { from, conversation, kind, text, about } = line;
   const target = targetOf(session, line);
-  const event = (command: string, ...params: readonly string[]): readonly ServerLine[] => [
+  const eventLines = (command: string, ...params: readonly string[]): readonly ServerLine[] => [
     { tags: tagsOf(session, line), source: session.maskOf(from), command, params },
   ];
   switch (kind) {
@@ -58,18 +62,18 @@ export function conversationLines(session: IrcSession, line: Line): readonly Ser
     case 'joined': {
       const profile = capabilities.has('extended-join') ? profileOf(session, from) : null;
       return capabilities.has('extended-join')
-        ? event(
+        ? eventLines(
             'JOIN',
             conversation,
             accountOf(session, from) ?? '*',
             profile === null ? from : realNameOf(session, profile),
           )
-        : event('JOIN', conversation);
+        : eventLines('JOIN', conversation);
     }
     case 'left':
       // If the user was removed, `text` holds the name of the room operator who did it.
       return text === ''
-        ? event('PART', conversation)
+        ? eventLines('PART', conversation)
         : [
             {
               tags: tagsOf(session, { ...line, from: text }),
@@ -79,25 +83,25 @@ export function conversationLines(session: IrcSession, line: Line): readonly Ser
             },
           ];
     case 'topic':
-      return event('TOPIC', conversation, text.replace(/\s+/g, ' '));
+      return eventLines('TOPIC', conversation, text.replace(/\s+/g, ' '));
     case 'owner':
-      return event('MODE', conversation, '+o', text);
+      return eventLines('MODE', conversation, '+o', text);
     case 'room': {
       const roomEvent = roomEventIn(text);
       const mode = roomEvent === null ? undefined : MODES[roomEvent.kind];
       if (roomEvent !== null && mode !== undefined)
-        return event('MODE', conversation, mode, ...('name' in roomEvent ? [roomEvent.name] : []));
+        return eventLines('MODE', conversation, mode, ...('name' in roomEvent ? [roomEvent.name] : []));
       return [
         // IRC has no archived rooms, so archiving is shown as mode +m.
-        ...(roomEvent?.kind === 'writes-nobody' ? event('MODE', conversation, '+m') : []),
+        ...(roomEvent?.kind === 'writes-nobody' ? eventLines('MODE', conversation, '+m') : []),
         ...textLines(session, line, 'NOTICE', text),
       ];
     }
     case 'clearing':
-      // Sent from the server, because `from` is not a nick here.
+      // An operator has purged messages. The notice comes from the server, because `from` is not a nick here.
       return [{ tags: tagsOf(session, line), command: 'NOTICE', params: [target, `${from} ${text}`] }];
     case 'invitation':
-      return session.isMe(from) ? [] : event('INVITE', session.nick, text);
+      return session.isMe(from) ? [] : eventLines('INVITE', session.nick, text);
     case 'deletion':
       if (!capabilities.has('draft/message-redaction')) return [];
       return [
@@ -149,6 +153,7 @@ export function quoted(text: string): string {
 /** Matches Markdown code fences, which IRC clients do not render. */
 const FENCES = /^```[\w+#.-]*$\n?/gm;
 
+/** Removes code fences, unless nothing else would remain. */
 function withoutFences(text: string): string {
   const rest = text.includes('```') ? text.replace(FENCES, '') : text;
   return /\S/.test(rest) ? rest : text;
@@ -163,18 +168,19 @@ function textLines(
 ): readonly ServerLine[] {
   const source = session.maskOf(line.from);
   const target = targetOf(session, line);
-  const words = `${replyPrefix(session, line)}${plainFileText(withAbsoluteFileAddress(text, session.context.site))}`;
+  const body = `${replyPrefix(session, line)}${plainFileText(withAbsoluteFileAddress(text, session.context.site))}`;
   const isOld = session.context.clock.wallTimeMs() - line.wallTimeMs > OLD_AFTER_MS;
-  const dated =
+  // The slice is the HH:MM of an ISO timestamp.
+  const datedBody =
     isOld && !session.capabilities.has('server-time')
-      ? `[${timeTag(line.wallTimeMs).slice(11, 16)}] ${words}`
-      : words;
+      ? `[${timeTag(line.wallTimeMs).slice(11, 16)}] ${body}`
+      : body;
   const capacity = textCapacity(command, target, source);
-  const fitsOneLine = !dated.includes('\n') && Buffer.byteLength(dated) <= capacity.line;
-  const bytes = fitsOneLine ? capacity.line : capacity.piece;
+  const fitsOneLine = !datedBody.includes('\n') && Buffer.byteLength(datedBody) <= capacity.line;
+  const bytesPerPiece = fitsOneLine ? capacity.line : capacity.piece;
   const { capabilities, responses } = session;
   const multiline =
-    capabilities.has(MULTILINE) && capabilities.has('batch') ? toMultiline(dated, bytes) : null;
+    capabilities.has(MULTILINE) && capabilities.has('batch') ? toMultiline(datedBody, bytesPerPiece) : null;
   if (multiline !== null) {
     const batch = responses.newBatch();
     return [
@@ -188,7 +194,7 @@ function textLines(
       { command: 'BATCH', params: [`-${batch}`] },
     ];
   }
-  return toIrc(withoutFences(dated), bytes).map((piece, index) => ({
+  return toIrc(withoutFences(datedBody), bytesPerPiece).map((piece, index) => ({
     tags: tagsOf(session, line, index),
     source,
     command,
@@ -245,7 +251,7 @@ export const realNameOf = ({ context }: IrcSession, { name, displayName }: Publi
   displayName === '' ? (context.guestList.guest(name)?.realName ?? name) : displayName;
 
 /** The number of messages whose reactions are cached, in order to detect which reaction has changed. */
-const MAX_REMEMBERED = 100;
+const MAX_CACHED_MESSAGES = 100;
 
 /** A message's reactions, each in the form `👍 ann`. */
 type ReactionSet = ReadonlySet<string>;
@@ -256,7 +262,7 @@ type ReactionSet = ReadonlySet<string>;
  */
 export class Reactions {
   readonly #session: IrcSession;
-  readonly #cache = new RecentMap<number, ReactionSet>(MAX_REMEMBERED);
+  readonly #cache = new RecentMap<number, ReactionSet>(MAX_CACHED_MESSAGES);
 
   constructor(session: IrcSession) {
     this.#session = session;
@@ -266,26 +272,29 @@ export class Reactions {
   changed(text: string): void {
     const session = this.#session;
     if (session.state !== 'open') return;
-    const [conversation = '', number = ''] = text.split('|');
-    const id = Number(number);
-    // `line` is only looked up for a client without tags, which gets a NOTICE instead of `TAGMSG`.
-    const line = session.capabilities.has('message-tags')
+    const [conversation = '', idText = ''] = text.split('|');
+    const id = Number(idText);
+    // Only a client without tags needs the message itself, because it gets a NOTICE that quotes it. Null
+    // selects `TAGMSG`.
+    const lineForNotice = session.capabilities.has('message-tags')
       ? null
       : session.views.line(session.account, id as Line['id']);
-    if (line !== null && !session.isMe(line.from)) return;
+    if (lineForNotice !== null && !session.isMe(lineForNotice.from)) return;
     const page = session.views.reactions(session.account, conversation, { first: id, last: id });
     if (typeof page === 'string') return;
     const current = new Set(
-      (page.messages[0]?.reactions ?? []).flatMap(({ emoji, names }) => names.map((it) => `${emoji} ${it}`)),
+      (page.messages[0]?.reactions ?? []).flatMap(({ emoji, names }) => names.map((by) => `${emoji} ${by}`)),
     );
     const previous = this.#cache.get(id) ?? this.#guessPrevious(current);
     this.#cache.set(id, current);
-    if (line !== null) {
-      for (const it of current) if (!previous.has(it)) this.#sendNotice(it, line);
+    if (lineForNotice !== null) {
+      for (const reaction of current) if (!previous.has(reaction)) this.#sendNotice(reaction, lineForNotice);
       return;
     }
-    for (const it of current) if (!previous.has(it)) this.#sendTagmsg('+draft/react', it, conversation, id);
-    for (const it of previous) if (!current.has(it)) this.#sendTagmsg('+draft/unreact', it, conversation, id);
+    for (const reaction of current)
+      if (!previous.has(reaction)) this.#sendTagmsg('+draft/react', reaction, conversation, id);
+    for (const reaction of previous)
+      if (!current.has(reaction)) this.#sendTagmsg('+draft/unreact', reaction, conversation, id);
   }
 
   /**

@@ -1,3 +1,11 @@
+/*
+ * Delivers the lines (messages and events) of a user's conversations to one IRC client. Line IDs increase
+ * across the whole chat.
+ * New lines are pushed by the "pipe service", the server of the chat's own line protocol. Missed lines are
+ * read from history. The mailbox holds the direct messages that the account has not received yet, until they
+ * are acknowledged. A client with the IRCv3 capability `chathistory` fetches missed lines itself.
+ */
+
 import { decodeDeviceText } from '../../chat/text/visible-text.ts';
 import { roomEventIn } from '../../chat/text/room-events.ts';
 import type { MessageId } from '../../chat/ids.ts';
@@ -22,8 +30,8 @@ const WORK_PER_LINE = 10;
 const MAX_BUFFERED_CHARACTERS = 64 * 1_024;
 
 /**
- * How long a client with `chathistory` has to fetch its mailbox (the direct messages that the account has not
- * received yet).
+ * How long a client with `chathistory` has to fetch the messages in its mailbox. After that they are sent
+ * anyway.
  */
 const FETCH_WITHIN_MS = 10_000;
 
@@ -34,9 +42,8 @@ interface Range {
 }
 
 /**
- * Sends an IRC client the lines (messages and events) of its conversations in ID order, beginning with those
- * that it missed. `hold` pauses it, and `release` resumes it. Long work runs as jobs, which yield to other
- * clients.
+ * Sends an IRC client its lines in ID order, beginning with those that it missed. `hold` pauses the feed, and
+ * `release` resumes it. Long work runs as jobs, which yield to other clients.
  */
 export class Feed {
   readonly #session: IrcSession;
@@ -46,9 +53,10 @@ export class Feed {
   /** Lines that did not fit into the buffer. They are read from history later. */
   #overflow: Range | null = null;
   /** The number of `hold` calls without a `release`. The feed starts paused, until `open`. */
-  #holds = 1;
+  #holdCount = 1;
   /**
-   * IDs of lines sent on this connection. They are echoed in the reply, if at all, so the feed skips them.
+   * The IDs of lines that this client wrote on this connection. They are echoed in the reply to its command,
+   * if at all, so the feed skips them.
    */
   readonly #ownIds = new Set<number>();
   #sentUpTo = 0;
@@ -116,16 +124,16 @@ export class Feed {
 
   /** Whether the feed is paused for an operation that must not be interleaved with other lines. */
   get isHeld(): boolean {
-    return this.#holds > 0;
+    return this.#holdCount > 0;
   }
 
   hold(): void {
-    this.#holds += 1;
+    this.#holdCount += 1;
   }
 
   release(): void {
-    this.#holds -= 1;
-    if (this.#holds === 0 && (this.#buffered.length > 0 || this.#overflow !== null))
+    this.#holdCount -= 1;
+    if (this.#holdCount === 0 && (this.#buffered.length > 0 || this.#overflow !== null))
       this.#session.startJob(this.#flushBuffer());
   }
 
@@ -137,12 +145,12 @@ export class Feed {
     // Messages to oneself are shown as received, too.
     if (!session.isMe(line.conversation)) this.#ownIds.add(id);
     if (isMessage(line.kind) && !session.capabilities.has('echo-message')) return;
-    for (const it of this.#linesOf(line)) session.answer(it);
+    for (const ircLine of this.#linesOf(line)) session.answer(ircLine);
   }
 
   /** Handles a line that the pipe service has pushed. */
   onLine(text: string): void {
-    if (this.#holds === 0) this.#show(text);
+    if (this.#holdCount === 0) this.#show(text);
     else if (this.#overflow === null && this.#bufferedCharacters < MAX_BUFFERED_CHARACTERS) {
       this.#buffered.push(text);
       this.#bufferedCharacters += text.length;
@@ -153,24 +161,26 @@ export class Feed {
   }
 
   /**
-   * Handles the notice that the pipe service has skipped lines, by reading them from history. This is not
-   * needed for clients with `chathistory`, or before `open`, which sends all missed lines.
+   * Handles the notice `after|upTo`, which says that the pipe service has skipped lines, by reading them from
+   * history. This is not needed for clients with `chathistory`, or before `open`, which sends all missed
+   * lines.
    */
   onGap(text: string): void {
     if (this.#session.state !== 'open' || this.#session.capabilities.has('draft/chathistory')) return;
     const [after = 0, upTo = 0] = text.split('|').map(Number);
-    if (this.#holds === 0) this.#session.startJob(this.#showMissed({ after, upTo }));
+    if (this.#holdCount === 0) this.#session.startJob(this.#showMissed({ after, upTo }));
     else this.#overflow = { after: Math.min(after, this.#overflow?.after ?? after), upTo };
   }
 
   /**
-   * Returns the time of the last line that the account has read in this conversation, or 0 if there is none.
+   * Returns the time of the line at the account's read mark in this conversation, or 0 if it has read
+   * nothing.
    */
   readTimeOf(conversation: string): number {
     const { views, account } = this.#session;
-    const chat = views.marksByName(account, conversation);
-    if (chat === null || chat.readUpTo === 0) return 0;
-    const query = { direction: 'before', from: chat.readUpTo + 1, max: 1 } as const;
+    const marks = views.marksByName(account, conversation);
+    if (marks === null || marks.readUpTo === 0) return 0;
+    const query = { direction: 'before', from: marks.readUpTo + 1, max: 1 } as const;
     const page = views.page(account, conversation, query, PAGE);
     const line = typeof page === 'string' ? undefined : page.lines.at(-1);
     // Joining puts the read mark at the join line, although nothing has been read.
@@ -186,7 +196,7 @@ export class Feed {
   }
 
   *#flushBuffer(): Steps {
-    while (this.#holds === 0) {
+    while (this.#holdCount === 0) {
       const text = this.#buffered.shift();
       if (text === undefined) break;
       this.#bufferedCharacters -= text.length;
@@ -194,7 +204,7 @@ export class Feed {
       yield;
     }
     const overflow = this.#overflow;
-    if (this.#holds > 0 || overflow === null) return;
+    if (this.#holdCount > 0 || overflow === null) return;
     this.#overflow = null;
     yield* this.#showMissed(overflow);
   }
@@ -205,13 +215,14 @@ export class Feed {
     if (line.id <= this.#sentUpTo) return;
     this.#sentUpTo = line.id;
     if (!isOwn) this.#write(line);
-    const whose = line.conversation.startsWith('#') ? 'others' : 'direct';
-    this.receipts.recordSent(line.id, this.#session.isMe(line.from) ? 'own' : whose);
+    // `Receipts` asks for proof of delivery soonest for direct messages.
+    const senderKind = line.conversation.startsWith('#') ? 'others' : 'direct';
+    this.receipts.recordSent(line.id, this.#session.isMe(line.from) ? 'own' : senderKind);
   }
 
   /**
-   * Looks up a line in history, then in the mailbox. A message from before version 2 of the rules is only in
-   * the mailbox.
+   * Looks up a line in history, then in the mailbox. A message from before the cluster stored history
+   * (version 2 of its rules) is only in the mailbox.
    */
   #find(id: MessageId): Line | null {
     const { views, account } = this.#session;
@@ -219,7 +230,7 @@ export class Feed {
   }
 
   #write(line: Line): void {
-    for (const it of this.#linesOf(line)) this.#session.write(it);
+    for (const ircLine of this.#linesOf(line)) this.#session.write(ircLine);
   }
 
   /**
@@ -280,41 +291,43 @@ export class Feed {
   }
 
   /**
-   * Sends the messages that this device missed, grouped by conversation. They go in `chathistory` batches,
-   * which bots skip, so that they do not run old commands.
+   * Sends the messages that this client missed, grouped by conversation. It first collects their IDs, from
+   * the mailbox and from the last `MAX_SCANNED_IDS` of the range. Then it sends them in `chathistory`
+   * batches, which bots skip, so that they do not run old commands.
    */
   *#showMissed({ after, upTo }: Range): Steps {
     const session = this.#session;
     const { views, account, capabilities, responses } = session;
     // The range may begin before lines that the client has already been sent.
-    const seen = Math.max(after, this.#sentUpTo);
-    const start = Math.max(seen, upTo - MAX_SCANNED_IDS);
+    const sentUpTo = Math.max(after, this.#sentUpTo);
+    const scanStart = Math.max(sentUpTo, upTo - MAX_SCANNED_IDS);
     const missed = new Map<string, MessageId[]>();
     const invitations: MessageId[] = [];
-    let count = 0;
+    let missedCount = 0;
     const add = (conversation: string, id: MessageId): void => {
       const ids = missed.get(conversation) ?? [];
       missed.set(conversation, ids);
       ids.push(id);
-      count += 1;
+      missedCount += 1;
     };
     // Collect mailbox messages from before the scanned range. The acknowledgment removes them from the
     // mailbox, so none may be left out.
     const unreceived = new Set(views.unreceived(account));
     for (const id of unreceived) {
-      const line = id > seen && id <= start ? yield* readView(session, () => this.#find(id)) : null;
+      const line = id > sentUpTo && id <= scanStart ? yield* readView(session, () => this.#find(id)) : null;
       if (line === null) continue;
       add(line.conversation, id);
       yield;
     }
     // Scan the range page by page.
-    for (let from = start; from < upTo;) {
+    for (let from = scanStart; from < upTo;) {
       const { lines } = yield* views.loadLines(account, from, { max: PAGE, of: 'all', scanBudget: Infinity });
       session.chargeWork(WORK_PER_LINE * lines.length);
       for (const { id, conversation, kind, about } of lines)
         if (id <= upTo && kind === 'invitation') invitations.push(id);
-        // A message in the range already has its edited text, so only edits of older messages are shown.
-        else if (id <= upTo && (isMessage(kind) || (kind === 'edit' && about <= start)))
+        // A message in the range already has its edited text, so only edits of older messages (`about`) are
+        // shown.
+        else if (id <= upTo && (isMessage(kind) || (kind === 'edit' && about <= scanStart)))
           add(conversation, id);
       from = lines.length < PAGE ? upTo : (lines.at(-1)?.id ?? upTo);
       yield;
@@ -325,18 +338,18 @@ export class Feed {
       MIN_PER_CONVERSATION,
       Math.floor(MAX_MISSED / Math.max(1, missed.size)),
     );
-    const isComplete = start === seen && count <= MAX_MISSED;
+    const isComplete = scanStart === sentUpTo && missedCount <= MAX_MISSED;
     for (const [conversation, ids] of missed) {
       const batch = capabilities.has('batch') ? responses.newBatch() : null;
       const shown = ids.filter(
-        (id, at) => isComplete || at >= ids.length - maxPerConversation || unreceived.has(id),
+        (id, index) => isComplete || index >= ids.length - maxPerConversation || unreceived.has(id),
       );
       if (batch !== null)
         session.write({ command: 'BATCH', params: [`+${batch}`, 'chathistory', conversation] });
       for (const id of shown) {
         const line = this.#ownIds.delete(id) ? null : yield* readView(session, () => this.#find(id));
-        for (const it of line === null ? [] : this.#linesOf(line))
-          session.write(batch === null ? it : { ...it, tags: { batch, ...it.tags } });
+        for (const ircLine of line === null ? [] : this.#linesOf(line))
+          session.write(batch === null ? ircLine : { ...ircLine, tags: { batch, ...ircLine.tags } });
         yield;
       }
       if (batch !== null) session.write({ command: 'BATCH', params: [`-${batch}`] });
@@ -360,7 +373,10 @@ export class Feed {
 
 const isMessage = (kind: Line['kind']): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
 
-/** Parses a pushed line, such as `18|#room|ann|2026-01-31T12:00:01.000Z|text|0|hi`. */
+/**
+ * Parses a pushed line, `id|conversation|from|time|kind|about|text`, such as
+ * `18|#room|ann|2026-01-31T12:00:01.000Z|text|0|hi`.
+ */
 function parsePushedLine(text: string): Line {
   const fields = text.split('|');
   const [id = '', conversation = '', from = '', time = '', kind = '', about = ''] = fields;

@@ -30,9 +30,12 @@ const MAX_GUESTS = 10_000;
 const MAX_PAST_GUESTS = 200;
 /** How many reasons are kept, and for how long. */
 const MAX_REASONS = 200;
-const REASON_FOR_MS = 10_000;
+const REASON_TTL_MS = 10_000;
 
-/** Keeps IRC data that the chat does not store: guests' names, quit messages, and reasons for actions. */
+/**
+ * Holds IRC data that the chat does not store. Besides guests' names, that is every user's last quit message,
+ * and the reasons given for parts, kicks, renames and deletions.
+ */
 export class GuestList {
   readonly #guests = new RecentMap<string, Guest>(MAX_GUESTS);
   #pastGuests: readonly Departure[] = [];
@@ -66,8 +69,8 @@ export class GuestList {
   }
 
   /**
-   * Records the reason for an action that is about to happen. An empty reason clears it. @returns whether
-   * other nodes must be notified.
+   * Records the reason for an action that is about to happen. An empty reason clears it. @param action a key
+   * from `actions`. @returns whether anything changed, so that other nodes must be notified.
    */
   setReason(action: string, why: string, atMs: number): boolean {
     if (why === '') return this.#reasons.delete(action);
@@ -78,13 +81,13 @@ export class GuestList {
   /** Returns the reason recently given for an action, or an empty string. */
   reasonFor(action: string, nowMs: number): string {
     const reason = this.#reasons.get(action);
-    return reason !== undefined && nowMs - reason.atMs < REASON_FOR_MS ? reason.why : '';
+    return reason !== undefined && nowMs - reason.atMs < REASON_TTL_MS ? reason.why : '';
   }
 
   /** Returns the past guests with this name, the most recent first. */
   pastGuests(name: string): readonly Departure[] {
     const key = name.toLowerCase();
-    return this.#pastGuests.filter((it) => it.name.toLowerCase() === key);
+    return this.#pastGuests.filter((guest) => guest.name.toLowerCase() === key);
   }
 
   /** The last quit of one of this account's clients. */

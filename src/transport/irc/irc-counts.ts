@@ -9,7 +9,7 @@ export class IrcCounts {
   ]);
   /** The peak number of users online. */
   peakOnline = 0;
-  /** How often a client had to wait because it sent too much. */
+  /** How often a client was throttled because it sent too much. */
   slowed = 0;
 
   recordOnline(people: number): void {

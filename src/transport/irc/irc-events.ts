@@ -66,8 +66,8 @@ export function applyIrcEvents(
 
 function parseIrcEvents(body: string): readonly IrcEvent[] {
   try {
-    const all: unknown = JSON.parse(body);
-    return Array.isArray(all) ? all.flatMap((it) => IrcEventSchema.safeParse(it).data ?? []) : [];
+    const parsed: unknown = JSON.parse(body);
+    return Array.isArray(parsed) ? parsed.flatMap((item) => IrcEventSchema.safeParse(item).data ?? []) : [];
   } catch {
     return [];
   }

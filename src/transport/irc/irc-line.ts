@@ -1,6 +1,7 @@
 /*
- * The IRC wire format: parses and serializes lines, and splits texts so that they fit into IRC's length
- * limit.
+ * The IRC wire format, in three parts: parsing and serializing single lines, reading lines from a byte stream
+ * (`LineReader`), and converting chat texts to and from IRC texts that fit its length limit. CTCP is IRC's
+ * convention of wrapping requests and `/me` actions in `\u{1}`.
  */
 
 import { LineSplitter, type SplitLine } from '../../base/line-splitter.ts';
@@ -80,24 +81,24 @@ function parseTags(text: string): ReadonlyMap<string, string> {
     const value = equals === -1 ? '' : tag.slice(equals + 1);
     tags.set(
       equals === -1 ? tag : tag.slice(0, equals),
-      value.replace(/\\(.?)/gsu, (_, it: string) => TAG_UNESCAPES[it] ?? it),
+      value.replace(/\\(.?)/gsu, (_, escaped: string) => TAG_UNESCAPES[escaped] ?? escaped),
     );
   }
   return tags;
 }
 
 /** Commands that clients expect without a source prefix. */
-const UNSOURCED: ReadonlySet<string> = new Set(['AUTHENTICATE', 'ERROR', 'PING']);
+const COMMANDS_WITHOUT_SOURCE: ReadonlySet<string> = new Set(['AUTHENTICATE', 'ERROR', 'PING']);
 
 /**
  * How many parameters precede a command's trailing text. That text gets a colon even if it is one word,
  * because simple bots rely on it. For numerics, the count includes the client's nick.
  */
 const PARAMS_BEFORE_TEXT: ReadonlyMap<string, number> = new Map([
-  ...(['PING', 'QUIT', 'AWAY', 'SETNAME'] as const).map((it) => [it, 0] as const),
-  ...(['PRIVMSG', 'NOTICE', 'TOPIC', 'PART', '302', '303'] as const).map((it) => [it, 1] as const),
-  ...(['KICK', 'CAP', 'RENAME', '301', '319', '332'] as const).map((it) => [it, 2] as const),
-  ...(['322', '353'] as const).map((it) => [it, 3] as const),
+  ...(['PING', 'QUIT', 'AWAY', 'SETNAME'] as const).map((command) => [command, 0] as const),
+  ...(['PRIVMSG', 'NOTICE', 'TOPIC', 'PART', '302', '303'] as const).map((command) => [command, 1] as const),
+  ...(['KICK', 'CAP', 'RENAME', '301', '319', '332'] as const).map((command) => [command, 2] as const),
+  ...(['322', '353'] as const).map((command) => [command, 3] as const),
   ['311', 5],
 ]);
 
@@ -107,19 +108,20 @@ const PARAMS_BEFORE_TEXT: ReadonlyMap<string, number> = new Map([
  */
 export function formatIrcLine({ tags = {}, source, command, params }: ServerLine, server: string): string {
   const tagTexts = Object.entries(tags).map(([key, value]) =>
-    value === '' ? key : `${key}=${tagValue(value)}`,
+    value === '' ? key : `${key}=${escapeTagValue(value)}`,
   );
   const tagPrefix = tagTexts.length === 0 ? '' : `@${tagTexts.join(';')} `;
   const last = params.at(-1)?.replace(/[\r\n\0]+/g, ' ');
-  const middle = params.slice(0, -1).map((it) => ` ${middleParam(it)}`);
-  const isText = params.length > (PARAMS_BEFORE_TEXT.get(command) ?? Number.POSITIVE_INFINITY);
+  const middle = params.slice(0, -1).map((param) => ` ${middleParam(param)}`);
+  const hasTrailingText = params.length > (PARAMS_BEFORE_TEXT.get(command) ?? Number.POSITIVE_INFINITY);
   let trailing = '';
   if (last !== undefined) {
     const shown = escapeLastParam(command, last);
-    trailing = isText || needsColon(shown) ? ` :${shown}` : ` ${shown}`;
+    trailing = hasTrailingText || needsColon(shown) ? ` :${shown}` : ` ${shown}`;
   }
-  const sourcePrefix = UNSOURCED.has(command) ? '' : `:${source ?? server} `;
+  const sourcePrefix = COMMANDS_WITHOUT_SOURCE.has(command) ? '' : `:${source ?? server} `;
   const line = `${command}${middle.join('')}${trailing}`;
+  // The 2 is for the CRLF.
   const maxBytes = MESSAGE_COMMANDS.has(command)
     ? MESSAGE_BYTES
     : LINE_BYTES - 2 - Buffer.byteLength(sourcePrefix);
@@ -178,7 +180,8 @@ function escapeLastParam(command: string, text: string): string {
   return isCtcp ? `${CTCP}${safeLine(text.slice(1, -1))}${CTCP}` : safeLine(text);
 }
 
-const tagValue = (value: string): string => value.replace(/[; \\\r\n\0]/g, (it) => TAG_ESCAPES[it] ?? '');
+const escapeTagValue = (value: string): string =>
+  value.replace(/[; \\\r\n\0]/g, (character) => TAG_ESCAPES[character] ?? '');
 
 const needsColon = (text: string): boolean => text === '' || text.startsWith(':') || text.includes(' ');
 
@@ -227,7 +230,7 @@ export class LineReader {
     const line = this.#peek();
     this.#peeked = null;
     if (line === null) return null;
-    return line.isTooLong ? { kind: 'too-long' } : this.#decoded(line.bytes);
+    return line.isTooLong ? { kind: 'too-long' } : this.#decode(line.bytes);
   }
 
   #peek(): SplitLine | null {
@@ -236,7 +239,7 @@ export class LineReader {
     return this.#peeked;
   }
 
-  #decoded(line: Uint8Array): ReadLine {
+  #decode(line: Uint8Array): ReadLine {
     const tagBytes = line[0] === AT ? line.indexOf(SPACE) + 1 : 0;
     if (tagBytes > CLIENT_TAG_BYTES || line.length - tagBytes > LINE_BYTES - 2) return { kind: 'too-long' };
     try {
@@ -254,7 +257,10 @@ export class LineReader {
 
 /* Converts texts between IRC and the chat. */
 
-/** Colours, bold and the like, which the chat does not have. */
+/**
+ * Matches IRC formatting, which the chat does not have: a numbered colour, a hex colour, or a toggle such as
+ * bold.
+ */
 const FORMATTING = new RegExp(
   [
     String.raw`\x03(?:\d{1,2}(?:,\d{1,2})?)?`,
@@ -305,14 +311,14 @@ export function toMultiline(text: string, bytes: number): readonly Piece[] | nul
 /** The limit of IRC lines for one message. More would fill every reader's screen. */
 const MAX_LINES = 100;
 /** Replaces line breaks in a message with more than `MAX_LINES` lines. */
-const BREAK = ' ⏎ ';
+const LINE_BREAK_SYMBOL = ' ⏎ ';
 
 /** Splits a text into pieces, and keeps empty lines. */
 function piecesOf(text: string, bytes: number): readonly Piece[] {
   const lines = safeLines(text).replaceAll('\t', '  ').split('\n');
-  const shown = lines.length > MAX_LINES ? [lines.filter(Boolean).join(BREAK)] : lines;
+  const shown = lines.length > MAX_LINES ? [lines.filter(Boolean).join(LINE_BREAK_SYMBOL)] : lines;
   return shown.flatMap((line) =>
-    split(line, bytes).map((piece, index) => ({ text: piece, isContinuation: index > 0 })),
+    splitLine(line, bytes).map((piece, index) => ({ text: piece, isContinuation: index > 0 })),
   );
 }
 
@@ -337,6 +343,7 @@ const truncateBytes = (text: string, bytes: number): string =>
 
 /** Truncates a text to at most `maxCharacters` code points, at a grapheme boundary. */
 export function firstCharacters(text: string, maxCharacters: number): string {
+  // The length in UTF-16 code units, of which a code point has at most two.
   const { length } = Array.from(text.slice(0, 2 * maxCharacters))
     .slice(0, maxCharacters)
     .join('');
@@ -347,12 +354,12 @@ export function firstCharacters(text: string, maxCharacters: number): string {
  * Splits one line into pieces of at most `bytes` bytes. Breaks after a space if there is one in the second
  * half of the piece.
  */
-function split(line: string, bytes: number): readonly string[] {
+function splitLine(line: string, bytes: number): readonly string[] {
   if (Buffer.byteLength(line) <= bytes) return [line];
-  const letters = new Graphemes(line);
+  const boundaries = new Graphemes(line);
   const pieces: string[] = [];
   for (let from = 0; from < line.length;) {
-    const end = letters.endOf(from, bytes);
+    const end = boundaries.endOf(from, bytes);
     const piece = line.slice(from, end);
     const space = end === line.length ? -1 : piece.lastIndexOf(' ');
     pieces.push(space > piece.length / 2 ? piece.slice(0, space + 1) : piece);
@@ -361,7 +368,7 @@ function split(line: string, bytes: number): readonly string[] {
   return pieces;
 }
 
-const graphemes = new Intl.Segmenter(undefined, { granularity: 'grapheme' });
+const segmenter = new Intl.Segmenter(undefined, { granularity: 'grapheme' });
 
 /**
  * Finds grapheme boundaries at which to cut a text. Segments only around each cut, because segmenting the
@@ -375,7 +382,7 @@ class Graphemes {
 
   constructor(text: string) {
     this.#text = text;
-    this.#segments = graphemes.segment(text);
+    this.#segments = segmenter.segment(text);
   }
 
   /** Returns the end of the graphemes that fit into `bytes` bytes. A single longer grapheme is cut. */
@@ -395,16 +402,16 @@ class Graphemes {
   }
 
   #offsetAfter(from: number, bytes: number): number {
-    let left = bytes;
-    let at = from;
-    while (at < this.#text.length) {
-      const code = this.#text.codePointAt(at) ?? 0;
-      left -= utf8Bytes(code);
+    let bytesLeft = bytes;
+    let offset = from;
+    while (offset < this.#text.length) {
+      const code = this.#text.codePointAt(offset) ?? 0;
+      bytesLeft -= utf8Bytes(code);
       // Take at least one character, to guarantee progress.
-      if (left < 0 && at > from) break;
-      at += code < 0x1_00_00 ? 1 : 2;
+      if (bytesLeft < 0 && offset > from) break;
+      offset += code < 0x1_00_00 ? 1 : 2;
     }
-    return at;
+    return offset;
   }
 }
 

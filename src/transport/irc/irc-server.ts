@@ -1,6 +1,9 @@
 /*
- * Accepts IRC connections. `session.ts` holds one client's protocol state, and `commands` has the command
- * handlers.
+ * Accepts IRC connections, and shares the node's time and memory among them. `IrcServer` runs the connections
+ * in rotation, and `IrcConnection` joins one socket to its session, with backpressure. `session.ts` holds one
+ * client's protocol state, and `commands/` has the command handlers.
+ * A session does its work through the "pipe service", the server of the chat's own line protocol. A guest is
+ * a temporary account without a password.
  */
 
 import { Socket, createServer, type AddressInfo, type Server } from 'node:net';
@@ -19,12 +22,12 @@ import { idOfName } from '../../chat/state/people.ts';
 
 const TICK_EVERY_MS = 100;
 /** The most output bytes buffered for one client. Above that, its session is paused. */
-const MAX_WAITING_BYTES = 64 * 1_024;
+const MAX_OUTPUT_BYTES = 64 * 1_024;
 /**
  * The most bytes buffered for all clients, input included. Above that, the connection with the most is
  * closed.
  */
-const MAX_HELD_BYTES = 128 * 1_024 * 1_024;
+const MAX_TOTAL_BUFFERED_BYTES = 128 * 1_024 * 1_024;
 /** A client that reads none of its pending output for this long is disconnected. */
 const STALLED_AFTER_MS = 120_000;
 /** The most lines processed for all clients in one turn of the event loop. They take a few milliseconds. */
@@ -46,7 +49,7 @@ const CLOSE_INTERVAL_MS = 100;
 export interface IrcServerParts {
   readonly context: IrcContext;
   readonly pipe: PipeServer;
-  /** From where guests (accounts without a password) may connect. The value may change at runtime. */
+  /** From where guests may connect. It is named after the setting, and may change at runtime. */
   readonly openAccounts: 'loopback' | 'everywhere' | 'nowhere';
   /** Whether this node is the leader, which deletes the abandoned guest accounts of all nodes. */
   readonly isLeader: () => boolean;
@@ -59,13 +62,15 @@ export interface IrcAccepted {
   /** Whether the client counts as local or remote. The value may change during the connection. */
   readonly reach: 'loopback' | 'network';
   readonly remoteAddress: string;
-  /** Passed on as `PipeListener.from`. */
+  /**
+   * Returns the client's current address, for per-address limits. Set if the client may be behind a proxy.
+   */
   readonly from?: () => string;
 }
 
 /**
- * Owns the IRC sockets and timer. Each IRC connection has an in-process connection to the pipe service (the
- * chat's own protocol), whose limits apply to both.
+ * Owns the IRC sockets and timer. Each IRC connection has an in-process connection to the pipe service, whose
+ * limits apply to both.
  */
 export class IrcServer {
   readonly #parts: IrcServerParts;
@@ -90,7 +95,7 @@ export class IrcServer {
 
   /** The bytes of input and output buffered for all clients. */
   get heldBytes(): number {
-    return Array.from(this.#connections, (it) => it.heldBytes).reduce((sum, bytes) => sum + bytes, 0);
+    return Array.from(this.#connections, (each) => each.heldBytes).reduce((sum, bytes) => sum + bytes, 0);
   }
 
   /** Listens, and returns the address with the actual port. @throws {ListenError} that names the address. */
@@ -115,7 +120,7 @@ export class IrcServer {
   accept(accepted: IrcAccepted): void {
     const { stream, tcp, remoteAddress } = accepted;
     const { context, pipe } = this.#parts;
-    const guests = (): 'welcome' | 'refused' => {
+    const guestPolicy = (): 'welcome' | 'refused' => {
       const { openAccounts } = this.#parts;
       const areAllowed =
         openAccounts === 'everywhere' || (openAccounts === 'loopback' && accepted.reach === 'loopback');
@@ -140,7 +145,7 @@ export class IrcServer {
       pipe.accept({ stream: serviceSide, tcp, listener, remoteAddress });
       return toChat;
     };
-    const connection = new IrcConnection(context, stream, connectToChat, guests, () =>
+    const connection = new IrcConnection(context, stream, connectToChat, guestPolicy, () =>
       this.#wake(connection),
     );
     this.#connections.add(connection);
@@ -183,8 +188,8 @@ export class IrcServer {
     // This connection has no real socket.
     pipe.accept({ stream: serviceSide, tcp: new Socket(), listener, remoteAddress: 'this node' });
     toChat.on('error', () => undefined).resume();
-    // Pipe command `5` deletes the account, which requires an empty mailbox. So command `4` reads the mailbox
-    // first.
+    // Pipe command `5` deletes the account, which requires that it has no undelivered messages. So command
+    // `4` reads them first.
     for (const name of names) toChat.write(`4|${idOfName(name)}\n5|${idOfName(name)}\n`);
     toChat.end();
   }
@@ -201,7 +206,7 @@ export class IrcServer {
       if (largest === null || connection.heldBytes > largest.heldBytes) largest = connection;
     }
     // A limit per client is not enough, because thousands of clients may stop reading.
-    if (heldBytes > MAX_HELD_BYTES) largest?.destroy();
+    if (heldBytes > MAX_TOTAL_BUFFERED_BYTES) largest?.destroy();
   }
 
   /**
@@ -218,14 +223,14 @@ export class IrcServer {
   }
 
   #processRunQueue(): void {
-    let left = LINES_PER_TURN;
+    let linesLeft = LINES_PER_TURN;
     const untilMs = performance.now() + TURN_MS;
     const hasTime = (): boolean => performance.now() < untilMs;
     // A connection with more work goes to the back of the queue.
     for (const connection of this.#runQueue) {
-      if (left <= 0 || !hasTime()) break;
+      if (linesLeft <= 0 || !hasTime()) break;
       this.#runQueue.delete(connection);
-      left -= connection.work(LINES_AT_A_TIME, hasTime);
+      linesLeft -= connection.work(LINES_AT_A_TIME, hasTime);
     }
     const [next] = this.#runQueue;
     if (next !== undefined) this.#wake(next);
@@ -237,10 +242,10 @@ class IrcConnection implements SessionOutput {
   readonly session: IrcSession;
   readonly #stream: Duplex;
   readonly #connectToChat: (onClose: () => void) => Duplex;
-  readonly #toChat = new Map<Duplex, ChatListener>();
+  readonly #chatStreams = new Map<Duplex, ChatListener>();
   readonly #onWork: () => void;
   readonly #onError: (error: unknown) => void;
-  readonly #guests: () => 'welcome' | 'refused';
+  readonly #guestPolicy: () => 'welcome' | 'refused';
   #isCorked = false;
   /** The number of unsent bytes at the last tick. */
   #unsentBytes = 0;
@@ -254,7 +259,7 @@ class IrcConnection implements SessionOutput {
     guests: () => 'welcome' | 'refused',
     onWork: () => void,
   ) {
-    this.#guests = guests;
+    this.#guestPolicy = guests;
     this.#stream = stream;
     this.#connectToChat = connectToChat;
     this.#onWork = onWork;
@@ -276,15 +281,15 @@ class IrcConnection implements SessionOutput {
     stream.on('close', () => session.clientEnded());
   }
 
-  /** Does up to `lines` lines of work. @returns how many were done. */
-  work(lines: number, hasTime: () => boolean): number {
-    let done = 0;
+  /** Processes up to `maxLines` lines. @returns how many were processed. */
+  work(maxLines: number, hasTime: () => boolean): number {
+    let linesDone = 0;
     this.#safely(() => {
-      do done += this.session.work(1);
-      while (done < lines && this.session.hasWork && hasTime());
+      do linesDone += this.session.work(1);
+      while (linesDone < maxLines && this.session.hasWork && hasTime());
     });
     this.#applyBackpressure();
-    return done;
+    return linesDone;
   }
 
   /** Closes only this connection on an exception, so that one client cannot crash the node. */
@@ -322,11 +327,11 @@ class IrcConnection implements SessionOutput {
   }
 
   get isFull(): boolean {
-    return this.#stream.writableLength > MAX_WAITING_BYTES;
+    return this.#stream.writableLength > MAX_OUTPUT_BYTES;
   }
 
   get guests(): 'welcome' | 'refused' {
-    return this.#guests();
+    return this.#guestPolicy();
   }
 
   /** Corks the stream, so that lines written in the same tick go out together. */
@@ -348,7 +353,7 @@ class IrcConnection implements SessionOutput {
       this.#applyBackpressure();
     };
     const toChat = this.#connectToChat(ended);
-    this.#toChat.set(toChat, listener);
+    this.#chatStreams.set(toChat, listener);
     toChat.setEncoding('utf8');
     toChat.on('error', () => undefined);
     toChat.on('data', (text: string) => {
@@ -359,7 +364,7 @@ class IrcConnection implements SessionOutput {
     return {
       write: (text) => toChat.write(text),
       end: () => {
-        this.#toChat.delete(toChat);
+        this.#chatStreams.delete(toChat);
         toChat.end();
         // The pipe service waits until its output has been read.
         toChat.resume();
@@ -379,7 +384,7 @@ class IrcConnection implements SessionOutput {
     const { session } = this;
     if (session.state === 'ended') return;
     pauseIfBusy(this.#stream, session.isBusyWith('client'));
-    for (const [toChat, listener] of this.#toChat) pauseIfBusy(toChat, listener.isBusy);
+    for (const [toChat, listener] of this.#chatStreams) pauseIfBusy(toChat, listener.isBusy);
     if (session.hasWork) this.#onWork();
   }
 }

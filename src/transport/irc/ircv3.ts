@@ -15,6 +15,7 @@ const MAX_LINES = 100;
 export const MULTILINE = 'draft/multiline';
 export const CONCATENATED = 'draft/multiline-concat';
 
+/** A multiline message that is being received. `reference` is the name that the client gave its batch. */
 interface OpenBatch {
   readonly reference: string;
   readonly target: string;
@@ -53,6 +54,10 @@ export class MultilineInput {
     return null;
   }
 
+  /**
+   * Handles `BATCH +name type target`, which begins a batch, and `BATCH -name`, which ends it and returns its
+   * message.
+   */
   #beginOrEnd({ params: [word = '', type, target], tags }: IrcLine): IrcLine | null {
     const batch = this.#batch;
     const reference = word.slice(1);
@@ -99,6 +104,7 @@ export class MultilineInput {
       this.#refuse('MULTILINE_MAX_BYTES', [`${MAX_BYTES}`], 'The message is too long', batch);
   }
 
+  /** Sends an error under the batch's label, and marks the batch as refused. */
   #refuse(
     code: string,
     context: readonly string[],
@@ -185,7 +191,7 @@ export class Capabilities {
    * Handles `CAP REQ`, such as `batch -echo-message`, where a minus disables. Applies all changes, or none if
    * any is invalid.
    */
-  request(changes: readonly string[]): 'taken' | 'refused' {
+  request(changes: readonly string[]): 'accepted' | 'refused' {
     const names = changes.map((change) => change.replace(/^-/, ''));
     if (!names.every(isCapability)) return 'refused';
     if (this.#version >= 302 && changes.includes('-cap-notify')) return 'refused';
@@ -193,7 +199,7 @@ export class Capabilities {
       if (changes[index]?.startsWith('-') === true) this.#enabled.delete(name);
       else this.#enabled.add(name);
     }
-    return 'taken';
+    return 'accepted';
   }
 }
 
@@ -202,8 +208,10 @@ const linesOf = (names: readonly string[]): readonly string[] =>
   names.length === 0 ? [''] : wrapWords(names, ' ', LIST_BYTES);
 
 /**
- * Implements IRCv3 `labeled-response`. The label goes on a single-line reply, on a batch around several
- * lines, or on an `ACK` if there is no reply. Buffers as few lines as possible, because a reply may be long.
+ * Implements IRCv3 `labeled-response`, with which a client matches replies to its commands. Call `begin`,
+ * then `add` for each line of the reply, then `end`. The label goes on a single-line reply, on a batch around
+ * several lines, or on an `ACK` if there is no reply. Buffers as few lines as possible, because a reply may
+ * be long.
  */
 export class Responses {
   readonly #write: (line: ServerLine) => void;
@@ -213,7 +221,7 @@ export class Responses {
   #buffered: ServerLine[] = [];
   /** The reference of the open `labeled-response` batch; null if there is none. */
   #openBatch: string | null = null;
-  #batches = 0;
+  #batchCount = 0;
 
   constructor(write: (line: ServerLine) => void) {
     this.#write = write;
@@ -241,8 +249,8 @@ export class Responses {
 
   /** Returns a batch reference that is unique on this connection. */
   newBatch(): string {
-    this.#batches += 1;
-    return `b${this.#batches}`;
+    this.#batchCount += 1;
+    return `b${this.#batchCount}`;
   }
 
   /** Completes the reply by closing its batch, flushing the buffered lines, or sending an `ACK`. */
@@ -269,6 +277,7 @@ export class Responses {
   }
 }
 
+/** Tags a line as part of a batch, unless it belongs to a nested one. */
 const inBatch = (batch: string, line: ServerLine): ServerLine =>
   line.tags?.['batch'] === undefined ? { ...line, tags: { ...line.tags, batch } } : line;
 
@@ -284,6 +293,6 @@ const labelled = (line: ServerLine, label: string): ServerLine => ({
 const isOneBatch = (lines: readonly ServerLine[]): boolean => {
   const [first] = lines;
   const previous = lines.at(-2);
-  const isOver = previous?.command === 'BATCH' && previous.params[0] === `-${first?.params[0]?.slice(1)}`;
-  return first?.command === 'BATCH' && !isOver;
+  const hasEnded = previous?.command === 'BATCH' && previous.params[0] === `-${first?.params[0]?.slice(1)}`;
+  return first?.command === 'BATCH' && !hasEnded;
 };

@@ -1,7 +1,10 @@
 import type { IrcSession } from './session.ts';
 import { isSameName } from './irc-context.ts';
 
-/** Notifies this node's IRC clients of events that the chat reports only to the users involved. */
+/**
+ * This node's IRC clients. It passes on events that the chat reports only to the users involved, such as an
+ * invitation. Names such as `invite-notify` are the IRCv3 capabilities with which a client asks for them.
+ */
 export class LocalClients {
   readonly #sessions = new Set<IrcSession>();
 
@@ -36,8 +39,8 @@ export class LocalClients {
   }
 
   /**
-   * Sends a moved read mark to the user's other clients. `mover` is the session that moved it, or the user's
-   * name if that happened on another node.
+   * Sends a read mark (how far a conversation is read) to the user's other clients. `mover` is the session
+   * that moved it, or the user's name if that happened on another node.
    */
   notifyReadMark(mover: IrcSession | string, conversation: string): void {
     const name = typeof mover === 'string' ? mover : mover.nick;
@@ -46,7 +49,7 @@ export class LocalClients {
         session.rooms.pushReadMark(conversation);
   }
 
-  /** Notifies the clients that monitor a guest who has left. */
+  /** Notifies the clients that monitor a guest (a temporary account) who has left. */
   notifyGuestLeft(name: string): void {
     for (const session of this.#sessions) session.watch.gone(name);
   }

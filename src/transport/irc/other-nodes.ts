@@ -5,7 +5,7 @@ import type { IrcEvent } from './irc-events.ts';
 const WAIT_MS = 300;
 /** An unreachable node is skipped for this long, because it may be down. */
 const BACKOFF_MS = 10_000;
-const MAX_WAITING = 500;
+const MAX_QUEUED_EVENTS = 500;
 const MAX_BATCH_SIZE = 100;
 
 export interface OtherNodesParts {
@@ -31,21 +31,22 @@ export class OtherNodes {
   broadcast(ircEvent: IrcEvent, callback: () => void = () => undefined): void {
     const others = this.#state === 'open' ? this.#parts.others() : [];
     for (const id of this.#queues.keys()) if (!others.includes(id)) this.#queues.delete(id);
-    const queues = others.map((id) => this.#queueTo(id)).filter((it) => it.isOpen);
+    const queues = others.map((id) => this.#queueTo(id)).filter((queue) => queue.acceptsEvents);
     let pendingCount = queues.length;
     if (pendingCount === 0) {
       callback();
       return;
     }
-    const end = (): void => {
+    const finish = (): void => {
       clearTimeout(timer);
+      // Later `onSent` calls then count below zero, and cannot call back again.
       pendingCount = 0;
       callback();
     };
-    const timer = setTimeout(end, WAIT_MS);
+    const timer = setTimeout(finish, WAIT_MS);
     const onSent = (): void => {
       pendingCount -= 1;
-      if (pendingCount === 0) end();
+      if (pendingCount === 0) finish();
     };
     for (const queue of queues) queue.add(ircEvent, onSent);
   }
@@ -75,7 +76,7 @@ interface QueuedEvent {
 class NodeQueue {
   readonly #to: NodeId;
   readonly #parts: OtherNodesParts;
-  #waiting: QueuedEvent[] = [];
+  #queued: QueuedEvent[] = [];
   #isSending = false;
   #backoffUntilMs = Number.NEGATIVE_INFINITY;
 
@@ -84,24 +85,25 @@ class NodeQueue {
     this.#parts = parts;
   }
 
-  get isOpen(): boolean {
-    return this.#parts.nowMs() >= this.#backoffUntilMs && this.#waiting.length < MAX_WAITING;
+  get acceptsEvents(): boolean {
+    return this.#parts.nowMs() >= this.#backoffUntilMs && this.#queued.length < MAX_QUEUED_EVENTS;
   }
 
   add(ircEvent: IrcEvent, onSent: () => void): void {
-    this.#waiting.push({ ircEvent, onSent });
+    this.#queued.push({ ircEvent, onSent });
     if (!this.#isSending) void this.#drain();
   }
 
   async #drain(): Promise<void> {
     this.#isSending = true;
-    while (this.#waiting.length > 0) {
-      const items = this.#waiting.splice(0, MAX_BATCH_SIZE);
+    while (this.#queued.length > 0) {
+      const items = this.#queued.splice(0, MAX_BATCH_SIZE);
       try {
         await this.#parts.send(this.#to, JSON.stringify(items.map(({ ircEvent }) => ircEvent)));
       } catch {
         this.#backoffUntilMs = this.#parts.nowMs() + BACKOFF_MS;
-        items.push(...this.#waiting.splice(0));
+        // Drop the rest of the queue too, and release its callers below.
+        items.push(...this.#queued.splice(0));
       }
       for (const { onSent } of items) onSent();
     }

@@ -15,9 +15,10 @@ const SLOW_PONG_MS = 1_000;
 const PING_PREFIX = 'upto-';
 
 /**
- * Tracks which lines a client has received. IRC has no receipts, so a `PING` follows the lines, and its
- * `PONG` proves that they have arrived. Only then are they acknowledged. If the connection breaks earlier,
- * the next one gets the lines again.
+ * Tracks which lines (messages and events, with increasing IDs) a client has received. IRC has no receipts,
+ * so a `PING` follows the lines. The client's `PONG` *confirms* that they have arrived. Only then does this
+ * class *acknowledge* them to the chat, which marks them as delivered. If the connection breaks earlier, the
+ * next one gets the lines again.
  */
 export class Receipts {
   readonly #session: IrcSession;
@@ -29,12 +30,12 @@ export class Receipts {
   #directUpTo = 0;
   /** Lines from this ID on are not acknowledged. See `holdFrom`. */
   #heldFrom = Infinity;
-  #unconfirmedSinceMs = 0;
+  #allConfirmedAtMs = 0;
   /** The ID of the last line that the unanswered PING covers; null if no PING is pending. */
   #pingedUpTo: number | null = null;
   /** The times of the last PINGs, newest first. */
   #pingTimesMs: readonly number[] = [];
-  #pongSpeed: 'at-once' | 'limited' = 'at-once';
+  #clientThrottles = false;
 
   constructor(session: IrcSession) {
     this.#session = session;
@@ -45,7 +46,8 @@ export class Receipts {
     this.#sentUpTo = after;
     this.#confirmedUpTo = after;
     this.#othersUpTo = after;
-    // Any pending PING was about lines that the client got as a guest.
+    // A PING can only be pending if the client has just switched from a guest account. It was about that
+    // account's lines.
     this.#pingedUpTo = null;
   }
 
@@ -86,7 +88,7 @@ export class Receipts {
   }
 
   tick(nowMs: number): void {
-    if (this.isAllConfirmed) this.#unconfirmedSinceMs = nowMs;
+    if (this.isAllConfirmed) this.#allConfirmedAtMs = nowMs;
     else if (this.#canSkipPing) {
       this.#confirm(this.#sentUpTo);
       return;
@@ -95,8 +97,9 @@ export class Receipts {
   }
 
   /**
-   * Whether lines can be acknowledged without a PING. A guest never returns, and a client with `chathistory`
-   * fetches what it missed. Its direct messages still need proof, because senders see a receipt.
+   * Whether lines can be acknowledged without a PING. A guest (a temporary account) never returns, and a
+   * client with the IRCv3 capability `chathistory` fetches what it missed. Its direct messages still need
+   * proof, because senders see a receipt.
    */
   get #canSkipPing(): boolean {
     const { person, capabilities } = this.#session;
@@ -107,17 +110,20 @@ export class Receipts {
   #confirm(upTo: number): void {
     this.#confirmedUpTo = upTo;
     const received = Math.min(upTo, this.#heldFrom - 1);
-    // Request 6 of the pipe protocol acknowledges the lines up to this ID.
+    // Command `6` of the chat's own protocol acknowledges the lines up to this ID.
     if (received > 0) this.#session.requestInBackground(`6|${received}`);
   }
 
-  /** The time at which the next PING is due. */
+  /**
+   * The time at which the next PING is due. It is in no hurry if only the user's own lines are unconfirmed,
+   * and is slower for a throttling client that has had a burst of PINGs.
+   */
   get #dueAtMs(): number {
-    const [last = Number.NEGATIVE_INFINITY] = this.#pingTimesMs;
-    if (this.#othersUpTo <= this.#confirmedUpTo) return this.#unconfirmedSinceMs + SLOW_PING_INTERVAL_MS;
-    const oldest = this.#pingTimesMs[PING_BURST - 1] ?? Number.NEGATIVE_INFINITY;
-    const isThrottled = this.#pongSpeed === 'limited' && last - oldest < BURST_WINDOW_MS;
-    return last + (isThrottled ? SLOW_PING_INTERVAL_MS : PING_INTERVAL_MS);
+    const [lastPingMs = Number.NEGATIVE_INFINITY] = this.#pingTimesMs;
+    if (this.#othersUpTo <= this.#confirmedUpTo) return this.#allConfirmedAtMs + SLOW_PING_INTERVAL_MS;
+    const burstStartMs = this.#pingTimesMs[PING_BURST - 1] ?? Number.NEGATIVE_INFINITY;
+    const isThrottled = this.#clientThrottles && lastPingMs - burstStartMs < BURST_WINDOW_MS;
+    return lastPingMs + (isThrottled ? SLOW_PING_INTERVAL_MS : PING_INTERVAL_MS);
   }
 
   sendPing(nowMs: number): void {
@@ -131,7 +137,7 @@ export class Receipts {
     if (this.#pingedUpTo === null || text !== `${PING_PREFIX}${this.#pingedUpTo}`) return;
     const confirmed = this.#pingedUpTo;
     this.#pingedUpTo = null;
-    if (nowMs - (this.#pingTimesMs[0] ?? nowMs) > SLOW_PONG_MS) this.#pongSpeed = 'limited';
+    if (nowMs - (this.#pingTimesMs[0] ?? nowMs) > SLOW_PONG_MS) this.#clientThrottles = true;
     this.#confirm(confirmed);
   }
 }

@@ -24,7 +24,7 @@ const NICK = /^[A-Za-z0-9_.-]{1,32}$/;
 const MAX_USER_CHARACTERS = 32;
 const MAX_SASL_CHARACTERS = 4_096;
 /** SASL data arrives in pieces of this length. A shorter piece, or `+`, ends it. */
-const SASL_PIECE = 400;
+const SASL_PIECE_LENGTH = 400;
 /**
  * How long a login may wait for its password check. When a machine fails, all its clients reconnect at once,
  * and their passwords are checked one by one. Clients give up after one or two refusals, so waiting is better
@@ -32,7 +32,7 @@ const SASL_PIECE = 400;
  */
 export const LOGIN_TIMEOUT_MS = 60_000;
 const IN_USE = 'Nickname is already in use';
-const DELETED: ChatReply = {
+const DELETED_DURING_LOGIN: ChatReply = {
   code: 'unavailable',
   text: 'the account was deleted during the login',
   lines: [],
@@ -40,14 +40,18 @@ const DELETED: ChatReply = {
 
 /**
  * Handles IRC connection registration (`PASS`, `NICK`, `USER`, SASL), from the client's first line to the
- * welcome. The client logs in to an account, or becomes a guest, which is a temporary account without a
- * password. Three-digit strings are IRC numeric replies.
+ * welcome. It ends in one of three ways:
+ * - The client logs in to an account, and `session.person` is set.
+ * - It becomes a guest, which is a temporary account without a password.
+ * - Where guests are not allowed, it is welcomed as `unauthenticated`, and must identify to NickServ.
+ * Three-digit strings are IRC numeric replies. Strings such as `attach|…` are commands of the pipe protocol,
+ * the chat's own line protocol. A `Flow` is a coroutine that waits for their replies.
  */
 export class Registration {
   readonly #session: IrcSession;
   /** The requested nick; null if there is none, or it was refused. */
   nick: string | null = null;
-  #hasAskedForNick = false;
+  #hasRequestedNick = false;
   /** The names from `USER`; null until that arrives. */
   #user: Pick<Guest, 'user' | 'realName'> | null = null;
   #password: string | null = null;
@@ -55,7 +59,7 @@ export class Registration {
   #isNegotiating = false;
   /** The SASL data received so far; null if no SASL exchange is in progress. */
   #sasl: string | null = null;
-  /** The user has received all lines up to this ID, on this device or another. */
+  /** The user has received all messages up to this ID, on this client or another. */
   receivedUpTo = 0;
 
   constructor(session: IrcSession) {
@@ -79,11 +83,11 @@ export class Registration {
 
   handleNick(nick: string): void {
     const session = this.#session;
-    this.#hasAskedForNick ||= nick !== '';
+    this.#hasRequestedNick ||= nick !== '';
     if (nick === '') session.reply('431', 'No nickname given');
     else if (session.state === 'open') run(changeNick(session, nick));
     // A client that logs in gets its nick from the welcome, so any requested nick is accepted.
-    else if (!NICK.test(nick) && !this.#hasLogin)
+    else if (!NICK.test(nick) && !this.#mayLogIn)
       session.reply('432', nick, 'A nick must have 1 to 32 characters of A-Z a-z 0-9 _ - .');
     else {
       const formerMask = session.mask;
@@ -96,7 +100,7 @@ export class Registration {
   }
 
   /** Whether the client has logged in, sent a password, or may still use SASL. */
-  get #hasLogin(): boolean {
+  get #mayLogIn(): boolean {
     return this.#session.person !== null || this.#password !== null || this.#isNegotiating;
   }
 
@@ -118,7 +122,7 @@ export class Registration {
       return;
     }
     // A logged-in client uses the account's name, even if its requested nick was refused.
-    const hasNick = session.person === null ? this.nick !== null : this.#hasAskedForNick;
+    const hasNick = session.person === null ? this.nick !== null : this.#hasRequestedNick;
     if (session.state !== 'registering' || this.#isNegotiating || !hasNick || this.#user === null) return;
     if (session.person !== null) welcome(session);
     else run(this.#logIn());
@@ -144,6 +148,10 @@ export class Registration {
 
   // ---- AUTHENTICATE ----
 
+  /**
+   * Handles `AUTHENTICATE`. The first one names the SASL mechanism, the next ones carry base64 data, and `*`
+   * aborts.
+   */
   authenticate(text: string): void {
     const session = this.#session;
     if (session.person?.isGuest === false) session.reply('907', 'You have already authenticated');
@@ -164,14 +172,14 @@ export class Registration {
 
   #appendSasl(received: string, text: string): void {
     const session = this.#session;
-    if (text.length > SASL_PIECE || received.length + text.length > MAX_SASL_CHARACTERS) {
+    if (text.length > SASL_PIECE_LENGTH || received.length + text.length > MAX_SASL_CHARACTERS) {
       this.#sasl = null;
-      if (text.length > SASL_PIECE) session.reply('905', 'SASL message too long');
+      if (text.length > SASL_PIECE_LENGTH) session.reply('905', 'SASL message too long');
       else session.reply('904', 'SASL authentication failed: the password is too long');
       return;
     }
     this.#sasl = text === '+' ? received : received + text;
-    if (text.length === SASL_PIECE) return;
+    if (text.length === SASL_PIECE_LENGTH) return;
     const message = this.#sasl;
     this.#sasl = null;
     run(this.#checkSasl(message));
@@ -181,23 +189,22 @@ export class Registration {
     const session = this.#session;
     yield* waitUntilCaughtUp(session);
     // SASL PLAIN sends the identity to act as (usually empty), the login name, and the password.
-    const [authorized = '', name = '', password = ''] = decodeBase64(message).split('\0');
+    const [actAs = '', name = '', password = ''] = decodeBase64(message).split('\0');
     const namedLogin = loginOf(name, password);
     // HexChat sends its "user name", which is often the computer's login name, so fall back to the nick.
-    const byNick = this.nick === null ? null : loginOf(this.nick, password);
+    const nickLogin = this.nick === null ? null : loginOf(this.nick, password);
     const login =
-      namedLogin !== null && (this.#exists(namedLogin.account) || byNick === null) ? namedLogin : byNick;
-    if (
-      login === null ||
-      (authorized !== '' && authorized !== name && !isSameName(authorized, login.account))
-    ) {
+      namedLogin !== null && (this.#exists(namedLogin.account) || nickLogin === null)
+        ? namedLogin
+        : nickLogin;
+    if (login === null || (actAs !== '' && actAs !== name && !isSameName(actAs, login.account))) {
       session.reply('904', 'SASL authentication failed');
       return;
     }
     // Keep the current nick for these replies, because the client learns the account's name after them.
     const { nick, mask } = session;
-    const sendNumeric = (number: string, ...params: readonly string[]): void =>
-      session.answer({ command: number, params: [nick, ...params] });
+    const sendNumeric = (numeric: string, ...params: readonly string[]): void =>
+      session.answer({ command: numeric, params: [nick, ...params] });
     yield* logIn(session, login, (reason) => {
       if (reason === null) {
         sendNumeric('900', mask, session.nick, `You are now logged in as ${session.nick}`);
@@ -220,18 +227,22 @@ export class Registration {
       this.proceed();
       return;
     }
-    const isWrong = reply.code === 'not-found';
-    const advice = isWrong ? `. Set the password of ${login.account} as the server password` : '';
+    const isWrongPassword = reply.code === 'not-found';
+    const advice = isWrongPassword ? `. Set the password of ${login.account} as the server password` : '';
     session.reply('464', `${loginErrorText(reply)}${advice}`);
     session.close('login failed');
   }
 
+  /**
+   * Admits a client without a password. It creates a guest account, or takes over an offline account that has
+   * no password.
+   */
   *#enterAsGuest(nick: string): Flow {
     const session = this.#session;
     if (session.guests === 'refused') return this.#welcomeUnauthenticated(nick);
-    const refuse = (number: '432' | '433', reason: string): void => {
+    const refuse = (numeric: '432' | '433', reason: string): void => {
       this.nick = null;
-      session.reply(number, nick, reason);
+      session.reply(numeric, nick, reason);
     };
     const credential = session.context.chat.credentialById(idOfName(nick));
     if (credential === undefined && !NEW_NICK.test(nick)) return refuse('432', NEW_NICK_HINT);
@@ -247,8 +258,9 @@ export class Registration {
   }
 
   /**
-   * Creates a guest account. The connection registers as a device first, because otherwise other users would
-   * see the guest leave and return.
+   * Creates a guest account. The connection first registers with `hello` as a device (a client that receives
+   * all its account's conversations), with 1 as its first command number. Otherwise other users would see the
+   * guest leave and return.
    */
   *createGuest(nick: string): Flow<ChatReply> {
     const session = this.#session;
@@ -262,7 +274,7 @@ export class Registration {
     context.counts.countLogin(created.code);
     if (created.code !== 'ok') return created;
     const index = context.chat.credentialById(idOfName(nick))?.account;
-    if (index === undefined) return DELETED;
+    if (index === undefined) return DELETED_DURING_LOGIN;
     session.person = { name: nick, index, isGuest: true };
     this.receivedUpTo = session.views.last;
     const { user = '', realName = '' } = this.#user ?? {};
@@ -272,7 +284,10 @@ export class Registration {
     return created;
   }
 
-  /** Logs in as one of the account's devices, with the pipe protocol's `attach` request. */
+  /**
+   * Logs in to an account with the pipe command `attach`. The reply has the account's `name`, this client's
+   * `next` command number, and the message ID `after` which delivery resumes.
+   */
   *attach({ account, device, password }: Login): Flow<ChatReply> {
     const session = this.#session;
     yield* this.#requireRooms();
@@ -282,7 +297,7 @@ export class Registration {
     const fields = parseFields(reply.lines[0] ?? '');
     const index = session.context.chat.credentialById(idOfName(account))?.account;
     const name = fields.get('name');
-    if (index === undefined || name === undefined) return DELETED;
+    if (index === undefined || name === undefined) return DELETED_DURING_LOGIN;
     session.person = { name, index, isGuest: false };
     session.links.first.becomeClient(Number(fields.get('next')));
     this.receivedUpTo = Number(fields.get('after'));

@@ -1,7 +1,9 @@
 /*
  * What one IRC client has been sent about rooms (`RoomList`) and about other users' presence
- * (`PresenceWatch`). Three-digit strings are IRC numeric replies. Generators are jobs, which yield to other
- * clients.
+ * (`PresenceWatch`). Generators are jobs, which yield to other clients. A mask is IRC's `nick!user@host`, and
+ * a guest is a temporary account that is deleted when its client leaves.
+ * Three-digit strings are IRC numeric replies: 332 is a topic, 333 who set it, 353 a member list, and 730 and
+ * 731 report monitored users as online and offline.
  */
 
 import type { Line, MemberSummary, RoomSummary } from '../../chat/views/conversation-types.ts';
@@ -17,10 +19,10 @@ import { idOfName } from '../../chat/state/people.ts';
 const NAMES_BYTES = 380;
 const REFRESH_DELAY_MS = 500;
 /** How many names of deleted accounts are kept, so that leaving several rooms produces only one QUIT. */
-const MAX_QUIT = 100;
+const MAX_QUIT_NAMES = 100;
 
 /** A room's name and owner, as last sent to the client. */
-interface Joined {
+interface JoinedRoom {
   readonly name: string;
   readonly owner: string | null;
 }
@@ -31,7 +33,7 @@ interface Joined {
  */
 export class RoomList {
   readonly #session: IrcSession;
-  readonly #joined = new Map<string, Joined>();
+  readonly #joined = new Map<string, JoinedRoom>();
   /** The deleted accounts for which a QUIT has been sent. */
   readonly #quitSentFor = new Set<string>();
   /** When the account's rooms last changed; null if no refresh is pending. */
@@ -49,13 +51,14 @@ export class RoomList {
     return Array.from(this.#joined.values(), ({ name }) => name);
   }
 
+  /** Notes that the account's rooms have changed. `tick` refreshes them a little later. */
   changed(nowMs: number): void {
     this.#changedAtMs = nowMs;
   }
 
   /**
-   * Refreshes the rooms shortly after a change. The delay gives the history line time to arrive that shows
-   * who removed the user or renamed the room.
+   * Refreshes the rooms shortly after a change. The delay lets the event arrive first that says who removed
+   * the user or renamed the room.
    */
   tick(nowMs: number): void {
     if (this.#changedAtMs === null || nowMs - this.#changedAtMs < REFRESH_DELAY_MS) return;
@@ -73,10 +76,10 @@ export class RoomList {
   refresh(): void {
     this.#changedAtMs = null;
     const { views, account } = this.#session;
-    const present = views.roomNamesOf(account);
-    const names = new Set(present.map((name) => name.toLowerCase()));
+    const currentRooms = views.roomNamesOf(account);
+    const names = new Set(currentRooms.map((name) => name.toLowerCase()));
     for (const name of this.all) if (!names.has(name.toLowerCase())) this.#goneOrRenamed(name);
-    this.#session.startJob(this.#joinAll(present.filter((name) => !this.has(name)).sort()));
+    this.#session.startJob(this.#joinAll(currentRooms.filter((name) => !this.has(name)).sort()));
   }
 
   *#joinAll(names: readonly string[]): Steps {
@@ -100,6 +103,7 @@ export class RoomList {
       this.#session.answer({ source: mask, command: 'PART', params: [name] });
   }
 
+  /** Handles a joined room whose name is no longer among the account's rooms. */
   #goneOrRenamed(name: string): void {
     const room = this.find(name);
     if (room !== null && room.role !== 'none' && room.role !== 'invited')
@@ -163,13 +167,13 @@ export class RoomList {
   departureLines({ from, text, conversation }: Line, lines: readonly ServerLine[]): readonly ServerLine[] {
     const key = from.toLowerCase();
     const reason = this.#session.reasonFor(actions.leaves(from, conversation));
-    const linesWithReason = reason === '' ? lines : lines.map((it) => withReason(it, reason));
+    const linesWithReason = reason === '' ? lines : lines.map((line) => withReason(line, reason));
     // A removed user's line has the room operator's name in `text`, and stays a KICK.
     if (text !== '') return linesWithReason;
     if (this.#quitSentFor.has(key)) return [];
     const accountExists = profileOf(this.#session, from) !== null;
     if (accountExists) return linesWithReason;
-    if (this.#quitSentFor.size >= MAX_QUIT) this.#quitSentFor.clear();
+    if (this.#quitSentFor.size >= MAX_QUIT_NAMES) this.#quitSentFor.clear();
     this.#quitSentFor.add(key);
     const why = this.#session.context.guestList.pastGuests(from)[0]?.why ?? 'the account was deleted';
     return [
@@ -213,7 +217,7 @@ export class RoomList {
     if (room.topic !== '') this.topic(room);
     yield;
     if (capabilities.has('draft/read-marker'))
-      session.answer(yield* readView(session, () => this.#markOf(room.name)));
+      session.answer(yield* readView(session, () => this.#readMarkLine(room.name)));
     if (!capabilities.has('no-implicit-names') && !capabilities.has('draft/no-implicit-names'))
       yield* this.names(room.name);
   }
@@ -226,6 +230,7 @@ export class RoomList {
     return this.#session.views.ownerOf(this.#session.account, name);
   }
 
+  /** Sends the room's topic, and who set it when. */
   topic({ name, topic }: RoomSummary): void {
     const session = this.#session;
     if (topic === '') {
@@ -247,6 +252,7 @@ export class RoomList {
     const session = this.#session;
     const { capabilities } = session;
     const room = this.find(name);
+    // IRC marks a secret room with `@`, and a public one with `=`.
     const kind = room?.entry === 'invited' ? '@' : '=';
     const members = this.members(name);
     session.chargeWork(members.length);
@@ -260,12 +266,12 @@ export class RoomList {
     }
   }
 
-  /** Replies with the account's read mark in the conversation. */
+  /** Replies with the account's read mark, the time up to which it has read the conversation. */
   replyReadMark(name: string): void {
-    this.#session.answer(this.#markOf(name));
+    this.#session.answer(this.#readMarkLine(name));
   }
 
-  #markOf(name: string): ServerLine {
+  #readMarkLine(name: string): ServerLine {
     const { context, feed, nick } = this.#session;
     const readMs = Math.max(feed.readTimeOf(name), context.readMarks.find(nick, name));
     return { command: 'MARKREAD', params: [name, readMs === 0 ? '*' : `timestamp=${timeTag(readMs)}`] };
@@ -273,9 +279,10 @@ export class RoomList {
 
   /** Pushes the read mark after another client has moved it. */
   pushReadMark(name: string): void {
-    this.#session.write(this.#markOf(name));
+    this.#session.write(this.#readMarkLine(name));
   }
 
+  /** Returns the room's members; none if the view refuses (with a string) to show them. */
   members(name: string): readonly MemberSummary[] {
     const members = this.#session.views.members(this.#session.account, name);
     return typeof members === 'string' ? [] : members;
@@ -362,13 +369,14 @@ export class PresenceWatch {
     else this.subscribeIfNeeded();
   }
 
-  /** Subscribes to the chat's presence notices. */
+  /** Subscribes to the chat's presence notices, with the command `who|on` of its own protocol. */
   subscribe(): void {
     if (this.#isSubscribed || this.#session.person === null) return;
     this.#isSubscribed = true;
     this.#session.requestInBackground('who|on');
   }
 
+  /** Handles the chat's notice that a user went online or offline. */
   changed(name: string, presence: 'online' | 'offline'): void {
     const session = this.#session;
     if (session.state !== 'open' || session.isMe(name)) return;
@@ -413,10 +421,10 @@ export class PresenceWatch {
   onProfileChanged(text: string): void {
     const session = this.#session;
     const { capabilities } = session;
-    const [name = '', parts = ''] = text.split('|');
+    const [name = '', changedFields = ''] = text.split('|');
     if (session.state !== 'open' || session.isMe(name) || !this.isInterestedIn(name)) return;
-    if (capabilities.has('away-notify') && parts.includes('away')) this.#sendAway(name);
-    if (capabilities.has('setname') && parts.includes('displayName')) {
+    if (capabilities.has('away-notify') && changedFields.includes('away')) this.#sendAway(name);
+    if (capabilities.has('setname') && changedFields.includes('displayName')) {
       const shown = profileOf(session, name)?.displayName ?? '';
       session.write({
         source: session.maskOf(name),

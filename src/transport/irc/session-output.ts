@@ -1,9 +1,9 @@
 import type { OpenChat } from './chat-link.ts';
 
-/** The output of a session. */
+/** What an IRC session needs from its connection. */
 export interface SessionOutput {
   toClient(text: string): void;
-  /** Opens a connection to the pipe service for this client. */
+  /** Opens an in-process connection to the chat for this client. */
   readonly openChat: OpenChat;
   /** Closes the client's connection once it has read the pending output. */
   end(): void;

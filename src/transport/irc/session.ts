@@ -1,3 +1,10 @@
+/*
+ * One IRC client's session. It reads the client's lines, runs them as commands one at a time, and writes the
+ * replies. Commands become requests to "the chat", over in-process connections (`links`) that use the chat's
+ * own line protocol. The parts in the session's fields do the specific work. For example, `registration` logs
+ * the client in, and `feed` delivers messages.
+ */
+
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import { TokenBucket } from '../pipe/rate-limits.ts';
@@ -24,14 +31,14 @@ import { RoomList, PresenceWatch } from './room-list.ts';
 import type { SessionOutput } from './session-output.ts';
 
 /**
- * Floods are throttled instead of disconnected, because a reconnecting client sends several commands for each
- * room.
+ * The rate limit for commands. Floods are throttled instead of disconnected, because a reconnecting client
+ * sends several commands for each room.
  */
 const RATE_LIMIT = { perSecond: 10, atOnce: 60 };
 /** The rate-limit cost, in commands, of each line that is sent in a reply or only examined. */
 const COST_OF_LINE = 1 / 100;
 /** The most input bytes to buffer. Above that, the socket is not read. */
-const MAX_WAITING_BYTES = 16 * 1_024;
+const MAX_INPUT_BYTES = 16 * 1_024;
 const REGISTER_WITHIN_MS = 30_000;
 /** How long a welcomed client may take to log in, which allows for typing the password. */
 const IDENTIFY_WITHIN_MS = 120_000;
@@ -40,7 +47,7 @@ const MAX_POSTPONED = 30;
 /** How long a closing session waits for the client to confirm the last lines. */
 const CLOSE_TIMEOUT_MS = 1_000;
 /** A client that is idle for this long gets a `PING`. After twice this time, it is disconnected. */
-const SILENT_AFTER_MS = 120_000;
+const IDLE_PING_MS = 120_000;
 
 /** The logged-in user. */
 export interface Person {
@@ -73,7 +80,10 @@ export class IrcSession {
   formerGuest: Person | null = null;
   /** Whether the client has replied or reacted to a message by its ID. */
   hasReplied = false;
-  /** `unauthenticated`: the client was welcomed without a login, so that it can identify to NickServ. */
+  /**
+   * `registering` lasts until the welcome, and `open` means logged in. `unauthenticated` means that the
+   * client was welcomed without a login, so that it can identify to NickServ.
+   */
   state: 'registering' | 'unauthenticated' | 'open' | 'ended' = 'registering';
   readonly #output: SessionOutput;
   readonly links: ChatLinks;
@@ -81,11 +91,12 @@ export class IrcSession {
   readonly #bucket: TokenBucket;
   readonly #jobs = new Jobs();
   /** Lines written or examined in the current step. */
-  #linesSpent = 0;
+  #linesInStep = 0;
   /** How many pending operations the current command waits for. */
   #pendingOperations = 0;
   /** How many chat commands the current command has sent. */
-  #chatCommands = 0;
+  #chatRequestCount = 0;
+  /** Set while `closeGracefully` waits for the client's last PONG. */
   #closing: { readonly why: string; readonly quitMessage: string; readonly untilMs: number } | null = null;
   #input: 'open' | 'ended' = 'open';
   /** Commands received before the login, to run after it. */
@@ -121,15 +132,16 @@ export class IrcSession {
     this.#lastInputAtMs = this.context.clock.nowMs();
     this.#isPinged = false;
     this.#reader.push(bytes);
-    this.#takeReceipts();
+    this.#handleReceiptPong();
     if (this.#pendingOperations === 0 && this.#bucket.isEmpty(this.#lastInputAtMs))
       this.context.counts.slowed += 1;
   }
 
   /**
-   * Processes a receipt PONG at once, because the connection may end before its other lines are processed.
+   * Handles a PONG that confirms delivered messages at once, because the connection may end before the
+   * client's other lines are processed.
    */
-  #takeReceipts(): void {
+  #handleReceiptPong(): void {
     if (this.state === 'open' && this.feed.receipts.isPingPending && this.#reader.begins('PONG ')) {
       const line = this.#reader.next();
       if (line?.kind === 'line')
@@ -150,13 +162,13 @@ export class IrcSession {
     // A client whose lines are still queued does not count as silent.
     if (this.#reader.hasLine) this.#lastInputAtMs = nowMs;
     const silentMs = nowMs - this.#lastInputAtMs;
-    if (silentMs > 2 * SILENT_AFTER_MS) this.close('ping timeout');
-    else if (silentMs > SILENT_AFTER_MS && !this.#isPinged) {
+    if (silentMs > 2 * IDLE_PING_MS) this.close('ping timeout');
+    else if (silentMs > IDLE_PING_MS && !this.#isPinged) {
       this.#isPinged = true;
       this.write({ command: 'PING', params: [this.context.server] });
     }
-    // While a guest switches accounts, other commands on the new chat connection would use up its command
-    // numbers.
+    // The feed is held while a guest switches accounts. These ticks must wait then, because their commands
+    // would use up command numbers on the new chat connection.
     if (!this.feed.isHeld) {
       if (this.state === 'open') this.rooms.tick(nowMs);
       this.feed.tick(nowMs);
@@ -166,7 +178,7 @@ export class IrcSession {
 
   /** Whether so much input from `side` is buffered that reading should pause. */
   isBusyWith(side: 'client' | 'chat'): boolean {
-    return side === 'client' ? this.#reader.heldBytes > MAX_WAITING_BYTES : this.links.isBusy;
+    return side === 'client' ? this.#reader.heldBytes > MAX_INPUT_BYTES : this.links.isBusy;
   }
 
   /** The size of the buffered input. */
@@ -179,7 +191,7 @@ export class IrcSession {
     return this.#output.guests;
   }
 
-  #loseLink(): void {
+  #handleEndedLink(): void {
     // A guest that switches accounts has a second chat connection. If only that one was lost, the client
     // stays a guest.
     if (this.links.failEndedLink() === 'all') this.close('this node is restarting or unavailable');
@@ -193,7 +205,7 @@ export class IrcSession {
 
   /** Ends the session because the client has disconnected. */
   clientEnded(): void {
-    this.#leave('connection closed');
+    this.#teardown('connection closed');
   }
 
   #finishClosing(): void {
@@ -208,21 +220,21 @@ export class IrcSession {
     // A client that reads nothing must not keep a node from stopping.
     if (this.#output.isFull) return this.links.hasEnded;
     if (this.#jobs.isLoading) return false;
-    return !this.#jobs.isIdle || this.links.hasLine || this.links.hasEnded || this.#mayTakeCommand;
+    return !this.#jobs.isIdle || this.links.hasLine || this.links.hasEnded || this.#canRunCommand;
   }
 
   /** Works until about `lines` lines were written or examined. @returns the actual number. */
   work(lines: number): number {
-    let done = 0;
-    while (done < lines && this.hasWork) {
-      this.#linesSpent = 1;
+    let linesDone = 0;
+    while (linesDone < lines && this.hasWork) {
+      this.#linesInStep = 1;
       this.#step();
       this.#endReplyIfDone();
       if (!this.feed.receipts.isPingPending) this.#finishClosing();
-      done += this.#linesSpent;
+      linesDone += this.#linesInStep;
     }
     if (this.#input === 'ended') this.inputEnded();
-    return done;
+    return linesDone;
   }
 
   /** Starts a job, which runs before any further input is processed. */
@@ -236,27 +248,31 @@ export class IrcSession {
    */
   chargeWork(items: number): void {
     const lines = items / 10;
-    this.#linesSpent += lines;
+    this.#linesInStep += lines;
     this.#bucket.take(lines * COST_OF_LINE);
   }
 
+  /**
+   * Does the most urgent piece of work: a running job, then output of the chat, then the client's next
+   * command. With a full output, `hasWork` is true only if a chat connection has ended.
+   */
   #step(): void {
-    if (this.#output.isFull) this.#loseLink();
+    if (this.#output.isFull) this.#handleEndedLink();
     else if (!this.#jobs.isIdle) this.#jobs.step(() => this.#output.wake?.());
     else if (this.links.hasLine) this.links.processLine();
-    else if (this.links.hasEnded) this.#loseLink();
+    else if (this.links.hasEnded) this.#handleEndedLink();
     else if (this.state === 'open' && this.#postponed.length > 0) this.#execute(this.#postponed.shift());
     else {
       const line = this.#reader.next();
       if (line === null) return;
       this.context.counts.countLine('in');
       this.#bucket.take();
-      this.#chatCommands = 0;
+      this.#chatRequestCount = 0;
       this.#handleLine(line);
     }
   }
 
-  get #mayTakeCommand(): boolean {
+  get #canRunCommand(): boolean {
     const isWithinRateLimit = this.#closing !== null || !this.#bucket.isEmpty(this.context.clock.nowMs());
     const hasCommand = this.#reader.hasLine || (this.state === 'open' && this.#postponed.length > 0);
     return this.#pendingOperations === 0 && hasCommand && isWithinRateLimit;
@@ -271,7 +287,7 @@ export class IrcSession {
 
   write(line: ServerLine): void {
     if (this.state === 'ended') return;
-    this.#linesSpent += 1;
+    this.#linesInStep += 1;
     this.context.counts.countLine('out');
     this.#output.toClient(formatIrcLine(line, this.context.server));
   }
@@ -283,8 +299,8 @@ export class IrcSession {
   }
 
   /** Sends a numeric reply, with the client's nick as the first parameter. */
-  reply(number: string, ...params: readonly string[]): void {
-    this.answer({ command: number, params: [this.nick, ...params] });
+  reply(numeric: string, ...params: readonly string[]): void {
+    this.answer({ command: numeric, params: [this.nick, ...params] });
   }
 
   /** Sends a machine-readable error (IRCv3 standard replies). */
@@ -295,9 +311,9 @@ export class IrcSession {
   /** Sends a command to the chat. The client's next command waits for the answer. */
   request(command: string, callback: (reply: ChatReply) => void): void {
     this.#pendingOperations += 1;
-    this.#chatCommands += 1;
+    this.#chatRequestCount += 1;
     // `JOIN #a,#b,#c` costs as much as three commands.
-    if (this.#chatCommands > 1) this.#bucket.take();
+    if (this.#chatRequestCount > 1) this.#bucket.take();
     this.links.first.request(command, (reply) => {
       this.#pendingOperations -= 1;
       this.#resetLoginDeadline();
@@ -344,7 +360,7 @@ export class IrcSession {
   #runDelayed(nowMs: number): void {
     const due = this.#delayed.filter(({ atMs }) => atMs <= nowMs);
     if (due.length === 0) return;
-    this.#delayed = this.#delayed.filter((it) => !due.includes(it));
+    this.#delayed = this.#delayed.filter((entry) => !due.includes(entry));
     for (const { run } of due) {
       this.#pendingOperations -= 1;
       run();
@@ -362,8 +378,8 @@ export class IrcSession {
    * connection would get unconfirmed lines again.
    */
   closeGracefully(why: string, quitMessage = why): void {
-    const isGuest = this.person?.isGuest !== false;
-    if (this.state !== 'open' || isGuest || this.feed.receipts.isAllConfirmed || this.#output.isFull) {
+    const hasNoAccount = this.person?.isGuest !== false;
+    if (this.state !== 'open' || hasNoAccount || this.feed.receipts.isAllConfirmed || this.#output.isFull) {
       this.close(why, quitMessage);
       return;
     }
@@ -377,23 +393,28 @@ export class IrcSession {
     if (this.state === 'ended') return;
     this.responses.end();
     this.write({ command: 'ERROR', params: [`Closing link: ${why}`] });
-    this.#leave(quitMessage);
+    this.#teardown(quitMessage);
   }
 
-  #leave(why: string): void {
+  /**
+   * Ends the session, announces the quit, and closes the chat connections. During a switch of accounts there
+   * can be two guest accounts to delete, `person` and `formerGuest`.
+   */
+  #teardown(why: string): void {
     if (this.state === 'ended') return;
     this.state = 'ended';
     this.#jobs.drop();
     const { person, formerGuest, context } = this;
     context.localClients.close(this);
-    // Deletes the guest accounts. This runs once the other nodes have the quit message of the last guest.
+    // Deletes the guest accounts and closes the chat connections. With guests, this runs once the other nodes
+    // have the quit message of the last one.
     const endLinks = (): void => {
       if (this.formerGuest !== null) this.links.endGuest(this.formerGuest.name);
       if (person?.isGuest === true && person !== formerGuest) this.links.first.endGuest(person.name);
       this.links.end();
     };
     if (person?.isGuest === false) recordQuit(this, person, why);
-    const guests = [...new Set([person, formerGuest])].filter((it) => it?.isGuest === true);
+    const guests = [...new Set([person, formerGuest])].filter((user) => user?.isGuest === true);
     if (guests.length === 0) endLinks();
     for (const guest of guests)
       if (guest !== null) recordQuit(this, guest, why, guest === guests.at(-1) ? endLinks : undefined);
@@ -425,7 +446,7 @@ export class IrcSession {
 
   /**
    * Sends the reason for an upcoming action, such as a kick, to all nodes, and then calls back. The client's
-   * next command waits.
+   * next command waits. `deed` is the action's field name on the wire.
    */
   shareReason(action: string, text: string, callback: () => void): void {
     const { guestList, clock } = this.context;
@@ -437,7 +458,8 @@ export class IrcSession {
 
   /** Notifies the other nodes, and then calls back. The client's next command waits. */
   notifyOtherNodes(ircEvent: IrcEvent, callback: () => void): void {
-    // A later callback goes through `#delayed`, so that it runs in the session's next tick.
+    // `broadcast` calls back synchronously if there is no node to wait for. A later callback goes through
+    // `#delayed`, so that it runs in the session's next tick.
     let isSynchronous = true;
     this.#pendingOperations += 1;
     this.context.otherNodes.broadcast(ircEvent, () => {
@@ -449,6 +471,7 @@ export class IrcSession {
     isSynchronous = false;
   }
 
+  /** Returns the reason that `shareReason` recently recorded for an action, or an empty string. */
   reasonFor(action: string): string {
     return this.context.guestList.reasonFor(action, this.context.clock.wallTimeMs());
   }
@@ -494,8 +517,8 @@ export class IrcSession {
       return;
     }
     const parsed = parseIrcLine(line.text);
-    const whole = parsed === null ? null : this.#multiline.take(parsed);
-    if (whole !== null) this.#execute(whole);
+    const combined = parsed === null ? null : this.#multiline.take(parsed);
+    if (combined !== null) this.#execute(combined);
   }
 
   /** Returns the command's `labeled-response` label, or null if there is none. */
@@ -507,8 +530,8 @@ export class IrcSession {
     // While the session is closing, only the PONG that confirms the last lines is processed.
     if (line === undefined || (this.#closing !== null && line.command !== 'PONG')) return;
     this.responses.begin(this.labelOf(line.tags));
-    const rest = dispatch(this, line);
-    if (rest !== undefined) this.startJob(rest);
+    const remainingSteps = dispatch(this, line);
+    if (remainingSteps !== undefined) this.startJob(remainingSteps);
   }
 
   /** Queues a command until after the login. @returns `full` if the queue has no room. */

@@ -3,9 +3,9 @@ import type { Line } from '../../chat/views/conversation-types.ts';
 import type { MessageId } from '../../chat/ids.ts';
 import type { IrcSession } from './session.ts';
 
-/** How many lines are searched for the one that set a topic. */
+/** How many lines of a room's history (messages and events) are searched for the one that set its topic. */
 const MAX_LINES = 500;
-const PAGE = 100;
+const PAGE_SIZE = 100;
 const MAX_ROOMS = 1_000;
 /** The cost of examining one line against the client's rate limit. */
 const WORK_PER_LINE = 10;
@@ -35,8 +35,9 @@ export class TopicSetters {
     const cached = this.#rooms.get(room.toLowerCase());
     if (cached?.topic === topic) return cached.line === null ? null : views.line(account, cached.line);
     let from = Number.MAX_SAFE_INTEGER;
-    for (let searched = 0; searched < MAX_LINES; searched += PAGE) {
-      const page = views.page(account, room, { direction: 'before', from, max: PAGE }, PAGE);
+    for (let searched = 0; searched < MAX_LINES; searched += PAGE_SIZE) {
+      const page = views.page(account, room, { direction: 'before', from, max: PAGE_SIZE }, PAGE_SIZE);
+      // A string is a refusal to read the room.
       if (typeof page === 'string') return null;
       session.chargeWork(WORK_PER_LINE * page.lines.length);
       const found = page.lines.findLast(({ kind }) => kind === 'topic');
@@ -45,10 +46,10 @@ export class TopicSetters {
         this.record(found);
         return found;
       }
-      const [first] = page.lines;
+      const [oldest] = page.lines;
       // Do not cache this miss, because other users may see earlier history.
-      if (!page.more || first === undefined) return null;
-      from = first.id;
+      if (!page.more || oldest === undefined) return null;
+      from = oldest.id;
     }
     this.#cache(room, { topic, line: null });
     return null;

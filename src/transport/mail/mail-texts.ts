@@ -111,14 +111,14 @@ export const MAIL_TEXTS = { en, de, fr, es } as const;
 export type MailLanguage = keyof typeof MAIL_TEXTS;
 
 /** Longer than any browser's `accept-language` header. */
-const MAX_CHARACTERS = 200;
+const MAX_HEADER_CHARACTERS = 200;
 
 /**
  * Returns the first accepted language that has a translation. @param accepted the `accept-language` header,
  * with the preferred language first.
  */
 export function languageFor(accepted = ''): MailLanguage {
-  for (const tag of accepted.slice(0, MAX_CHARACTERS).toLowerCase().split(',')) {
+  for (const tag of accepted.slice(0, MAX_HEADER_CHARACTERS).toLowerCase().split(',')) {
     const [code = ''] = tag.trim().split(/[-;]/, 1);
     if (Object.hasOwn(MAIL_TEXTS, code)) return code as MailLanguage;
   }

@@ -1,3 +1,9 @@
+/*
+ * Emails about accounts: confirming an address, resetting a password, and unsubscribing from reminders.
+ * `AccountMail` builds and verifies their signed links, and queues all outgoing email with retries. An
+ * account's `credentialVersion` increases whenever its password changes, which invalidates older links.
+ */
+
 import { randomUUID } from 'node:crypto';
 import type { MailServer } from '../../chat/state/login-and-mail.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
@@ -16,9 +22,9 @@ export interface MailParts {
   readonly views: Pick<ChatViews, 'people' | 'credentialById'>;
   /** Null if email is off. */
   readonly server: () => MailServer | null;
-  /** The key that all nodes share; null until a node has created it. */
+  /** The signing key that all nodes share; null until a node has created it. */
   readonly key: () => string | null;
-  /** This node's `publicUrl`. */
+  /** This node's public URL, for links; null if it is unknown. */
   readonly site: () => string | null;
   readonly mailer: Pick<Mailer, 'send'>;
   /** The wall-clock time on which the nodes agree, in milliseconds since 1970. */
@@ -37,17 +43,17 @@ const ADDRESS_PURPOSE = 'mail address';
 const PASSWORD_PURPOSE = 'mailed password';
 const UNSUBSCRIBE_PURPOSE = 'end of mail';
 const DAY_MS = 86_400_000;
-/** The lifetimes of links. */
-const ADDRESS_MS = DAY_MS;
-const PASSWORD_MS = 3_600_000;
-const UNSUBSCRIBE_MS = 365 * DAY_MS;
+/** How long each kind of link stays valid. */
+const ADDRESS_LINK_TTL_MS = DAY_MS;
+const PASSWORD_LINK_TTL_MS = 3_600_000;
+const UNSUBSCRIBE_TTL_MS = 365 * DAY_MS;
 
 /**
  * The burst and rate of emails per recipient and per requesting account, so that the chat cannot be used to
  * flood a mailbox.
  */
-const BURST = 3;
-const PER_SECOND = 1 / 1_200;
+const EMAIL_BURST = 3;
+const EMAILS_PER_SECOND = 1 / 1_200;
 /**
  * The burst and rate of password reset requests per network address. Many users in an office may share one
  * address.
@@ -80,15 +86,15 @@ interface UnsubscribeTicket {
 
 /** Concurrent deliveries. Many servers accept only a few connections at once. */
 const MAX_CONCURRENT = 3;
-const MAX_WAITING = 1_000;
+const MAX_UNSENT = 1_000;
 /** The pauses before each retry. */
 const RETRY_AFTER_MS = [60_000, 600_000];
 /** A password link is retried for as long as it leaves the user time to open it. */
 const PASSWORD_RETRY_AFTER_MS = [60_000, 120_000, 300_000, 600_000, 600_000, 600_000, 600_000];
 
 /**
- * The outcome of sending a reminder of missed messages. `taken`: the server has it, or may have it.
- * `refused`: it will never be accepted.
+ * The outcome of sending a reminder of missed messages. `taken`: the mail server has accepted it, or may
+ * have. `refused`: it will never be accepted. `not-now`: try again later.
  */
 export type Outcome = 'taken' | 'refused' | 'not-now';
 
@@ -101,7 +107,10 @@ interface QueuedEmail {
   readonly reset?: string;
 }
 
-/** `sent` is also returned if no account has the address, so that callers cannot probe for addresses. */
+/**
+ * The result of a request for an email. `off` means that email is not configured. `sent` is also returned if
+ * no account has the address, so that callers cannot probe for addresses.
+ */
 export type Sent = 'sent' | 'off' | 'too-many';
 
 /**
@@ -111,12 +120,12 @@ export type Sent = 'sent' | 'off' | 'too-many';
 export class AccountMail {
   readonly resets: PendingResets;
   readonly #parts: MailParts;
-  readonly #emailLimits = new KeyedRateLimiter(BURST, PER_SECOND);
+  readonly #emailLimits = new KeyedRateLimiter(EMAIL_BURST, EMAILS_PER_SECOND);
   readonly #resetLimits = new KeyedRateLimiter(RESET_BURST, RESETS_PER_SECOND);
   readonly #waiting: QueuedEmail[] = [];
   #inFlight = 0;
   /** The number of emails that are queued, being sent, or waiting for a retry. */
-  #unfinished = 0;
+  #unsent = 0;
 
   constructor(parts: MailParts) {
     this.#parts = parts;
@@ -132,17 +141,17 @@ export class AccountMail {
     mail: string,
     languages?: string,
   ): Sent {
-    const ready = this.#checkAndCharge(mail, this.#emailLimits, `account ${account.index}`);
-    if (typeof ready === 'string') return ready;
-    const { key, site } = ready;
+    const keyOrRefusal = this.#checkAndCharge(mail, this.#emailLimits, `account ${account.index}`);
+    if (typeof keyOrRefusal === 'string') return keyOrRefusal;
+    const { key, site } = keyOrRefusal;
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
-    const untilMs = this.#parts.nowMs() + ADDRESS_MS;
+    const untilMs = this.#parts.nowMs() + ADDRESS_LINK_TTL_MS;
     const credentialVersion = this.#credentialVersionOf(account.index);
     const payload: AddressConfirmationTicket = { account: account.index, mail, credentialVersion, untilMs };
     const ticket = sign(key, ADDRESS_PURPOSE, payload);
     const texts = mailTextsFor(languages);
-    const isFree = owner === null || owner.account === account.index;
-    const text = fillPlaceholders(isFree ? texts.addressText : texts.addressTaken, {
+    const isAddressFree = owner === null || owner.account === account.index;
+    const text = fillPlaceholders(isAddressFree ? texts.addressText : texts.addressTaken, {
       name: preventAutolink(account.name),
       owner: preventAutolink(owner?.name ?? ''),
       link: `${site}/mail/confirm?ticket=${ticket}`,
@@ -158,9 +167,9 @@ export class AccountMail {
    * @param languages the browser's `accept-language`.
    */
   requestPasswordReset(mail: string, addressKey: string, languages?: string): Sent {
-    const ready = this.#checkAndCharge(mail, this.#resetLimits, addressKey);
-    if (typeof ready === 'string') return ready;
-    const { site } = ready;
+    const keyOrRefusal = this.#checkAndCharge(mail, this.#resetLimits, addressKey);
+    if (typeof keyOrRefusal === 'string') return keyOrRefusal;
+    const { site } = keyOrRefusal;
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
     const providerName = this.#parts.views.people()?.provider?.name;
     const texts = mailTextsFor(languages);
@@ -202,7 +211,7 @@ export class AccountMail {
       return this.resets.forget(id);
     const texts = mailTextsFor(languages);
     const { account, credentialVersion } = credential;
-    const untilMs = this.#parts.nowMs() + PASSWORD_MS;
+    const untilMs = this.#parts.nowMs() + PASSWORD_LINK_TTL_MS;
     const payload: PasswordResetTicket = { account, credentialVersion, untilMs };
     const ticket = sign(key, PASSWORD_PURPOSE, payload);
     // Mail programs on Android end a link at an unescaped bar.
@@ -214,13 +223,13 @@ export class AccountMail {
 
   /** Returns the account and address of a confirmation link; null if the link is invalid or expired. */
   verifyAddressTicket(ticket: string): { readonly account: AccountIndex; readonly mail: string } | null {
-    const found = this.#verify(ADDRESS_PURPOSE, ticket) as AddressConfirmationTicket | null;
-    return found?.credentialVersion === this.#credentialVersionOf(found?.account) ? found : null;
+    const payload = this.#verify(ADDRESS_PURPOSE, ticket) as AddressConfirmationTicket | null;
+    return payload?.credentialVersion === this.#credentialVersionOf(payload?.account) ? payload : null;
   }
 
   /**
    * Returns the account and credential version of a password reset link; null if the ticket is not a valid
-   * one.
+   * one. A signed ticket always contains a dot.
    */
   verifyResetTicket(ticket: string): Pick<PasswordResetTicket, 'account' | 'credentialVersion'> | null {
     return ticket.includes('.')
@@ -233,7 +242,7 @@ export class AccountMail {
     const key = this.#parts.key();
     const site = this.#parts.site();
     if (key === null || site === null) return null;
-    const payload: UnsubscribeTicket = { account, untilMs: this.#parts.nowMs() + UNSUBSCRIBE_MS };
+    const payload: UnsubscribeTicket = { account, untilMs: this.#parts.nowMs() + UNSUBSCRIBE_TTL_MS };
     return `${site}/mail/end?ticket=${sign(key, UNSUBSCRIBE_PURPOSE, payload)}`;
   }
 
@@ -251,18 +260,18 @@ export class AccountMail {
 
   /** Queues an email. Returns false if the queue is full. */
   #queue(queued: QueuedEmail): boolean {
-    if (this.#unfinished >= MAX_WAITING) {
-      this.#parts.warn(`an email was dropped: ${MAX_WAITING} others are waiting for the mail server`, 'lost');
+    if (this.#unsent >= MAX_UNSENT) {
+      this.#parts.warn(`an email was dropped: ${MAX_UNSENT} others are waiting for the mail server`, 'lost');
       return false;
     }
-    this.#unfinished += 1;
+    this.#unsent += 1;
     this.#enqueueAttempt({ ...queued, email: { id: randomUUID(), ...queued.email } });
     return true;
   }
 
   /**
-   * Makes one attempt to send a reminder. It bypasses the queue, so that a slow server never delays a link
-   * behind it.
+   * Makes one attempt to send a reminder of missed messages. It bypasses the queue, so that a slow server
+   * never delays a link behind it. @param claim runs just before the text is sent, and can cancel the email.
    */
   async sendOnce(email: Email, claim?: SendOptions['claim']): Promise<Outcome> {
     const server = this.#parts.server();
@@ -292,7 +301,7 @@ export class AccountMail {
     void this.#attempt(next).then((retryDelayMs) => {
       this.#inFlight -= 1;
       if (retryDelayMs === null) {
-        this.#unfinished -= 1;
+        this.#unsent -= 1;
         if (next.reset !== undefined) this.resets.forget(next.reset);
       } else
         setTimeout(
@@ -359,6 +368,7 @@ export class AccountMail {
   }
 }
 
+/** For each kind of SMTP failure, the reminder's outcome and the wording for the log. */
 const REMINDER_FAILURES = {
   final: { outcome: 'refused', what: 'was not sent' },
   temporary: { outcome: 'not-now', what: 'will be retried' },
@@ -371,8 +381,5 @@ const describeFailure = ({ server }: MailServer, error: unknown): string =>
 /** Inserts invisible word joiners (U+2060) into a name, so that mail programs do not turn it into a link. */
 export const preventAutolink = (text: string): string => text.replaceAll(/[./@]/g, '$&\u2060');
 
-/**
- * Single sign-on users (`company` is their identity at the provider) have no password, and a new password
- * would not help a banned user.
- */
+/** Single sign-on users have no password, and a new password would not help a banned user. */
 const mayHavePassword = ({ ssoIdentity, ban }: PersonSummary): boolean => ssoIdentity === '' && ban === null;

@@ -1,3 +1,8 @@
+/*
+ * Sends one email over SMTP (`Mailer`), and classifies a failure as final, temporary or in doubt
+ * (`failureOf`). Queuing and retries are up to the caller.
+ */
+
 import { once } from 'node:events';
 import { connect, isIP } from 'node:net';
 import { Readable } from 'node:stream';
@@ -29,9 +34,9 @@ const CONNECT_ATTEMPT_MS = 2_000;
  * The timeout from connecting until the server accepts DATA. It is long because servers delay their greeting,
  * and verify recipients elsewhere.
  */
-const ENVELOPE_MS = 120_000;
+const ENVELOPE_TIMEOUT_MS = 120_000;
 /** The timeout for the reply to the text, which may pass a spam filter first (RFC 5321 §4.5.3.2.6). */
-const CONFIRMATION_MS = 600_000;
+const DATA_REPLY_TIMEOUT_MS = 600_000;
 /** The timeout of `check`. The `doctor` command waits a little longer than this. */
 export const CHECK_MS = 25_000;
 
@@ -53,11 +58,11 @@ export class Mailer {
   async send(server: MailServer, email: Email, { claim, withinMs }: SendOptions = {}): Promise<void> {
     const message = await compose(server.from, email);
     let isTransmitted = false;
-    await this.#session(server, withinMs ?? ENVELOPE_MS, (smtp, done, setDeadline) => {
+    await this.#withSmtpSession(server, withinMs ?? ENVELOPE_TIMEOUT_MS, (smtp, done, setDeadline) => {
       // The library starts to read this stream when the server has accepted DATA.
       async function* text(): AsyncGenerator<Buffer> {
         if ((await claim?.()) === false) throw new Error('canceled before sending');
-        if (withinMs === undefined) setDeadline(CONFIRMATION_MS);
+        if (withinMs === undefined) setDeadline(DATA_REPLY_TIMEOUT_MS);
         isTransmitted = true;
         yield message;
       }
@@ -69,11 +74,11 @@ export class Mailer {
 
   /** Resolves if the server accepts the connection and the password. */
   check(server: MailServer): Promise<void> {
-    return this.#session(server, CHECK_MS, (_smtp, done) => done());
+    return this.#withSmtpSession(server, CHECK_MS, (_smtp, done) => done());
   }
 
   /** Connects, logs in, and runs `action`, which may replace the deadline. */
-  async #session(
+  async #withSmtpSession(
     { server, from, user, password }: MailServer,
     withinMs: number,
     action: (
@@ -114,21 +119,22 @@ export class Mailer {
             name: greetingName(this.#site(), from),
             // Passwords and emails never cross a network unencrypted.
             requireTLS: !isLocal,
-            greetingTimeout: ENVELOPE_MS,
-            socketTimeout: 2 * CONFIRMATION_MS,
+            greetingTimeout: ENVELOPE_TIMEOUT_MS,
+            socketTimeout: 2 * DATA_REPLY_TIMEOUT_MS,
             tls: {
-              // Debian installs Postfix with a self-signed certificate.
+              // A local server without a login may have any certificate, because Debian installs Postfix with
+              // a self-signed one.
               rejectUnauthorized: !isLocal || user !== '',
               ...(isIP(host) === 0 && { servername: host }),
               ...(this.#ca !== undefined && { ca: this.#ca }),
             },
           });
           smtp = session;
-          const next = (error?: Error | null): void =>
+          const afterLogin = (error?: Error | null): void =>
             error ? done(error) : action(session, done, setDeadline);
           session.on('error', done).connect((error) => {
-            if (error || user === '' || !session.allowsAuth) next(error);
-            else session.login({ user, pass: password }, next);
+            if (error || user === '' || !session.allowsAuth) afterLogin(error);
+            else session.login({ user, pass: password }, afterLogin);
           });
         });
       });
@@ -203,20 +209,28 @@ interface SmtpError extends Error {
 export type Failure = 'final' | 'temporary' | 'in-doubt';
 
 /**
- * Enhanced codes about the recipient's address or mailbox, or about the size or content (RFC 3463). 5.1.7 and
- * 5.1.8 are about the sender.
+ * Matches the enhanced status codes (RFC 3463) that make a failure final. They concern the recipient's
+ * address or mailbox, or the size or content. 5.1.7 and 5.1.8 are excluded, because they concern the sender.
  */
 const FINAL_CODE = /^5\.(?:1\.(?![78]$)\d+|2\.\d+|3\.4|6\.\d+)$/;
 /**
- * Postfix rejects an unknown sender with 5.1.0, Exchange a forbidden one with 5.2.x, and Amazon SES an
- * unverified one after DATA.
+ * Matches replies that blame the sender, which an operator can fix, even if their code looks final. Postfix
+ * rejects an unknown sender with 5.1.0, Exchange a forbidden one with 5.2.x, and Amazon SES an unverified one
+ * after DATA.
  */
-const ABOUT_SENDER = /sender|SendAs|not verified|not allowed to send|sending (?:paused|suspended)/i;
-/** Exim sends no enhanced codes, so only the text identifies a policy. */
-const ABOUT_POLICY = /relay|auth|helo|ehlo|encrypt|tls|limit|too many|block|listed|prohibit|policy/i;
+const SENDER_PROBLEM = /sender|SendAs|not verified|not allowed to send|sending (?:paused|suspended)/i;
+/**
+ * Matches replies that blame a server policy and not the recipient. Exim sends no enhanced codes, so only the
+ * text shows that.
+ */
+const POLICY_PROBLEM = /relay|auth|helo|ehlo|encrypt|tls|limit|too many|block|listed|prohibit|policy/i;
 
+/**
+ * Classifies an error of `Mailer.send`. A failure is final only if it concerns this recipient or this email.
+ */
 export function failureOf(error: Error): Failure {
   const { responseCode = 0, response = error.message, command, code, isTransmitted }: SmtpError = error;
+  // The server sent no reply. `EENVELOPE` from `API` means that the library itself rejected an address.
   if (responseCode === 0) {
     if (isTransmitted === true) return 'in-doubt';
     return code === 'EENVELOPE' && command === 'API' ? 'final' : 'temporary';
@@ -227,10 +241,10 @@ export function failureOf(error: Error): Failure {
   // Ignore addresses and URLs, because they may contain any of the keywords.
   const words = reply
     .split(/\s/)
-    .filter((it) => !/@|:\/\//.test(it))
+    .filter((word) => !/@|:\/\//.test(word))
     .join(' ');
   const enhanced = /^\d{3}[ -]#?([45]\.\d{1,3}\.\d{1,3})\b/.exec(reply)?.[1];
   const isFinal =
-    enhanced === undefined ? responseCode >= 550 && !ABOUT_POLICY.test(words) : FINAL_CODE.test(enhanced);
-  return isFinal && !ABOUT_SENDER.test(words) ? 'final' : 'temporary';
+    enhanced === undefined ? responseCode >= 550 && !POLICY_PROBLEM.test(words) : FINAL_CODE.test(enhanced);
+  return isFinal && !SENDER_PROBLEM.test(words) ? 'final' : 'temporary';
 }

@@ -1,3 +1,8 @@
+/*
+ * Reminder emails about missed messages. `MissedMail` finds the users who are due one and sends it, and the
+ * functions below it write the text. "The log" is the replicated Raft log.
+ */
+
 import { randomUUID } from 'node:crypto';
 import type { Pause } from '../../base/cold-store.ts';
 import type { AccountIndex, MessageId } from '../../chat/ids.ts';
@@ -8,6 +13,7 @@ import type { PeopleViews, PersonSummary } from '../../chat/views/people-views.t
 import type { TaskDone } from '../pipe/submissions.ts';
 import { preventAutolink, type Email, type Outcome } from './mail.ts';
 
+/** What `MissedMail` needs from the node. */
 export interface MissedParts {
   readonly views: Pick<ChatViews, 'people' | 'conversations' | 'integrations'>;
   /** Records in the log that the account was emailed, so that no node does it again. */
@@ -23,33 +29,36 @@ export interface MissedParts {
 }
 
 /** A user who returns within this time gets no email. */
-const DELAY_MS = 3_600_000;
+const ABSENCE_MS = 3_600_000;
 /** The pause after a temporary failure. It grows to an hour after `QUICK_RETRIES` failures. */
 const RETRY_AFTER_MS = 600_000;
 const QUICK_RETRIES = 12;
-/** Many servers allow only a few connections from one client, and links need some, too. */
+/**
+ * Many mail servers allow only a few connections from one client, and the node's other emails need some, too.
+ */
 const MAX_CONCURRENT = 2;
 /** Reminders that are being sent or wait for a connection. */
 const MAX_QUEUED = 10;
-/** The most steps in one call of `poll`. Most accounts take one step. */
+/** The most steps in one call of `poll`. Checking an account usually takes one step. */
 const STEPS_PER_TURN = 50;
 const CONVERSATIONS_PER_STEP = 10;
 /** The interval between scans of the absent users. */
-const ROUND_MS = 60_000;
+const SCAN_INTERVAL_MS = 60_000;
 /** The most conversations that one email lists. */
 const MAX_LISTED_CONVERSATIONS = 10;
 
 /** An offline user with missed messages. */
 interface AbsentUser {
+  /** When the reminder is due; infinite while it is queued or being sent. */
   mailAtMs: number;
   /** The email's ID. Retries keep it, so that mail programs can hide duplicates. */
   readonly id: string;
-  /** The last message covered by an email that has been sent, but not yet recorded in the log. */
-  mailedUpTo: MessageId | null;
   /**
-   * The last message of a claim, which this node has recorded in the log for an email that the server has not
-   * accepted yet.
+   * The ID of the last message covered by an email that is finished (sent or refused for good), but not yet
+   * recorded in the log.
    */
+  mailedUpTo: MessageId | null;
+  /** The ID of the last message covered by this node's claim (see `MissedMail`); null without a claim. */
   claimedUpTo: MessageId | null;
   failures: number;
 }
@@ -71,7 +80,7 @@ export class MissedMail {
   #accountsToCheck: readonly AccountIndex[] = [];
   /** The check of the current account, if it takes more than one step. */
   #currentCheck: Generator<Pause, void> | null = null;
-  #nextRoundMs = 0;
+  #nextScanAtMs = 0;
   #polledAtMs = Number.POSITIVE_INFINITY;
 
   constructor(parts: MissedParts) {
@@ -85,27 +94,31 @@ export class MissedMail {
     this.#currentCheck = null;
   }
 
-  /** Checks the next batch of users. Call it periodically. */
+  /**
+   * Continues the scan of absent users by a few steps, or begins a new scan if one is due. Call it
+   * periodically.
+   */
   poll(): void {
     const { views, nowMs, wallTimeMs } = this.#parts;
     // After a long freeze, this node may still act as leader although its successor has sent the emails.
-    if (nowMs() - this.#polledAtMs >= DELAY_MS) this.reset();
+    if (nowMs() - this.#polledAtMs >= ABSENCE_MS) this.reset();
     this.#polledAtMs = nowMs();
     const people = views.people();
     const conversations = views.conversations();
     if (people === null || conversations === null) return;
     if (this.#accountsToCheck.length === 0 && this.#currentCheck === null) {
-      if (nowMs() < this.#nextRoundMs) return;
-      this.#nextRoundMs = nowMs() + ROUND_MS;
+      if (nowMs() < this.#nextScanAtMs) return;
+      this.#nextScanAtMs = nowMs() + SCAN_INTERVAL_MS;
       this.#accountsToCheck = people.emailCandidates(
         wallTimeMs(),
-        (it) => this.#absent.get(it)?.claimedUpTo ?? null,
+        (account) => this.#absent.get(account)?.claimedUpTo ?? null,
       );
-      const away = new Set(this.#accountsToCheck);
+      const candidates = new Set(this.#accountsToCheck);
       for (const [account, { claimedUpTo }] of this.#absent) {
-        // Only this node can retry a reminder that it has claimed, so the claim must outlast a pause.
+        // Forget users who are no longer candidates. But only this node can retry a reminder that it has
+        // claimed, so a claim must survive while the user has paused notifications.
         const isPaused = (views.integrations()?.quietUntilMs(account, wallTimeMs()) ?? 0) > wallTimeMs();
-        if (!away.has(account) && !(claimedUpTo !== null && isPaused)) this.#absent.delete(account);
+        if (!candidates.has(account) && !(claimedUpTo !== null && isPaused)) this.#absent.delete(account);
       }
     }
     let checkedCount = 0;
@@ -116,11 +129,12 @@ export class MissedMail {
         checkedCount += 1;
         this.#currentCheck = this.#checkAccount(account, conversations, people);
       }
-      const steps = this.#currentCheck;
-      const { done, value: reads } = steps.next();
+      const check = this.#currentCheck;
+      const { done, value: reads } = check.next();
       if (done === true) this.#currentCheck = null;
       else if (reads?.isDone === false) {
-        reads.whenDone(() => this.#currentCheck === steps && this.poll());
+        // The check waits for history from disk. Resume then, unless it was reset meanwhile.
+        reads.whenDone(() => this.#currentCheck === check && this.poll());
         break;
       }
     }
@@ -136,10 +150,10 @@ export class MissedMail {
     const { unsubscribeUrlOf, site, nowMs } = this.#parts;
     if (people.at(account)?.isOnline !== false) return;
     const chats: ChatSummary[] = [];
-    for (const [at, conversation] of conversations.conversationsOf(account).entries()) {
+    for (const [index, conversation] of conversations.conversationsOf(account).entries()) {
       const chat = yield* conversations.fullChat(account, conversation, 'unseen');
       if (chat !== null && chat.unread > 0) chats.push(chat);
-      if ((at + 1) % CONVERSATIONS_PER_STEP === 0) yield;
+      if ((index + 1) % CONVERSATIONS_PER_STEP === 0) yield;
     }
     // The user may have returned meanwhile.
     const person = people.at(account);
@@ -150,7 +164,7 @@ export class MissedMail {
       return;
     }
     const absent = this.#absent.get(account) ?? {
-      mailAtMs: nowMs() + DELAY_MS,
+      mailAtMs: nowMs() + ABSENCE_MS,
       id: randomUUID(),
       mailedUpTo: null,
       claimedUpTo: null,
@@ -161,16 +175,16 @@ export class MissedMail {
       this.#recordMailed(absent, account, absent.mailedUpTo);
       return;
     }
-    const page = site();
+    const siteUrl = site();
     const unsubscribeUrl = unsubscribeUrlOf(account);
-    // The shortest queue.
+    // Use the shortest queue.
     const lane = this.#lanes.reduce((a, b) => (b.length < a.length ? b : a));
     const isFull = lane.length * MAX_CONCURRENT >= MAX_QUEUED;
-    if (nowMs() < absent.mailAtMs || isFull || page === null || unsubscribeUrl === null) return;
+    if (nowMs() < absent.mailAtMs || isFull || siteUrl === null || unsubscribeUrl === null) return;
     absent.mailAtMs = Number.POSITIVE_INFINITY;
-    const email = { ...reminderFor(person, missed, page, unsubscribeUrl), id: absent.id };
+    const email = { ...reminderFor(person, missed, siteUrl, unsubscribeUrl), id: absent.id };
     const wasIdle = lane.length === 0;
-    lane.push(() => this.#mail(absent, account, missed.upTo, email));
+    lane.push(() => this.#send(absent, account, missed.upTo, email));
     if (wasIdle) void drain(lane);
   }
 
@@ -178,13 +192,13 @@ export class MissedMail {
    * Sends one reminder. If the server refused it for good before the claim, it is recorded anyway, so that no
    * node tries again.
    */
-  async #mail(absent: AbsentUser, account: AccountIndex, upTo: MessageId, email: Email): Promise<void> {
+  async #send(absent: AbsentUser, account: AccountIndex, upTo: MessageId, email: Email): Promise<void> {
     const { send, nowMs } = this.#parts;
     if (this.#absent.get(account) !== absent) return;
     const outcome = await send(email, () => this.#claim(absent, account, upTo));
     if (outcome === 'not-now') {
       absent.failures += 1;
-      absent.mailAtMs = nowMs() + (absent.failures > QUICK_RETRIES ? DELAY_MS : RETRY_AFTER_MS);
+      absent.mailAtMs = nowMs() + (absent.failures > QUICK_RETRIES ? ABSENCE_MS : RETRY_AFTER_MS);
     } else if (absent.claimedUpTo === null) {
       absent.mailedUpTo = upTo;
       this.#recordMailed(absent, account, upTo);
@@ -198,6 +212,7 @@ export class MissedMail {
   #claim(absent: AbsentUser, account: AccountIndex, upTo: MessageId): Promise<boolean> {
     return new Promise((resolve) => {
       this.#parts.recordMailed(account, upTo, (outcome, result) => {
+        // The result `ordered` means that the log accepted the claim.
         if (result?.kind === 'ordered') absent.claimedUpTo = upTo;
         resolve(outcome === 'done' && absent.claimedUpTo !== null && this.#absent.get(account) === absent);
       });
@@ -250,7 +265,7 @@ function summarizeMissed(
   conversations: ConversationViews,
   people: PeopleViews,
 ): Missed | null {
-  const shown = (name: string): string => shownName(people.byName(name), name);
+  const nameOfUser = (name: string): string => shownName(people.byName(name), name);
   const lines: string[] = [];
   let count = 0;
   let unnamedCount = 0;
@@ -267,10 +282,10 @@ function summarizeMissed(
     if (isRoom && conversations.room(account, name)?.entry !== 'open') unnamedCount += missed;
     else if (lines.length >= MAX_LISTED_CONVERSATIONS) unnamedCount += missed;
     else if (isRoom) lines.push(`You were mentioned ${formatTimes(missed)} in ${room}`);
-    else if (participants === null) lines.push(`${shown(name)} wrote to you ${formatTimes(missed)}`);
+    else if (participants === null) lines.push(`${nameOfUser(name)} wrote to you ${formatTimes(missed)}`);
     else
       lines.push(
-        `${formatNames(participants.map(shown))} wrote ${formatTimes(missed)} in your group conversation`,
+        `${formatNames(participants.map(nameOfUser))} wrote ${formatTimes(missed)} in your group conversation`,
       );
   }
   if (upTo === 0) return null;
@@ -283,9 +298,9 @@ const MAX_LISTED_NAMES = 4;
 
 /** Formats names as in `ann, ben and 3 others`. */
 function formatNames(names: readonly string[]): string {
-  const over = names.length - MAX_LISTED_NAMES;
-  const some = over > 1 ? [...names.slice(0, MAX_LISTED_NAMES), `${over} others`] : names;
-  return new Intl.ListFormat('en-GB').format(some);
+  const hiddenCount = names.length - MAX_LISTED_NAMES;
+  const listed = hiddenCount > 1 ? [...names.slice(0, MAX_LISTED_NAMES), `${hiddenCount} others`] : names;
+  return new Intl.ListFormat('en-GB').format(listed);
 }
 
 /** Formats a count. Unread messages are counted only up to 100. */
@@ -298,11 +313,11 @@ function formatTimes(count: number): string {
 const reminderFor = (
   person: PersonSummary,
   { lines, count }: Missed,
-  page: string,
+  siteUrl: string,
   unsubscribeUrl: string,
 ): Email => ({
   to: person.mail,
   subject: count === 1 ? 'You have an unread message in the chat' : 'You have unread messages in the chat',
-  text: `${shownName(person, person.name)}, while you were away:\n\n${lines.map((line) => `- ${line}`).join('\n')}\n\nRead them: ${page}\n\nYou won’t get another reminder until your next visit. Unsubscribe: ${unsubscribeUrl}`,
+  text: `${shownName(person, person.name)}, while you were away:\n\n${lines.map((line) => `- ${line}`).join('\n')}\n\nRead them: ${siteUrl}\n\nYou won’t get another reminder until your next visit. Unsubscribe: ${unsubscribeUrl}`,
   unsubscribeUrl,
 });

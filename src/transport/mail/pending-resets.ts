@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import type { NodeId } from '../../base/ordered-log.ts';
 
-/** A route on the peer port. */
+/** The HTTP path on the peer port at which nodes exchange these messages. */
 export const RESETS_PATH = '/password-resets';
 
 /** Each other node waits this much longer than the one before it, so that usually only one sends. */
@@ -16,7 +16,7 @@ const RequestSchema = z.object({
   /** The account's credential version at the time of the request. Nodes before 0.6.0 omit it. */
   credentialVersion: z.int().optional(),
 });
-const NoteSchema = z.discriminatedUnion('kind', [
+const PeerMessageSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('requested'), request: RequestSchema, afterMs: z.int().min(0).max(3_600_000) }),
   z.object({ kind: z.literal('finished'), id: z.uuid() }),
 ]);
@@ -26,7 +26,7 @@ const NoteSchema = z.discriminatedUnion('kind', [
  * own URL.
  */
 export type ResetRequest = z.output<typeof RequestSchema>;
-type Note = z.output<typeof NoteSchema>;
+type PeerMessage = z.output<typeof PeerMessageSchema>;
 
 /** The channel to the other nodes, outside the Raft log. */
 export interface ResetPeers {
@@ -35,9 +35,9 @@ export interface ResetPeers {
 }
 
 /**
- * Tracks the password links that no node has sent yet. The node that receives a request notifies its peers,
- * which send the link unless it is reported as sent. Requests stay out of the log, because anybody can make
- * them without an account.
+ * Tracks the password reset links that no node has emailed yet. The node that receives a request announces it
+ * to its peers. Each of them takes over after a delay, unless the request is reported as finished. Requests
+ * stay out of the Raft log, because anybody can make them without an account.
  */
 export class PendingResets {
   readonly #peers: ResetPeers | undefined;
@@ -48,8 +48,8 @@ export class PendingResets {
    */
   readonly #pending = new Map<string, NodeJS.Timeout | undefined>();
   /**
-   * The `requested` notes of each request, one per peer. A `finished` note waits for them, so that it never
-   * arrives first.
+   * For each request, the sending of its `requested` messages, one per peer. A `finished` message waits for
+   * them, so that it never arrives first.
    */
   readonly #announced = new Map<string, readonly Promise<unknown>[]>();
 
@@ -66,10 +66,10 @@ export class PendingResets {
   begin(mail: string, languages?: string, credentialVersion?: number): ResetRequest {
     const request = { id: randomUUID(), mail, languages, credentialVersion };
     this.#pending.set(request.id, undefined);
-    const notes = (this.#peers?.others() ?? []).map((to, rank) =>
-      this.#notify(to, { kind: 'requested', request, afterMs: (rank + 1) * TAKE_OVER_AFTER_MS }),
+    const announcements = (this.#peers?.others() ?? []).map((to, peerIndex) =>
+      this.#notify(to, { kind: 'requested', request, afterMs: (peerIndex + 1) * TAKE_OVER_AFTER_MS }),
     );
-    this.#announced.set(request.id, notes);
+    this.#announced.set(request.id, announcements);
     return request;
   }
 
@@ -77,8 +77,8 @@ export class PendingResets {
   finish(id: string): void {
     const announcements = this.#announced.get(id) ?? [];
     this.forget(id);
-    for (const [rank, to] of (this.#peers?.others() ?? []).entries())
-      void Promise.resolve(announcements[rank]).then(() => this.#notify(to, { kind: 'finished', id }));
+    for (const [peerIndex, to] of (this.#peers?.others() ?? []).entries())
+      void Promise.resolve(announcements[peerIndex]).then(() => this.#notify(to, { kind: 'finished', id }));
   }
 
   /** Ends a request on this node only. */
@@ -88,24 +88,25 @@ export class PendingResets {
     this.#announced.delete(id);
   }
 
-  /** Handles a note from a peer. */
+  /** Handles a message from a peer. */
   receive(body: string): void {
-    const note = noteIn(body);
-    if (note?.kind === 'finished') this.forget(note.id);
-    if (note?.kind !== 'requested' || this.has(note.request.id) || this.#pending.size >= MAX_PENDING) return;
-    const timer = setTimeout(() => this.#takeOver(note.request), note.afterMs).unref();
-    this.#pending.set(note.request.id, timer);
+    const message = parseMessage(body);
+    if (message?.kind === 'finished') this.forget(message.id);
+    if (message?.kind !== 'requested' || this.has(message.request.id) || this.#pending.size >= MAX_PENDING)
+      return;
+    const timer = setTimeout(() => this.#takeOver(message.request), message.afterMs).unref();
+    this.#pending.set(message.request.id, timer);
   }
 
-  /** Sends a note once. A node that is down or runs an earlier release misses it. */
-  async #notify(to: NodeId, note: Note): Promise<void> {
-    await this.#peers?.send(to, RESETS_PATH, JSON.stringify(note)).catch(() => undefined);
+  /** Sends a message once. A node that is down or runs an earlier release misses it. */
+  async #notify(to: NodeId, message: PeerMessage): Promise<void> {
+    await this.#peers?.send(to, RESETS_PATH, JSON.stringify(message)).catch(() => undefined);
   }
 }
 
-function noteIn(body: string): Note | undefined {
+function parseMessage(body: string): PeerMessage | undefined {
   try {
-    return NoteSchema.parse(JSON.parse(body));
+    return PeerMessageSchema.parse(JSON.parse(body));
   } catch {
     return undefined;
   }

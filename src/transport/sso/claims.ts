@@ -1,5 +1,8 @@
 /*
  * Turns the claims of an OpenID Connect provider into a chat user, and decides whether that user is admitted.
+ * `DIFFERENCES` lists the variants of claim names and values that providers use. `Provider` holds the
+ * operator's settings. With `only`, such as `groups=chat`, users need that claim. With `mail: 'trusted'`,
+ * unverified addresses are accepted.
  */
 
 import { createHash } from 'node:crypto';
@@ -34,7 +37,7 @@ function textIn(claims: Claims, name: string): string {
   return typeof value === 'string' ? value.slice(0, MAX_CLAIM_CHARACTERS) : '';
 }
 
-const firstText = (texts: readonly string[]): string => texts.find((it) => it !== '') ?? '';
+const firstNonEmpty = (texts: readonly string[]): string => texts.find((text) => text !== '') ?? '';
 
 /**
  * Returns the name of the claim that the operator's option `--only`, such as `groups=chat`, requires. Empty
@@ -51,7 +54,7 @@ export const isSufficient = (claims: Claims, provider: Provider): boolean =>
 
 /** Returns the name of the claim that marks the address as verified, if there is one. */
 export const verifiedClaim = (claims: Claims): string | undefined =>
-  DIFFERENCES.verifiedClaim.variants.find((it) => it in claims);
+  DIFFERENCES.verifiedClaim.variants.find((name) => name in claims);
 
 /**
  * Merges the claims, with priority for the ID token. UserInfo's verified flag is dropped if it refers to a
@@ -59,31 +62,35 @@ export const verifiedClaim = (claims: Claims): string | undefined =>
  */
 export function mergeClaims(idToken: Claims, userInfo: Claims): Claims {
   const isSameAddress = !('email' in idToken) || idToken['email'] === userInfo['email'];
-  const flags: readonly string[] = isSameAddress ? [] : DIFFERENCES.verifiedClaim.variants;
+  const droppedClaims: readonly string[] = isSameAddress ? [] : DIFFERENCES.verifiedClaim.variants;
   return {
-    ...Object.fromEntries(Object.entries(userInfo).filter(([it]) => !flags.includes(it))),
+    ...Object.fromEntries(Object.entries(userInfo).filter(([name]) => !droppedClaims.includes(name))),
     ...idToken,
   };
 }
 
 function isAddressAccepted({ mail }: Provider, claims: Claims): boolean {
   const flag = claims[verifiedClaim(claims) ?? 'email_verified'];
-  return mail === 'trusted' || DIFFERENCES.verifiedValue.variants.some((it) => it === flag);
+  return mail === 'trusted' || DIFFERENCES.verifiedValue.variants.some((value) => value === flag);
 }
 
 const usernameIn = (claims: Claims): string =>
-  firstText(DIFFERENCES.username.variants.map((it) => textIn(claims, it)));
+  firstNonEmpty(DIFFERENCES.username.variants.map((name) => textIn(claims, name)));
 
 /** Returns a label that identifies the user in messages for operators. */
 export const userLabel = (claims: Claims): string =>
-  firstText([textIn(claims, 'email'), usernameIn(claims), textIn(claims, 'sub')]).slice(0, 100);
+  firstNonEmpty([textIn(claims, 'email'), usernameIn(claims), textIn(claims, 'sub')]).slice(0, 100);
 
+/**
+ * Builds the chat user from the claims. A display name loses any `|`, which separates fields in the chat's
+ * protocol.
+ */
 export function ssoUserFrom(provider: Provider, claims: Claims): SsoUser {
   const email = asciiAddress(textIn(claims, 'email'));
-  const fullName = firstText(
+  const fullName = firstNonEmpty(
     DIFFERENCES.fullName.variants.map((parts) =>
       parts
-        .map((it) => textIn(claims, it))
+        .map((name) => textIn(claims, name))
         .join(' ')
         .trim(),
     ),
@@ -100,10 +107,13 @@ export function ssoUserFrom(provider: Provider, claims: Claims): SsoUser {
   };
 }
 
-/** The first candidate that is a valid name and does not look like an operator's. */
+/**
+ * Returns the first candidate that yields a valid name and does not look like an operator's. Of an email
+ * address, the part before the `@` is used. Names that are in use are not excluded here, hence `() => false`.
+ */
 function chooseAccountName(candidates: readonly string[]): string {
   const names = candidates.map((it) => accountName([it.split('@', 1)[0] ?? '', FALLBACK_NAME], () => false));
-  return names.find((it) => it !== FALLBACK_NAME && !looksOfficial(it)) ?? FALLBACK_NAME;
+  return names.find((name) => name !== FALLBACK_NAME && !looksOfficial(name)) ?? FALLBACK_NAME;
 }
 
 /** Whether the claims satisfy `only`, such as `groups=chat`. The claim may be one value or a list. */
@@ -111,10 +121,10 @@ export function isAdmitted(only: string, claims: Claims): boolean {
   if (only === '') return true;
   const [name = '', ...rest] = only.split('=');
   const prefixes = name === 'groups' ? DIFFERENCES.groupPrefix.variants : [''];
-  const accepted = new Set(prefixes.map((it) => it + rest.join('=')));
+  const accepted = new Set(prefixes.map((prefix) => prefix + rest.join('=')));
   return [claims[name] ?? []]
     .flat()
-    .some((it) => accepted.has(typeof it === 'string' ? it : JSON.stringify(it)));
+    .some((value) => accepted.has(typeof value === 'string' ? value : JSON.stringify(value)));
 }
 
 const MAX_SHOWN_CHARACTERS = 300;
@@ -124,7 +134,7 @@ const shortened = (text: string): string =>
 /** Describes what the provider sent for one claim. The text follows "the provider sent" in a message. */
 export function describeClaim(name: string, claims: Claims): string {
   if (name in claims) return `${name}=${shortened(JSON.stringify(claims[name]))}`;
-  if (name === 'groups' && DIFFERENCES.groupOverage.variants.some((it) => it in claims))
+  if (name === 'groups' && DIFFERENCES.groupOverage.variants.some((marker) => marker in claims))
     return 'no groups, because the user has too many (require an app role instead)';
   return `no claim "${name}" (claims: ${shortened(Object.keys(claims).toSorted().join(', '))})`;
 }

@@ -1,3 +1,11 @@
+/*
+ * The OpenID Connect client for single sign-on (authorization code flow with PKCE), built on `openid-client`.
+ * `begin` and `finish` are the two halves of a sign-in, and `check` tests the configuration. Below the class
+ * are the conversion of errors and the HTTPS transport.
+ * `Provider` holds the operator's settings. Its `only` (the option `--only`, such as `groups=chat`) admits
+ * only users with that claim. `DIFFERENCES` lists the variants in which providers differ.
+ */
+
 import { request } from 'node:https';
 import type * as Oidc from 'openid-client';
 import type { Provider } from '../../chat/state/login-and-mail.ts';
@@ -34,12 +42,12 @@ const loadOidc = (): Promise<typeof Oidc> => import('openid-client');
 
 const TIMEOUT_S = 5;
 /** The tolerated skew of the provider's clock. */
-const TOLERANCE_S = 60;
+const CLOCK_TOLERANCE_S = 60;
 /** How long the discovery document is cached. */
 const DISCOVERY_TTL_MS = 3_600_000;
 /** How much longer a stale discovery document is used after a failed refresh. */
 const RETRY_AFTER_MS = 60_000;
-const SCOPES = 'openid email profile';
+const BASIC_SCOPES = 'openid email profile';
 
 /** The values that are needed to verify the provider's response to an authorization request. */
 export interface AuthorizationRequest {
@@ -103,7 +111,7 @@ export class ProviderClient {
     };
     const url = oidc.buildAuthorizationUrl(config, {
       redirect_uri: redirectUri,
-      scope: scopes === 'all' ? scopesFor(provider, config.serverMetadata()) : SCOPES,
+      scope: scopes === 'all' ? scopesFor(provider, config.serverMetadata()) : BASIC_SCOPES,
       code_challenge: await oidc.calculatePKCECodeChallenge(authorization.verifier),
       code_challenge_method: 'S256',
       state: authorization.state,
@@ -171,13 +179,14 @@ export class ProviderClient {
     const [oidc, server] = await Promise.all([loadOidc(), this.#metadataOf(provider)]);
     const { token_endpoint_auth_methods_supported: offered = ['client_secret_basic'] } = server;
     // The method that worked last goes first, then those that the provider offers, then the rest.
-    const rank = (it: ClientAuth): number => {
-      if (it === this.#clientAuth) return 0;
-      return offered.includes(it) ? 1 : 2;
+    const priority = (method: ClientAuth): number => {
+      if (method === this.#clientAuth) return 0;
+      return offered.includes(method) ? 1 : 2;
     };
-    const methods = DIFFERENCES.clientAuth.variants.toSorted((a, b) => rank(a) - rank(b));
+    const methods = DIFFERENCES.clientAuth.variants.toSorted((a, b) => priority(a) - priority(b));
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier };
     let rejection: unknown;
+    // Without a secret, all methods send the same request, so one attempt is enough.
     for (const method of provider.secret === '' ? methods.slice(0, 1) : methods) {
       try {
         const tokens = await oidc.authorizationCodeGrant(
@@ -209,7 +218,7 @@ export class ProviderClient {
     // The provider authenticates the client before it rejects this made-up code.
     const query = new URLSearchParams({ code: 'none', state: authorization.state, iss: server.issuer });
     const error = await this.#redeem(provider, new URL(`${redirectUri}?${query}`), authorization).catch(
-      (it: unknown) => it,
+      (thrown: unknown) => thrown,
     );
     if (isClientRejected(error))
       throw new ProviderError('refused', 'the provider rejected the client secret');
@@ -220,7 +229,10 @@ export class ProviderClient {
       throw new ProviderError('unreachable', `its token endpoint responded with status ${status}`);
   }
 
-  /** Opens the provider's sign-in page as a browser does. */
+  /**
+   * Opens the provider's sign-in page as a browser does, to test the client ID, redirect URI, scopes and
+   * clock.
+   */
   async #checkAuthorization(
     provider: Provider,
     redirectUri: string,
@@ -252,7 +264,7 @@ export class ProviderClient {
         `the provider reported: ${redirectParams.get('error_description') ?? error}`,
       );
     const skewS = Math.round(Math.abs(Date.parse(headers.get('date') ?? '') - this.#wallTimeMs()) / 1_000);
-    if (skewS > TOLERANCE_S + TIMEOUT_S)
+    if (skewS > CLOCK_TOLERANCE_S + TIMEOUT_S)
       throw new ProviderError('refused', `the provider's clock differs from the cluster's by ${skewS} s`);
     return authorization;
   }
@@ -261,7 +273,7 @@ export class ProviderClient {
     const [oidc, server] = await Promise.all([loadOidc(), this.#metadataOf(provider)]);
     const { client } = provider;
     const clocks = {
-      [oidc.clockTolerance]: TOLERANCE_S,
+      [oidc.clockTolerance]: CLOCK_TOLERANCE_S,
       [oidc.clockSkew]: Math.round((this.#wallTimeMs() - Date.now()) / 1_000),
     };
     const config = new oidc.Configuration(server, client, clocks, clientAuthFor(oidc, method, provider));
@@ -283,6 +295,7 @@ export class ProviderClient {
       return server;
     } catch (error) {
       if (cached !== null) {
+        // Backdate the entry, so that it expires again in `RETRY_AFTER_MS`.
         this.#discovered = { ...cached, sinceMs: this.#nowMs() - DISCOVERY_TTL_MS + RETRY_AFTER_MS };
         return cached.server;
       }
@@ -299,7 +312,7 @@ export class ProviderClient {
       // The library attaches the document if only its issuer differs.
       const { attribute, body } = Object((error as Error).cause) as Mismatch;
       if (attribute === 'issuer' && body !== undefined) {
-        if (DIFFERENCES.issuerSuffix.variants.some((it) => body.issuer === issuer + it)) return body;
+        if (DIFFERENCES.issuerSuffix.variants.some((suffix) => body.issuer === issuer + suffix)) return body;
         throw new ProviderError('refused', `the provider's issuer is ${body.issuer}, not ${issuer}`);
       }
       const status = statusOf(error);
@@ -338,7 +351,7 @@ function scopesFor(provider: Provider, { scopes_supported: offered = [] }: Oidc.
   const needed = DIFFERENCES.claimScope.variants.filter(
     ({ claim, scope }) => claim === requiredClaim(provider) && offered.includes(scope),
   );
-  return [SCOPES, ...needed.map(({ scope }) => scope)].join(' ');
+  return [BASIC_SCOPES, ...needed.map(({ scope }) => scope)].join(' ');
 }
 
 /** An error of the library, with the provider's OAuth error if it sent one. */
@@ -366,9 +379,9 @@ function isClientRejected(error: unknown): boolean {
  */
 function asProviderError(error: unknown): ProviderError {
   let detail = '';
-  for (let at = error; at instanceof Error; at = at.cause) {
-    if (at instanceof ProviderError) return at;
-    detail = at.message;
+  for (let cause = error; cause instanceof Error; cause = cause.cause) {
+    if (cause instanceof ProviderError) return cause;
+    detail = cause.message;
   }
   const { error: code, error_description: reported = code } = error as OAuthError;
   const status = statusOf(error);
@@ -379,11 +392,11 @@ function asProviderError(error: unknown): ProviderError {
 }
 
 /** The limit for a response. Discovery documents and claims take a few kilobytes. */
-const MAX_BYTES = 64 * 1_024;
+const MAX_RESPONSE_BYTES = 64 * 1_024;
 
 /**
  * Creates the fetch function for a provider. It uses only HTTPS, follows no redirects, and limits the size of
- * responses.
+ * responses. With `reads` set to `headers`, it discards the body.
  */
 const providerFetch =
   (ca: string | undefined, reads: 'headers' | 'body' = 'body'): Oidc.CustomFetch =>
@@ -395,7 +408,7 @@ const providerFetch =
         url,
         { method, headers, ...(signal !== undefined && { signal }), ...(ca !== undefined && { ca }) },
         (response) => {
-          const pieces: Buffer[] = [];
+          const chunks: Buffer[] = [];
           const respond = (): void => {
             const { statusCode: status = 0, headers: reported } = response;
             const headerList = Object.entries(reported).map(([name, value]): [string, string] => [
@@ -404,7 +417,7 @@ const providerFetch =
             ]);
             try {
               resolve(
-                new Response(status === 204 ? null : Buffer.concat(pieces), { status, headers: headerList }),
+                new Response(status === 204 ? null : Buffer.concat(chunks), { status, headers: headerList }),
               );
             } catch (error) {
               // The status is invalid, or allows no body.
@@ -412,10 +425,10 @@ const providerFetch =
             }
           };
           let bytes = 0;
-          response.on('data', (piece: Buffer) => {
-            bytes += piece.length;
-            pieces.push(piece);
-            if (bytes <= MAX_BYTES) return;
+          response.on('data', (chunk: Buffer) => {
+            bytes += chunk.length;
+            chunks.push(chunk);
+            if (bytes <= MAX_RESPONSE_BYTES) return;
             fail('sent a response that is too large');
             response.destroy();
           });

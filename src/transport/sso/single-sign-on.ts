@@ -1,4 +1,8 @@
-/* Single sign-on. The OpenID Connect client is in `provider.ts`. */
+/*
+ * Single sign-on. `SingleSignOn` carries a sign-in from the chat page to the provider and back, using the
+ * OpenID Connect client in `provider.ts`. The end of the file has the encrypted (`seal`) and signed (`sign`)
+ * tokens that it needs, which links in emails use too.
+ */
 
 import {
   createCipheriv,
@@ -23,7 +27,7 @@ import {
 export interface LoginParts {
   /** Null if single sign-on is off. */
   readonly provider: () => Provider | null;
-  /** The key that all nodes share; null until a node has created it. */
+  /** The secret key that all nodes share, for tokens; null until a node has created it. */
   readonly key: () => string | null;
   /** This node's `publicUrl`. It is never taken from a request's headers. */
   readonly site: () => string | null;
@@ -37,7 +41,7 @@ export interface LoginParts {
 /** How long a sign-in may take at the provider, including a password and a second factor. */
 const SIGN_IN_TIMEOUT_MS = 600_000;
 /** A login ticket's lifetime. The page redeems it immediately. */
-const LOGIN_TICKET_MS = 60_000;
+const LOGIN_TICKET_TTL_MS = 60_000;
 
 /**
  * One cookie holds the sign-ins of several tabs. It must fit into the 4 KB that nginx allows for all headers
@@ -45,9 +49,9 @@ const LOGIN_TICKET_MS = 60_000;
  */
 const MAX_COOKIE_CHARACTERS = 2_400;
 const MAX_TABS = 4;
-/** `doctor` shows this many recent problems, for this long. */
+/** `conclave doctor` shows this many recent problems, for this long. */
 const MAX_PROBLEMS = 3;
-const PROBLEM_MS = 86_400_000;
+const PROBLEM_TTL_MS = 86_400_000;
 const MAX_PROBLEM_CHARACTERS = 700;
 
 /** The path to which the provider sends the browser back. */
@@ -79,7 +83,7 @@ interface PendingSignIn extends AuthorizationRequest {
 
 /**
  * A signed, short-lived proof of a completed sign-in. The page redeems it, together with its secret code, to
- * log in.
+ * log in. `for` is the hash of that code.
  */
 interface LoginTicket extends SsoUser {
   readonly for: string;
@@ -116,18 +120,18 @@ export class SingleSignOn {
     scopes: Scopes = 'all',
   ): Promise<SignInRedirect> {
     const { provider, key, site } = this.#requireSettings();
-    const back = `${site}${CALLBACK_PATH}`;
-    const { url, authorization } = await this.#parts.client.begin(provider, back, prompt, scopes);
+    const redirectUri = `${site}${CALLBACK_PATH}`;
+    const { url, authorization } = await this.#parts.client.begin(provider, redirectUri, prompt, scopes);
     const signIn: PendingSignIn = {
       ...authorization,
       for: hash,
-      back,
+      back: redirectUri,
       issuer: provider.issuer,
       prompt,
       scopes,
       untilMs: this.#parts.nowMs() + SIGN_IN_TIMEOUT_MS,
     };
-    const others = this.#pending(cookie).map((it) => it.sealed);
+    const others = this.#signInsIn(cookie).map((entry) => entry.sealed);
     return { url, ...this.#cookieWith([seal(key, COOKIE_PURPOSE, signIn), ...others]) };
   }
 
@@ -138,7 +142,7 @@ export class SingleSignOn {
   async retry(query: string, cookie: string): Promise<SignInRedirect | null> {
     const params = new URLSearchParams(query);
     const error = params.get('error');
-    const signIn = this.#pending(cookie).find((it) => it.signIn.state === params.get('state'))?.signIn;
+    const signIn = this.#signInsIn(cookie).find((it) => it.signIn.state === params.get('state'))?.signIn;
     if (signIn === undefined || error === null || error === 'access_denied') return null;
     const others = this.cookieWithout(query, cookie).cookie;
     if (error === 'invalid_scope' && signIn.scopes === 'all')
@@ -155,18 +159,18 @@ export class SingleSignOn {
     const { nowMs, client } = this.#parts;
     const state = new URLSearchParams(query).get('state');
     // An error response may lack `state`. Then the newest sign-in is used.
-    const signIn = this.#pending(cookie).find((it) => state === null || it.signIn.state === state)?.signIn;
+    const signIn = this.#signInsIn(cookie).find((it) => state === null || it.signIn.state === state)?.signIn;
     if (signIn === undefined)
       throw new ProviderError('refused', 'it was started in another browser, or more than ten minutes ago');
     if (signIn.issuer !== provider.issuer) throw new ProviderError('refused', 'the provider has changed');
     try {
-      const user = await client.finish(provider, new URL(`${signIn.back}?${query}`), signIn, (it) =>
-        this.#record(it),
+      const user = await client.finish(provider, new URL(`${signIn.back}?${query}`), signIn, (warning) =>
+        this.#recordProblem(warning),
       );
-      const ticket: LoginTicket = { ...user, for: signIn.for, untilMs: nowMs() + LOGIN_TICKET_MS };
+      const ticket: LoginTicket = { ...user, for: signIn.for, untilMs: nowMs() + LOGIN_TICKET_TTL_MS };
       return sign(key, LOGIN_TICKET_PURPOSE, ticket);
     } catch (error) {
-      if (error instanceof ProviderError) this.#record(`a sign-in failed: ${error.message}`);
+      if (error instanceof ProviderError) this.#recordProblem(`a sign-in failed: ${error.message}`);
       throw error;
     }
   }
@@ -175,7 +179,7 @@ export class SingleSignOn {
   cookieWithout(query: string, cookie: string): Omit<SignInRedirect, 'url'> {
     const state = new URLSearchParams(query).get('state');
     return this.#cookieWith(
-      this.#pending(cookie).flatMap((it) => (it.signIn.state === state ? [] : [it.sealed])),
+      this.#signInsIn(cookie).flatMap((entry) => (entry.signIn.state === state ? [] : [entry.sealed])),
     );
   }
 
@@ -183,19 +187,19 @@ export class SingleSignOn {
   recentProblems(): readonly string[] {
     const nowMs = this.#parts.nowMs();
     return this.#problems
-      .filter(({ atMs }) => nowMs - atMs < PROBLEM_MS)
+      .filter(({ atMs }) => nowMs - atMs < PROBLEM_TTL_MS)
       .map(({ atMs, text }) => `${Math.max(0, Math.round((nowMs - atMs) / 60_000))} min ago, ${text}`);
   }
 
-  #record(problem: string): void {
+  #recordProblem(problem: string): void {
     const text = visibleText(problem.slice(0, MAX_PROBLEM_CHARACTERS));
-    const others = this.#problems.filter((it) => it.text !== text);
+    const others = this.#problems.filter((entry) => entry.text !== text);
     this.#problems = [{ atMs: this.#parts.nowMs(), text }, ...others].slice(0, MAX_PROBLEMS);
     this.#parts.warn?.(text);
   }
 
   /** The unexpired sign-ins in a cookie, newest first. */
-  #pending(cookie: string): readonly { readonly sealed: string; readonly signIn: PendingSignIn }[] {
+  #signInsIn(cookie: string): readonly { readonly sealed: string; readonly signIn: PendingSignIn }[] {
     const { key } = this.#requireSettings();
     return cookie.split('.', MAX_TABS).flatMap((sealed) => {
       const signIn = unseal(key, COOKIE_PURPOSE, sealed, this.#parts.nowMs()) as PendingSignIn | null;
@@ -203,7 +207,10 @@ export class SingleSignOn {
     });
   }
 
-  /** Joins sealed sign-ins into a cookie, and drops those that do not fit. */
+  /**
+   * Joins encrypted sign-ins into a cookie, and drops those that do not fit. An empty cookie gets the age 0,
+   * which deletes it.
+   */
   #cookieWith(sealed: readonly string[]): Omit<SignInRedirect, 'url'> {
     let cookie = '';
     for (const signIn of sealed.slice(0, MAX_TABS))
@@ -215,16 +222,16 @@ export class SingleSignOn {
 
   /**
    * Returns the user in a login ticket; null if the ticket is invalid, expired, or for a page with another
-   * code.
+   * code. `company` is the user's identity at the provider.
    */
   verifyLoginTicket(ticket: string, code: string): SsoUser | null {
     const key = this.#parts.key();
-    const found =
+    const payload =
       key === null
         ? null
         : (verifySigned(key, LOGIN_TICKET_PURPOSE, ticket, this.#parts.nowMs()) as LoginTicket | null);
-    if (found === null || found.for !== hashOf(code)) return null;
-    const { company, mail, name, displayName } = found;
+    if (payload === null || payload.for !== hashOf(code)) return null;
+    const { company, mail, name, displayName } = payload;
     return { company, mail, name, displayName };
   }
 
@@ -253,7 +260,7 @@ const KEY_BYTES = 32;
 const IV_BYTES = 12;
 const TAG_BYTES = 16;
 /** A longer token would fit into neither a command nor a cookie. */
-const MAX_CHARACTERS = 4_000;
+const MAX_TOKEN_CHARACTERS = 4_000;
 
 /** Derives a separate key for each purpose, so that a token made for one purpose is invalid for another. */
 const keyFor = (key: string, purpose: string): Buffer =>
@@ -269,13 +276,13 @@ interface Expiring {
 export function seal(key: string, purpose: string, value: Expiring): string {
   const iv = randomBytes(IV_BYTES);
   const cipher = createCipheriv('aes-256-gcm', keyFor(key, purpose), iv);
-  const text = Buffer.concat([cipher.update(JSON.stringify(value), 'utf8'), cipher.final()]);
-  return Buffer.concat([iv, text, cipher.getAuthTag()]).toString('base64url');
+  const ciphertext = Buffer.concat([cipher.update(JSON.stringify(value), 'utf8'), cipher.final()]);
+  return Buffer.concat([iv, ciphertext, cipher.getAuthTag()]).toString('base64url');
 }
 
 /** Decrypts the result of `seal`. Returns null if it is forged, for another purpose, or expired. */
 export function unseal(key: string, purpose: string, text: string, nowMs: number): unknown {
-  const bytes = Buffer.from(text.slice(0, MAX_CHARACTERS), 'base64url');
+  const bytes = Buffer.from(text.slice(0, MAX_TOKEN_CHARACTERS), 'base64url');
   if (bytes.length <= IV_BYTES + TAG_BYTES) return null;
   const decipher = createDecipheriv('aes-256-gcm', keyFor(key, purpose), bytes.subarray(0, IV_BYTES));
   decipher.setAuthTag(bytes.subarray(-TAG_BYTES));
@@ -298,7 +305,7 @@ export function sign(key: string, purpose: string, value: Expiring): string {
  * or expired.
  */
 export function verifySigned(key: string, purpose: string, token: string, nowMs: number): unknown {
-  const [payload = '', signature = '', ...others] = token.slice(0, MAX_CHARACTERS).split('.');
+  const [payload = '', signature = '', ...others] = token.slice(0, MAX_TOKEN_CHARACTERS).split('.');
   const expected = Buffer.from(signatureOf(key, purpose, payload));
   const given = Buffer.from(signature);
   if (others.length > 0 || given.length !== expected.length || !timingSafeEqual(given, expected)) return null;

@@ -11,8 +11,9 @@ export const ADDRESS_LIST = z
   .max(4_000, { error: 'must be at most 4,000 characters long', abort: true })
   .superRefine((text, context) => {
     const candidates = addressCandidatesIn(text);
+    // The first invalid address, or the whole text if it holds no address. Empty if the list is valid.
     const invalid =
-      candidates.length === 0 ? text.trim() : (candidates.find((it) => !isMailAddress(it)) ?? '');
+      candidates.length === 0 ? text.trim() : (candidates.find((word) => !isMailAddress(word)) ?? '');
     if (invalid !== '')
       context.addIssue({
         code: 'custom',

@@ -27,8 +27,9 @@ const peerAddress = address.refine((text) => !isWildcardHost(parseAddress(text)?
 });
 
 /**
- * A node to add. A node that joins by itself sends `folderId`. Otherwise the node reports it when it first
- * connects.
+ * A node to add, with the addresses of its peer, client and HTTP ports. `folderId` is the random ID of its
+ * data folder. A node that joins by itself sends it here. Otherwise it is null, and the node reports it when
+ * it first connects.
  */
 export const NewMemberBody = z.strictObject({
   id: NodeName,
@@ -47,7 +48,7 @@ export const TransferBody = z.strictObject({ to: NodeName.nullable().default(nul
 
 export const EmptyBody = z.strictObject({});
 
-/** Formats a validation error as one line. */
+/** Formats a validation error as one line, such as `peer must be host:port; id: Invalid input`. */
 export function explainBody(error: z.ZodError): string {
   return error.issues
     .map(({ path, message }) =>

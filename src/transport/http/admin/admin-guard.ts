@@ -1,3 +1,11 @@
+/*
+ * Authentication and authorization of operators on the HTTP port. The file has four parts:
+ * - `AdminGuard` allows or refuses each request.
+ * - `admits` and `watchRoutes` make every route declare who may use it.
+ * - `enableKeyAuth` authenticates connections by TLS with a pre-shared operator key.
+ * - `isThroughProxy` detects proxies, whose requests look local but are not.
+ */
+
 import type { Server, Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { IncomingMessage } from 'node:http';
@@ -6,13 +14,14 @@ import { send } from './admin-replies.ts';
 
 /** How a node authenticates operators. */
 export interface OperatorRules {
-  /** The operators' keys; undefined while there are none. */
+  /** Looks up an operator key by its TLS identity. Undefined while the node has no keys. */
   readonly find?: FindOperator | undefined;
   /**
-   * The source of the keys, which is the cluster's secret or, without one, a file in the node's data folder.
+   * What the keys are derived from: the cluster's shared `secret` or, without one, a file in the node's data
+   * `folder`.
    */
   readonly keySource: 'secret' | 'folder';
-  /** Whether a proxy is configured. This can change at run time. */
+  /** Whether the node is configured to be reached through a proxy. This can change at run time. */
   readonly proxied: 'by a proxy' | 'directly';
 }
 
@@ -20,7 +29,7 @@ export interface OperatorRules {
 type Caller =
   { readonly kind: 'operator'; readonly name: string } | { readonly kind: 'refused'; readonly why: string };
 
-/** The name that is logged for a local operator without a key. */
+/** The operator name that is logged for a caller who has no key, but is on the node's own machine. */
 export const AT_THIS_MACHINE = 'this machine';
 
 const NEEDS_KEY =
@@ -29,15 +38,15 @@ const NEEDS_KEY =
 const NEEDS_FOLDER_ACCESS =
   "This request is only for operators. The cluster has no secret, so you need read access to this node's data folder. Run the conclave command on the " +
   "node's machine, in the folder where the node was started or with the same --config or --data. For remote access, create a secret: npx --no conclave secret new.";
-const FROM_ELSEWHERE =
+const REMOTE_REFUSED =
   "Admin commands are accepted only from the node's own machine, " +
   'because the cluster has no secret. Run the command there, or create a secret: npx --no conclave secret new.';
-const THROUGH_A_PROXY =
+const PROXY_REFUSED =
   'The cluster has no secret, so it refuses admin commands that come through a proxy, and unauthenticated ones if publicUrl is set. ' +
   "Use the conclave command on the node's own machine, or create a secret: npx --no conclave secret new.";
-const FROM_A_PAGE = 'Admin commands are not accepted from web pages.';
+const WEB_PAGE_REFUSED = 'Admin commands are not accepted from web pages.';
 
-/** The key name of each authenticated connection. */
+/** The TLS identity (the key's name) of each authenticated connection. */
 const identities = new WeakMap<Socket, string>();
 
 /** Marks a connection as authenticated with the named key. */
@@ -80,7 +89,7 @@ export class AdminGuard {
   }
 
   #authorize(request: FastifyRequest, admits: Exclude<Admits, 'anyone'>): Caller {
-    if (isFromBrowser(request)) return refused(FROM_A_PAGE);
+    if (isFromBrowser(request)) return refused(WEB_PAGE_REFUSED);
     const { find, keySource } = this.#rules;
     const identity = identities.get(request.socket);
     // Checked for each request, as a key may be revoked while its connection is open.
@@ -94,9 +103,9 @@ export class AdminGuard {
     const { remoteAddress = request.ip, localAddress } = request.socket;
     // A local program that connects to an address of its machine has that address as its source. A remote
     // host cannot spoof it, because the replies would not reach that host.
-    if (!isLoopback(remoteAddress) && remoteAddress !== localAddress) return refused(FROM_ELSEWHERE);
+    if (!isLoopback(remoteAddress) && remoteAddress !== localAddress) return refused(REMOTE_REFUSED);
     return this.#rules.proxied === 'by a proxy' || isThroughProxy(request.raw)
-      ? refused(THROUGH_A_PROXY)
+      ? refused(PROXY_REFUSED)
       : { kind: 'operator', name: AT_THIS_MACHINE };
   }
 }
@@ -110,12 +119,13 @@ const isFromBrowser = ({ headers }: FastifyRequest): boolean =>
 
 const refused = (why: string): Caller => ({ kind: 'refused', why });
 
+/** Whether an address is `::1` or in 127.0.0.0/8, also in its IPv4-mapped form `::ffff:127.0.0.1`. */
 export function isLoopback(address: string): boolean {
-  const plain = address.replace(/^::ffff:(?=\d+\.)/, '');
-  return plain === '::1' || /^127(\.\d{1,3}){3}$/.test(plain);
+  const unmapped = address.replace(/^::ffff:(?=\d+\.)/, '');
+  return unmapped === '::1' || /^127(\.\d{1,3}){3}$/.test(unmapped);
 }
 
-/** Who may use a route. Every route must declare it. */
+/** Who may use a route, that is, whom the route admits. Every route must declare it. */
 export type Admits =
   /** Everyone who can reach the port. */
   | 'anyone'
@@ -161,15 +171,15 @@ export function watchRoutes(app: FastifyInstance): readonly Route[] {
   const routes: Route[] = [];
   app.addHook('onRoute', ({ method, url, config }) => {
     if (config?.admits === undefined) throw new Error(`${String(method)} ${url} does not say who may use it`);
-    for (const one of [method].flat()) routes.push({ method: one, url, admits: config.admits });
+    for (const verb of [method].flat()) routes.push({ method: verb, url, admits: config.admits });
   });
   return routes;
 }
 
-type Serve = (this: Server, socket: Socket) => void;
+type ConnectionListener = (this: Server, socket: Socket) => void;
 
 /** The first byte of a TLS handshake. No HTTP request begins with it. */
-const TLS = 0x16;
+const TLS_HANDSHAKE_BYTE = 0x16;
 
 /**
  * Adds key authentication to the HTTP port. A connection that begins with TLS must prove that it holds an
@@ -181,9 +191,9 @@ export function enableKeyAuth(server: Server, find: FindOperator, timeoutMs: num
   const waiting = new Set<Socket>();
   // Take over the HTTP server's connection listeners, and call them once the first byte has shown whether
   // this is TLS.
-  const httpListeners = server.listeners('connection') as Serve[];
+  const httpListeners = server.listeners('connection') as ConnectionListener[];
   const serve = (socket: Socket): void => {
-    for (const one of httpListeners) one.call(server, socket);
+    for (const listener of httpListeners) listener.call(server, socket);
   };
   server.removeAllListeners('connection');
   server.on('connection', (socket: Socket) => {
@@ -194,9 +204,9 @@ export function enableKeyAuth(server: Server, find: FindOperator, timeoutMs: num
     };
     waiting.add(socket);
     socket.on('error', () => undefined).once('close', stopWaiting);
-    socket.once('data', (first: Buffer) => {
-      socket.pause().unshift(first);
-      if (first[0] !== TLS) {
+    socket.once('data', (firstBytes: Buffer) => {
+      socket.pause().unshift(firstBytes);
+      if (firstBytes[0] !== TLS_HANDSHAKE_BYTE) {
         stopWaiting();
         serve(socket);
         socket.resume();
@@ -218,7 +228,7 @@ export function enableKeyAuth(server: Server, find: FindOperator, timeoutMs: num
 /**
  * Headers that proxies, tunnels and CDNs add to requests. Local programs have no reason to send any of them.
  */
-const FORWARDING = new Set([
+const FORWARDING_HEADERS = new Set([
   'forwarded',
   'via',
   'cdn-loop',
@@ -255,7 +265,7 @@ const FORWARDING_PREFIXES = [
 /** Whether a header of the request was added by a proxy. */
 const hasForwardingHeader = ({ headers }: Pick<IncomingMessage, 'headers'>): boolean =>
   Object.keys(headers).some(
-    (name) => FORWARDING.has(name) || FORWARDING_PREFIXES.some((prefix) => name.startsWith(prefix)),
+    (name) => FORWARDING_HEADERS.has(name) || FORWARDING_PREFIXES.some((prefix) => name.startsWith(prefix)),
   );
 
 /**

@@ -47,12 +47,12 @@ export const NO_MAJORITY: AdminReply = {
 };
 
 /**
- * Converts a chat refusal to an admin reply. Removes the brackets that set replies apart from messages in the
- * pipe protocol.
+ * Converts the result of a command that the chat refused to an admin reply. It reuses the text that a chat
+ * client would get, without the brackets that enclose that text in the client protocol.
  */
 export function refusalOf(result: ChatResult): AdminReply {
-  // The text of a refusal does not depend on the request, so `help` stands in for one. A `collected` result
-  // is the contents of a mailbox, and has no text.
+  // `replyTo` needs a request, but the text of a refusal does not depend on it, so `help` is a placeholder.
+  // `replyTo` has no text for a `collected` result (the contents of a mailbox).
   const { text } = result.kind === 'collected' ? { text: result.kind } : replyTo({ kind: 'help' }, result);
   const plain = withoutBrackets(text);
   return { code: 'refused', message: `Nothing was done: ${plain}.` };

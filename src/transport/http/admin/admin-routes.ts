@@ -1,11 +1,13 @@
 /*
+ * The operators' HTTP API. `addAdminRoutes` adds all of it. This file implements the routes for cluster
+ * membership, limits and backups, and the neighboring `…-routes.ts` files implement the rest.
+ * "Chat rules" are the versioned code that decides commands. A cluster gains features when `conclave upgrade`
+ * raises its version of them.
  * To add a route, follow `GET /limits`:
- * 1. Declare who may use it with `admits`, or the node won't start. Add its row to docs/http.md, which a test
- *    compares with the routes.
- * 2. Add what it needs from the node to `AdminSource` (`stub-admin-source.ts`), implemented in
- *    `node/start-node.ts`. Tests use `adminSourceWith`.
- * 3. Validate a body with zod. Respond to a change with `send(reply, { code, message })`, and to a read with
- *    an object.
+ * 1. Declare who may use it with `admits`, or the node won't start.
+ * 2. Add its row to docs/http.md, which a test compares with the routes.
+ * 3. Add what it needs from the node to `AdminSource`, which `node/start-node.ts` implements.
+ * 4. Validate a body with zod. Respond to a change with `send`, and to a read with an object.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
@@ -34,9 +36,8 @@ import type { FileLimits } from '../../../chat/state/message-metadata.ts';
 import type { ChatLimitChanges, TaskDone } from '../../pipe/submissions.ts';
 
 /**
- * Adds the routes for operators: `POST /members`, `DELETE /members/:id`, `POST /members/:id/replace`,
- * `POST /transfer`, `POST /upgrade`, `POST /snapshot`, `POST /limits`, `GET /backup`; and `GET /settings` for
- * a node that joins.
+ * Adds the routes for operators. Anyone may call `GET /settings`, which a joining node reads, and
+ * `GET /limits`. `GET /recording` returns the recent inputs of the Raft core, for `conclave replay`.
  */
 export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void {
   const requests = new AdminRequests(source);
@@ -68,7 +69,8 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
     '/checks',
     admits('operators'),
     async ({ query: { mailTo = '' } }, reply) => ({
-      // A provider or mail server may take longer than the connection's idle timeout.
+      // `wrong` lists the problems found. A sign-on provider or mail server may take longer to test than the
+      // connection's idle timeout.
       wrong: await withKeepAlive(reply, () => source.checkExternalServices(String(mailTo))),
       notes: source.signInProblems?.() ?? [],
     }),
@@ -84,7 +86,10 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
   );
 }
 
-/** Checks the request, passes it to the node, and turns the answer into an HTTP response. */
+/**
+ * Handles the requests that administer the cluster (members, leadership, upgrade, snapshot). It validates the
+ * body, passes the request to the node, and turns the outcome into an HTTP response.
+ */
 class AdminRequests {
   readonly #source: AdminSource;
 
@@ -169,7 +174,7 @@ const LimitsBody = z.strictObject({
   fileMB: optionalCount(0, 100_000),
   filesMB: optionalCount(0, 100_000_000),
   filesOfSenderMB: optionalCount(0, 100_000_000),
-  /** This and the following are limits of the whole chat. */
+  /** This limit and those below it apply to the whole chat. */
   memoryMB: optionalCount(1, 1_000_000),
   storedMessages: optionalCount(1, 50_000_000),
   accounts: optionalCount(1, 10_000_000),
@@ -179,6 +184,7 @@ const LimitsBody = z.strictObject({
 const LimitsRequest = LimitsBody.extend({ dryRun: z.boolean().optional() });
 
 const MEGABYTE = 2 ** 20;
+/** Pairs each file limit's public name (in megabytes) with its field in `FileLimits` (in bytes). */
 const FILE_LIMIT_NAMES: readonly (readonly [string, keyof FileLimits])[] = [
   ['fileMB', 'file'],
   ['filesMB', 'inAll'],
@@ -195,12 +201,13 @@ const isChatLimit = (name: string): name is ChatLimitName =>
   (CHAT_LIMITS as readonly string[]).includes(name);
 const isFileLimit = (name: string): boolean => FILE_LIMIT_NAMES.some(([known]) => known === name);
 
+/** The limits that this release can change, for error messages. */
 const LIMIT_NAMES = Object.keys(LimitsBody.shape)
   .filter((name) => !isChatLimit(name) || limitChat.sinceVersion <= NEWEST)
   .join(', ');
 
 /** The reply while the cluster's version of the chat rules is too old for the request. */
-const OLD_RULES: AdminReply = {
+const RULES_TOO_OLD: AdminReply = {
   code: 'refused',
   message:
     'The cluster has no conversations yet. If it has just started, try again in a moment. After an update, run npx --no conclave upgrade once all nodes run this version.',
@@ -211,6 +218,7 @@ const refused = (refusal: string): AdminReply => ({
   message: `Nothing was done: ${refusal}.`,
 });
 
+/** A requested change of one limit. */
 type Change = readonly [name: string, value: number];
 
 /**
@@ -220,7 +228,7 @@ type Change = readonly [name: string, value: number];
 function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
   app.get('/limits', admits('anyone'), async (_request, reply) => {
     const limits = source.conversationLimits();
-    if (limits === null) return send(reply, OLD_RULES);
+    if (limits === null) return send(reply, RULES_TOO_OLD);
     const chatLimits = source.chatLimits();
     return {
       ...limits,
@@ -232,14 +240,14 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
     const body = LimitsRequest.safeParse(request.body ?? {});
     if (!body.success) {
       const { message } = badRequest(body.error);
-      const isUnknown = body.error.issues.some(({ code }) => code === 'unrecognized_keys');
+      const hasUnknownLimit = body.error.issues.some(({ code }) => code === 'unrecognized_keys');
       return send(reply, {
         code: 'bad-request',
-        message: isUnknown ? `${message} The limits are ${LIMIT_NAMES}.` : message,
+        message: hasUnknownLimit ? `${message} The limits are ${LIMIT_NAMES}.` : message,
       });
     }
     const { dryRun, ...limits } = body.data;
-    const changes = Object.entries(limits).filter((one): one is [string, number] => one[1] !== undefined);
+    const changes = Object.entries(limits).filter((pair): pair is [string, number] => pair[1] !== undefined);
     const refusal = await validateChanges(source, changes);
     if (refusal !== null) return send(reply, refusal);
     if (dryRun === true)
@@ -258,6 +266,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
   });
 }
 
+/** The counting steps between two yields to the event loop. */
 const COUNTED_PER_TURN = 5_000;
 
 /** Counts what each change would delete, and lets other work run in between. */
@@ -279,8 +288,8 @@ async function countDeletions(
 
 /** Returns a refusal if this node can already see that a change is impossible; otherwise null. */
 async function validateChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply | null> {
-  if (source.conversationLimits() === null) return OLD_RULES;
-  if (changes.some(([name]) => isFileLimit(name)) && source.fileLimits() === null) return OLD_RULES;
+  if (source.conversationLimits() === null) return RULES_TOO_OLD;
+  if (changes.some(([name]) => isFileLimit(name)) && source.fileLimits() === null) return RULES_TOO_OLD;
   const chatChange = changes.find(([name]) => isChatLimit(name));
   if (chatChange === undefined) return null;
   const current = source.chatLimits();
@@ -298,10 +307,10 @@ async function validateChanges(source: AdminSource, changes: readonly Change[]):
  * Applies the changes. The chat limits go first because they can be refused, so a refusal changes nothing.
  */
 async function applyChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply> {
-  const untilMs = performance.now() + ADMIN_TIMEOUT_MS;
+  const deadlineMs = performance.now() + ADMIN_TIMEOUT_MS;
   const selectChanges = (matches: (name: string) => boolean): Readonly<Record<string, number>> | null => {
-    const some = changes.filter(([name]) => matches(name));
-    return some.length === 0 ? null : Object.fromEntries(some);
+    const selected = changes.filter(([name]) => matches(name));
+    return selected.length === 0 ? null : Object.fromEntries(selected);
   };
   const chatValues = selectChanges(isChatLimit);
   const fileValues = selectChanges(isFileLimit);
@@ -322,30 +331,32 @@ async function applyChanges(source: AdminSource, changes: readonly Change[]): Pr
   }
   for (const step of steps) {
     const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
-      untilMs - performance.now(),
+      deadlineMs - performance.now(),
       ['in-doubt'],
       (callback) => step((...answer) => callback(answer)),
     );
     if (outcome === 'in-doubt') return OUTCOME_UNKNOWN;
     if (outcome === 'refused') return NO_MAJORITY;
+    // `noted` is the result of an accepted change.
     if (result !== undefined && result.kind !== 'noted') return refusalOf(result);
   }
-  const words = changes.map(([name, value]) => `${name} to ${value}`).join(', ');
-  return { code: 'done', message: `Set ${words}.` };
+  const summary = changes.map(([name, value]) => `${name} to ${value}`).join(', ');
+  return { code: 'done', message: `Set ${summary}.` };
 }
 
+/** Lists every chat limit, with null for those that stay unchanged. */
 const chatChanges = (values: Readonly<Record<string, number>>): ChatLimitChanges =>
   Object.fromEntries(CHAT_LIMITS.map((name) => [name, values[name] ?? null])) as unknown as ChatLimitChanges;
 
 const CHUNK_BYTES = 256 * 1_024;
 /** How long the client may stop reading a backup, for example because of a slow disk. */
-const STALLED_MS = 120_000;
+const BACKUP_IDLE_TIMEOUT_MS = 120_000;
 /** A pause after each chunk, so that chat traffic has priority. It limits a backup to 16 MB/s. */
 const PAUSE_MS = 16;
 
 /**
  * `GET /backup` streams a snapshot of the whole chat. It contains every message, so only operators may fetch
- * it.
+ * it. `openBackup` returns either the open file or a string that says why there is none.
  */
 function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
   // A HEAD request would cause the whole snapshot to be written.
@@ -357,7 +368,7 @@ function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
       return opened;
     });
     if (typeof file !== 'object') return send(reply, { code: 'refused', message: file });
-    request.raw.socket.setTimeout(STALLED_MS);
+    request.raw.socket.setTimeout(BACKUP_IDLE_TIMEOUT_MS);
     reply.header('content-type', 'application/octet-stream').header('content-length', file.stored.bytes);
     return reply.send(Readable.from(chunksOf(file), { objectMode: false }));
   });

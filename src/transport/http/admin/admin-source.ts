@@ -1,3 +1,9 @@
+/*
+ * The interfaces through which the admin routes reach the node. "The rules" are the versioned code that
+ * decides chat commands, and a feature is unavailable (null) until the cluster runs the version that
+ * introduced it. A "view" is read-only access to the replicated state.
+ */
+
 import type { SharedValues } from '../../../config/shared-settings.ts';
 import type { FileLimits } from '../../../chat/state/message-metadata.ts';
 import type { ConversationLimits } from '../../../chat/state/conversation.ts';
@@ -22,10 +28,7 @@ export interface AdminSource {
   recentLog?(): readonly string[];
   /** `host:port` of a member's HTTP server; null if it is unknown. */
   httpAddressOf(node: string): string | null;
-  /**
-   * The limits of conversations; null before version 2 of the rules (the versioned code that decides
-   * commands).
-   */
+  /** The limits of conversations; null before version 2 of the rules. */
   conversationLimits(): ConversationLimits | null;
   /** Sets the conversation limits for the whole cluster. Calls back once. */
   limitConversations(limits: ConversationLimits, done: (outcome: TaskOutcome) => void): void;
@@ -33,11 +36,14 @@ export interface AdminSource {
   fileLimits(): FileLimits | null;
   /** Sets the file limits for the whole cluster. Calls back once. */
   limitFiles(limits: FileLimits, done: (outcome: TaskOutcome) => void): void;
-  /** The limits of the whole chat; null while the rules of the cluster cannot change them. */
+  /** The limits of the whole chat; null before the version of the rules that makes them changeable. */
   chatLimits(): ChatLimits | null;
   /** Changes some chat limits for the whole cluster. Calls back once. */
   limitChat(changes: ChatLimitChanges, done: TaskDone): void;
-  /** Estimates what a limit would delete at this value. The count is the sum of the numbers. */
+  /**
+   * Estimates how many items the named limit would delete at this value. It yields partial counts for the
+   * caller to add up, so that the caller can pause in between.
+   */
   deletionsByLimit(name: string, limit: number): Iterable<number>;
   /**
    * Checks that every node has memory for a chat of this size. Returns the problem as a sentence without a
@@ -61,15 +67,15 @@ export interface AdminSource {
   /** This node's configured timings and limits. A joining node uses them unless it has its own. */
   settings(): Readonly<Record<string, unknown>>;
   /**
-   * The shared settings in the log (null while they come from files), and the member IDs. Absent in a release
-   * without shared settings.
+   * The settings that are stored in the log for all nodes (null while they still come from configuration
+   * files), and the member IDs. Absent in a release without such settings.
    */
   sharedSettings?(): { readonly stored: SharedValues | null; readonly nodes: readonly string[] };
 }
 
 /** What the routes for managing users need from the node. */
 export interface PeopleSource {
-  /** Null before version 3 of the rules. */
+  /** The view of accounts; null before version 3 of the rules. */
   views(): PeopleViews | null;
   conversations(): ConversationViews | null;
   /** The URL of this node's chat page; null if browsers cannot reach it. */
@@ -78,7 +84,7 @@ export interface PeopleSource {
   pages?(): readonly string[];
   /** Sends an email. Returns `off` if the cluster has no mail server. */
   mail?(to: string, subject: string, text: string): 'sent' | 'off';
-  /** The name of the operator key that is named like this account, if there is one. */
+  /** Returns the name of the operator key that has the same name as this account, if there is one. */
   operatorKeyOf?(account: string): string | undefined;
   /** Submits an operator command to the cluster, in the name of `operator`. Calls back once. */
   operate(operator: string, command: OperatorCommand, done: TaskDone): void;

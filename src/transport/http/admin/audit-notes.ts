@@ -1,7 +1,8 @@
 /*
- * Audit log entries for backups and limit changes. The chat rules define no such entries, and released rules
- * cannot change. So each entry is stored as an invitation with no uses left, and the operator's name gets a
- * suffix that no real name can contain. Earlier releases show the entry as an invitation.
+ * Audit log entries for backups and limit changes. The state machine defines no such entries, and its
+ * released behavior cannot change. So each entry is stored as an invitation with no uses, and the operator's
+ * name gets the suffix `, backup` or `, limits`, which no real name can contain. `shownAuditEntry` decodes it
+ * again. Earlier releases show the entry as an invitation.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -10,7 +11,7 @@ import type { AuditEntry } from '../../../chat/state/people.ts';
 import { invitationKeyOf } from '../../pipe/secret-hashes.ts';
 
 const SUFFIXED_OPERATOR = /^(.*), (backup|limits)$/s;
-const PREFIX = 'no invitation: ';
+const NOTE_PREFIX = 'no invitation: ';
 
 type Action = 'backup' | 'limits';
 
@@ -20,30 +21,33 @@ export interface AuditNote {
   readonly command: OperatorCommand;
 }
 
-const noteOf = (operator: string, action: Action, text: string): AuditNote => ({
+const encodeAsInvitation = (operator: string, action: Action, text: string): AuditNote => ({
   operator: `${operator}, ${action}`,
   command: {
     kind: 'invite',
     key: invitationKeyOf(randomBytes(16).toString('hex')),
     uses: 0,
     forMs: 0,
-    note: `${PREFIX}${text}`,
+    note: `${NOTE_PREFIX}${text}`,
   },
 });
 
 export const backupAuditEntry = (operator: string): AuditNote =>
-  noteOf(operator, 'backup', 'the whole chat was read for a backup');
+  encodeAsInvitation(operator, 'backup', 'the whole chat was read for a backup');
 
-/** @param changes such as `historyDays=30`. */
+/** The entry for a change of limits. @param changes such as `historyDays=30`. */
 export const limitsAuditEntry = (operator: string, changes: string): AuditNote =>
-  noteOf(operator, 'limits', changes);
+  encodeAsInvitation(operator, 'limits', changes);
 
-/** Converts an audit entry for display, decoding the entries written by this file. */
+/**
+ * Converts an audit entry for display, decoding the entries written by this file. In an entry, `by` is the
+ * operator and `what` is the action.
+ */
 export function shownAuditEntry(
   entry: AuditEntry,
 ): Omit<AuditEntry, 'what'> & { readonly what: AuditEntry['what'] | Action } {
   const [, by, action] = SUFFIXED_OPERATOR.exec(entry.by) ?? [];
   if (entry.what !== 'invite' || by === undefined) return entry;
-  const note = action === 'limits' ? entry.note.slice(PREFIX.length) : '';
+  const note = action === 'limits' ? entry.note.slice(NOTE_PREFIX.length) : '';
   return { ...entry, by, what: action as Action, subject: 'the whole chat', note };
 }

@@ -1,3 +1,10 @@
+/*
+ * The routes through which `conclave import` loads another chat's export. The first half of the file has the
+ * schemas of the requests, and the second half the routes.
+ * An `origin` is the ID that a conversation or user had in the export. A "line" is one item of a
+ * conversation's history, and an `account` is an account's number in this chat.
+ */
+
 import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -19,7 +26,8 @@ import { streamJsonList } from './json-stream.ts';
 import { admits } from './admin-guard.ts';
 
 /**
- * The stored kinds `bring`, `bring-people` and `unbring` import a batch, import users, and undo an import.
+ * The commands of an import, under their stored names. `bring` imports a batch of lines, `bring-people`
+ * imports users, `unbring` undoes an import, and `revoke-imported` withdraws imported memberships.
  */
 type ImportCommand = Extract<
   CommandBody,
@@ -30,7 +38,10 @@ type ImportCommand = Extract<
 export interface ImportSource {
   /** Returns the views that read across the whole chat. */
   exportViews(): ExportViews;
-  /** Whether this node applies, within the timeout, everything acknowledged anywhere before the call. */
+  /**
+   * Waits until this node has applied everything acknowledged anywhere before the call. Resolves with false
+   * after `ms`.
+   */
   isCurrentWithin(ms: number): Promise<boolean>;
   /** Submits a part of an import. Calls back once. */
   importBatch(command: ImportCommand, done: TaskDone): void;
@@ -47,7 +58,7 @@ export interface ImportSource {
 export type ImportAnswer =
   /** `lastMs` is the time of the conversation's last line. */
   | { readonly code: 'done'; readonly message: string; readonly lastMs: number }
-  /** `taken` means that the name is in use, or that the two users already have a conversation. */
+  /** `why: 'taken'` means that the room name is in use, or that the two users already have a conversation. */
   | { readonly code: 'refused'; readonly message: string; readonly why: 'taken' | 'full' | 'other' };
 
 const MAX_BODY_BYTES = 2 ** 20;
@@ -60,7 +71,8 @@ const account = wholeNumber.transform(accountIndex);
  */
 const accounts = (max: number) =>
   z.custom<AccountIndex[]>(
-    (it) => Array.isArray(it) && it.length <= max && it.every((one) => Number.isSafeInteger(one) && one >= 0),
+    (ids) =>
+      Array.isArray(ids) && ids.length <= max && ids.every((id) => Number.isSafeInteger(id) && id >= 0),
     `must be a list of at most ${max} account numbers`,
   );
 const shortString = z.string().max(1_000);
@@ -71,8 +83,8 @@ const roomName = z.string().refine((name) => name.startsWith('#') && nameFault(n
 
 /**
  * The body of `POST /import`, which is one batch of a conversation's history. Its fields are those of the
- * import command in the log. A `pair` is the direct messages of two users, and a `talk` is a group
- * conversation.
+ * import command in the log. `beginning` describes the conversation to create: a `pair` is the direct
+ * messages of two users, and a `talk` is a group conversation. `opening` has its members and settings.
  */
 const BatchBody = z.strictObject({
   origin: shortString.min(1),
@@ -81,6 +93,7 @@ const BatchBody = z.strictObject({
       kind: z.literal('room'),
       name: roomName,
       topic: shortString,
+      /** The new name for an existing room that has `name`; empty if `name` is free. */
       aside: z.union([z.literal(''), roomName]),
     }),
     z.strictObject({ kind: z.literal('pair'), one: account, other: account }),
@@ -91,13 +104,17 @@ const BatchBody = z.strictObject({
       topic: shortString,
     }),
   ]),
+  /** The expected time of the conversation's last line, which makes a retry harmless; 0 for a new one. */
   after: wholeNumber,
   authors: z.array(z.strictObject({ account, name: z.string().regex(AUTHOR) })).max(500),
   lines: z
     .array(
       z.strictObject({
+        /** An index into `authors`. */
         by: wholeNumber,
+        /** The time since the previous line. */
         laterMs: wholeNumber,
+        /** How much older the line is that this one replies to; 0 if it is no reply. */
         answersBeforeMs: wholeNumber,
         kind: z.enum(['text', 'edited', 'notice']),
         text: z.string().max(8_192),
@@ -126,12 +143,14 @@ const BatchBody = z.strictObject({
       topics: z.enum(TOPIC_SETTERS),
     })
     .nullable(),
+  /** Appends the lines after those that were written in this chat. */
   isLate: z.literal(true).optional(),
   displayName: z
     .string()
     .min(1)
     .refine((name) => displayNameFault(name) === null)
     .optional(),
+  /** The positions in `lines` of the replies that appear only in their thread. */
   comments: z.array(wholeNumber).max(500).optional(),
 });
 
@@ -168,11 +187,11 @@ const LinesQuery = z.strictObject({
 
 const UploadTicketBody = z.strictObject({ id: fileId, account: wholeNumber.min(1) });
 
-const NO_KEY = {
+const NO_SIGNING_KEY = {
   code: 'no-leader',
   message: 'This node does not accept files yet. Try again in a moment.',
 } as const;
-const BEHIND = {
+const NODE_BEHIND = {
   code: 'no-leader',
   message: 'This node cannot reach the other nodes, so its data may be out of date. Try again in a moment.',
 } as const;
@@ -181,15 +200,16 @@ const IMPORTS_UNSUPPORTED = {
   message:
     'This cluster does not support imports yet. Once all nodes run this version, run npx --no conclave upgrade.',
 } as const;
-const NO_UPDATES = {
+const UPDATES_UNSUPPORTED = {
   code: 'refused',
   message:
     'This cluster does not support that part of an import yet. Once all nodes run this version, run npx --no conclave upgrade.',
 } as const;
 
 /**
- * `GET /import` returns what an import needs before it begins. The `POST` routes at and below that path
- * import lines, users and files.
+ * Adds the import routes. `GET /import` returns what an import needs before it begins, and the `POST` routes
+ * at and below that path import lines, users and files. A result of kind `ordered` means that an operator's
+ * command succeeded.
  */
 export function addImportRoutes(
   app: FastifyInstance,
@@ -198,7 +218,7 @@ export function addImportRoutes(
 ): void {
   app.get('/import', admits('operators'), async (_, reply) => {
     // Another node may have imported users a moment ago.
-    if (!(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return send(reply, BEHIND);
+    if (!(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return send(reply, NODE_BEHIND);
     return reply
       .type('application/json; charset=utf-8')
       .send(Readable.from(streamImportContext(source.exportViews(), source.page())));
@@ -206,7 +226,7 @@ export function addImportRoutes(
   app.get('/import/lines', admits('operators'), async (request, reply) => {
     const query = LinesQuery.safeParse(request.query);
     if (!query.success) return send(reply, badRequest(query.error));
-    if (!(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return send(reply, BEHIND);
+    if (!(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return send(reply, NODE_BEHIND);
     return reply.send(source.exportViews().importedLines(query.data.origin, query.data.after));
   });
   const options = { ...admits('operators'), bodyLimit: MAX_BODY_BYTES };
@@ -248,7 +268,7 @@ export function addImportRoutes(
       !source.exportViews().supportsImportUpdates &&
       importBatch.extensions.some(({ isUsedBy }) => isUsedBy(command))
     )
-      return send(reply, NO_UPDATES);
+      return send(reply, UPDATES_UNSUPPORTED);
     const result = await submit(reply, command);
     if (result === null) return reply;
     const answer = answerOf(result);
@@ -277,14 +297,14 @@ export function addImportRoutes(
   app.post('/import/revoke', options, async (request, reply) => {
     const body = parseBody(request, reply, RevokeBody);
     if (body === null) return reply;
-    if (!source.exportViews().supportsImportUpdates) return send(reply, NO_UPDATES);
+    if (!source.exportViews().supportsImportUpdates) return send(reply, UPDATES_UNSUPPORTED);
     const operator = request.operator;
     logRequest(operator, `${request.method} ${request.url}`);
     const result = await submit(reply, { kind: 'revoke-imported', operator, ...body });
     if (result === null) return reply;
     return send(
       reply,
-      result.kind === 'ordered' ? { code: 'done', message: `Changed ${result.count}.` } : NO_UPDATES,
+      result.kind === 'ordered' ? { code: 'done', message: `Changed ${result.count}.` } : UPDATES_UNSUPPORTED,
     );
   });
   app.post('/import/ticket', options, async (request, reply) => {
@@ -292,14 +312,14 @@ export function addImportRoutes(
     if (body === null) return reply;
     const ticket = source.uploadTicket(body.id, body.account);
     return ticket === null
-      ? send(reply, NO_KEY)
+      ? send(reply, NO_SIGNING_KEY)
       : reply.send({ code: 'done', message: 'Upload it.', ticket });
   });
 }
 
 /**
  * Streams the JSON response of `GET /import`, which holds the chat's limits, its page URL, and the existing
- * users and rooms.
+ * users and rooms. The first chunk lacks its closing brace, so that the lists can follow.
  */
 async function* streamImportContext(chat: ExportViews, page: string | null): AsyncGenerator<string> {
   yield JSON.stringify({ ...chat.importLimits(), page }).slice(0, -1);

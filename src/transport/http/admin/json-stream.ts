@@ -5,7 +5,10 @@ const ITEMS_PER_CHUNK = 250;
 /** The size limit of a chunk, which rooms with many members reach first. */
 const MAX_CHUNK_CHARACTERS = 65_536;
 
-/** Streams a list as a further field of a JSON object. Skips undefined items. */
+/**
+ * Streams `,"name":[…]`, a further field of a JSON object that the caller has opened. Undefined items are
+ * skipped, but count toward the size of a chunk.
+ */
 export async function* streamJsonList(
   name: string,
   items: Iterable<object | undefined>,

@@ -1,3 +1,11 @@
+/*
+ * The operators' routes for accounts, registration, invitations and webhooks. Reads are answered from this
+ * node's view of the state. Each change is an operator command, which goes through the Raft log. Its route,
+ * body schema and reply are generated from its declaration in `OPERATOR_COMMANDS`.
+ * "The rules" are the versioned code that decides commands. A command is refused until the cluster runs its
+ * `sinceVersion` of them.
+ */
+
 import { Readable } from 'node:stream';
 import { runView } from '../../../base/run-view.ts';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -33,7 +41,7 @@ interface NameInPath {
   readonly Params: { readonly name: string };
 }
 
-/** Adds the operators' routes for users: `/people`, registration and invitations. */
+/** Adds all routes of this file. `/journal` is the audit log. */
 export function addPeopleRoutes(
   app: FastifyInstance,
   source: PeopleSource,
@@ -65,16 +73,16 @@ export function addPeopleRoutes(
         return reply;
       }
       const { after, max, name } = query.data;
-      const wanted = name.toLowerCase();
+      const nameFilter = name.toLowerCase();
       const people: PersonSummary[] = [];
-      let at = after;
+      let index = after;
       const end = Math.min(views.lastAccountIndex, after + MAX_SCANNED);
-      while (at < end && people.length < max) {
-        at += 1;
-        const person = views.at(at, wanted);
+      while (index < end && people.length < max) {
+        index += 1;
+        const person = views.at(index, nameFilter);
         if (person !== null) people.push(person);
       }
-      return { people: people.map(toApiUser), next: at < views.lastAccountIndex ? at : null };
+      return { people: people.map(toApiUser), next: index < views.lastAccountIndex ? index : null };
     }),
   );
   app.get<NameInPath>('/people/:name', admits('operators'), (request, reply) =>
@@ -88,17 +96,17 @@ export function addPeopleRoutes(
 
   // An export is paged. Its first page is an operator command, which the audit log records. The following
   // pages are plain reads.
-  const pages = new ExportPages();
+  const exportProgress = new ExportPages();
   app.post<NameInPath>('/people/:name/export', admits('operators'), async (request, reply) => {
     const { name } = request.params;
     const { operator } = request;
     const servePage = async (subject: string, after: number): Promise<PeopleDone & ExportPage> => {
       const page = await buildExportPage(subject, after);
-      pages.recordPage(operator, name, page.next);
+      exportProgress.recordPage(operator, name, page.next);
       return page;
     };
     const body = ExportBody.safeParse(request.body ?? {});
-    if (body.success && pages.isNextPage(operator, name, body.data.after))
+    if (body.success && exportProgress.isNextPage(operator, name, body.data.after))
       return requests.handleRead(reply, () => servePage(name, body.data.after));
     return requests.handleCommand(
       request,
@@ -131,7 +139,8 @@ function addOperatorCommandRoutes(
   source: PeopleSource,
 ): void {
   for (const declaration of Object.values(OPERATOR_COMMANDS) as readonly DeclaredOperatorCommand[])
-    // An export is paged, and has its own route.
+    // An export is paged, and has its own route, as does a command with an empty `usage`. A command that
+    // is newer than this release's rules gets none.
     if (declaration.kind !== 'export' && declaration.usage !== '' && declaration.sinceVersion <= NEWEST)
       addOperatorCommandRoute(app, requests, declaration, source);
 }
@@ -162,7 +171,8 @@ function addOperatorCommandRoute(
     url: path,
     handler: (request, reply) => {
       const secret = secretKind === 'hook' ? hookCode() : oneTimeSecret();
-      // The command's arguments are the fields of the body and the parameters of the path.
+      // The command's arguments are the fields of the body and the parameters of the path. Their type differs
+      // by command, hence `never`.
       const argumentsOf = (body: unknown): never => ({ ...Object(body), ...Object(request.params) }) as never;
       return requests.handleCommand<unknown>(
         request,
@@ -180,7 +190,7 @@ function addOperatorCommandRoute(
           const message =
             formatReply(outcomeDetails as never, argumentsOf(body)) +
             (operatorKey === undefined ? '' : revokeKeyAdvice(operatorKey));
-          // An email is sent only if the command has recipients in `to`.
+          // Only invitations have recipients (in `to`). For other commands no email is sent.
           const emailText =
             page === null ? message : invitationTo(`${page}/#invitation=${secret}`, argumentsOf(body));
           const emailReport = requests.emailInvitation(argumentsOf(body), emailText);
@@ -197,7 +207,10 @@ function addOperatorCommandRoute(
 const revokeKeyAdvice = (key: string): string =>
   `\nThe operator key ${key} still works. If it is this user's, run on a machine of the cluster: npx --no conclave keys revoke ${key}`;
 
-/** Returns the hash of a secret, which is all that the cluster stores. */
+/**
+ * Returns the hash of a password, invitation code or webhook code, which is all that the cluster stores.
+ * Returns an empty string for a command without a secret.
+ */
 async function hashSecret(secret: string, kind: DeclaredOperatorCommand['secret']): Promise<string> {
   switch (kind) {
     case 'password':
@@ -214,14 +227,14 @@ async function hashSecret(secret: string, kind: DeclaredOperatorCommand['secret'
 /** Builds the schema of a request body from an operator command's declared parameters. */
 const bodySchema = (parameters: Readonly<Record<string, Parameter<unknown>>>): z.ZodType =>
   z.strictObject(
-    Object.fromEntries(Object.entries(parameters).map(([name, it]) => [name, parameterSchema(it)])),
+    Object.fromEntries(Object.entries(parameters).map(([name, spec]) => [name, parameterSchema(spec)])),
   );
 
 const NOTE = z
   .string({ error: 'must be a string' })
   .max(200, { error: 'must be at most 200 characters long' });
 
-const SECRET = z
+const SECRET_TEXT = z
   .string({ error: 'must be a string' })
   .max(1_000, { error: 'must be at most 1,000 characters long' });
 
@@ -237,7 +250,7 @@ function parameterSchema({ type, max = 0, defaultValue, words = [] }: Parameter<
     case 'addresses':
       return ADDRESS_LIST.default('');
     case 'secret':
-      return SECRET.default('');
+      return SECRET_TEXT.default('');
     case 'number': {
       const error = `must be a whole number from 1 to ${max}`;
       return z.number({ error }).int(error).min(1, error).max(max, error).default(Number(defaultValue));
@@ -278,7 +291,7 @@ const done = (message: string, more: Omit<PeopleDone, 'code' | 'message'> = {}):
 /** The result of a successful operator command. `ordered` is its stored kind. */
 type CommandResult = Extract<ChatResult, { readonly kind: 'ordered' }>;
 
-const OLD_RULES: AdminReply = {
+const RULES_TOO_OLD: AdminReply = {
   code: 'refused',
   message:
     'The cluster cannot do this yet. If it has just started, try again in a moment. After an update, run npx --no conclave upgrade once all nodes run this version.',
@@ -324,7 +337,7 @@ export class PeopleRequests {
     const { validate: validateCommand, sinceVersion }: DeclaredOperatorCommand =
       OPERATOR_COMMANDS[command.kind];
     if (sinceVersion > views.rules) {
-      send(reply, OLD_RULES);
+      send(reply, RULES_TOO_OLD);
       return reply;
     }
     const problem = validateCommand?.(command as never, views) ?? null;
@@ -337,7 +350,10 @@ export class PeopleRequests {
     return reply;
   }
 
-  /** Returns the webhooks that an account created. That user knows their codes. */
+  /**
+   * Returns the webhooks that an account created. Its user knows their secret codes, which matters when the
+   * account is closed.
+   */
   webhooksOf(name: string): readonly WebhookSummary[] {
     return this.#source.views()?.webhooksBy(name) ?? [];
   }
@@ -347,7 +363,7 @@ export class PeopleRequests {
     const addresses = addressesIn(to);
     if (addresses.length === 0) return '';
     const sent = addresses.map(
-      (it) => this.#source.mail?.(it, 'An invitation to the chat', invitation) ?? 'off',
+      (address) => this.#source.mail?.(address, 'An invitation to the chat', invitation) ?? 'off',
     );
     return sent.includes('off')
       ? '\nIt was not emailed, because no mail server is configured. Set one with npx --no conclave people mail.'
@@ -370,7 +386,7 @@ export class PeopleRequests {
   /** Returns the views. Before version 3 of the rules, it sends a refusal and returns null. */
   #views(reply: FastifyReply): PeopleViews | null {
     const views = this.#source.views();
-    if (views === null) send(reply, OLD_RULES);
+    if (views === null) send(reply, RULES_TOO_OLD);
     return views;
   }
 }
@@ -394,7 +410,7 @@ const ListQuery = z.strictObject({
  * The alphabet of one-time secrets. It omits characters that are easily confused when read aloud or written
  * down.
  */
-const LETTERS = 'abcdefghjkmnpqrstuvwxyz23456789';
+const SECRET_ALPHABET = 'abcdefghjkmnpqrstuvwxyz23456789';
 const GROUPS = 3;
 const GROUP_LETTERS = 4;
 
@@ -404,7 +420,7 @@ const GROUP_LETTERS = 4;
  */
 export const oneTimeSecret = (): string =>
   Array.from({ length: GROUPS }, () =>
-    Array.from({ length: GROUP_LETTERS }, () => LETTERS[randomInt(LETTERS.length)]).join(''),
+    Array.from({ length: GROUP_LETTERS }, () => SECRET_ALPHABET[randomInt(SECRET_ALPHABET.length)]).join(''),
   ).join('-');
 
 /** Generates a webhook's code, which need not be easy to read. */

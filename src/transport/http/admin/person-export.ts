@@ -1,4 +1,8 @@
-/* Formats a user's data for operators, as an account summary and as the pages of a full export. */
+/*
+ * Formats a user's data for operators, as an account summary (`toApiUser`) and as the pages of a full export
+ * (`exportPage`). Starting an export is recorded in the audit log, and `ExportPages` recognizes the requests
+ * that merely continue one.
+ */
 
 import type { Pause } from '../../../base/cold-store.ts';
 import { RecentMap } from '../../../base/memory.ts';
@@ -17,18 +21,18 @@ const MAX_TRACKED = 100;
  * a new audit entry.
  */
 export class ExportPages {
-  readonly #next = new RecentMap<string, number>(MAX_TRACKED);
+  readonly #nextPageStart = new RecentMap<string, number>(MAX_TRACKED);
 
   /** Whether this page follows the one that this operator read last. */
   isNextPage(operator: string, name: string, after: number): boolean {
-    return after > 0 && this.#next.get(keyOf(operator, name)) === after;
+    return after > 0 && this.#nextPageStart.get(keyOf(operator, name)) === after;
   }
 
   /** Records that a page was sent. @param next where the next page begins; null after the last page. */
   recordPage(operator: string, name: string, next: number | null): void {
     const key = keyOf(operator, name);
-    if (next === null) this.#next.delete(key);
-    else this.#next.set(key, next);
+    if (next === null) this.#nextPageStart.delete(key);
+    else this.#nextPageStart.set(key, next);
   }
 }
 
@@ -47,8 +51,9 @@ export interface ExportPage {
 
 /**
  * Builds one page of everything that the cluster stores about a user. The first page has the account, its
- * blocks, rooms, browsers and webhooks. Then follows every message that the account may read. Each `yield`
- * lets the event loop run.
+ * blocks, rooms, browsers and webhooks. Then follows every message that the account may read. Each bare
+ * `yield` lets the event loop run. @param after the ID of the last message of the previous page; 0 for the
+ * first page.
  */
 export function* exportPage(
   person: PersonSummary,
@@ -73,12 +78,15 @@ export function* exportPage(
     type,
     at: new Date(wallTimeMs).toISOString(),
   }));
-  const last = lines.length < LINES_PER_PAGE ? undefined : lines.at(-1);
+  const lastOfFullPage = lines.length < LINES_PER_PAGE ? undefined : lines.at(-1);
   yield;
-  return { records: [...accountData, ...messages], next: last?.id ?? null };
+  return { records: [...accountData, ...messages], next: lastOfFullPage?.id ?? null };
 }
 
-/** Streams a page as JSON, because the first page may list thousands of conversations. */
+/**
+ * Streams a page as JSON, because the first page may list thousands of conversations. The first chunk lacks
+ * its closing brace, so that `records` can follow.
+ */
 export async function* streamPage({ records, ...rest }: ExportPage): AsyncGenerator<string> {
   yield JSON.stringify(rest).slice(0, -1);
   yield* streamJsonList('records', records);
@@ -110,8 +118,8 @@ function* accountRecords(
   const rooms: object[] = [];
   const names = conversations.roomNamesOf(person.account);
   yield;
-  for (const [at, name] of names.toSorted().entries()) {
-    if (at % ROOMS_PER_TURN === 0) yield;
+  for (const [index, name] of names.toSorted().entries()) {
+    if (index % ROOMS_PER_TURN === 0) yield;
     const room = conversations.room(person.account, name);
     if (room?.role === 'owner' || room?.role === 'member') rooms.push({ kind: 'room', ...room });
   }
@@ -123,7 +131,10 @@ function* accountRecords(
   ];
 }
 
-/** What the user has set. Only an export has it, because some of it is private. */
+/**
+ * Returns the user's own settings. Only an export has them, because some are private. `activity` is the state
+ * of the user's list of mentions and replies.
+ */
 function ownSettings({
   displayName,
   status,
@@ -138,9 +149,13 @@ function ownSettings({
   return { displayName, status, away, quietHours, ...times, activity: { readUpTo, opened, muted } };
 }
 
+/** The state uses the time 0 for "never" or "not set". */
 const isoTimeOrNull = (ms: number): string | null => (ms === 0 ? null : new Date(ms).toISOString());
 
-/** Converts a user to the format of the admin API. */
+/**
+ * Converts a user to the format of the admin API. `companyLogin` is the last login by single sign-on, and
+ * `kept` counts the undelivered messages in the user's mailbox.
+ */
 export const toApiUser = (person: PersonSummary) => ({
   name: person.name,
   id: idOfName(person.name),

@@ -10,7 +10,7 @@ const VALID_HOURS = 12;
 const VALID_MS = VALID_HOURS * 3_600_000;
 const MAX_TOKENS = 32;
 const COOKIE = 'conclave-replay';
-const IN_COOKIE = new RegExp(`(?:^|; )${COOKIE}=([^;]+)`);
+const TOKEN_IN_COOKIE = new RegExp(`(?:^|; )${COOKIE}=([^;]+)`);
 const LinkBody = z.object({ token: z.string().regex(/^[\da-f]{32}$/, 'must be 32 hex digits') });
 
 const NEEDS_LINK = `The replay is only for operators, because it shows when messages were sent.
@@ -29,22 +29,23 @@ const sendText = (reply: FastifyReply, status: number, text: string): FastifyRep
   reply.code(status).type('text/plain; charset=utf-8').send(text);
 
 /**
- * Adds `GET /replay`, the page of `conclave replay`. A browser cannot present an operator key, so
- * `POST /replay/links` registers a token for it.
+ * Adds `GET /replay`, a page that steps through the Raft core's recent inputs, like `conclave replay`. A
+ * browser cannot present an operator key. So an operator registers a token with `POST /replay/links` and
+ * opens `/replay?token=…`, which moves the token into a cookie.
  */
 export function addReplayRoutes(app: FastifyInstance, source: AdminSource, nowMs = Date.now): void {
-  const expiries = new Map<string, number>();
+  const expiryByHash = new Map<string, number>();
   const isValid = (token: unknown): token is string =>
-    typeof token === 'string' && nowMs() < (expiries.get(hashOf(token)) ?? 0);
+    typeof token === 'string' && nowMs() < (expiryByHash.get(hashOf(token)) ?? 0);
   /** The replay that is being rendered. Concurrent requests share it. */
-  let running: Promise<string> | null = null;
+  let rendering: Promise<string> | null = null;
 
   app.post('/replay/links', admits('operators'), (request, reply) => {
     const body = LinkBody.safeParse(request.body ?? {});
     if (!body.success) return send(reply, badRequest(body.error));
     source.logRequest(request.operator, 'POST /replay/links');
-    expiries.set(hashOf(body.data.token), nowMs() + VALID_MS);
-    for (const hash of [...expiries.keys()].slice(0, -MAX_TOKENS)) expiries.delete(hash);
+    expiryByHash.set(hashOf(body.data.token), nowMs() + VALID_MS);
+    for (const hash of [...expiryByHash.keys()].slice(0, -MAX_TOKENS)) expiryByHash.delete(hash);
     const site = source.people.page?.() ?? `http://${request.host}`;
     return send(reply, { code: 'done', message: new URL(`/replay?token=${body.data.token}`, site).href });
   });
@@ -60,13 +61,13 @@ export function addReplayRoutes(app: FastifyInstance, source: AdminSource, nowMs
         const cookie = `${COOKIE}=${token}; Path=/replay; Max-Age=${VALID_MS / 1_000}; HttpOnly; SameSite=Lax${secure}`;
         return reply.header('set-cookie', cookie).redirect('/replay', 303);
       }
-      if (!isValid(IN_COOKIE.exec(request.headers.cookie ?? '')?.[1]))
+      if (!isValid(TOKEN_IN_COOKIE.exec(request.headers.cookie ?? '')?.[1]))
         return sendText(reply, 401, NEEDS_LINK);
       // Disable the idle timeout, because rendering has its own time limit.
       request.raw.socket.setTimeout?.(0);
       try {
-        const page = await (running ??= source.replayPage().finally(() => (running = null)));
-        // The rest of the policy is in the page itself.
+        const page = await (rendering ??= source.replayPage().finally(() => (rendering = null)));
+        // The rest of the Content Security Policy is in the page itself.
         return await reply
           .header('content-security-policy', "frame-ancestors 'none'")
           .type('text/html; charset=utf-8')

@@ -6,8 +6,8 @@ import { admits } from './admin-guard.ts';
 import type { StatusSource } from '../../../status/node-status.ts';
 
 /**
- * How long a permit lasts. It is enough for the holder to stop its node. From then on, the other machines see
- * that the node is down.
+ * How long a restart permit lasts. It is enough for the permitted machine to stop its node. From then on, the
+ * other machines see that the node is down.
  */
 export const PERMIT_MS = 30_000;
 

@@ -16,9 +16,9 @@ import { send, type AdminReply } from './admin-replies.ts';
 import { admits } from './admin-guard.ts';
 import { PeopleRequests } from './people-routes.ts';
 
-const Body = z.record(z.string().max(100), z.unknown());
+const SettingsBody = z.record(z.string().max(100), z.unknown());
 
-const NOT_YET: AdminReply = {
+const UPGRADE_NEEDED: AdminReply = {
   code: 'refused',
   message: `The nodes still take these settings from their files. Once all nodes support version ${VERSION_WITH_SHARED_SETTINGS} of the chat rules, run npx --no conclave upgrade.`,
 };
@@ -31,8 +31,8 @@ const NOT_YET: AdminReply = {
 export function addSettingsRoute(app: FastifyInstance, source: AdminSource): void {
   app.post('/settings', admits('operators'), async (request, reply) => {
     const { stored = null, nodes = [] } = source.sharedSettings?.() ?? {};
-    if (stored === null) return send(reply, NOT_YET);
-    const changes = Object.entries(Body.safeParse(request.body).data ?? {});
+    if (stored === null) return send(reply, UPGRADE_NEEDED);
+    const changes = Object.entries(SettingsBody.safeParse(request.body).data ?? {});
     const error = errorIn(changes, nodes);
     if (error !== null) return send(reply, { code: 'bad-request', message: visibleText(error) });
     source.logRequest(request.operator, `${request.method} ${request.url}`);
@@ -44,12 +44,17 @@ export function addSettingsRoute(app: FastifyInstance, source: AdminSource): voi
       kind: 'settings',
       values,
     });
-    return send(reply, 'code' in result ? result : { code: 'done', message: describe(changes, stored) });
+    // A result with a `code` is an error reply.
+    return send(reply, 'code' in result ? result : { code: 'done', message: confirmation(changes, stored) });
   });
 }
 
 type Changes = readonly (readonly [name: string, value: unknown])[];
 
+/**
+ * Returns why the changes are invalid; null if they are valid. A setting whose name includes a node ID is
+ * that node's own URL.
+ */
 function errorIn(changes: Changes, nodes: readonly string[]): string | null {
   if (changes.length === 0 || changes.length > MAX_SHARED)
     return 'The body must be an object with settings and their values, such as {"openAccounts": "nowhere"}.';
@@ -65,10 +70,10 @@ function errorIn(changes: Changes, nodes: readonly string[]): string | null {
 }
 
 /** Returns the confirmation for the operator, with the command that undoes the changes. */
-function describe(changes: Changes, before: SharedValues): string {
+function confirmation(changes: Changes, before: SharedValues): string {
   const defaults = withDefaults({});
   const changed = new Map(changes);
-  const overrides = Object.keys(before).filter(
+  const nodeUrlSettings = Object.keys(before).filter(
     (name) => nodeInSettingName(name) !== null && !changed.has(name),
   );
   const undo = settingsArguments(changes.map(([name]) => [name, valueText(before[name])]));
@@ -78,7 +83,7 @@ function describe(changes: Changes, before: SharedValues): string {
         ? `Reset ${name} to its default (${valueText(defaults[name]) || 'not set'}).`
         : `Set ${name} to ${valueText(value) || 'none'}.`,
     ),
-    ...(changed.has('publicUrl') ? overrides : []).map(
+    ...(changed.has('publicUrl') ? nodeUrlSettings : []).map(
       (name) =>
         `${nodeInSettingName(name)} keeps its own URL. To remove it: npx --no conclave settings ${name}=`,
     ),

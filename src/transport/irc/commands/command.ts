@@ -20,7 +20,10 @@ export interface IrcCommand {
 
 export type Commands = Readonly<Record<string, IrcCommand>>;
 
-/** Maps the chat's reply codes to IRC numerics. */
+/**
+ * Maps the chat's reply codes to the IRC numerics ERR_NOSUCHCHANNEL, ERR_CHANOPRIVSNEEDED and
+ * ERR_TOOMANYCHANNELS.
+ */
 const NUMERICS: ReadonlyMap<string, string> = new Map([
   ['not-found', '403'],
   ['denied', '482'],
@@ -29,8 +32,8 @@ const NUMERICS: ReadonlyMap<string, string> = new Map([
 
 /** Turns a refusal of the chat into IRC's numeric reply. */
 export function refuse(session: IrcSession, code: string, subject: string, text: string): void {
-  const number = NUMERICS.get(code);
-  if (number !== undefined) session.reply(number, subject, text);
+  const numeric = NUMERICS.get(code);
+  if (numeric !== undefined) session.reply(numeric, subject, text);
   else session.answer({ command: 'NOTICE', params: [session.nick, `${subject}: ${text}`] });
 }
 
@@ -40,11 +43,11 @@ export function refuse(session: IrcSession, code: string, subject: string, text:
 export const isThisServer = ({ context }: IrcSession, target: string): boolean =>
   matcherOf(target)(context.server) || context.chat.credentialById(idOfName(target)) !== undefined;
 
-export const splitList = (text: string): readonly string[] => text.split(',').filter((it) => it !== '');
+export const splitList = (text: string): readonly string[] => text.split(',').filter((item) => item !== '');
 
 /**
- * Returns a case-insensitive matcher for a mask, with `*` for any characters and `?` for one. Takes linear
- * time even with many stars.
+ * Returns a case-insensitive matcher for a mask, with `*` for any characters and `?` for one. It backtracks
+ * only to the last `*`, so many stars cannot make it slow.
  */
 export function matcherOf(mask: string): (text: string) => boolean {
   const pattern = mask.toLowerCase();
@@ -53,27 +56,28 @@ export function matcherOf(mask: string): (text: string) => boolean {
     let textIndex = 0;
     let maskIndex = 0;
     /**
-     * Backtracking state: the mask position after the last `*`, and the end of the text that this `*` has
-     * matched.
+     * Backtracking state: the mask position after the last `*` (-1 before the first), and the end of the text
+     * that this `*` has matched. On a mismatch, that `*` takes one more character.
      */
-    let star = -1;
-    let starEnd = 0;
+    let afterStar = -1;
+    let starMatchEnd = 0;
     while (textIndex < candidate.length)
       if (pattern[maskIndex] === '*') {
         maskIndex += 1;
-        star = maskIndex;
-        starEnd = textIndex;
+        afterStar = maskIndex;
+        starMatchEnd = textIndex;
       } else if (
         maskIndex < pattern.length &&
         (pattern[maskIndex] === '?' || pattern[maskIndex] === candidate[textIndex])
       ) {
         maskIndex += 1;
         textIndex += 1;
-      } else if (star !== -1) {
-        starEnd += 1;
-        textIndex = starEnd;
-        maskIndex = star;
+      } else if (afterStar !== -1) {
+        starMatchEnd += 1;
+        textIndex = starMatchEnd;
+        maskIndex = afterStar;
       } else return false;
+    // The text is used up, so only stars may remain in the mask.
     return /^\**$/.test(pattern.slice(maskIndex));
   };
 }
@@ -98,7 +102,7 @@ export class Jobs {
   #stack: Steps[] = [];
   /** Jobs started since the last step, in order. */
   #newlyStarted: Steps[] = [];
-  #awaited: PendingReads | undefined;
+  #pendingReads: PendingReads | undefined;
 
   begin(steps: Steps): void {
     this.#newlyStarted.push(steps);
@@ -110,7 +114,7 @@ export class Jobs {
 
   /** Whether the last step has begun reads of the history file that have not finished. */
   get isLoading(): boolean {
-    return this.#awaited?.isDone === false;
+    return this.#pendingReads?.isDone === false;
   }
 
   /**
@@ -122,10 +126,11 @@ export class Jobs {
     const [first] = this.#stack;
     const step = first?.next();
     if (step?.done === true) this.#stack.shift();
-    this.#awaited = step?.value ?? undefined;
-    if (this.isLoading) this.#awaited?.whenDone(onLoaded);
+    this.#pendingReads = step?.value ?? undefined;
+    if (this.isLoading) this.#pendingReads?.whenDone(onLoaded);
   }
 
+  /** Abandons all jobs. */
   drop(): void {
     this.#stack = [];
     this.#newlyStarted = [];

@@ -20,7 +20,11 @@ export const COMMANDS: ReadonlyMap<string, IrcCommand> = new Map(
   }),
 );
 
-/** Dispatches a command. @returns the remaining steps of a long reply. */
+/**
+ * Dispatches a command, or replies with an error numeric. A session is `registering` until IRC's handshake is
+ * done. Then it is `open` if it has logged in, and `unauthenticated` if not. A command with `when: 'open'`
+ * needs a login. @returns the remaining steps of a long reply.
+ */
 export function dispatch(session: IrcSession, line: IrcLine): Steps | void {
   const { command: word, params, tags } = line;
   const command = COMMANDS.get(word);

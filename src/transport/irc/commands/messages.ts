@@ -1,6 +1,10 @@
 /*
- * The IRC commands for messages, reactions and history. Three-digit strings are IRC numeric replies, and
- * strings such as `react|17|👍` are commands of the pipe protocol, the chat's own line protocol.
+ * The IRC commands for messages and reactions (`messageCommands`), and for history and read marks
+ * (`historyCommands`).
+ * Three-digit strings are IRC numeric replies, and strings such as `react|17|👍` are commands of the pipe
+ * protocol, the chat's own line protocol. A `Line` is one item of a conversation's history, a message or an
+ * event. A read mark is the last line that a user has read. Generators yield to let other clients run.
+ * `when: 'open'` means that a command needs a login.
  */
 
 import type { Pause } from '../../../base/cold-store.ts';
@@ -43,7 +47,10 @@ export const messageCommands: Commands = {
 type Command = 'PRIVMSG' | 'NOTICE';
 type Tags = ReadonlyMap<string, string>;
 
-/** The first version of the chat's rules with notices, replies and reactions. */
+/**
+ * The first version of the chat's rules (the versioned logic of the cluster) with notices, replies and
+ * reactions.
+ */
 const NOTICES_SINCE_VERSION = 4;
 
 /** Handles `PRIVMSG` and `NOTICE`. */
@@ -54,8 +61,8 @@ function handleMessage(
   tags: Tags,
 ): void {
   // IRC forbids automatic replies to a NOTICE, even from a server.
-  const refuse = (number: string, ...params: readonly string[]): void => {
-    if (command === 'PRIVMSG') session.reply(number, ...params);
+  const refuse = (numeric: string, ...params: readonly string[]): void => {
+    if (command === 'PRIVMSG') session.reply(numeric, ...params);
   };
   if (targets === undefined) {
     refuse('411', `No recipient given (${command})`);
@@ -63,7 +70,7 @@ function handleMessage(
   }
   const chatText = fromIrc(text);
   const recipients = splitList(targets);
-  if (recipients.some((it) => isService(it.split('@', 1)[0] ?? ''))) {
+  if (recipients.some((recipient) => isService(recipient.split('@', 1)[0] ?? ''))) {
     if (recipients.length > 1)
       refuse(
         '407',
@@ -73,6 +80,7 @@ function handleMessage(
     else sendToService(session, command, recipients[0] ?? '', chatText ?? '');
     return;
   }
+  // Null means a CTCP request, which is no chat message.
   if (chatText === null && command === 'PRIVMSG') answerCtcp(session, targets, text);
   if (text === '' || chatText === '') refuse('412', 'No text to send');
   if (chatText === null || chatText === '') return;
@@ -96,8 +104,8 @@ function sendToService(session: IrcSession, command: Command, target: string, te
 }
 
 /**
- * Answers CTCP requests, such as PING and VERSION, on the recipient's behalf. They are not forwarded, because
- * a user may have several clients or none.
+ * Answers CTCP requests (client-to-client queries wrapped in `\u{1}`), such as PING and VERSION, on the
+ * recipient's behalf. They are not forwarded, because a user may have several clients or none.
  */
 function answerCtcp(session: IrcSession, targets: string, text: string): void {
   const [word = '', ...rest] = text.split('\u{1}').join('').split(' ');
@@ -130,7 +138,7 @@ function sendTo(
   target: string,
   text: string,
   tags: Tags,
-  refuse: (number: string, ...params: readonly string[]) => void,
+  refuse: (numeric: string, ...params: readonly string[]) => void,
 ): void {
   const isRoom = target.startsWith('#');
   const profile = isRoom ? null : profileOf(session, target);
@@ -157,7 +165,10 @@ function sendTo(
   );
 }
 
-/** Returns the ID in the reply tag if that is a message of this conversation, and otherwise null. */
+/**
+ * Returns the ID in the reply tag if that is a message of this conversation, and otherwise null. Also notes
+ * on the session that this client supports replies.
+ */
 function replyTargetOf(session: IrcSession, target: string, tags: Tags): number | null {
   const id = Number.parseInt(tags.get('+reply') ?? tags.get('+draft/reply') ?? '', 10);
   if (id > 0) session.hasReplied = true;
@@ -243,21 +254,23 @@ class HistoryReader {
    */
   *findIds(
     direction: PageQuery['direction'],
-    from: number,
+    fromId: number,
     upTo: number,
     max: number,
     isWanted: (line: Line) => boolean,
   ): IdSearch {
     const { account } = this.#session;
     const found: MessageId[] = [];
-    let at = from;
+    let cursor = fromId;
     while (found.length < max) {
-      const query = { direction, from: at, max: MAX_HISTORY };
+      const query = { direction, from: cursor, max: MAX_HISTORY };
       yield* this.#session.views.loadPage(account, this.#name, query);
       const page = yield* readView(this.#session, (views) =>
         views.page(account, this.#name, query, MAX_HISTORY),
       );
+      // A string is a refusal, for example if the user may not read the conversation.
       if (typeof page === 'string') break;
+      // `hiddenTo` is set if the scan stopped among lines that this user may not see. It continues there.
       this.#session.chargeWork(page.hiddenTo === undefined ? WORK_PER_LINE * page.lines.length : MAX_HISTORY);
       const inOrder = direction === 'after' ? page.lines : page.lines.toReversed();
       for (const line of inOrder) {
@@ -265,13 +278,14 @@ class HistoryReader {
         if (isBeyond || found.length === max) return oldestFirst(found, direction);
         if (isWanted(line)) found.push(line.id);
       }
-      at = page.hiddenTo ?? inOrder.at(-1)?.id ?? at;
+      cursor = page.hiddenTo ?? inOrder.at(-1)?.id ?? cursor;
       if (!page.more) break;
       yield;
     }
     return oldestFirst(found, direction);
   }
 
+  /** Converts a time to a position. Lines at exactly this time lie between the two bounds. */
   positionAt(timeMs: number): HistoryPosition {
     const { views, account } = this.#session;
     const first = views.firstSince(account, this.#name, timeMs);
@@ -303,8 +317,8 @@ const parseLimit = (text: string | undefined): number => Math.min(Math.floor(Num
 
 /** Handles `CHATHISTORY` (IRCv3), which sends a page of a conversation's history. */
 function* history(session: IrcSession, params: readonly string[]): Steps {
-  const [word = '', target = '', ...rest] = params;
-  const direction = word.toUpperCase();
+  const [verb = '', target = '', ...rest] = params;
+  const direction = verb.toUpperCase();
   if (direction === 'TARGETS') {
     yield* targets(session, [target, ...rest]);
     return;
@@ -314,7 +328,7 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
     session.fail(
       'CHATHISTORY',
       'INVALID_PARAMS',
-      word === '' ? '*' : word,
+      verb === '' ? '*' : verb,
       'Expected a conversation, a message ID or timestamp, and a limit',
     );
     return;
@@ -325,22 +339,22 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
     !(yield* readView(session, () => reader.exists)) &&
     (target.startsWith('#') || profileOf(session, target) === null)
   ) {
-    session.fail('CHATHISTORY', 'INVALID_TARGET', word, target, 'There is no such conversation');
+    session.fail('CHATHISTORY', 'INVALID_TARGET', verb, target, 'There is no such conversation');
     return;
   }
-  const positions = yield* readView(session, () => rest.slice(0, -1).map((it) => parsePosition(reader, it)));
+  const positions = yield* readView(session, () => rest.slice(0, -1).map((at) => parsePosition(reader, at)));
   const [first, second] = positions;
   if (first === undefined || positions.includes(null) || first === null) {
-    session.fail('CHATHISTORY', 'INVALID_MSGREFTYPE', word, target, 'Use msgid=NUMBER or timestamp=TIME');
+    session.fail('CHATHISTORY', 'INVALID_MSGREFTYPE', verb, target, 'Use msgid=NUMBER or timestamp=TIME');
     return;
   }
   const isWanted = historyFilter(session);
   const findIds = (
     pageDirection: PageQuery['direction'],
-    from: number,
+    fromId: number,
     upTo: number,
     max = limit,
-  ): IdSearch => reader.findIds(pageDirection, from, upTo, max, isWanted);
+  ): IdSearch => reader.findIds(pageDirection, fromId, upTo, max, isWanted);
   let ids: readonly MessageId[];
   switch (direction) {
     case 'LATEST':
@@ -354,8 +368,8 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
       break;
     case 'AROUND': {
       const before = yield* findIds('before', first.before, 0, Math.floor(limit / 2));
-      const left = limit - before.length;
-      ids = [...before, ...(yield* findIds('after', first.before - 1, Number.MAX_SAFE_INTEGER, left))];
+      const remaining = limit - before.length;
+      ids = [...before, ...(yield* findIds('after', first.before - 1, Number.MAX_SAFE_INTEGER, remaining))];
       break;
     }
     case 'BETWEEN': {
@@ -369,7 +383,7 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
       session.fail(
         'CHATHISTORY',
         'INVALID_PARAMS',
-        word,
+        verb,
         'Use LATEST, BEFORE, AFTER, AROUND, BETWEEN or TARGETS',
       );
       return;
@@ -382,8 +396,8 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
 }
 
 /**
- * Returns the filter for history. It omits deleted lines and lines that refer to other lines. Events such as
- * joins need `draft/event-playback`.
+ * Returns the filter for history. It passes messages, but not deleted ones or the lines that record an edit
+ * or deletion. Events such as joins need the capability `draft/event-playback`.
  */
 const historyFilter =
   ({ capabilities }: IrcSession) =>
@@ -420,21 +434,21 @@ function* inBatch<Item>(
 function* lastMessageTime(
   session: IrcSession,
   name: string,
-  last: MessageId,
+  lastLineId: MessageId,
 ): Generator<Pause, number, undefined> {
   const { account } = session;
   const isWanted = historyFilter(session);
-  const line = yield* readView(session, (views) => views.line(account, last));
+  const line = yield* readView(session, (views) => views.line(account, lastLineId));
   session.chargeWork(1);
   yield;
   if (line !== null && isWanted(line)) return line.wallTimeMs;
-  const [messageId] = yield* new HistoryReader(session, name).findIds('before', last, 0, 1, isWanted);
+  const [messageId] = yield* new HistoryReader(session, name).findIds('before', lastLineId, 0, 1, isWanted);
   return messageId === undefined ? 0 : (session.views.line(account, messageId)?.wallTimeMs ?? 0);
 }
 
 /** Handles `CHATHISTORY TARGETS`, which lists the conversations whose last message lies between two times. */
 function* targets(session: IrcSession, [from = '', to = '', count = '']: readonly string[]): Steps {
-  const times = [from, to].map((it) => Date.parse(it.replace(/^timestamp=/, '')));
+  const times = [from, to].map((timestamp) => Date.parse(timestamp.replace(/^timestamp=/, '')));
   const [low = 0, high = 0] = times.toSorted((one, other) => one - other);
   const limit = parseLimit(count);
   if (times.some(Number.isNaN) || !(limit >= 0)) {
@@ -443,8 +457,8 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
   }
   const found: { readonly name: string; readonly lastMs: number }[] = [];
   for (const conversation of session.views.conversationsOf(session.account)) {
-    const chat = yield* session.views.loadChat(session.account, conversation);
-    const { name = '', last = 0, lastMs = 0 } = chat ?? {};
+    const summary = yield* session.views.loadChat(session.account, conversation);
+    const { name = '', last = 0, lastMs = 0 } = summary ?? {};
     yield;
     // The last line's time is only an upper bound, because that line may be an event such as a join.
     const messageMs = last === 0 || lastMs <= low ? 0 : yield* lastMessageTime(session, name, last);
@@ -478,9 +492,9 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
   const { context, views, account, nick } = session;
   const readMark = { account: nick, conversation: target, timeMs };
   context.readMarks.raise(nick, target, timeMs);
-  const chat = views.marksByName(account, target);
-  const after = chat === null ? 0 : reader.positionAt(timeMs).after;
-  if (chat !== null && after > chat.readUpTo) {
+  const marks = views.marksByName(account, target);
+  const after = marks === null ? 0 : reader.positionAt(timeMs).after;
+  if (marks !== null && after > marks.readUpTo) {
     // The chat notifies the user's other devices.
     session.request(`read|${target}|${after}`, () => session.rooms.replyReadMark(target));
     return;

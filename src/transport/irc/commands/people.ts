@@ -1,6 +1,11 @@
 /*
- * The IRC commands about users. Three-digit strings are IRC numeric replies, and strings such as
- * `profile|away|lunch` are commands of the pipe protocol, the chat's own line protocol.
+ * The IRC commands about users. Strings such as `profile|away|lunch` are commands of the pipe protocol, the
+ * chat's own line protocol. Generators yield to let other clients run, and `when: 'open'` means that a
+ * command needs a login. A guest is a temporary account without a password.
+ * Three-digit strings are IRC numeric replies. Those whose text does not explain them are:
+ * - 301 away message, 302 USERHOST, 303 ISON, 352 WHO, 354 WHOX
+ * - in WHOIS: 311 user, 312 server, 319 rooms, 320 status; in WHOWAS: 314 user
+ * - in MONITOR: 730 online, 731 offline, 732 list
  */
 
 import type { PublicProfile } from '../../../chat/views/people-views.ts';
@@ -19,10 +24,10 @@ import type { IrcSession } from '../session.ts';
  */
 const CHARACTERS_PER_WORK_UNIT = 10;
 /** The most people in the answer to one `WHO`. */
-const MAX_FOUND = 500;
+const MAX_WHO_RESULTS = 500;
 /** How many rooms `WHOIS` examines before it yields. */
 const ROOMS_PER_STEP = 256;
-const AWAY_CHARACTERS = 100;
+const MAX_AWAY_CHARACTERS = 100;
 /** The maximum length of a line of names. */
 const LIST_CHARACTERS = 400;
 
@@ -35,8 +40,9 @@ export const peopleCommands: Commands = {
     when: 'open',
     minParams: 1,
     run: (session, params) => {
-      const profiles = params.flatMap((it) => it.split(' ')).flatMap((it) => profileOf(session, it) ?? []);
-      const services = params.flatMap((it) => it.split(' ')).flatMap((it) => serviceNamed(it) ?? []);
+      const nicks = params.flatMap((param) => param.split(' '));
+      const profiles = nicks.flatMap((nick) => profileOf(session, nick) ?? []);
+      const services = nicks.flatMap((nick) => serviceNamed(nick) ?? []);
       const online = new Set([...services, ...profiles.filter((it) => it.isOnline).map((it) => it.name)]);
       const lines = wrapWords([...online], ' ', LIST_CHARACTERS);
       for (const line of online.size === 0 ? [''] : lines) session.reply('303', line);
@@ -46,7 +52,8 @@ export const peopleCommands: Commands = {
     when: 'open',
     minParams: 1,
     run: (session, params) => {
-      const found = params.slice(0, 5).flatMap((it) => profileOf(session, it) ?? []);
+      // IRC allows five nicks. In the reply, `+` means here and `-` away.
+      const found = params.slice(0, 5).flatMap((nick) => profileOf(session, nick) ?? []);
       session.reply(
         '302',
         found
@@ -64,8 +71,8 @@ export const peopleCommands: Commands = {
 const NO_SERVER = '*';
 
 /** The flags of a `WHO` reply: `H` (here) or `G` (gone), the prefix of the user's rank, and `B` for a bot. */
-const flagsOf = (profile: PublicProfile, rank: string): string =>
-  `${awayText(profile) === null ? 'H' : 'G'}${rank}${profile.isBot ? 'B' : ''}`;
+const flagsOf = (profile: PublicProfile, rankPrefix: string): string =>
+  `${awayText(profile) === null ? 'H' : 'G'}${rankPrefix}${profile.isBot ? 'B' : ''}`;
 
 /**
  * Handles `WHO`. Options such as `%tcn,7` (WHOX) select the fields of the reply by letter, and give a token
@@ -73,14 +80,16 @@ const flagsOf = (profile: PublicProfile, rank: string): string =>
  */
 function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]): Steps {
   const [, requestedFields = '', token = '0'] = /^[^%]*%([a-z]*)(?:,(\w+))?/i.exec(options) ?? [];
-  const sendEntry = (profile: PublicProfile, room: string, rank: string): void => {
+  const sendEntry = (profile: PublicProfile, room: string, rankPrefix: string): void => {
     const { name } = profile;
     const realName = realNameOf(session, profile);
     const user = session.userOf(name);
     if (requestedFields === '') {
-      session.reply('352', room, user, HOST, NO_SERVER, name, flagsOf(profile, rank), `0 ${realName}`);
+      session.reply('352', room, user, HOST, NO_SERVER, name, flagsOf(profile, rankPrefix), `0 ${realName}`);
       return;
     }
+    // The WHOX fields: token, channel, user, IP, host, server, nick, flags, hops, idle time, account,
+    // operator level and real name. They are always sent in this order.
     const fields: Readonly<Record<string, string>> = {
       t: token,
       c: room,
@@ -89,7 +98,7 @@ function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]
       h: HOST,
       s: NO_SERVER,
       n: name,
-      f: flagsOf(profile, rank),
+      f: flagsOf(profile, rankPrefix),
       d: '0',
       l: '0',
       a: accountOf(session, name) ?? '0',
@@ -100,8 +109,8 @@ function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]
       '354',
       ...'tcuihsnfdlaor'
         .split('')
-        .filter((it) => requestedFields.includes(it))
-        .map((it) => fields[it] ?? ''),
+        .filter((letter) => requestedFields.includes(letter))
+        .map((letter) => fields[letter] ?? ''),
     );
   };
   if (mask.startsWith('#')) {
@@ -121,8 +130,8 @@ function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]
 
 /**
  * Yields the users who match a mask. An exact nick finds that user. Otherwise the mask is matched against the
- * nick and real name of online users who share a room with the client, because everybody has mode +i. Yields
- * null for each non-match, so that the caller can pause.
+ * nick and real name of online users who share a room with the client, because all users are invisible (mode
+ * +i) to others. The mask `0` means everyone. Yields null for each non-match, so that the caller can pause.
  */
 function* matchingUsers(session: IrcSession, mask: string): Iterable<PublicProfile | null> {
   const exactMatch = /[*?]/.test(mask) ? null : profileOf(session, mask);
@@ -141,7 +150,7 @@ function* matchingUsers(session: IrcSession, mask: string): Iterable<PublicProfi
       (session.isMe(name) || session.watch.sharesRoom(name));
     if (isFound) found += 1;
     yield isFound ? profile : null;
-    if (found === MAX_FOUND) return;
+    if (found === MAX_WHO_RESULTS) return;
   }
 }
 
@@ -167,10 +176,10 @@ function* sendWhois(session: IrcSession, profile: PublicProfile): Steps {
   const { name } = profile;
   session.reply('311', name, session.userOf(name), HOST, '*', realNameOf(session, profile));
   const rooms: string[] = [];
-  for (const [at, room] of session.rooms.all.entries()) {
+  for (const [index, room] of session.rooms.all.entries()) {
     const member = session.views.member(session.account, room, name);
     if (member !== null) rooms.push(`${prefixOf(member)}${room}`);
-    if ((at + 1) % ROOMS_PER_STEP === 0) yield;
+    if ((index + 1) % ROOMS_PER_STEP === 0) yield;
   }
   for (const line of wrapWords(rooms, ' ', LIST_CHARACTERS)) session.reply('319', name, line);
   const away = awayText(profile);
@@ -200,15 +209,15 @@ function whowas(session: IrcSession, [name, count]: readonly string[]): void {
       quit === undefined ? NETWORK : new Date(quit.atMs).toISOString(),
     );
   } else if (pastGuests.length === 0) session.reply('406', name, 'There was no such nickname');
-  for (const it of Number(count) > 0 ? pastGuests.slice(0, Number(count)) : pastGuests) {
-    session.reply('314', it.name, it.user, HOST, '*', it.realName);
-    session.reply('312', it.name, server, new Date(it.atMs).toISOString());
+  for (const guest of Number(count) > 0 ? pastGuests.slice(0, Number(count)) : pastGuests) {
+    session.reply('314', guest.name, guest.user, HOST, '*', guest.realName);
+    session.reply('312', guest.name, server, new Date(guest.atMs).toISOString());
   }
   session.reply('369', name, 'End of WHOWAS');
 }
 
 function away(session: IrcSession, [text = '']: readonly string[]): void {
-  const cleanText = firstCharacters(profileText(text), AWAY_CHARACTERS);
+  const cleanText = firstCharacters(profileText(text), MAX_AWAY_CHARACTERS);
   session.request(`profile|away|${cleanText}`, (reply) => {
     if (reply.code !== 'ok') refuse(session, reply.code, session.nick, errorText(reply));
     else if (cleanText === '') session.reply('305', 'You are no longer marked as being away');
@@ -232,9 +241,13 @@ function setName(session: IrcSession, [text = '']: readonly string[]): void {
 /** Removes colours, which profiles lack, and replaces `|`, which separates fields in the pipe protocol. */
 const profileText = (text: string): string => (fromIrc(text) ?? '').replaceAll('|', '/').trim();
 
-function monitor(session: IrcSession, [word = '', names = '']: readonly string[]): void {
+/**
+ * Handles `MONITOR`, the client's list of watched nicks: `+` adds, `-` removes, `C` clears, `L` lists, and
+ * `S` shows who is online.
+ */
+function monitor(session: IrcSession, [subcommand = '', names = '']: readonly string[]): void {
   const { watch } = session;
-  const show = (listed: readonly string[]): void => {
+  const sendStatuses = (listed: readonly string[]): void => {
     const online: string[] = [];
     const offline: string[] = [];
     for (const name of listed) {
@@ -247,11 +260,11 @@ function monitor(session: IrcSession, [word = '', names = '']: readonly string[]
     for (const line of wrapWords(online, ',', LIST_CHARACTERS)) session.reply('730', line);
     for (const line of wrapWords(offline, ',', LIST_CHARACTERS)) session.reply('731', line);
   };
-  switch (word.toUpperCase()) {
+  switch (subcommand.toUpperCase()) {
     case '+': {
       const all = splitList(names);
-      const rejected = all.filter((it) => watch.add(it) === 'full');
-      show(all.filter((it) => !rejected.includes(it)));
+      const rejected = all.filter((nick) => watch.add(nick) === 'full');
+      sendStatuses(all.filter((nick) => !rejected.includes(nick)));
       if (rejected.length > 0)
         session.reply('734', `${MAX_WATCHED}`, rejected.join(','), 'Monitor list is full.');
       return;
@@ -267,7 +280,7 @@ function monitor(session: IrcSession, [word = '', names = '']: readonly string[]
       session.reply('733', 'End of MONITOR list');
       return;
     case 'S':
-      show(watch.names);
+      sendStatuses(watch.names);
       return;
     default:
       session.reply('400', 'MONITOR', 'MONITOR takes + - C L or S');

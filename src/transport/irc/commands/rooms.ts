@@ -1,6 +1,11 @@
 /*
- * The IRC commands for rooms (channels). Three-digit strings are IRC numeric replies, and strings such as
- * `join|#room` are commands of the pipe protocol, the chat's own line protocol.
+ * The IRC commands for rooms (channels). Strings such as `join|#room` are commands of the pipe protocol, the
+ * chat's own line protocol. Generators yield to let other clients run, and `when: 'open'` means that a
+ * command needs a login.
+ * A user's `role` in a room says whether they are its owner, a member or invited. Their `rank` is what a room
+ * operator has assigned: `operator`, `speaker` (IRC's voice), `member`, `banned` or `none`.
+ * Three-digit strings are IRC numeric replies. Those whose text does not explain them are 221 (user modes),
+ * 322 (LIST entry), 324 (room modes), 336 (invitation), 341 (INVITE done) and 367 (ban).
  */
 
 import type { RoomSummary } from '../../../chat/views/conversation-types.ts';
@@ -13,7 +18,7 @@ import { splitList, matcherOf, refuse, type Commands, type Steps } from './comma
 import type { IrcSession } from '../session.ts';
 import { MAX_MODES } from './server.ts';
 
-const ROOM = /^#[A-Za-z0-9_.-]{1,32}$/;
+const ROOM_NAME = /^#[A-Za-z0-9_.-]{1,32}$/;
 /** The name of a group conversation, as in `#ann-ben-zoe~17`. */
 const GROUP_CONVERSATION = /^#[A-Za-z0-9_.-]+~\d+$/;
 
@@ -56,7 +61,7 @@ function join(session: IrcSession, [names = '']: readonly string[]): void {
     const room = session.rooms.find(typed);
     const name = room?.displayName === undefined ? typed : room.name;
     if (session.rooms.has(name)) continue;
-    if (ROOM.test(name)) joinOrCreate(session, name);
+    if (ROOM_NAME.test(name)) joinOrCreate(session, name);
     else if (GROUP_CONVERSATION.test(name))
       session.reply(
         '473',
@@ -68,20 +73,21 @@ function join(session: IrcSession, [names = '']: readonly string[]): void {
 }
 
 /**
- * Joins a room, and creates it if it is not found. If creating fails because the name exists, it calls itself
- * once more with `created` set to `taken`.
+ * Joins a room, and creates it if it is not found. If creating fails because the name is in use, it tries to
+ * join once more, with `isRetry` set.
  */
-function joinOrCreate(session: IrcSession, name: string, created: 'taken' | null = null): void {
+function joinOrCreate(session: IrcSession, name: string, isRetry = false): void {
   session.request(`join|${name}`, (joinReply) => {
     if (joinReply.code === 'ok') session.rooms.joined(name);
     else if (joinReply.code === 'denied') refuseEntry(session, name);
     else if (joinReply.code !== 'not-found') refuse(session, joinReply.code, name, errorText(joinReply));
     // The room exists, but is hidden from this person.
-    else if (created === 'taken') refuseEntry(session, name);
+    else if (isRetry) refuseEntry(session, name);
     else
+      // The new room is open to everyone, and shows new members all its history.
       session.request(`create|${name}|open|all`, (createReply) => {
         if (createReply.code === 'ok') session.rooms.joined(name);
-        else if (createReply.code === 'taken') joinOrCreate(session, name, 'taken');
+        else if (createReply.code === 'taken') joinOrCreate(session, name, true);
         else refuse(session, createReply.code, name, errorText(createReply));
       });
   });
@@ -93,23 +99,20 @@ function refuseEntry(session: IrcSession, name: string): void {
   else session.reply('473', name, 'Cannot join the channel: you must be invited (+i)');
 }
 
-/**
- * Checks that the client is in the room. If it is not, sends an error reply and returns `outside`. Otherwise
- * returns null.
- */
-function checkMembership(session: IrcSession, name: string): 'outside' | null {
-  if (session.rooms.has(name)) return null;
+/** Whether the client is in the room. If it is not, this also sends an error reply. */
+function requireMembership(session: IrcSession, name: string): boolean {
+  if (session.rooms.has(name)) return true;
   if (session.rooms.find(name) === null) session.reply('403', name, 'No such channel');
   else session.reply('442', name, "You're not on that channel");
-  return 'outside';
+  return false;
 }
 
 function part(session: IrcSession, name: string, reason = ''): void {
-  if (checkMembership(session, name) !== null) return;
+  if (!requireMembership(session, name)) return;
   session.shareReason(actions.leaves(session.nick, name), reason, () =>
     session.request(`leave|${name}`, (reply) => {
       if (reply.code === 'ok') session.rooms.left(name, null);
-      // Another client of the same person was faster.
+      // Another client of the same user has left the room first.
       else if (reply.code === 'denied') session.reply('442', name, "You're not on that channel");
       else refuse(session, reply.code, name, errorText(reply));
     }),
@@ -120,7 +123,7 @@ export function topic(session: IrcSession, [name = '', text]: readonly string[])
   const room = session.rooms.find(name);
   // Anyone may read the topic of an open room. Everything else needs membership.
   if (text === undefined && room !== null && room.entry === 'open') session.rooms.topic(room);
-  else if (checkMembership(session, name) !== null || room === null) return;
+  else if (!requireMembership(session, name) || room === null) return;
   else if (text === undefined) session.rooms.topic(room);
   else
     session.requestAndEcho(`topic|${name}|${text.replaceAll('\\', '\\\\')}`, (reply) =>
@@ -131,14 +134,14 @@ export function topic(session: IrcSession, [name = '', text]: readonly string[])
 function* listInvitations(session: IrcSession): Steps {
   const rooms = yield* session.views.roomsInSteps(session.account);
   session.chargeWork(rooms.length);
-  for (const it of rooms) if (it.role === 'invited') session.reply('336', it.name);
+  for (const room of rooms) if (room.role === 'invited') session.reply('336', room.name);
   session.reply('337', 'End of /INVITE list');
 }
 
 export function invite(session: IrcSession, [name, room]: readonly string[]): Steps | void {
   if (name === undefined) return listInvitations(session);
   if (room === undefined) session.reply('461', 'INVITE', 'Not enough parameters');
-  else if (checkMembership(session, room) !== null) return;
+  else if (!requireMembership(session, room)) return;
   else if (profileOf(session, name) === null) session.reply('401', name, 'No such nick');
   else if (session.views.member(session.account, room, name) !== null)
     session.reply('443', name, room, 'is already on channel');
@@ -155,18 +158,18 @@ export function invite(session: IrcSession, [name, room]: readonly string[]): St
 
 /** Handles `KICK #a ann,bob :why`. The command names either one room, or one room per nick. */
 export function kick(session: IrcSession, [rooms = '', names = '', reason = '']: readonly string[]): void {
-  const people = splitList(names);
-  const from = splitList(rooms);
-  if (from.length !== 1 && from.length !== people.length) {
+  const nicks = splitList(names);
+  const roomNames = splitList(rooms);
+  if (roomNames.length !== 1 && roomNames.length !== nicks.length) {
     session.reply('461', 'KICK', 'Expected one room, or one room per nick');
     return;
   }
-  for (const [index, name] of people.entries())
-    kickOne(session, (from.length === 1 ? from[0] : from[index]) ?? '', name, reason);
+  for (const [index, name] of nicks.entries())
+    kickOne(session, (roomNames.length === 1 ? roomNames[0] : roomNames[index]) ?? '', name, reason);
 }
 
 function kickOne(session: IrcSession, room: string, name: string, reason: string): void {
-  if (checkMembership(session, room) !== null) return;
+  if (!requireMembership(session, room)) return;
   const ownRoom = session.rooms.find(room);
   if (ownRoom === null || !isOperator(ownRoom)) session.reply('482', room, "You're not channel operator");
   else if (profileOf(session, name) === null) session.reply('401', name, 'No such nick');
@@ -185,10 +188,10 @@ function kickOne(session: IrcSession, room: string, name: string, reason: string
 
 /** Handles `RENAME`, which is part of `draft/channel-rename`. */
 function rename(session: IrcSession, [oldName = '', newName = '', reason = '']: readonly string[]): void {
-  if (checkMembership(session, oldName) !== null) return;
+  if (!requireMembership(session, oldName)) return;
   const room = session.rooms.find(oldName);
   if (room === null || !isOperator(room)) session.reply('482', oldName, "You're not channel operator");
-  else if (!ROOM.test(newName))
+  else if (!ROOM_NAME.test(newName))
     session.fail(
       'RENAME',
       'CANNOT_RENAME',
@@ -219,19 +222,24 @@ interface ModeChange {
   readonly value: string | undefined;
 }
 
+/** The mode letters that take a parameter. */
 const WITH_VALUE = /[ovbkl]/;
 /** Error texts for unsupported modes. */
 const UNSUPPORTED_MODES: Readonly<Record<string, string>> = {
   k: 'Room keys are not supported. Use +i to require an invitation',
   l: 'Member limits are not supported. Use +i to require an invitation',
 };
-/** The modes that need version 5 of the chat's rules. */
+/** The modes that need version 5 of the chat's rules, which is the versioned logic of the cluster. */
 const VERSION_5_MODES = /[mtv]/;
 
-/** The modes that a room has, as in `+int`. */
+/**
+ * The modes that a room has, as in `+int`: `i` invitation only, `m` moderated, `n` only members post (always
+ * set), and `t` only operators set the topic.
+ */
 const modesOf = ({ entry, writes, topics }: RoomSummary): string =>
   `+${entry === 'invited' ? 'i' : ''}${writes === 'all' ? '' : 'm'}n${topics === 'all' ? '' : 't'}`;
 
+/** Handles `MODE`, which shows or changes the modes of a room or a user. */
 export function mode(session: IrcSession, [target = '', modes = '', ...values]: readonly string[]): void {
   const requested = parseModeChanges(modes, values);
   if (!target.startsWith('#')) {
@@ -352,6 +360,7 @@ function ban(session: IrcSession, room: string, sign: ModeChange['sign'], mask: 
 const banMask = (name: string): string => `${name}!*@*`;
 
 function listBans(session: IrcSession, room: string): void {
+  // Outsiders are the invited and banned users. A string means that the list was refused.
   const outsiders = session.views.outsiders(session.account, room);
   for (const { name, is } of typeof outsiders === 'string' ? [] : outsiders)
     if (is === 'banned') session.reply('367', room, banMask(name));
@@ -369,15 +378,15 @@ function userMode(session: IrcSession, name: string, requested: readonly ModeCha
   else if (requested.length === 0) session.reply('221', `+${profile.isBot ? 'B' : ''}i`);
   else
     for (const { sign, letter } of requested) {
-      const done = (): void =>
+      const echoChange = (): void =>
         session.answer({ source: session.mask, command: 'MODE', params: [session.nick, `${sign}${letter}`] });
       if (letter === 'B')
         session.request(`profile|bot|${sign === '+' ? 'yes' : 'no'}`, (reply) => {
-          if (reply.code === 'ok') done();
+          if (reply.code === 'ok') echoChange();
           else refuse(session, reply.code, session.nick, errorText(reply));
         });
       else if (letter === 'i') {
-        if (sign === '+') done();
+        if (sign === '+') echoChange();
       } else session.reply('501', 'Unknown MODE flag');
     }
 }
@@ -393,8 +402,8 @@ type Filter = (room: { readonly name: string; readonly members: number }) => boo
 /** Handles `LIST`, `LIST #a,#b`, and lists with conditions such as `LIST *help*,!#test*,>3` (`ELIST=MNU`). */
 function* list(session: IrcSession, [text = '']: readonly string[]): Steps {
   const requested = splitList(text);
-  const conditions = requested.flatMap((it) => conditionOf(it) ?? []);
-  const names = requested.filter((it) => conditionOf(it) === null).map((it) => matcherOf(it));
+  const conditions = requested.flatMap((item) => conditionOf(item) ?? []);
+  const masks = requested.filter((item) => conditionOf(item) === null).map((item) => matcherOf(item));
   session.reply('321', 'Channel', 'Users  Name');
   const rooms = yield* session.views.roomsInSteps(session.account);
   // The work per room grows with the query's length, because each room is compared with every mask.
@@ -403,13 +412,14 @@ function* list(session: IrcSession, [text = '']: readonly string[]): Steps {
     session.chargeWork(workPerRoom);
     yield;
     if (entry !== 'open' && role !== 'owner' && role !== 'member') continue;
-    if (names.length > 0 && !names.some((it) => it(name))) continue;
-    if (!conditions.every((it) => it({ name, members }))) continue;
+    if (masks.length > 0 && !masks.some((matches) => matches(name))) continue;
+    if (!conditions.every((holds) => holds({ name, members }))) continue;
     session.reply('322', name, `${members}`, topic.replace(/\s+/g, ' '));
   }
   session.reply('323', 'End of /LIST');
 }
 
+/** Parses `>3` or `<3` (the number of members) or `!mask` (an exclusion). Returns null for a plain mask. */
 function conditionOf(text: string): Filter | null {
   const [, sign, count] = /^([<>])(\d+)$/.exec(text) ?? [];
   if (sign !== undefined)

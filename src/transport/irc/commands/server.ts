@@ -1,6 +1,9 @@
 /*
- * The IRC commands for logging in and for information about the server. Three-digit strings are IRC numeric
- * replies.
+ * The IRC commands for logging in (`loginCommands`), the welcome that follows a login (`welcome`, `greet`),
+ * and the commands for information and help (`serverCommands`).
+ * Three-digit strings are IRC numeric replies. A session is `registering` until IRC's handshake is done. Then
+ * it is `open` if it has logged in, and `unauthenticated` if not. "The rules" are the versioned logic of the
+ * cluster, whose version decides which features exist.
  */
 
 import type { IrcSession } from '../session.ts';
@@ -76,19 +79,21 @@ export const loginCommands: Commands = {
 };
 
 /** Handles `CAP`, the negotiation of IRCv3 capabilities. */
-function negotiate(session: IrcSession, [word = '', ...rest]: readonly string[]): void {
+function negotiate(session: IrcSession, [subcommand = '', ...rest]: readonly string[]): void {
   const { capabilities, registration, nick } = session;
   const name = session.state === 'open' ? nick : (registration.nick ?? '*');
   const sendCap = (...params: readonly string[]): void =>
     session.answer({ command: 'CAP', params: [name, ...params] });
+  // A `*` marks every line but the last.
   const sendCapList = (reply: 'LS' | 'LIST', lines: readonly string[]): void => {
     for (const [index, line] of lines.entries())
       if (index < lines.length - 1) sendCap(reply, '*', line);
       else sendCap(reply, line);
   };
-  switch (word.toUpperCase()) {
+  switch (subcommand.toUpperCase()) {
     case 'LS':
       registration.negotiate('open');
+      // 301 is the version of capability negotiation for clients that name none.
       sendCapList('LS', capabilities.offeredIn(Number(rest[0]) || 301));
       return;
     case 'LIST':
@@ -97,8 +102,8 @@ function negotiate(session: IrcSession, [word = '', ...rest]: readonly string[])
     case 'REQ': {
       const requested = rest.join(' ').trim();
       registration.negotiate('open');
-      const outcome = capabilities.request(requested.split(/ +/).filter((it) => it !== ''));
-      sendCap(outcome === 'taken' ? 'ACK' : 'NAK', requested);
+      const outcome = capabilities.request(requested.split(/ +/).filter((capability) => capability !== ''));
+      sendCap(outcome === 'accepted' ? 'ACK' : 'NAK', requested);
       if (session.state === 'open') session.watch.subscribeIfNeeded();
       return;
     }
@@ -106,11 +111,13 @@ function negotiate(session: IrcSession, [word = '', ...rest]: readonly string[])
       registration.negotiate('over');
       return;
     default:
-      session.reply('410', word, 'Invalid CAP command');
+      session.reply('410', subcommand, 'Invalid CAP command');
   }
 }
 
+/** The most recipients of one message. */
 export const MAX_TARGETS = 4;
+/** The most lines in one reply to `CHATHISTORY`. */
 export const MAX_HISTORY = 100;
 /** How many modes one line with `MODE` may change. */
 export const MAX_MODES = 4;
@@ -162,10 +169,10 @@ const ISUPPORT_TOKENS_PER_LINE = 12;
 /** Opens the session after a login. Sends the client its rooms, and then missed messages. */
 export function welcome(session: IrcSession): void {
   const { context, nick, feed, registration } = session;
-  const isGreeted = session.state === 'unauthenticated';
+  const wasGreetedBeforeLogin = session.state === 'unauthenticated';
   session.state = 'open';
   context.localClients.open(session);
-  if (!isGreeted) greet(session);
+  if (!wasGreetedBeforeLogin) greet(session);
   else if (registration.nick !== nick)
     session.answer({ source: session.maskOf(registration.nick ?? '*'), command: 'NICK', params: [nick] });
   const away = profileOf(session, nick)?.away ?? '';
@@ -185,10 +192,11 @@ export function greet(session: IrcSession): void {
   session.reply('002', `Your host is ${server}, running Conclave ${version}`);
   session.reply('003', `This server was started at ${new Date(context.startedAtMs).toISOString()}`);
   const { all, withParameter } = modesForVersion(context.chat.rulesVersion);
+  // The server's name and version, and its user modes (`Bi`) and room modes.
   session.reply('004', server, `conclave-${version}`, 'Bi', all, withParameter);
   sendIsupport(session);
-  if (session.person !== null) userCounts(session);
-  motd(session);
+  if (session.person !== null) sendUserCounts(session);
+  sendMotd(session);
 }
 
 function sendIsupport(session: IrcSession): void {
@@ -201,7 +209,7 @@ function sendIsupport(session: IrcSession): void {
     );
 }
 
-function userCounts(session: IrcSession): void {
+function sendUserCounts(session: IrcSession): void {
   const { views, account } = session;
   const { counts } = session.context;
   const { onlineCount: online } = views;
@@ -217,7 +225,7 @@ function userCounts(session: IrcSession): void {
   session.reply('266', `${online}`, peak, `Current global users ${online}, max ${peak}`);
 }
 
-function motd(session: IrcSession): void {
+function sendMotd(session: IrcSession): void {
   const { page } = session.context;
   if (page === null) {
     session.reply('422', 'There is no message of the day');
@@ -248,8 +256,8 @@ const FORBIDDEN: IrcCommand = {
 
 /** Commands with information about the server. */
 export const serverCommands: Commands = {
-  MOTD: serverQuery(0, motd),
-  LUSERS: serverQuery(1, userCounts),
+  MOTD: serverQuery(0, sendMotd),
+  LUSERS: serverQuery(1, sendUserCounts),
   VERSION: serverQuery(0, (session) => {
     const { version, server } = session.context;
     session.reply('351', `conclave-${version}`, server, 'A chat that keeps running when a machine dies');
@@ -315,7 +323,7 @@ export const serverCommands: Commands = {
 };
 
 /** The commands for `HELP`, with their effects. */
-const COMMANDS: readonly (readonly [string, string])[] = [
+const USAGES: readonly (readonly [string, string])[] = [
   ['JOIN #room', 'Joins a room, or creates it. JOIN 0 leaves all.'],
   ['PART #room :why', 'Leaves a room. Otherwise you stay in it while no client is connected.'],
   ['TOPIC #room :text', 'Sets the topic. Without a text, shows it.'],
@@ -342,7 +350,7 @@ const COMMANDS: readonly (readonly [string, string])[] = [
 
 /** The help texts by topic. The first line of each is its title. */
 const HELP = new Map<string, readonly string[]>([
-  ...COMMANDS.map(([usage, effect]) => [usage.replace(/ .*/, '').toLowerCase(), [usage, effect]] as const),
+  ...USAGES.map(([usage, effect]) => [usage.replace(/ .*/, '').toLowerCase(), [usage, effect]] as const),
   [
     '*',
     [
@@ -367,6 +375,7 @@ const HELP = new Map<string, readonly string[]>([
   ],
 ]);
 
+/** Handles `HELP`. The numerics 704, 705 and 706 mark the first, middle and last lines of a help text. */
 function help(session: IrcSession, [topic = '']: readonly string[]): void {
   const subject = topic === '' || topic.includes(' ') ? '*' : topic;
   const [title, ...lines] = (topic.includes(' ') ? undefined : HELP.get(subject.toLowerCase())) ?? [];

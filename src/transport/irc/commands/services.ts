@@ -14,6 +14,8 @@ import { idOfName } from '../../../chat/state/people.ts';
 /*
  * Emulates NickServ and ChanServ, which IRC users and bots expect. Their commands map to chat commands, or
  * suggest an alternative. Messages to them may contain passwords, so they are never forwarded or stored.
+ * `session.person` is the logged-in user, or null before a login. A guest is a temporary account without a
+ * password. Strings such as `owner|#room|ann` are commands of the chat's own line protocol.
  */
 
 const SERVICES = ['NickServ', 'ChanServ'] as const;
@@ -23,7 +25,7 @@ type Service = (typeof SERVICES)[number];
  * Returns the service with this name, or null. A host may follow the name, as in `NickServ@services.example`.
  */
 export const serviceNamed = (name: string): Service | null =>
-  SERVICES.find((it) => it.toLowerCase() === name.split('@')[0]?.toLowerCase()) ?? null;
+  SERVICES.find((service) => service.toLowerCase() === name.split('@')[0]?.toLowerCase()) ?? null;
 
 const MESSAGE_COMMANDS = ['PRIVMSG', 'NOTICE', 'SQUERY'];
 
@@ -53,20 +55,20 @@ export const serviceCommands: Commands = {
 
 /** Runs a command that a client has sent to a service. */
 export function runService(session: IrcSession, service: Service, text: string): void {
-  const [typed = '', ...words] = text.trim().split(' ');
-  const rest = text.trim().slice(typed.length).trim();
-  const command = SERVICE_COMMANDS[service].find((it) => it.words.includes(typed.toUpperCase()));
+  const [verb = '', ...words] = text.trim().split(' ');
+  const rest = text.trim().slice(verb.length).trim();
+  const command = SERVICE_COMMANDS[service].find((known) => known.words.includes(verb.toUpperCase()));
   // Keep the current nick for the replies. A login may change it, but the client gets the NICK line later.
   const { nick } = session;
   const say = (...lines: readonly string[]): void => {
     for (const line of lines)
       session.answer({ source: session.maskOf(service), command: 'NOTICE', params: [nick, line] });
   };
-  if (/^(HELP|SHOWCOMMANDS)?$/i.test(typed)) help(session, service, say);
+  if (/^(HELP|SHOWCOMMANDS)?$/i.test(verb)) help(session, service, say);
   else if (command === undefined) say(`Unknown command. Type /msg ${service} HELP`);
   else if (session.person === null && command.for === undefined)
     say('Log in first: IDENTIFY [account] password');
-  else command.run({ session, say, rest, words: words.filter((it) => it !== '') });
+  else command.run({ session, say, rest, words: words.filter((word) => word !== '') });
 }
 
 /** One call of a service command. */
@@ -79,7 +81,7 @@ interface ServiceCall {
   readonly words: readonly string[];
 }
 
-/** A command that a service takes. */
+/** A command of a service. */
 interface ServiceCommand {
   /** The command's name, and its aliases from other networks. */
   readonly words: readonly string[];
@@ -89,7 +91,10 @@ interface ServiceCommand {
   readonly usage: string | null;
   /** The description that HELP shows. */
   readonly does?: string;
-  /** The version of the rules that introduced the command. HELP omits it under older rules. */
+  /**
+   * The version of the chat's rules (the cluster's versioned logic) that introduced the command. HELP omits
+   * it under older versions.
+   */
   readonly since?: number;
   /** Set if the command also works before a login. */
   readonly for?: 'everybody';
@@ -154,7 +159,7 @@ function identify({ session, say, rest }: ServiceCall): void {
     say('The password is missing: IDENTIFY [account] password');
     return;
   }
-  run(logIn(session, login, (why) => say(why ?? `You are logged in as ${session.nick}`)));
+  run(logIn(session, login, (failure) => say(failure ?? `You are logged in as ${session.nick}`)));
 }
 
 /** Handles `REGISTER password [email]`. Other networks require the email address, which is ignored here. */
@@ -165,25 +170,30 @@ function registerNick({ session, say, rest, words }: ServiceCall): void {
   else if (password === '') say('The password is missing: REGISTER password');
   else if (!NEW_NICK.test(nick)) say(`${NEW_NICK_HINT}. Choose one with /nick first`);
   else {
-    const done = `${nick} is your account now. Set its password in your client, as the server password or for SASL`;
+    const success = `${nick} is your account now. Set its password in your client, as the server password or for SASL`;
     run(
-      createAccount(session, nick, password, (reply) => say(reply.code === 'ok' ? done : errorText(reply))),
+      createAccount(session, nick, password, (reply) =>
+        say(reply.code === 'ok' ? success : errorText(reply)),
+      ),
     );
   }
 }
 
-/** Handles `SET PASSWORD old new`. */
+/** Handles `SET PASSWORD old new`. The chat's reply is shown whether it succeeds or fails. */
 function setPassword({ session, say, words }: ServiceCall): void {
-  const [setting = '', old, chosen, ...others] = words;
+  const [setting = '', current, chosen, ...others] = words;
   if (!/^PASS(WORD|WD)?$/i.test(setting)) say('Only the password can be set here: SET PASSWORD old new');
-  else if (old === undefined || chosen === undefined || others.length > 0)
+  else if (current === undefined || chosen === undefined || others.length > 0)
     say('Type your current password and the new one: SET PASSWORD old new');
-  else session.request(`password|${old}|${chosen}`, (reply) => say(capitalize(errorText(reply))));
+  else session.request(`password|${current}|${chosen}`, (reply) => say(capitalize(errorText(reply))));
 }
 
 const capitalize = (words: string): string => `${words.slice(0, 1).toUpperCase()}${words.slice(1)}`;
 
-/** On other networks GHOST disconnects a dead connection that holds the nick. Here it only logs in. */
+/**
+ * On other networks GHOST disconnects a dead connection that holds the nick. Here it only logs in, if the
+ * client is a guest or has no login.
+ */
 function ghost(call: ServiceCall): void {
   const { session, say, words } = call;
   if (session.person?.isGuest !== false && words.length > 1) identify(call);
@@ -282,7 +292,7 @@ const modeCommand =
     mode(session, [room, `${sign}${letter.repeat(people.length)}`, ...people]);
   };
 
-const WRITERS = {
+const WRITE_RESTRICTIONS = {
   operators: 'Only operators and users with +v can post',
   nobody: 'It is archived and read-only',
 } as const;
@@ -302,17 +312,17 @@ function roomInfo({ session, say, words: [name = ''] }: ServiceCall): void {
   say(
     `${room.name} ${ownership}, and has ${members} ${members === 1 ? 'member' : 'members'}`,
     ...(participants === null ? [entry === 'open' ? 'Anyone can join' : 'Joining needs an invitation'] : []),
-    ...(writes === 'all' ? [] : [WRITERS[writes]]),
+    ...(writes === 'all' ? [] : [WRITE_RESTRICTIONS[writes]]),
     topicText === '' ? 'It has no topic' : `Topic: ${topicText.replace(/\s+/g, ' ')}`,
   );
 }
 
 const LIST_CHARACTERS = 400;
 
-function operators({ session, say, words: [name = ''] }: ServiceCall): void {
+function listOperators({ session, say, words: [name = ''] }: ServiceCall): void {
   const members = session.rooms.members(name);
   session.chargeWork(members.length);
-  const names = members.filter((it) => prefixOf(it) !== '').map((it) => it.name);
+  const names = members.filter((member) => prefixOf(member) !== '').map((member) => member.name);
   if (names.length === 0) say(`You are not in ${name}`);
   for (const line of wrapWords(names, ' ', LIST_CHARACTERS)) say(`Operators of ${name}: ${line}`);
 }
@@ -322,7 +332,10 @@ function inviteTo({ session, say, words: [room = '', name] }: ServiceCall): void
   else say(`Type /join ${room}. If that is refused, ask a member to invite you`);
 }
 
-/** Starts or finds a group conversation. All its participants become members at once. */
+/**
+ * Starts or finds a group conversation, which the chat's protocol calls a `talk`. All its participants become
+ * members at once.
+ */
 function startGroupConversation({ session, say, words }: ServiceCall): void {
   if (words.length === 0) say('The nicks are missing: TALK nick nick');
   else if (words.length === 1)
@@ -383,7 +396,7 @@ const CHANSERV_COMMANDS: readonly ServiceCommand[] = [
     run: startGroupConversation,
   },
   { words: ['INFO', 'STATUS'], usage: '#room', does: 'shows the owner and settings', run: roomInfo },
-  { words: ['ACCESS', 'FLAGS', 'LIST'], usage: '#room', does: 'lists the operators', run: operators },
+  { words: ['ACCESS', 'FLAGS', 'LIST'], usage: '#room', does: 'lists the operators', run: listOperators },
   { words: ['SET'], usage: '#room FOUNDER nick', does: 'transfers the room to another member', run: setRoom },
   unsupported(['REGISTER'], 'Rooms need no registration. To create and own one, /join a new name'),
   unsupported(['DROP'], 'A room is deleted when its last member leaves'),
