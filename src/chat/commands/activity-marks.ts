@@ -1,3 +1,9 @@
+/*
+ * Activity is a user's list of mentions and thread replies. These two commands change the user's "marks" on
+ * it: `readUpTo` (everything up to this message is read), `opened` (later entries that were read one by one),
+ * and `muted` (the first messages of muted threads).
+ */
+
 import { defineCommand, done, isRefusal } from '../rules/command.ts';
 import { flag, message } from '../schema/field.ts';
 import { fault, isFault, lineReader } from '../schema/line.ts';
@@ -10,26 +16,26 @@ import { findVisibleMessage } from './visible-message.ts';
  */
 const MAX_MARKS = 200;
 
-/** Returns a parser for `17|word`, where the word is one of `words`. */
-function messageAndWord(line: string, words: readonly string[], usage: string) {
+/** Returns a parser for a message ID followed by one of `words`, as in `17|yes`. */
+function messageAndWordParser(line: string, words: readonly string[], usage: string) {
   const parseMessage = lineReader(line);
   return (rest: string | null) => {
-    const found = parseMessage(rest);
-    if (isFault(found)) return found;
+    const parsed = parseMessage(rest);
+    if (isFault(parsed)) return parsed;
     const word = rest?.split('|')[1]?.trim().toLowerCase() ?? '';
-    return words.includes(word) ? { message: found['message'] as MessageId, word } : fault(usage);
+    return words.includes(word) ? { message: parsed['message'] as MessageId, word } : fault(usage);
   };
 }
 
-const parseActivityRead = messageAndWord(
+const parseActivityRead = messageAndWordParser(
   'activity-read|17',
   ['', 'only'],
   'activity-read takes a message, and only for that one alone, as in activity-read|17|only',
 );
 
 /**
- * Marks entries of Activity, the account's list of mentions and thread replies, as read on all its devices.
- * It marks all up to this message, or only this one.
+ * Marks entries of Activity as read on all the account's devices: all up to this message, or with `only` just
+ * this one.
  */
 export const activityRead = defineCommand('activity-read', {
   code: 88,
@@ -37,24 +43,25 @@ export const activityRead = defineCommand('activity-read', {
   sender: 'account',
   sinceVersion: 6,
   decide(state, caller, { message: requested, only }) {
-    const before = activityMarksOf(state, caller.index);
+    const marks = activityMarksOf(state, caller.index);
     // A mark beyond the last message would hide future entries.
     const id = messageId(Math.min(requested, state.messages.length));
-    const readUpTo = only ? before.readUpTo : messageId(Math.max(before.readUpTo, id));
+    const readUpTo = only ? marks.readUpTo : messageId(Math.max(marks.readUpTo, id));
     const newlyOpened = id === requested ? [id] : [];
-    const opened = [...new Set([...before.opened, ...newlyOpened])]
+    const opened = [...new Set([...marks.opened, ...newlyOpened])]
       .filter((it) => it > readUpTo)
       .sort((a, b) => a - b)
       .slice(-MAX_MARKS);
     return done(only ? 'activity-opened' : 'activity-read', { subject: `${only ? requested : readUpTo}` }, [
-      { kind: 'setActivityMarks', marks: { ...before, readUpTo, opened } },
+      { kind: 'setActivityMarks', marks: { ...marks, readUpTo, opened } },
     ]);
   },
 
+  // The line that clients send. `17` stands for a message ID.
   syntax: 'activity-read|17',
   parse(rest) {
-    const found = parseActivityRead(rest);
-    return isFault(found) ? found : { message: found.message, only: found.word === 'only' };
+    const parsed = parseActivityRead(rest);
+    return isFault(parsed) ? parsed : { message: parsed.message, only: parsed.word === 'only' };
   },
   help: null,
   slashCommand: null,
@@ -64,7 +71,7 @@ export const activityRead = defineCommand('activity-read', {
   },
 });
 
-const parseMute = messageAndWord(
+const parseMute = messageAndWordParser(
   'mute|17',
   ['yes', 'no'],
   'mute takes a message and yes or no, as in mute|17|yes',
@@ -82,17 +89,17 @@ export const mute = defineCommand('mute', {
   decide(state, caller, { message: id, muted: isMuted }) {
     const visible = isMuted ? findVisibleMessage(state, caller, id) : null;
     if (visible !== null && isRefusal(visible)) return visible;
-    const before = activityMarksOf(state, caller.index);
-    const muted = [...before.muted.filter((it) => it !== id), ...(isMuted ? [id] : [])].slice(-MAX_MARKS);
+    const marks = activityMarksOf(state, caller.index);
+    const muted = [...marks.muted.filter((it) => it !== id), ...(isMuted ? [id] : [])].slice(-MAX_MARKS);
     return done(isMuted ? 'thread-muted' : 'thread-unmuted', { subject: `${id}` }, [
-      { kind: 'setActivityMarks', marks: { ...before, muted } },
+      { kind: 'setActivityMarks', marks: { ...marks, muted } },
     ]);
   },
 
   syntax: 'mute|17|yes',
   parse(rest) {
-    const found = parseMute(rest);
-    return isFault(found) ? found : { message: found.message, muted: found.word === 'yes' };
+    const parsed = parseMute(rest);
+    return isFault(parsed) ? parsed : { message: parsed.message, muted: parsed.word === 'yes' };
   },
   help: null,
   slashCommand: null,

@@ -1,3 +1,9 @@
+/*
+ * Two paged queries, newest first: `activity` (a user's mentions and thread replies) and `threads`. `below`
+ * is the paging cursor: only messages with a lower ID are listed. A returned cursor of 0 means that there are
+ * no more.
+ */
+
 import type { Pause } from '../../base/cold-store.ts';
 import { fault } from '../schema/line.ts';
 import type { ActivityQuery } from '../views/activity.ts';
@@ -20,21 +26,21 @@ function parseCursor(typed: string): number | null {
 }
 
 /**
- * Returns one page of activity entries or threads. With `withThreads`, each line for a client begins with the
- * ID of its thread's first message.
+ * Returns one page of activity entries or threads. With `withThreads`, each line for a program begins with
+ * the ID of its thread's first message. In the answer, `end` is the last line for programs, and `words` that
+ * for people.
  */
-function* listPage(
-  asker: QueryContext,
-  query: ActivityQuery,
-  withThreads: boolean,
-): Generator<Pause, Answer> {
-  const { lines, below } = yield* asker.views.activity(asker.account, { ...query, isLate: asker.isLate });
+function* listPage(ctx: QueryContext, query: ActivityQuery, withThreads: boolean): Generator<Pause, Answer> {
+  const { lines, below } = yield* ctx.views.activity(ctx.account, {
+    ...query,
+    isLate: ctx.isLate,
+  });
   const olderHint = `; older ones: ${query.of === 'threads' ? 'threads' : 'activity'}|${below}`;
   return {
     lines:
-      withThreads && asker.reader === 'program'
-        ? formatLazily(lines, (it) => `${it.thread}|${fieldsOf(asker.readable(it), asker.wantsFlags)}`)
-        : linesFor(asker, lines, true),
+      withThreads && ctx.reader === 'program'
+        ? formatLazily(lines, (it) => `${it.thread}|${fieldsOf(ctx.readable(it), ctx.wantsFlags)}`)
+        : linesFor(ctx, lines, true),
     end: below === 0 ? 'end' : `more|${below}`,
     words: `${counted(lines.length, 'message')}${below === 0 ? '' : olderHint}`,
   };
@@ -59,10 +65,10 @@ export const activity = defineQuery<'activity', { readonly below: number; readon
     sinceVersion: 5,
     help: null,
     slashCommand: null,
-    answer(asker, { below, watch }) {
+    answer(ctx, { below, watch }) {
       // Start watching first, so that no entry is lost between the list and the pushes.
-      if (watch) asker.watchActivity();
-      return listPage(asker, { of: 'entries', below }, watch);
+      if (watch) ctx.watchActivity();
+      return listPage(ctx, { of: 'entries', below }, watch);
     },
   },
 );
@@ -79,5 +85,5 @@ export const threads = defineQuery<'threads', { readonly below: number }>('threa
   sinceVersion: 5,
   help: null,
   slashCommand: null,
-  answer: (asker, { below }) => listPage(asker, { of: 'threads', below }, true),
+  answer: (ctx, { below }) => listPage(ctx, { of: 'threads', below }, true),
 });

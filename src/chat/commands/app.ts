@@ -1,3 +1,9 @@
+/*
+ * App passwords: additional passwords of an account, one for each program such as an IRC client. `app`
+ * creates one, `unapp` revokes one, `apps` lists them, and `logInApp` logs in with one. The log holds only a
+ * digest (`key`) of the password.
+ */
+
 import { changeNothing, defineCommand, done, defineInternalCommand, refuse } from '../rules/command.ts';
 import { refuseIfFull } from '../rules/limits.ts';
 import { revokeAppPassword, logIn, refuseIfAppPassword } from '../rules/logins.ts';
@@ -13,7 +19,7 @@ import { listAnswer, defineQuery } from '../views/query.ts';
  * The code is typed in place of a password, so it must not contain `|` or `:`, which end a password in some
  * protocols.
  */
-const CODE = /^[A-Za-z0-9_-]{16,128}$/;
+const APP_PASSWORD_PATTERN = /^[A-Za-z0-9_-]{16,128}$/;
 
 /**
  * Creates an app password, whose value (`code`) the caller chooses. A client can log in with it, but cannot
@@ -44,13 +50,14 @@ export const app = defineCommand('app', {
     const name = normalText(typed);
     const nameError = profileFault('name', name);
     if (nameError !== null) return fault(nameError);
-    return name !== '' && code !== null && CODE.test(code.trim())
+    return name !== '' && code !== null && APP_PASSWORD_PATTERN.test(code.trim())
       ? { name, code: code.trim() }
       : fault(
           'app takes the name of a program, and a code of your own that nobody can guess, of 16 to 128 letters, digits, _ and -',
         );
   },
   help: 'let a program log in with a password of its own; apps lists them, unapp|name ends one',
+  // The terminal client replaces CODE with a random code.
   slashCommand: {
     usage: '/app NAME',
     line: 'app|NAME|CODE',
@@ -60,7 +67,7 @@ export const app = defineCommand('app', {
   replies: {
     'app-made': '{subject} may log in with this code as its password, and do nothing else to your account',
   },
-  scope: 'account',
+  scope: 'account', // It does not concern conversations.
 });
 
 /** Revokes an app password, and ends every login that used it. */
@@ -79,7 +86,7 @@ export const unapp = defineCommand('unapp', {
   },
 
   syntax: 'unapp|name',
-  help: { coveredBy: 'app|name|code' },
+  help: { coveredBy: 'app|name|code' }, // Explained in that command's help.
   slashCommand: {
     usage: '/unapp NAME',
     line: 'unapp|NAME',
@@ -101,8 +108,8 @@ export const apps = defineQuery('apps', {
 });
 
 /**
- * `0|id|code`: logs in with an app password. `after` is the message after which a new device starts reading
- * (see `attach`).
+ * Logs in with an app password. A node derives it from the login line `0|id|code`. `after` is the message
+ * after which a new device starts reading (see `attach`).
  */
 export const logInApp = defineInternalCommand('log-in-app', {
   code: 81,

@@ -4,9 +4,12 @@ import { messageOrNone, text } from '../schema/field.ts';
 import { decideLogin } from './login.ts';
 
 /**
- * Logs in a new device for a client that keeps no client ID, such as an IRC client. The device starts reading
- * after the message `after`, where the client's previous device stopped. 0 selects the default start for new
- * devices. Starting any later would lose messages if the connection broke immediately.
+ * Logs in a client that keeps no client ID, such as an IRC client, as a new device (a client that receives
+ * all its account's conversations). `proof` is the result of the node's password check.
+ *
+ * The device starts reading after the message `after`, where the client's previous device stopped; 0 selects
+ * the default. The position is part of the login, because setting it later would lose messages if the
+ * connection broke in between.
  */
 export const attach = defineInternalCommand('attach', {
   code: 67,

@@ -4,7 +4,7 @@ import { namesAnswer, defineQuery } from '../views/query.ts';
 export const blocked = defineQuery('blocked', {
   syntax: 'blocked',
   sinceVersion: 2,
-  help: { coveredBy: 'block|name' },
+  help: { coveredBy: 'block|name' }, // Explained in that command's help.
   slashCommand: {
     usage: '/blocked',
     line: 'blocked',

@@ -2,6 +2,7 @@ import { newestFirst, type ChatSummary } from '../views/conversation-types.ts';
 import { chatLine } from '../views/format-lines.ts';
 import { counted, formatLazily, defineQuery } from '../views/query.ts';
 
+/** Sorts starred conversations first, and then by recency. */
 const starredFirst = (a: ChatSummary, b: ChatSummary): number =>
   Number(b.isStarred) - Number(a.isStarred) || newestFirst(a, b);
 
@@ -12,7 +13,7 @@ const starredFirst = (a: ChatSummary, b: ChatSummary): number =>
 export const chats = defineQuery('chats', {
   syntax: 'chats',
   sinceVersion: 2,
-  help: { coveredBy: 'search|words' },
+  help: { coveredBy: 'search|words' }, // Explained in that command's help.
   slashCommand: {
     usage: '/chats',
     line: 'chats',

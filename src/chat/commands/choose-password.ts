@@ -6,8 +6,9 @@ import { accountWithId } from '../state/people.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 
 /**
- * `0|id|password|new`: logs in with a one-time password from an operator, and replaces it with a new
- * password.
+ * Logs in with a one-time password from an operator, and replaces it with a new password. A node derives it
+ * from the login line `0|id|password|new`. `proof` is the result of that node's password check, and the
+ * result `check-again` makes it repeat the check.
  */
 export const choosePassword = defineInternalCommand('choose-password', {
   code: 27,

@@ -3,8 +3,8 @@ import { whole } from '../schema/field.ts';
 import { clockChange } from './send.ts';
 
 /**
- * Records the offset between a node's wall clock and cluster time. The timestamps of lines are derived from
- * these offsets.
+ * Records the offset between a node's wall clock and cluster time, the replicated monotonic clock. The
+ * timestamps of messages are derived from these offsets.
  */
 export const clock = defineInternalCommand('clock', {
   code: 23,

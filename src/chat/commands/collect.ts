@@ -13,9 +13,11 @@ export const collect = defineCommand('collect', {
   fields: { id: text },
   sender: 'anyone',
   sinceVersion: 4,
-  decide: unlessBanned(collectMail),
-  olderRules: { 1: collectMail },
+  decide: unlessBanned(collectMailbox),
+  // The rules that `decide` replaced in version 4, keyed by the first version that used each.
+  olderRules: { 1: collectMailbox },
 
+  // The line that clients send. `4` is the command word.
   syntax: '4|id',
   help: 'read what came while you were away',
   slashCommand: {
@@ -24,11 +26,11 @@ export const collect = defineCommand('collect', {
     help: 'show the messages in a mailbox',
     helpPage: 'people',
   },
-  scope: 'account',
-  bindsConnectionTo: 'mail',
+  scope: 'account', // It does not concern conversations.
+  bindsConnectionTo: 'mail', // The cluster must be told when this connection ends.
 });
 
-function collectMail(
+function collectMailbox(
   state: ChatState,
   source: CommandSource,
   { id }: { readonly id: string },
@@ -40,8 +42,9 @@ function collectMail(
   const messages = new StoredMail(state.messages, account.mailbox);
   const collected = { kind: 'collected', id: idOfName(account.name), messages } as const;
   if (source.client !== undefined && source.request !== null) {
-    // For a numbered request, the messages stay with its stored result, whichever connection the client uses.
-    // They get no ordinals, which are the sequence numbers of messages in flight to a connection.
+    // A request that a client has numbered may be retried on another connection, so the messages stay with
+    // its stored result. `upTo` is then 0. Otherwise it is the sequence number (ordinal) that the last of
+    // them gets on this connection.
     const { key } = source.client;
     return {
       result: { ...collected, upTo: 0 },

@@ -15,12 +15,15 @@ interface NewRoom {
   readonly room: string;
   readonly entry: RoomEntry;
   readonly shows: HistoryVisibility;
-  /** If this is set, `room` is only a suggestion, and gets a suffix if it is taken. */
+  /**
+   * Any text to show in place of the name. If it is set, `room` is only a suggestion, and gets a suffix if it
+   * is in use.
+   */
   readonly displayName?: string | undefined;
 }
 
 /** The longest room name, including the `#`. */
-const MAX_CHARACTERS = 33;
+const MAX_NAME_LENGTH = 33;
 
 /** Chooses the name of a room that has a display name, as in `create|#Büro|name=#buero`. */
 const NAME_OPTION = 'name=#';
@@ -28,8 +31,9 @@ const NAME_OPTION = 'name=#';
 const parseRoom = lineReader('create|#room');
 
 /**
- * Creates a room. Its creator is the first member, and owns it. The stored kind is `found`, and the outcomes
- * are `founded` and `founded-as`. `entry` is who may join, and `shows` is which history new members see.
+ * Creates a room. Its creator is the first member, and owns it. `entry` is who may join, and `shows` is which
+ * history new members see: from their `joining`, or `all`. In the log, creating is spelled `found`, with the
+ * outcomes `founded` and `founded-as` (with a display name).
  */
 export const createRoom = defineCommand('found', {
   code: 10,
@@ -41,8 +45,9 @@ export const createRoom = defineCommand('found', {
   },
   sender: 'account',
   sinceVersion: 3,
-  needsSpaceFor: 'line',
+  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide: (state, caller, body) => enforceQuotas(state, caller, decideCreateRoom(state, caller, body)),
+  // The rules that `decide` replaced in version 3, keyed by the first version that used each.
   olderRules: { 2: decideCreateRoom },
   extensions: {
     sinceVersion: VERSION_WITH_COMMENTS,
@@ -53,36 +58,36 @@ export const createRoom = defineCommand('found', {
 
   syntax: 'create|#room',
   parse(rest): NewRoom | Fault {
-    const [first = '', ...options] = rest?.split('|').map((it) => it.trim()) ?? [];
-    if (!first.startsWith('#'))
+    const [typedName = '', ...options] = rest?.split('|').map((it) => it.trim()) ?? [];
+    if (!typedName.startsWith('#'))
       return fault('create makes a room, as in create|#room; an account is made with 1|name');
-    const room = parseRoom(first);
-    if (isFault(room)) return room;
-    // A name with characters that room names do not allow becomes the display name, and the room name is
-    // derived from it.
-    const nameError = nameFault(first.slice(1), 'bad-room-name');
-    const displayName = nameError === null ? '' : normalText(first.slice(1));
+    const parsedRoom = parseRoom(typedName);
+    if (isFault(parsedRoom)) return parsedRoom;
+    // There are two cases. If `nameError` is null, the typed name is the room name. Otherwise it may still
+    // serve as the display name, and the room name comes from the `name=#` option or is derived from it.
+    const nameError = nameFault(typedName.slice(1), 'bad-room-name');
+    const displayName = nameError === null ? '' : normalText(typedName.slice(1));
     const isDisplayNameUsable = displayName !== '' && !displayName.includes('~');
     if (nameError !== null && (!isDisplayNameUsable || refusalIn(nameError)?.reason !== 'bad-room-name'))
       return fault(nameError);
     // Before display names existed, such a line failed with `nameError`. Clusters with older rules must still
     // reply with it.
-    const newerFeature =
+    const displayNameExtension =
       nameError === null ? undefined : { sinceVersion: VERSION_WITH_COMMENTS, ifUnsupported: nameError };
     const displayNameError = displayNameFault(displayName);
-    if (displayNameError !== null) return fault(displayNameError, newerFeature);
+    if (displayNameError !== null) return fault(displayNameError, displayNameExtension);
     const nameOption = nameError === null ? undefined : options.find((it) => it.startsWith(NAME_OPTION));
     const chosenName = nameOption?.slice(NAME_OPTION.length);
     const chosenError = chosenName === undefined ? null : nameFault(chosenName, 'bad-room-name');
-    if (chosenError !== null) return fault(chosenError, newerFeature);
+    if (chosenError !== null) return fault(chosenError, displayNameExtension);
     if (options.some((it) => !['', 'open', 'invited', 'all', nameOption].includes(it)))
       return fault(
         'create takes a room, and invited and all if you like, as in create|#room|invited',
-        newerFeature,
+        displayNameExtension,
       );
     const name = chosenName === undefined ? roomNameFor(displayName) : `#${chosenName}`;
     return {
-      ...(nameError === null ? { room: first } : { room: name, displayName }),
+      ...(nameError === null ? { room: typedName } : { room: name, displayName }),
       entry: options.includes('invited') ? 'invited' : 'open',
       shows: options.includes('all') ? 'all' : 'joining',
     };
@@ -106,11 +111,11 @@ function decideCreateRoom(
   const { conversations } = state;
   if (displayName !== '' && conversations.findRoom(`#${displayName}`) !== undefined)
     return refuse('room-taken', `#${displayName}`);
-  // A name that was derived from a display name gets the room's index as a suffix if it is taken.
+  // If a name that was derived from a display name is in use, the new room's index is appended to it.
   const suffix =
     displayName !== '' && conversations.findRoom(requestedName) !== undefined ? `-${conversations.next}` : '';
   const room =
-    suffix === '' ? requestedName : `${requestedName.slice(0, MAX_CHARACTERS - suffix.length)}${suffix}`;
+    suffix === '' ? requestedName : `${requestedName.slice(0, MAX_NAME_LENGTH - suffix.length)}${suffix}`;
   if (conversations.findRoom(room) !== undefined) return refuse('room-taken', room);
   const { rooms } = conversations.limits;
   if (conversations.rooms >= rooms) return refuse('too-many-rooms', room, rooms);

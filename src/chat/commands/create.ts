@@ -12,8 +12,10 @@ export const create = defineCommand('create', {
   sender: 'anyone',
   sinceVersion: 4,
   decide: (state, source, account) => refuseNameAll(createIfRegistrationOpen(state, source, account)),
+  // The rules that `decide` replaced in version 4, keyed by the first version that used each.
   olderRules: { 1: createAccount, 3: createIfRegistrationOpen },
 
+  // The line that clients send. `1` is the command word.
   syntax: '1|name|password',
   parse(rest) {
     const [name, password] = firstField(rest);
@@ -28,9 +30,9 @@ export const create = defineCommand('create', {
     help: 'create an account; asks for a password',
     helpPage: 'talk',
   },
-  scope: 'account',
-  runsAlone: 'if-logged-in',
-  bindsConnectionTo: 'login',
+  scope: 'account', // It does not concern conversations.
+  runsAlone: 'if-logged-in', // Then it waits for the connection's earlier commands.
+  bindsConnectionTo: 'login', // The cluster must be told when this connection ends.
 });
 
 /** Creates the account if registration is open to everybody. */

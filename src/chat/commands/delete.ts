@@ -9,16 +9,18 @@ import type { Account } from '../state/records.ts';
 
 /**
  * Deletes an account, which leaves its rooms first. It is refused while the account has unread direct
- * messages.
+ * messages, in its mailbox or in flight (`outstanding`).
  */
 export const deleteAccount = defineCommand('delete', {
   code: 7,
   fields: { id: text },
   sender: 'anyone',
   sinceVersion: 4,
-  decide: unlessBanned(deleteOwn),
-  olderRules: { 1: deleteOwn },
+  decide: unlessBanned(decideDeletion),
+  // The rules that `decide` replaced in version 4, keyed by the first version that used each.
+  olderRules: { 1: decideDeletion },
 
+  // The line that clients send. `5` is the command word.
   syntax: '5|id',
   help: 'delete your account',
   slashCommand: {
@@ -28,10 +30,10 @@ export const deleteAccount = defineCommand('delete', {
     help: 'delete your account; repeat to confirm',
     helpPage: 'people',
   },
-  scope: 'account',
+  scope: 'account', // It does not concern conversations.
 });
 
-function deleteOwn(
+function decideDeletion(
   state: ChatState,
   source: CommandSource,
   { id }: { readonly id: string },
@@ -53,8 +55,9 @@ function deleteOwn(
 }
 
 /**
- * Counts the account's messages in flight to the requesting connection. Messages pushed to a client count
- * only once it acknowledges them.
+ * Counts the account's messages that are in flight to the requesting connection and count as read: all on a
+ * connection without `hello`, and otherwise only those that it fetched with `collect`, because pushed ones
+ * need an acknowledgement.
  */
 function countReadInFlight(source: CommandSource, account: Readonly<Account>): number {
   if (source.connection === undefined || account.outstanding === 0) return 0;

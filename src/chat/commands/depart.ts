@@ -3,8 +3,8 @@ import { leaveSomeRooms } from '../rules/departures.ts';
 import { VERSION_WITH_DEPARTURES } from '../newest-version.ts';
 
 /**
- * Continues removing a deleted account from its rooms, oldest account first. The leader submits this until no
- * deleted account is in a room.
+ * A deleted account leaves its rooms a few at a time, so that no command takes long. This command does the
+ * next few for the oldest such account. The leader submits it until no deleted account is in a room.
  */
 export const depart = defineInternalCommand('depart', {
   code: 95,
@@ -12,9 +12,8 @@ export const depart = defineInternalCommand('depart', {
   sender: 'node',
   sinceVersion: VERSION_WITH_DEPARTURES,
   decide(state) {
-    const [first] = state.people.departures.ascending();
-    const changes =
-      first === undefined ? [] : leaveSomeRooms(state, { index: first.account, name: first.name });
+    const [next] = state.people.departures.ascending();
+    const changes = next === undefined ? [] : leaveSomeRooms(state, { index: next.account, name: next.name });
     return { result: { kind: 'noted' }, changes };
   },
 });

@@ -11,32 +11,39 @@ interface Edit {
   readonly text: string;
 }
 
-/** Changes the text of a message. An `edit` line updates devices that already have the message. */
+/**
+ * Changes the text of a message. It also appends an `edit` event to the conversation, which updates devices
+ * that already have the message.
+ */
 export const edit = defineCommand('edit', {
   code: 17,
   fields: { message, text },
   sender: 'account',
   sinceVersion: 4,
-  needsSpaceFor: 'line',
+  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller, body) {
-    const decision = rewriteText(state, caller, body, seesMessage);
+    const decision = decideEdit(state, caller, body, seesMessage);
     const [rewritten, ...notifications] = decision.changes;
+    // A refusal has no changes.
     if (rewritten === undefined) return decision;
     // Records the edit in the message's metadata. The file stays attached only if the new text still links to
     // it.
-    const before =
+    const oldMetadata =
       state.messageMetadata.get(body.message) ?? MessageMetadata.create({ message: body.message });
-    const keepsFile = before.file !== null && body.text.includes(`/files/${before.file.id}/`);
-    const metadata = { ...before, edit: state.nextMessage, file: keepsFile ? before.file : null };
+    const keepsFile = oldMetadata.file !== null && body.text.includes(`/files/${oldMetadata.file.id}/`);
+    const metadata = { ...oldMetadata, edit: state.nextMessage, file: keepsFile ? oldMetadata.file : null };
     return {
       result: decision.result,
       changes: [rewritten, { kind: 'setMetadata', metadata }, ...notifications],
     };
   },
-  olderRules: { 2: (state, caller, body) => rewriteText(state, caller, body) },
+  // The rules that `decide` replaced in version 4, keyed by the first version that used each.
+  olderRules: { 2: (state, caller, body) => decideEdit(state, caller, body) },
 
+  // The line that clients send. `17` stands for a message ID.
   syntax: 'edit|17|text',
   help: 'change a message that you sent, by its number; delete|17',
+  // The terminal client replaces MINE with the ID of the user's last message.
   slashCommand: {
     usage: '/edit TEXT',
     line: 'edit|MINE|TEXT',
@@ -47,7 +54,7 @@ export const edit = defineCommand('edit', {
   replies: { edited: 'you changed message {subject}' },
 });
 
-const rewriteText = (
+const decideEdit = (
   state: ChatState,
   caller: Readonly<Account>,
   { message: id, text: newText }: Edit,

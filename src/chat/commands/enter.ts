@@ -31,9 +31,9 @@ export const enter = defineCommand('enter', {
       ? fault('enter takes an account ID and a code made with pass, as in enter|id|code')
       : { id, code };
   },
-  help: { coveredBy: 'pass|code' },
+  help: { coveredBy: 'pass|code' }, // Explained in that command's help.
   slashCommand: null,
-  scope: 'account',
-  runsAlone: 'always',
-  bindsConnectionTo: 'login',
+  scope: 'account', // It does not concern conversations.
+  runsAlone: 'always', // Waits for the connection's earlier commands.
+  bindsConnectionTo: 'login', // The cluster must be told when this connection ends.
 });

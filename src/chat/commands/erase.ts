@@ -1,3 +1,9 @@
+/*
+ * Deleting a message. The log calls the command `erase`, because `delete` is the command that deletes an
+ * account. A deletion is a `rewrite`: the message keeps its place in the history with an empty text, and a
+ * `deletion` event is appended for the devices that already have it.
+ */
+
 import { defineCommand, done, refuse, type Decision } from '../rules/command.ts';
 import { rewrite } from '../rules/messages.ts';
 import { latestLineMs } from '../rules/rooms.ts';
@@ -21,14 +27,17 @@ export const erase = defineCommand('erase', {
   sender: 'account',
   sinceVersion: 5,
   decide: (state, caller, { message: id }) =>
-    andUnpin(state, id, deleteAsOperator(state, caller, id) ?? deleteOwn(state, caller, id, seesMessage)),
+    withUnpin(state, id, deleteAsOperator(state, caller, id) ?? deleteOwn(state, caller, id, seesMessage)),
+  // The rules that `decide` replaced in version 5, keyed by the first version that used each.
   olderRules: {
     2: (state, caller, { message: id }) => deleteOwn(state, caller, id),
-    4: (state, caller, { message: id }) => andUnpin(state, id, deleteOwn(state, caller, id, seesMessage)),
+    4: (state, caller, { message: id }) => withUnpin(state, id, deleteOwn(state, caller, id, seesMessage)),
   },
 
+  // The line that clients send. `17` stands for a message ID.
   syntax: 'delete|17',
-  help: { coveredBy: 'edit|17|text' },
+  help: { coveredBy: 'edit|17|text' }, // Explained in that command's help.
+  // The terminal client replaces MINE with the ID of the user's last message.
   slashCommand: {
     usage: '/undo',
     line: 'delete|MINE',
@@ -39,6 +48,7 @@ export const erase = defineCommand('erase', {
   replies: { deleted: 'you deleted message {subject}' },
 });
 
+/** Deletes the caller's own message. `canSee` only selects the refusal for another user's message. */
 const deleteOwn = (
   state: ChatState,
   caller: Readonly<Account>,
@@ -53,8 +63,8 @@ const deleteOwn = (
     canSee,
   );
 
-/** Extends a successful deletion so that it also unpins the message. */
-function andUnpin(state: ChatState, id: MessageId, decision: Decision<'deleted'>): Decision<'deleted'> {
+/** Extends a successful deletion (one that has changes) so that it also unpins the message. */
+function withUnpin(state: ChatState, id: MessageId, decision: Decision<'deleted'>): Decision<'deleted'> {
   const conversation = state.messages.lineHead(id)?.conversation;
   if (decision.changes.length === 0 || conversation === undefined || !isPinned(state, conversation, id))
     return decision;

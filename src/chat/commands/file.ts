@@ -1,3 +1,9 @@
+/*
+ * Sending one uploaded file: `file` sends it to a conversation, and `answer` sends it as a reply. The user
+ * uploads the bytes over HTTP first, and names the upload's ID in the command. `files.ts` shares
+ * `fileRefusal` and `sendTo`.
+ */
+
 import { changeNothing, defineCommand, done, isRefusal, refuse, type Decision } from '../rules/command.ts';
 import { latestLineMs, roomLine, roomToWriteIn } from '../rules/rooms.ts';
 import { enforceQuotas } from '../rules/limits.ts';
@@ -15,19 +21,19 @@ import { replyTo } from './reply.ts';
 
 const MEGABYTE = 2 ** 20;
 /** The fraction by which files may exceed their limit until older ones have been removed. */
-const OVERSHOOT = 1 / 8;
+const MAX_OVERSHOOT = 1 / 8;
 export const FILE_ID = /^[0-9a-f]{32}$/;
 
 /**
- * Sends a text that ends with the address of a file. The submitting node has made sure that a majority stores
- * the bytes, and supplies the file's metadata, so this rule reads no disk.
+ * Sends a message whose text ends with the URL of a file. The submitting node has made sure that a majority
+ * of the nodes stores the bytes, and supplies the file's metadata, so this rule reads no disk.
  */
 export const file = defineCommand('file', {
   code: 46,
   fields: { to: name, text: textInPlace, file: storedFile },
   sender: 'account',
   sinceVersion: 4,
-  needsSpaceFor: 'line',
+  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide: (state, caller, { to, text, file: attachment }) =>
     withFile(state, caller, attachment, () => sendTo(state, caller, to, text)),
 
@@ -44,6 +50,7 @@ export const file = defineCommand('file', {
         );
   },
   help: 'send a file that you have uploaded; upload|81234 says how to do that',
+  // The terminal client replaces WITH with the open conversation.
   slashCommand: {
     usage: '/send PATH',
     line: 'file|WITH|PATH',
@@ -64,6 +71,7 @@ function withFile(
   if (refusal !== null) return refusal;
   const metadata = { ...MessageMetadata.create({ message: state.nextMessage }), file: attachment };
   const { result, changes } = send();
+  // No changes means that the message was refused.
   if (changes.length === 0) return changeNothing(result);
   // Also stores the message's metadata, and removes the oldest files above the limits.
   return {
@@ -72,13 +80,13 @@ function withFile(
   };
 }
 
-/** Returns the refusal for a file that cannot be sent, or null. */
+/** Returns a refusal if the file is too large, was already sent, or storage is full. Otherwise null. */
 export function fileRefusal(state: ChatState, attachment: StoredFile): Decision<never> | null {
   const limits = fileLimits(state);
   if (attachment.bytes > limits.file)
     return refuse('file-too-large', attachment.name, Math.ceil(limits.file / MEGABYTE));
   if (fileWithId(state, attachment.id) !== null) return refuse('file-sent', attachment.name);
-  if (state.files.bytes > limits.inAll * (1 + OVERSHOOT)) return refuse('files-full', attachment.name);
+  if (state.files.bytes > limits.inAll * (1 + MAX_OVERSHOOT)) return refuse('files-full', attachment.name);
   return null;
 }
 
@@ -128,15 +136,16 @@ export const answer = defineCommand('answer', {
       () => replyTo(state, caller, replyTarget, text) as Decision as Decision<never>,
     ),
 
+  // The line that clients send. `17` stands for a message ID.
   syntax: 'answer|17|ID|caption',
   /** The node builds the text from these fields, and adds the upload's metadata. */
   parse(rest) {
-    const found = parseReplyTarget(rest);
-    if (isFault(found)) return found;
+    const parsed = parseReplyTarget(rest);
+    if (isFault(parsed)) return parsed;
     const [, remainder] = firstField(rest);
     const [id, caption] = firstField(remainder);
     return FILE_ID.test(id)
-      ? { message: found['message'] as MessageId, id, caption: caption ?? '' }
+      ? { message: parsed['message'] as MessageId, id, caption: caption ?? '' }
       : fault(
           'upload the file first: upload|81234 says how. Its answer has the ID, as in answer|17|ID|caption',
         );

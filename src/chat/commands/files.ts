@@ -15,20 +15,24 @@ const MAX_FILES = 10;
 /** Matches a target that names the message to reply to, such as `reply=17`. */
 const REPLY_TARGET = /^(reply|comment)=([1-9][0-9]{0,14})$/;
 
+/**
+ * Where the files go: to a conversation, or in reply to a message. A `comment` is a reply that appears only
+ * in its thread.
+ */
 const target = oneOf('target', { conversation: { to: name }, reply: { message }, comment: { message } });
 type Target = ValueOf<typeof target>;
 
 /**
- * Sends several files as one message. It is stored as consecutive lines with one file each, because older
- * clients can show only one file per line. Before the node submits this command, it builds each line's text,
- * and a majority stores the files.
+ * Sends several files as one message. It is stored as consecutive lines (history entries) with one file each,
+ * because older clients can show only one file per line. Before a node submits this command, it builds each
+ * line's text, and has a majority of the nodes store the files.
  */
 export const files = defineCommand('files', {
   code: 87,
   fields: { target, parts: list(group('part', { text: textInPlace, file: storedFile })) },
   sender: 'account',
   sinceVersion: 6,
-  needsSpaceFor: 'line',
+  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller, { target: to, parts }) {
     const [first] = parts;
     if (first === undefined || parts.length > MAX_FILES) return refuse('too-many-files', '', MAX_FILES);
@@ -38,8 +42,8 @@ export const files = defineCommand('files', {
       if (refusal !== null) return refusal;
     }
     const { result, changes } = decideFirstLine(state, caller, to, first.text);
-    // The first change adds the first line, to a room or as a direct message. It is the template for the line
-    // of each file.
+    // The first change adds the first line, to a room or as a direct message, and is the template for the
+    // line of each file. Without it, the message was refused.
     const [template] = changes;
     if (template?.kind !== 'addRoomLine' && template?.kind !== 'sendDirect') return changeNothing(result);
     const recipient = template.kind === 'sendDirect' ? state.accounts.get(template.to) : undefined;

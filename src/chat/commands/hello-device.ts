@@ -2,7 +2,10 @@ import { defineInternalCommand } from '../rules/command.ts';
 import { client as clientField, whole } from '../schema/field.ts';
 import { helloAs } from './hello.ts';
 
-/** The form `hello|clientId|n|device` of `hello`, which identifies the client as a device. */
+/**
+ * The form `hello|clientId|n|device` of `hello`. It identifies the client as a device, which receives all its
+ * account's conversations. `floor` is `n`, the lowest request number whose reply the client still lacks.
+ */
 export const helloDevice = defineInternalCommand('hello-device', {
   code: 22,
   fields: { client: clientField, floor: whole },

@@ -48,15 +48,16 @@ export const hello = defineCommand('hello', {
   },
   help: null,
   slashCommand: null,
-  scope: 'account',
-  runsAlone: 'always',
-  bindsConnectionTo: 'login',
+  scope: 'account', // It does not concern conversations.
+  runsAlone: 'always', // Waits for the connection's earlier commands.
+  bindsConnectionTo: 'login', // The cluster must be told when this connection ends.
   numbered: false,
 });
 
 /**
- * Decides a `hello`. A `device` receives the lines of all its account's conversations, and a `program` only
- * its messages. A client cannot change between the two.
+ * Decides a `hello`. A `device` receives everything in all its account's conversations, and a `program` only
+ * its direct messages. A client cannot change between the two. A client that the cluster has evicted is
+ * "expired", and has the floor `EXPIRED_FLOOR`.
  */
 export function helloAs(
   kind: 'program' | 'device',
@@ -65,41 +66,43 @@ export function helloAs(
   client: ClientKey,
   floor: number,
 ): Decision<never> {
-  const known = state.clients.get(client);
+  const existing = state.clients.get(client);
   // Refuses a known client that switches its kind. Only devices have `receivedUpTo`, and an expired client
   // has no kind.
   if (
-    known !== undefined &&
-    known.floor !== EXPIRED_FLOOR &&
-    (known.receivedUpTo !== null) !== (kind === 'device')
+    existing !== undefined &&
+    existing.floor !== EXPIRED_FLOOR &&
+    (existing.receivedUpTo !== null) !== (kind === 'device')
   )
     return refuse('other-kind-of-client', '');
+  // Refuses a connection whose client has moved to another connection, or that already has another client.
   const status = source.connection?.clientStatus;
   if (status?.kind === 'replaced') return changeNothing({ kind: 'replaced' });
   if (status?.kind === 'current' && status.client !== client) return changeNothing({ kind: 'conflict' });
   const changes: Change[] = [];
+  // A login from before the first `hello` ends.
   if (source.client === undefined && source.login !== null) {
     changes.push({ kind: 'endSession', account: source.login, because: null });
   }
   // An unknown client with a floor above 1 has sent commands before, so it must have been evicted.
-  if (known === undefined ? floor > 1 : known.floor === EXPIRED_FLOOR) {
+  if (existing === undefined ? floor > 1 : existing.floor === EXPIRED_FLOOR) {
     // Marks the connection, so that commands sent right after the hello are not executed either.
     changes.push({ kind: 'markExpired', at: source.at });
     return { result: { kind: 'expired' }, changes };
   }
-  if (known === undefined) {
+  if (existing === undefined) {
     const full = refuseIfReserveFull(state);
     if (full !== null) return full;
     changes.push(...evictUnboundClients(state, 1, null), { kind: 'createClient', client });
     if (kind === 'device') changes.push({ kind: 'makeDevice', client });
   }
-  const account = known?.account ?? null;
+  const account = existing?.account ?? null;
   const person = account === null ? null : state.people.personOf(account);
   // The user is back, so messages that are missed later may be emailed again.
   if (person !== null && person.mailedUpTo !== 0)
     changes.push({ kind: 'setPerson', person: { ...person, mailedUpTo: 0 } });
-  // Raise the floor first. That marks the messages in confirmed results as delivered, so that they do not
-  // move with the client.
+  // Raise the floor first. That marks the messages in the replies that the client has received as delivered,
+  // so that they do not move with it to this connection.
   changes.push({ kind: 'raiseFloor', client, floor }, { kind: 'moveClient', client, to: source.at });
   return { result: { kind: 'hello' }, changes };
 }

@@ -4,24 +4,25 @@ import type { PageQuery } from '../views/conversation-types.ts';
 
 const DEFAULT_LINES = 20;
 const MAX_LINES = 100;
-/**
- * The maximum number of lines that the account may not see which are skipped before other work gets to run.
- */
+/** How many lines that are hidden from the account are skipped before other work gets to run. */
 const HIDDEN_LINES_PER_TURN = 500;
 
-/** Lists a conversation's history: the newest lines, or those before or after a message. */
+/**
+ * Lists a conversation's history: the newest lines (`history|#room|50`), or those before or after a message
+ * (`history|#room|before|17|50`). The count is optional.
+ */
 export const history = defineQuery('history', {
   syntax: 'history|name',
   parse(rest) {
-    const [conversation = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
+    const [conversation = '', ...args] = rest?.split('|').map((it) => it.trim()) ?? [];
     if (conversation === '') return fault('the conversation is missing, as in history|ann or history|#room');
-    const [direction, id] = others;
+    const [direction, id] = args;
     const wantsNewest = direction !== 'before' && direction !== 'after';
-    const countText = wantsNewest ? direction : others[2];
+    const countText = wantsNewest ? direction : args[2];
     const max = countText === undefined || countText === '' ? DEFAULT_LINES : Number(countText);
     const from = wantsNewest ? Number.MAX_SAFE_INTEGER : Number(id);
     const isValid = Number.isSafeInteger(from) && from >= 0 && Number.isSafeInteger(max) && max >= 1;
-    if (!isValid || others.length > (wantsNewest ? 1 : 3))
+    if (!isValid || args.length > (wantsNewest ? 1 : 3))
       return fault('history takes a conversation, a message and a number, as in history|#room|before|17|50');
     const query: PageQuery = {
       direction: direction === 'after' ? 'after' : 'before',
@@ -32,6 +33,7 @@ export const history = defineQuery('history', {
   },
   sinceVersion: 2,
   help: 'read what was said before, with somebody or in a #room',
+  // The terminal client replaces WHERE with the named or the open conversation.
   slashCommand: {
     usage: '/history [NAME]',
     line: 'history|WHERE|COUNT',
@@ -39,13 +41,14 @@ export const history = defineQuery('history', {
     help: 'show earlier messages; repeat to go further back',
     helpPage: 'talk',
   },
-  *answer(asker, { conversation, query }) {
+  *answer(context, { conversation, query }) {
     function* readPage(from: number) {
-      yield* asker.views.loadPage(asker.account, conversation, { ...query, from });
-      return asker.views.page(asker.account, conversation, { ...query, from }, HIDDEN_LINES_PER_TURN);
+      yield* context.views.loadPage(context.account, conversation, { ...query, from });
+      return context.views.page(context.account, conversation, { ...query, from }, HIDDEN_LINES_PER_TURN);
     }
     let page = yield* readPage(query.from);
-    // A page with `hiddenTo` had only lines that the account may not see, so continue behind them.
+    // A string is a refusal. A page with `hiddenTo` had only lines that the account may not see, so let other
+    // work run and continue past them.
     while (typeof page !== 'string' && page.hiddenTo !== undefined) {
       yield;
       page = yield* readPage(page.hiddenTo);
@@ -56,7 +59,7 @@ export const history = defineQuery('history', {
     const next = isBefore ? lines[0]?.id : lines.at(-1)?.id;
     const moreHint = `; ${isBefore ? 'older' : 'newer'} ones: history|${conversation}|${query.direction}|${next}`;
     return {
-      lines: linesFor(asker, lines, false),
+      lines: linesFor(context, lines, false),
       end: more ? 'more' : 'end',
       words: `${counted(lines.length, 'line')}${more && next !== undefined ? moreHint : ''}`,
     };

@@ -6,8 +6,8 @@ import { hookOf, isHookName } from '../state/settings-and-hooks.ts';
 import { refusalText } from '../text/refusals.ts';
 
 const parseHook = lineReader('hook|#room|name');
-/** The code is part of a URL. */
-const CODE = /^[A-Za-z0-9_-]{16,128}$/;
+/** The webhook's secret code, which the caller chooses. It is part of the URL `/hooks/code`. */
+const CODE_PATTERN = /^[A-Za-z0-9_-]{16,128}$/;
 
 /**
  * Creates a webhook, a URL through which other programs post into a room as a bot. If registration is closed,
@@ -19,7 +19,7 @@ export const hook = defineCommand('hook', {
   fields: { room: text, name: text, key: digest },
   sender: 'account',
   sinceVersion: 4,
-  needsSpaceFor: 'line',
+  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller, body) {
     const room = roomOfOperator(state, caller, body.room);
     if (isRefusal(room)) return room;
@@ -30,18 +30,19 @@ export const hook = defineCommand('hook', {
 
   syntax: 'hook|#room|name|code',
   parse(rest) {
-    const found = parseHook(rest);
-    if (isFault(found)) return found;
-    const name = hookOf(String(found['name']));
+    const parsed = parseHook(rest);
+    if (isFault(parsed)) return parsed;
+    const name = hookOf(String(parsed['name']));
     if (!isHookName(name)) return fault(refusalText('bad-hook-name'));
     const code = rest?.split('|').slice(2).join('|').trim() ?? '';
-    return CODE.test(code)
-      ? { room: String(found['room']), name, code }
+    return CODE_PATTERN.test(code)
+      ? { room: String(parsed['room']), name, code }
       : fault(
           'a webhook takes a code of your own that nobody can guess, of 16 to 128 letters, digits, _ and -',
         );
   },
   help: 'let programs post into a room at /hooks/code; hooks|#room, unhook|#room|name',
+  // The terminal client replaces CODE with a random code.
   slashCommand: {
     usage: '/hook NAME',
     line: 'hook|ROOM|NAME|CODE',

@@ -5,7 +5,7 @@ import { listAnswer, defineQuery } from '../views/query.ts';
 export const hooks = defineQuery<'hooks', { readonly room: string }>('hooks', {
   syntax: 'hooks|#room',
   sinceVersion: 4,
-  help: { coveredBy: 'hook|#room|name|code' },
+  help: { coveredBy: 'hook|#room|name|code' }, // Explained in that command's help.
   slashCommand: {
     usage: '/hooks',
     line: 'hooks|ROOM',

@@ -1,7 +1,9 @@
 /*
- * An import stores a few hundred lines of one conversation with each command. Repeating a command changes
- * nothing, so an interrupted import resumes without recorded progress. Rooms and accounts keep their
- * `origin`, which is their source chat and ID there, so a later import finds them under any name.
+ * Imports the history of another chat. Each command stores a few hundred lines (messages) of one
+ * conversation. The first batch creates the conversation, hidden and without members, and the last one adds
+ * the members and settings. Repeating a command changes nothing, so an interrupted import resumes without
+ * recorded progress. Rooms and accounts keep their `origin`, which is their source chat and ID there, so a
+ * later import finds them under any name. "Native" lines are those that users wrote in this chat.
  *
  * The field names are those of the JSON body of `POST /import`, so they cannot change.
  */
@@ -84,10 +86,9 @@ const roomSetup = group('roomSetup', {
 });
 
 /**
- * Imports lines from another chat, with their original times. They are appended only if the conversation's
- * last line has the time `after`, so the command is idempotent. The result has the time of the last line.
- * Event lines since the last import, such as joins, are dropped. The stored kind is `bring`, and the outcome
- * is `brought`.
+ * Imports lines with their original times. They are appended only if the conversation's last line has the
+ * time `after`, so the command is idempotent. The result has the time of the last line. Event lines since the
+ * last import, such as joins, are dropped. The log calls the command `bring`, and its outcome `brought`.
  */
 export const importBatch = defineInternalCommand('bring', {
   code: 69,
@@ -103,8 +104,8 @@ export const importBatch = defineInternalCommand('bring', {
     /** Set in the last batch of a conversation, and completes its import. */
     opening: optional(roomSetup),
     /**
-     * Appends the lines after those that were written here. `after` and the result are then the original time
-     * of the last imported line.
+     * Appends the lines after native ones. `after` and the result are then the original time of the last
+     * imported line.
      */
     isLate: added(flag),
     /** The display name for a new room. Ignored if another room has it. */
@@ -131,19 +132,20 @@ export const importBatch = defineInternalCommand('bring', {
     } = batch;
     const { conversations } = state;
     if (isLate === true) return appendLate(state, origin, batch);
-    const known = conversations.findByOrigin(origin);
-    const { importedMs, lastMs, eventLines } = known === undefined ? NOT_IMPORTED : importedEnd(state, known);
-    // Once users have written here, only members can be imported, because undoing an import removes
-    // everything before its last line.
+    const existingIndex = conversations.findByOrigin(origin);
+    const { importedMs, lastMs, eventLines } =
+      existingIndex === undefined ? NOT_IMPORTED : importedEnd(state, existingIndex);
+    // Skips a repeated batch. Also skips lines once the conversation has native ones, because undoing an
+    // import removes everything before its last line.
     if (lastMs !== after || (lines.length > 0 && lastMs !== importedMs))
       return batchDecision(state, origin, lastMs, []);
-    const full = lines.length === 0 ? null : noSpaceToImport(state, lines.length);
+    const full = lines.length === 0 ? null : refuseIfNoSpaceToImport(state, lines.length);
     if (full !== null) return full;
     const creation =
-      known === undefined ? createConversation(state, origin, conversationSpec, displayName) : [];
+      existingIndex === undefined ? createConversation(state, origin, conversationSpec, displayName) : [];
     if (isRefusal(creation)) return creation;
-    const index = known ?? conversations.next;
-    const stored = storedLines(state, batch);
+    const index = existingIndex ?? conversations.next;
+    const stored = toStoredLines(state, batch);
     return batchDecision(state, origin, stored.at(-1)?.wallTimeMs ?? after, [
       ...creation,
       ...(stored.length > 0 && eventLines.length > 0
@@ -152,7 +154,7 @@ export const importBatch = defineInternalCommand('bring', {
       { kind: 'importLines', conversation: index, lines: stored },
       ...(roomSetup === null ? [] : completeRoom(state, index, conversationSpec, stored.length, roomSetup)),
       // Must come last, because it adds a line.
-      ...(known === undefined ? announceRename(state, conversationSpec) : []),
+      ...(existingIndex === undefined ? announceRename(state, conversationSpec) : []),
     ]);
   },
 });
@@ -166,8 +168,7 @@ interface BatchLines {
 }
 
 /**
- * Appends imported lines after those that users wrote here. Like `importBatch`, it changes nothing unless
- * `after` matches.
+ * Appends imported lines after native ones. Like `importBatch`, it changes nothing unless `after` matches.
  */
 function appendLate(state: ChatState, origin: string, batch: BatchLines): Decision<never> {
   const { after, lines } = batch;
@@ -179,12 +180,12 @@ function appendLate(state: ChatState, origin: string, batch: BatchLines): Decisi
   const lastMs = Math.max(conversation.lateMs, importedEnd(state, conversation.index).importedMs);
   if (lastMs !== after || lines.length === 0) return batchDecision(state, origin, lastMs, []);
   const { historyLines } = conversations.limits;
-  // The imported lines would displace what users wrote here.
+  // The imported lines would displace native ones.
   if (conversations.lines.size(conversation.index) + lines.length > historyLines)
     return changeNothing({ kind: 'full', what: 'messages', limit: historyLines });
-  const stored = storedLines(state, batch);
+  const stored = toStoredLines(state, batch);
   return (
-    noSpaceToImport(state, lines.length) ??
+    refuseIfNoSpaceToImport(state, lines.length) ??
     batchDecision(state, origin, stored.at(-1)?.wallTimeMs ?? after, [
       { kind: 'appendLateLines', conversation: conversation.index, lines: stored },
     ])
@@ -207,9 +208,9 @@ const batchDecision = (
 
 /**
  * Refuses an import before history exceeds its share of the limits, so that imported lines never displace
- * what users wrote here.
+ * native ones.
  */
-function noSpaceToImport(state: ChatState, count: number): Decision<never> | null {
+function refuseIfNoSpaceToImport(state: ChatState, count: number): Decision<never> | null {
   const { conversations, limits } = state;
   const { messages, bytes } = conversations.history;
   if (messages + count > limits.storedMessages * HISTORY_SHARE)
@@ -271,6 +272,7 @@ function createConversation(
   ];
 }
 
+/** Creates a group conversation, which is stored as a room with `groupAccounts`. */
 function createGroup(
   { conversations, accounts }: ChatState,
   origin: string,
@@ -296,16 +298,17 @@ function announceRename(state: ChatState, conversationSpec: ConversationSpec): r
   const existing = conversationSpec.kind === 'room' ? findRoom(state, conversationSpec.name) : null;
   if (existing === null || conversationSpec.kind !== 'room') return [];
   const words = roomEventText({ kind: 'renamed', from: existing.name, to: conversationSpec.aside });
-  return [roomLine(existing.index, { index: accountIndex(0), name: OPERATOR }, 'room', words)];
+  return [roomLine(existing.index, { index: accountIndex(0), name: ANNOUNCER_NAME }, 'room', words)];
 }
 
-const OPERATOR = 'an operator';
+/** The author of that announcement. It has no account. */
+const ANNOUNCER_NAME = 'an operator';
 
 /**
- * Converts the lines to their stored form. Stops at the first line in the future. Drops files that would
- * displace files that users sent here.
+ * Converts the lines to their stored form. Stops at the first line in the future. Drops files that do not fit
+ * in the free space.
  */
-function storedLines(
+function toStoredLines(
   state: ChatState,
   { after, authors, lines, comments }: BatchLines,
 ): readonly ImportedLine[] {
@@ -321,14 +324,14 @@ function storedLines(
     const senderAccount = state.accounts.get(accountIndex(sender));
     // A file belongs to one message, and is deleted with it.
     const isNew = file !== null && !files.has(file.id) && fileWithId(state, file.id) === null;
-    const isKept = isNew && file.bytes <= spaceForFiles;
-    if (isKept) {
+    const keepsFile = isNew && file.bytes <= spaceForFiles;
+    if (keepsFile) {
       files.add(file.id);
       spaceForFiles -= file.bytes;
     }
     stored.push({
       ...it,
-      file: isKept ? file : null,
+      file: keepsFile ? file : null,
       isComment: inThread.has(stored.length),
       sender: senderAccount?.index ?? accountIndex(0),
       from: senderAccount?.name ?? name,
@@ -364,7 +367,7 @@ function completeRoom(
   );
   const owner = newMembers[0]?.[0];
   if (owner === undefined) return [];
-  const last = messageId(Math.max(1, state.nextMessage + lineCount - 1));
+  const lastMessage = messageId(Math.max(1, state.nextMessage + lineCount - 1));
   return [
     ...newMembers
       .slice(0, Math.max(0, roomMembers - (room?.members ?? 0)))
@@ -374,8 +377,8 @@ function completeRoom(
         account,
         membership: {
           kind: 'member',
-          since: last,
-          readUpTo: last,
+          since: lastMessage,
+          readUpTo: lastMessage,
           rank: rank === 'operator' ? rank : 'member',
           // These members may read the imported history, even if the room hides earlier history from new
           // members.

@@ -55,10 +55,10 @@ export const importPeople = defineInternalCommand('bring-people', {
         count += 1;
         continue;
       }
-      // Names and IDs share one namespace.
+      // A name must not equal another account's name or ID, including those created by this batch.
       const nameKeys = [nameKey(name), nameKey(idOfName(name))];
-      const isFree = account === 0 && !isTaken(state, name) && !nameKeys.some((it) => newNameKeys.has(it));
-      if (!isFree || accounts.size + created >= limits.accounts) continue;
+      const canCreate = account === 0 && !isTaken(state, name) && !nameKeys.some((it) => newNameKeys.has(it));
+      if (!canCreate || accounts.size + created >= limits.accounts) continue;
       for (const it of nameKeys) newNameKeys.add(it);
       const index = accountIndex(state.nextAccount + created);
       const person = {
@@ -75,6 +75,9 @@ export const importPeople = defineInternalCommand('bring-people', {
     }
     const subject = `${count} ${count === 1 ? 'person' : 'people'}`;
     const audit = auditChange(state, { by: operator, what: 'add', subject, note: `from ${exportName}` });
-    return { result: operatorResult(subject, count), changes: count === 0 ? [] : [...changes, audit] };
+    return {
+      result: operatorResult(subject, count),
+      changes: count === 0 ? [] : [...changes, audit],
+    };
   },
 });

@@ -1,3 +1,8 @@
+/*
+ * The registry of all commands and queries, and the union types that are derived from it. A "protocol line"
+ * is the text that a client sends, such as `join|#room`.
+ */
+
 import type { ClientRequest, Command, ProtocolCommand } from '../rules/command.ts';
 import type { Query } from '../views/query.ts';
 import type { ConnectionNumber } from '../ids.ts';
@@ -237,7 +242,9 @@ export type ParsedQuery = (typeof QUERIES)[number] extends infer It
  * it.
  */
 export interface ChatCommand {
-  /** A connection of the node and incarnation that submitted the command. 0 for a node's own command. */
+  /**
+   * The number of the client connection on the node that submitted the command. 0 for a node's own command.
+   */
   readonly connection: ConnectionNumber;
   /** The client's number for the command. Present if the connection has sent `hello`. */
   readonly request: ClientRequest | null;

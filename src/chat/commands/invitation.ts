@@ -8,7 +8,7 @@ import { DAY_MS } from '../operator/operator-command.ts';
 import { MAX_INVITATIONS } from '../state/people.ts';
 import { invitationsPerUser } from '../state/settings-and-hooks.ts';
 
-const CODE = /^[A-Za-z0-9]{16,128}$/;
+const CODE_PATTERN = /^[A-Za-z0-9]{16,128}$/;
 const VALID_MS = 7 * DAY_MS;
 /** Users may create only half of all invitations. The other half is reserved for operators. */
 const MAX_USER_INVITATIONS = MAX_INVITATIONS / 2;
@@ -30,12 +30,13 @@ export const invitation = defineCommand('invitation', {
     if (state.people.registration === 'closed') return refuse('registration-closed', '');
     const limit = invitationsPerUser(state);
     if (limit === 0) return refuse('invitations-by-operators', '');
+    // The usable invitations from users. An operator's invitation has the inviter 0.
     const userInvitations = [...state.people.invitations.values()].filter(
       (it) => it.inviter !== 0 && it.uses > 0 && it.untilMs >= state.atMs,
     );
-    const own = userInvitations.filter((it) => it.inviter === inviter);
-    if (own.some((it) => it.key === key)) return done('invitation-made', { subject: name }, []);
-    if (own.length >= limit) return refuse('too-many-invitations-of-yours', '', limit);
+    const ownInvitations = userInvitations.filter((it) => it.inviter === inviter);
+    if (ownInvitations.some((it) => it.key === key)) return done('invitation-made', { subject: name }, []);
+    if (ownInvitations.length >= limit) return refuse('too-many-invitations-of-yours', '', limit);
     if (userInvitations.length >= MAX_USER_INVITATIONS)
       return refuse('too-many-invitations', '', MAX_USER_INVITATIONS);
     const created = createInvitation(state, { key, uses: 1, forMs: VALID_MS, note: `from ${name}`, inviter });
@@ -45,12 +46,12 @@ export const invitation = defineCommand('invitation', {
   syntax: 'invitation|code',
   parse(rest) {
     const code = rest?.trim() ?? '';
-    return CODE.test(code)
+    return CODE_PATTERN.test(code)
       ? { code }
       : fault('invitation takes a random code of 16 to 128 letters and digits');
   },
   help: 'let one person sign up with a random code of your choice',
   slashCommand: null,
   replies: { 'invitation-made': 'one person can sign up with this code within 7 days' },
-  scope: 'account',
+  scope: 'account', // It does not concern conversations.
 });

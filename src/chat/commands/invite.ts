@@ -15,11 +15,11 @@ export const invite = defineCommand('invite', {
   fields: { room: text, name: text },
   sender: 'account',
   sinceVersion: 2,
-  needsSpaceFor: 'line',
+  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller, { room: roomName, name }) {
     const room = roomOfMember(state, caller, roomName);
     if (isRefusal(room)) return room;
-    // The participants of a group conversation are fixed.
+    // The participants of a group conversation (a `talk`, stored as a room with `groupAccounts`) are fixed.
     if (room.groupAccounts !== null) return refuse('talk-stays', room.name);
     const invitee = findAccount(state, name);
     if (invitee === undefined) return refuse('no-person', name);
@@ -44,6 +44,7 @@ export const invite = defineCommand('invite', {
       kind: 'invited',
       ...(state.rules >= VERSION_WITH_COMMENTS && { by: caller.index }),
     } as const;
+    // The notification goes into the two users' direct conversation, and must not predate its last line.
     const pair = state.conversations.pairOf(caller.index, invitee.index);
     const latestMs = pair === undefined ? 0 : state.conversations.lines.latestMs(pair);
     return doneInRoom(state, latestMs, 'invited', room.name, invitee.name, [
@@ -53,7 +54,7 @@ export const invite = defineCommand('invite', {
   },
 
   syntax: 'invite|#room|name',
-  help: { coveredBy: 'topic|#room|text' },
+  help: { coveredBy: 'topic|#room|text' }, // Explained in that command's help.
   slashCommand: {
     usage: '/invite NAME',
     line: 'invite|ROOM|NAME',

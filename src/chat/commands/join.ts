@@ -16,14 +16,15 @@ export const join = defineCommand('join', {
   fields: { room: text },
   sender: 'account',
   sinceVersion: 2,
-  needsSpaceFor: 'line',
+  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller, { room: name }) {
     const room = findRoom(state, name);
     if (room === null || isBeingImported(room)) return refuse('no-room', name);
     const membership = room.memberships.get(caller.index)?.kind ?? 'none';
     if (membership === 'member') return doneInRoom(state, 0, 'joined', room.name, '', []);
     if (membership === 'banned') return refuse('banned-from', room.name);
-    // A user who has left a group conversation may rejoin it.
+    // `groupAccounts` lists the participants of a group conversation, and is null for other rooms. A
+    // participant who has left may rejoin.
     const mayJoinUninvited = room.entry === 'open' || room.groupAccounts?.includes(caller.index) === true;
     if (membership === 'barred' || (membership === 'none' && !mayJoinUninvited))
       return refuse('not-invited', room.name);
@@ -44,7 +45,7 @@ export const join = defineCommand('join', {
   },
 
   syntax: 'join|#room',
-  help: { coveredBy: 'create|#room' },
+  help: { coveredBy: 'create|#room' }, // Explained in that command's help.
   slashCommand: {
     usage: '/join #ROOM',
     line: 'join|#ROOM',

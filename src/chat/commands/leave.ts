@@ -18,10 +18,11 @@ export const leave = defineCommand('leave', {
         ])
       : leaveRoom(state, caller, body);
   },
+  // The rules that `decide` replaced in version 4, keyed by the first version that used each.
   olderRules: { 2: leaveRoom },
 
   syntax: 'leave|#room',
-  help: { coveredBy: 'create|#room' },
+  help: { coveredBy: 'create|#room' }, // Explained in that command's help.
   slashCommand: { usage: '/leave', line: 'leave|ROOM', help: 'leave this room', helpPage: 'rooms' },
   replies: { left: 'you left {subject}', declined: 'you are not invited to {subject} any more' },
 });

@@ -1,3 +1,8 @@
+/*
+ * Three commands with which an operator changes the cluster's limits: `configure` for conversations,
+ * `limitFiles` for files, and `limitChat` for memory, messages, accounts and mailboxes.
+ */
+
 import { defineInternalCommand, refuse } from '../rules/command.ts';
 import { conversationLimits } from '../state/conversation.ts';
 import { optional, whole } from '../schema/field.ts';
@@ -17,7 +22,7 @@ export const configure = defineInternalCommand('configure', {
 });
 
 /**
- * Sets the limits of files, for an operator. They are in bytes: for one file, for all files, and for all
+ * Sets the limits of files, in bytes: `file` for one file, `inAll` for all files, and `ofSender` for all
  * files of one sender.
  */
 export const limitFiles = defineInternalCommand('limit-files', {
@@ -34,11 +39,11 @@ export const limitFiles = defineInternalCommand('limit-files', {
 const MEGABYTE = 2 ** 20;
 
 /** The current usage for each limit. */
-const IN_USE = {
+const USAGE_BY_LIMIT = {
   memoryMB: ({ limitedBytes }: ChatState): number => Math.ceil(limitedBytes / MEGABYTE),
   storedMessages: ({ messages }: ChatState): number => messages.live,
   accounts: ({ accounts }: ChatState): number => accounts.size,
-  /** The messages in the fullest mailbox. */
+  /** The messages in the fullest mailbox, including those in flight (`outstanding`). */
   mailboxMessages: ({ accounts }: ChatState): number => {
     let max = 0;
     for (const { mailbox, outstanding } of accounts.values()) max = Math.max(max, mailbox.size + outstanding);
@@ -46,8 +51,8 @@ const IN_USE = {
   },
 } as const;
 
-export type ChatLimitName = keyof typeof IN_USE;
-export const CHAT_LIMITS = Object.keys(IN_USE) as readonly ChatLimitName[];
+export type ChatLimitName = keyof typeof USAGE_BY_LIMIT;
+export const CHAT_LIMITS = Object.keys(USAGE_BY_LIMIT) as readonly ChatLimitName[];
 
 /** The chat's limits, with the names and units that operators use. */
 export const shownChatLimits = ({
@@ -63,8 +68,8 @@ export const shownChatLimits = ({
 });
 
 /**
- * Changes the limits that the cluster was created with. `null` leaves a limit unchanged. The submitting node
- * has checked that the other nodes have enough memory.
+ * Changes the limits that the cluster was created with, but never to less than is in use. `null` leaves a
+ * limit unchanged. The submitting node has checked that the other nodes have enough memory.
  */
 export const limitChat = defineInternalCommand('limit-chat', {
   code: 68,
@@ -80,7 +85,7 @@ export const limitChat = defineInternalCommand('limit-chat', {
     for (const name of CHAT_LIMITS) {
       const limit = requested[name];
       if (limit === null) continue;
-      const used = IN_USE[name](state);
+      const used = USAGE_BY_LIMIT[name](state);
       if (limit < used) return refuse('limit-in-use', name, used);
     }
     const { limits } = state;

@@ -5,6 +5,7 @@ import { defineQuery } from '../views/query.ts';
  * is built, so that an expensive one does not block the parser.
  */
 export const list = defineQuery('list', {
+  // The line that clients send. `2` is the command word.
   syntax: '2',
   parse: (rest) => ({ pattern: rest === null || rest.trim() === '' ? null : rest.trim() }),
   sinceVersion: 1,
@@ -15,5 +16,6 @@ export const list = defineQuery('list', {
     help: 'list accounts; PATTERN is a regular expression',
     helpPage: 'people',
   },
+  // The node's transport builds the answer itself.
   answer: 'by-node',
 });

@@ -22,8 +22,10 @@ export const login = defineCommand('login', {
   sender: 'anyone',
   sinceVersion: 3,
   decide: (state, source, body) => decideLogin(state, source, body, logIn),
+  // The rules that `decide` replaced in version 3, keyed by the first version that used each.
   olderRules: { 1: (state, source, body) => decideLogin(state, source, body, logInWithoutPerson) },
 
+  // The line that clients send. `0` is the command word.
   syntax: '0|id|password',
   parse(rest) {
     const [id, password] = firstField(rest);
@@ -37,12 +39,15 @@ export const login = defineCommand('login', {
     help: 'log in',
     helpPage: 'talk',
   },
-  scope: 'account',
-  runsAlone: 'always',
-  bindsConnectionTo: 'login',
+  scope: 'account', // It does not concern conversations.
+  runsAlone: 'always', // Waits for the connection's earlier commands.
+  bindsConnectionTo: 'login', // The cluster must be told when this connection ends.
 });
 
-/** Evaluates the node's password check, and calls `onProven` if the password was correct. */
+/**
+ * Evaluates the node's password check, and calls `onProven` if the password was correct. If the check was not
+ * of the account's current password, `check-again` makes the node repeat it.
+ */
 export function decideLogin(
   state: ChatState,
   source: CommandSource,

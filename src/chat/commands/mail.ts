@@ -1,3 +1,10 @@
+/*
+ * The commands about email: `mail` removes a user's address, `setMail` stores a confirmed one, `mailed`
+ * records an email about missed messages, and `renewPassword` completes a password reset. A user's
+ * `mailedUpTo` is the last message that such an email covered, or 0 if none was sent since they were last
+ * online.
+ */
+
 import { changeNothing, defineCommand, done, defineInternalCommand, refuse } from '../rules/command.ts';
 import { endLogins, loginChanges, recordAppPassword, refuseIfAppPassword } from '../rules/logins.ts';
 import { refuseHookBot } from '../rules/rooms.ts';
@@ -48,7 +55,7 @@ export const mail = defineCommand('mail', {
     helpPage: 'people',
   },
   replies: { 'mail-removed': 'you get no mail any more' },
-  scope: 'account',
+  scope: 'account', // It does not concern conversations.
   // Waits for earlier commands, because on a connection that is not logged in, this line requests a password
   // reset.
   runsAlone: 'always',
@@ -60,11 +67,11 @@ export const setMail = defineInternalCommand('set-mail', {
   fields: { account: accountField, mail: text },
   sender: 'node',
   sinceVersion: 5,
-  decide(state, _ref, { account, mail }) {
+  decide(state, _node, { account, mail }) {
     const name = state.accounts.get(account)?.name;
     if (name === undefined) return refuse('link-used', '');
-    const others = state.people.byMail.of(mailKey(mail)).filter((it) => it.account !== account);
-    if (others.length > 0) return refuse('mail-taken', mail);
+    const otherOwners = state.people.byMail.of(mailKey(mail)).filter((it) => it.account !== account);
+    if (otherOwners.length > 0) return refuse('mail-taken', mail);
     const person = state.people.personOf(account);
     const changed = { mail, isMailFromOperator: false, isUnsubscribed: false, mailedUpTo: 0 as const };
     return {
@@ -83,12 +90,13 @@ export const mailed = defineInternalCommand('mailed', {
   fields: { account: accountField, upTo: messageOrNone },
   sender: 'node',
   sinceVersion: 5,
-  decide(state, _ref, { account, upTo }) {
+  decide(state, _node, { account, upTo }) {
     const person = state.people.personOf(account);
     const hasNoAddress = state.accounts.get(account) === undefined || person.mail === '';
-    // A user who has come online meanwhile must still get an email for messages missed later.
-    const isNeedless = state.presence.online.has(account) || person.mailedUpTo !== 0;
-    if (hasNoAddress || (upTo !== 0 && isNeedless)) return changeNothing({ kind: 'noted' });
+    // Records nothing if an email is recorded already, or if the user has come online meanwhile and so must
+    // get another email for messages missed later.
+    const isOnlineOrMailed = state.presence.online.has(account) || person.mailedUpTo !== 0;
+    if (hasNoAddress || (upTo !== 0 && isOnlineOrMailed)) return changeNothing({ kind: 'noted' });
     const update = upTo === 0 ? { isUnsubscribed: true } : { mailedUpTo: upTo };
     return {
       result: operatorResult('', 1),
@@ -98,8 +106,9 @@ export const mailed = defineInternalCommand('mailed', {
 });
 
 /**
- * `0|id|ticket|new`: sets a new password and logs in, with the signed token (`ticket`) of an emailed reset
- * link. The link is valid until the password changes.
+ * Sets a new password and logs in. A node derives it from the login line `0|id|token|new`, after checking the
+ * signed token of an emailed reset link. The link is valid until the password, and so `credentialVersion`,
+ * changes.
  */
 export const renewPassword = defineInternalCommand('renew-password', {
   code: 83,

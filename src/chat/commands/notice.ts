@@ -3,20 +3,22 @@ import { addLineTo } from '../rules/messages.ts';
 import { text, textInPlace } from '../schema/field.ts';
 
 /**
- * Sends a text that bots must never answer. It goes to devices only, because plain connections show no line
- * kind, so a bot there could not distinguish it from a text.
+ * Sends a text that bots must never answer, like IRC's NOTICE. It goes only to devices (clients that receive
+ * all their account's conversations). Other connections are not sent a message's kind, so a bot there could
+ * not tell it from an ordinary text.
  */
 export const notice = defineCommand('notice', {
   code: 41,
   fields: { to: text, text: textInPlace },
   sender: 'account',
   sinceVersion: 4,
-  needsSpaceFor: 'line',
+  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide: (state, caller, { to, text: words }) =>
     addLineTo(state, caller, to, { kind: 'notice', text: words }, 'noticed'),
 
   syntax: 'notice|to|text',
   help: 'send a message that no program answers',
+  // The terminal client replaces WITH with the open conversation.
   slashCommand: {
     usage: '/notice TEXT',
     line: 'notice|WITH|TEXT',

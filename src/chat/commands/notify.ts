@@ -1,3 +1,9 @@
+/*
+ * A user's two preferences for a conversation: its notification level (`notify`) and its star (`star`). One
+ * record holds both, so each command writes the other value back. `findConversation` returns a string if it
+ * refuses.
+ */
+
 import { defineCommand, done, refuse } from '../rules/command.ts';
 import { flag, text, word } from '../schema/field.ts';
 import { fault, isFault, lineReader } from '../schema/line.ts';
@@ -15,26 +21,28 @@ export const notify = defineCommand('notify', {
   fields: { conversation: text, level: word(...LEVELS) },
   sender: 'account',
   sinceVersion: 4,
-  decide(state, caller, { conversation, level }) {
-    const found = findConversation(state, caller.index, conversation);
-    if (typeof found === 'string') return refuse(found, conversation);
-    const star = isStarred(state, found.index, caller.index);
-    return done(OUTCOMES[level], { subject: found.kind === 'room' ? found.name : conversation }, [
-      { kind: 'setLevel', level: { conversation: found.index, account: caller.index, level, star } },
+  decide(state, caller, { conversation: conversationName, level }) {
+    const target = findConversation(state, caller.index, conversationName);
+    if (typeof target === 'string') return refuse(target, conversationName);
+    const star = isStarred(state, target.index, caller.index);
+    return done(OUTCOMES[level], { subject: target.kind === 'room' ? target.name : conversationName }, [
+      { kind: 'setLevel', level: { conversation: target.index, account: caller.index, level, star } },
     ]);
   },
 
+  // The line that clients send. `with` stands for a room or a user.
   syntax: 'notify|with|level',
   parse(rest) {
-    const found = parseConversation(rest);
-    if (isFault(found)) return found;
+    const parsed = parseConversation(rest);
+    if (isFault(parsed)) return parsed;
     const typed = rest?.split('|')[1]?.trim().toLowerCase();
     const level = LEVELS.find((it) => it === typed);
     return level === undefined
       ? fault('notify takes all, mentions or none, as in notify|#room|all')
-      : { conversation: String(found['conversation']), level };
+      : { conversation: String(parsed['conversation']), level };
   },
-  help: { coveredBy: 'profile|name|words' },
+  help: { coveredBy: 'profile|name|words' }, // Explained in that command's help.
+  // The terminal client replaces WITH with the open conversation, and USUAL with the default level.
   slashCommand: [
     {
       usage: '/mute',
@@ -65,17 +73,17 @@ export const star = defineCommand('star', {
   fields: { conversation: text, star: flag },
   sender: 'account',
   sinceVersion: 5,
-  decide(state, caller, { conversation, star: isStarred }) {
-    const found = findConversation(state, caller.index, conversation);
-    if (typeof found === 'string') return refuse(found, conversation);
-    const level = levelOf(state, found, caller.index);
+  decide(state, caller, { conversation: conversationName, star: isStarred }) {
+    const target = findConversation(state, caller.index, conversationName);
+    if (typeof target === 'string') return refuse(target, conversationName);
+    const level = levelOf(state, target, caller.index);
     return done(
       isStarred ? 'starred' : 'unstarred',
-      { subject: found.kind === 'room' ? found.name : conversation },
+      { subject: target.kind === 'room' ? target.name : conversationName },
       [
         {
           kind: 'setLevel',
-          level: { conversation: found.index, account: caller.index, level, star: isStarred },
+          level: { conversation: target.index, account: caller.index, level, star: isStarred },
         },
       ],
     );
@@ -83,11 +91,11 @@ export const star = defineCommand('star', {
 
   syntax: 'star|name|yes',
   parse(rest) {
-    const found = parseStar(rest);
-    if (isFault(found)) return found;
+    const parsed = parseStar(rest);
+    if (isFault(parsed)) return parsed;
     const typed = rest?.split('|')[1]?.trim().toLowerCase();
     return typed === 'yes' || typed === 'no'
-      ? { conversation: String(found['conversation']), star: typed === 'yes' }
+      ? { conversation: String(parsed['conversation']), star: typed === 'yes' }
       : fault('star takes yes or no, as in star|#room|yes');
   },
   help: 'see a conversation before others; star|name|no ends that, unread|17 marks as unread',

@@ -1,7 +1,10 @@
 import { fieldIf } from '../views/format-lines.ts';
 import { listAnswer, defineQuery } from '../views/query.ts';
 
-/** Lists who is invited to a room but not in it yet, and, for its operators, who is banned. */
+/**
+ * Lists the users who are invited to a room but not in it yet. Room operators also see removed and banned
+ * users.
+ */
 export const outsiders = defineQuery<'outsiders', { readonly room: string }>('outsiders', {
   syntax: 'outsiders|#room',
   sinceVersion: 4,

@@ -6,15 +6,18 @@ import { foldForSearch } from '../text/search-terms.ts';
 const DIGITS = /^[0-9]{1,15}$/;
 
 interface PeopleQuery {
-  /** Normalized by `folded`. Matches any part of a user's names. Empty matches everyone. */
+  /**
+   * The search text, normalized by `foldForSearch`. Matches any part of a user's names. Empty matches
+   * everyone.
+   */
   readonly words: string;
   /** The paging cursor. Only accounts with a higher index are listed. */
   readonly after: number;
 }
 
 /**
- * Finds people by a part of a name, one page at a time. The caller's own line also has their private profile
- * fields.
+ * Finds people by a part of a name, one page at a time. The caller's own entry also has their private profile
+ * fields. `next` is the cursor for the next page, or 0 after the last.
  */
 export const people = defineQuery<'people', PeopleQuery>('people', {
   syntax: 'people|words',
@@ -25,7 +28,7 @@ export const people = defineQuery<'people', PeopleQuery>('people', {
       : { words: foldForSearch(words), after: Number(after) };
   },
   sinceVersion: 4,
-  help: { coveredBy: 'profile|name|words' },
+  help: { coveredBy: 'profile|name|words' }, // Explained in that command's help.
   slashCommand: {
     usage: '/people [WORDS]',
     line: 'people|WORDS',

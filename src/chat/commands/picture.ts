@@ -17,7 +17,8 @@ const TYPES: readonly string[] = ['image/png', 'image/jpeg', 'image/gif', 'image
 export const MAX_PIXELS = 1_024;
 
 /**
- * Sets or removes the account's picture. The submitting node has made sure that a majority stores the bytes.
+ * Sets the account's profile picture, or removes it if `file` is null. The submitting node has made sure that
+ * a majority of the nodes stores the bytes.
  */
 export const picture = defineCommand('picture', {
   code: 90,
@@ -26,15 +27,15 @@ export const picture = defineCommand('picture', {
   sinceVersion: 6,
   decide(state, caller, { file }) {
     const subject = caller.name;
-    const before = state.pictures.get(caller.index);
+    const current = state.pictures.get(caller.index);
     if (file === null)
       return done('picture-cleared', { subject }, [{ kind: 'setPicture', account: caller.index, file }]);
-    if (before?.file.id === file.id) return done('picture-set', { subject }, []);
+    if (current?.file.id === file.id) return done('picture-set', { subject }, []);
     if (fileWithId(state, file.id) !== null) return refuse('file-sent', file.name);
     if (!TYPES.includes(file.type) || file.bytes > MAX_BYTES) return refuse('not-a-picture', '', MAX_KIB);
     // Pictures are never deleted to free space, so each one is counted at the maximum size.
     const maxPictures = Math.floor(fileLimits(state).inAll / MAX_BYTES);
-    if (before === undefined && state.pictures.size >= maxPictures)
+    if (current === undefined && state.pictures.size >= maxPictures)
       return refuse('too-many-pictures', '', maxPictures);
     return (
       refuseIfFull(state) ??

@@ -14,21 +14,23 @@ import { counted, linesFor, defineQuery } from '../views/query.ts';
 
 /** Lists the pinned messages of a conversation. */
 export const pins = defineQuery<'pins', { readonly conversation: string }>('pins', {
+  // The line that clients send. `with` stands for a room or a user.
   syntax: 'pins|with',
   sinceVersion: 4,
-  help: { coveredBy: 'pin|17' },
+  help: { coveredBy: 'pin|17' }, // Explained in that command's help.
+  // The terminal client replaces WITH with the open conversation.
   slashCommand: {
     usage: '/pins',
     line: 'pins|WITH',
     help: 'list the pinned messages here',
     helpPage: 'messages',
   },
-  answer(asker, { conversation }) {
-    const pinned = asker.views.pins(asker.account, conversation);
+  answer(context, { conversation }) {
+    const pinned = context.views.pins(context.account, conversation);
     return typeof pinned === 'string'
       ? { refused: pinned, subject: conversation }
       : {
-          lines: linesFor(asker, pinned, false),
+          lines: linesFor(context, pinned, false),
           end: 'end',
           words: counted(pinned.length, 'pinned message'),
         };

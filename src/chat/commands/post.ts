@@ -6,7 +6,10 @@ import { timeOfLine } from '../state/changes/lines.ts';
 import { busyAfterPost, MAX_BURST } from '../state/settings-and-hooks.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 
-/** Posts a webhook's message. The webhook's bot sends it as a notice, which other bots must not answer. */
+/**
+ * Posts a webhook's message. `key` is the digest of the code in the webhook's URL. The webhook's bot sends
+ * the text as a notice, which other bots must not answer.
+ */
 export const post = defineInternalCommand('post', {
   code: 62,
   fields: { key: digest, text: textInPlace },
@@ -21,6 +24,7 @@ export const post = defineInternalCommand('post', {
     if (ban !== null) return refuse('banned', ban);
     // Webhooks may post where only operators write, because many are made for announcements.
     if (room.writes === 'nobody') return refuse('nobody-writes', room.name);
+    // The webhook's rate limit. Null means that it is exceeded.
     const busyUntilMs = busyAfterPost(hook, state.atMs);
     if (busyUntilMs === null) return refuse('hook-busy', '', MAX_BURST);
     const full = refuseIfNoSpaceForLine(state);

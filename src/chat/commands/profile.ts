@@ -1,3 +1,8 @@
+/*
+ * The command `profile|part|value`. Some parts were added by later versions of the rules. Such an "extension"
+ * names that version, and the error with which a cluster on an older version replies.
+ */
+
 import { defineCommand, done, refuse } from '../rules/command.ts';
 import { text, word } from '../schema/field.ts';
 import { fault } from '../schema/line.ts';
@@ -21,8 +26,11 @@ const USAGE =
 /** When status expiry and quiet hours were added, and the error that older versions return for them. */
 const SCHEDULE_EXTENSION = { sinceVersion: VERSION_WITH_COMMENTS, ifUnsupported: USAGE };
 
-/** Parses the time that the node put into the command. Returns 0 if there is none. */
-const parseTime = (words: string): number =>
+/**
+ * Parses a time in milliseconds since 1970, as `parse` below put it into the command. Returns 0 if there is
+ * none.
+ */
+const parseEpochMs = (words: string): number =>
   /^[0-9]{1,16}$/.test(words) ? Math.min(Number(words), MAX_DATE_MS) : 0;
 
 /**
@@ -43,8 +51,8 @@ export const profile = defineCommand('profile', {
       ]);
     switch (part) {
       case 'name': {
-        const other = findAccount(state, words);
-        return other === undefined || other.index === caller.index
+        const accountWithName = findAccount(state, words);
+        return accountWithName === undefined || accountWithName.index === caller.index
           ? setProfile({ displayName: words })
           : refuse('name-of-another', words);
       }
@@ -54,7 +62,7 @@ export const profile = defineCommand('profile', {
           ...(state.people.personOf(caller.index).statusUntilMs !== 0 && { statusUntilMs: 0 }),
         });
       case 'until': {
-        const statusUntilMs = parseTime(words);
+        const statusUntilMs = parseEpochMs(words);
         return setProfile({ statusUntilMs }, statusUntilMs === 0 ? caller.name : isoTime(statusUntilMs));
       }
       case 'hours':
@@ -67,7 +75,7 @@ export const profile = defineCommand('profile', {
       case 'bot':
         return setProfile({ isBot: words !== '' }, caller.name);
       case 'quiet': {
-        const quietUntilMs = parseTime(words);
+        const quietUntilMs = parseEpochMs(words);
         const subject = quietUntilMs === 0 ? caller.name : isoTime(quietUntilMs);
         // The pause is private, so it is not stored with `setProfile`.
         return done(action, { subject }, [

@@ -1,3 +1,8 @@
+/*
+ * Lets an operator purge (remove) the messages of one account, such as a spammer. A large purge takes several
+ * commands. What happens to a message depends on its delivery: see `ByDelivery`.
+ */
+
 import { changeNothing, defineInternalCommand } from '../rules/command.ts';
 import { account, conversation, flag, list, message } from '../schema/field.ts';
 import { group } from '../schema/group.ts';
@@ -10,6 +15,7 @@ import { isAuthoredBy, isText } from '../views/visibility.ts';
 import type { ConversationIndex, MessageId } from '../ids.ts';
 import { operatorResult } from '../state/result.ts';
 
+/** A conversation whose purge is complete. */
 const purgedRange = group('purgedRange', {
   conversation,
   /** A range that covers everything removed from the conversation, by this command and earlier ones. */
@@ -20,10 +26,10 @@ const purgedRange = group('purgedRange', {
 });
 
 /**
- * Removes messages of one account, for an operator. A node selects them from its own replica, so messages
- * that are gone or belong to another account are skipped. `ended` lists the conversations whose purge this
- * command completes. If a user may have seen the messages, such a conversation gets one line that reports the
- * purge. The stored kind is `unsay`.
+ * Removes one batch of the messages. A node selects them from its own replica, so messages that are gone or
+ * belong to another account are skipped. `ended` lists the conversations whose purge this command completes.
+ * If a user may have seen the messages, such a conversation gets a "clearing line", which reports the purge.
+ * The log calls the command `unsay`.
  */
 export const purgeMessages = defineInternalCommand('unsay', {
   code: 70,
@@ -68,10 +74,13 @@ export const purgeMessages = defineInternalCommand('unsay', {
 interface ByDelivery {
   /** Messages that are still in mailboxes. */
   readonly unread: readonly MailboxEntry[];
-  /** Messages in flight. Their texts are erased now, and the lines are removed later. */
+  /**
+   * Messages that were sent to a connection, but not acknowledged. Their texts are erased now, and the lines
+   * are removed later.
+   */
   readonly inFlight: readonly MessageId[];
   readonly received: readonly MessageId[];
-  /** How many of all the messages were texts. */
+  /** How many of the messages in all three groups were texts, and not events. */
   readonly count: number;
 }
 

@@ -6,5 +6,6 @@ export const pushKey = defineQuery<'push-key'>('push-key', {
   sinceVersion: 4,
   help: null,
   slashCommand: null,
+  // The node's transport builds the answer itself.
   answer: 'by-node',
 });

@@ -7,8 +7,12 @@ import type { Change } from '../state/changes/change.ts';
 import { MAX_SUBSCRIPTIONS, isPushOn } from '../state/settings-and-hooks.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 
+/** The URL of a push service: printable ASCII without `|`. */
 const ADDRESS = /^https:\/\/[\x21-\x7b\x7d\x7e]{1,1000}$/;
-/** `KEY` is an uncompressed P-256 point, which begins with the byte 4. `AUTH` is 16 bytes. */
+/**
+ * The subscription's keys (RFC 8291) in base64url. `KEY` is an uncompressed P-256 point, which begins with
+ * the byte 4. `AUTH` is 16 bytes.
+ */
 const KEY = /^B[A-P][A-Za-z0-9_-]{85}$/;
 const AUTH = /^[A-Za-z0-9_-]{22}$/;
 /** Repeating a subscription within this time changes nothing. */
@@ -36,9 +40,9 @@ export const push = defineCommand('push', {
       .of(index)
       .filter((it) => it.address !== address)
       .toSorted((a, b) => a.renewedMs - b.renewedMs);
-    const tooMany = others.slice(0, Math.max(0, others.length - MAX_SUBSCRIPTIONS + 1));
+    const oldestExcess = others.slice(0, Math.max(0, others.length - MAX_SUBSCRIPTIONS + 1));
     return done('push-begun', { subject: name }, [
-      ...tooMany.map((it): Change => ({ kind: 'dropSubscription', address: it.address })),
+      ...oldestExcess.map((it): Change => ({ kind: 'dropSubscription', address: it.address })),
       { kind: 'setSubscription', subscription: { account: index, address, key, auth, renewedMs } },
     ]);
   },
@@ -55,5 +59,5 @@ export const push = defineCommand('push', {
   help: null,
   slashCommand: null,
   replies: { 'push-begun': 'this browser is told of messages for {subject} while no page is open' },
-  scope: 'account',
+  scope: 'account', // It does not concern conversations.
 });

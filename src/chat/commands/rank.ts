@@ -1,3 +1,9 @@
+/*
+ * The command `rank`, which sets a user's role in a room. A membership stores the rank `operator` or
+ * `member`, and the flag `speaks` for a speaker, who may post where otherwise only operators can. `banned`
+ * bans the user, and `none` removes a ban or an invitation.
+ */
+
 import { defineCommand, done, isRefusal, refuse, type Decision } from '../rules/command.ts';
 import {
   doneInRoom,
@@ -22,8 +28,7 @@ const RANKS = ['operator', 'member', 'banned', 'none', 'speaker'] as const;
 type RequestedRank = (typeof RANKS)[number];
 
 /**
- * When the rank `speaker` was added, and the error that older versions return for it. A speaker may post
- * where only operators can.
+ * The version of the rules that added the rank `speaker`, and the error that older versions return for it.
  */
 const SPEAKER_EXTENSION = {
   sinceVersion: 5,
@@ -50,18 +55,18 @@ export const rank = defineCommand('rank', {
 
   syntax: 'rank|#room|name|rank',
   parse(rest) {
-    const found = parseRoomAndName(rest);
-    if (isFault(found)) return found;
+    const parsed = parseRoomAndName(rest);
+    if (isFault(parsed)) return parsed;
     const requested = rest?.split('|')[2]?.trim().toLowerCase();
-    const known = RANKS.find((it) => it === requested);
-    return known === undefined
+    const rank = RANKS.find((it) => it === requested);
+    return rank === undefined
       ? fault(
           'a rank is operator, speaker, member, banned or none, as in rank|#room|name|operator',
           SPEAKER_EXTENSION,
         )
-      : { room: String(found['room']), name: String(found['name']), rank: known satisfies RequestedRank };
+      : { room: String(parsed['room']), name: String(parsed['name']), rank: rank satisfies RequestedRank };
   },
-  help: { coveredBy: 'room|#room|shows|all' },
+  help: { coveredBy: 'room|#room|shows|all' }, // Explained in that command's help.
   slashCommand: [
     {
       usage: '/ban NAME',
@@ -153,6 +158,7 @@ function decideRank(
   }
 }
 
+/** Changes a member's rank, and announces a change in the room. */
 function setRank(
   state: ChatState,
   caller: ReadonlyAccount,
@@ -166,11 +172,11 @@ function setRank(
   if (botRefusal !== null) return botRefusal;
   if (room.owner === target.index) return refuse('owns-the-room', target.name);
   const { name } = target;
-  // An operator may write anyway.
+  // Making an operator a speaker changes nothing, because an operator may write anyway.
   const speaks = requested === 'speaker' && membership.rank !== 'operator';
   const rank = requested === 'speaker' ? membership.rank : requested;
   const speakerEvent = speaks ? 'voiced' : 'silenced';
-  const kind = rank === membership.rank ? speakerEvent : (`made-${rank}` as const);
+  const eventKind = rank === membership.rank ? speakerEvent : (`made-${rank}` as const);
   const changes: readonly Change[] =
     rank === membership.rank && speaks === membership.speaks
       ? []
@@ -181,7 +187,7 @@ function setRank(
             account: target.index,
             membership: { ...membership, rank, speaks },
           },
-          roomLine(room.index, caller, 'room', roomEventText({ kind, name })),
+          roomLine(room.index, caller, 'room', roomEventText({ kind: eventKind, name })),
         ];
   return doneInRoom(state, latestLineMs(state, room), `made-${requested}`, room.name, name, changes);
 }

@@ -5,7 +5,7 @@ import { MessageMetadata } from '../state/message-metadata.ts';
 import { findReactableMessage } from './visible-message.ts';
 
 /** The maximum number of different emoji on one message. */
-const MAX_KINDS = 20;
+const MAX_DISTINCT_EMOJI = 20;
 /** The maximum number of reactions to one message, over all users and emoji. */
 const MAX_REACTIONS = 1_000;
 
@@ -26,8 +26,8 @@ export const react = defineCommand('react', {
     const existing = reactions.find((it) => it.emoji === emoji);
     const replyFields = { subject: `${id}`, id };
     if (existing?.by.includes(caller.index) === true) return done('reacted', replyFields, []);
-    if (existing === undefined && reactions.length >= MAX_KINDS)
-      return refuse('too-many-emoji', `${id}`, MAX_KINDS);
+    if (existing === undefined && reactions.length >= MAX_DISTINCT_EMOJI)
+      return refuse('too-many-emoji', `${id}`, MAX_DISTINCT_EMOJI);
     if (reactions.reduce((sum, it) => sum + it.by.length, 0) >= MAX_REACTIONS)
       return refuse('too-many-reactions', `${id}`, MAX_REACTIONS);
     const full = refuseIfFull(state);
@@ -41,8 +41,10 @@ export const react = defineCommand('react', {
     ]);
   },
 
+  // The line that clients send. `17` stands for a message ID.
   syntax: 'react|17|emoji',
   help: 'put an emoji below a message, by its number; unreact|17|emoji, reactions|name',
+  // The terminal client replaces MESSAGE with the ID of the chosen message.
   slashCommand: {
     usage: '/react [NAME] EMOJI',
     line: 'react|MESSAGE|EMOJI',

@@ -10,9 +10,11 @@ const MAX_SCANNED = 1_000;
 
 /**
  * Lists the reactions to a range of messages in a conversation. Without a range, it lists those to the newest
- * messages.
+ * messages. `next` is the message at which the scan continues; it is 0 at the start, and again when the scan
+ * is complete.
  */
 export const reactions = defineQuery('reactions', {
+  // The line that clients send. `with` stands for a room or a user.
   syntax: 'reactions|with',
   parse(rest) {
     const [conversation = '', first = '', last = first, ...others] =
@@ -25,18 +27,19 @@ export const reactions = defineQuery('reactions', {
     return { conversation, between: first === '' ? null : { first: Number(first), last: Number(last) } };
   },
   sinceVersion: 4,
-  help: { coveredBy: 'react|17|emoji' },
+  help: { coveredBy: 'react|17|emoji' }, // Explained in that command's help.
+  // The terminal client replaces WITH with the open conversation.
   slashCommand: {
     usage: '/reactions',
     line: 'reactions|WITH',
     help: 'list the recent reactions here',
     helpPage: 'messages',
   },
-  *answer(asker, { conversation, between: range }) {
+  *answer(context, { conversation, between: range }) {
     const messages: MessageReactions[] = [];
     let next = 0;
     for (let scanned = 0; scanned < MAX_SCANNED; scanned += LINES_PER_TURN) {
-      const page = asker.views.reactions(asker.account, conversation, range, {
+      const page = context.views.reactions(context.account, conversation, range, {
         from: next,
         scanBudget: LINES_PER_TURN,
       });
@@ -49,7 +52,7 @@ export const reactions = defineQuery('reactions', {
     const count = counted(messages.length, 'message with reactions', 'messages with reactions');
     return {
       lines: formatLazily(messages, (it) =>
-        asker.reader === 'person' ? reactionLine(it) : `${it.id}|${reactionFields(it)}`,
+        context.reader === 'person' ? reactionLine(it) : `${it.id}|${reactionFields(it)}`,
       ),
       end: next === 0 ? 'end' : `more|${next}`,
       words: `${count}${next === 0 ? '' : ` before message ${next}`}`,

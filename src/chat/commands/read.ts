@@ -1,3 +1,8 @@
+/*
+ * A user's read mark is the last message that they have read in a conversation. `read` advances it, and
+ * `unread` marks messages as unread again.
+ */
+
 import { defineCommand, done, isRefusal, refuse } from '../rules/command.ts';
 import { flag, message, text } from '../schema/field.ts';
 import { addedWithDefault } from '../schema/group.ts';
@@ -7,7 +12,7 @@ import { memberOf, sideOf } from '../state/conversation.ts';
 import { findConversation, nameFor } from '../state/conversation-tables.ts';
 import { findVisibleMessage } from './visible-message.ts';
 
-const parseMark = lineReader('read|with|17');
+const parseReadLine = lineReader('read|with|17');
 
 /** Moves the account's read mark in a conversation up to this message, on all its devices. */
 export const read = defineCommand('read', {
@@ -24,14 +29,14 @@ export const read = defineCommand('read', {
   sender: 'account',
   sinceVersion: 2,
   decide(state, caller, { conversation, message: id, seen }) {
-    const found = findConversation(state, caller.index, conversation);
-    if (typeof found === 'string') return refuse(found, conversation);
-    const last = state.conversations.lines.of(found.index).last ?? messageId(0);
-    const mark = found.kind === 'pair' ? sideOf(found, caller.index) : memberOf(found, caller.index);
+    const target = findConversation(state, caller.index, conversation);
+    if (typeof target === 'string') return refuse(target, conversation);
+    const last = state.conversations.lines.of(target.index).last ?? messageId(0);
+    const mark = target.kind === 'pair' ? sideOf(target, caller.index) : memberOf(target, caller.index);
     // The read mark never goes back.
     const upTo = messageId(Math.max(mark?.readUpTo ?? 0, Math.min(id, last)));
     return done('read', { subject: conversation, id: upTo }, [
-      { kind: 'markRead', account: caller.index, conversation: found.index, upTo, seen },
+      { kind: 'markRead', account: caller.index, conversation: target.index, upTo, seen },
     ]);
   },
   // Before version 5 of the rules, the node drops `seen` instead of refusing the command.
@@ -41,12 +46,13 @@ export const read = defineCommand('read', {
     ifUnsupported: (typed) => ({ ...typed, seen: false }),
   },
 
+  // The line that clients send. `17` stands for a message ID, and `with` stands for a room or a user.
   syntax: 'read|with|17',
   parse(rest) {
-    const found = parseMark(rest);
-    if (isFault(found)) return found;
+    const parsed = parseReadLine(rest);
+    if (isFault(parsed)) return parsed;
     const seen = rest?.split('|')[2]?.trim().toLowerCase() === 'seen';
-    return { conversation: String(found['conversation']), message: found['message'] as MessageId, seen };
+    return { conversation: String(parsed['conversation']), message: parsed['message'] as MessageId, seen };
   },
   help: null,
   slashCommand: null,
@@ -72,7 +78,8 @@ export const unread = defineCommand('unread', {
   },
 
   syntax: 'unread|17',
-  help: { coveredBy: 'star|name|yes' },
+  help: { coveredBy: 'star|name|yes' }, // Explained in that command's help.
+  // The terminal client replaces MESSAGE with the ID of the chosen message.
   slashCommand: {
     usage: '/unread [NAME]',
     line: 'unread|MESSAGE',

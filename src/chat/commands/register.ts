@@ -18,22 +18,23 @@ export const register = defineCommand('register', {
   sender: 'anyone',
   sinceVersion: 4,
   decide: (state, source, body) => refuseNameAll(registerInvited(state, source, body)),
+  // The rules that `decide` replaced in version 4, keyed by the first version that used each.
   olderRules: { 3: registerInvited },
 
   syntax: 'register|code|name|password',
   parse(rest) {
-    const [code, account] = firstField(rest);
-    if (code === '' || account === null)
+    const [code, nameAndPassword] = firstField(rest);
+    if (code === '' || nameAndPassword === null)
       return fault('register takes an invitation, a name and a password, as in register|code|name|password');
-    const [name, password] = firstField(account);
+    const [name, password] = firstField(nameAndPassword);
     const nameError = nameFault(name);
     return nameError === null ? { code, name, password } : fault(nameError);
   },
   help: null,
   slashCommand: null,
-  scope: 'account',
-  runsAlone: 'if-logged-in',
-  bindsConnectionTo: 'login',
+  scope: 'account', // It does not concern conversations.
+  runsAlone: 'if-logged-in', // Then it waits for the connection's earlier commands.
+  bindsConnectionTo: 'login', // The cluster must be told when this connection ends.
 });
 
 function registerInvited(
@@ -45,7 +46,7 @@ function registerInvited(
   if (registration === 'closed') return refuse('registration-closed', '');
   const invitation = invitations
     .ascending()
-    .find((it) => it.key === key && it.uses > 0 && it.untilMs >= state.atMs && !isVoid(state, it));
+    .find((it) => it.key === key && it.uses > 0 && it.untilMs >= state.atMs && !isInviterGone(state, it));
   if (invitation === undefined) return refuse('no-invitation', '');
   const decision = createPerson(state, source, { name, passwordHash });
   if (decision.result.kind !== 'created') return decision;
@@ -53,6 +54,7 @@ function registerInvited(
     kind: 'setInvitation',
     invitation: { ...invitation, uses: invitation.uses - 1 },
   };
+  // Records the inviter in the new account.
   const changes = decision.changes.map((it): Change =>
     it.kind === 'setPerson' && it.person.account === state.nextAccount
       ? { ...it, person: { ...it.person, invitedBy: invitation.inviter } }
@@ -61,6 +63,9 @@ function registerInvited(
   return { result: decision.result, changes: [...changes, useInvitation] };
 }
 
-/** A user's invitations stop working when that user is banned or deleted. */
-const isVoid = ({ accounts, people }: ChatState, { inviter }: Invitation): boolean =>
+/**
+ * A user's invitations stop working when that user is banned or deleted. An operator's invitation has the
+ * inviter 0.
+ */
+const isInviterGone = ({ accounts, people }: ChatState, { inviter }: Invitation): boolean =>
   inviter !== 0 && (accounts.get(inviter) === undefined || people.personOf(inviter).ban !== null);

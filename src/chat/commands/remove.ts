@@ -18,6 +18,7 @@ export const remove = defineCommand('remove', {
     const found = memberToRemove(state, caller, body);
     return isRefusal(found) ? found : decideRemoval(state, caller, found);
   },
+  // The rules that `decide` replaced in version 4, keyed by the first version that used each.
   olderRules: {
     /** Before version 4, only the owner removes members, and may also remove themselves. */
     2(state, caller, body) {
@@ -27,7 +28,7 @@ export const remove = defineCommand('remove', {
   },
 
   syntax: 'remove|#room|name',
-  help: { coveredBy: 'topic|#room|text' },
+  help: { coveredBy: 'topic|#room|text' }, // Explained in that command's help.
   slashCommand: {
     usage: '/remove NAME',
     line: 'remove|ROOM|NAME',

@@ -1,3 +1,8 @@
+/*
+ * Replies to a message. `reply` is shown in the conversation, and `comment` only in the message's thread.
+ * Both use `replyTo`, as do the commands that reply with files.
+ */
+
 import { changeNothing, defineCommand, done, isRefusal, type Decision } from '../rules/command.ts';
 import { enforceQuotas } from '../rules/limits.ts';
 import { refusePosting } from '../rules/rooms.ts';
@@ -20,11 +25,13 @@ export const reply = defineCommand('reply', {
   fields: { message, text: textInPlace },
   sender: 'account',
   sinceVersion: 4,
-  needsSpaceFor: 'line',
+  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide: (state, caller, { message: replyTarget, text }) => replyTo(state, caller, replyTarget, text),
 
+  // The line that clients send. `17` stands for a message ID.
   syntax: 'reply|17|text',
   help: 'answer a message, by its number; show|17, thread|17',
+  // The terminal client replaces MESSAGE with the ID of the chosen message.
   slashCommand: {
     usage: '/reply [NAME] TEXT',
     line: 'reply|MESSAGE|TEXT',
@@ -36,7 +43,7 @@ export const reply = defineCommand('reply', {
 
 /**
  * Sends a reply that is shown only in its thread. In direct messages it is an ordinary reply, because users
- * find such replies through Activity, which does not cover direct messages.
+ * find comments through Activity (their list of mentions and replies), which covers only rooms.
  */
 export const comment = defineCommand('comment', {
   code: 86,
@@ -54,7 +61,10 @@ export const comment = defineCommand('comment', {
   slashCommand: null,
 });
 
-/** Adds the text to the conversation of the message that it replies to. `flags` apply only in a room. */
+/**
+ * Adds the text to the conversation of the message that it replies to. That is a `pair` (the direct messages
+ * of two users) or a room. `flags` apply only in a room.
+ */
 export function replyTo(
   state: ChatState,
   caller: Readonly<Account>,

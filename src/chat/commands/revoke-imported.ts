@@ -1,3 +1,8 @@
+/*
+ * When a newer export of another chat is imported, this command takes away the rights in an imported room
+ * that the export no longer grants: memberships, ranks, open entry and posting.
+ */
+
 import { changeNothing, defineInternalCommand } from '../rules/command.ts';
 import { roomLine } from '../rules/rooms.ts';
 import { account, flag, list, text, word } from '../schema/field.ts';
@@ -14,12 +19,10 @@ import { auditChange } from '../rules/audit.ts';
 /** The maximum number of members in one command. Further ones are ignored. */
 export const MAX_REVOKED = 100;
 
-const OPERATOR = { index: accountIndex(0), name: 'an operator' };
+/** The author of the resulting event lines in the room. It has no account. */
+const EVENT_AUTHOR = { index: accountIndex(0), name: 'an operator' };
 
-/**
- * Revokes rights in an imported room that a newer export no longer grants. It never grants a right, so it is
- * safe to repeat. The result names the accounts that it changed.
- */
+/** It never grants a right, so it is safe to repeat. The result names the accounts that it changed. */
 export const revokeImported = defineInternalCommand('revoke-imported', {
   code: 92,
   fields: {
@@ -27,7 +30,7 @@ export const revokeImported = defineInternalCommand('revoke-imported', {
     operator: text,
     /** The source chat, and the room's ID there. */
     origin: text,
-    /** `rank` is the highest rank that the account may keep. */
+    /** `rank` is the highest rank that the account may keep. `none` removes it from the room. */
     members: list(group('revoked', { account, rank: word('none', 'member', 'speaker') })),
     /** Makes the room invitation-only. */
     closes: flag,
@@ -41,15 +44,15 @@ export const revokeImported = defineInternalCommand('revoke-imported', {
     const room = index === undefined ? undefined : state.conversations.table.get(index);
     if (room?.kind !== 'room' || room.groupAccounts !== null || isBeingImported(room)) return UNCHANGED;
     const maxRanks = new Map(members.slice(0, MAX_REVOKED).map((it) => [it.account, it.rank]));
-    // Skips webhook bots, and users who were invited here. Invitations to an open room do not count, because
-    // people without access can invite each other.
+    // Skips webhook bots, and users who were invited in this chat. Invitations to an open room do not count,
+    // because people without access can invite each other.
     for (const member of maxRanks.keys())
       if (
         state.hooks.has(member) ||
         (room.entry !== 'open' && inviterOf(room.memberships.get(member)) !== undefined)
       )
         maxRanks.delete(member);
-    const owner = ownerAfter(state, room, (it) => maxRanks.get(it) !== 'none');
+    const owner = chooseOwner(state, room, (it) => maxRanks.get(it) !== 'none');
     const changedNames: string[] = [];
     const changes: Change[] = owner === room.owner ? [] : [{ kind: 'setOwner', room: room.index, owner }];
     for (const [member, rank] of maxRanks) {
@@ -57,13 +60,13 @@ export const revokeImported = defineInternalCommand('revoke-imported', {
       const membership = room.memberships.get(member);
       if (person === undefined || member === owner) continue;
       const removal = { kind: 'revokeMembership', room: room.index, account: member } as const;
-      const changeCount = changes.length;
+      const changesBefore = changes.length;
       if (membership?.kind === 'invited' && rank === 'none') changes.push(removal);
       else if (membership?.kind === 'member' && rank === 'none')
-        changes.push(roomLine(room.index, person, 'left', OPERATOR.name), removal);
+        changes.push(roomLine(room.index, person, 'left', EVENT_AUTHOR.name), removal);
       else if (membership?.kind === 'member')
-        changes.push(...demotion(room, person, membership, rank === 'speaker'));
-      if (changes.length > changeCount) changedNames.push(person.name);
+        changes.push(...demotionChanges(room, person, membership, rank === 'speaker'));
+      if (changes.length > changesBefore) changedNames.push(person.name);
     }
     if (closes && room.entry === 'open')
       changes.push(
@@ -85,13 +88,13 @@ export const revokeImported = defineInternalCommand('revoke-imported', {
 const UNCHANGED = changeNothing(operatorResult('', 0));
 
 const eventLine = (room: Readonly<Room>, event: RoomEvent): Change =>
-  roomLine(room.index, OPERATOR, 'room', roomEventText(event));
+  roomLine(room.index, EVENT_AUTHOR, 'room', roomEventText(event));
 
 /**
  * Returns the owner, or else the room operator or member who has been there longest and stays. If nobody
  * stays, the owner is kept, because a room is deleted when its last member leaves.
  */
-function ownerAfter(
+function chooseOwner(
   state: ChatState,
   room: Readonly<Room>,
   stays: (account: AccountIndex) => boolean,
@@ -117,7 +120,7 @@ function ownerAfter(
  * The changes that lower a member's rank to speaker, if `maySpeak`, or to plain member. Empty if the rank is
  * not higher than that.
  */
-function demotion(
+function demotionChanges(
   room: Readonly<Room>,
   { index, name }: { readonly index: AccountIndex; readonly name: string },
   membership: Member,

@@ -1,3 +1,12 @@
+/*
+ * The command `room|#room|setting|value`, and the rule for each setting. A change is announced by an event
+ * line in the room. Some settings were added by later versions of the rules. Such an "extension" names that
+ * version, and the error with which a cluster on an older version replies.
+ *
+ * Two settings affect who may read old messages. `opensFrom` is the first message that new members may read,
+ * and the change `preserveReadAccess` lets current members keep what they can read now.
+ */
+
 import { defineCommand, isRefusal, refuse, type Decision } from '../rules/command.ts';
 import { doneInRoom, latestLineMs, roomLine, roomOfOperator } from '../rules/rooms.ts';
 import { roomEventText } from '../text/room-events.ts';
@@ -13,7 +22,7 @@ import { displayNameFault, nameFault, normalText } from '../text/visible-text.ts
 
 const SETTINGS = ['name', 'entry', 'shows', 'writes', 'topics', 'display'] as const;
 type Setting = (typeof SETTINGS)[number];
-type RoomChange =
+type RoomOutcome =
   | 'renamed'
   | 'display-set'
   | 'display-cleared'
@@ -46,28 +55,28 @@ export const room = defineCommand('room', {
   fields: { room: text, setting: word(...SETTINGS), to: text },
   sender: 'account',
   sinceVersion: 4,
-  needsSpaceFor: 'line',
+  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller, { room: roomName, setting, to }) {
-    const found = roomOfOperator(state, caller, roomName);
-    if (isRefusal(found)) return found;
+    const target = roomOfOperator(state, caller, roomName);
+    if (isRefusal(target)) return target;
     switch (setting) {
       case 'name':
-        return rename(state, caller, found, to);
+        return rename(state, caller, target, to);
       case 'display':
-        return setDisplayName(state, caller, found, to);
+        return setDisplayName(state, caller, target, to);
       case 'entry':
-        return setEntry(state, caller, found, to === 'open' ? 'open' : 'invited');
+        return setEntry(state, caller, target, to === 'open' ? 'open' : 'invited');
       case 'shows':
-        return setShows(state, caller, found, to === 'all' ? 'all' : 'joining');
+        return setHistoryVisibility(state, caller, target, to === 'all' ? 'all' : 'joining');
       case 'writes': {
         const who = WRITERS.find((it) => it === to) ?? 'all';
-        const eventText = found.writes === who ? '' : roomEventText({ kind: `writes-${who}` });
-        return applySetting(state, caller, found, `writes-${who}`, { writes: who }, eventText);
+        const eventText = target.writes === who ? '' : roomEventText({ kind: `writes-${who}` });
+        return applySetting(state, caller, target, `writes-${who}`, { writes: who }, eventText);
       }
       case 'topics': {
         const who = TOPIC_SETTERS.find((it) => it === to) ?? 'all';
-        const eventText = found.topics === who ? '' : roomEventText({ kind: `topics-${who}` });
-        return applySetting(state, caller, found, `topics-${who}`, { topics: who }, eventText);
+        const eventText = target.topics === who ? '' : roomEventText({ kind: `topics-${who}` });
+        return applySetting(state, caller, target, `topics-${who}`, { topics: who }, eventText);
       }
       default:
         return setting satisfies never;
@@ -92,8 +101,8 @@ export const room = defineCommand('room', {
 
   syntax: 'room|#room|shows|all',
   parse(rest): ParsedRequest | Fault {
-    const found = parseRoom(rest);
-    if (isFault(found)) return found;
+    const parsed = parseRoom(rest);
+    if (isFault(parsed)) return parsed;
     const [, typed = '', value = ''] = rest?.split('|').map((it) => it.trim()) ?? [];
     const setting = SETTINGS.find((it) => it === typed.toLowerCase());
     if (setting === undefined) return fault(USAGE, POSTING_EXTENSION);
@@ -101,13 +110,13 @@ export const room = defineCommand('room', {
       const displayName = normalText(rest?.split('|').slice(2).join('|').trim().replace(/^#/, '') ?? '');
       const displayNameError = displayNameFault(displayName);
       return displayNameError === null
-        ? { room: String(found['room']), setting, to: displayName }
+        ? { room: String(parsed['room']), setting, to: displayName }
         : fault(displayNameError, DISPLAY_EXTENSION);
     }
-    const asRoomName = value.startsWith('#') ? value : `#${value}`;
-    const to = setting === 'name' ? asRoomName : value.toLowerCase();
+    const prefixedName = value.startsWith('#') ? value : `#${value}`;
+    const to = setting === 'name' ? prefixedName : value.toLowerCase();
     const error = valueError(setting, to);
-    if (error === null) return { room: String(found['room']), setting, to };
+    if (error === null) return { room: String(parsed['room']), setting, to };
     return setting === 'writes' || setting === 'topics' ? fault(error, POSTING_EXTENSION) : fault(error);
   },
   help: 'let newcomers read what is said from now on; room|#room|name|#new, rank|#room|name|operator',
@@ -193,23 +202,24 @@ function valueError(setting: Exclude<Setting, 'display'>, to: string): string | 
 type ReadonlyAccount = Readonly<Account>;
 
 /**
- * Applies a setting. `eventText` follows the user's name in the room's event line. If it is empty, nothing
- * changes. The changes in `before` are applied first.
+ * Applies a setting, and announces it. `eventText` follows the user's name in the announcement; an empty one
+ * means that the setting already has this value, so nothing changes. `firstChanges` are applied before the
+ * setting.
  */
 function applySetting(
   state: ChatState,
   caller: ReadonlyAccount,
   room: Readonly<Room>,
-  action: RoomChange,
+  action: RoomOutcome,
   settings: RoomSettings,
   eventText: string,
-  before: readonly Change[] = [],
-): Decision<RoomChange> {
+  firstChanges: readonly Change[] = [],
+): Decision<RoomOutcome> {
   const changes: readonly Change[] =
     eventText === ''
       ? []
       : [
-          ...before,
+          ...firstChanges,
           { kind: 'setRoom', room: room.index, to: settings },
           roomLine(room.index, caller, 'room', eventText),
         ];
@@ -229,7 +239,7 @@ function rename(
   caller: ReadonlyAccount,
   room: Readonly<Room>,
   name: string,
-): Decision<RoomChange> {
+): Decision<RoomOutcome> {
   const other = state.conversations.findRoom(name);
   if (other !== undefined && other !== room.index) return refuse('room-taken', name);
   const formerName = nameKey(name) === nameKey(room.name) ? room.formerName : room.name;
@@ -243,7 +253,7 @@ function setDisplayName(
   caller: ReadonlyAccount,
   room: Readonly<Room>,
   displayName: string,
-): Decision<RoomChange> {
+): Decision<RoomOutcome> {
   const other = displayName === '' ? undefined : state.conversations.findRoom(`#${displayName}`);
   if (other !== undefined && other !== room.index) return refuse('room-taken', `#${displayName}`);
   const eventText =
@@ -269,7 +279,7 @@ function setEntry(
   caller: ReadonlyAccount,
   room: Readonly<Room>,
   entry: Room['entry'],
-): Decision<RoomChange> {
+): Decision<RoomOutcome> {
   const isUnchanged = room.entry === entry;
   if (entry === 'invited')
     return applySetting(
@@ -289,12 +299,12 @@ function setEntry(
 }
 
 /** Sets which history new members see. Earlier messages keep the setting under which they were written. */
-function setShows(
+function setHistoryVisibility(
   state: ChatState,
   caller: ReadonlyAccount,
   room: Readonly<Room>,
   shows: Room['shows'],
-): Decision<RoomChange> {
+): Decision<RoomOutcome> {
   const isUnchanged = room.shows === shows;
   if (shows === 'all')
     return applySetting(

@@ -5,7 +5,7 @@ import { listAnswer, defineQuery } from '../views/query.ts';
 export const rooms = defineQuery('rooms', {
   syntax: 'rooms',
   sinceVersion: 2,
-  help: { coveredBy: 'create|#room' },
+  help: { coveredBy: 'create|#room' }, // Explained in that command's help.
   slashCommand: {
     usage: '/rooms',
     line: 'rooms',

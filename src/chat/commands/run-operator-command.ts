@@ -4,7 +4,8 @@ import { text } from '../schema/field.ts';
 import { OPERATOR_COMMANDS, decideOperatorCommand, operatorCommandCodec } from '../operator/index.ts';
 
 /**
- * Returns the rule of an older version, which rejects the operator commands of later versions as unreadable.
+ * Returns the rule as it was in an older version of the rules, which rejects the operator commands of later
+ * versions as unreadable.
  */
 const ruleOfVersion =
   (version: number): typeof decideOperatorCommand =>
@@ -19,6 +20,7 @@ const rejectingNameAll =
   (state, ref, body, source) => {
     const { command } = body;
     const decision = rule(state, ref, body, source);
+    // `ordered` is the result kind of a successful operator command.
     const hasSucceeded = decision.result.kind === 'ordered';
     return command.kind === 'add' && isMentionAllName(command.name) && hasSucceeded
       ? changeNothing({ kind: 'name-taken', name: command.name })
@@ -37,6 +39,7 @@ export const runOperatorCommand = defineInternalCommand('operate', {
   sender: 'node',
   sinceVersion: 6,
   decide: rejectingNameAll(decideOperatorCommand),
+  // The rules that `decide` replaced in version 6, keyed by the first version that used each.
   olderRules: {
     3: ruleOfVersion(3),
     4: rejectingNameAll(ruleOfVersion(4)),

@@ -6,8 +6,8 @@ import type { Line } from '../views/conversation-types.ts';
 
 const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 /**
- * The lines that are scanned before other work gets to run, about a millisecond. Smaller steps would merge
- * the conversations' lists too often, which is slow with hundreds of conversations.
+ * How many lines (history entries) are scanned before other work gets to run, about a millisecond's worth.
+ * Smaller steps would merge the conversations' lists too often, which is slow with hundreds of conversations.
  */
 const LINES_PER_TURN = 1_000;
 /** After this many lines, the search stops and returns a cursor to continue from. */
@@ -15,8 +15,8 @@ const MAX_SCANNED = 100_000;
 const MAX_FOUND = 50;
 
 /**
- * Finds lines that contain all the words. It can filter by sender, time range, file and conversation, and
- * continues below the message `below`.
+ * Finds messages that contain all the words, newest first. It can filter by sender, time range, file and
+ * conversation. `below` is the paging cursor: only messages with a lower ID are searched.
  */
 export const search = defineQuery('search', {
   syntax: 'search|words',
@@ -44,32 +44,33 @@ export const search = defineQuery('search', {
     help: 'search your conversations',
     helpPage: 'talk',
   },
-  *answer(asker, { terms, conversation, below }) {
-    const query = yield* asker.views.buildSearchQuery(asker.account, terms, conversation);
+  *answer(ctx, { terms, conversation, below }) {
+    const query = yield* ctx.views.buildSearchQuery(ctx.account, terms, conversation);
     if (typeof query === 'string') return { refused: query, subject: conversation ?? '' };
     const found: Line[] = [];
-    let next = below;
+    let cursor = below;
     let shortlist: Shortlist | undefined;
     for (let scanned = 0; scanned < MAX_SCANNED; scanned += LINES_PER_TURN) {
       // A cursor of 0 means that no older lines are left.
-      if (next === 0 || found.length >= MAX_FOUND) break;
+      if (cursor === 0 || found.length >= MAX_FOUND) break;
       // The shortlist holds the candidate lines for a range of message IDs. It is rebuilt when the search has
       // passed that range.
-      if (shortlist === undefined || next <= shortlist.downTo)
-        shortlist = yield* asker.views.shortlist(asker.account, { ...query, below: next });
-      const step = asker.views.search(asker.account, { ...query, below: next, shortlist }, LINES_PER_TURN);
+      if (shortlist === undefined || cursor <= shortlist.downTo)
+        shortlist = yield* ctx.views.shortlist(ctx.account, { ...query, below: cursor });
+      const step = ctx.views.search(ctx.account, { ...query, below: cursor, shortlist }, LINES_PER_TURN);
       if (typeof step === 'string') return { refused: step, subject: conversation ?? '' };
       found.push(...step.found);
-      next = step.below;
-      if (asker.isLate()) break;
+      cursor = step.below;
+      // Once the query has used up its time, return what was found so far.
+      if (ctx.isLate()) break;
       yield;
     }
     const shown = found.slice(0, MAX_FOUND);
-    if (found.length > MAX_FOUND) next = shown.at(-1)?.id ?? 0;
+    if (found.length > MAX_FOUND) cursor = shown.at(-1)?.id ?? 0;
     return {
-      lines: linesFor(asker, shown, true),
-      end: next === 0 ? 'end' : `more|${next}`,
-      words: `${shown.length} found${next === 0 ? '' : ` down to message ${next}, and there may be more`}`,
+      lines: linesFor(ctx, shown, true),
+      end: cursor === 0 ? 'end' : `more|${cursor}`,
+      words: `${shown.length} found${cursor === 0 ? '' : ` down to message ${cursor}, and there may be more`}`,
     };
   },
 });

@@ -1,9 +1,16 @@
+/*
+ * The command that sends a message, to a room or directly to a user. It also keeps the cluster's wall clock:
+ * rules may use only "cluster time", a replicated monotonic clock, so the state stores each node's offset
+ * from it to wall-clock time, and derives the timestamps of messages from those offsets.
+ */
+
 import {
   changeNothing,
   defineCommand,
   done,
   refuse,
   type Decision,
+  isRefusal,
   type CommandSource,
 } from '../rules/command.ts';
 import { latestLineMs, refuseHookBot, roomLine, roomToWriteIn } from '../rules/rooms.ts';
@@ -39,14 +46,16 @@ export const send = defineCommand('send', {
   sinceVersion: 3,
   decide: (state, sender, body, source) =>
     enforceQuotas(state, sender, sendToUserOrRoom(state, sender, body, source)),
+  // The rules that `decide` replaced in version 3, keyed by the first version that used each.
   olderRules: { 1: sendByVersion1, 2: sendToUserOrRoom },
 
+  // The line that clients send. `3` is the command word.
   syntax: '3|name|text',
   parse(rest) {
-    const bar = rest?.indexOf('|') ?? -1;
-    const to = (bar === -1 ? rest : rest?.slice(0, bar))?.trim() ?? '';
+    const barAt = rest?.indexOf('|') ?? -1;
+    const to = (barAt === -1 ? rest : rest?.slice(0, barAt))?.trim() ?? '';
     if (to === '') return fault('the recipient is missing, as in 3|to|text');
-    const text = bar === -1 ? '' : (rest?.slice(bar + 1) ?? '');
+    const text = barAt === -1 ? '' : (rest?.slice(barAt + 1) ?? '');
     return text === '' ? fault('the text is missing, as in 3|to|text') : { to, text };
   },
   help: 'send a message',
@@ -78,7 +87,7 @@ function sendToUserOrRoom(
       : wallClockOffset(withClock(conversations, clockUpdate.node, clockUpdate.offsetMs));
   const decision = body.to.startsWith('#')
     ? (refuseIfNoSpaceForLine(state) ?? sendToRoom(state, sender, body, offsetMs))
-    : sendToName(state, sender, body, offsetMs);
+    : sendToUser(state, sender, body, offsetMs);
   if (clockUpdate === null || decision.changes.length === 0) return decision;
   return { result: decision.result, changes: [clockUpdate, ...decision.changes] };
 }
@@ -90,14 +99,14 @@ function sendToRoom(
   offsetMs: number,
 ): Decision<'said'> {
   const room = roomToWriteIn(state, sender, to);
-  if ('result' in room) return room;
+  if (isRefusal(room)) return room;
   const wallTimeMs = timeOfLine(state, latestLineMs(state, room), offsetMs);
   return done('said', { subject: room.name, id: state.nextMessage, wallTimeMs }, [
     roomLine(room.index, sender, 'text', text),
   ]);
 }
 
-function sendToName(
+function sendToUser(
   state: ChatState,
   sender: Readonly<Account>,
   { to, text }: Send,
@@ -109,7 +118,10 @@ function sendToName(
     : sendDirect(state, sender, recipient, 0, text, offsetMs);
 }
 
-/** Sends a direct message. `replyTarget` is the message that it replies to, or 0. */
+/**
+ * Sends a direct message. `replyTarget` is the message that it replies to, or 0. The result's `state` is
+ * `pushed` if the recipient is online, and `kept` if the message waits in their mailbox.
+ */
 export function sendDirect(
   state: ChatState,
   sender: Readonly<Account>,

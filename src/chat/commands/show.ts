@@ -3,14 +3,15 @@ import type { MessageId } from '../ids.ts';
 
 /** Returns one message by its ID. */
 export const show = defineQuery<'show', { readonly message: MessageId }>('show', {
+  // The line that clients send. `17` stands for a message ID.
   syntax: 'show|17',
   sinceVersion: 4,
-  help: { coveredBy: 'reply|17|text' },
+  help: { coveredBy: 'reply|17|text' }, // Explained in that command's help.
   slashCommand: null,
-  answer(asker, { message }) {
-    const line = asker.views.line(asker.account, message);
+  answer(context, { message }) {
+    const line = context.views.line(context.account, message);
     return line === null
       ? { refused: 'no-message', subject: `${message}` }
-      : { lines: linesFor(asker, [line], true), end: 'end', words: '' };
+      : { lines: linesFor(context, [line], true), end: 'end', words: '' };
   },
 });

@@ -1,3 +1,10 @@
+/*
+ * Single sign-on (SSO) through an identity provider. A node verifies the user with the provider, and gives
+ * the browser a signed login ticket. The browser sends that ticket in the `vouch` line, from which the node
+ * builds the command `ssoLogin`. Such a login lasts for a limited time, after which `expireSsoLogins` ends
+ * it.
+ */
+
 import {
   defineCommand,
   type Decision,
@@ -38,9 +45,9 @@ interface VerifiedIdentity {
 }
 
 /**
- * Logs in by single sign-on. Links the identity (a digest of the user's ID at the provider, which the login
- * ticket calls `company`) to an existing account, or creates one. The protocol's word is `vouch`, and its
- * `ticket` is the login ticket that a node issued after it verified the user.
+ * Logs in to the account that is linked to the identity. Otherwise it links the identity to the caller's
+ * account, or to the one with its email address, or creates an account. The field `company` is the identity:
+ * a digest of the user's ID at the provider.
  */
 export const ssoLogin = defineCommand('vouch', {
   code: 77,
@@ -80,9 +87,9 @@ export const ssoLogin = defineCommand('vouch', {
   },
   help: null,
   slashCommand: null,
-  scope: 'account',
-  runsAlone: 'always',
-  bindsConnectionTo: 'login',
+  scope: 'account', // It does not concern conversations.
+  runsAlone: 'always', // Waits for the connection's earlier commands.
+  bindsConnectionTo: 'login', // The cluster must be told when this connection ends.
 });
 
 /**
@@ -158,18 +165,18 @@ function createForIdentity(
   };
 }
 
-const MAX_CHARACTERS = 32;
+const MAX_NAME_LENGTH = 32;
 
 /** Returns the first free name among `ann`, `ann2`, `ann3` and so on. */
-function freeName(state: ChatState, wanted: string): string {
-  let name = wanted;
+function freeName(state: ChatState, preferred: string): string {
+  let name = preferred;
   for (let number = 2; isTaken(state, name) || isMentionAllName(name); number += 1)
-    name = `${wanted.slice(0, MAX_CHARACTERS - `${number}`.length)}${number}`;
+    name = `${preferred.slice(0, MAX_NAME_LENGTH - `${number}`.length)}${number}`;
   return name;
 }
 
 /** The maximum number of accounts in one command, because their connections must be notified too. */
-const MAX_ACCOUNTS = 200;
+const MAX_LOGOUTS = 200;
 
 /**
  * Logs out users whose single sign-on has expired. The leader submits this periodically. App passwords are
@@ -189,7 +196,7 @@ export const expireSsoLogins = defineInternalCommand('rest', {
       if (logouts.length === 0) continue;
       changes.push(...logouts);
       loggedOutCount += 1;
-      if (loggedOutCount === MAX_ACCOUNTS) break;
+      if (loggedOutCount === MAX_LOGOUTS) break;
     }
     return { result: operatorResult('', loggedOutCount), changes };
   },

@@ -1,3 +1,8 @@
+/*
+ * Group conversations, which the protocol and its refusals call a `talk`. One is stored as a room with a
+ * generated name, no owner, and a fixed list of participants (`groupAccounts`).
+ */
+
 import { defineCommand, refuse, type Decision } from '../rules/command.ts';
 import {
   doneInRoom,
@@ -21,18 +26,18 @@ type ReadonlyAccount = Readonly<Account>;
 
 const MAX_PEOPLE = 20;
 /** The longest room name, without the `#`. */
-const MAX_CHARACTERS = 32;
+const MAX_NAME_LENGTH = 32;
 
 /**
- * Finds or creates the group conversation of these users and the caller. Adds those who are not in it, unless
- * they block the caller. The protocol and its refusals call a group conversation a `talk`.
+ * Finds or creates the group conversation of these users and the caller. Adds the participants who are not
+ * members, unless they block the caller.
  */
 export const openGroup = defineCommand('talk', {
   code: 71,
   fields: { names: list(text) },
   sender: 'account',
   sinceVersion: 5,
-  needsSpaceFor: 'line',
+  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller, { names }) {
     const people = new Map<AccountIndex, ReadonlyAccount>([[caller.index, caller]]);
     for (const name of names) {
@@ -54,7 +59,8 @@ export const openGroup = defineCommand('talk', {
         (existing === null || memberOf(existing, it.index) === null) &&
         !isBlocked(state, it.index, caller.index),
     );
-    // A new conversation is refused if all the other users block the caller.
+    // A new conversation is refused if only the caller is left to add, because all the other users block the
+    // caller.
     const blocker = existing === null && toAdd.length === 1 ? others[0] : undefined;
     if (blocker !== undefined) return refuse('blocked-by', blocker.name);
     for (const person of toAdd) {
@@ -121,7 +127,7 @@ function addMembers(
  * because users cannot put `~` in a room name.
  */
 export function groupName(people: readonly string[], index: Room['index']): string {
-  const maxLength = MAX_CHARACTERS - `~${index}`.length;
+  const maxLength = MAX_NAME_LENGTH - `~${index}`.length;
   let joined = '';
   for (const name of people.toSorted((a, b) => (a < b ? -1 : 1))) {
     const longer = joined === '' ? name.slice(0, maxLength) : `${joined}-${name}`;

@@ -7,8 +7,10 @@ const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 
 /**
  * Lists a message and all its direct and indirect replies, one page at a time. `after` is the paging cursor.
+ * `upTo` is the cursor for the next page, or 0 after the last.
  */
 export const thread = defineQuery<'thread', ThreadQuery>('thread', {
+  // The line that clients send. `17` stands for a message ID.
   syntax: 'thread|17',
   parse(rest) {
     const [message = '', after = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
@@ -22,20 +24,21 @@ export const thread = defineQuery<'thread', ThreadQuery>('thread', {
     return { message: messageId(Number(message)), after: Number(after) };
   },
   sinceVersion: 4,
-  help: { coveredBy: 'reply|17|text' },
+  help: { coveredBy: 'reply|17|text' }, // Explained in that command's help.
+  // The terminal client replaces MESSAGE with the ID of the chosen message.
   slashCommand: {
     usage: '/thread [NAME]',
     line: 'thread|MESSAGE',
     help: 'show the thread of a message, chosen as for /reply',
     helpPage: 'talk',
   },
-  *answer(asker, query) {
-    const found = yield* asker.views.thread(asker.account, { ...query, isLate: asker.isLate });
-    if (found === null) return { refused: 'no-message', subject: `${query.message}` };
-    const { lines, upTo } = found;
+  *answer(context, query) {
+    const page = yield* context.views.thread(context.account, { ...query, isLate: context.isLate });
+    if (page === null) return { refused: 'no-message', subject: `${query.message}` };
+    const { lines, upTo } = page;
     const moreHint = upTo === 0 ? '' : `; more of them: thread|${query.message}|${upTo}`;
     return {
-      lines: linesFor(asker, lines, false),
+      lines: linesFor(context, lines, false),
       end: upTo === 0 ? 'end' : `more|${upTo}`,
       words: `${counted(lines.length, 'message')}${moreHint}`,
     };

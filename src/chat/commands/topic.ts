@@ -4,8 +4,8 @@
  * 1. Take the next free `code`, which a test title in `test/chat/commands/declarations.test.ts` names. Set
  *    `slashCommand` to null, because the slash commands are frozen.
  * 2. Set `sinceVersion` to `NEWEST` + 1 (`chat/newest-version.ts`), so that it stays off until that version
- *    is released. Tests use `chatWithNextRules()`; to try it on a new cluster, raise `NEWEST`. Additions to a released
- *    command go in its `extensions`, and a replaced rule goes in its `olderRules`.
+ *    is released. Tests use `chatWithNextRules()`; to try it on a new cluster, raise `NEWEST`. Additions to a
+ *    released command go in its `extensions`, and a replaced rule goes in its `olderRules`.
  * 3. List it in `index.ts`, in the order of `help`. Its `help` is a line, or `{ coveredBy }` if another
  *    command's line covers it.
  * 4. Announce it in the conversation with `addLineTo` or `roomLine`. Every client shows a line of the kind
@@ -25,7 +25,7 @@ import { fault, isFault, lineReader } from '../schema/line.ts';
 import { isOperatorOf } from '../state/conversation.ts';
 import { refusalText } from '../text/refusals.ts';
 
-const MAX_CHARACTERS = 250;
+const MAX_TOPIC_LENGTH = 250;
 const parseRoom = lineReader('topic|#room');
 
 /** Sets the topic of a room. An empty one clears it. */
@@ -34,7 +34,7 @@ export const topic = defineCommand('topic', {
   fields: { room: text, topic: text },
   sender: 'account',
   sinceVersion: 2,
-  needsSpaceFor: 'line',
+  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller, { room: name, topic: newTopic }) {
     const room = roomOfMember(state, caller, name);
     if (isRefusal(room)) return room;
@@ -53,14 +53,15 @@ export const topic = defineCommand('topic', {
 
   syntax: 'topic|#room|text',
   parse(rest) {
-    const found = parseRoom(rest);
-    if (isFault(found)) return found;
-    const room = String(found['room']);
-    const bar = rest?.indexOf('|') ?? -1;
-    if (bar === -1) return fault(`the topic is missing, as in topic|${room}|text; topic|${room}| clears it`);
-    const newTopic = rest?.slice(bar + 1) ?? '';
-    return newTopic.length > MAX_CHARACTERS
-      ? fault(refusalText('too-long', { subject: 'the topic', limit: MAX_CHARACTERS }))
+    const parsed = parseRoom(rest);
+    if (isFault(parsed)) return parsed;
+    const room = String(parsed['room']);
+    const barAt = rest?.indexOf('|') ?? -1;
+    if (barAt === -1)
+      return fault(`the topic is missing, as in topic|${room}|text; topic|${room}| clears it`);
+    const newTopic = rest?.slice(barAt + 1) ?? '';
+    return newTopic.length > MAX_TOPIC_LENGTH
+      ? fault(refusalText('too-long', { subject: 'the topic', limit: MAX_TOPIC_LENGTH }))
       : { room, topic: newTopic };
   },
   help: 'set the topic; invite|#room|name, remove|#room|name, owner|#room|name',

@@ -19,7 +19,7 @@ export const transferOwnership = defineCommand('hand-on', {
   },
 
   syntax: 'owner|#room|name',
-  help: { coveredBy: 'topic|#room|text' },
+  help: { coveredBy: 'topic|#room|text' }, // Explained in that command's help.
   slashCommand: {
     usage: '/owner NAME',
     line: 'owner|ROOM|NAME',

@@ -37,11 +37,12 @@ export const undoImport = defineInternalCommand('unbring', {
     let lineBudget = MAX_LINES;
     for (const origin of new Set(origins)) {
       const index = conversations.findByOrigin(origin);
-      if (index === undefined || lineBudget === 0 || hasLocalPosts(state, index)) continue;
+      if (index === undefined || lineBudget === 0 || hasPostsSinceImport(state, index)) continue;
       const isDirect = conversations.table.get(index)?.kind === 'pair';
       const lineCount = isDirect ? conversations.lines.size(index) : 0;
       // A room's webhooks are deleted with it.
       for (const hook of state.hooksIn.of(index)) changes.push({ kind: 'deleteHookBot', bot: hook.account });
+      // The conversation is gone only if the budget covers all its lines.
       changes.push({ kind: 'removeImported', conversation: index, max: lineBudget });
       if (lineCount <= lineBudget) deletedCount += 1;
       lineBudget -= Math.min(lineBudget, lineCount);
@@ -57,7 +58,7 @@ export const undoImport = defineInternalCommand('unbring', {
  * Whether a user has written in the conversation since its import, so that its last line is not the last
  * imported one.
  */
-function hasLocalPosts(state: ChatState, index: ConversationIndex): boolean {
+function hasPostsSinceImport(state: ChatState, index: ConversationIndex): boolean {
   const { importedMs, lastMs } = importedEnd(state, index);
   return importedMs !== lastMs;
 }

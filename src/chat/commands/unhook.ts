@@ -19,10 +19,10 @@ export const unhook = defineCommand('unhook', {
 
   syntax: 'unhook|#room|name',
   parse(rest) {
-    const found = parseHook(rest);
-    return isFault(found) ? found : { room: String(found['room']), name: hookOf(String(found['name'])) };
+    const parsed = parseHook(rest);
+    return isFault(parsed) ? parsed : { room: String(parsed['room']), name: hookOf(String(parsed['name'])) };
   },
-  help: { coveredBy: 'hook|#room|name|code' },
+  help: { coveredBy: 'hook|#room|name|code' }, // Explained in that command's help.
   slashCommand: {
     usage: '/unhook NAME',
     line: 'unhook|ROOM|NAME',

@@ -24,8 +24,9 @@ export const unpin = defineCommand('unpin', {
     );
   },
 
+  // The line that clients send. `17` stands for a message ID.
   syntax: 'unpin|17',
-  help: { coveredBy: 'pin|17' },
+  help: { coveredBy: 'pin|17' }, // Explained in that command's help.
   slashCommand: {
     usage: '/unpin NUMBER',
     line: 'unpin|NUMBER',

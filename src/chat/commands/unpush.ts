@@ -23,5 +23,5 @@ export const unpush = defineCommand('unpush', {
   help: null,
   slashCommand: null,
   replies: { 'push-ended': 'this browser is not told of messages for {subject} any more' },
-  scope: 'account',
+  scope: 'account', // It does not concern conversations.
 });

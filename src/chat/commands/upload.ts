@@ -8,13 +8,14 @@ const BYTES = /^(?:0|[1-9][0-9]{0,14})$/;
  * for `POST /files` that any node accepts.
  */
 export const upload = defineQuery<'upload', { readonly bytes: number }>('upload', {
+  // The line that clients send. `81234` stands for the size in bytes.
   syntax: 'upload|81234',
   parse: (rest) =>
     rest !== null && BYTES.test(rest.trim())
       ? { bytes: Number(rest) }
       : fault('upload takes the size of the file in bytes, as in upload|81234'),
   sinceVersion: 4,
-  help: { coveredBy: 'file|#lobby|ID|caption' },
+  help: { coveredBy: 'file|#lobby|ID|caption' }, // Explained in that command's help.
   slashCommand: null,
   answer: 'by-node',
 });

@@ -10,6 +10,7 @@ import { isText, sees, seesText, viewerIn } from '../views/visibility.ts';
 
 /** The message that a command refers to, as the caller sees it. */
 export interface VisibleMessage {
+  /** The message's header: its fields without the text. */
   readonly head: LineHead;
   readonly conversation: Readonly<Conversation>;
   /** Also true for a message whose edited text is hidden from the caller. */

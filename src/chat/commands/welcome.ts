@@ -17,16 +17,16 @@ export const welcome = defineCommand('welcome', {
   fields: {},
   sender: 'account',
   sinceVersion: 4,
-  needsSpaceFor: 'line',
+  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller) {
-    const joined: string[] = [];
+    const joinedNames: string[] = [];
     const changes: Change[] = [];
     let createdCount = 0;
     // Two names may resolve to the same room.
     const seenRooms = new Set<string | number>();
     const names = state.people.personOf(caller.index).isBot ? [] : welcomeRooms(state);
     for (const name of names) {
-      const roomCount = state.conversations.membershipsOf(caller.index, 'rooms') + joined.length;
+      const roomCount = state.conversations.membershipsOf(caller.index, 'rooms') + joinedNames.length;
       if (roomCount >= state.conversations.limits.roomsOfAccount) break;
       const room = findRoom(state, name);
       const key = room?.index ?? nameKey(name);
@@ -34,6 +34,7 @@ export const welcome = defineCommand('welcome', {
       seenRooms.add(key);
       if (room === null && !mayCreate(state, caller, name, createdCount)) continue;
       if (room !== null && !canJoin(state, caller, room)) continue;
+      // A missing room gets the next free index, after those that this command has already created.
       const index = room?.index ?? conversationIndex(state.conversations.createdCount + 1 + createdCount);
       if (room === null) {
         const roomSettings = { entry: 'open', shows: 'all', owner: caller.index } as const;
@@ -41,14 +42,14 @@ export const welcome = defineCommand('welcome', {
         createdCount += 1;
       }
       changes.push(
-        addMember(state, index, caller.index, joined.length),
+        addMember(state, index, caller.index, joinedNames.length),
         roomLine(index, caller, 'joined', ''),
       );
-      joined.push(room?.name ?? name);
+      joinedNames.push(room?.name ?? name);
     }
-    return joined.length === 0
+    return joinedNames.length === 0
       ? done('not-welcomed', { subject: caller.name }, [])
-      : done('welcomed', { subject: joined.join(', ') }, changes);
+      : done('welcomed', { subject: joinedNames.join(', ') }, changes);
   },
 
   syntax: 'welcome',

@@ -1,7 +1,10 @@
 import { namesAnswer, defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
 
-/** Lists the users who are online. `watch` turns presence updates on or off instead. */
+/**
+ * Lists the users who are online. With `who|on` or `who|off`, it instead turns on or off the updates that
+ * report when users come online or go offline.
+ */
 export const who = defineQuery<'who', { readonly watch: 'on' | 'off' | null }>('who', {
   syntax: 'who',
   parse(rest) {
