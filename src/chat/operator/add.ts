@@ -32,6 +32,7 @@ export const add = defineOperatorCommand('add', {
     return { subject: name, changes };
   },
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'POST',
   path: '/people',
   usage: 'add <name>',

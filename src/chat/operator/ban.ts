@@ -10,6 +10,7 @@ export const ban = defineOperatorCommand('ban', {
     return { changes: [{ kind: 'setPerson', person }, ...endLogins(account, 'operator', null)], note };
   }),
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'POST',
   path: '/people/:name/ban',
   usage: 'ban <name> [reason]',

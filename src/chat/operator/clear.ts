@@ -5,19 +5,20 @@ import { UNREAD_MAIL, unreadOf } from './unread-mail.ts';
 import { operatorResult } from '../state/result.ts';
 
 /**
- * Deletes a batch of an account's undelivered direct messages, either those to it (`kept`) or those from it
- * (`sent`).
+ * The operator command that deletes a batch of an account's undelivered direct messages ("mail"): either
+ * those waiting in its mailbox (`kept`), or those that it sent to others (`sent`).
  */
 export const clear = defineOperatorCommand('clear', {
   fields: { name: text, mail: word(...UNREAD_MAIL) },
-  decide: withAccount((state, account, { mail: which }) => {
-    const mail = unreadOf(state, account, which);
+  decide: withAccount((state, account, { mail: direction }) => {
+    const mail = unreadOf(state, account, direction);
     const count = mail.length;
     // The command is repeated until nothing is left, so a run that finds nothing gets no audit entry.
     if (count === 0) return changeNothing(operatorResult(account.name, count));
-    return { changes: [{ kind: 'dropMail', mail }], note: `${which} ${count}`, count };
+    return { changes: [{ kind: 'dropMail', mail }], note: `${direction} ${count}`, count };
   }),
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'POST',
   path: '/people/:name/clear',
   usage: 'clear <name> <mail>',

@@ -15,6 +15,7 @@ export const deletePerson = defineOperatorCommand('delete', {
     ],
   })),
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'DELETE',
   path: '/people/:name',
   usage: 'delete <name>',

@@ -9,6 +9,7 @@ export const exportPerson = defineOperatorCommand('export', {
   fields: { name: text },
   decide: withAccount(() => ({ changes: [] })),
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'POST',
   path: '/people/:name/export',
   usage: 'export <name>',

@@ -6,8 +6,9 @@ import { hookOf } from '../state/settings-and-hooks.ts';
 import { toOperatorOutcome, defineOperatorCommand, requiredText } from './operator-command.ts';
 
 /**
- * Creates a webhook in any room, or replaces the secret code in an existing webhook's URL. `key` is the
- * digest of that code.
+ * The operator command that creates a webhook in any room, or replaces the secret code in an existing
+ * webhook's URL. `key` is the digest of that code. The account index 0 stands for the operator, who has no
+ * account.
  */
 export const hook = defineOperatorCommand('hook', {
   sinceVersion: 4,
@@ -23,6 +24,7 @@ export const hook = defineOperatorCommand('hook', {
         );
   },
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'POST',
   path: '/webhooks',
   usage: 'hook <room> <name>',

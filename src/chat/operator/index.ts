@@ -32,7 +32,10 @@ import { welcome } from './welcome.ts';
 import { operatorResult } from '../state/result.ts';
 import { auditChange } from '../rules/audit.ts';
 
-/** All operator commands by their stored kinds, as `conclave people` lists them. */
+/**
+ * All operator commands, in the order in which `conclave people` lists them. The keys are their names in the
+ * log.
+ */
 export const OPERATOR_COMMANDS = {
   add,
   reset,
@@ -85,7 +88,8 @@ export function decideOperatorCommand(
     operator: string,
   ) => OperatorOutcome | Decision<never>;
   const outcome = decide(state, command, source, operator);
-  // A finished decision is a refusal, or a command that had nothing to do.
+  // An outcome with a `result` is already a decision: a refusal, or a command that had nothing to do. Neither
+  // is audited.
   if ('result' in outcome) return outcome;
   const { subject, changes, note = '', count = 0 } = outcome;
   const audit = auditChange(state, { by: operator, what: command.kind, subject, note });

@@ -14,9 +14,16 @@ import {
   type OperatorOutcome,
 } from './operator-command.ts';
 
+/**
+ * `key` is the digest of the invitation's secret code, `uses` how many accounts it can create, and `forMs`
+ * how long it is valid. `inviter` is set only if a user, and not an operator, creates it.
+ */
 const fields = { key: digest, uses: whole, forMs: whole, note: text, inviter: added(account) };
 
-/** Creates an invitation, and drops those that are used up or expired. */
+/**
+ * Creates an invitation, and drops those that are used up or expired. The outcome's `subject` and `count`
+ * both carry the new invitation's number.
+ */
 export function createInvitation(
   state: ChatState,
   { key, uses, forMs, note, inviter }: ValuesOf<typeof fields>,
@@ -41,13 +48,14 @@ export function createInvitation(
 }
 
 /**
- * Creates an invitation to sign up, and drops those that are used up or expired. `key` is the digest of its
- * secret code.
+ * The operator command that creates an invitation to sign up. In `formatReply`, `count` is the invitation's
+ * number, and `page` the URL of the web page, if there is one.
  */
 export const invite = defineOperatorCommand('invite', {
   fields,
   decide: createInvitation,
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'POST',
   path: '/invitations',
   usage: 'invite',
@@ -67,12 +75,12 @@ export const invite = defineOperatorCommand('invite', {
   returnsCount: true,
   toFields: ({ uses, days, note, to }, key) => ({
     key,
-    uses: accountsFor(uses, to),
+    uses: maxAccounts(uses, to),
     forMs: days * DAY_MS,
     note,
   }),
   formatReply: ({ count, secret, page }, { uses, days, to }) => {
-    const accounts = accountsFor(uses, to);
+    const accounts = maxAccounts(uses, to);
     return (
       `Created invitation ${count} for ${accounts === 1 ? 'one account' : `${accounts} accounts`}, valid for ${days} days. With nc: ` +
       `register|${secret}|NAME|PASSWORD${page === null ? '' : `\nIn a browser: ${page}/#invitation=${secret}`}`
@@ -83,4 +91,4 @@ export const invite = defineOperatorCommand('invite', {
 /**
  * How many accounts an invitation can create. Each of the email addresses in `to` can create at least one.
  */
-const accountsFor = (uses: number, to = ''): number => Math.max(uses, addressesIn(to).length);
+const maxAccounts = (uses: number, to = ''): number => Math.max(uses, addressesIn(to).length);

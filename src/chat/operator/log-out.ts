@@ -7,6 +7,7 @@ export const logOut = defineOperatorCommand('log-out', {
   fields: { name: text },
   decide: withAccount((_state, account) => ({ changes: endLogins(account, 'operator', null) })),
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'POST',
   path: '/people/:name/logout',
   usage: 'logout <name>',

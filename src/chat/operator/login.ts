@@ -1,4 +1,8 @@
-/* The operator commands for single sign-on, the mail server, and the email address of an account. */
+/*
+ * The operator commands for single sign-on (`login`), the mail server (`mail`), and the email address of an
+ * account (`address`). The first two take a URL, `off`, or `on`. With `on` the URL field stays empty, and
+ * `switchService` reuses the stored settings, or returns null if there are none.
+ */
 
 import { refuse } from '../rules/command.ts';
 import { refuseHookBot } from '../rules/rooms.ts';
@@ -16,9 +20,12 @@ import {
 import { mailKey } from '../state/people.ts';
 
 const STATES = ['on', 'off'] as const;
+/** An https URL without credentials, query or fragment. */
 const ISSUER = /^https:\/\/[^\s/?#@]+(?:\/[^\s?#]*)?$/;
+const END_SLASHES = /(?<!\/)\/+$/;
 const MAX_DAYS = 365;
-const MAIL = ['verified', 'trusted'] as const;
+/** Which email addresses from the provider are accepted: only `verified` ones, or all (`trusted`). */
+const MAIL_TRUST = ['verified', 'trusted'] as const;
 
 const issuerParameter: Parameter<string> = {
   type: 'note',
@@ -31,8 +38,8 @@ const providerName = ({ issuer, name }: { readonly issuer: string; readonly name
   name.trim() || (/^https:\/\/([^/:]+)/.exec(issuer)?.[1] ?? '');
 
 /**
- * Turns single sign-on on or off. The client secret is stored in the replicated state, like the secrets for
- * push notifications.
+ * Turns single sign-on on or off. `client` is the client ID, and `only` a claim that users must have. The
+ * client secret is stored in the replicated state, like the secrets for push notifications.
  */
 export const login = defineOperatorCommand('login', {
   sinceVersion: 5,
@@ -43,7 +50,7 @@ export const login = defineOperatorCommand('login', {
     secret: text,
     name: text,
     only: text,
-    mail: word(...MAIL),
+    mail: word(...MAIL_TRUST),
     days: whole,
   },
   decide(state, { login, days, ...options }) {
@@ -59,6 +66,7 @@ export const login = defineOperatorCommand('login', {
   validate: ({ issuer, client }) =>
     issuer !== '' && client === '' ? '--client is required: the client ID from the provider' : null,
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'POST',
   path: '/login',
   usage: 'login <issuer>',
@@ -70,7 +78,10 @@ export const login = defineOperatorCommand('login', {
     name: optionalText('the provider\'s name on the sign-in button, such as "Example Ltd"'),
     only: optionalText('a claim that users must have, such as groups=chat or hd=example.com'),
     mail: {
-      ...oneOfWords(MAIL, 'trusted: accept email addresses that the provider does not mark as verified'),
+      ...oneOfWords(
+        MAIL_TRUST,
+        'trusted: accept email addresses that the provider does not mark as verified',
+      ),
       defaultValue: 'verified' as const,
     },
     days: number(MAX_DAYS, 30, 'how many days a sign-in is valid'),
@@ -79,7 +90,7 @@ export const login = defineOperatorCommand('login', {
     ...options,
     name: providerName({ issuer, ...options }),
     login: issuer === 'off' ? ('off' as const) : ('on' as const),
-    issuer: issuer === 'off' || issuer === 'on' ? '' : issuer.replace(/(?<!\/)\/+$/, ''),
+    issuer: issuer === 'off' || issuer === 'on' ? '' : issuer.replace(END_SLASHES, ''),
   }),
   formatReply: ({ pages }, { issuer, name }) =>
     issuer === 'off'
@@ -91,6 +102,7 @@ export const login = defineOperatorCommand('login', {
         '\nTo test it: npx --no conclave doctor',
 });
 
+/** An smtp or smtps URL that consists of a host and an optional port. */
 const SERVER = /^smtps?:\/\/[^\s/?#@]+$/;
 
 const serverParameter: Parameter<string> = {
@@ -130,7 +142,7 @@ export const mail = defineOperatorCommand('mail', {
     ...options,
     from: asciiAddress(options.from),
     mail: server === 'off' ? ('off' as const) : ('on' as const),
-    server: server === 'off' || server === 'on' ? '' : server.replace(/(?<!\/)\/+$/, ''),
+    server: server === 'off' || server === 'on' ? '' : server.replace(END_SLASHES, ''),
   }),
   formatReply: (_done, { server }) =>
     server === 'off'

@@ -1,6 +1,8 @@
 /*
- * How operator commands are declared. An operator of the cluster runs them with `conclave people`, or over
- * HTTP. See `ban.ts` for an example.
+ * How operator commands are declared, and helpers that the declarations share. An operator of the cluster
+ * runs such a command with `conclave people`, or over HTTP. The node turns its parameters into log fields
+ * (`toFields`), every replica runs its rule (`decide`), and the node formats the result (`formatReply`). See
+ * `ban.ts` for an example.
  */
 
 import { changeNothing, refuse, type Decision, type CommandSource } from '../rules/command.ts';
@@ -27,6 +29,10 @@ export interface OperatorOutcome {
  * `conclave people`.
  */
 export interface Parameter<Value> {
+  /**
+   * How the value is parsed. `note` is any text, `word` is one of `words`, and `addresses` is a list of email
+   * addresses.
+   */
   readonly type: 'new-name' | 'note' | 'addresses' | 'number' | 'word' | 'time' | 'secret';
   /** The default value. */
   readonly defaultValue?: Value;
@@ -80,14 +86,14 @@ export const oneOfWords = <const Word extends string>(
 type ParameterTable = Readonly<Record<string, Parameter<never> | Parameter<unknown>>>;
 
 /** The parameter names in a path such as `/people/:name/ban`. */
-type PartsOf<Path extends string> = Path extends `${string}:${infer Part}/${infer Rest}`
-  ? Part | PartsOf<Rest>
+type PathParameters<Path extends string> = Path extends `${string}:${infer Part}/${infer Rest}`
+  ? Part | PathParameters<Rest>
   : Path extends `${string}:${infer Part}`
     ? Part
     : never;
 
 /** The values passed to an operator command, from its path and its declared parameters. */
-type ArgumentsOf<Path extends string, Params> = { readonly [Part in PartsOf<Path>]: string } & {
+type ArgumentsOf<Path extends string, Params> = { readonly [Part in PathParameters<Path>]: string } & {
   readonly [Name in keyof Params]: Params[Name] extends Parameter<infer Value> ? Value : never;
 };
 
@@ -231,7 +237,10 @@ export const webhookReminder = (
     : `\n${subject} knows the URLs of webhooks that still work. Change each URL, then update the programs that use it:` +
       webhooks.map(({ room, name }) => `\n  npx --no conclave people hook ${room.slice(1)} ${name}`).join('');
 
-/** The instructions for using a one-time password. */
+/**
+ * The instructions for using a one-time password. The example is a login line, in which the account ID is the
+ * name followed by `123`.
+ */
 export const passwordInstructions = (name: string, secret: string, days: number): string =>
   `One-time password for ${name}, valid for ${days} days: ${secret}. With nc: 0|${name}123|${secret}|NEW PASSWORD`;
 

@@ -23,6 +23,7 @@ export const purgeMessages = defineOperatorCommand('unsay', {
     return { changes: [], note: `${found}${where}${since}`, count: found };
   }),
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'POST',
   path: '/people/:name/unsay',
   usage: 'unsay <name>',
@@ -37,6 +38,7 @@ export const purgeMessages = defineOperatorCommand('unsay', {
     name,
     room: room === '' ? '' : withRoomPrefix(room),
     sinceMs: since,
+    // The node replaces this with its count.
     found: 0,
   }),
   formatReply: ({ subject, count }) =>

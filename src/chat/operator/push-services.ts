@@ -4,6 +4,7 @@ import { PUSH_SERVICES } from '../state/settings-and-hooks.ts';
 import { defineOperatorCommand, type Parameter } from './operator-command.ts';
 
 const MAX_SERVICES = 10;
+/** A host name or a bracketed IPv6 address, followed by a port. */
 const SERVICE = /^([a-z0-9.-]{1,253}|\[[0-9a-f:.]{2,45}\]):[1-9][0-9]{0,4}$/;
 
 const servicesParameter: Parameter<string> = {
@@ -27,6 +28,7 @@ export const pushServices = defineOperatorCommand('push-services', {
     return { subject: value, changes, count: names.length };
   },
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'POST',
   path: '/push/services',
   usage: 'push-services <services>',

@@ -4,6 +4,7 @@ import { PUSH, PUSH_CONTACT } from '../state/settings-and-hooks.ts';
 import { optionalText, oneOfWords, defineOperatorCommand } from './operator-command.ts';
 
 const STATES = ['on', 'off'] as const;
+/** A `mailto:` or an https URL. */
 const CONTACT = /^(mailto:[^\s@]{1,64}@[^\s@]{1,250}|https:\/\/\S{1,250})$/;
 
 /** Turns push notifications on or off. `contact` is where push services can report problems. */
@@ -23,6 +24,7 @@ export const push = defineOperatorCommand('push', {
     };
   },
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'POST',
   path: '/push',
   usage: 'push <push>',
@@ -44,4 +46,5 @@ export const push = defineOperatorCommand('push', {
       : 'Push notifications are off.',
 });
 
+/** Whether the contact is a bare email address, and not yet a URL. */
 const isMailAddress = (contact: string): boolean => contact.includes('@') && !contact.includes(':');

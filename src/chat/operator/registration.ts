@@ -16,6 +16,7 @@ export const registration = defineOperatorCommand('registration', {
     changes: [{ kind: 'setRegistration', registration }],
   }),
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'POST',
   path: '/registration',
   usage: 'registration [registration]',

@@ -14,6 +14,7 @@ export const removePicture = defineOperatorCommand('remove-picture', {
       : changeNothing(operatorResult(name, 0)),
   ),
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'DELETE',
   path: '/people/:name/picture',
   usage: 'remove-picture <name>',

@@ -31,6 +31,7 @@ export const reset = defineOperatorCommand('reset', {
     };
   }),
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'POST',
   path: '/people/:name/password',
   usage: 'reset <name>',

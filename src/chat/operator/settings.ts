@@ -13,8 +13,13 @@ import {
 import { defineOperatorCommand } from './operator-command.ts';
 import { operatorResult } from '../state/result.ts';
 
-const MAX_NOTE = 500;
+/** The longest note for the audit log, in characters. */
+const MAX_NOTE_LENGTH = 500;
 
+/**
+ * The change that stores a shared setting, or deletes it if `value` is null. `SHARED` is the prefix of their
+ * names among all settings.
+ */
 export const sharedSettingChange = ({
   name,
   value,
@@ -36,8 +41,8 @@ export const settings = defineOperatorCommand('settings', {
   decide(state, { values }) {
     const updated = new Map(sharedSettings(state));
     const isInitialCopy = values.some(({ name }) => name === MOVED_FROM);
-    // The initial values are copied from one node's file. A late or repeated copy must not overwrite what an
-    // operator has changed since.
+    // The initial values are copied from one node's configuration file, along with the marker `MOVED_FROM`. A
+    // late or repeated copy must not overwrite what an operator has changed since.
     if (isInitialCopy && updated.has(MOVED_FROM)) return changeNothing(operatorResult('', 0));
     for (const { name, value } of values)
       if (value === null) updated.delete(name);
@@ -49,7 +54,7 @@ export const settings = defineOperatorCommand('settings', {
     return {
       subject: 'cluster',
       count: values.length,
-      note: Array.from(note).slice(0, MAX_NOTE).join(''),
+      note: Array.from(note).slice(0, MAX_NOTE_LENGTH).join(''),
       changes: values.map(sharedSettingChange),
     };
   },

@@ -9,6 +9,7 @@ export const unban = defineOperatorCommand('unban', {
     return { changes: [{ kind: 'setPerson', person }] };
   }),
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'POST',
   path: '/people/:name/unban',
   usage: 'unban <name>',

@@ -5,7 +5,10 @@ import { hookOf } from '../state/settings-and-hooks.ts';
 import { withRoomPrefix } from './hook.ts';
 import { toOperatorOutcome, defineOperatorCommand } from './operator-command.ts';
 
-/** Deletes a webhook in any room. Its messages stay. */
+/**
+ * The operator command that deletes a webhook in any room. Its messages stay. The account index 0 stands for
+ * the operator, who has no account.
+ */
 export const unhook = defineOperatorCommand('unhook', {
   sinceVersion: 4,
   fields: { room: text, name: text },
@@ -16,6 +19,7 @@ export const unhook = defineOperatorCommand('unhook', {
       : toOperatorOutcome(deleteHook(state, room, { index: 0, name: operator }, name), room.name, name);
   },
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'DELETE',
   path: '/webhooks/:room/:name',
   usage: 'unhook <room> <name>',

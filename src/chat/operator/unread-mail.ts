@@ -1,3 +1,9 @@
+/*
+ * Finds the undelivered direct messages ("mail") that the operator command `clear` deletes. Those to an
+ * account are simply its mailbox. Those from an account are spread over other mailboxes, so they are found by
+ * scanning its direct conversations ("pairs").
+ */
+
 import { otherSide } from '../state/conversation.ts';
 import type { ConversationIndex } from '../ids.ts';
 import { VERSION_WITH_DEPARTURES } from '../newest-version.ts';
@@ -14,7 +20,7 @@ export type UnreadMail = (typeof UNREAD_MAIL)[number];
 
 /** The maximum number of messages that one command removes. The command is repeated to remove more. */
 export const MAX_CLEARED = 5_000;
-/** Replaces `MAX_CLEARED` from `VERSION_WITH_DEPARTURES` on. */
+/** The smaller limit that replaces `MAX_CLEARED` from the rules version `VERSION_WITH_DEPARTURES` on. */
 const MAX_CLEARED_IN_STEPS = 500;
 /** A command scans no further conversation once it has scanned this many lines. */
 const MAX_SCANNED = 50_000;
@@ -24,10 +30,10 @@ const LINES_AT_A_TIME = 256;
 export function unreadOf(
   state: ChatState,
   account: Readonly<Account>,
-  which: UnreadMail,
+  direction: UnreadMail,
 ): readonly MailboxEntry[] {
   const max = state.rules < VERSION_WITH_DEPARTURES ? MAX_CLEARED : MAX_CLEARED_IN_STEPS;
-  if (which === 'kept')
+  if (direction === 'kept')
     return account.mailbox.after(0, max).map((message) => ({ account: account.index, message }));
   const mail: MailboxEntry[] = [];
   let scanned = 0;
@@ -41,6 +47,7 @@ export function unreadOf(
 
 /**
  * Adds the account's undelivered messages in this conversation to `into`. Returns how many lines it scanned.
+ * The state counts each sender's undelivered messages, so the scan stops once it has met that many.
  */
 function collectUnreadSent(
   state: ChatState,
@@ -57,15 +64,15 @@ function collectUnreadSent(
   if (recipient === undefined) return 0;
   let scanned = 0;
   // Scan backwards, because undelivered messages are usually at the end.
-  let below = Infinity;
+  let scanBelowId = Infinity;
   while (remaining > 0) {
-    const ids = conversations.lines.of(conversation).before(below, LINES_AT_A_TIME);
+    const ids = conversations.lines.of(conversation).before(scanBelowId, LINES_AT_A_TIME);
     if (ids.length === 0) break;
     for (const id of ids) {
-      below = id;
+      scanBelowId = id;
       scanned += 1;
-      // Older messages are not counted per sender. `remaining` may never reach 0, because counted messages
-      // may have been removed since.
+      // Messages before `countedFrom` are not in that count. Stop there, because `remaining` never reaches 0
+      // if counted messages have been removed since.
       if (id < people.countedFrom) return scanned;
       if (!messages.isWaiting(id)) continue;
       // A message in the recipient's mailbox is from this sender, which saves reading it. Other messages are

@@ -31,6 +31,7 @@ export const welcome = defineOperatorCommand('welcome', {
     return missing.length === 0 ? null : `there is no room ${missing.join(' and no ')}`;
   },
 
+  // The rest declares its HTTP route, and its subcommand of `conclave people`.
   method: 'POST',
   path: '/welcome',
   usage: 'welcome <rooms>',

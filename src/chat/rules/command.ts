@@ -1,6 +1,9 @@
 /*
- * How commands are declared. One declaration defines a command's encoding in the log, its rule, its protocol
- * line and its help. See `commands/topic.ts` for an example.
+ * How commands are declared, and the helpers that their rules use. One declaration defines a command's
+ * encoding in the log, its rule, its protocol line (the text that a client sends) and its help. A "rule" is
+ * the function that decides a command: it returns a result and a list of changes. Rules have numbered
+ * versions, and a released one never changes, because every replica must decide an old log in the same way.
+ * See `commands/topic.ts` for an example.
  */
 
 import { constant, type Codec } from '../schema/field.ts';
@@ -53,7 +56,10 @@ interface RuleSpec<Sender extends SenderKind, Fields extends Codecs, Action exte
   readonly decide: Rule<Sender, ValuesOf<Fields>, Action>;
   /** The rules that `decide` has replaced, keyed by the first version that used each. */
   readonly olderRules?: Readonly<Record<number, Rule<Sender, ValuesOf<Fields>>>>;
-  /** `line`: it adds a line to a conversation, and is refused while there is no space for one. */
+  /**
+   * Set if the command adds a line (a message or event) to a conversation. It is then refused while the
+   * history has no space for one.
+   */
   readonly needsSpaceFor?: 'line';
   /** The options or fields that later versions of the rules added to the command. */
   readonly extensions?: CommandExtension<ValuesOf<Fields>> | readonly CommandExtension<ValuesOf<Fields>>[];
@@ -108,8 +114,9 @@ interface ProtocolSpec<Typed, Action extends string> {
    */
   readonly runsAlone?: 'always' | 'if-logged-in';
   /**
-   * If set, the command creates state for the connection, so the node must report the connection's end to the
-   * cluster. With `login`, the command also ends an earlier login.
+   * If set, the command creates state for the connection (a login, or mailbox messages in flight), so the
+   * node must report the connection's end to the cluster. With `login`, the command also ends an earlier
+   * login.
    */
   readonly bindsConnectionTo?: 'login' | 'mail';
   /** `false`: clients do not number the command, because it is idempotent. */
@@ -148,8 +155,8 @@ export interface ProtocolCommand<Body = unknown, Request = unknown> extends Comm
     readonly bindsConnectionTo: 'login' | 'mail' | 'nothing';
     readonly isNumbered: boolean;
     /**
-     * The field for the text that ends the line. In that text, devices use backslash escapes for characters
-     * that a line cannot hold.
+     * The field for the text that ends the line. In that text, clients that are devices use backslash escapes
+     * for characters that a line cannot hold.
      */
     readonly textField: string | null;
   };
@@ -206,7 +213,7 @@ export function defineCommand<
     ...defineInternalCommand(kind, declared as unknown as RuleSpec<Sender, Fields, never>),
     protocol: {
       syntax,
-      parse: (parse ?? readerFor(kind, syntax, declared.fields)) as LineReader<
+      parse: (parse ?? defaultParser(kind, syntax, declared.fields)) as LineReader<
         { readonly kind: Kind } & Typed
       >,
       help,
@@ -222,7 +229,7 @@ export function defineCommand<
 }
 
 /** The default parser, for a line with one part per field of the command. */
-function readerFor(kind: string, line: string, fields: Codecs): LineReader<object> {
+function defaultParser(kind: string, line: string, fields: Codecs): LineReader<object> {
   const missing = Object.keys(fields).filter((field) => !fieldsIn(line).includes(field));
   if (missing.length > 0)
     throw new Error(`The line ${line} of the command ${kind} has no part for ${missing.join(', ')}.`);
@@ -259,9 +266,12 @@ export interface CommandSource {
   readonly at: ConnectionRef;
   /** Undefined until the connection has logged in, collected mail or sent `hello`. */
   readonly connection: Readonly<Connection> | undefined;
-  /** The connection's client, unless the client has moved or was forgotten. */
+  /**
+   * The client that has identified itself on the connection with `hello`, unless it has since moved or been
+   * evicted.
+   */
   readonly client: Readonly<Client> | undefined;
-  /** The account that it, or its client, is logged in as. */
+  /** The account that the connection, or its client, is logged in as. */
   readonly login: AccountIndex | null;
   /** The client's number for this command; null if the command is not numbered. */
   readonly request: ClientRequest | null;
@@ -270,12 +280,12 @@ export interface CommandSource {
 /** Whether a lookup that returns either a value or a refusal has returned the refusal. */
 export const isRefusal = (found: object): found is Decision<never> => 'result' in found;
 
-const NOTHING: readonly Change[] = [];
+const NO_CHANGES: readonly Change[] = [];
 
 /** The result of a command that changes nothing. */
 export const changeNothing = <Action extends string = never>(result: ResultOf<Action>): Decision<Action> => ({
   result,
-  changes: NOTHING,
+  changes: NO_CHANGES,
 });
 
 /**
@@ -359,11 +369,12 @@ export type TerminalAction =
   /** Upload the file first. */
   | 'file';
 
+/** The pages of `/help`. `talk` is the first page, with the basic commands. */
 export const HELP_PAGES = ['talk', 'messages', 'rooms', 'people'] as const;
 export type HelpPage = (typeof HELP_PAGES)[number];
 
 /** A command's slash commands in `conclave chat`: one, several, or none. */
 export type SlashCommands = SlashCommand | readonly SlashCommand[] | null;
 
-export const slashCommandsOf = (terminal: SlashCommands): readonly SlashCommand[] =>
-  terminal === null ? [] : [terminal].flat();
+export const slashCommandsOf = (commands: SlashCommands): readonly SlashCommand[] =>
+  commands === null ? [] : [commands].flat();

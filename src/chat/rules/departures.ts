@@ -1,4 +1,7 @@
-/* Removes a deleted account from its rooms, in bounded steps. */
+/*
+ * Removes a deleted account from its rooms, in bounded steps. While rooms remain, the state keeps a
+ * "departure" record for the account, and the leader submits `depart` commands.
+ */
 
 import { VERSION_WITH_DEPARTURES } from '../newest-version.ts';
 import type { Change } from '../state/changes/change.ts';
@@ -24,8 +27,8 @@ const MAX_MEMBERSHIPS_PER_STEP = 10_000;
  */
 export function leaveSomeRooms(state: ChatState, deleted: DeletedAccount): readonly Change[] {
   const { conversations } = state;
-  const share = Math.max(1, Math.ceil(conversations.limits.roomsOfAccount / STEPS_FOR_ALL_ROOMS));
-  const maxRooms = Math.min(MAX_ROOMS_PER_STEP, share);
+  const roomsPerStep = Math.max(1, Math.ceil(conversations.limits.roomsOfAccount / STEPS_FOR_ALL_ROOMS));
+  const maxRooms = Math.min(MAX_ROOMS_PER_STEP, roomsPerStep);
   const isInSteps = state.rules >= VERSION_WITH_DEPARTURES;
   let roomCount = 0;
   let membershipCount = 0;

@@ -1,3 +1,9 @@
+/*
+ * The checks that keep the chat within its limits. The first part guards the cluster-wide limits on memory
+ * and stored lines (messages and events). The second part has the quotas, which stop one account from using
+ * up a shared resource: undelivered messages, rooms and group conversations.
+ */
+
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { ChatResult } from '../state/result.ts';
@@ -21,21 +27,21 @@ const HISTORY_OVERSHOOT = 1 / 16;
 
 /** The refusal if the state has reached its byte limit; null if there is space. */
 export function refuseIfFull(state: ChatState): Decision<never> | null {
-  return isBelow(state, state.limitedBytes, state.limits.stateBytes) ? null : byteLimitRefusal(state);
+  return hasSpace(state, state.limitedBytes, state.limits.stateBytes) ? null : byteLimitRefusal(state);
 }
 
 /** The refusal if no further line can be stored; null if one can. */
 export function refuseIfNoSpaceForLine(state: ChatState): Decision<never> | null {
   const limit = state.limits.storedMessages;
-  if (!isBelow(state, state.messages.live, limit))
+  if (!hasSpace(state, state.messages.live, limit))
     return changeNothing({ kind: 'full', what: 'messages', limit });
   return refuseIfFull(state);
 }
 
 /** Whether there is space below this limit, or will be once history has been removed. */
-function isBelow({ conversations }: ChatState, count: number, limit: number): boolean {
+function hasSpace({ conversations }: ChatState, amount: number, limit: number): boolean {
   const { history } = conversations;
-  return count < limit || (history.messages > 0 && count < limit * (1 + HISTORY_OVERSHOOT));
+  return amount < limit || (history.messages > 0 && amount < limit * (1 + HISTORY_OVERSHOOT));
 }
 
 /**
@@ -80,7 +86,7 @@ export function enforceQuotas<Action extends string>(
 ): Decision<Action> {
   for (const change of decision.changes) {
     let refusal: Decision<never> | null = null;
-    if (change.kind === 'sendDirect') refusal = checkMailQuota(state, account, change.to);
+    if (change.kind === 'sendDirect') refusal = checkUnreadQuota(state, account, change.to);
     else if (change.kind === 'addRoom') refusal = checkRoomQuota(state, account, change.room.name);
     if (refusal !== null) return refusal;
   }
@@ -91,22 +97,22 @@ export function enforceQuotas<Action extends string>(
  * Checks the sender's quotas for undelivered messages, first in the recipient's mailbox and then in the whole
  * message store.
  */
-function checkMailQuota(state: ChatState, sender: AccountIndex, to: AccountIndex): Decision<never> | null {
+function checkUnreadQuota(state: ChatState, sender: AccountIndex, to: AccountIndex): Decision<never> | null {
   const { limits, people, conversations, messages } = state;
   const recipient = state.accounts.get(to);
   const pair = conversations.pairOf(sender, to);
   if (recipient === undefined) return null;
   const unread = pair === undefined ? 0 : people.unreadBySender.messagesTo(sender, to, pair);
   const leftInMailbox = limits.mailboxMessages - recipient.mailbox.size - recipient.outstanding;
-  if (isOver(unread, quota(leftInMailbox, limits.mailboxMessages, MAILBOX_FACTOR)))
+  if (isUsedUp(unread, quota(leftInMailbox, limits.mailboxMessages, MAILBOX_FACTOR)))
     return refuse('unread-by', recipient.name, unread);
   const { history } = conversations;
-  const count = people.unreadBySender.messagesOf(sender);
+  const amount = people.unreadBySender.messagesOf(sender);
   const leftMessages = limits.storedMessages - (messages.live - history.messages);
   const leftBytes = limits.stateBytes - (state.bytes - history.bytes);
-  return isOver(count, quota(leftMessages, limits.storedMessages, STORE_FACTOR)) ||
-    isOver(people.unreadBySender.bytesOf(sender), quota(leftBytes, limits.stateBytes, STORE_FACTOR))
-    ? refuse('unread-in-all', '', count)
+  return isUsedUp(amount, quota(leftMessages, limits.storedMessages, STORE_FACTOR)) ||
+    isUsedUp(people.unreadBySender.bytesOf(sender), quota(leftBytes, limits.stateBytes, STORE_FACTOR))
+    ? refuse('unread-in-all', '', amount)
     : null;
 }
 
@@ -123,7 +129,7 @@ export function checkRoomQuota(
   const { conversations } = state;
   const owned = pendingRooms + conversations.countOwnedBy(account);
   const { rooms: limit } = conversations.limits;
-  return isOver(owned, quota(limit - conversations.rooms - pendingRooms, limit, ROOMS_FACTOR))
+  return isUsedUp(owned, quota(limit - conversations.rooms - pendingRooms, limit, ROOMS_FACTOR))
     ? refuse('rooms-owned', name, owned)
     : null;
 }
@@ -148,7 +154,7 @@ export function checkGroupQuota(
   const createdCount = conversations.groupsCreatedBy(account);
   const isAtLimit =
     rules >= VERSION_WITH_COMMENTS && createdCount >= GROUPS_PER_ROOM * conversations.limits.roomsOfAccount;
-  return isAtLimit || isOver(createdCount, quota(limit - conversations.groupCount, limit, ROOMS_FACTOR))
+  return isAtLimit || isUsedUp(createdCount, quota(limit - conversations.groupCount, limit, ROOMS_FACTOR))
     ? refuse('too-many-talks-begun', '', createdCount)
     : null;
 }
@@ -157,7 +163,7 @@ export function checkGroupQuota(
 const quota = (left: number, limit: number, factor: number): number => (factor * left * left) / limit;
 
 /** Whether an account has used up its quota. Its first message or room is always allowed. */
-const isOver = (taken: number, quota: number): boolean => taken > 0 && taken >= quota;
+const isUsedUp = (used: number, quota: number): boolean => used > 0 && used >= quota;
 
 /** Adds a step that removes a bounded amount of old history to the decision, if any is due. */
 export const withTrim = <Action extends string>(

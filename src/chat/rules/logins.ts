@@ -1,6 +1,11 @@
 /*
- * Rules for logins and new accounts. An account has at most one session, which is the login of a plain
- * connection or client, and any number of device logins.
+ * The rules for logins: logging in, app passwords, the password check ("proof"), new accounts, logging out,
+ * and the eviction of old clients.
+ *
+ * A "client" has identified itself with `hello`, and keeps its login across connections. A "device" is a
+ * client that receives all its account's conversations. An account has any number of device logins, and at
+ * most one "session", which is the login of any other connection or client. A client stays "bound" to the
+ * account that it last logged in as.
  */
 
 import { accountIndex, type AccountIndex, type ClientKey } from '../ids.ts';
@@ -85,7 +90,8 @@ export function logIn(
   };
 }
 
-const appOf = ({ client, connection }: CommandSource): string => (client ?? connection)?.app ?? '';
+/** The name of the app password with which the caller logged in; '' if none. */
+const appPasswordOf = ({ client, connection }: CommandSource): string => (client ?? connection)?.app ?? '';
 
 /**
  * Records which app password, if any, a login used. The latest credential determines the login's rights, even
@@ -96,14 +102,16 @@ export const recordAppPassword = (
   account: AccountIndex,
   app: string,
 ): readonly Change[] =>
-  app === (source.login === account ? appOf(source) : '') ? [] : [{ kind: 'setApp', at: source.at, app }];
+  app === (source.login === account ? appPasswordOf(source) : '')
+    ? []
+    : [{ kind: 'setApp', at: source.at, app }];
 
 /**
  * Refuses a change to an account's credentials if the caller logged in with an app password; otherwise
  * returns null.
  */
 export const refuseIfAppPassword = (source: CommandSource): Decision<never> | null =>
-  appOf(source) === '' ? null : refuse('only-logs-in', appOf(source));
+  appPasswordOf(source) === '' ? null : refuse('only-logs-in', appPasswordOf(source));
 
 /** Revokes an app password, and ends the logins that used it. */
 export function revokeAppPassword(
@@ -112,10 +120,9 @@ export function revokeAppPassword(
   name: string,
 ): readonly Change[] {
   const changes: Change[] = [{ kind: 'dropAppPassword', account: index, name }];
-  const holder =
+  const login =
     session?.kind === 'client' ? state.clients.get(session.client) : session && state.connection(session.at);
-  if (usesAppPassword(holder, name))
-    changes.push({ kind: 'endSession', account: index, because: 'password' });
+  if (usesAppPassword(login, name)) changes.push({ kind: 'endSession', account: index, because: 'password' });
   const appDevices = devices.filter((client) => usesAppPassword(state.clients.get(client), name));
   return [
     ...changes,
@@ -123,8 +130,8 @@ export function revokeAppPassword(
   ];
 }
 
-const usesAppPassword = (holder: { readonly app: string } | null | undefined, name: string): boolean =>
-  nameKey(holder?.app ?? '') === nameKey(name);
+const usesAppPassword = (login: { readonly app: string } | null | undefined, name: string): boolean =>
+  nameKey(login?.app ?? '') === nameKey(name);
 
 /**
  * The result of a node's password check. The node checks against its own replica before it submits the
@@ -156,14 +163,14 @@ export const loginProof: Codec<LoginProof> = {
     writer.whole(proof.credentialVersion);
   },
   read(reader) {
-    const found = reader.byte();
-    if (found === NONE) return { kind: 'none' };
-    if (found > MATCHES) throw new UnreadableBytesError(`A login's proof is of the unknown kind ${found}.`);
+    const tag = reader.byte();
+    if (tag === NONE) return { kind: 'none' };
+    if (tag > MATCHES) throw new UnreadableBytesError(`A login's proof is of the unknown kind ${tag}.`);
     return {
       kind: 'checked',
       account: accountIndex(reader.whole()),
       credentialVersion: reader.whole(),
-      passwordMatches: found === MATCHES,
+      passwordMatches: tag === MATCHES,
     };
   },
 };
@@ -204,8 +211,8 @@ export function createPerson(state: ChatState, source: CommandSource, account: N
  * Returns the display name that an import or a provider supplied for a new account. Returns '' if it is the
  * name or ID of an existing account.
  */
-export const displayNameFor = (state: ChatState, wanted: string): string =>
-  findAccount(state, wanted) === undefined ? wanted : '';
+export const displayNameFor = (state: ChatState, displayName: string): string =>
+  findAccount(state, displayName) === undefined ? displayName : '';
 
 /** `@all` mentions everyone, so no new account can have this name from version 4 of the rules on. */
 export const isMentionAllName = (name: string): boolean => nameKey(name) === 'all';
@@ -216,6 +223,7 @@ export const refuseNameAll = (decision: Decision<never>): Decision<never> =>
     ? changeNothing({ kind: 'name-taken', name: decision.result.name })
     : decision;
 
+/** Creates an account and logs the caller in to it, unless the name is in use or a limit is reached. */
 export function createAccount(
   state: ChatState,
   source: CommandSource,
@@ -274,7 +282,7 @@ export function logOut(
 const belongsTo = (session: Session, { client, at }: CommandSource): boolean =>
   session.kind === 'client' ? session.client === client?.key : sameConnection(session.at, at);
 
-type ByAccountId = (
+type RuleWithAccountId = (
   state: ChatState,
   source: CommandSource,
   body: { readonly id: string },
@@ -285,7 +293,7 @@ type ByAccountId = (
  * is where a ban is otherwise enforced. Up to version 3 of the rules, the nodes make this check themselves.
  */
 export const unlessBanned =
-  (rule: ByAccountId): ByAccountId =>
+  (rule: RuleWithAccountId): RuleWithAccountId =>
   (state, source, body) => {
     const account = accountWithId(state, body.id);
     const ban =
@@ -330,9 +338,9 @@ export function evictUnboundClients(
   loggingIn: ClientKey | null,
 ): readonly Change[] {
   const { unboundClients, limits } = state;
-  const isLeaving = loggingIn !== null && unboundClients.has(loggingIn);
-  const excess = unboundClients.size - (isLeaving ? 1 : 0) + count - limits.clientsWithoutAccount;
+  const isAboutToBind = loggingIn !== null && unboundClients.has(loggingIn);
+  const excess = unboundClients.size - (isAboutToBind ? 1 : 0) + count - limits.clientsWithoutAccount;
   if (excess <= 0) return [];
-  const others = isLeaving ? [...unboundClients].filter((key) => key !== loggingIn) : unboundClients;
+  const others = isAboutToBind ? [...unboundClients].filter((key) => key !== loggingIn) : unboundClients;
   return oldestClients(state, others, excess).map((client) => ({ kind: 'forgetClient', client }));
 }

@@ -1,3 +1,9 @@
+/*
+ * Rules that several message commands share: adding a line (a message or event) to a conversation, editing or
+ * deleting a message ("rewriting" it), and blocking users. A conversation is a room or a `pair`, the direct
+ * messages of two users. A device is a client that receives all its account's conversations.
+ */
+
 import { indexAbove } from '../state/containers/message-lists.ts';
 import { blocksOf, isBlocked, memberOf, otherSide, type Block } from '../state/conversation.ts';
 import { timeOfLine, type NewLine } from '../state/changes/lines.ts';
@@ -72,15 +78,16 @@ export function rewrite<const Action extends string>(
   canSee = seesByEarlierRules,
 ): Decision<Action> {
   const noMessage = refuse('no-message', `${id}`);
-  const old = state.messages.line(id);
-  const conversation = old === undefined ? undefined : state.conversations.table.get(old.conversation);
-  const hasEnded = conversation?.kind === 'room' && conversation.members === 0;
-  if (old === undefined || conversation === undefined || hasEnded) return noMessage;
+  const original = state.messages.line(id);
+  const conversation =
+    original === undefined ? undefined : state.conversations.table.get(original.conversation);
+  const isRoomGone = conversation?.kind === 'room' && conversation.members === 0;
+  if (original === undefined || conversation === undefined || isRoomGone) return noMessage;
   // To an account that may not read it, the message does not exist.
-  if (old.sender !== caller.index)
+  if (original.sender !== caller.index)
     return canSee(state, caller, id) ? refuse('not-your-message', `${id}`) : noMessage;
-  const isNotice = old.kind === 'notice';
-  if (old.kind !== 'text' && old.kind !== 'edited' && !isNotice) return noMessage;
+  const isNotice = original.kind === 'notice';
+  if (original.kind !== 'text' && original.kind !== 'edited' && !isNotice) return noMessage;
   const line = { kind: announcement, sender: caller.index, from: caller.name, about: id, text: '' };
   const changes: Change[] = [
     { kind: 'rewrite', message: id, newKind: isNotice && newKind === 'edited' ? 'notice' : newKind, text },
@@ -116,26 +123,26 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   if (person.index === caller.index) return refuse('not-yourself', person.name);
   const lastMessage = state.messages.length;
   const limit = state.conversations.limits.blocked;
-  const before = blocksOf(state, caller.index).map((it): Block => {
+  const oldBlocks = blocksOf(state, caller.index).map((it): Block => {
     // A deleted account has no name by which it could be unblocked.
     const isOfDeletedAccount = it.upTo === null && state.accounts.get(it.blocked) === undefined;
     return isOfDeletedAccount ? { ...it, upTo: lastMessage } : it;
   });
-  const active = before.filter(({ upTo }) => upTo === null);
+  const active = oldBlocks.filter(({ upTo }) => upTo === null);
   const isAlreadyBlocked = active.some(({ blocked }) => blocked === person.index);
   if (action === 'blocked' && !isAlreadyBlocked && active.length >= limit)
     return refuse('too-many-blocked', person.name, limit);
-  let updated: readonly Block[] = before;
+  let updated: readonly Block[] = oldBlocks;
   if (action === 'unblocked')
-    updated = before.map((it) =>
+    updated = oldBlocks.map((it) =>
       it.blocked === person.index && it.upTo === null ? { ...it, upTo: lastMessage } : it,
     );
   else if (!isAlreadyBlocked)
-    updated = [...before, { blocked: person.index, after: lastMessage, upTo: null }];
+    updated = [...oldBlocks, { blocked: person.index, after: lastMessage, upTo: null }];
   // From version 6 on, ended blocks are not dropped to stay within the limit. A new block is refused instead.
   const keepsEndedBlocks = state.rules >= VERSION_WITH_COMMENTS;
   const blocks = pruneBlocks(state, updated, keepsEndedBlocks ? Infinity : limit);
-  if (keepsEndedBlocks && updated.length > before.length && blocks.length > limit) {
+  if (keepsEndedBlocks && updated.length > oldBlocks.length && blocks.length > limit) {
     const max = TOTAL_BLOCKS_FACTOR * limit;
     const refusal = blocks.length > max ? refuse('too-many-blocks', '', max) : refuseIfFull(state);
     if (refusal !== null) return refusal;
@@ -158,15 +165,17 @@ function pruneBlocks(state: ChatState, blocks: readonly Block[], limit: number):
   let pinned: readonly MessageId[] | undefined;
   const needed = blocks.filter(({ after, upTo }) => {
     if (upTo === null) return true;
+    // No message was written while this block was active.
     if (upTo <= after) return false;
     if (upTo > trimmedTo) return true;
-    // The block's range was trimmed from history, so only a pinned message can still be in it.
+    // The block's range was trimmed from history, so only a pinned message can still be in it. Check whether
+    // the first pin above `after` is within the range.
     pinned ??= pinsBeforeHistory(state);
     return (pinned[indexAbove(pinned, 0, pinned.length, after)] ?? Infinity) <= upTo;
   });
   if (needed.length <= limit) return needed;
-  const kept = new Set(needed.filter(({ upTo }) => upTo !== null).slice(-limit));
-  return needed.filter((it) => it.upTo === null || kept.has(it));
+  const newestEnded = new Set(needed.filter(({ upTo }) => upTo !== null).slice(-limit));
+  return needed.filter((it) => it.upTo === null || newestEnded.has(it));
 }
 
 /** Returns the pinned messages that are older than the remaining history, in ascending order. */

@@ -1,6 +1,6 @@
 /*
- * Rules that newer versions have replaced. They must not change, because old logs and clusters that have not
- * upgraded still use them.
+ * Rules (the functions that decide commands) that newer versions have replaced. They must not change, because
+ * old logs and clusters that have not upgraded still use them.
  */
 
 import { changeNothing, type Decision, type CommandSource } from './command.ts';
@@ -20,7 +20,11 @@ interface Send {
   readonly text: string | TextInPlace;
 }
 
-/** Version 1 of the rules: a message is sent to its recipient, and removed once it has arrived. */
+/**
+ * Sends a message under version 1 of the rules, which has no history: the message is removed once it has
+ * arrived. The result's `state` is `pushed` if the recipient is online, and `kept` if the message waits in
+ * their mailbox.
+ */
 export function sendByVersion1(
   state: ChatState,
   sender: Readonly<Account>,
@@ -80,6 +84,7 @@ export function mayReadBeforeVersion4(state: ChatState, account: AccountIndex, i
   const line = state.messages.lineHead(id);
   const conversation = line === undefined ? undefined : state.conversations.table.get(line.conversation);
   if (line === undefined || conversation === undefined) return false;
+  // An edit event is hidden once the message that it is about is gone.
   if (line.kind === 'edit' && (line.about === 0 || state.messages.lineHead(line.about) === undefined))
     return false;
   if (conversation.kind === 'pair')

@@ -1,8 +1,11 @@
 /*
- * Helpers that the rules of several room commands share. A room's `memberships` map holds each account's
- * status: member, invited, removed (`barred`) or banned. A room with `groupAccounts` is a group conversation,
- * which refusals call a `talk`. A helper that returns a value or a `Decision` returns the latter as a
- * refusal.
+ * Helpers that the rules of several room commands share, in this order: joining and leaving, looking up
+ * rooms, the rights of owners and room operators, hiding private rooms, and webhooks. A helper that returns a
+ * value or a `Decision` returns the latter as a refusal.
+ *
+ * A room's `memberships` map holds each account's status: member, invited, removed (`barred`) or banned. A
+ * "line" is a message or event in its history. A room with `groupAccounts` is a group conversation, which
+ * refusals call a `talk`. A webhook posts through a bot account that is a member of the room.
  */
 
 import { messageId, type AccountIndex, type MessageId } from '../ids.ts';
@@ -51,7 +54,7 @@ export const addMember = (
 ): Change => {
   const since = messageId(state.nextMessage + linesBefore);
   const conversation = state.conversations.table.get(room);
-  const before = conversation?.kind === 'room' ? conversation.memberships.get(account) : undefined;
+  const previous = conversation?.kind === 'room' ? conversation.memberships.get(account) : undefined;
   return {
     kind: 'setMembership',
     room,
@@ -64,7 +67,7 @@ export const addMember = (
       readsFrom: 0,
       speaks: false,
       unreadFrom: 0,
-      invitedBy: before?.kind === 'invited' ? before.by : undefined,
+      invitedBy: previous?.kind === 'invited' ? previous.by : undefined,
     },
   };
 };
@@ -151,13 +154,13 @@ function longestMember(
   room: Readonly<Room>,
   qualifies: (account: AccountIndex, rank: Rank) => boolean,
 ): AccountIndex | null {
-  let found: { readonly account: AccountIndex; readonly since: MessageId } | null = null;
+  let longest: { readonly account: AccountIndex; readonly since: MessageId } | null = null;
   for (const [account, membership] of room.memberships) {
     if (membership.kind !== 'member' || account === room.owner || state.hooks.has(account)) continue;
     if (!qualifies(account, membership.rank)) continue;
-    if (found === null || membership.since < found.since) found = { account, since: membership.since };
+    if (longest === null || membership.since < longest.since) longest = { account, since: membership.since };
   }
-  return found?.account ?? null;
+  return longest?.account ?? null;
 }
 
 export function findRoom(state: ChatState, name: string): Readonly<Room> | null {
@@ -184,7 +187,7 @@ export function roomToWriteIn(
   name: string,
 ): Readonly<Room> | Decision<never> {
   const room = roomOfMember(state, caller, name);
-  return 'result' in room ? room : (refusePosting(room, caller) ?? room);
+  return isRefusal(room) ? room : (refusePosting(room, caller) ?? room);
 }
 
 /** The refusal if a member may not write in the room; null if they may. */
@@ -320,7 +323,7 @@ export function hideRoomInRefusal(
   const { result } = decision;
   if (login === null || result.kind !== 'refused') return decision;
   if (result.why !== 'not-a-member' && result.why !== 'not-invited') return decision;
-  const roomName = roomIn(body as RoomFields);
+  const roomName = typedRoomName(body as RoomFields);
   return roomName === null || isRoomVisible(state, login, roomName) ? decision : refuse('no-room', roomName);
 }
 
@@ -333,7 +336,7 @@ interface RoomFields {
 }
 
 /** The room's name as it was typed, because its stored spelling would reveal that it exists. */
-const roomIn = ({ room, to, conversation, target }: RoomFields): string | null =>
+const typedRoomName = ({ room, to, conversation, target }: RoomFields): string | null =>
   room ?? to ?? conversation ?? target?.to ?? null;
 
 const MAX_HOOKS = 10;
@@ -380,6 +383,7 @@ export function makeHook(
   );
 }
 
+/** The refusal if a webhook's bot with this name cannot be added to the room; null if it can. */
 function refuseNewBot(state: ChatState, room: Readonly<Room>, bot: string): Decision<never> | null {
   if (isTaken(state, bot)) return refuse('bot-taken', bot);
   if (state.hooksIn.count(room.index) >= MAX_HOOKS) return refuse('too-many-hooks', room.name, MAX_HOOKS);
