@@ -1,4 +1,8 @@
-/* Records that few accounts have. They are deleted with their account. */
+/*
+ * Two optional records of an account: its read marks in Activity, and its profile picture. Both are deleted
+ * with the account. In `record`, `item` and `fact` are the type's codes in snapshots and in the state's hash,
+ * and `bytes` estimates its memory use.
+ */
 
 import { account, list, message, messageOrNone, withMemoryCost, type ValueOf } from '../schema/field.ts';
 import { initially, record } from '../schema/record.ts';
@@ -6,7 +10,7 @@ import type { AccountIndex, MessageId } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
 import { storedFile, type StoredFile } from './message-metadata.ts';
 
-const messages = initially<readonly MessageId[]>([], list(withMemoryCost(8, message)));
+const messageIdList = initially<readonly MessageId[]>([], list(withMemoryCost(8, message)));
 
 /**
  * What an account has read in Activity, its list of mentions and thread replies. All of its devices share
@@ -20,9 +24,9 @@ export const ActivityMarks = record(
     account,
     readUpTo: initially(0, messageOrNone),
     /** Entries above `readUpTo` that were read one by one, ascending. */
-    opened: messages,
+    opened: messageIdList,
     /** The first messages of muted threads, in the order of muting. */
-    muted: messages,
+    muted: messageIdList,
   },
 );
 
@@ -33,15 +37,18 @@ export const activityMarksOf = ({ activityMarks }: ChatState, account: AccountIn
 export type Picture = ValueOf<typeof Picture>;
 export const Picture = record('picture', { item: 34, fact: 42, bytes: 400 }, { account, file: storedFile });
 
-/** Replaces or removes the account's picture. Nodes delete the old file from their disks. */
+/**
+ * Replaces or removes the account's picture. `recordChange` reports which file is now stored (true) or gone
+ * (false), so that nodes delete the old one from their disks.
+ */
 export function setPicture(
   state: ChatState,
   { account, file }: { account: AccountIndex; file: StoredFile | null },
 ): void {
   const { pictures, files, pendingChanges } = state;
-  const before = pictures.get(account);
-  if (before === undefined && file === null) return;
-  if (before !== undefined) files.recordChange(before.file.id, false);
+  const previous = pictures.get(account);
+  if (previous === undefined && file === null) return;
+  if (previous !== undefined) files.recordChange(previous.file.id, false);
   if (file === null) pictures.delete(account);
   else {
     pictures.set({ account, file });

@@ -1,3 +1,12 @@
+/*
+ * `ChatState` holds all tables of the replicated state. `FrozenState` is a copy-on-write view of it, from
+ * which a snapshot is written while commands continue. The functions at the end recompute the hash and the
+ * memory estimate from scratch, to check the values that are maintained incrementally.
+ *
+ * A "fact" is one record's contribution to that hash and estimate. A "client" has identified itself with
+ * `hello`, and a "dirty" connection may have new output.
+ */
+
 import {
   Account,
   Client,
@@ -92,12 +101,12 @@ export class ChatState {
   readonly nameList = new ChunkedList<string>();
   readonly messages: MessageStore;
   readonly clients = new RecordTable<ClientKey, Client>(Client.copy);
-  /** The clients that are bound to no account, in no particular order. */
+  /** The clients that are not bound to an account, as they are by logging in. In no particular order. */
   readonly unboundClients = new Set<ClientKey>();
   readonly nodes = new Map<NodeId, NodeRecord>();
   /**
-   * The nodes with connections that were marked as dirty since the last `takeConcerned`. A hint, not part of
-   * the state.
+   * The nodes with connections that were marked as dirty since `ChatMachine.takeConcerned` was last called. A
+   * hint, not part of the state.
    */
   readonly dirtyNodes = new Set<NodeId>();
   /**
@@ -118,9 +127,11 @@ export class ChatState {
   readonly pins = this.tables.of(Pins, (it) => it.conversation);
   /** Notification levels and stars, per conversation and account. */
   readonly levels = this.tables.of(Level, (it) => levelKey(it.conversation, it.account));
+  /** Webhooks, by their bot accounts. The next two index them by room and by the digest of their code. */
   readonly hooks = this.tables.of(Hook, (it) => it.account);
   readonly hooksIn = this.hooks.indexedBy((it) => it.room);
   readonly hooksByKey = this.hooks.indexedBy((it) => it.key);
+  /** Browsers' subscriptions to push notifications. */
   readonly subscriptions = this.tables.of(Subscription, (it) => it.address);
   readonly subscriptionsOf = this.subscriptions.indexedBy((it) => it.account);
   readonly settings = this.tables.of(Setting, (it) => it.name);
@@ -192,7 +203,7 @@ export class ChatState {
    * record if there is none yet.
    */
   alterConnection(ref: ConnectionRef, alter: (connection: Connection) => void): void {
-    const connection = this.writeConnection(ref) ?? this.#beginConnection(ref);
+    const connection = this.writeConnection(ref) ?? this.#createConnection(ref);
     if (connection === undefined) return;
     this.hash.remove(Connection.fact(connection));
     alter(connection);
@@ -222,8 +233,8 @@ export class ChatState {
   }
 
   /**
-   * The part of `bytes` that does not count against `limits.stateBytes`. The index of history and the
-   * messages' metadata always count.
+   * The part of `bytes` that does not count against `limits.stateBytes`: the texts of history, which nodes
+   * keep on disk. The index of history and the messages' metadata always count.
    */
   get exemptBytes(): number {
     if (this.rules < VERSION_WITH_HISTORY_ON_DISK) return 0;
@@ -257,7 +268,7 @@ export class ChatState {
     };
   }
 
-  #beginConnection(ref: ConnectionRef): Connection | undefined {
+  #createConnection(ref: ConnectionRef): Connection | undefined {
     const connections = this.nodes.get(ref.node)?.connections;
     if (connections === undefined) return undefined;
     const connection = Connection.create({ ref });
@@ -336,10 +347,11 @@ export function recomputeBytes(state: FrozenState): number {
   const { messages, conversations, rules } = state;
   const bytes = sumOfFacts(state).bytes + messages.chunkBytes + state.nameList.chunkBytes;
   if (rules < VERSION_WITH_HISTORY_ON_DISK || conversations.firstLine === 0) return bytes;
-  let text = 0;
+  let historyBytes = 0;
   for (const { id, start, end } of messages.records())
-    if (id >= conversations.firstLine && !messages.isWaiting(id)) text += messageFactBytes(end - start);
-  return bytes - Math.min(text, MAX_EXEMPT_FACTOR * state.limits.stateBytes);
+    if (id >= conversations.firstLine && !messages.isWaiting(id))
+      historyBytes += messageFactBytes(end - start);
+  return bytes - Math.min(historyBytes, MAX_EXEMPT_FACTOR * state.limits.stateBytes);
 }
 
 function sumOfFacts(state: FrozenState): StateHash {

@@ -1,3 +1,12 @@
+/*
+ * The state's conversations and their lookup indexes (`ConversationTables`). After the class come the
+ * functions that resolve a conversation's name, the cluster's wall clock, and the counters of history.
+ *
+ * A conversation is a room or a `pair`, the direct messages of two users. A group conversation is a room with
+ * `groupAccounts`. A "line" is a message or event in a conversation. "Cluster time" is the replicated
+ * monotonic clock, and a "fact" is a record's contribution to the state's hash.
+ */
+
 import { message, messageOrNone, node, signed, whole, type ValueOf } from '../schema/field.ts';
 import { addedWithDefault } from '../schema/group.ts';
 import { factOf, notInHash, record } from '../schema/record.ts';
@@ -40,16 +49,17 @@ export const conversationLimitsFact = factOf(
 );
 
 /**
- * Two account indexes below `TINY` fit into a small integer, which is the fastest key. Below `SMALL`, they
- * fit into one number.
+ * Bounds for `pairKey`. Two account indexes below `SMALL_INT_LIMIT` fit into a small integer, which is the
+ * fastest map key. Below `DOUBLE_LIMIT`, they fit into a double.
  */
-const TINY = 2 ** 15;
-const SMALL = 2 ** 26;
-const FIRST_SIZE = 4_096;
+const SMALL_INT_LIMIT = 2 ** 15;
+const DOUBLE_LIMIT = 2 ** 26;
+const INITIAL_CAPACITY = 4_096;
+/** An account's list of conversations can get an index of positions above this length. */
 const LONG_LIST = 1_024;
 /** Indexing the positions of a long list takes about as long as this many scans of it. */
 const SCANS_PER_INDEX = 512;
-/** Stands in for the owner of a direct conversation. */
+/** The entry in `#owners` for a direct conversation, which has no owner. */
 const PAIR = -1;
 const NONE: readonly never[] = [];
 
@@ -102,6 +112,7 @@ export class ConversationTables implements ConversationScalars {
   readonly lines = new LineIndex();
   readonly history = new HistoryUsage();
   readonly #pairs = new Map<number | string, ConversationIndex>();
+  /** The last lookup of `pairOf`. Setting `a` to 0 invalidates it. */
   readonly #lastPair = {
     a: 0 as AccountIndex | 0,
     b: 0 as AccountIndex | 0,
@@ -122,7 +133,8 @@ export class ConversationTables implements ConversationScalars {
   /** The rooms that each account is a member of, and the number of its group conversations. */
   readonly #joinedRooms = new Map<AccountIndex, ConversationIndex[]>();
   readonly #joinedGroups = new Map<AccountIndex, number>();
-  readonly #ofAccount = new Map<AccountIndex, ConversationIndex[]>();
+  /** The lists that `of` returns. */
+  readonly #conversationsByAccount = new Map<AccountIndex, ConversationIndex[]>();
   /**
    * Each conversation's position in `#ofAccount`. Built for a long list after many removals, since leaving
    * all would otherwise take quadratic time.
@@ -132,7 +144,7 @@ export class ConversationTables implements ConversationScalars {
   /**
    * Each conversation's owner. A scan of this array is a hundred times as fast as a lookup of each record.
    */
-  #owners = new Float64Array(FIRST_SIZE);
+  #owners = new Float64Array(INITIAL_CAPACITY);
   /** Conversations that nobody can read any more, ascending. Their lines are removed step by step. */
   ended: readonly ConversationIndex[] = [];
 
@@ -155,6 +167,7 @@ export class ConversationTables implements ConversationScalars {
     return upTo;
   }
 
+  /** The index that the next new conversation gets. */
   get next(): ConversationIndex {
     return conversationIndex(this.createdCount + 1);
   }
@@ -234,7 +247,7 @@ export class ConversationTables implements ConversationScalars {
    * particular order.
    */
   of(account: AccountIndex): readonly ConversationIndex[] {
-    return this.#ofAccount.get(account) ?? NONE;
+    return this.#conversationsByAccount.get(account) ?? NONE;
   }
 
   /** Like `of`, in ascending order. */
@@ -329,16 +342,17 @@ export class ConversationTables implements ConversationScalars {
 
   /** Adds the conversation to the list that `of` returns for the account. */
   addForAccount(account: AccountIndex, conversation: ConversationIndex): void {
-    const list = this.#ofAccount.get(account);
-    if (list === undefined) return void this.#ofAccount.set(account, [conversation]);
+    const list = this.#conversationsByAccount.get(account);
+    if (list === undefined) return void this.#conversationsByAccount.set(account, [conversation]);
     this.#positions.get(account)?.set(conversation, list.length);
     list.push(conversation);
   }
 
   /** Removes the conversation from the account's list, by moving the last element into its position. */
   removeForAccount(account: AccountIndex, conversation: ConversationIndex): void {
-    const list = this.#ofAccount.get(account);
+    const list = this.#conversationsByAccount.get(account);
     if (list === undefined) return;
+    // After many linear scans of long lists, index the positions of this one.
     if (list.length > LONG_LIST && !this.#positions.has(account) && ++this.#longScans % SCANS_PER_INDEX === 0)
       this.#positions.set(account, new Map(list.map((it, position) => [it, position])));
     const positions = this.#positions.get(account);
@@ -347,7 +361,7 @@ export class ConversationTables implements ConversationScalars {
     const last = list.pop();
     positions?.delete(conversation);
     if (list.length === 0) {
-      this.#ofAccount.delete(account);
+      this.#conversationsByAccount.delete(account);
       this.#positions.delete(account);
     } else if (last !== undefined && at < list.length) {
       list[at] = last;
@@ -380,10 +394,14 @@ function addTo<Key>(counts: Map<Key, number>, key: Key, delta: number): void {
   else counts.set(key, count);
 }
 
+/**
+ * The map key of two accounts in any order. The smallest form is negated so that it cannot collide with the
+ * next.
+ */
 function pairKey(a: AccountIndex, b: AccountIndex): number | string {
   const [low, high] = a < b ? [a, b] : [b, a];
-  if (high < TINY) return -(low * TINY + high);
-  return high < SMALL ? low * SMALL + high : `${low} ${high}`;
+  if (high < SMALL_INT_LIMIT) return -(low * SMALL_INT_LIMIT + high);
+  return high < DOUBLE_LIMIT ? low * DOUBLE_LIMIT + high : `${low} ${high}`;
 }
 
 /** Separates the name of a deleted account from its number. */

@@ -1,3 +1,13 @@
+/*
+ * The records of conversations, with small functions that read them. In this order: direct conversations
+ * (`Pair`), rooms and memberships, read marks, notification levels, blocks, and the limits.
+ *
+ * A "line" is a message or event in a conversation, and a "device" is a client that receives all its
+ * account's conversations. In `record`, `item` and `fact` are the type's codes in snapshots and in the
+ * state's hash, and `bytes` estimates its memory use. `addedWithDefault` marks a field that older snapshots
+ * lack.
+ */
+
 import {
   account,
   accountOrNone,
@@ -270,15 +280,15 @@ export function marksIn(
 }
 
 /**
- * The first message that a member may read: the lower of the room's bound and the member's own. 0:
- * everything.
+ * The first message that a member may read: the lower of the member's own bound and, if the room shows its
+ * history, the room's `opensFrom`. 0 means everything.
  */
 export function firstReadable(
   { shows, opensFrom }: Readonly<Room>,
   { since, readsFrom }: Member,
 ): MessageId | 0 {
-  const own = readsFrom === 0 ? since : readsFrom;
-  return shows === 'all' && opensFrom < own ? opensFrom : own;
+  const memberBound = readsFrom === 0 ? since : readsFrom;
+  return shows === 'all' && opensFrom < memberBound ? opensFrom : memberBound;
 }
 
 /** Which messages of a conversation notify the account: all, mentions, or none. */
@@ -303,7 +313,7 @@ export const Level = record(
 export const levelKey = (conversation: ConversationIndex, account: AccountIndex): string =>
   `${conversation} ${account}`;
 
-/** The default notification level. */
+/** By default, a named room notifies only of mentions, and other conversations of all messages. */
 const defaultLevel = (it: Readonly<Conversation>): Level['level'] =>
   it.kind === 'room' && it.groupAccounts === null ? 'mentions' : 'all';
 
@@ -365,27 +375,27 @@ export interface Blocks {
   readonly blocks: readonly Block[];
 }
 
-const NONE: readonly Block[] = [];
+const NO_BLOCKS: readonly Block[] = [];
 
 export const blocksOf = ({ conversations }: ChatState, account: AccountIndex): readonly Block[] =>
-  conversations.blocks.get(account)?.blocks ?? NONE;
+  conversations.blocks.get(account)?.blocks ?? NO_BLOCKS;
 
 /** Caches an index per list of blocks. The lists are immutable, so an index is never stale. */
-const indexes = new WeakMap<readonly Block[], ReadonlyMap<AccountIndex, readonly Block[]>>();
+const blockIndexCache = new WeakMap<readonly Block[], ReadonlyMap<AccountIndex, readonly Block[]>>();
 
 /** The blocks in this list that are against one account. */
 export function blocksAgainst(blocks: readonly Block[], blocked: AccountIndex): readonly Block[] {
-  if (blocks.length === 0) return NONE;
-  const cached = indexes.get(blocks);
-  if (cached !== undefined) return cached.get(blocked) ?? NONE;
+  if (blocks.length === 0) return NO_BLOCKS;
+  const cached = blockIndexCache.get(blocks);
+  if (cached !== undefined) return cached.get(blocked) ?? NO_BLOCKS;
   const index = new Map<AccountIndex, Block[]>();
   for (const it of blocks) {
     const same = index.get(it.blocked);
     if (same === undefined) index.set(it.blocked, [it]);
     else same.push(it);
   }
-  indexes.set(blocks, index);
-  return index.get(blocked) ?? NONE;
+  blockIndexCache.set(blocks, index);
+  return index.get(blocked) ?? NO_BLOCKS;
 }
 
 /** Whether `account` currently blocks `other`. */
@@ -394,13 +404,14 @@ export const isBlocked = (state: ChatState, account: AccountIndex, other: Accoun
   state.conversations.blocks.size > 0 &&
   blocksAgainst(blocksOf(state, account), other).some(({ upTo }) => upTo === null);
 
-/** Whether the block was active when the sender wrote this line. */
+/** Whether one of these blocks against the sender was active when the line with this ID was written. */
 export function isHidden(blocks: readonly Block[], sender: AccountIndex, id: number): boolean {
-  // Blocks against one account are ascending and do not overlap. There may be thousands.
-  const own = blocksAgainst(blocks, sender);
-  for (let low = 0, high = own.length; low < high;) {
+  // A binary search, because there may be thousands. Blocks against one account are ascending and do not
+  // overlap.
+  const againstSender = blocksAgainst(blocks, sender);
+  for (let low = 0, high = againstSender.length; low < high;) {
     const middle = (low + high) >>> 1;
-    const { after = 0, upTo = null } = own[middle] ?? {};
+    const { after = 0, upTo = null } = againstSender[middle] ?? {};
     if (id <= after) high = middle;
     else if (id <= (upTo ?? Infinity)) return true;
     else low = middle + 1;

@@ -1,20 +1,22 @@
 import { copyIntoLarger } from '../../base/memory.ts';
 import type { ConversationIndex } from '../ids.ts';
 
-const FIRST_SIZE = 4_096;
+const INITIAL_CAPACITY = 4_096;
 
 /**
- * Counts the messages and bytes of history, which is all lines that wait in no mailbox. Derived from the
- * messages.
+ * Counts the messages and bytes of history, in total and per conversation, so that retention can enforce its
+ * limits. History is every stored line (message or event) that is not waiting for its recipient. Derived from
+ * the messages.
  */
 export class HistoryUsage {
   #messages = 0;
   #bytes = 0;
   #lineBytes = 0;
-  #conversations = 0;
+  /** How many conversations have history. */
+  #conversationCount = 0;
   /** The number of history lines of each conversation, and their bytes. */
-  #messagesOf = new Uint32Array(FIRST_SIZE);
-  #bytesOf = new Float64Array(FIRST_SIZE);
+  #messagesOf = new Uint32Array(INITIAL_CAPACITY);
+  #bytesOf = new Float64Array(INITIAL_CAPACITY);
 
   get messages(): number {
     return this.#messages;
@@ -39,7 +41,7 @@ export class HistoryUsage {
   add(conversation: ConversationIndex, bytes: number): void {
     if (conversation >= this.#messagesOf.length) this.#grow(2 * conversation);
     const before = this.#messagesOf[conversation] ?? 0;
-    if (before === 0) this.#conversations += 1;
+    if (before === 0) this.#conversationCount += 1;
     this.#messagesOf[conversation] = before + 1;
     this.#bytesOf[conversation] = (this.#bytesOf[conversation] ?? 0) + bytes;
     this.#messages += 1;
@@ -49,7 +51,7 @@ export class HistoryUsage {
 
   remove(conversation: ConversationIndex, bytes: number): void {
     const left = (this.#messagesOf[conversation] ?? 0) - 1;
-    if (left === 0) this.#conversations -= 1;
+    if (left === 0) this.#conversationCount -= 1;
     this.#messagesOf[conversation] = left;
     this.#bytesOf[conversation] = (this.#bytesOf[conversation] ?? 0) - bytes;
     this.#messages -= 1;
@@ -61,7 +63,7 @@ export class HistoryUsage {
   isAboveAverage(conversation: ConversationIndex, measure: 'messages' | 'bytes'): boolean {
     const usage = measure === 'messages' ? this.#messagesOf[conversation] : this.#bytesOf[conversation];
     const total = measure === 'messages' ? this.#messages : this.#bytes;
-    return (usage ?? 0) * this.#conversations > total;
+    return (usage ?? 0) * this.#conversationCount > total;
   }
 
   #grow(size: number): void {

@@ -1,5 +1,6 @@
 /*
- * The configuration of single sign-on and of the mail server. It is stored as settings, because only
+ * The configuration of single sign-on (the service `login`) and of the mail server (`mail`), the expiry of
+ * single sign-ons, and the parsing of email addresses. The configuration is stored as settings, because only
  * operators change it.
  */
 
@@ -9,8 +10,8 @@ import type { Person } from './people.ts';
 import type { WithSettings } from './settings-and-hooks.ts';
 
 /**
- * Each service has a setting of this name, whose value is `on`, `off` or `RESTORED`. Its details are settings
- * with the name as a prefix.
+ * Each service has a setting of this name, whose value is `on`, `off`, or `RESTORED` (turned off by restoring
+ * a backup). Its details are settings with the name as a prefix, such as `mail.server`.
  */
 export type Service = 'login' | 'mail';
 
@@ -46,17 +47,18 @@ interface ServiceConfigs {
   readonly mail: MailServer;
 }
 
-const NAMES: { readonly [S in Service]: readonly (keyof ServiceConfigs[S])[] } = {
+const CONFIG_FIELDS: { readonly [S in Service]: readonly (keyof ServiceConfigs[S])[] } = {
   login: ['issuer', 'client', 'secret', 'name', 'only', 'mail', 'days'],
   mail: ['server', 'from', 'user', 'password'],
 };
 
 /** The service's most recent configuration; null: never configured. */
 function configOf<S extends Service>({ settings }: WithSettings, service: S): ServiceConfigs[S] | null {
-  const values = NAMES[service].map((name) => [
+  const values = CONFIG_FIELDS[service].map((name) => [
     name,
     settings.get(`${service}.${String(name)}`)?.value ?? '',
   ]);
+  // The first field (the issuer or the server) is empty only if the service was never configured.
   return values[0]?.[1] === '' ? null : (Object.fromEntries(values) as ServiceConfigs[S]);
 }
 
@@ -115,6 +117,7 @@ export const isMailAddress = (text: string): boolean => text.length <= 254 && AD
 
 /**
  * Converts an international domain to Punycode, the form that is stored and that every mail server accepts.
+ * The URL parser does the conversion. Any other text is returned unchanged.
  */
 export function asciiAddress(text: string): string {
   const [, user, domain = ''] = /^([^@]{1,64})@([\p{L}\p{M}\p{N}.-]{1,253})$/u.exec(text) ?? [];
@@ -126,7 +129,8 @@ export function asciiAddress(text: string): string {
 
 /**
  * The words with an `@` in a list that was typed or pasted, such as
- * `"Lee, Ann" <ann@example.com>; bob@example.com`.
+ * `"Lee, Ann" <ann@example.com>; bob@example.com`. It drops quoted display names, splits at separators and
+ * brackets, and strips single quotes or a final period.
  */
 export const addressCandidatesIn = (text: string): readonly string[] =>
   text

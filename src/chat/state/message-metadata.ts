@@ -1,3 +1,9 @@
+/*
+ * What the state stores about messages besides their texts: the metadata record (reactions, last edit and
+ * file), pinned messages, the limits on files, and an index of files. In `record`, `item` and `fact` are the
+ * type's codes in snapshots and in the state's hash, and `bytes` estimates its memory use.
+ */
+
 import {
   account,
   conversation,
@@ -21,8 +27,8 @@ import type { ChatState } from './chat-state.ts';
 import { IdList } from './containers/message-lists.ts';
 
 /**
- * Equivalent to `list(withMemoryCost(16, account))`, but hashed in one loop, because each new reaction
- * rehashes all reactions of its message.
+ * The accounts that chose an emoji. Equivalent to `list(withMemoryCost(16, account))`, but hashed in one
+ * loop, because each new reaction rehashes all reactions of its message.
  */
 const reactors: Field<readonly AccountIndex[]> = {
   ...list(account),
@@ -86,16 +92,19 @@ export const Pins = record(
 /** The maximum number of pinned messages per conversation. */
 export const MAX_PINS = 20;
 
-const NONE: readonly MessageId[] = [];
+const NO_PINS: readonly MessageId[] = [];
 
 export const pinsOf = ({ pins }: ChatState, conversation: ConversationIndex): readonly MessageId[] =>
   // Pins are rare.
-  (pins.size === 0 ? undefined : pins.get(conversation)?.messages) ?? NONE;
+  (pins.size === 0 ? undefined : pins.get(conversation)?.messages) ?? NO_PINS;
 
 export const isPinned = (state: ChatState, conversation: ConversationIndex, message: MessageId): boolean =>
   pinsOf(state, conversation).includes(message);
 
-/** Replaces a message's metadata. Its size counts as history, like that of its message. */
+/**
+ * Replaces a message's metadata. Its size counts as history, like that of its message. The size is taken from
+ * the change in the state's memory estimate, `hash.bytes`.
+ */
 export function setMetadata(state: ChatState, { metadata }: { metadata: MessageMetadata }): void {
   const { messageMetadata, messages, files, hash, conversations } = state;
   const line = messages.lineHead(metadata.message);
@@ -129,7 +138,8 @@ const isEmpty = ({ edit, reactions, file }: MessageMetadata): boolean =>
 export class RestoredMetadata {
   readonly #state: ChatState;
   readonly #files: (readonly [MessageId, AccountIndex, StoredFile])[] = [];
-  #found = 0;
+  /** How many of the messages that were read have metadata. */
+  #matchedCount = 0;
 
   constructor(state: ChatState) {
     this.#state = state;
@@ -141,7 +151,7 @@ export class RestoredMetadata {
     const metadata = messageMetadata.size === 0 ? undefined : messageMetadata.get(id);
     const line = metadata === undefined ? null : decodeLineHead(bytes);
     if (metadata === undefined || line === null) return;
-    this.#found += 1;
+    this.#matchedCount += 1;
     conversations.history.changeBy(line.conversation, MessageMetadata.fact(metadata).bytes);
     if (metadata.file !== null) this.#files.push([id, line.sender, metadata.file]);
   }
@@ -156,7 +166,7 @@ export class RestoredMetadata {
       files.add(...file);
       yield;
     }
-    if (this.#found === messageMetadata.size) return undefined;
+    if (this.#matchedCount === messageMetadata.size) return undefined;
     return [...messageMetadata.values()].find(({ message }) => messages.lineHead(message) === undefined)
       ?.message;
   }
@@ -194,7 +204,7 @@ const GIGABYTE = 2 ** 30;
 const DEFAULT_LIMITS: FileLimits = { file: 25 * 2 ** 20, inAll: 10 * GIGABYTE, ofSender: GIGABYTE };
 
 /** The maximum number of files that one command removes. */
-const MAX_DROPS = 64;
+const MAX_EVICTIONS = 64;
 
 /**
  * The setting that holds the key for upload tickets. A ticket permits one upload, and any node can check it
@@ -225,10 +235,10 @@ export const hasTooManyFiles = (state: ChatState): boolean =>
 export function evictFiles(state: ChatState, { sender }: { sender: AccountIndex | null }): void {
   const { files, messageMetadata } = state;
   const { inAll, ofSender } = fileLimits(state);
-  for (let drops = 0; drops < MAX_DROPS; drops++) {
-    const isOverShare = sender !== null && files.bytesOf(sender) > ofSender;
-    if (!isOverShare && files.bytes <= inAll) return;
-    const oldest: MessageId | undefined = isOverShare ? files.oldestOf(sender) : files.oldest;
+  for (let drops = 0; drops < MAX_EVICTIONS; drops++) {
+    const isOverQuota = sender !== null && files.bytesOf(sender) > ofSender;
+    if (!isOverQuota && files.bytes <= inAll) return;
+    const oldest: MessageId | undefined = isOverQuota ? files.oldestOf(sender) : files.oldest;
     const metadata = oldest === undefined ? undefined : messageMetadata.get(oldest);
     if (metadata === undefined) return;
     setMetadata(state, { metadata: { ...metadata, file: null } });
@@ -308,10 +318,10 @@ export class FileIndex {
 
   /** Adds a message's file. The message must be newer than all others with files. */
   add(message: MessageId, sender: AccountIndex, { id, bytes }: StoredFile): void {
-    const share = this.#bySender.get(sender) ?? { bytes: 0, messages: new IdList() };
-    this.#bySender.set(sender, share);
-    share.bytes += bytes;
-    share.messages.add(message);
+    const senderFiles = this.#bySender.get(sender) ?? { bytes: 0, messages: new IdList() };
+    this.#bySender.set(sender, senderFiles);
+    senderFiles.bytes += bytes;
+    senderFiles.messages.add(message);
     this.#messages.add(message);
     this.#byId.set(id, message);
     this.#bytes += bytes;
@@ -319,11 +329,11 @@ export class FileIndex {
   }
 
   remove(message: MessageId, sender: AccountIndex, { id, bytes }: StoredFile): void {
-    const share = this.#bySender.get(sender);
-    if (share === undefined) return;
-    share.bytes -= bytes;
-    share.messages.remove(message);
-    if (share.messages.size === 0) this.#bySender.delete(sender);
+    const senderFiles = this.#bySender.get(sender);
+    if (senderFiles === undefined) return;
+    senderFiles.bytes -= bytes;
+    senderFiles.messages.remove(message);
+    if (senderFiles.messages.size === 0) this.#bySender.delete(sender);
     this.#messages.remove(message);
     this.#byId.delete(id);
     this.#bytes -= bytes;

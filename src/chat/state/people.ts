@@ -1,3 +1,13 @@
+/*
+ * The records about users: `Person` (everything about an account besides its name, password and mailbox), app
+ * passwords, invitations and the audit log. `PeopleTables` holds them, `UnreadBySender` counts unread
+ * messages for the quotas, and the functions at the end find accounts by name or ID.
+ *
+ * In `record`, `item` and `fact` are the type's codes in snapshots and in the state's hash, and `bytes`
+ * estimates its memory use. `addedWithDefault` marks a field that older snapshots lack. "Cluster time" is the
+ * replicated monotonic clock.
+ */
+
 import {
   account,
   accountOrNone,
@@ -28,8 +38,8 @@ const loginCodeFields = group('loginCode', {
 type LoginCode = ValueOf<typeof loginCodeFields>;
 
 /**
- * An optional login code. An absent one takes no bytes, which the reader detects by finding the code of a
- * later field next.
+ * An optional login code. An absent one takes no bytes. The reader tells by the next byte: a login code
+ * begins with 0 or 1, and each later field with a code of at least `FIRST_ADDED_CODE`.
  */
 const optionalLoginCode: Field<LoginCode | null> = {
   write: (writer, value) => value !== null && loginCodeFields.write(writer, value),
@@ -286,7 +296,7 @@ export class PeopleTables implements PeopleScalars {
   }
 }
 
-const FIRST_SIZE = 4_096;
+const INITIAL_CAPACITY = 4_096;
 
 /**
  * Counts the unread messages that each account has sent, in total and per recipient. Derived from the
@@ -294,10 +304,10 @@ const FIRST_SIZE = 4_096;
  */
 class UnreadBySender {
   /** Unread messages of each sender. */
-  #messages = new Uint32Array(FIRST_SIZE);
-  #bytes = new Float64Array(FIRST_SIZE);
+  #messages = new Uint32Array(INITIAL_CAPACITY);
+  #bytes = new Float64Array(INITIAL_CAPACITY);
   /** Unread messages in each conversation: two numbers, as either side may be the sender. */
-  #inConversation = new Uint32Array(FIRST_SIZE);
+  #inConversation = new Uint32Array(INITIAL_CAPACITY);
 
   /** Counts a message that waits for its recipient. */
   begin(sender: AccountIndex, recipient: AccountIndex, conversation: ConversationIndex, bytes: number): void {

@@ -1,3 +1,13 @@
+/*
+ * Who is connected, and whom a node must update. In this order: lookups between connections, clients and
+ * accounts; `Presence`, which tracks who is online; marking connections as "dirty", which means that they may
+ * have new output; and `PendingChanges`, which collects other updates for clients.
+ *
+ * A "client" has identified itself with `hello`. A "device" is a client that receives all its account's
+ * conversations. An account's "session" is its one login that is not a device. A "line" is a message or event
+ * in a conversation.
+ */
+
 import type { AccountIndex, ClientKey, ConversationIndex, MessageId, NodeId } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
 import type { Account, Client, Connection } from './records.ts';
@@ -27,7 +37,7 @@ export function loginOfClient(
   return connection.clientStatus.kind === 'current' ? (client?.account ?? null) : connection.account;
 }
 
-/** The live connection that is logged in as this account. The account is online exactly if there is one. */
+/** The open connection of the account's session, if it has one. Devices are not considered. */
 export function onlineConnection(
   state: ChatState,
   account: Readonly<Account>,
@@ -129,6 +139,7 @@ export class Presence {
   /** Updates all accounts whose logins have changed. Call this after each command. */
   flush(state: ChatState): void {
     if (this.#dirty.size === 0) return;
+    // Presence is tracked only once the cluster's rules have conversations, which sets `firstLine`.
     if (state.conversations.firstLine !== 0) for (const account of this.#dirty) this.#refresh(state, account);
     this.#dirty.clear();
   }
@@ -274,9 +285,9 @@ export class PendingChanges {
 
   marks(account: AccountIndex, conversation: ConversationIndex): void {
     for (const { marks } of this.#pending.values()) {
-      const before = marks.get(account);
-      if (before === undefined) marks.set(account, new Set([conversation]));
-      else before.add(conversation);
+      const changed = marks.get(account);
+      if (changed === undefined) marks.set(account, new Set([conversation]));
+      else changed.add(conversation);
     }
   }
 
@@ -310,17 +321,17 @@ export class PendingChanges {
    * that anything may have changed.
    */
   take(node: NodeId): ChangeSet | null {
-    const before = this.#pending.get(node);
-    if (before === undefined) {
+    const collected = this.#pending.get(node);
+    if (collected === undefined) {
       this.#pending.set(node, emptyChangeSet());
       return { ...emptyChangeSet(), everything: true };
     }
-    const { presence, marks, listChanged, reactions, pins, profiles, activityMarks, history } = before;
+    const { presence, marks, listChanged, reactions, pins, profiles, activityMarks, history } = collected;
     const isEmpty = [presence, marks, listChanged, reactions, pins, profiles, activityMarks].every(
       ({ size }) => size === 0,
     );
     if (isEmpty && !history) return null;
     this.#pending.set(node, emptyChangeSet());
-    return before;
+    return collected;
   }
 }

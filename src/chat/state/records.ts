@@ -55,6 +55,11 @@ import { FactDigest, type Fact } from '../schema/state-hash.ts';
 import type { BytesInPlace } from '../bytes/byte-writer.ts';
 
 /*
+ * This file declares accounts, connections, clients and the chat's limits, and then the remaining parts of
+ * the state's hash. A "client" is a program that has identified itself with `hello`, and a "device" is a
+ * client that receives all its account's conversations. In `record`, `item` and `fact` are the type's codes
+ * in snapshots and in the hash, and `bytes` estimates its memory use.
+ *
  * Records refer to each other by key, never by reference, because a record may be copied when it is changed.
  */
 
@@ -67,7 +72,8 @@ export type LoggedOutBecause = ValueOf<typeof loggedOutBecause>;
 
 const connectionRef = group('connectionRef', { node, number: connectionNumber });
 /**
- * Identifies a connection of its node's current incarnation. The state holds none of earlier incarnations.
+ * Identifies a connection of its node's current incarnation (run of its process). The state holds none of
+ * earlier incarnations.
  */
 export type ConnectionRef = ValueOf<typeof connectionRef>;
 
@@ -78,6 +84,7 @@ export type Session =
   | { readonly kind: 'connection'; readonly at: ConnectionRef }
   | { readonly kind: 'client'; readonly client: ClientKey };
 
+/** This and `hashSession` first hash a tag: 0 for none, 1 for a client, 2 for a connection. */
 const hashConnection = (digest: FactDigest, at: ConnectionRef | null): void => {
   if (at === null) digest.whole(0);
   else connectionRef.hash(digest.whole(2), at);
@@ -191,8 +198,8 @@ export type HeldMessages = ValueOf<typeof held>;
 export const EXPIRED_FLOOR = Number.MAX_SAFE_INTEGER;
 
 /**
- * A client can only be logged in as `boundTo`, so a snapshot stores only a flag. `read` returns account 0 as
- * a placeholder for `boundTo`.
+ * The codec of the account that a client is logged in as. That can only be its `boundTo`, so a snapshot
+ * stores just a flag, and `read` returns account 0 as a placeholder that the restore replaces.
  */
 const login: Field<AccountIndex | null> = {
   ...orNone(account),
@@ -337,18 +344,18 @@ export const mailboxFact = factOf('kept', { fact: 3, bytes: 0 }, account, messag
 export const inFlightFact = (to: ConnectionRef, it: InFlightEntry): Fact =>
   (it.by === 'push' ? pushedFact : collectedFact)(to.node, to.number, it.ordinal, it.message, it.account);
 
-const inFlight = [node, connectionNumber, whole, message, account] as const;
-const pushedFact = factOf('pushed', { fact: 4, bytes: 0 }, ...inFlight);
-const collectedFact = factOf('collected', { fact: 5, bytes: 0 }, ...inFlight);
+const inFlightFields = [node, connectionNumber, whole, message, account] as const;
+const pushedFact = factOf('pushed', { fact: 4, bytes: 0 }, ...inFlightFields);
+const collectedFact = factOf('collected', { fact: 5, bytes: 0 }, ...inFlightFields);
 
 /**
  * The fact of a connection's last ordinal. It is separate from the connection's own fact because it changes
  * with every push.
  */
 export const ordinalFact = ({ ref, lastOrdinal }: Readonly<Connection>): Fact =>
-  ordinalOf(ref.node, ref.number, lastOrdinal);
+  hashOrdinal(ref.node, ref.number, lastOrdinal);
 
-const ordinalOf = factOf('ordinal', { fact: 7, bytes: 0 }, node, connectionNumber, whole);
+const hashOrdinal = factOf('ordinal', { fact: 7, bytes: 0 }, node, connectionNumber, whole);
 
 /** The fact of the stored result of a client's numbered request. */
 export const resultFact = factOf('result', { fact: 9, bytes: 130 }, client, whole, {

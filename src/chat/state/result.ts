@@ -1,3 +1,9 @@
+/*
+ * The results of commands, and their encoding. A "client" has identified itself with `hello` and numbers its
+ * requests; its "floor" is the lowest number whose reply it may still lack. The kinds and their order are
+ * stored, so they cannot change.
+ */
+
 import { wordAt, type ByteReader } from '../bytes/byte-reader.ts';
 import { message, messageOrNone, text, whole, word, type Field, type ValueOf } from '../schema/field.ts';
 import { oneOf } from '../schema/group.ts';
@@ -24,8 +30,9 @@ export interface Mail extends Iterable<Message> {
 export const NO_MAIL: Mail = Object.assign([], { ids: [] });
 
 /**
- * The actions (outcome words) of the first releases are stored as their index in this list. Later ones are
- * stored as text.
+ * An action names what a successful command did, and selects its reply text. Those of the first releases are
+ * stored as their index in this list, and later ones as text. `founded` is a created room, `handed-on` a
+ * transferred one, and `pass-made` a new login code.
  */
 const ACTIONS = [
   'founded',
@@ -62,11 +69,9 @@ const action: Field<string> = {
 };
 
 /**
- * The result of a command. It is plain data, from which the pipe protocol builds the reply, together with the
- * request line. Append new kinds at the end.
- *
- * The result of a client's numbered command is stored for retries, also in snapshots. It is dropped when the
- * client's floor, the lowest number whose reply it may still lack, passes that number.
+ * The result of a command. It is plain data, from which the protocol builds the reply. The result of a
+ * client's numbered command is stored for retries, also in snapshots, until the client's floor passes that
+ * number. Append new kinds at the end.
  */
 export const chatResult = oneOf(
   'result',
@@ -83,6 +88,10 @@ export const chatResult = oneOf(
      */
     'check-again': {},
     'logged-out': {},
+    /**
+     * A direct message was sent. `state` is `pushed` if the recipient is online, and `kept` if it waits in
+     * their mailbox.
+     */
     sent: {
       id: message,
       sender: text,
@@ -94,8 +103,8 @@ export const chatResult = oneOf(
     'mailbox-full': { recipient: text, limit: whole },
     'not-logged-in': {},
     /**
-     * The contents of a mailbox. The messages are in flight to this connection, under ordinals up to `upTo`.
-     * The node submits `delivered` with that value once the socket has accepted the reply.
+     * The contents of a mailbox. The messages are in flight to this connection, under sequence numbers up to
+     * `upTo`. The node submits `delivered` with that value once the socket has accepted the reply.
      *
      * For a client's command, `upTo` is 0, and the client's record holds the messages until its floor has
      * passed the command's number. They are stored separately from the result.
@@ -103,9 +112,11 @@ export const chatResult = oneOf(
     collected: { id: text, messages: derived(() => NO_MAIL), upTo: whole },
     /** The mailbox is empty. */
     'nothing-kept': {},
-    /** `4` (read the mailbox) or `5` (delete the account) named an ID that no account has. */
+    /** The command to read a mailbox or to delete an account named an ID that no account has. */
     'no-account': { id: text },
-    /** `4` or `5` named an account that has a password, and the sender is not logged in to it. */
+    /**
+     * One of those two commands named an account that has a password, and the sender is not logged in to it.
+     */
     'login-first': {},
     deleted: {},
     'mailbox-not-empty': {},
@@ -127,7 +138,7 @@ export const chatResult = oneOf(
     /** The client has moved to another connection, so this connection may send nothing more for it. */
     replaced: {},
     acknowledged: {},
-    /** `6` (acknowledge) came from a connection that has not sent `hello`. */
+    /** An acknowledgement or a numbered command came from a connection that has not sent `hello`. */
     'not-a-client': {},
     /**
      * The cluster's limit on accounts, stored messages or bytes of state is reached. The result for bytes is

@@ -1,3 +1,14 @@
+/*
+ * Removes old history, which is the stored lines (messages and events) that are not waiting for their
+ * recipient. Lines go when they are older than the retention period, when their conversation is too long or
+ * has ended, or when history takes too much of the cluster's limits. Each command does a bounded part of the
+ * work, and the next one continues it.
+ *
+ * Up to the ID `trimmedTo`, all received messages have been removed; the others are removed once they are
+ * received. Pinned messages stay until they are unpinned. A message's age is derived from the recorded first
+ * message of each hour.
+ */
+
 import { Hour } from './conversation-tables.ts';
 import { dropLine, trimToLineLimit } from './changes/lines.ts';
 import { dropPin, hasTooManyFiles, isPinned, evictFiles } from './message-metadata.ts';
@@ -33,16 +44,9 @@ const MAX_DROPS = 64;
  * While history exceeds `HISTORY_SHARE`, each command that stores a message removes this many, so history
  * shrinks gradually.
  */
-const DROPS_FOR_SHARE = 4;
+const GRADUAL_DROPS = 4;
 
 type LimitKind = 'messages' | 'bytes';
-
-/*
- * Removes old history. Up to `trimmedTo`, all received messages have been removed; the others are removed
- * once they are received. A message's age is derived from the recorded first message of each hour of cluster
- * time. Pinned messages stay until they are unpinned. Each command does a bounded part of the work, and the
- * next one continues it.
- */
 
 /** Whether there is history to remove. */
 export const needsTrimming = (state: ChatState): boolean => {
@@ -53,7 +57,7 @@ export const needsTrimming = (state: ChatState): boolean => {
     ended.length > 0 ||
     nextToShorten !== 0 ||
     hasTooManyFiles(state) ||
-    trimmedTo < expiredTo(state) ||
+    trimmedTo < lastExpiredId(state) ||
     (trimmedTo < state.messages.length && exceededLimit(state) !== null)
   );
 };
@@ -63,25 +67,26 @@ export function trim(state: ChatState): void {
   drainEndedConversation(state);
   enforceLineLimit(state);
   if (hasTooManyFiles(state)) evictFiles(state, { sender: null });
-  expireUpTo(state, expiredTo(state), MAX_DROPS);
+  expireUpTo(state, lastExpiredId(state), MAX_DROPS);
   dropOldHours(state);
   const exceeded = exceededLimit(state);
   if (exceeded === null) return;
-  const maxDrops = isNearlyFull(state) ? MAX_DROPS : DROPS_FOR_SHARE;
+  const maxDrops = isNearlyFull(state) ? MAX_DROPS : GRADUAL_DROPS;
+  // Take from a flooded conversation if there is one, and otherwise the oldest lines of all.
   if (trimFloodedConversation(state, exceeded, maxDrops) === 0)
     expireUpTo(state, state.messages.length, maxDrops);
 }
 
 /** The last message that is older than the retention period. */
-function expiredTo({ conversations, messages, atMs }: ChatState): number {
+function lastExpiredId({ conversations, messages, atMs }: ChatState): number {
   const { hours, limits } = conversations;
   const oldestKeptHour = Math.floor(atMs / HOUR_MS) - limits.historyDays * HOURS_A_DAY;
   const [firstHour] = hours;
   if (firstHour === undefined) return conversations.trimmedTo;
   // The common case.
   if (firstHour.hour >= oldestKeptHour) return firstHour.first - 1;
-  const kept = hours.find(({ hour }) => hour >= oldestKeptHour);
-  return kept === undefined ? messages.length : kept.first - 1;
+  const firstKeptHour = hours.find(({ hour }) => hour >= oldestKeptHour);
+  return firstKeptHour === undefined ? messages.length : firstKeptHour.first - 1;
 }
 
 /** Which limit history exceeds; null: none. */
@@ -110,7 +115,7 @@ const isNearByteLimit = ({ limitedBytes, limits }: ChatState): boolean =>
 function trimFloodedConversation(state: ChatState, exceeded: LimitKind, maxDrops: number): number {
   const { people, conversations, messages } = state;
   const latest = messageId(messages.length);
-  // This applies from version 3 of the rules on, which sets `countedFrom`.
+  // This applies from version 3 of the rules on, which makes `people.countedFrom` nonzero.
   const index = people.countedFrom === 0 ? undefined : messages.lineHead(latest)?.conversation;
   if (index === undefined || !conversations.history.isAboveAverage(index, exceeded)) return 0;
   let drops = 0;

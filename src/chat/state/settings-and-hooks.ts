@@ -1,3 +1,10 @@
+/*
+ * The cluster's settings, which are pairs of a name and a text, and the integrations that reach outside the
+ * cluster. In this order: welcome rooms, settings that all nodes share, push notifications, webhooks, and the
+ * suspension of integrations after a restore. In `record`, `item` and `fact` are the type's codes in
+ * snapshots and in the state's hash, and `bytes` estimates its memory use.
+ */
+
 import { account, accountOrNone, conversation, digest, text, whole, type ValueOf } from '../schema/field.ts';
 import { initially, record } from '../schema/record.ts';
 import type { ChatState } from './chat-state.ts';
@@ -28,10 +35,11 @@ export const welcomeRooms = (state: WithSettings): readonly string[] =>
 /** The prefix of the settings that all nodes share. */
 export const SHARED = 'shared.';
 /**
- * The shared setting that names the node whose file supplied the initial values. Nodes use their own files
- * until it is stored.
+ * The shared setting that names the node whose configuration file supplied the initial values. Nodes use
+ * their own files until it is stored.
  */
 export const MOVED_FROM = 'movedFrom';
+/** The maximum number of shared settings. */
 export const MAX_SHARED = 64;
 /** The maximum length of a name and its value together. */
 export const MAX_SHARED_CHARACTERS = 4_096;
@@ -121,23 +129,24 @@ export const Hook = record(
     by: text,
     /** Wall-clock time, like `usedMs`. */
     createdMs: whole,
-    /** 0: never. */
+    /** The time of the last post; 0: never. */
     usedMs: initially(0, whole),
     /**
-     * For the rate limit: the cluster time at which all posts so far would have been made at one a second.
+     * For the rate limit, a leaky bucket: each post moves this time one second further, starting from now.
      */
     busyUntilMs: initially(0, whole),
   },
 );
 
 /** The suffix that turns a webhook's name into that of its account. */
-const BOT = '-bot';
-const NAME = /^[A-Za-z0-9_.-]{1,28}$/;
+const BOT_SUFFIX = '-bot';
+const HOOK_NAME = /^[A-Za-z0-9_.-]{1,28}$/;
 
-export const botOf = (hook: string): string => `${hook}${BOT}`;
+export const botOf = (hook: string): string => `${hook}${BOT_SUFFIX}`;
 /** Converts a bot account's name to the name of its webhook. */
-export const hookOf = (bot: string): string => (bot.endsWith(BOT) ? bot.slice(0, -BOT.length) : bot);
-export const isHookName = (name: string): boolean => NAME.test(name);
+export const hookOf = (bot: string): string =>
+  bot.endsWith(BOT_SUFFIX) ? bot.slice(0, -BOT_SUFFIX.length) : bot;
+export const isHookName = (name: string): boolean => HOOK_NAME.test(name);
 
 /** No password has this hash, so the bot cannot log in. */
 export const NO_PASSWORD = `$scrypt$ln=1,r=8,p=1$AA$${'A'.repeat(43)}`;
@@ -148,8 +157,8 @@ const POST_INTERVAL_MS = 1_000;
 
 /** The webhook's `busyUntilMs` after a post at this time; null if the post exceeds the rate limit. */
 export function busyAfterPost({ busyUntilMs }: Pick<Hook, 'busyUntilMs'>, nowMs: number): number | null {
-  const after = Math.max(busyUntilMs, nowMs) + POST_INTERVAL_MS;
-  return after - nowMs > MAX_BURST * POST_INTERVAL_MS ? null : after;
+  const nextBusyUntilMs = Math.max(busyUntilMs, nowMs) + POST_INTERVAL_MS;
+  return nextBusyUntilMs - nowMs > MAX_BURST * POST_INTERVAL_MS ? null : nextBusyUntilMs;
 }
 
 /*

@@ -1,3 +1,14 @@
+/*
+ * The functions that change accounts, their logins, and their clients. Each keeps the state's hash current by
+ * removing a record's old "fact" and adding its new one.
+ *
+ * A "client" has identified itself with `hello`, and keeps its login across connections. A "device" is a
+ * client that receives all its account's conversations; only devices have a position, `receivedUpTo`. An
+ * account has any number of device logins, and at most one "session", which is the login of any other
+ * connection or client. `because` is the reason that a logged-out user is shown, or null for none. A "dirty"
+ * connection may have new output.
+ */
+
 import {
   Account,
   Client,
@@ -76,7 +87,7 @@ export function deleteAccount(
 }
 
 /** A placeholder for deletions that no connection requested. */
-const NOBODY = { node: nodeId('-'), number: connectionNumber(0) };
+const NO_CONNECTION = { node: nodeId('-'), number: connectionNumber(0) };
 
 /** Deletes the webhook and the account of its bot. */
 export function deleteHookBot(state: ChatState, { bot }: { bot: AccountIndex }): void {
@@ -84,7 +95,7 @@ export function deleteHookBot(state: ChatState, { bot }: { bot: AccountIndex }):
   for (const index of state.conversations.of(bot).slice())
     if (state.conversations.table.get(index)?.kind === 'room')
       setMembership(state, { room: index, account: bot, membership: null });
-  deleteAccount(state, { account: bot, by: NOBODY });
+  deleteAccount(state, { account: bot, by: NO_CONNECTION });
 }
 
 /**
@@ -267,7 +278,8 @@ export function forgetClient(state: ChatState, { client: key }: { client: Client
   if (isDevice) forgetDevice(state, key);
   const current = state.clients.get(key) ?? client;
   if (current.connection !== null) detachConnection(state, current.connection, 'forgotten');
-  for (const [number, remembered] of current.results) state.hash.remove(resultFact(key, number, remembered));
+  for (const [number, storedResult] of current.results)
+    state.hash.remove(resultFact(key, number, storedResult));
   state.hash.remove(Client.fact(current));
   unbindFromAccount(state, key, current.boundTo);
   state.unboundClients.delete(key);
@@ -296,17 +308,17 @@ export function raiseFloor(
   state: ChatState,
   { client: key, floor }: { client: ClientKey; floor: number },
 ): void {
-  const before = state.clients.get(key)?.floor;
-  if (before === undefined || floor <= before) return;
+  const oldFloor = state.clients.get(key)?.floor;
+  if (oldFloor === undefined || floor <= oldFloor) return;
   state.alterClient(key, (it) => {
     it.floor = floor;
   });
   const client = state.clients.write(key);
   if (client === undefined) return;
-  for (const [number, remembered] of client.results) {
+  for (const [number, storedResult] of client.results) {
     if (number >= floor) continue;
     client.results.delete(number);
-    state.hash.remove(resultFact(key, number, remembered));
+    state.hash.remove(resultFact(key, number, storedResult));
   }
   for (const number of client.held.keys()) {
     if (number < floor) deliverHeld(state, key, number);
@@ -370,6 +382,7 @@ export function beginDeviceLogin(
   account.devices = [...account.devices, client];
   state.deviceLogins += 1;
   if (!isReturning) {
+    // Start at `after` if it is given, but never past a message that is still unreceived.
     const [oldest = state.nextMessage] = unreceivedBy(state, index);
     setReceived(state, client, after === 0 ? messageId(oldest - 1) : messageId(Math.min(after, oldest - 1)));
   }

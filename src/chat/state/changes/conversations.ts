@@ -1,3 +1,13 @@
+/*
+ * The functions that change conversations: direct messages, read marks, blocks, rooms and memberships. A
+ * conversation is a room or a `pair`, the direct messages of two users. A "line" is a message or event in its
+ * history, and a "device" is a client that receives all its account's conversations.
+ *
+ * Each function keeps the state's hash current by removing a record's old "fact" and adding its new one.
+ * `pendingChanges` collects what nodes must push to devices: `marks` for read marks and memberships, and
+ * `listChanged` to make them reload their list of conversations.
+ */
+
 import {
   Pair,
   Room,
@@ -160,17 +170,18 @@ export function setBlocks(
   { account, blocks }: { account: AccountIndex; blocks: readonly Block[] },
 ): void {
   const { conversations, hash } = state;
-  // An account can have thousands of blocks, so those that stay are not hashed again. Both lists are in the
-  // order in which the blocks began.
-  let at = 0;
+  // An account can have thousands of blocks, so only those that differ are hashed again. Both lists are in
+  // the order in which the blocks began, and are walked together. Each old block is unchanged (the same
+  // object), updated (the same account and start), or dropped. The remaining blocks are new.
+  let newIndex = 0;
   for (const old of blocksOf(state, account)) {
-    const next = blocks[at];
-    if (next !== old) hash.remove(blockFact(account, old));
-    if (next?.blocked !== old.blocked || next.after !== old.after) continue;
-    if (next !== old) hash.add(blockFact(account, next));
-    at += 1;
+    const candidate = blocks[newIndex];
+    if (candidate !== old) hash.remove(blockFact(account, old));
+    if (candidate?.blocked !== old.blocked || candidate.after !== old.after) continue;
+    if (candidate !== old) hash.add(blockFact(account, candidate));
+    newIndex += 1;
   }
-  for (const block of blocks.slice(at)) hash.add(blockFact(account, block));
+  for (const block of blocks.slice(newIndex)) hash.add(blockFact(account, block));
   if (blocks.length === 0) conversations.blocks.delete(account);
   else conversations.blocks.set(account, { account, blocks });
 }
@@ -208,10 +219,11 @@ export function addRoomLine(
 }
 
 /** The sender name shown on lines from operators of the cluster. */
-const OPERATOR = 'an operator';
+const OPERATOR_NAME = 'an operator';
 
 /**
- * Adds a line without a sending account, and prompts the participants' devices to reload their unread counts.
+ * Adds the line that reports an operator's purge of messages. It has no sending account. Prompts the
+ * participants' devices to reload their unread counts.
  */
 export function addClearingLine(
   state: ChatState,
@@ -226,7 +238,7 @@ export function addClearingLine(
     (conversation.kind === 'room' && isBeingImported(conversation))
   )
     return;
-  const line = { kind: 'clearing', sender: accountIndex(0), from: OPERATOR, about: 0, text } as const;
+  const line = { kind: 'clearing', sender: accountIndex(0), from: OPERATOR_NAME, about: 0, text } as const;
   if (conversation.kind === 'room') addRoomLine(state, { room: index, line });
   else {
     addLine(state, index, line);
@@ -265,6 +277,7 @@ export function setMembership(
     state.conversations.countMember(room, account, isMember ? 1 : -1);
   if (before === undefined && membership !== null) state.conversations.addForAccount(account, index);
   if (before !== undefined && membership === null) state.conversations.removeForAccount(account, index);
+  // Only members have a notification level.
   if (membership?.kind !== 'member') dropLevel(state, index, account);
   if (!isMember && before?.kind === 'member' && state.presence.online.has(account))
     markReaderDirty(state, account);
@@ -318,10 +331,10 @@ export function preserveReadAccess(state: ChatState, { room: index }: { room: Co
     // read.
     const readsFrom = messageId(firstReadable(room, membership) || 1);
     if (readsFrom >= membership.since || readsFrom === membership.readsFrom) continue;
-    const kept = { ...membership, readsFrom };
+    const updated = { ...membership, readsFrom };
     state.hash.remove(membershipFact(index, account, membership));
-    room.memberships.set(account, kept);
-    state.hash.add(membershipFact(index, account, kept));
+    room.memberships.set(account, updated);
+    state.hash.add(membershipFact(index, account, updated));
   }
 }
 

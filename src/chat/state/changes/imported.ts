@@ -1,3 +1,10 @@
+/*
+ * The functions that store and remove history that is imported from another chat's export, and that find
+ * where an interrupted import resumes. A "line" is a message or event in a conversation. An import identifies
+ * lines by their times, which strictly increase within a conversation. A conversation's `shownFrom` is the
+ * first ID after its imported lines.
+ */
+
 import { textInPlace, type TextInPlace } from '../../bytes/byte-writer.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../../ids.ts';
 import type { ChatState } from '../chat-state.ts';
@@ -42,7 +49,10 @@ export interface ImportedLine {
   readonly isComment: boolean;
 }
 
-/** Only a reply in a room can stay in its thread. */
+/**
+ * The flags of an imported line. A comment is a reply that is shown only in its thread, which only rooms
+ * support. `about` is the message that it replies to, or 0.
+ */
 const flagsOf = (state: ChatState, index: ConversationIndex, about: number, isComment: boolean): number =>
   isComment && about !== 0 && state.conversations.table.get(index)?.kind === 'room' ? FLAG.thread : 0;
 
@@ -62,7 +72,7 @@ export function importLines(
   /** Lines of this command, by their times. */
   const idsByTime = new Map<number, MessageId>();
   const pinned = [...pinsOf(state, conversation)];
-  for (const { kind, sender, from, wallTimeMs, answersMs, text, file, isPinned, ...others } of imported) {
+  for (const { kind, sender, from, wallTimeMs, answersMs, text, file, isPinned, ...extras } of imported) {
     const id = state.nextMessage;
     const about = answersMs === 0 ? 0 : (idsByTime.get(answersMs) ?? lineAt(state, conversation, answersMs));
     const head = {
@@ -70,20 +80,21 @@ export function importLines(
       conversation,
       sender,
       about,
-      flags: flagsOf(state, conversation, about, others.isComment),
+      flags: flagsOf(state, conversation, about, extras.isComment),
     };
     hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), 'received'));
     countAsHistory(state, conversation, id);
     lines.add(conversation, id, wallTimeMs);
     idsByTime.set(wallTimeMs, id);
-    const reactions = others.reactions.filter(({ by }) => by.length > 0);
+    const reactions = extras.reactions.filter(({ by }) => by.length > 0);
     if (reactions.length > 0 || file !== null)
       setMetadata(state, { metadata: { ...MessageMetadata.create({ message: id }), reactions, file } });
     if (isPinned) pinned.push(id);
   }
   recordHour(state, first);
   if (pinned.length > 0) setPins(state, { conversation, messages: pinned });
-  // Each pin adds a cost to every later line, and pins never expire.
+  // Keep only the newest `MAX_PINS` pins, because each adds a cost to every later line, and pins never
+  // expire.
   for (const id of pinned.slice(0, -MAX_PINS)) unpin(state, { conversation, message: id });
   trimToLineLimit(state, conversation, limits.historyLines, 2 * imported.length);
   skipImportedLines(state, conversation, lastBeforeImport, messageId(state.messages.length));
@@ -99,14 +110,14 @@ export function appendLateLines(
 ): void {
   const { importedMs } = importedEnd(state, index);
   /** Lines of this command, by their original times. */
-  const added = new Map<number, MessageId>();
+  const idsByTime = new Map<number, MessageId>();
   for (const { kind, sender, from, wallTimeMs, answersMs, text, reactions, file, isComment } of lines) {
-    const isImported = answersMs > 0 && answersMs <= importedMs;
-    const about = isImported ? lineAt(state, index, answersMs) : (added.get(answersMs) ?? 0);
+    const repliesToEarlierImport = answersMs > 0 && answersMs <= importedMs;
+    const about = repliesToEarlierImport ? lineAt(state, index, answersMs) : (idsByTime.get(answersMs) ?? 0);
     const flags = flagsOf(state, index, about, isComment);
     const id = addLine(state, index, { kind, sender, from, about, text, flags });
     if (id === null) return;
-    added.set(wallTimeMs, id);
+    idsByTime.set(wallTimeMs, id);
     const nonEmptyReactions = reactions.filter(({ by }) => by.length > 0);
     if (nonEmptyReactions.length > 0 || file !== null)
       setMetadata(state, {
@@ -133,6 +144,7 @@ export function revokeMembership(
 
 /** The kinds of line that record events, as opposed to messages. */
 const EVENT_KINDS: ReadonlySet<LineKind> = new Set(['joined', 'left', 'topic', 'owner', 'room']);
+/** With more lines than this after an import, the conversation counts as being in use, whatever they are. */
 const MAX_EVENTS = 256;
 
 /** The point at which an import resumes in a conversation that it created. */
@@ -148,6 +160,7 @@ export interface ImportedEnd {
   readonly eventLines: readonly MessageId[];
 }
 
+/** Finds the last imported line of a conversation, and whether users have written since. */
 export function importedEnd({ conversations, messages }: ChatState, index: ConversationIndex): ImportedEnd {
   const { shownFrom = 0 } = conversations.table.get(index) ?? {};
   const lines = conversations.lines.of(index);
@@ -189,8 +202,9 @@ function lineAt(state: ChatState, index: ConversationIndex, wallTimeMs: number):
 }
 
 /**
- * Finds the first line written at this time or later, by binary search. Returns an ID above all others if
- * there is none.
+ * Finds the first line written at this time or later. Returns an ID above all others if there is none. It is
+ * a binary search over IDs; since IDs have gaps, each step probes the conversation's first line at or after
+ * the midpoint.
  */
 export function firstLineSince(state: ChatState, index: ConversationIndex, wallTimeMs: number): number {
   let high = state.messages.length + 1;
@@ -208,12 +222,12 @@ export function firstLineSince(state: ChatState, index: ConversationIndex, wallT
 function skipImportedLines(
   state: ChatState,
   index: ConversationIndex,
-  before: number,
-  last: MessageId,
+  oldLast: number,
+  newLast: MessageId,
 ): void {
-  const moved = (side: Side): Side => (side.readUpTo >= before ? { ...side, readUpTo: last } : side);
+  const moved = (side: Side): Side => (side.readUpTo >= oldLast ? { ...side, readUpTo: newLast } : side);
   alterConversation(state, index, (it) => {
-    it.shownFrom = messageId(last + 1);
+    it.shownFrom = messageId(newLast + 1);
     if (it.kind !== 'pair') return;
     it.first = moved(it.first);
     it.second = moved(it.second);
@@ -222,8 +236,8 @@ function skipImportedLines(
   if (room?.kind !== 'room') return;
   for (const account of room.memberships.keys()) {
     const membership = memberOf(room, account);
-    if (membership === null || membership.readUpTo < before) continue;
-    const marked = { ...membership, readUpTo: last };
+    if (membership === null || membership.readUpTo < oldLast) continue;
+    const marked = { ...membership, readUpTo: newLast };
     state.hash.remove(membershipFact(index, account, membership));
     room.memberships.set(account, marked);
     state.hash.add(membershipFact(index, account, marked));

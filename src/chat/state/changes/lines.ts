@@ -1,3 +1,10 @@
+/*
+ * The functions that add, edit and remove lines, which are the messages and events of a conversation. They
+ * also keep two sets of counters. A direct message is `waiting` until its recipient has received it, and
+ * counts as unread against its sender's quota. Every other line counts as history, which the retention limits
+ * apply to. Unread messages are counted from the ID `people.countedFrom` on, and not at all while that is 0.
+ */
+
 import { Hour, countAsHistory, uncountAsHistory } from '../conversation-tables.ts';
 import { conversationFact, dropLevel, otherSide, type Conversation } from '../conversation.ts';
 import { textInPlace, type TextInPlace } from '../../bytes/byte-writer.ts';
@@ -16,7 +23,10 @@ import type { LineHead, LineKind } from '../messages/message-codec.ts';
 
 const HOUR_MS = 3_600_000;
 
-/** One object is reused for all lines, because it is written out immediately. */
+/**
+ * The header of the line that `addLine` is storing. One object is reused for all lines, because it is written
+ * out immediately.
+ */
 const head: { -readonly [Key in keyof LineHead]: LineHead[Key] } = {
   kind: 'text',
   conversation: conversationIndex(0),
@@ -31,6 +41,7 @@ export interface NewLine {
   readonly sender: AccountIndex;
   /** The sender's name. */
   readonly from: string;
+  /** The message that it replies to, edits or deletes; 0 if none. */
   readonly about: MessageId | 0;
   readonly text: string | TextInPlace;
   /** Bits of `FLAG`. */
@@ -72,6 +83,7 @@ export function addLine(
   lines.add(index, id, wallTimeMs);
   recordHour(state, id);
   const { historyLines } = conversations.limits;
+  // Removing up to two lines for each new one lets an overlong conversation shrink.
   if (lines.size(index) > historyLines) trimToLineLimit(state, index, historyLines, 2);
   return id;
 }
@@ -108,12 +120,12 @@ export function rewrite(
   { message, newKind, text }: { message: MessageId; newKind: Rewritten; text: string },
 ): void {
   const line = state.messages.line(message);
-  const before = state.messages.factOf(message);
-  if (line === undefined || before === undefined) return;
+  const oldFact = state.messages.factOf(message);
+  if (line === undefined || oldFact === undefined) return;
   const isHistory = !state.messages.isWaiting(message);
   if (isHistory) uncountAsHistory(state, line.conversation, message);
   else uncountAsUnread(state, message);
-  state.hash.remove(before);
+  state.hash.remove(oldFact);
   state.hash.add(state.messages.rewrite({ ...line, kind: newKind }, textInPlace(text)));
   if (isHistory) countAsHistory(state, line.conversation, message);
   else countAsUnread(state, message);
@@ -142,13 +154,13 @@ export function dropLine(state: ChatState, id: MessageId): void {
   if (conversation === undefined) return;
   const wasLast = lines.of(conversation.index).last === id;
   lines.remove(conversation.index, id);
-  if (wasLast) lines.setLatest(conversation.index, latestOf(state, conversation.index));
+  if (wasLast) lines.setLatest(conversation.index, latestTimeOf(state, conversation.index));
   if (lines.size(conversation.index) > 0) return;
   if (conversation.kind === 'pair' || conversation.members === 0) removeConversation(state, conversation);
 }
 
 /** The time of a conversation's last line; 0 if it has none. */
-function latestOf({ conversations, messages }: ChatState, index: ConversationIndex): number {
+function latestTimeOf({ conversations, messages }: ChatState, index: ConversationIndex): number {
   const { last } = conversations.lines.of(index);
   return last === undefined ? 0 : (messages.line(last)?.wallTimeMs ?? 0);
 }
@@ -248,12 +260,12 @@ export const uncountAsUnread = (state: ChatState, id: MessageId): void => update
 function updateUnreadCount(
   { people, messages, conversations }: ChatState,
   id: MessageId,
-  what: 'begin' | 'end',
+  step: 'begin' | 'end',
 ): void {
   if (people.countedFrom === 0 || id < people.countedFrom) return;
   const head = messages.lineHead(id);
   const pair = head === undefined ? undefined : conversations.table.get(head.conversation);
   if (head === undefined || pair?.kind !== 'pair') return;
   const { account: recipient } = otherSide(pair, head.sender);
-  people.unreadBySender[what](head.sender, recipient, head.conversation, messages.factOf(id)?.bytes ?? 0);
+  people.unreadBySender[step](head.sender, recipient, head.conversation, messages.factOf(id)?.bytes ?? 0);
 }

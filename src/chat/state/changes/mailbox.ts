@@ -1,3 +1,15 @@
+/*
+ * The functions that move direct messages which were not received yet. Each such message is in exactly one of
+ * three places:
+ * - in the recipient's mailbox;
+ * - in flight to a connection, under an ordinal, which is a sequence number of that connection;
+ * - "held" by the stored result of a client's request, until the client acknowledges the reply.
+ * Messages in the last two places are "outstanding". Each placement is one "fact" in the state's hash.
+ *
+ * A message can also be received by a "device", a client that reads all its account's conversations by
+ * position.
+ */
+
 import { textInPlace, type TextInPlace } from '../../bytes/byte-writer.ts';
 import { messageId, type AccountIndex, type ClientKey, type MessageId } from '../../ids.ts';
 import type { ChatState } from '../chat-state.ts';
@@ -29,15 +41,6 @@ export interface NewMail {
   /** The connection to push it to; null: it goes into the mailbox. */
   readonly pushTo: ConnectionRef | null;
 }
-
-/*
- * The functions below move direct messages that were not received yet. Each such message is in exactly one of
- * three places:
- * - in a mailbox ("kept");
- * - in flight to a connection, under an ordinal, which is a sequence number of that connection;
- * - "held" by the stored result of a client's request, until the client confirms that it got the reply.
- * Messages in the last two places are "outstanding".
- */
 
 /** Stores the next message, in flight to the connection or in the mailbox. */
 export function storeMessage(state: ChatState, { account, from, wallTimeMs, text, pushTo }: NewMail): void {
@@ -87,10 +90,10 @@ export function holdMailbox(
   { account, client, number }: { account: AccountIndex; client: ClientKey; number: number },
 ): void {
   const owner = state.accounts.write(account);
-  const holder = state.clients.write(client);
-  if (owner === undefined || holder === undefined) return;
+  const clientRecord = state.clients.write(client);
+  if (owner === undefined || clientRecord === undefined) return;
   const held = { account, messages: takeMailbox(state, account) };
-  holder.held.set(number, held);
+  clientRecord.held.set(number, held);
   state.hash.add(heldFact(client, number, held));
   owner.outstanding += held.messages.length;
 }
@@ -107,6 +110,8 @@ export function deliver(
   if (connection === undefined) return;
   const queue = connection.inFlight;
   const isSelected = (entry: InFlightEntry) => entry.ordinal <= upTo && (by === 'either' || entry.by === by);
+  // Usually the selected entries are at the front. The whole queue is scanned only if an entry of the
+  // other kind is in the way.
   let first = queue.first;
   while (first !== undefined && isSelected(first)) {
     queue.dropFirst();
@@ -148,11 +153,11 @@ export function returnAll(state: ChatState, at: ConnectionRef): void {
   returnEntries(state, at, () => true);
 }
 
-function returnEntries(state: ChatState, at: ConnectionRef, wanted: (entry: InFlightEntry) => boolean): void {
+function returnEntries(state: ChatState, at: ConnectionRef, filter: (entry: InFlightEntry) => boolean): void {
   const connection = state.writeConnection(at);
   if (connection === undefined || connection.inFlight.size === 0) return;
   const byAccount = new Map<AccountIndex, MessageId[]>();
-  for (const entry of connection.inFlight.extract(wanted)) {
+  for (const entry of connection.inFlight.extract(filter)) {
     state.hash.remove(inFlightFact(at, entry));
     const ids = byAccount.get(entry.account);
     if (ids === undefined) byAccount.set(entry.account, [entry.message]);
@@ -171,9 +176,9 @@ function putBack(state: ChatState, index: AccountIndex, ids: readonly MessageId[
   if (account === undefined) return;
   account.outstanding -= ids.length;
   const receivedUpTo = account.devices.length === 0 ? 0 : furthestDevicePosition(state, account);
-  const back = ids.filter((id) => id > receivedUpTo);
-  account.mailbox.insertAll(back);
-  for (const id of back) state.hash.add(mailboxFact(index, id));
+  const returning = ids.filter((id) => id > receivedUpTo);
+  account.mailbox.insertAll(returning);
+  for (const id of returning) state.hash.add(mailboxFact(index, id));
   for (const id of ids) if (id <= receivedUpTo) onReceived(state, index, id);
   const online = account.session?.kind === 'client' ? onlineConnection(state, account) : undefined;
   if (online !== undefined) flushMailbox(state, index, online.ref, 'push');
@@ -262,11 +267,14 @@ export function removeFromMailbox(
   onReceived(state, from, message);
 }
 
-/** Handles a received message. It stays stored if it belongs to a conversation, and is removed otherwise. */
-function onReceived(state: ChatState, by: AccountIndex, id: MessageId): void {
+/**
+ * Handles a received message. It stays stored if it belongs to a conversation, as all from the ID `firstLine`
+ * on do, and is removed otherwise.
+ */
+function onReceived(state: ChatState, recipient: AccountIndex, id: MessageId): void {
   const { firstLine } = state.conversations;
   if (firstLine !== 0 && id >= firstLine) {
-    onLineReceived(state, by, id);
+    onLineReceived(state, recipient, id);
     return;
   }
   const fact = state.messages.remove(id);
@@ -277,12 +285,12 @@ function onReceived(state: ChatState, by: AccountIndex, id: MessageId): void {
  * Handles the receipt of a conversation's line. It becomes history, or is removed if retention has already
  * passed it.
  */
-function onLineReceived(state: ChatState, by: AccountIndex, id: MessageId): void {
+function onLineReceived(state: ChatState, recipient: AccountIndex, id: MessageId): void {
   const encoded = state.messages.bytesOf(id);
   const head = encoded && decodeLineHead(encoded);
   if (!head) return;
   const bytes = messageFactBytes(encoded.end - encoded.start);
-  uncountOnReceipt(state, by, id, head, bytes);
+  uncountOnReceipt(state, recipient, id, head, bytes);
   if (state.deviceLogins > 0) notifySender(state, head);
   if (id <= state.conversations.trimmedTo && !isPinned(state, head.conversation, id)) {
     dropLine(state, id);
@@ -292,6 +300,7 @@ function onLineReceived(state: ChatState, by: AccountIndex, id: MessageId): void
   state.conversations.history.add(head.conversation, bytes);
 }
 
+/** Lets the sender's online devices show that the message was received. */
 function notifySender(state: ChatState, { sender, conversation }: LineHead): void {
   if (!state.presence.online.has(sender)) return;
   if ((state.accounts.get(sender)?.devices.length ?? 0) > 0) state.pendingChanges.marks(sender, conversation);
@@ -323,7 +332,7 @@ function dropUnread(state: ChatState, account: AccountIndex, id: MessageId): voi
 /** Marks all of the account's undelivered messages as received, wherever they are. */
 export function emptyMailbox(state: ChatState, { account }: { account: AccountIndex }): void {
   for (const at of connectionsWith(state, account)) deliverAllOf(state, account, at);
-  for (const [client, number] of holdersOf(state, account)) deliverHeld(state, client, number);
+  for (const [client, number] of heldBy(state, account)) deliverHeld(state, client, number);
   receiveMailboxUpTo(state, account, messageId(state.messages.length));
 }
 
@@ -337,7 +346,7 @@ function connectionsWith({ nodes }: ChatState, account: AccountIndex): readonly 
 }
 
 /** The clients whose results hold mail of this account, each with the request number. */
-function holdersOf({ clients }: ChatState, account: AccountIndex): readonly (readonly [ClientKey, number])[] {
+function heldBy({ clients }: ChatState, account: AccountIndex): readonly (readonly [ClientKey, number])[] {
   const found: (readonly [ClientKey, number])[] = [];
   for (const { key, held } of clients.values())
     for (const [number, it] of held) if (it.account === account) found.push([key, number]);

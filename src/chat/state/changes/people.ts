@@ -1,4 +1,8 @@
-/* Changes to the records around accounts: profiles, credentials, invitations and the audit log. */
+/*
+ * The functions that change the records around accounts: profiles, credentials, invitations and the audit
+ * log. Each applies the `Change` of the same name (`change.ts`). A `Person` holds an account's profile, ban
+ * and login data, and `pendingChanges` collects what nodes must push to clients.
+ */
 
 import type { AccountIndex } from '../../ids.ts';
 import type { ChatState } from '../chat-state.ts';

@@ -10,21 +10,22 @@ import type { ChatLimits } from '../records.ts';
 import type { Hook, Setting, Subscription } from '../settings-and-hooks.ts';
 
 /**
- * Switches to a version of the rules, and records the first message to which each newly enabled feature
- * applies. Messages belong to conversations from version 2 on, and count against their sender's quota from
- * version 3 on.
+ * Switches to a version of the rules (the code that decides commands). For each newly enabled feature, it
+ * records the first message to which that applies; 0 means not enabled yet. These are `firstLine` (messages
+ * belong to conversations), `countedFrom` (unread messages count against their sender's quota) and
+ * `metadataFrom` (edits are recorded in metadata).
  */
 export function setRules(
   state: ChatState,
-  it: { version: number; withConversations: boolean; withPeople: boolean; withMetadata: boolean },
+  change: { version: number; withConversations: boolean; withPeople: boolean; withMetadata: boolean },
 ): void {
   const { conversations, people } = state;
-  state.rules = it.version;
-  // Devices receive the version along with the limits.
-  if (it.version >= VERSION_WITH_COMMENTS) state.pendingChanges.historyLimits();
-  if (it.withMetadata && conversations.metadataFrom === 0) conversations.metadataFrom = state.nextMessage;
-  if (it.withPeople && people.countedFrom === 0) people.countedFrom = state.nextMessage;
-  if (!it.withConversations || conversations.firstLine !== 0) return;
+  state.rules = change.version;
+  // From version 6 on, clients are sent the version along with the history limits.
+  if (change.version >= VERSION_WITH_COMMENTS) state.pendingChanges.historyLimits();
+  if (change.withMetadata && conversations.metadataFrom === 0) conversations.metadataFrom = state.nextMessage;
+  if (change.withPeople && people.countedFrom === 0) people.countedFrom = state.nextMessage;
+  if (!change.withConversations || conversations.firstLine !== 0) return;
   conversations.firstLine = state.nextMessage;
   conversations.trimmedTo = state.messages.length;
   for (const { index } of state.accounts.values()) state.presence.markDirty(index);
@@ -34,6 +35,7 @@ export function setConversationLimits(
   { conversations, pendingChanges }: ChatState,
   { limits }: { limits: ConversationLimits },
 ): void {
+  // A lower line limit starts a pass that shortens every conversation, beginning with the first.
   if (limits.historyLines < conversations.limits.historyLines) conversations.nextToShorten = 1;
   conversations.limits = limits;
   pendingChanges.historyLimits();

@@ -34,15 +34,25 @@ export class Column {
   }
 }
 
-/** Two keys with the same account share a bucket only if they are a multiple of `BUCKETS` apart. */
+/**
+ * The bucket of a pair. Consecutive keys of one account get consecutive buckets, so they collide only if they
+ * are a multiple of `BUCKETS` apart.
+ */
 const bucketOf = (key: number, account: number): number =>
   (key + Math.imul(account, 0x9e37_79b1)) & (BUCKETS - 1);
 
-/** A hash table that numbers pairs of a key and an account from 1. The numbers serve as rows of columns. */
+/**
+ * A chained hash table that assigns the numbers 1, 2, 3… to pairs of a numeric key and an account. Callers
+ * use such a number as the row of the pair's data in their own columns. A table of plain keys leaves the
+ * account 0.
+ */
 export class PairIndex {
   readonly keys: Column;
   readonly #accounts: Column;
-  /** The newest pair of each bucket, and the next older one of each pair. */
+  /**
+   * The chains: `#buckets` has the newest pair of each bucket, and `#next` the next older one for each pair.
+   * 0 ends a chain.
+   */
   readonly #buckets: Column;
   readonly #next: Column;
   #size = 0;
@@ -64,8 +74,8 @@ export class PairIndex {
 
   /** The pair's number, which is assigned if it has none. */
   add(key: number, account = 0): number {
-    const known = this.find(key, account);
-    if (known !== 0) return known;
+    const existing = this.find(key, account);
+    if (existing !== 0) return existing;
     const pair = ++this.#size;
     const bucket = bucketOf(key, account);
     this.keys.set(pair, key);

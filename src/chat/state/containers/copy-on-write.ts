@@ -1,3 +1,11 @@
+/*
+ * Three containers that can be frozen cheaply, so that a snapshot can be written while the state keeps
+ * changing: a map (`CowMap`), a table of mutable records (`RecordTable`), and a list (`ChunkedList`). They
+ * work alike. `freeze` raises the container's version, and every part (shard, record or chunk) carries the
+ * version in which it was made. A part with an older version may be shared with a frozen view, so it is
+ * copied before it is changed.
+ */
+
 const SHARDS = 256;
 
 interface Shard<K, V> {
@@ -35,9 +43,9 @@ export class CowMap<K extends string | number, V> {
 
   set(key: K, value: V): void {
     const entries = this.#writable(shardOf(key));
-    const before = entries.size;
+    const oldSize = entries.size;
     entries.set(key, value);
-    this.#size += entries.size - before;
+    this.#size += entries.size - oldSize;
   }
 
   delete(key: K): void {
@@ -176,7 +184,7 @@ export class RecordTable<K extends string | number, R extends TableRecord> {
 }
 
 /** Items per chunk. Few, because one old item keeps its whole chunk in memory. */
-const CHUNK = 64;
+const CHUNK_SIZE = 64;
 /** The memory of a chunk, besides its items. */
 const CHUNK_BYTES = 800;
 
@@ -218,7 +226,7 @@ export class ChunkedList<T> {
 
   /** Appends an item at position `length`. */
   append(item: T): void {
-    const index = Math.floor(this.#length / CHUNK);
+    const index = Math.floor(this.#length / CHUNK_SIZE);
     let chunk = this.#chunks.get(index);
     if (chunk === undefined) {
       chunk = { version: this.#version, index, items: [], live: 0 };
@@ -232,19 +240,19 @@ export class ChunkedList<T> {
   }
 
   at(position: number): T | undefined {
-    return this.#chunks.get(Math.floor(position / CHUNK))?.items[position % CHUNK];
+    return this.#chunks.get(Math.floor(position / CHUNK_SIZE))?.items[position % CHUNK_SIZE];
   }
 
   /** Clears a position permanently. */
   clear(position: number): void {
     if (this.at(position) === undefined) return;
-    const index = Math.floor(position / CHUNK);
+    const index = Math.floor(position / CHUNK_SIZE);
     const chunk = this.#writable(index);
     if (chunk === undefined) return;
-    chunk.items[position % CHUNK] = undefined;
+    chunk.items[position % CHUNK_SIZE] = undefined;
     chunk.live -= 1;
     this.#live -= 1;
-    if (chunk.live === 0 && chunk.items.length === CHUNK) this.#chunks.delete(index);
+    if (chunk.live === 0 && chunk.items.length === CHUNK_SIZE) this.#chunks.delete(index);
   }
 
   /**
@@ -253,14 +261,14 @@ export class ChunkedList<T> {
    */
   extendTo(length: number): void {
     this.#length = length;
-    if (length % CHUNK !== 0) this.#emptyChunk(Math.floor(length / CHUNK));
+    if (length % CHUNK_SIZE !== 0) this.#emptyChunk(Math.floor(length / CHUNK_SIZE));
   }
 
   /** Restores an item at a position, which must be empty and below the length. */
   fill(position: number, item: T): void {
-    const index = Math.floor(position / CHUNK);
+    const index = Math.floor(position / CHUNK_SIZE);
     const chunk = this.#chunks.get(index) ?? this.#emptyChunk(index);
-    chunk.items[position % CHUNK] = item;
+    chunk.items[position % CHUNK_SIZE] = item;
     chunk.live += 1;
     this.#live += 1;
   }
@@ -273,7 +281,7 @@ export class ChunkedList<T> {
 
   #emptyChunk(index: number): Chunk<T> {
     const items: (T | undefined)[] = [];
-    const size = Math.min(CHUNK, this.#length - index * CHUNK);
+    const size = Math.min(CHUNK_SIZE, this.#length - index * CHUNK_SIZE);
     for (let i = 0; i < size; i++) items.push(undefined);
     const chunk: Chunk<T> = { version: this.#version, index, items, live: 0 };
     this.#chunks.set(index, chunk);
@@ -305,13 +313,13 @@ export class FrozenList<T> {
 
   at(position: number): T | undefined {
     if (position >= this.length) return undefined;
-    return this.#chunks.get(Math.floor(position / CHUNK))?.items[position % CHUNK];
+    return this.#chunks.get(Math.floor(position / CHUNK_SIZE))?.items[position % CHUNK_SIZE];
   }
 
   /** The items that were not cleared, in no particular order. */
   *values(): Generator<T> {
     for (const { index, items } of this.#chunks.values()) {
-      const end = Math.min(items.length, this.length - index * CHUNK);
+      const end = Math.min(items.length, this.length - index * CHUNK_SIZE);
       for (let i = 0; i < end; i++) {
         const item = items[i];
         if (item !== undefined) yield item;

@@ -1,3 +1,9 @@
+/*
+ * Three containers of message IDs. `IdList` is a sorted list that is cheap to copy. `LineIndex` keeps one
+ * such list for the lines (messages and events) of each conversation. `InFlightQueue` has the messages that
+ * were sent to one connection and are not acknowledged yet.
+ */
+
 import type { AccountIndex, ConversationIndex, MessageId } from '../../ids.ts';
 import { copyIntoLarger } from '../../../base/memory.ts';
 import { account, message, whole, word, type ValueOf } from '../../schema/field.ts';
@@ -7,7 +13,7 @@ import { group } from '../../schema/group.ts';
  * IDs in a chunk. A contiguous list would be copied whenever it outgrows its buffer, and lists of equal
  * length would do so at the same time.
  */
-const CHUNK = 256;
+const CHUNK_SIZE = 256;
 /** Most lists are empty, and share these two arrays, which always stay empty. */
 const NO_CHUNKS: readonly (readonly MessageId[])[] = [];
 const NO_TAIL: MessageId[] = [];
@@ -43,13 +49,15 @@ export class IdList {
 
   /** Adds an ID that is above all others. */
   add(id: MessageId): void {
+    // Copy the tail if it is the shared empty one, or if a copy of this list has appended to it.
     if (this.#tail === NO_TAIL || this.#tail.length !== this.#tailSize)
       this.#tail = this.#tail.slice(0, this.#tailSize);
-    // Avoids `push`, which becomes a real call once some lists hold doubles.
+    // Assigns by index, because V8 stops inlining `push` once it has seen arrays of both small integers and
+    // doubles.
     this.#tail[this.#tailSize] = id;
     this.#tailSize += 1;
     this.#size += 1;
-    if (this.#tailSize < CHUNK) return;
+    if (this.#tailSize < CHUNK_SIZE) return;
     this.#chunks = [...this.#chunks, this.#tail];
     this.#tail = NO_TAIL;
     this.#tailSize = 0;
@@ -86,7 +94,7 @@ export class IdList {
   after(id: number, max: number): readonly MessageId[] {
     const found: MessageId[] = [];
     for (let chunk = this.#chunkWith(id + 1); chunk <= this.#chunks.length; chunk++) {
-      const { ids, start, end } = this.#part(chunk);
+      const { ids, start, end } = this.#rangeOf(chunk);
       for (let at = indexAbove(ids, start, end, id); at < end; at++) {
         const next = ids[at];
         if (next === undefined || found.length >= max) return found;
@@ -100,7 +108,7 @@ export class IdList {
   before(id: number, max: number): readonly MessageId[] {
     const found: MessageId[] = [];
     for (let chunk = this.#chunkWith(id); chunk >= 0; chunk--) {
-      const { ids, start, end } = this.#part(chunk);
+      const { ids, start, end } = this.#rangeOf(chunk);
       for (let at = indexAbove(ids, start, end, id - 1) - 1; at >= start; at--) {
         const next = ids[at];
         if (next === undefined || found.length >= max) return found;
@@ -126,7 +134,7 @@ export class IdList {
    */
   get lists(): readonly (readonly MessageId[])[] {
     return Array.from({ length: this.#chunks.length + 1 }, (_, chunk) => {
-      const { ids, start, end } = this.#part(chunk);
+      const { ids, start, end } = this.#rangeOf(chunk);
       // A copy may add to the tail.
       return ids !== this.#tail && start === 0 ? ids : ids.slice(start, end);
     });
@@ -138,13 +146,13 @@ export class IdList {
 
   /** Removes and returns everything after the first `fullChunks` chunks. */
   #takeFrom(fullChunks: number): readonly MessageId[] {
-    const taken = this.lists.slice(fullChunks).flat();
+    const removed = this.lists.slice(fullChunks).flat();
     this.#chunks = fullChunks === 0 ? NO_CHUNKS : this.#chunks.slice(0, fullChunks);
     if (fullChunks === 0) this.#removedAtFront = 0;
     this.#tail = NO_TAIL;
     this.#tailSize = 0;
-    this.#size -= taken.length;
-    return taken;
+    this.#size -= removed.length;
+    return removed;
   }
 
   #removeFirst(): void {
@@ -162,16 +170,17 @@ export class IdList {
 
   #removeWithin(id: MessageId): void {
     const chunk = this.#chunkWith(id);
-    const { ids, start, end } = this.#part(chunk);
+    const { ids, start, end } = this.#rangeOf(chunk);
     const position = indexAbove(ids, start, end, id - 1);
     if (position >= end || ids[position] !== id) return;
-    const left = ids.slice(0, end).toSpliced(position, 1);
+    const remaining = ids.slice(0, end).toSpliced(position, 1);
     this.#size -= 1;
     if (chunk < this.#chunks.length)
-      this.#chunks = left.length === 0 ? this.#chunks.toSpliced(chunk, 1) : this.#chunks.with(chunk, left);
+      this.#chunks =
+        remaining.length === 0 ? this.#chunks.toSpliced(chunk, 1) : this.#chunks.with(chunk, remaining);
     else {
-      this.#tail = left;
-      this.#tailSize = left.length;
+      this.#tail = remaining;
+      this.#tailSize = remaining.length;
     }
   }
 
@@ -191,7 +200,7 @@ export class IdList {
   }
 
   /** The array of a chunk or of the tail, and the range in it that belongs to this list. */
-  #part(chunk: number): {
+  #rangeOf(chunk: number): {
     readonly ids: readonly MessageId[];
     readonly start: number;
     readonly end: number;
@@ -216,7 +225,10 @@ export function indexAbove(ids: readonly number[], start: number, end: number, i
   return low;
 }
 
-/** This many lines are added to their lists together, or earlier if a list is read. */
+/**
+ * New lines are buffered, and added to their lists this many at a time, or earlier if a list is read. It is
+ * also the initial size of the arrays per conversation.
+ */
 const BATCH = 4_096;
 const NO_LINES = new IdList();
 
@@ -325,6 +337,7 @@ export const inFlightEntry = group('inFlight', {
 /** A message that was sent to a connection, and whose delivery is not confirmed yet. Immutable. */
 export type InFlightEntry = ValueOf<typeof inFlightEntry>;
 
+/** A queue drops its removed entries once there are this many, and they fill half of its array. */
 const COMPACT_FROM = 64;
 
 /**
@@ -361,14 +374,14 @@ export class InFlightQueue {
     }
   }
 
-  /** Removes and returns all entries that match `wanted`, in order. Scans the whole queue. */
+  /** Removes and returns all entries that `matches` accepts, in order. Scans the whole queue. */
   extract(matches: (entry: InFlightEntry) => boolean): readonly InFlightEntry[] {
-    const taken: InFlightEntry[] = [];
-    const left: InFlightEntry[] = [];
-    for (const entry of this) (matches(entry) ? taken : left).push(entry);
-    this.#entries = left;
+    const removed: InFlightEntry[] = [];
+    const remaining: InFlightEntry[] = [];
+    for (const entry of this) (matches(entry) ? removed : remaining).push(entry);
+    this.#entries = remaining;
     this.#head = 0;
-    return taken;
+    return removed;
   }
 
   /** Whether there are messages for this account. Scans the whole queue. */

@@ -1,3 +1,10 @@
+/*
+ * Tables of the replicated state that need no code of their own for hashing or snapshots. `StoredTable` holds
+ * the records of one type, `TableIndex` finds them by another field, and `StoredTables` is the registry of
+ * all tables. A record's "fact" is its contribution to the state's hash, and its "item" is its entry in a
+ * snapshot.
+ */
+
 import type { ByteReader } from '../../bytes/byte-reader.ts';
 import type { ByteWriter } from '../../bytes/byte-writer.ts';
 import type { RecordType } from '../../schema/record.ts';
@@ -11,14 +18,14 @@ type Key = string | number;
  * and snapshots write and read it from its declaration. A new table needs no other code for either.
  */
 class StoredTable<K extends Key, V> {
-  readonly #kind: RecordType<V, never>;
+  readonly #type: RecordType<V, never>;
   readonly #keyOf: (record: V) => K;
   readonly #hash: StateHash;
   readonly #records = new CowMap<K, V>();
   readonly #indexes: TableIndex<Key, K, V>[] = [];
 
-  constructor(kind: RecordType<V, never>, keyOf: (record: V) => K, hash: StateHash) {
-    this.#kind = kind;
+  constructor(type: RecordType<V, never>, keyOf: (record: V) => K, hash: StateHash) {
+    this.#type = type;
     this.#keyOf = keyOf;
     this.#hash = hash;
   }
@@ -59,35 +66,35 @@ class StoredTable<K extends Key, V> {
   /** Adds the record, or replaces the one with the same key. */
   set(record: V): void {
     const key = this.#keyOf(record);
-    const before = this.#records.get(key);
-    if (before !== undefined) this.#unindex(before);
+    const previous = this.#records.get(key);
+    if (previous !== undefined) this.#unindex(previous);
     this.#records.set(key, record);
     for (const index of this.#indexes) index.add(record);
-    this.#hash.add(this.#kind.fact(record));
+    this.#hash.add(this.#type.fact(record));
   }
 
   delete(key: K): void {
-    const before = this.#records.get(key);
-    if (before === undefined) return;
-    this.#unindex(before);
+    const previous = this.#records.get(key);
+    if (previous === undefined) return;
+    this.#unindex(previous);
     this.#records.delete(key);
   }
 
   #unindex(record: V): void {
-    this.#hash.remove(this.#kind.fact(record));
+    this.#hash.remove(this.#type.fact(record));
     for (const index of this.#indexes) index.remove(record);
   }
 
   /** Reads a record from its item in a snapshot and adds it. Returns null if its key already exists. */
   read(reader: ByteReader): V | null {
-    const record = this.#kind.read(reader);
+    const record = this.#type.read(reader);
     if (this.has(this.#keyOf(record))) return null;
     this.set(record);
     return record;
   }
 
   freeze(): FrozenTable {
-    return new FrozenRecords(this.#kind, this.#records.freeze());
+    return new FrozenRecords(this.#type, this.#records.freeze());
   }
 }
 
@@ -100,25 +107,25 @@ export interface FrozenTable {
 }
 
 class FrozenRecords<K extends Key, V> implements FrozenTable {
-  readonly #kind: RecordType<V, never>;
+  readonly #type: RecordType<V, never>;
   readonly #records: FrozenMap<K, V>;
 
-  constructor(kind: RecordType<V, never>, records: FrozenMap<K, V>) {
-    this.#kind = kind;
+  constructor(type: RecordType<V, never>, records: FrozenMap<K, V>) {
+    this.#type = type;
     this.#records = records;
   }
 
   *writeItems(writer: ByteWriter): Generator<void> {
     for (const record of this.#records.values()) {
       writer.clear();
-      writer.byte(this.#kind.item);
-      this.#kind.write(writer, record);
+      writer.byte(this.#type.item);
+      this.#type.write(writer, record);
       yield;
     }
   }
 
   addToHash(into: StateHash): void {
-    for (const record of this.#records.values()) into.add(this.#kind.fact(record));
+    for (const record of this.#records.values()) into.add(this.#type.fact(record));
   }
 }
 
@@ -132,9 +139,9 @@ export class StoredTables {
   }
 
   /** Creates the table for this kind of record. `keyOf` returns a record's key. */
-  of<K extends Key, V>(kind: RecordType<V, never>, keyOf: (record: V) => K): StoredTable<K, V> {
-    const table = new StoredTable(kind, keyOf, this.#hash);
-    this.#tables.set(kind.item, table);
+  of<K extends Key, V>(type: RecordType<V, never>, keyOf: (record: V) => K): StoredTable<K, V> {
+    const table = new StoredTable(type, keyOf, this.#hash);
+    this.#tables.set(type.item, table);
     return table;
   }
 

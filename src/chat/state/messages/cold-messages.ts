@@ -1,3 +1,12 @@
+/*
+ * Messages are stored in "slabs", large blocks of bytes. An old slab moves to the history file on disk, and
+ * is then "cold". This file reads cold messages without blocking the event loop: its generators yield a
+ * pending read, and the caller resumes them when that is done.
+ *
+ * A "view" is a read-only function of the state. A slab's "search texts" are its texts, normalized and
+ * concatenated for fast scanning. A "shortlist" is the messages of a range that may match a search.
+ */
+
 import { PendingReads, type ColdStore, type Pause } from '../../../base/cold-store.ts';
 import type { MessageId } from '../../ids.ts';
 import { CacheMiss, withoutBlocking } from './cold-reads.ts';
@@ -48,8 +57,8 @@ const isUnprepared = (slab: MessageSlab | undefined): slab is MessageSlab =>
   slab !== undefined && slab.cold !== null && slab.searchTexts === undefined;
 
 /**
- * Reads messages from disk without blocking, and maintains cold slabs. A slab is a block of stored messages,
- * and is cold once it has moved to the history file. Nothing here changes the state.
+ * Reads messages from disk without blocking, and maintains cold slabs. Nothing here changes the replicated
+ * state.
  */
 export class ColdMessages {
   readonly #index: MessageIndex;
@@ -78,6 +87,7 @@ export class ColdMessages {
    */
   *load(ids: readonly MessageId[]): Generator<Pause, boolean> {
     if (this.isEmpty) return false;
+    // Two rounds, because a message's length is known only once its header has been read.
     for (let round = 0; round < 2; round++) {
       const pending = new PendingReads();
       for (const id of ids) {
@@ -96,12 +106,12 @@ export class ColdMessages {
    * @param likely the messages that `view` probably reads. They are loaded together, which saves attempts.
    */
   *read<Result>(view: () => Result, likely?: () => readonly MessageId[]): Generator<Pause, Result> {
-    for (let attempt = 0, hits = -1; !this.isEmpty && attempt < MAX_ATTEMPTS; attempt++) {
+    for (let attempt = 0, previousHits = -1; !this.isEmpty && attempt < MAX_ATTEMPTS; attempt++) {
       const result = withoutBlocking(view);
       if (!(result instanceof CacheMiss)) return result;
       // If the view got no further than last time, the cache has evicted what it read before.
-      if (result.hits <= hits || result.hits > MAX_HITS) break;
-      ({ hits } = result);
+      if (result.hits <= previousHits || result.hits > MAX_HITS) break;
+      previousHits = result.hits;
       yield result.reads;
       if (!result.reads.isDone) break;
       if (attempt === 0 && likely !== undefined) yield* this.load(likely());
@@ -110,18 +120,19 @@ export class ColdMessages {
   }
 
   /**
-   * Takes the next lines from `descending`, drops those that certainly lack the word, and loads the others.
-   * Whether a line stays never depends on a text that fails `mayRead`.
-   * @param word in the form of `folded`; empty to keep all lines.
+   * Takes the next lines (message IDs) from `descending`, drops those that certainly lack the word, and loads
+   * the others. Whether a line stays never depends on a text that fails `mayRead`, so a search reveals
+   * nothing about such texts.
+   * @param word normalized by `foldForSearch`; empty to keep all lines.
    */
   *shortlist(descending: Iterable<MessageId>, word: string, mayRead: MayRead): Generator<Pause, Shortlist> {
-    const taken: MessageId[] = [];
+    const candidates: MessageId[] = [];
     const slabs = new Map<MessageSlab, SlabLines>();
     let pages = 0;
     let downTo = 0;
     // Take lines until the budget of lines or pages is used up, and count them per cold slab.
     for (const id of descending) {
-      taken.push(id);
+      candidates.push(id);
       const slab = this.#heap.at(slabOf(this.#index.find(id)));
       if (slab !== undefined && slab.cold !== null) {
         let lines = slabs.get(slab);
@@ -129,7 +140,7 @@ export class ColdMessages {
         lines.count += 1;
         if (lines.count <= READS_PER_SEARCH_TEXTS) pages += 1;
       }
-      if (taken.length < SHORTLIST_LINES && pages <= SHORTLIST_PAGES) continue;
+      if (candidates.length < SHORTLIST_LINES && pages <= SHORTLIST_PAGES) continue;
       downTo = id;
       break;
     }
@@ -145,7 +156,7 @@ export class ColdMessages {
     }
     yield pending;
     // A line that was edited or moved meanwhile is in another slab now, and stays on the list.
-    const ids = taken.filter((id) => {
+    const ids = candidates.filter((id) => {
       const location = this.#index.find(id);
       const slab = this.#heap.at(slabOf(location));
       const matches = slab && slabs.get(slab)?.matches;

@@ -1,6 +1,6 @@
 /*
- * Runs a read-only function (a view) without blocking on the disk. Its first uncached read aborts it, and the
- * caller runs it again when that read has finished.
+ * Old ("cold") messages are on disk, behind a cache. This runs a read-only function (a view) without blocking
+ * on that disk. Its first uncached read aborts it, and the caller runs it again when that read has finished.
  */
 
 import { PendingReads, type ColdBytes, type ColdWindow } from '../../../base/cold-store.ts';
@@ -12,8 +12,8 @@ export class CacheMiss {
   hits = 0;
 }
 
-/** Set while `withoutBlocking` runs a view. */
-let attempt: CacheMiss | null = null;
+/** While `withoutBlocking` runs a view, the object that a cache miss throws. Otherwise null. */
+let currentAttempt: CacheMiss | null = null;
 
 /**
  * Returns the result of `view`, or a `CacheMiss`. Any read of a message can abort the view, so it must change
@@ -21,14 +21,14 @@ let attempt: CacheMiss | null = null;
  */
 export function withoutBlocking<Result>(view: () => Result): Result | CacheMiss {
   const miss = new CacheMiss();
-  attempt = miss;
+  currentAttempt = miss;
   try {
     return view();
   } catch (error) {
     if (error !== miss) throw error;
     return miss;
   } finally {
-    attempt = null;
+    currentAttempt = null;
   }
 }
 
@@ -37,9 +37,9 @@ export function withoutBlocking<Result>(view: () => Result): Result | CacheMiss 
  * blocks elsewhere.
  */
 export function windowOf(cold: ColdBytes, at: number, bytes: number): ColdWindow {
-  if (attempt !== null) {
-    if (!cold.prefetch(at, bytes, attempt.reads)) throw attempt;
-    attempt.hits += 1;
+  if (currentAttempt !== null) {
+    if (!cold.prefetch(at, bytes, currentAttempt.reads)) throw currentAttempt;
+    currentAttempt.hits += 1;
   }
   return cold.window(at, bytes);
 }

@@ -1,3 +1,10 @@
+/*
+ * The byte format of stored messages. A message is its sender's name, its time and its text. A "line", which
+ * is a message or event of a conversation, has a `LineHead` in front of those; messages from before
+ * conversations existed have none. The end of the file has `StoredMail`, which decodes a mailbox's messages
+ * lazily.
+ */
+
 import { ByteReader, UnreadableBytesError } from '../../bytes/byte-reader.ts';
 import { ByteWriter, putVarint, type BytesInPlace } from '../../bytes/byte-writer.ts';
 import {
@@ -58,7 +65,8 @@ export const FLAG = {
   /** A further file of the same message as the previous line. */
   continued: 0x80,
 } as const;
-const FLAGS = FLAG.thread | FLAG.continued;
+/** The mask of all flag bits. */
+const FLAG_MASK = FLAG.thread | FLAG.continued;
 
 /** The first fields of a message in a conversation, before its sender's name, time and text. */
 export interface LineHead {
@@ -103,14 +111,15 @@ export function putLineHead(bytes: Uint8Array, start: number, head: LineHead): n
 
 /** Reads what `putLineHead` wrote. Throws an `UnreadableBytesError`. */
 function readLineHead(reader: ByteReader): LineHead {
+  // Skip the two bytes of `LINE_MARKER`.
   reader.byte();
   reader.byte();
   const code = reader.byte();
-  const kind = LINE_KINDS[code & ~FLAGS];
+  const kind = LINE_KINDS[code & ~FLAG_MASK];
   if (kind === undefined) throw new UnreadableBytesError(`A line is of the unknown kind ${code}.`);
   const conversation = conversationIndex(reader.whole());
   const sender = accountIndex(reader.whole());
-  return { kind, conversation, sender, about: messageId(reader.whole()), flags: code & FLAGS };
+  return { kind, conversation, sender, about: messageId(reader.whole()), flags: code & FLAG_MASK };
 }
 
 /**
@@ -221,11 +230,11 @@ export class StoredMail implements Mail {
  */
 const mailCache = new WeakMap<HeldMessages, WeakRef<Mail>>();
 
-/** The mailbox messages that the stored result of a client's request holds. */
+/** The messages that were taken out of a mailbox for a client's request, and are held for a retry of it. */
 export function heldMail(store: MessageStore, held: HeldMessages | undefined): Mail {
   if (held === undefined) return NO_MAIL;
-  const before = mailCache.get(held)?.deref();
-  if (before !== undefined) return before;
+  const cached = mailCache.get(held)?.deref();
+  if (cached !== undefined) return cached;
   const mail = new StoredMail(store, held.messages);
   mailCache.set(held, new WeakRef(mail));
   return mail;

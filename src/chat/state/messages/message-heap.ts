@@ -4,7 +4,7 @@ import type { MessageIndex } from './message-index.ts';
 import { MessageSlab, recordBytes } from './message-slab.ts';
 
 /** Slabs are compacted when their waste (removed messages) exceeds both their live data and this size. */
-const WASTE_BYTES = 8 * 1_024 * 1_024;
+const MIN_WASTE_BYTES = 8 * 1_024 * 1_024;
 
 /** The maximum number of unused slab buffers that are kept for reuse. */
 const MAX_SPARE = 16;
@@ -13,14 +13,15 @@ const MAX_SPARE = 16;
 export type FrozenSlabs = readonly (MessageSlab | undefined)[];
 
 /**
- * Manages the slabs, the blocks of memory that hold messages. They are numbered from 1, and only the newest
- * is written to. Old slabs move to the cold store on disk, if there is one.
+ * Manages the slabs, the blocks of memory that hold messages. They are numbered from 1, and 0 means none.
+ * Only the newest is written to. A full slab is "sealed". It stays in memory ("warm") for a while, and then
+ * moves to the cold store on disk, if there is one.
  */
 export class MessageHeap {
   readonly #slabs: (MessageSlab | undefined)[] = [undefined];
   readonly #freeNumbers: number[] = [];
   #newest = 0;
-  #slab = MessageSlab.empty(0);
+  #current = MessageSlab.empty(0);
   /** The bytes of the records in all slabs but the newest, and how many of them are still in use. */
   #sealedBytes = 0;
   #sealedLiveBytes = 0;
@@ -32,7 +33,7 @@ export class MessageHeap {
   #coldSlabs = 0;
   /** The memory of slabs that have moved to disk. Reusing it saves about as much time as the write cost. */
   readonly #spare: Uint8Array[] = [];
-  readonly #keepSpare = (memory: Uint8Array): void => {
+  readonly #recycle = (memory: Uint8Array): void => {
     if (memory.length === this.#cold?.slabBytes && this.#spare.length < MAX_SPARE) this.#spare.push(memory);
   };
 
@@ -52,7 +53,7 @@ export class MessageHeap {
 
   /** Bytes of all records, waste included. */
   get bytes(): number {
-    return this.#sealedBytes + this.#slab.usedBytes;
+    return this.#sealedBytes + this.#current.usedBytes;
   }
 
   /** The number of the slab that is written to. */
@@ -63,8 +64,8 @@ export class MessageHeap {
   /** The slab for the next message, with room for `length` bytes. */
   slabFor(length: number): MessageSlab {
     const record = recordBytes(length);
-    if (!this.#slab.hasSpaceFor(record)) this.#open(Math.max(this.#cold?.slabBytes ?? SLAB_BYTES, record));
-    return this.#slab;
+    if (!this.#current.hasSpaceFor(record)) this.#open(Math.max(this.#cold?.slabBytes ?? SLAB_BYTES, record));
+    return this.#current;
   }
 
   at(number: number): MessageSlab | undefined {
@@ -82,20 +83,23 @@ export class MessageHeap {
     if (slab.liveBytes === 0) this.#free(number, slab);
   }
 
-  /** The slab to compact, which is the one with the least data; 0: there is not enough waste. */
+  /**
+   * The number of the slab to compact, which has the smallest share of live data; 0 if there is not enough
+   * waste.
+   */
   get mostWasteful(): number {
     const waste = this.#sealedBytes - this.#sealedLiveBytes;
-    if (waste <= WASTE_BYTES || waste <= this.#sealedLiveBytes) return 0;
-    let found = 0;
+    if (waste <= MIN_WASTE_BYTES || waste <= this.#sealedLiveBytes) return 0;
+    let bestNumber = 0;
     let lowestLiveShare = 1;
     for (const [number, slab] of this.#slabs.entries()) {
       if (slab === undefined || number === this.#newest) continue;
       const liveShare = slab.liveBytes / slab.usedBytes;
       if (liveShare >= lowestLiveShare) continue;
-      found = number;
+      bestNumber = number;
       lowestLiveShare = liveShare;
     }
-    return found;
+    return bestNumber;
   }
 
   freeze(): FrozenSlabs {
@@ -110,19 +114,19 @@ export class MessageHeap {
   store(number: number, loaded: MessageSlab): void {
     if (this.#cold === null) return;
     const slab = loaded.hasWaste ? loaded.erased((id, at) => this.#index.isStoredAt(id, number, at)) : loaded;
-    slab.moveTo(this.#cold, this.#keepSpare);
+    slab.moveTo(this.#cold, this.#recycle);
     this.#slabs[number] = slab;
   }
 
   /** Seals the current slab, and starts a new one of this size. */
   #open(bytes: number): void {
-    const sealed = this.#slab;
+    const sealed = this.#current;
     const number = this.#newest;
     this.#sealedBytes += sealed.usedBytes;
     this.#sealedLiveBytes += sealed.liveBytes;
     this.#newest = this.#freeNumbers.pop() ?? this.#slabs.length;
-    this.#slab = MessageSlab.empty(bytes, bytes === this.#cold?.slabBytes ? this.#spare.pop() : undefined);
-    this.#slabs[this.#newest] = this.#slab;
+    this.#current = MessageSlab.empty(bytes, bytes === this.#cold?.slabBytes ? this.#spare.pop() : undefined);
+    this.#slabs[this.#newest] = this.#current;
     if (number === 0) return;
     this.#warm.add(number);
     this.#warmBytes += sealed.usedBytes;

@@ -1,8 +1,14 @@
+/*
+ * The index from a message's ID to its location in a slab, a large block of message bytes. It is split into
+ * pages of consecutive IDs. `freeze` returns a view for a snapshot that shares the pages, and a shared page
+ * is copied before it is changed.
+ */
+
 import { messageId, type MessageId } from '../../ids.ts';
 import { CowMap, type FrozenMap } from '../containers/copy-on-write.ts';
 
 /** Messages per page. Few, because one old message keeps its whole page in memory. */
-const PAGE = 64;
+const PAGE_SIZE = 64;
 /** The exclusive upper bound of an offset within a slab. */
 const OFFSET_LIMIT = 2 ** 32;
 /**
@@ -10,12 +16,12 @@ const OFFSET_LIMIT = 2 ** 32;
  * garbage collector treats as plain bytes. Such an array costs a sixth of a typed array of this size, which
  * has memory of its own.
  */
-const EMPTY: readonly MessageLocation[] = Array.from({ length: PAGE }, () => 0.5).fill(0);
+const EMPTY_PAGE: readonly MessageLocation[] = Array.from({ length: PAGE_SIZE }, () => 0.5).fill(0);
 
 /**
  * A message's location: its slab number in the upper bits, and its offset in the lower 32 bits. Offsets are
- * multiples of four, which leaves room for the `WAITING` bit. That bit marks a line that was not received
- * yet. 0: the message is not stored.
+ * multiples of four, which leaves room for the `WAITING` bit. That bit marks a direct message that its
+ * recipient has not received yet. The location 0 means that the message is not stored.
  */
 type MessageLocation = number;
 
@@ -33,10 +39,11 @@ class IndexPage {
    */
   readonly version: number;
   readonly firstId: number;
+  /** How many of its messages are stored. */
   live = 0;
   readonly locations: MessageLocation[];
 
-  constructor(version: number, firstId: number, locations = EMPTY) {
+  constructor(version: number, firstId: number, locations = EMPTY_PAGE) {
     this.version = version;
     this.firstId = firstId;
     this.locations = locations.slice();
@@ -45,8 +52,8 @@ class IndexPage {
 
 type FrozenPages = FrozenMap<number, Pick<IndexPage, 'firstId' | 'locations'>>;
 
-const pageOf = (id: MessageId): number => Math.floor((id - 1) / PAGE);
-const slotOf = (id: MessageId): number => (id - 1) % PAGE;
+const pageOf = (id: MessageId): number => Math.floor((id - 1) / PAGE_SIZE);
+const slotOf = (id: MessageId): number => (id - 1) % PAGE_SIZE;
 
 /** Maps each stored message's ID to its location. Empty pages are freed. */
 export class MessageIndex {
@@ -78,7 +85,7 @@ export class MessageIndex {
    */
   add(id: MessageId, slab: number, at: number, state: 'waiting' | 'received' = 'received'): void {
     let page = this.#latest;
-    if (page === null || id < page.firstId || id >= page.firstId + PAGE)
+    if (page === null || id < page.firstId || id >= page.firstId + PAGE_SIZE)
       page = this.#pages.get(pageOf(id)) ?? this.#openPage(id);
     this.#latest = page;
     page.locations[slotOf(id)] = locationOf(slab, at) + (state === 'waiting' ? WAITING : 0);
@@ -123,11 +130,12 @@ export class MessageIndex {
     if (this.#pages.has(page)) return id;
     this.#skippedPages = page === this.#lastSkippedPage + 1 ? this.#skippedPages + 1 : 0;
     this.#lastSkippedPage = page;
-    // Cross a long gap, as in a cluster restored from a backup, in one step. By now, scanning all pages costs
-    // no more than the skips so far.
-    const next =
+    // Usually this advances by one page. Once more pages were skipped in a row than exist, scanning all pages
+    // is cheaper, so jump to just before the next existing one. Such long gaps occur in a cluster restored
+    // from a backup.
+    const nextPage =
       this.#skippedPages > this.#pages.size ? Math.max(page + 1, this.#pageAfter(page) - 1) : page + 1;
-    return messageId(next * PAGE + 1);
+    return messageId(nextPage * PAGE_SIZE + 1);
   }
 
   /**
@@ -136,8 +144,8 @@ export class MessageIndex {
   countBetween(from: number, below: number): number {
     let count = 0;
     for (const { firstId, live, locations } of from < below ? this.#pages.values() : []) {
-      if (firstId + PAGE <= from || firstId >= below) continue;
-      const isWithin = firstId >= from && firstId + PAGE <= below;
+      if (firstId + PAGE_SIZE <= from || firstId >= below) continue;
+      const isWithin = firstId >= from && firstId + PAGE_SIZE <= below;
       count += isWithin
         ? live
         : locations.slice(Math.max(0, from - firstId), below - firstId).filter(Boolean).length;
@@ -164,7 +172,7 @@ export class MessageIndex {
     if (page === undefined) return;
     page.locations[slotOf(id)] = 0;
     page.live -= 1;
-    if (page.live > 0 || page.firstId + PAGE - 1 > last) return;
+    if (page.live > 0 || page.firstId + PAGE_SIZE - 1 > last) return;
     this.#pages.delete(pageOf(id));
     this.#latest = null;
   }
@@ -174,7 +182,7 @@ export class MessageIndex {
    * only partly used.
    */
   extendTo(length: number): void {
-    if (length % PAGE !== 0) this.#openPage(messageId(length));
+    if (length % PAGE_SIZE !== 0) this.#openPage(messageId(length));
   }
 
   /**
@@ -194,16 +202,16 @@ export class MessageIndex {
 
   /** The first existing page after this one; Infinity if there is none. */
   #pageAfter(page: number): number {
-    let next = Infinity;
+    let nextPage = Infinity;
     for (const { firstId } of this.#pages.values()) {
       const at = pageOf(messageId(firstId));
-      if (at > page && at < next) next = at;
+      if (at > page && at < nextPage) nextPage = at;
     }
-    return next;
+    return nextPage;
   }
 
   #openPage(id: MessageId): IndexPage {
-    const page = new IndexPage(this.#version, pageOf(id) * PAGE + 1);
+    const page = new IndexPage(this.#version, pageOf(id) * PAGE_SIZE + 1);
     this.#pages.set(pageOf(id), page);
     return page;
   }
@@ -244,7 +252,7 @@ export class FrozenIndex {
 
   find(id: MessageId): MessageLocation {
     let page = this.#lastPage;
-    if (page === undefined || id < page.firstId || id >= page.firstId + PAGE)
+    if (page === undefined || id < page.firstId || id >= page.firstId + PAGE_SIZE)
       page = this.#lastPage = this.#pages.get(pageOf(id));
     return page?.locations[slotOf(id)] ?? 0;
   }

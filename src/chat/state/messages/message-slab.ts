@@ -1,3 +1,11 @@
+/*
+ * A slab is a large block of bytes that holds messages as consecutive records. A record is a fixed header,
+ * the encoded message, and padding to a multiple of four. The header has the message's "fact": its hash and
+ * size, as they enter the state's hash. A message of a conversation begins with its own "head" (`LineHead`),
+ * which is not that header. "Uncounted" memory is memory that V8 does not count when it schedules garbage
+ * collection.
+ */
+
 import { messageId, type MessageId } from '../../ids.ts';
 import type { ColdBytes, ColdStore, PendingReads } from '../../../base/cold-store.ts';
 import { copyFromUncounted, copyToUncounted, allocateUncounted } from '../../../base/memory.ts';
@@ -19,13 +27,13 @@ import type { Fact, FactDigest } from '../../schema/state-hash.ts';
  * The size of a record's header. It holds the message's ID (f64), the two halves of its hash (i32 each), and
  * its length in bytes (u32).
  */
-const HEAD_BYTES = 20;
-const AT_LOW = 8;
-const AT_HIGH = 12;
-const AT_LENGTH = 16;
+const HEADER_BYTES = 20;
+const HASH_LOW_AT = 8;
+const HASH_HIGH_AT = 12;
+const LENGTH_AT = 16;
 
-const NOTHING = new Uint8Array(0);
-const NO_BYTES = new DataView(NOTHING.buffer);
+const EMPTY_BYTES = new Uint8Array(0);
+const EMPTY_VIEW = new DataView(EMPTY_BYTES.buffer);
 const utf8 = new TextEncoder();
 const scratchFact = { low: 0, high: 0, bytes: 0 };
 
@@ -37,33 +45,33 @@ export interface SlabRecord {
   end: number;
 }
 
-export const newSlabRecord = (): SlabRecord => ({ id: messageId(0), view: NO_BYTES, start: 0, end: 0 });
+export const newSlabRecord = (): SlabRecord => ({ id: messageId(0), view: EMPTY_VIEW, start: 0, end: 0 });
 
 /** The size of the record for a message of this length, rounded up to a multiple of four. */
-export const recordBytes = (length: number): number => HEAD_BYTES + ((length + 3) & ~3);
+export const recordBytes = (length: number): number => HEADER_BYTES + ((length + 3) & ~3);
 
 /**
  * Reads the record at this offset, and returns the offset of the next. Throws an `UnreadableBytesError` if it
  * extends past `end`.
  */
 export function readRecord(view: DataView, at: number, end: number, into: SlabRecord): number {
-  const available = end - at - HEAD_BYTES;
-  const length = available < 0 ? 0 : view.getUint32(at + AT_LENGTH, true);
+  const available = end - at - HEADER_BYTES;
+  const length = available < 0 ? 0 : view.getUint32(at + LENGTH_AT, true);
   const next = at + recordBytes(length);
   if (length > available || next > end) throw new UnreadableBytesError('A record ends too early.');
   into.id = messageId(view.getFloat64(at, true));
   into.view = view;
-  into.start = at + HEAD_BYTES;
-  into.end = at + HEAD_BYTES + length;
+  into.start = at + HEADER_BYTES;
+  into.end = at + HEADER_BYTES + length;
   return next;
 }
 
-const lengthAt = (view: DataView, at: number): number => view.getUint32(at + AT_LENGTH, true);
+const lengthAt = (view: DataView, at: number): number => view.getUint32(at + LENGTH_AT, true);
 
 /** Reads the fact (hash and size) of a message from its record's header. The returned object is reused. */
 function factAt(view: DataView, at: number): Fact {
-  scratchFact.low = view.getInt32(at + AT_LOW, true);
-  scratchFact.high = view.getInt32(at + AT_HIGH, true);
+  scratchFact.low = view.getInt32(at + HASH_LOW_AT, true);
+  scratchFact.high = view.getInt32(at + HASH_HIGH_AT, true);
   scratchFact.bytes = messageFactBytes(lengthAt(view, at));
   return scratchFact;
 }
@@ -100,13 +108,13 @@ export class MessageSlab {
 
   /**
    * Creates an empty slab.
-   * @param used a buffer of this size to reuse, which `moveTo` has freed.
+   * @param recycled a buffer of this size to reuse, which `moveTo` has freed.
    */
-  static empty(size: number, used?: Uint8Array): MessageSlab {
+  static empty(size: number, recycled?: Uint8Array): MessageSlab {
     // Clear a reused buffer, because records are padded with zeros. Shared memory is filled element by
     // element, so 32-bit elements are faster.
-    if (used !== undefined) new Uint32Array(used.buffer, 0, size >> 2).fill(0);
-    return new MessageSlab(used ?? allocateUncounted(size), 0, 0);
+    if (recycled !== undefined) new Uint32Array(recycled.buffer, 0, size >> 2).fill(0);
+    return new MessageSlab(recycled ?? allocateUncounted(size), 0, 0);
   }
 
   /** The slab's bytes in the cold store; null while it is in memory. */
@@ -144,7 +152,7 @@ export class MessageSlab {
     wallTimeMs: number,
     text: TextInPlace,
   ): FactDigest {
-    const start = this.#end + HEAD_BYTES;
+    const start = this.#end + HEADER_BYTES;
     let at = head === null ? start : putLineHead(this.#bytes, start, head);
     at = this.#putText(at, from);
     at = putVarint(this.#bytes, at, wallTimeMs);
@@ -169,7 +177,7 @@ export class MessageSlab {
   /** The fact of the message at this offset. Use it immediately. */
   fact(at: number): Fact {
     if (this.#cold === null) return factAt(this.#view, at);
-    const { view, start } = windowOf(this.#cold, at, HEAD_BYTES);
+    const { view, start } = windowOf(this.#cold, at, HEADER_BYTES);
     return factAt(view, start);
   }
 
@@ -177,8 +185,8 @@ export class MessageSlab {
   bytesAt(at: number): BytesInPlace {
     const length = this.#lengthAt(at);
     if (this.#cold === null)
-      return { view: this.#view, start: at + HEAD_BYTES, end: at + HEAD_BYTES + length };
-    const { view, start } = windowOf(this.#cold, at + HEAD_BYTES, length);
+      return { view: this.#view, start: at + HEADER_BYTES, end: at + HEADER_BYTES + length };
+    const { view, start } = windowOf(this.#cold, at + HEADER_BYTES, length);
     return { view, start, end: start + length };
   }
 
@@ -189,7 +197,7 @@ export class MessageSlab {
   firstBytesAt(at: number, max: number): BytesInPlace {
     if (this.#cold === null) return this.bytesAt(at);
     const length = Math.min(max, this.#lengthAt(at));
-    const { view, start } = windowOf(this.#cold, at + HEAD_BYTES, length);
+    const { view, start } = windowOf(this.#cold, at + HEADER_BYTES, length);
     return { view, start, end: start + length };
   }
 
@@ -198,8 +206,8 @@ export class MessageSlab {
    * message takes two rounds.
    */
   prefetch(at: number, pending: PendingReads): void {
-    if (this.#cold?.prefetch(at, HEAD_BYTES, pending) === true)
-      this.#cold.prefetch(at + HEAD_BYTES, this.#lengthAt(at), pending);
+    if (this.#cold?.prefetch(at, HEADER_BYTES, pending) === true)
+      this.#cold.prefetch(at + HEADER_BYTES, this.#lengthAt(at), pending);
   }
 
   /**
@@ -218,8 +226,8 @@ export class MessageSlab {
   moveTo(store: ColdStore, onFree: (memory: Uint8Array) => void): void {
     const bytes = this.#bytes;
     this.#cold = store.put(bytes.subarray(0, this.#end), this.#isShared ? undefined : () => onFree(bytes));
-    this.#bytes = NOTHING;
-    this.#view = NO_BYTES;
+    this.#bytes = EMPTY_BYTES;
+    this.#view = EMPTY_VIEW;
   }
 
   /**
@@ -244,7 +252,7 @@ export class MessageSlab {
     const record = newSlabRecord();
     for (let at = 0, next = 0; at < this.#end; at = next) {
       next = this.read(at, record);
-      if (!isStored(record.id, at)) bytes.fill(0, at, at + AT_LENGTH).fill(0, at + HEAD_BYTES, next);
+      if (!isStored(record.id, at)) bytes.fill(0, at, at + LENGTH_AT).fill(0, at + HEADER_BYTES, next);
     }
     const copy = this.#copyWith(bytes);
     copy.#erasedBytes = this.#end - this.#liveBytes;
@@ -267,28 +275,29 @@ export class MessageSlab {
 
   #lengthAt(at: number): number {
     if (this.#cold === null) return lengthAt(this.#view, at);
-    const { view, start } = windowOf(this.#cold, at, HEAD_BYTES);
+    const { view, start } = windowOf(this.#cold, at, HEADER_BYTES);
     return lengthAt(view, start);
   }
 
-  /**
-   * Copies the rest of a message behind its first `head` bytes, which are already written, and fills in the
-   * record's header.
-   */
-  #finish(id: MessageId, head: number, rest: BytesInPlace): FactDigest {
+  /** Copies the rest of a message after its first `writtenBytes`, and fills in the record's header. */
+  #finish(id: MessageId, writtenBytes: number, rest: BytesInPlace): FactDigest {
     const at = this.#end;
-    const length = head + rest.end - rest.start;
+    const length = writtenBytes + rest.end - rest.start;
     const record = recordBytes(length);
     this.#end += record;
     this.#liveBytes += record;
-    const fact = messageFactCopied(id, this.#view, at + HEAD_BYTES, head, rest);
+    const fact = messageFactCopied(id, this.#view, at + HEADER_BYTES, writtenBytes, rest);
     this.#view.setFloat64(at, id, true);
-    this.#view.setInt32(at + AT_LOW, fact.low, true);
-    this.#view.setInt32(at + AT_HIGH, fact.high, true);
-    this.#view.setUint32(at + AT_LENGTH, length, true);
+    this.#view.setInt32(at + HASH_LOW_AT, fact.low, true);
+    this.#view.setInt32(at + HASH_HIGH_AT, fact.high, true);
+    this.#view.setUint32(at + LENGTH_AT, length, true);
     return fact;
   }
 
+  /**
+   * Writes a length-prefixed text, and returns its end offset. This fast path handles ASCII with a one-byte
+   * length.
+   */
   #putText(at: number, text: string): number {
     const bytes = this.#bytes;
     let to = at + 1;

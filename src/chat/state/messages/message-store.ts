@@ -1,3 +1,12 @@
+/*
+ * `MessageStore` holds all messages. `FrozenMessages` is an unchanging view of it for a snapshot, and
+ * `RunReader` walks that view in storage order.
+ *
+ * Messages are records in "slabs", large blocks of bytes; old slabs move to disk, and are then "cold". A
+ * "line" is a message or event that belongs to a conversation. A message's "fact" is its hash and size, as
+ * they enter the state's hash.
+ */
+
 import type { Message } from '../result.ts';
 import type { BytesInPlace, TextInPlace } from '../../bytes/byte-writer.ts';
 import {
@@ -26,7 +35,7 @@ const SLABS_AHEAD = 8;
  */
 const PAGE_BYTES = 1_500;
 /** The maximum overhead of a message, besides its text and three bytes per character of its sender's name. */
-const MAX_BYTES = 64;
+const MAX_OVERHEAD_BYTES = 64;
 
 /**
  * All stored messages, by their sequential IDs. They are stored as bytes in large slabs outside the
@@ -219,12 +228,12 @@ export class MessageStore {
   /** Removes a message. Returns its fact, which must be used immediately. */
   remove(id: MessageId): Fact | undefined {
     const location = this.#index.find(id);
-    const number = slabOf(location);
+    const slabNumber = slabOf(location);
     const at = offsetOf(location);
-    const slab = this.#heap.at(number);
+    const slab = this.#heap.at(slabNumber);
     if (slab === undefined) return undefined;
     this.#index.remove(id, this.#length);
-    this.#heap.discard(number, at);
+    this.#heap.discard(slabNumber, at);
     this.#live -= 1;
     this.#compact(this.#heap.mostWasteful);
     return slab.fact(at);
@@ -253,7 +262,7 @@ export class MessageStore {
   }
 
   #slabFor(from: string, text: TextInPlace): MessageSlab {
-    return this.#heap.slabFor(MAX_BYTES + 3 * from.length + text.end - text.start);
+    return this.#heap.slabFor(MAX_OVERHEAD_BYTES + 3 * from.length + text.end - text.start);
   }
 
   #addToIndex(id: MessageId, at: number): void {
@@ -261,20 +270,23 @@ export class MessageStore {
     this.#live += 1;
   }
 
-  /** Moves a slab's remaining messages elsewhere. The slab is freed with the last one. */
-  #compact(number: number): void {
-    const slab = this.#heap.at(number)?.loadSync();
+  /**
+   * Moves a slab's remaining messages to the newest slab, which frees it. The number 0 means that there is
+   * nothing to compact.
+   */
+  #compact(slabNumber: number): void {
+    const slab = this.#heap.at(slabNumber)?.loadSync();
     if (slab === undefined) return;
     const record = newSlabRecord();
     for (let at = 0, next = 0; at < slab.usedBytes; at = next) {
       next = slab.read(at, record);
       const { id, start, end } = record;
-      if (!this.#index.isStoredAt(id, number, at)) continue;
+      if (!this.#index.isStoredAt(id, slabNumber, at)) continue;
       const to = this.#heap.slabFor(end - start);
       this.#index.move(id, this.#heap.newest, to.usedBytes);
       // The record is copied with its digest, because the state's hash includes that digest.
       to.append(slab.part(at, next));
-      this.#heap.discard(number, at);
+      this.#heap.discard(slabNumber, at);
     }
   }
 }
@@ -356,14 +368,17 @@ class RunReader {
     return null;
   }
 
-  /** Advances to the next slab. Blocks on the disk only if the read-ahead has not finished. */
+  /**
+   * Advances to the next slab, and starts to read a later cold one. Blocks on the disk only if the read-ahead
+   * has not finished. A read that finishes after its slab was passed is discarded.
+   */
   #advance(): void {
-    const number = (this.#number += 1);
-    const loaded = this.#ahead.get(number);
-    if (loaded !== null) this.#ahead.delete(number);
-    this.#slab = loaded ?? this.#slabs[number]?.loadSync();
+    const slabNumber = (this.#number += 1);
+    const loaded = this.#ahead.get(slabNumber);
+    if (loaded !== null) this.#ahead.delete(slabNumber);
+    this.#slab = loaded ?? this.#slabs[slabNumber]?.loadSync();
     this.#at = 0;
-    const aheadNumber = number + SLABS_AHEAD;
+    const aheadNumber = slabNumber + SLABS_AHEAD;
     const slab = this.#slabs[aheadNumber];
     if (slab === undefined || slab.cold === null || this.#ahead.size >= SLABS_AHEAD) return;
     this.#ahead.set(aheadNumber, null);

@@ -44,12 +44,13 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array {
 }
 
 /**
- * A text with a file reads differently once the file is removed, so both forms are included. No word contains
- * a line break.
+ * The searchable form of a text. A text that links to a file reads differently once the file is removed, so
+ * both forms are included. Each ends with a line break, which no word contains, so a match never spans two
+ * texts.
  */
 function searchTextOf(text: string): string {
-  const found = parseFileText(text);
-  return `${searchableText(text)}\n${found === null ? '' : `${searchableText(withFileGone(text, found.file))}\n`}`;
+  const fileText = parseFileText(text);
+  return `${searchableText(text)}\n${fileText === null ? '' : `${searchableText(withFileGone(text, fileText.file))}\n`}`;
 }
 
 /** The messages whose texts contain the word, by their offsets in the slab. The word must not be empty. */
@@ -57,14 +58,14 @@ export function messagesWith(word: string, searchTexts: Uint8Array): ReadonlyMap
   const bytes = Buffer.from(searchTexts.buffer, searchTexts.byteOffset, searchTexts.length);
   const texts = bytes.subarray(U32 * (1 + FIELDS * bytes.readUInt32LE(0)));
   const needle = Buffer.from(word);
-  const found = new Map<number, TextOrigin>();
+  const matches = new Map<number, TextOrigin>();
   let row = 0;
   const field = (at: number): number => bytes.readUInt32LE(U32 * (1 + FIELDS * row + at));
   // Finds the text that contains each hit, and continues behind that text.
   for (let hit = texts.indexOf(needle); hit !== -1; hit = texts.indexOf(needle, field(END))) {
     while (field(END) <= hit) row += 1;
     const conversation = conversationIndex(field(CONVERSATION));
-    found.set(field(OFFSET), { conversation, sender: accountIndex(field(SENDER)) });
+    matches.set(field(OFFSET), { conversation, sender: accountIndex(field(SENDER)) });
   }
-  return found;
+  return matches;
 }
