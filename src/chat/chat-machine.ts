@@ -1,3 +1,13 @@
+/*
+ * The chat's state machine, which Raft replicates. It has three groups of methods: those that Raft calls
+ * (apply a command, take or restore a snapshot), read-only views for the transports, and offline repairs for
+ * a restored backup.
+ *
+ * The "rules" are the code that decides commands. They have numbered versions, and a cluster switches to a
+ * newer one through its log; Raft's interface calls that version the "behaviour". A "client" has identified
+ * itself with `hello`, and numbers its requests so that retries are safe.
+ */
+
 import type { CommittedCommand, IncarnationChange, StateMachine, StateRestore } from '../base/ordered-log.ts';
 import { decodeCommand, decodeGenesis } from './command-codec.ts';
 import type { ClientRequest } from './rules/command.ts';
@@ -47,7 +57,7 @@ import { accountWithId } from './state/people.ts';
 interface ChatMachineOptions {
   /** Every version of the rules, oldest first. */
   readonly rules?: readonly Rules[];
-  /** Holds old messages. Without it, all stay in memory. */
+  /** The store on disk for old ("cold") messages. Without it, all stay in memory. */
   readonly cold?: ColdStore | null;
 }
 
@@ -63,7 +73,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   #conversations: ConversationViews | null = null;
   #integrations: IntegrationViews | null = null;
   #lastSentMs = 0;
-  /** The cluster time at which the last message was applied. */
+  /** The cluster time (the replicated, monotonic clock) at which the last message was applied. */
   #lastSentClusterMs = 0;
 
   constructor({ rules = RULES, cold = null }: ChatMachineOptions = {}) {
@@ -77,7 +87,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return this.#state.messages.cold;
   }
 
-  /** Returns statistics about the stored history, or null before version 2 of the rules. */
+  /** Statistics about the stored history. Null before version 2 of the rules, which sets `firstLine`. */
   historyFigures(): HistoryStats | null {
     return this.#state.conversations.firstLine === 0 ? null : historyStats(this.#state);
   }
@@ -126,8 +136,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     const newestMs = this.#newestTimeMs();
     if (newestMs === null) return null;
     const { offsetMs } = this.#state.conversations;
-    // Cluster time stops while the cluster is down. The nodes' clocks continue, and their reported offsets
-    // then include the gap.
+    // Prefer the offset that the nodes reported (0: none yet). Cluster time stops while the cluster is down,
+    // and only that offset includes the gap.
     if (offsetMs !== 0) return Math.max(newestMs, Math.floor(clusterTimeMs + offsetMs));
     const estimatedWallMs =
       this.#lastSentMs === 0 ? 0 : this.#lastSentMs + clusterTimeMs - this.#lastSentClusterMs;
@@ -189,8 +199,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * Decides a command and applies its changes. Ignores it unless it comes from its node's current
-   * incarnation, as set by `incarnationChanged`.
+   * Decides a command and applies its changes. Ignores it unless it comes from its node's current incarnation
+   * (the current run of that node's process).
    */
   apply(command: CommittedCommand): ChatResult {
     const { node, incarnation, bytes, start, end, clusterTimeMs } = command;
@@ -217,17 +227,17 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   incarnationChanged({ node, incarnation, clusterTimeMs }: IncarnationChange): void {
     const state = this.#state;
     state.atMs = clusterTimeMs;
-    const before = state.nodes.get(node);
-    if (before !== undefined) {
-      if (incarnation <= before.incarnation) return;
-      const refs = Array.from(before.connections.values(), (connection) => connection.ref);
+    const previous = state.nodes.get(node);
+    if (previous !== undefined) {
+      if (incarnation <= previous.incarnation) return;
+      const refs = Array.from(previous.connections.values(), (connection) => connection.ref);
       // Sorted, because the order in which clients become idle must be the same on every replica.
       for (const at of refs.sort((a, b) => a.number - b.number)) {
         applyChange(state, { kind: 'endConnection', at });
       }
       // The state hash combines the hashes of individual records ("facts"), so the old one is removed and the
       // new one added.
-      state.hash.remove(nodeFact(node, before.incarnation));
+      state.hash.remove(nodeFact(node, previous.incarnation));
     }
     state.nodes.set(node, newNodeRecord(incarnation));
     state.hash.add(nodeFact(node, incarnation));
@@ -244,12 +254,12 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     this.#rulesOf(version);
     // Tests can supply their own list of rules, so features are detected by the rules themselves and not by
     // the version number.
-    const known = new Set(this.#rules.slice(0, version));
-    const supports = (featureVersion: number): boolean =>
-      RULES.slice(featureVersion - 1).some((rules) => known.has(rules));
-    const withPeople = supports(VERSION_WITH_PEOPLE);
-    const withConversations = supports(VERSION_WITH_CONVERSATIONS);
-    const withMetadata = supports(VERSION_WITH_METADATA);
+    const activeRules = new Set(this.#rules.slice(0, version));
+    const hasFeaturesOf = (featureVersion: number): boolean =>
+      RULES.slice(featureVersion - 1).some((rules) => activeRules.has(rules));
+    const withPeople = hasFeaturesOf(VERSION_WITH_PEOPLE);
+    const withConversations = hasFeaturesOf(VERSION_WITH_CONVERSATIONS);
+    const withMetadata = hasFeaturesOf(VERSION_WITH_METADATA);
     applyChange(this.#state, {
       kind: 'setRules',
       version,
@@ -323,6 +333,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return numbers;
   }
 
+  /** The client that is on this connection now, if any. */
   clientAt(node: NodeId, number: ConnectionNumber): ClientKey | undefined {
     return currentClient(this.#state, this.#state.connection({ node, number }))?.key;
   }
@@ -339,8 +350,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * The data that a node needs to check a password for this account ID. A one-time password serves only
-   * `once`.
+   * The data that a node needs to check a password for this account ID. `serves` is `once` for a one-time
+   * password.
    */
   credentialById(id: string): CredentialView | undefined {
     const account = accountWithId(this.#state, id);
@@ -350,6 +361,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return { account: index, credentialVersion, passwordHash, serves };
   }
 
+  /**
+   * A summary of a client. Its `floor` is the lowest request number whose reply it may still lack, and `next`
+   * is the first number that it has not used.
+   */
   client(key: ClientKey): ClientView | undefined {
     const client = this.#state.clients.get(key);
     if (client === undefined) return undefined;
@@ -362,6 +377,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     };
   }
 
+  /** Whether the client is bound to this account. */
   isOwnClient(client: ClientKey, account: AccountIndex): boolean {
     return this.#state.clients.get(client)?.boundTo === account;
   }
@@ -405,7 +421,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return this.#integrations;
   }
 
-  /** Views of stored files. Null before version 4 of the rules. */
+  /** Views of stored files. Null before version 4 of the rules, which sets `metadataFrom`. */
   files(): FileViews | null {
     return this.#state.conversations.metadataFrom === 0 ? null : new FileViews(this.#state);
   }

@@ -1,3 +1,8 @@
+/*
+ * Encodes and decodes the two things that the chat stores in the Raft log: commands, and the initial data of
+ * a new cluster ("genesis").
+ */
+
 import { ByteReader, UnreadableBytesError } from './bytes/byte-reader.ts';
 import { ByteWriter } from './bytes/byte-writer.ts';
 import { LOGGED_COMMANDS, type ChatCommand, type CommandBody } from './commands/index.ts';
@@ -7,11 +12,12 @@ import { connectionNumber } from './ids.ts';
 import { limits, type ChatLimits } from './state/records.ts';
 
 /**
- * The layout of a command in the log: the format byte, the command's code, the connection number, the
- * client's request, and the fields. The request is present only if the code's high bit is set. A new layout
- * needs a new format byte, and old layouts must stay readable for ever.
+ * The layout of a command in the log: this format byte, the command's code, the connection number, the
+ * client's request number and fingerprint, and the fields. A new layout needs a new format byte, and old
+ * layouts must stay readable for ever.
  */
 const FORMAT = 1;
+/** The high bit of the code. It is set if the request number and fingerprint are present. */
 const WITH_REQUEST = 0x80;
 
 /** The code and codec of one kind of command. */

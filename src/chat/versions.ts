@@ -1,3 +1,10 @@
+/*
+ * The "rules" are the code that decides commands. Every replica must decide an old log in the same way, so
+ * the rules have numbered versions, and a released one never changes. This file builds each version from the
+ * commands' declarations, and wraps each command's own rule in the shared checks: who may send it, and that a
+ * client's numbered request takes effect only once.
+ */
+
 import { LOGGED_COMMANDS, type ChatCommand, type CommandBody } from './commands/index.ts';
 import {
   changeNothing,
@@ -49,7 +56,7 @@ export function rulesOfVersion(version: number): Rules {
     const ruleVersion = Math.max(...[...command.rules.keys()].filter((it) => it <= version));
     const rule = command.rules.get(ruleVersion);
     if (rule === undefined) continue;
-    const decide = decideWith(command, version < VERSION_WITH_METADATA ? rule : hidePrivateRooms(rule));
+    const decide = withSenderChecks(command, version < VERSION_WITH_METADATA ? rule : hidePrivateRooms(rule));
     deciders.set(command.kind, rejectNewerFields(command, version, decide));
   }
   return (state, ref, { request, body }) =>
@@ -68,6 +75,7 @@ function rejectNewerFields({ extensions }: Command, version: number, decide: Dec
         newerFields.some(({ isUsedBy }) => isUsedBy(body)) ? UNREADABLE : decide(state, ref, request, body);
 }
 
+/** A rule for any kind of sender. The intersection is `never`, so the callers cast. */
 type AnyRule = Rule<'account' & 'anyone' & 'connection' & 'node', unknown>;
 
 /** Wraps a rule so that its refusals do not reveal hidden rooms. */
@@ -78,8 +86,12 @@ const hidePrivateRooms =
     return decision.result.kind === 'refused' ? hideRoomInRefusal(state, source, body, decision) : decision;
   };
 
-/** Wraps a rule in the checks that all commands with its kind of sender share. */
-function decideWith({ sender, needsSpaceFor }: Command, rule: AnyRule): Decide {
+/**
+ * Wraps a rule in the checks that all commands with its kind of sender share. A node's own command has the
+ * connection number 0. The rule's second argument depends on the kind of sender, hence the casts. `withTrim`
+ * adds a step of removing old history, if one is due.
+ */
+function withSenderChecks({ sender, needsSpaceFor }: Command, rule: AnyRule): Decide {
   switch (sender) {
     case 'node':
       return (state, ref, _, body) =>

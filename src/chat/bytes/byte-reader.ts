@@ -1,7 +1,12 @@
+/*
+ * Decodes the binary format of commands and snapshots. `ByteReader` reads the values, `ShortTextCache` speeds
+ * up names that repeat, and `isUtf8` validates texts that are not decoded.
+ */
+
 import type { BytesInPlace, TextInPlace } from './byte-writer.ts';
 
-/** Long enough for names and IDs. Longer texts are not cached. */
-const MAX_BYTES = 40;
+/** The longest text that `ShortTextCache` holds. It is long enough for names and IDs. */
+const MAX_CACHED_BYTES = 40;
 const SLOTS = 4_096;
 
 /**
@@ -11,12 +16,13 @@ const SLOTS = 4_096;
  */
 class ShortTextCache {
   readonly #texts: string[] = Array.from({ length: SLOTS }, () => '');
-  readonly #bytes = new Uint8Array(SLOTS * MAX_BYTES);
+  readonly #bytes = new Uint8Array(SLOTS * MAX_CACHED_BYTES);
 
   /** The string for these bytes, or null if it is not short, or not ASCII. */
   find(bytes: Buffer, start: number, end: number): string | null {
     const length = end - start;
-    if (length > MAX_BYTES) return null;
+    if (length > MAX_CACHED_BYTES) return null;
+    // One pass computes an FNV-style hash, and ORs all bytes to detect one that is not ASCII.
     let hash = length;
     let allBits = 0;
     for (let at = start; at < end; at++) {
@@ -30,12 +36,12 @@ class ShortTextCache {
     if (cached.length === length && this.#slotMatches(slot, bytes, start, length)) return cached;
     const text = bytes.toString('latin1', start, end);
     this.#texts[slot] = text;
-    this.#bytes.set(bytes.subarray(start, end), slot * MAX_BYTES);
+    this.#bytes.set(bytes.subarray(start, end), slot * MAX_CACHED_BYTES);
     return text;
   }
 
   #slotMatches(slot: number, bytes: Buffer, start: number, length: number): boolean {
-    const from = slot * MAX_BYTES;
+    const from = slot * MAX_CACHED_BYTES;
     for (let i = 0; i < length; i++) if (bytes[start + i] !== this.#bytes[from + i]) return false;
     return true;
   }
@@ -109,9 +115,10 @@ export class ByteReader {
     }
   }
 
+  /** Reads a UTF-8 text that is prefixed with its length in bytes. */
   text(): string {
     const length = this.whole();
-    const start = this.#take(length);
+    const start = this.#consume(length);
     const text = this.#bytes.toString('utf8', start, this.#offset);
     return text.includes(REPLACEMENT) ? this.#decodeStrict(start) : text;
   }
@@ -119,7 +126,7 @@ export class ByteReader {
   /** Like `text`, but faster for short texts that repeat, such as names. */
   name(): string {
     const length = this.whole();
-    const start = this.#take(length);
+    const start = this.#consume(length);
     const cached = shortTextCache.find(this.#bytes, start, this.#offset);
     return cached ?? this.#decodeStrict(start);
   }
@@ -129,13 +136,13 @@ export class ByteReader {
    * U+FFFD instead of causing an error.
    */
   storedText(): string {
-    const start = this.#take(this.whole());
+    const start = this.#consume(this.whole());
     return this.#bytes.toString('utf8', start, this.#offset);
   }
 
   /** Like `storedText`, but faster for short texts that repeat. */
   storedName(): string {
-    const start = this.#take(this.whole());
+    const start = this.#consume(this.whole());
     return (
       shortTextCache.find(this.#bytes, start, this.#offset) ??
       this.#bytes.toString('utf8', start, this.#offset)
@@ -144,14 +151,14 @@ export class ByteReader {
 
   /** Reads and validates a text without copying or decoding it. Throws where `text` would. */
   textInPlace(): TextInPlace {
-    const start = this.#take(this.whole());
+    const start = this.#consume(this.whole());
     if (!isUtf8(this.#view, start, this.#offset)) throw new UnreadableBytesError(NOT_UTF8);
     return { view: this.#view, start, end: this.#offset };
   }
 
   /** Skips a text without checking its bytes. */
   skipText(): void {
-    this.#take(this.whole());
+    this.#consume(this.whole());
   }
 
   optionalText(): string | null {
@@ -161,7 +168,7 @@ export class ByteReader {
   /** Reads what `ByteWriter.digest` wrote: 32 hex digits packed into 16 bytes, or any other text. */
   digest(): string {
     if (!this.flag()) return this.text();
-    return this.#bytes.toString('hex', this.#take(16), this.#offset);
+    return this.#bytes.toString('hex', this.#consume(16), this.#offset);
   }
 
   flag(): boolean {
@@ -181,7 +188,7 @@ export class ByteReader {
 
   /** Reads the next `length` bytes without copying them. */
   part(length: number): BytesInPlace {
-    return { view: this.#view, start: this.#take(length), end: this.#offset };
+    return { view: this.#view, start: this.#consume(length), end: this.#offset };
   }
 
   /** Throws if bytes are left over, which means that the writer used another format. */
@@ -190,7 +197,7 @@ export class ByteReader {
   }
 
   /** Consumes `length` bytes, and returns the offset at which they start. */
-  #take(length: number): number {
+  #consume(length: number): number {
     const start = this.#offset;
     const end = start + length;
     if (end > this.#end) throw new UnreadableBytesError('The bytes end too early.');

@@ -1,16 +1,22 @@
+/*
+ * Encodes the binary format of commands and snapshots, which `ByteReader` reads. Besides `ByteWriter`, this
+ * file has the varint encoder, and helpers for bytes and texts "in place": ranges of a larger buffer that are
+ * passed on without copying or decoding.
+ */
+
 import { copyFromUncounted } from '../../base/memory.ts';
 
 const hex32 = /^[0-9a-f]{32}$/;
 /** Up to this length, a loop writes ASCII faster than the encoder. */
-const SHORT_TEXT = 24;
+const SHORT_TEXT_LENGTH = 24;
 const SLAB_BYTES = 16_384;
 /** The maximum size of a text's length prefix. */
 const LENGTH_BYTES = 5;
 /**
- * Views from the start of the slab that are shorter than this are cached, because creating one costs as much
- * as writing a short command.
+ * `view` caches its results below this length, because creating a typed array costs as much as writing a
+ * short command.
  */
-const CACHED_VIEWS = 1_024;
+const CACHED_VIEW_LENGTHS = 1_024;
 
 /**
  * Serializes commands or snapshot items into large shared buffers (slabs), because allocating a buffer for
@@ -52,7 +58,7 @@ export class ByteWriter {
    * write.
    */
   view(): Uint8Array {
-    if (this.#start > 0 || this.#length >= CACHED_VIEWS)
+    if (this.#start > 0 || this.#length >= CACHED_VIEW_LENGTHS)
       return this.#bytes.subarray(this.#start, this.#length);
     const view = this.#views[this.#length] ?? this.#bytes.subarray(0, this.#length);
     this.#views[this.#length] = view;
@@ -75,13 +81,13 @@ export class ByteWriter {
 
   /** Writes a text as UTF-8, prefixed with its length in bytes. A lone surrogate is written as U+FFFD. */
   text(value: string): void {
-    if (value.length <= SHORT_TEXT && this.#tryWriteShortAscii(value)) return;
+    if (value.length <= SHORT_TEXT_LENGTH && this.#tryWriteShortAscii(value)) return;
     this.#reserve(LENGTH_BYTES + 3 * value.length);
     // Leaves space for the length prefix of an ASCII text, and moves the bytes if the real prefix is longer.
     const at = this.#length + varintBytes(value.length);
     const written = this.#buffer.write(value, at);
-    const belongsAt = this.#length + varintBytes(written);
-    if (belongsAt !== at) this.#bytes.copyWithin(belongsAt, at, at + written);
+    const textStart = this.#length + varintBytes(written);
+    if (textStart !== at) this.#bytes.copyWithin(textStart, at, at + written);
     this.#length = putVarint(this.#bytes, this.#length, written);
     this.#length += written;
   }
@@ -109,8 +115,8 @@ export class ByteWriter {
   }
 
   /**
-   * Copies raw bytes from memory that `allocateUncounted` returned, which V8 does not count towards garbage
-   * collection.
+   * Copies raw bytes out of the message store's memory. That memory is "uncounted": V8 does not count it when
+   * it schedules garbage collection (see `allocateUncounted`).
    */
   copyUncounted(bytes: BytesInPlace): void {
     const length = bytes.end - bytes.start;
@@ -160,7 +166,7 @@ function varintBytes(value: number): number {
 }
 
 function emptyViewCache(): (Uint8Array | undefined)[] {
-  return Array.from<Uint8Array | undefined>({ length: CACHED_VIEWS }).fill(undefined);
+  return Array.from<Uint8Array | undefined>({ length: CACHED_VIEW_LENGTHS }).fill(undefined);
 }
 
 function plainBytes({ buffer, byteOffset, byteLength }: Buffer): Uint8Array {
@@ -232,7 +238,7 @@ export const asBytes = ({ view, start, end }: BytesInPlace): Uint8Array =>
 /** Copies the bytes to this offset in a loop. Meant for at most `SHORT_BYTES`. */
 export function putInPlace(to: DataView, at: number, { view, start, end }: BytesInPlace): void {
   const length = end - start;
-  const words = length & ~3;
-  for (let i = 0; i < words; i += 4) to.setInt32(at + i, view.getInt32(start + i, true), true);
-  for (let i = words; i < length; i++) to.setUint8(at + i, view.getUint8(start + i));
+  const wordBytes = length & ~3;
+  for (let i = 0; i < wordBytes; i += 4) to.setInt32(at + i, view.getInt32(start + i, true), true);
+  for (let i = wordBytes; i < length; i++) to.setUint8(at + i, view.getUint8(start + i));
 }

@@ -1,6 +1,7 @@
 /*
- * The basic field types from which commands and records are declared. A field can write, read and hash its
- * value.
+ * The basic field types from which commands and the state's records are declared. A field can write, read and
+ * hash its value. The replicas compare the hash of their whole state; a `FactDigest` computes one record's
+ * part of it.
  */
 
 import { wordAt, type ByteReader } from '../bytes/byte-reader.ts';
@@ -171,11 +172,11 @@ export const branded = <Brand extends Base, Base>(field: Field<Base>): Field<Bra
   field as unknown as Field<Brand>;
 
 export const account = branded<AccountIndex, number>(whole);
-/** 0: none. */
+/** An account index, or 0 for none. */
 export const accountOrNone = branded<AccountIndex | 0, number>(whole);
 export const conversation = branded<ConversationIndex, number>(whole);
 export const message = branded<MessageId, number>(whole);
-/** 0: none. */
+/** A message ID, or 0 for none. */
 export const messageOrNone = branded<MessageId | 0, number>(whole);
 export const client = branded<ClientKey, string>(digest);
 export const connectionNumber = branded<ConnectionNumber, number>(whole);

@@ -1,6 +1,9 @@
 /*
  * Combines fields into codecs for objects (`group`, `codecOf`) and tagged unions (`oneOf`). Their functions
- * are generated as source text, for speed.
+ * are generated as source text, for speed; `source.capture` makes a value available to that text.
+ *
+ * An object is written as its fields in order, without tags. Fields that a later release appended ("added"
+ * fields) follow only if they are set, each behind a one-byte code, so that older data stays readable.
  */
 
 import { UnreadableBytesError, type ByteReader, wordAt } from '../bytes/byte-reader.ts';
@@ -62,8 +65,8 @@ export const added = <Value>(
 });
 
 /**
- * The code of a group's first `addedWithDefault` field. Data from version 0.3.0 can have a login code at the
- * same offset, so this must differ from its first byte.
+ * The code of a group's first added field. It is not 0 or 1, because data from release 0.3.0 can have a
+ * presence byte (of a login code) at the same offset.
  */
 export const FIRST_ADDED_CODE = 2;
 
@@ -76,7 +79,7 @@ const isAdded = (field: AnyCodec): field is AnyCodec & AddedField<unknown> => 'u
 export function codecOf<F extends Codecs>(label: string, fields: F): Codec<ValuesOf<F>> {
   return {
     write: perField(label, fields, 'write') as Codec<ValuesOf<F>>['write'],
-    read: readerOf(label, fields) as Codec<ValuesOf<F>>['read'],
+    read: compileReader(label, fields) as Codec<ValuesOf<F>>['read'],
   };
 }
 
@@ -91,12 +94,12 @@ export function group<F extends Fields>(
 ): Field<ValuesOf<F>> {
   return {
     ...codecOf(label, fields),
-    hash: perField(label, inOrder(fields, hashOrder), 'hash') as Field<ValuesOf<F>>['hash'],
+    hash: perField(label, inHashOrder(fields, hashOrder), 'hash') as Field<ValuesOf<F>>['hash'],
   };
 }
 
 /** Sorts the fields into the order of `names`. Throws if `names` omits a hashed field. */
-function inOrder(fields: Fields, names: readonly string[] = Object.keys(fields)): Codecs {
+function inHashOrder(fields: Fields, names: readonly string[] = Object.keys(fields)): Codecs {
   const missing = Object.keys(fields).filter(
     (name) => fields[name]?.hash !== nothing && !names.includes(name),
   );
@@ -110,11 +113,11 @@ function inOrder(fields: Fields, names: readonly string[] = Object.keys(fields))
  */
 function withCodes(fields: Codecs): readonly (readonly [name: string, field: AnyCodec, code: number])[] {
   const entries = Object.entries(fields);
-  const first = entries.findIndex(([, field]) => isAdded(field));
+  const firstAdded = entries.findIndex(([, field]) => isAdded(field));
   return entries.map(([name, field], i) => {
-    if (first !== -1 && i > first && !isAdded(field))
+    if (firstAdded !== -1 && i > firstAdded && !isAdded(field))
       throw new Error(`${name} must stand before all later fields.`);
-    return [name, field, isAdded(field) ? FIRST_ADDED_CODE + i - first : 0];
+    return [name, field, isAdded(field) ? FIRST_ADDED_CODE + i - firstAdded : 0];
   });
 }
 
@@ -145,7 +148,7 @@ function statementsOf(fields: Codecs, method: 'write' | 'hash', source: Function
  * Compiles `(reader) => ({ name0: read0(reader), name1: read1(reader), …
  * })`. Any remaining bytes are read as `addedWithDefault` fields.
  */
-function readerOf(label: string, fields: Codecs): unknown {
+function compileReader(label: string, fields: Codecs): unknown {
   const source = new FunctionBuilder();
   const addedByCode = new Map<number, readonly [name: string, field: AnyCodec & AddedField<unknown>]>();
   const values = withCodes(fields).map(([name, field, code]) => {
@@ -165,8 +168,8 @@ function readerOf(label: string, fields: Codecs): unknown {
     if (value === field.unset) throw new UnreadableBytesError(`The field ${name} is there, and is not set.`);
     into[name] = value;
   };
-  const rest = `while (reader.leftBytes > 0) ${source.capture(readAdded)}(reader, it);`;
-  return source.compile(`read_${label}`, `(reader) { const it = ${object}; ${rest} return it; }`);
+  const readAddedLoop = `while (reader.leftBytes > 0) ${source.capture(readAdded)}(reader, it);`;
+  return source.compile(`read_${label}`, `(reader) { const it = ${object}; ${readAddedLoop} return it; }`);
 }
 
 /** Objects of several kinds. */
@@ -188,11 +191,11 @@ export function oneOf<const Kinds extends Readonly<Record<string, Fields>>>(
     ([kind, fields]) => codecOf(`${label}_${kind}`, { kind: constant(kind), ...fields }).read,
   );
   return {
-    write: perKind(label, entries, 'write'),
+    write: compilePerKind(label, entries, 'write'),
     read: (reader) => wordAt(readers, reader.byte())(reader),
-    hash: perKind(
+    hash: compilePerKind(
       label,
-      entries.map(([kind, fields]) => [kind, inOrder(fields, hashOrders[kind])]),
+      entries.map(([kind, fields]) => [kind, inHashOrder(fields, hashOrders[kind])]),
       'hash',
     ),
   } as Field<OneOf<Kinds>>;
@@ -202,7 +205,7 @@ export function oneOf<const Kinds extends Readonly<Record<string, Fields>>>(
  * Compiles `(into, it) => { switch (it.kind) { case kind0: into.byte(0); write0(into, it.name0); … return; …
  * } }`. For `hash`, the kind is hashed as a text.
  */
-function perKind(
+function compilePerKind(
   label: string,
   kinds: readonly (readonly [kind: string, fields: Codecs])[],
   method: 'write' | 'hash',

@@ -1,3 +1,10 @@
+/*
+ * Builds parsers for request lines, whose arguments are separated by `|`. A template such as
+ * `invite|#room|name` has the command word, and then one placeholder for each argument. The template also
+ * serves as the example in error messages, which is why the placeholder for a message ID is the sample number
+ * `17`.
+ */
+
 import { messageId } from '../ids.ts';
 import { normalizeEmoji } from '../text/letters.ts';
 import { quoteInput } from '../text/visible-text.ts';
@@ -6,8 +13,8 @@ import { quoteInput } from '../text/visible-text.ts';
 export interface Fault {
   readonly fault: string;
   /**
-   * Set if the text mentions a feature of a later version of the rules. Before that version, users get the
-   * earlier text.
+   * Set if the message mentions a feature of a later version of the rules. A cluster that has not reached
+   * that version replies with the older message.
    */
   readonly newer?: NewerFeature;
 }
@@ -81,51 +88,56 @@ const ARGUMENTS: Readonly<Record<string, Argument>> = {
 /** Returns the command word of a line, which is the text before the first `|`. */
 export const commandWordOf = (line: string): string => line.split('|', 1)[0] ?? '';
 
-const argumentsOf = (line: string): readonly Argument[] =>
-  line
+const argumentsOf = (template: string): readonly Argument[] =>
+  template
     .split('|')
     .slice(1)
     .map((placeholder) => {
       const part = ARGUMENTS[placeholder];
       if (part === undefined)
-        throw new Error(`The line ${line} has a part that is not known: ${placeholder}`);
+        throw new Error(`The line ${template} has a part that is not known: ${placeholder}`);
       return part;
     });
 
 /** The fields that a line template fills. */
-export const fieldsIn = (line: string): readonly string[] => argumentsOf(line).map(({ field }) => field);
+export const fieldsIn = (template: string): readonly string[] =>
+  argumentsOf(template).map(({ field }) => field);
 
 /**
  * Builds a parser from a line template, such as `invite|#room|name`. Anything after the last part is ignored.
  */
-export function lineReader(line: string): LineReader<Readonly<Record<string, unknown>>> {
-  const parts = argumentsOf(line);
+export function lineReader(template: string): LineReader<Readonly<Record<string, unknown>>> {
+  const parts = argumentsOf(template);
   if (parts.length === 0)
-    return (rest) => (rest === null ? {} : fault(`${line} stands alone, nothing may follow it`));
+    return (rest) => (rest === null ? {} : fault(`${template} stands alone, nothing may follow it`));
   return (rest) => {
-    const found: Record<string, unknown> = {};
+    const values: Record<string, unknown> = {};
     let remaining = rest;
     for (const { field, label, extent, read } of parts) {
-      const bar = extent === 'rest' || remaining === null ? -1 : remaining.indexOf('|');
-      const typed: string = (bar === -1 ? remaining : remaining?.slice(0, bar)) ?? '';
-      remaining = remaining === null || bar === -1 ? null : remaining.slice(bar + 1);
+      const barAt = extent === 'rest' || remaining === null ? -1 : remaining.indexOf('|');
+      const typed: string = (barAt === -1 ? remaining : remaining?.slice(0, barAt)) ?? '';
+      remaining = remaining === null || barAt === -1 ? null : remaining.slice(barAt + 1);
       const value = read(extent === 'rest' ? typed : typed.trim());
-      if (value === undefined) return fault(argumentError(typed.trim(), label, line));
-      found[field] = value;
+      if (value === undefined) return fault(argumentError(typed.trim(), label, template));
+      values[field] = value;
     }
-    return found;
+    return values;
   };
 }
 
-const argumentError = (typed: string, label: string, line: string): string =>
+/**
+ * The message for a missing or invalid argument. The regex turns "the emoji" into "an emoji", and likewise
+ * for "the account ID".
+ */
+const argumentError = (typed: string, label: string, template: string): string =>
   typed === ''
-    ? `${label} is missing, as in ${line}`
-    : `"${quoteInput(typed)}" is not ${label.replace(/^the (?=account|emoji)/, 'an ')}, as in ${line}`;
+    ? `${label} is missing, as in ${template}`
+    : `"${quoteInput(typed)}" is not ${label.replace(/^the (?=account|emoji)/, 'an ')}, as in ${template}`;
 
 /** Splits at the first `|` into the trimmed field and the unchanged rest. An empty rest becomes null. */
 export const firstField = (rest: string | null): readonly [string, string | null] => {
   if (rest === null) return ['', null];
-  const bar = rest.indexOf('|');
-  if (bar === -1) return [rest.trim(), null];
-  return [rest.slice(0, bar).trim(), bar + 1 === rest.length ? null : rest.slice(bar + 1)];
+  const barAt = rest.indexOf('|');
+  if (barAt === -1) return [rest.trim(), null];
+  return [rest.slice(0, barAt).trim(), barAt + 1 === rest.length ? null : rest.slice(barAt + 1)];
 };

@@ -1,6 +1,9 @@
 /*
- * Declares the record types of the replicated state. Each record has two encodings. Its "item" is its entry
- * in a snapshot. Its "fact" is its contribution to the state's hash (`state-hash.ts`).
+ * Declares the record types of the replicated state, such as accounts and rooms. Each record has two
+ * encodings. Its "item" is its entry in a snapshot. Its "fact" is its contribution to the state's hash, which
+ * replicas compare, and to the estimate of memory use (`state-hash.ts`). A field's `begin` function returns
+ * its initial value. For speed, a record's functions are generated as source text, in which `it` is the
+ * argument.
  */
 
 import { FactDigest, type Fact } from './state-hash.ts';
@@ -83,17 +86,19 @@ interface Codes {
   readonly bytes: number;
 }
 
+/** Shared by all facts, so that hashing allocates nothing. */
 const scratch = new FactDigest();
-const labels = new Map<string, string>();
+/** The record type that has claimed each code. */
+const claimedCodes = new Map<string, string>();
 
 /**
  * Reserves a code, and throws if another record type has it. Codes never change, and two types with the same
  * code would be confused.
  */
 export function claimCode(what: 'item' | 'fact', code: number, label: string): void {
-  const other = labels.get(`${what} ${code}`);
+  const other = claimedCodes.get(`${what} ${code}`);
   if (other !== undefined) throw new Error(`${other} and ${label} have the same ${what}: ${code}.`);
-  labels.set(`${what} ${code}`, label);
+  claimedCodes.set(`${what} ${code}`, label);
 }
 
 /**
@@ -105,10 +110,10 @@ export function record<F extends Fields>(
   label: string,
   { item, fact, bytes }: Codes,
   fields: F,
-  hashed?: readonly (keyof F & string)[],
+  hashOrder?: readonly (keyof F & string)[],
 ): RecordType<ValuesOf<F>, RequiredFields<F>> {
   claimCode('item', item, label);
-  const { read, write, hash } = group(label, fields, hashed);
+  const { read, write, hash } = group(label, fields, hashOrder);
   return {
     item,
     read,
@@ -156,6 +161,7 @@ function compileConstructor(label: string, fields: Fields, what: 'create' | 'cop
       what === 'copy' && copy !== undefined
         ? `${source.capture(copy)}(${propertyAccess(name)})`
         : propertyAccess(name);
+    // `create` takes a field from its argument only if it has neither an initial nor an unset value.
     if (what === 'copy' || (begin === undefined && !('unset' in field)))
       return `${JSON.stringify(name)}: ${value}`;
     return `${JSON.stringify(name)}: ${begin === undefined ? source.capture(unset) : `${source.capture(begin)}()`}`;

@@ -1,3 +1,10 @@
+/*
+ * An incremental hash of the replicated state, which replicas compare to detect divergence. `FactDigest`
+ * hashes one record (a "fact"), and `StateHash` sums the facts, so a change costs only the facts that it
+ * touches. The same pass estimates memory use. The hash is not cryptographic. Its constants are arbitrary odd
+ * multipliers that must never change, and the mixing steps are repeated inline for speed.
+ */
+
 import type { BytesInPlace } from '../bytes/byte-writer.ts';
 
 /**
@@ -12,7 +19,7 @@ export interface Fact {
 }
 
 const utf8 = new TextEncoder();
-const SHORT_TEXT = 24;
+const SHORT_TEXT_LENGTH = 24;
 
 let scratch = new Uint8Array(1_024);
 let scratchWords = new DataView(scratch.buffer);
@@ -77,7 +84,7 @@ export class FactDigest implements Fact {
   /** Mixes in a text. A short text is hashed by its UTF-16 code units, and a long one by its UTF-8 bytes. */
   text(value: string): this {
     this.whole(value.length);
-    if (value.length > SHORT_TEXT) return this.#mixLongText(value);
+    if (value.length > SHORT_TEXT_LENGTH) return this.#mixLongText(value);
     let a = this.#a;
     let b = this.#b;
     let codeBits = 0;
@@ -120,9 +127,10 @@ export class FactDigest implements Fact {
   }
 
   /**
-   * Like `raw`, but assembles the bytes in `to` while hashing them, which saves a pass. The first `head`
-   * bytes are already at `start`, and the rest is copied behind them. The padding up to the next multiple of
-   * four must be zero.
+   * Like `raw`, but copies the bytes to `to` while hashing them, which saves a pass. The first `head` bytes
+   * are already at `start`, and the source range is copied after them. The padding up to the next multiple of
+   * four must be zero. There are three phases: copy single bytes up to a word boundary, copy and mix whole
+   * words, and copy and mix the remaining bytes.
    */
   copyAndHash(to: DataView, start: number, head: number, { view, start: first, end }: BytesInPlace): this {
     const length = head + end - first;
@@ -131,11 +139,11 @@ export class FactDigest implements Fact {
     let at = start + head;
     for (; from < end && (at - start) % 4 !== 0; from++, at++) to.setUint8(at, view.getUint8(from));
     this.#mixWords(to, start, at);
-    const words = (end - from) & ~3;
-    this.#copyAndMixWords(to, at, view, from, words);
-    from += words;
-    at += words;
-    for (let rest = at; from < end; from++, rest++) to.setUint8(rest, view.getUint8(from));
+    const wordBytes = (end - from) & ~3;
+    this.#copyAndMixWords(to, at, view, from, wordBytes);
+    from += wordBytes;
+    at += wordBytes;
+    for (let tailAt = at; from < end; from++, tailAt++) to.setUint8(tailAt, view.getUint8(from));
     this.#mixWords(to, at, start + length);
     this.#bytes += length;
     return this.whole(0);

@@ -1,3 +1,10 @@
+/*
+ * Writes a snapshot of the chat. A snapshot is a stream of "items" (a kind byte and its fields), cut into
+ * "pieces" of a fixed size. The `write…` generators put one item at a time into a shared writer, and each
+ * bare `yield` means "the writer now holds a complete item". `snapshotPieces` then copies it into the current
+ * piece.
+ */
+
 import { ByteWriter } from '../bytes/byte-writer.ts';
 import { inFlightEntry } from '../state/containers/message-lists.ts';
 import { Account, Client, Connection, limits } from '../state/records.ts';
@@ -36,8 +43,8 @@ export function* snapshotPieces(state: FrozenState): Generator<Uint8Array, undef
 }
 
 /**
- * Writes each item of the snapshot, in the order that `snapshot-format.ts` describes. Yields whenever
- * `writer` holds a complete item.
+ * Writes each item of the snapshot, in the order that `snapshot-format.ts` describes. `kept` items list the
+ * messages in a mailbox, and `held` items those that a client's stored result carries.
  */
 function* writeItems(state: FrozenState, writer: ByteWriter): Generator<void> {
   const begin = (kind: number): void => beginItem(writer, kind);
@@ -69,6 +76,7 @@ function* writeItems(state: FrozenState, writer: ByteWriter): Generator<void> {
     begin(ITEM.client);
     Client.write(writer, client);
     yield;
+    // Only a device (a client that receives all its account's conversations) has `receivedUpTo`.
     if (client.receivedUpTo !== null) {
       begin(ITEM.device);
       writer.whole(client.receivedUpTo);
@@ -105,7 +113,10 @@ function* writeItems(state: FrozenState, writer: ByteWriter): Generator<void> {
   yield;
 }
 
-/** Writes the stored records of the messages unchanged, many per item. */
+/**
+ * Writes the stored records of the messages unchanged, many per item. An item of one byte has only its kind,
+ * and is left out.
+ */
 function* writeMessages(messages: FrozenMessages, writer: ByteWriter): Generator<void> {
   beginItem(writer, ITEM.records);
   for (const run of messages.runs()) {
@@ -117,7 +128,7 @@ function* writeMessages(messages: FrozenMessages, writer: ByteWriter): Generator
   if (writer.writtenBytes > 1) yield;
 }
 
-/** Writes message IDs, many per item. */
+/** Writes message IDs, many per item. An item of one byte has only its kind, and is left out. */
 function* writeIds(
   kind: number,
   lists: readonly (readonly MessageId[])[],
@@ -140,7 +151,7 @@ function beginItem(writer: ByteWriter, kind: number): void {
   writer.byte(kind);
 }
 
-/** The oldest snapshot format that can represent this state. */
+/** The oldest snapshot format that can represent this state, so that older releases can still read it. */
 function oldestFormatFor({ rules, conversations, people }: FrozenState): number {
   if (people.countedFrom === 0) return conversations.firstLine === 0 ? FORMAT : WITH_CONVERSATIONS;
   if (rules < FIRST_WITH_METADATA) return WITH_PEOPLE;
@@ -161,10 +172,7 @@ function writeHead(writer: ByteWriter, state: FrozenState): void {
 
 /** Writes the items of all conversations. Yields whenever `writer` holds a complete item. */
 function* writeConversations(it: FrozenConversations, writer: ByteWriter): Generator<void> {
-  const begin = (kind: number): void => {
-    writer.clear();
-    writer.byte(kind);
-  };
+  const begin = (kind: number): void => beginItem(writer, kind);
   begin(ITEM.conversations);
   ConversationScalars.write(writer, it);
   yield;
@@ -210,7 +218,7 @@ function* writeConversations(it: FrozenConversations, writer: ByteWriter): Gener
  */
 class PieceFiller {
   readonly #piece = new Uint8Array(PIECE_BYTES);
-  #at = 0;
+  #filledBytes = 0;
 
   /** Appends an item. Yields each full piece, which is valid until the next is requested. */
   *add(item: Uint8Array): Generator<Uint8Array> {
@@ -222,9 +230,9 @@ class PieceFiller {
     }
     if (this.#putByte(length)) yield this.#piece;
     for (let from = 0; from < item.length;) {
-      const to = Math.min(item.length, from + PIECE_BYTES - this.#at);
-      this.#piece.set(item.subarray(from, to), this.#at);
-      this.#at += to - from;
+      const to = Math.min(item.length, from + PIECE_BYTES - this.#filledBytes);
+      this.#piece.set(item.subarray(from, to), this.#filledBytes);
+      this.#filledBytes += to - from;
       from = to;
       if (this.#startNextIfFull()) yield this.#piece;
     }
@@ -232,18 +240,18 @@ class PieceFiller {
 
   /** Yields the last, partly filled piece, if there is one. */
   *flush(): Generator<Uint8Array> {
-    if (this.#at > 0) yield this.#piece.subarray(0, this.#at);
+    if (this.#filledBytes > 0) yield this.#piece.subarray(0, this.#filledBytes);
   }
 
   #putByte(byte: number): boolean {
-    this.#piece[this.#at++] = byte;
+    this.#piece[this.#filledBytes++] = byte;
     return this.#startNextIfFull();
   }
 
   /** Returns whether the piece is full, and if so, starts the next one. */
   #startNextIfFull(): boolean {
-    if (this.#at < PIECE_BYTES) return false;
-    this.#at = 0;
+    if (this.#filledBytes < PIECE_BYTES) return false;
+    this.#filledBytes = 0;
     return true;
   }
 }

@@ -1,3 +1,13 @@
+/*
+ * Three builders that restore accounts, clients and connections from a snapshot. A snapshot is a stream of
+ * items (`snapshot-format.ts`), and a method that is named after a kind of item reads one such item. Some
+ * items belong to the one before them, so each builder remembers what it read last. Every record is also
+ * added to the state's hash, as a "fact".
+ *
+ * A "client" has identified itself with `hello`, and has stored results for its recent requests. A "device"
+ * is a client that receives all its account's conversations.
+ */
+
 import { message } from '../schema/field.ts';
 import type { ByteReader } from '../bytes/byte-reader.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -72,7 +82,10 @@ export class AccountBuilder {
   }
 }
 
-/** The mailbox messages that one stored result of a client holds, collected from several items. */
+/**
+ * The messages that a stored result has taken out of a mailbox and holds until the client acknowledges it.
+ * They can span several items.
+ */
 interface PendingHeld {
   readonly client: Client;
   readonly number: number;
@@ -89,10 +102,10 @@ export class ClientBuilder {
   readonly #messages: MessageBuilder;
   #client: Client | null = null;
   /**
-   * The login of the client that was read last. It is applied once it is clear whether the client is a
-   * device.
+   * The account that the last client is logged in as. The login is applied once it is clear whether that
+   * client is a device.
    */
-  #login: Account | null = null;
+  #pendingLogin: Account | null = null;
   /** The messages of the result that was read last, until all of its items have been read. */
   #pendingHeld: PendingHeld | null = null;
 
@@ -120,7 +133,7 @@ export class ClientBuilder {
       account.clients = [...account.clients, client.key];
       if (isLoggedIn) {
         client.account = account.index;
-        this.#login = account;
+        this.#pendingLogin = account;
       }
     }
     hash.add(Client.fact(client));
@@ -131,10 +144,10 @@ export class ClientBuilder {
     const client = this.#client;
     if (client === null || client.receivedUpTo !== null) throw new SnapshotError('a device is no client');
     conversations.device(reader, client);
-    if (this.#login === null) return;
-    this.#login.devices = [...this.#login.devices, client.key];
+    if (this.#pendingLogin === null) return;
+    this.#pendingLogin.devices = [...this.#pendingLogin.devices, client.key];
     this.#state.deviceLogins += 1;
-    this.#login = null;
+    this.#pendingLogin = null;
   }
 
   result(reader: ByteReader): void {
@@ -148,6 +161,7 @@ export class ClientBuilder {
     if (client.results.has(number)) throw new SnapshotError(`a result for number ${number} is in it twice`);
     client.results.set(number, stored);
     this.#state.hash.add(resultFact(client.key, number, stored));
+    // The account 0 means that the result holds no messages.
     if (account !== 0)
       this.#pendingHeld = { client, number, owner: this.#messages.writableAccount(account), messages: [] };
   }
@@ -167,9 +181,9 @@ export class ClientBuilder {
   /** Finishes the client, or the result, that was read last. */
   finishClient(): void {
     this.#finishResult();
-    if (this.#login === null || this.#client === null) return;
-    logIn(this.#state, this.#login, { kind: 'client', client: this.#client.key });
-    this.#login = null;
+    if (this.#pendingLogin === null || this.#client === null) return;
+    logIn(this.#state, this.#pendingLogin, { kind: 'client', client: this.#client.key });
+    this.#pendingLogin = null;
   }
 
   #finishResult(): void {
@@ -199,7 +213,7 @@ export class ConnectionBuilder {
   readonly #messages: MessageBuilder;
   #node: NodeId | null = null;
   #connection: Connection | null = null;
-  #lastInFlight = 0;
+  #lastOrdinal = 0;
 
   constructor(state: ChatState, messages: MessageBuilder) {
     this.#state = state;
@@ -218,7 +232,10 @@ export class ConnectionBuilder {
     connection.ref = ref;
     if (connection.clientStatus.kind === 'current') this.#linkClient(connection.clientStatus.client, ref);
     if (connection.account !== null)
-      logIn(this.#state, this.#messages.writableAccount(connection.account), { kind: 'connection', at: ref });
+      logIn(this.#state, this.#messages.writableAccount(connection.account), {
+        kind: 'connection',
+        at: ref,
+      });
     const { nodes, hash } = this.#state;
     nodes.get(ref.node)?.connections.add(ref.number, connection);
     hash.add(Connection.fact(connection));
@@ -227,19 +244,23 @@ export class ConnectionBuilder {
     // entries.
     this.#state.markConnectionDirty(ref);
     this.#connection = connection;
-    this.#lastInFlight = 0;
+    this.#lastOrdinal = 0;
   }
 
+  /**
+   * Reads one message that was sent to the last connection but not acknowledged. `ordinal` is its sequence
+   * number there.
+   */
   inFlight(reader: ByteReader): void {
     const connection = this.#connection;
     if (connection === null) throw new SnapshotError('a message is in flight to no connection');
     const entry = inFlightEntry.read(reader);
     const { ordinal } = entry;
     const owner = this.#messages.writableAccount(entry.account);
-    if (ordinal <= this.#lastInFlight || ordinal > connection.lastOrdinal) {
+    if (ordinal <= this.#lastOrdinal || ordinal > connection.lastOrdinal) {
       throw new SnapshotError(`what is in flight to a connection is out of order at ${ordinal}`);
     }
-    this.#lastInFlight = ordinal;
+    this.#lastOrdinal = ordinal;
     this.#messages.addReference(entry.message);
     connection.inFlight.add(entry);
     owner.outstanding += 1;

@@ -1,3 +1,13 @@
+/*
+ * Two builders that restore conversations and messages from a snapshot, which is a stream of items
+ * (`snapshot-format.ts`). A method that is named after a kind of item reads one such item, and adds its
+ * record to the state's hash as a "fact".
+ *
+ * A "line" is a message or event in a conversation's history, and a "pair" is the direct conversation of two
+ * users. `firstLine` is the ID from which messages belong to conversations; it is 0 in a state whose rules
+ * have none. A line is "waiting" until its recipient has received it.
+ */
+
 import type { ByteReader } from '../bytes/byte-reader.ts';
 import { signed } from '../schema/field.ts';
 import {
@@ -33,7 +43,7 @@ export class ConversationBuilder {
   readonly metadata: RestoredMetadata;
   readonly #state: ChatState;
   /** Lines that were read after newer ones of their conversations. */
-  readonly #older = new Map<ConversationIndex, MessageId[]>();
+  readonly #outOfOrderLines = new Map<ConversationIndex, MessageId[]>();
   readonly #rooms: Room[] = [];
   /** The room that was read last. The membership items that follow belong to it. */
   #room: Room | null = null;
@@ -60,6 +70,7 @@ export class ConversationBuilder {
     hash.add(clockFact(node, offsetMs));
   }
 
+  /** Reads the first message ID of one hour. Retention uses these to tell a message's age. */
   hour(reader: ByteReader): void {
     const { conversations, hash } = this.#state;
     const hour = Hour.read(reader);
@@ -103,6 +114,9 @@ export class ConversationBuilder {
     this.#state.conversations.addForAccount(account, room.index);
   }
 
+  /**
+   * Reads up to which message a device (a client that receives all its account's conversations) has received.
+   */
   device(reader: ByteReader, client: Client): void {
     client.receivedUpTo = messageId(reader.whole());
     this.#state.hash.add(deviceFact(client.key, client.receivedUpTo));
@@ -121,9 +135,9 @@ export class ConversationBuilder {
       lines.add(conversation, id, wallTimeMs);
       return;
     }
-    const before = this.#older.get(conversation);
-    if (before === undefined) this.#older.set(conversation, [id]);
-    else before.push(id);
+    const outOfOrder = this.#outOfOrderLines.get(conversation);
+    if (outOfOrder === undefined) this.#outOfOrderLines.set(conversation, [id]);
+    else outOfOrder.push(id);
   }
 
   /** Builds the derived data once all items have been read. Yields about every millisecond. */
@@ -131,7 +145,7 @@ export class ConversationBuilder {
     const state = this.#state;
     const { conversations } = state;
     if (conversations.firstLine === 0) return;
-    for (const [index, ids] of this.#older) {
+    for (const [index, ids] of this.#outOfOrderLines) {
       conversations.lines.addOlder(index, ids);
       yield;
     }
@@ -150,8 +164,8 @@ export class ConversationBuilder {
   }
 
   /**
-   * Checks that metadata and pins refer to stored messages. They precede the messages in a snapshot, so this
-   * cannot be checked earlier.
+   * Checks that metadata (a "margin" in the error) and pins refer to stored messages. They precede the
+   * messages in a snapshot, so this cannot be checked earlier.
    */
   *#deriveMetadata(): Generator<undefined, void> {
     const state = this.#state;
@@ -195,8 +209,8 @@ function isReadable(state: ChatState, it: Readonly<Conversation>): boolean {
  * Units of work, where skipping one ID costs 1. A line costs more, because it may have to be read from the
  * disk.
  */
-const WORK_OF_A_LINE = 100;
-const WORK_OF_A_STEP = 20_000;
+const WORK_PER_LINE = 100;
+const WORK_PER_YIELD = 20_000;
 
 /**
  * Stores the messages of a snapshot, and checks the references to undelivered ones. Each undelivered message
@@ -205,15 +219,12 @@ const WORK_OF_A_STEP = 20_000;
 export class MessageBuilder {
   readonly #state: ChatState;
   readonly #conversations: ConversationBuilder;
-  /**
-   * `#stored` counts the messages that belong to no conversation. `#referenced` counts the references to such
-   * messages.
-   */
+  /** How many messages belong to no conversation, and how many references to such messages were read. */
   #stored = 0;
   #referenced = 0;
   /** Order-independent checksums over the IDs of the stored messages, and over the referenced IDs. */
-  #storedIds = 0;
-  #referencedIds = 0;
+  #storedChecksum = 0;
+  #referencedChecksum = 0;
   /** The lowest and highest ID of the conversation lines that are still undelivered. */
   #firstWaiting = Infinity;
   #lastWaiting = 0;
@@ -245,7 +256,7 @@ export class MessageBuilder {
       return;
     }
     this.#referenced += 1;
-    this.#referencedIds = (this.#referencedIds + avalanche(id)) | 0;
+    this.#referencedChecksum = (this.#referencedChecksum + avalanche(id)) | 0;
   }
 
   /**
@@ -255,7 +266,7 @@ export class MessageBuilder {
   checkReferences(): void {
     if (this.#stored !== this.#referenced)
       throw new SnapshotError(`${this.#stored} messages are in it, and ${this.#referenced} places for them`);
-    if (this.#storedIds !== this.#referencedIds)
+    if (this.#storedChecksum !== this.#referencedChecksum)
       throw new SnapshotError('it has places for other messages than are in it');
   }
 
@@ -274,8 +285,8 @@ export class MessageBuilder {
         conversations.history.remove(head.conversation, messages.factOf(id)?.bytes ?? 0);
         countAsUnread(this.#state, id);
       }
-      work += head === undefined ? 1 : WORK_OF_A_LINE;
-      if (work < WORK_OF_A_STEP) continue;
+      work += head === undefined ? 1 : WORK_PER_LINE;
+      if (work < WORK_PER_YIELD) continue;
       work = 0;
       yield;
     }
@@ -319,6 +330,6 @@ export class MessageBuilder {
     this.#conversations.message(id, line);
     if (line !== null) return;
     this.#stored += 1;
-    this.#storedIds = (this.#storedIds + avalanche(id)) | 0;
+    this.#storedChecksum = (this.#storedChecksum + avalanche(id)) | 0;
   }
 }

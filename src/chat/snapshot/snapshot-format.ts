@@ -1,3 +1,8 @@
+/*
+ * The layout of the chat's snapshots, their format numbers from the oldest (`FORMAT`) to the newest, and
+ * `ItemSplitter`, which finds the items in a snapshot that is being read.
+ */
+
 import { ConversationScalars, Hour } from '../state/conversation-tables.ts';
 import { Pair, Room } from '../state/conversation.ts';
 import { PeopleScalars } from '../state/people.ts';
@@ -46,7 +51,7 @@ export const FIRST_WITH_APPS = 5;
 /** The format that adds flags on lines, and the records and fields of version 6 of the rules. */
 export const WITH_FLAGS = 8;
 
-/** Half of the maximum size of a piece, so that writing or reading one takes a millisecond or two. */
+/** Half of the largest piece that Raft accepts, so that writing or reading one takes a millisecond or two. */
 export const PIECE_BYTES = 32 * 1_024;
 
 /** An item of many messages or IDs ends once it reaches this size. */
@@ -55,7 +60,10 @@ export const ITEM_TARGET_BYTES = 8 * 1_024;
 /** Far longer than any real item. A longer one is damage, and is refused at once. */
 const MAX_ITEM_BYTES = 16 * 1_024 * 1_024;
 
-/** The item codes. Code 12 had another meaning before format 3. */
+/**
+ * The kind byte of each item. `kept` lists the messages in a mailbox, `held` those that a client's stored
+ * result carries, and `pair` is a direct conversation. Code 12 had another meaning before format 3.
+ */
 export const ITEM = {
   head: 1,
   account: Account.item,
@@ -93,7 +101,8 @@ export class SnapshotError extends Error {
 /** Receives one item, from `start` to `end` (exclusive). The bytes are valid until the call returns. */
 type ItemVisitor = (bytes: Uint8Array, start: number, end: number) => void;
 
-const FIRST_CAPACITY = 64 * 1_024;
+/** The initial size of the splitter's buffer. */
+const INITIAL_BUFFER_BYTES = 64 * 1_024;
 
 /** Reassembles items from pieces that were cut at arbitrary offsets. */
 export class ItemSplitter {
@@ -102,12 +111,12 @@ export class ItemSplitter {
    * The beginning of an incomplete item, including its length prefix. The buffer is reused, to spare the
    * garbage collector.
    */
-  #buffer = new Uint8Array(FIRST_CAPACITY);
+  #buffer = new Uint8Array(INITIAL_BUFFER_BYTES);
   #bufferedBytes = 0;
   /** How many bytes must be buffered before the item is examined again. */
   #neededBytes = 0;
   /** The start offset of the item whose length was read last. */
-  #start = 0;
+  #itemStart = 0;
 
   /** `visit`: called with each item, in order, as soon as it is complete. */
   constructor(visit: ItemVisitor) {
@@ -123,13 +132,13 @@ export class ItemSplitter {
   add(piece: Uint8Array): void {
     let at = this.#completeBuffered(piece);
     while (at < piece.length) {
-      const end = this.#endOf(piece, at, piece.length);
+      const end = this.#readItemEnd(piece, at, piece.length);
       if (end === null || end > piece.length) {
         this.#append(piece.subarray(at));
         this.#neededBytes = end === null ? this.#bufferedBytes + 1 : end - at;
         return;
       }
-      this.#visit(piece, this.#start, end);
+      this.#visit(piece, this.#itemStart, end);
       at = end;
     }
   }
@@ -149,10 +158,10 @@ export class ItemSplitter {
   /** Visits the buffered item if it is complete, and otherwise updates `#neededBytes`. */
   #visitIfComplete(): void {
     const bytes = this.#bufferedBytes;
-    const end = this.#endOf(this.#buffer, 0, bytes);
+    const end = this.#readItemEnd(this.#buffer, 0, bytes);
     if (end === bytes) {
       this.#bufferedBytes = 0;
-      this.#visit(this.#buffer, this.#start, end);
+      this.#visit(this.#buffer, this.#itemStart, end);
     } else this.#neededBytes = end ?? bytes + 1;
   }
 
@@ -172,10 +181,10 @@ export class ItemSplitter {
   }
 
   /**
-   * Reads the length prefix at `at`, and sets `#start`. Returns the item's end offset; null if the prefix is
-   * incomplete.
+   * Reads the length prefix at `at`, a varint of up to four bytes, and sets `#itemStart`. Returns the item's
+   * end offset; null if the prefix is incomplete.
    */
-  #endOf(bytes: Uint8Array, at: number, end: number): number | null {
+  #readItemEnd(bytes: Uint8Array, at: number, end: number): number | null {
     let length = 0;
     for (let i = 0; i < 4; i++) {
       const byte = at + i < end ? bytes[at + i] : undefined;
@@ -183,8 +192,8 @@ export class ItemSplitter {
       length |= (byte & 0x7f) << (7 * i);
       if (byte >= 0x80) continue;
       if (length === 0 || length > MAX_ITEM_BYTES) break;
-      this.#start = at + i + 1;
-      return this.#start + length;
+      this.#itemStart = at + i + 1;
+      return this.#itemStart + length;
     }
     throw new SnapshotError('an item has an impossible length');
   }

@@ -1,3 +1,9 @@
+/*
+ * Restores the chat from a snapshot. `SnapshotRestore` receives the snapshot in pieces and splits them into
+ * items (`snapshot-format.ts`). `StateBuilder` checks the order of the items, and passes each to the builder
+ * for its kind. Indexes and counts are not in a snapshot, and are derived at the end.
+ */
+
 import { ByteReader, UnreadableBytesError } from '../bytes/byte-reader.ts';
 import { UnknownRulesError } from '../versions.ts';
 import { nodeId, type StateRestore } from '../../base/ordered-log.ts';
@@ -27,7 +33,7 @@ export class SnapshotRestore implements StateRestore {
   readonly #splitter: ItemSplitter;
   readonly #install: (state: ChatState) => void;
   #builder: StateBuilder | null;
-  #deriving: Generator<undefined, void> | null = null;
+  #deriveSteps: Generator<undefined, void> | null = null;
 
   /**
    * `checkRules` throws for a version of the rules that this release lacks. `install` replaces the live state
@@ -53,12 +59,13 @@ export class SnapshotRestore implements StateRestore {
     }
   }
 
+  /** Does one short step of building the derived data, after the last piece. */
   derive(): 'more' | 'done' {
     const builder = this.#activeBuilder();
     // A step that throws ends the restore.
     this.#builder = null;
     if (!this.#splitter.isEmpty) throw new SnapshotError('it ends within an item');
-    const { done } = (this.#deriving ??= builder.derive()).next();
+    const { done } = (this.#deriveSteps ??= builder.derive()).next();
     this.#builder = builder;
     return done === true ? 'done' : 'more';
   }
@@ -101,7 +108,7 @@ const SECTION: Readonly<Record<number, number>> = {
   [ITEM.end]: 8,
 };
 /** The section with the records of `StoredTables`. */
-const RECORDS = 3;
+const TABLES = 3;
 const LAST_SECTION = 8;
 
 /**
@@ -140,7 +147,8 @@ class StateBuilder {
     const reader = this.#reader;
     reader.open(bytes, start, end);
     const kind = reader.byte();
-    this.#enterSection(SECTION[kind] ?? (this.#state.tables.withItem(kind) === undefined ? -1 : RECORDS));
+    // An unknown kind gets the section -1, which is rejected as out of order.
+    this.#enterSection(SECTION[kind] ?? (this.#state.tables.withItem(kind) === undefined ? -1 : TABLES));
     switch (kind) {
       case ITEM.head:
         this.#readHead(reader);
@@ -273,7 +281,10 @@ class StateBuilder {
   }
 }
 
-/** Reads the `PeopleScalars` item. */
+/**
+ * Reads the `PeopleScalars` item. Its `countedFrom` is a message ID, and is 0 in the state until the item is
+ * read.
+ */
 function readPeople({ people, messages, conversations }: ChatState, reader: ByteReader): void {
   if (people.countedFrom !== 0) throw new SnapshotError('its people begin twice');
   Object.assign(people, PeopleScalars.read(reader));
@@ -295,7 +306,7 @@ const RECORD_CHECKS: Readonly<Record<number, (state: ChatState, record: never) =
   [Invitation.item]: ({ people }, { number }: Invitation) => number <= people.invitationsEver,
   [AuditEntry.item]: ({ people }, { number }: AuditEntry) =>
     number <= people.auditEntryCount && people.auditLog.size <= MAX_AUDIT_ENTRIES,
-  // A deleted account keeps its level in a room until it has left that room.
+  // A deleted account keeps its notification level in a room until it has left that room.
   [Level.item]: ({ accounts, people, conversations }, { account, conversation }: Level) =>
     (accounts.get(account) !== undefined || people.departures.has(account)) &&
     conversations.of(account).includes(conversation),
