@@ -1,8 +1,18 @@
+/*
+ * Splits the bytes of a client connection into text lines, one command each. A command normally ends with a
+ * newline. The original Conclave client sends no newline, so a pause ends a command too, until the
+ * connection's first newline. `LineSplitter` finds the lines in the bytes, and this file adds decoding and
+ * the pause.
+ */
+
 import { LineSplitter, type SplitLine } from '../../base/line-splitter.ts';
 
 const NEWLINE = 10;
 const CARRIAGE_RETURN = 13;
-/** How much of an unreadable line is kept to find its tag: `#`, 64 characters and `|`. */
+/**
+ * How much of an unreadable line is returned as its `head`. That is enough for the request's tag, such as
+ * `#7|`, which the error reply repeats.
+ */
 const HEAD_BYTES = 66;
 
 /** Keeps no state between lines, so it is shared. */
@@ -18,7 +28,7 @@ export type FramedLine =
 /**
  * How a connection marks the end of a command.
  * - `guessing`: not known yet.
- * - `unframed`: by a pause. The first command came without a newline, as the original client sends it.
+ * - `unframed`: by a pause. The first command came without a newline.
  * - `framed`: by a newline. This state is final.
  */
 type Framing = 'guessing' | 'unframed' | 'framed';
@@ -40,7 +50,10 @@ export class LineFramer {
   /** Complete ASCII lines that were decoded together, and the offset of the next one. */
   #asciiLines = '';
   #asciiOffset = 0;
-  /** The unread bytes of a chunk that is not ASCII. Its lines are decoded one by one. */
+  /**
+   * How many unread bytes remain of a chunk that failed the ASCII fast path. Its lines are decoded one by
+   * one.
+   */
   #nonAsciiBytes = 0;
   #framing: Framing;
   #ended = false;
@@ -120,8 +133,8 @@ export class LineFramer {
   }
 
   /**
-   * The fast path: decodes all whole lines of a chunk at once. They must be ASCII, so that each character is
-   * one byte.
+   * The fast path: decodes all whole lines of a chunk at once, into `#asciiLines`. Returns whether it did.
+   * They must be ASCII, which shows in the text having as many characters as bytes.
    */
   #decodeAsciiLines(chunk: Uint8Array): boolean {
     if (this.#nonAsciiBytes > 0 || this.#splitter.isInLine) return false;

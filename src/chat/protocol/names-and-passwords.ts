@@ -1,6 +1,6 @@
 /*
- * Checks on account names and passwords: look-alike and official-sounding names, name patterns, and weak
- * passwords.
+ * Checks on the names and passwords that users choose. In this order: names that look alike or sound
+ * official, the patterns that search for accounts by name, and weak passwords.
  */
 
 import { RE2JS } from 're2js';
@@ -9,8 +9,8 @@ import { quoteInput } from '../text/visible-text.ts';
 import { refusalText } from '../text/refusals.ts';
 
 /**
- * Names that only operators can assign, because they sound official. They are in the form that `skeleton`
- * returns.
+ * Names that only the server's operators can assign, because they sound official. `looksOfficial` normalizes
+ * a name before it looks here.
  */
 const RESERVED: ReadonlySet<string> = new Set([
   'all',
@@ -46,7 +46,8 @@ function mergeIAndL(word: string): string {
 }
 
 /**
- * Official-sounding words in other languages, for display names. They are in the form that `folded` returns.
+ * Official-sounding words in other languages, for display names. They are in the form that `foldForSearch`
+ * returns.
  */
 const RESERVED_NON_LATIN =
   /(?<!\p{L})(?:админ|администратор|модератор|оператор|адміністратор|διαχειριστης)(?!\p{L})|管理[员員者]|관리자|운영자/u;
@@ -61,7 +62,7 @@ const HOMOGLYPHS: readonly (readonly [letters: string, latin: string])[] = [
   ['ᎠᎪᎬᎳᎷᎻᏀᏃᏞᏢᏦᏧᏴᏟᏙᏚᏔᎢᎡᎥ', 'DAEWMHGZLPKdBCVSWTRi'],
   ['ıɩɑɡᴀᴄᴏꜱᴛᴠᴡᴢ', 'iiagacostvwz'],
 ];
-const LATIN: ReadonlyMap<string, string> = new Map(
+const LATIN_BY_HOMOGLYPH: ReadonlyMap<string, string> = new Map(
   HOMOGLYPHS.flatMap(([letters, latin]) =>
     Array.from(letters, (letter, index): [string, string] => [letter, latin.charAt(index)]),
   ),
@@ -72,7 +73,7 @@ const INVISIBLE = /[\p{Default_Ignorable_Code_Point}\u2800]/gu;
 function toLatin(name: string): string {
   if (/^[\x20-\x7e]*$/.test(name)) return name;
   const plain = name.normalize('NFKC').replaceAll(INVISIBLE, '').trim();
-  return Array.from(plain, (letter) => LATIN.get(letter) ?? letter).join('');
+  return Array.from(plain, (letter) => LATIN_BY_HOMOGLYPH.get(letter) ?? letter).join('');
 }
 
 /**
@@ -122,14 +123,14 @@ export function looksOfficial(name: string): boolean {
 export const isService = (name: string): boolean => SERVICES.has(name.toLowerCase()) || endsInServ(name);
 
 /**
- * Whether the name ends like `NickServ`. No real person has such a name, so it is refused even where the
- * abuse limits are off.
+ * Whether the name ends like `NickServ`. No real person has such a name, so it is refused even on servers
+ * that have turned the other checks of names off.
  */
 export const endsInServ = (name: string): boolean => name.toLowerCase().endsWith('serv');
 
 /**
- * A compiled pattern of this size takes well under a millisecond per name, and no hand-typed pattern is
- * larger.
+ * The size limit of a compiled pattern. Matching then takes well under a millisecond per name, and no
+ * hand-typed pattern is larger.
  */
 const MAX_INSTRUCTIONS = 1000;
 
@@ -145,8 +146,8 @@ type PatternResult =
   | { readonly kind: 'refused'; readonly why: string };
 
 /**
- * Compiles a pattern for the linear-time engine RE2. Takes milliseconds at worst, so do not call it while
- * parsing lines.
+ * Compiles a pattern for the linear-time engine RE2. That can take milliseconds, which is too slow for the
+ * parser of requests.
  */
 export const compilePattern = (source: string): PatternResult => {
   let compiled: RE2JS;
@@ -168,7 +169,7 @@ export const compilePattern = (source: string): PatternResult => {
   };
 };
 
-const MIN_CHARACTERS = 6;
+const MIN_LENGTH = 6;
 /** Common sequences. A password must not be a part of one. */
 const SEQUENCES = [
   '12345678901234567890',
@@ -185,15 +186,17 @@ const SEQUENCES = [
  */
 export const passwordFault = (password: string, name: string): string | null => {
   const lower = password.toLowerCase();
-  if (password.length < MIN_CHARACTERS) return refusalText('password-short', { limit: MIN_CHARACTERS });
+  if (password.length < MIN_LENGTH) return refusalText('password-short', { limit: MIN_LENGTH });
+  // A name of digits only would be stripped to nothing, and match every numeric password.
   if (/\D/.test(name) && withoutNumber(lower) === withoutNumber(name.toLowerCase()))
     return refusalText('password-is-name');
-  return new Set(lower).size === 1 || SEQUENCES.some((row) => row.includes(lower))
+  return new Set(lower).size === 1 || SEQUENCES.some((sequence) => sequence.includes(lower))
     ? refusalText('password-common')
     : null;
 };
 
 /**
- * Strips trailing digits, because many passwords are the name followed by a number, like the account's ID.
+ * Strips trailing digits, because many passwords are the name followed by a number. The lookbehind keeps the
+ * match linear.
  */
 const withoutNumber = (text: string): string => text.replace(/(?<!\d)\d+$/, '');

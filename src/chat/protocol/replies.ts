@@ -1,9 +1,12 @@
 /*
- * Formats everything that a node sends in the pipe protocol (the line protocol of docs/protocol.md): replies
- * to
- * requests, pushed messages, and notices, which begin with `!`. A "client" is a program that has sent
- * `hello`, and a
- * "device" is a client that receives the lines of all its account's conversations.
+ * Formats everything that a node sends in the pipe protocol, the `|`-separated line protocol of
+ * docs/protocol.md. In this order: replies to requests, pushed messages, long replies in chunks, and notices,
+ * which begin with `!`.
+ *
+ * A connection is used by a person who types, or by a "client", a program that has sent `hello`. A "device"
+ * is a client that receives the history ("lines") of all its account's conversations. A request may begin
+ * with a tag such as `#7|`, which its reply repeats. The "rules" are the versioned code that decides
+ * commands.
  */
 
 import type { AccountIndex, MessageId, NodeId } from '../ids.ts';
@@ -24,8 +27,8 @@ import { ACCOUNT_CREATED, LOGGED_IN, SENDS, inBrackets } from '../text/read-repl
 import { REASON_PREFIX, REFUSALS, refusalText, type ReplyCode } from '../text/refusals.ts';
 
 /**
- * The machine-readable outcome of sending a message. It was `pushed` to its recipient, `kept` in a mailbox,
- * or `said` in a conversation.
+ * The machine-readable outcome of sending a message. `state` is part of the protocol: `pushed` to its
+ * recipient, `kept` (stored in the recipient's mailbox), or `said` (added to a conversation).
  */
 interface SentDetails {
   readonly id: MessageId;
@@ -38,7 +41,7 @@ interface RoomDetails {
   readonly room: string;
 }
 
-/** The reply to one command. Its texts are defined in part 1 of docs/protocol.md. */
+/** The reply to one command. */
 export interface Reply {
   readonly code: ReplyCode;
   /** Lines before the last. */
@@ -78,8 +81,11 @@ export type ShortResult = Exclude<ChatResult, { readonly kind: 'collected' }>;
 type CustomTextKind = 'sent' | 'done' | 'refused';
 
 /**
- * The reply texts of part 1 of the protocol, which never change. They are kept together because several
- * commands share most of them. A text may have placeholders for the fields of its result.
+ * The code and text for each kind of result. The texts are released (part 1 of docs/protocol.md) and never
+ * change. They may have placeholders for the fields of their result.
+ * In the replies to clients, a "number" is a request's sequence number, and the "floor" the lowest one whose
+ * reply the client may still lack. `nothing-kept` is an empty mailbox, and `ordered` a successful operator
+ * command.
  */
 const REPLIES: Readonly<Record<Exclude<ShortResult['kind'], CustomTextKind>, readonly [ReplyCode, string]>> =
   {
@@ -163,7 +169,7 @@ function templateOf(request: Request, kind: keyof typeof REPLIES): readonly [Rep
 export const noMatchReply = (pattern: string): Reply =>
   oneLine('not-found', `Account matched to: ${visibleText(pattern)} doesn't exist`);
 
-/** The text of the sent message, as the reply quotes it. */
+/** The text of the sent message, as the reply quotes it. An `answer` is a reply with a file. */
 function quotedText(request: Request): string {
   if (request.kind === 'file' || request.kind === 'answer')
     return `${request.caption} with a file`.trimStart();
@@ -199,8 +205,8 @@ const OUTCOME_TEXTS: ReadonlyMap<string, string> = new Map(
 );
 
 /**
- * Builds the reply to a command of version 2 of the rules or later. It is in brackets, so no message can
- * imitate it. A message begins with a name, and names have no brackets.
+ * Builds the reply to a command about conversations (version 2 of the rules or later). It is in brackets, so
+ * no message can imitate it: a message begins with a name, and names have no brackets.
  */
 export function conversationReply(result: Done | Refused): Reply {
   if (result.kind === 'refused') {
@@ -210,7 +216,8 @@ export function conversationReply(result: Done | Refused): Reply {
     return oneLine(code, inBrackets(fillTemplate(chosenTemplate, { subject, limit })));
   }
   const { action: outcome, subject, name, id, wallTimeMs } = result;
-  const sent = id === 0 || wallTimeMs === 0 ? null : ({ id, wallTimeMs, state: 'said' } as const);
+  const addedLine = id !== 0 && wallTimeMs !== 0;
+  const sent = addedLine ? ({ id, wallTimeMs, state: 'said' } as const) : null;
   // The stored outcomes `talking` and `founded-as` report the name of a group conversation or of a new room.
   return {
     code: 'ok',
@@ -233,7 +240,7 @@ export const nothingDone = (why: string): Reply => nothingDoneAs('unavailable', 
 /** The reply to a command that was certainly not executed, and whose sender should slow down. */
 export const busyReply = (why: string): Reply => nothingDoneAs('busy', why);
 
-/** The reply to a command that is in doubt. It may still take effect. */
+/** The reply to a command whose outcome is unknown ("in doubt"). It may still take effect. */
 export const inDoubtReply = (why: string): Reply => oneLine('unknown', REASON_PREFIX.unknown + why);
 
 const nothingDoneAs = (code: ReplyCode, why: string): Reply => oneLine(code, REASON_PREFIX.unavailable + why);
@@ -285,9 +292,9 @@ const detailsText = (facts: SentDetails | RoomDetails): string =>
     : `id=${facts.id};at=${new Date(facts.wallTimeMs).toISOString()};state=${facts.state}`;
 
 /**
- * An answer that is produced incrementally, in steps of about a millisecond at most. It yields chunks of
- * text, which are empty while it only scans. It returns the last chunk, or a complete `Reply` if nothing was
- * written.
+ * A long reply that is produced incrementally, in steps of about a millisecond at most. It yields chunks of
+ * text, or empty strings while it only scans. It returns the last chunk, or a complete `Reply` if it yielded
+ * no text.
  */
 export type Pieces = Iterator<string, string | Reply>;
 
@@ -303,21 +310,22 @@ export function* textOf(tag: string | null, lines: Iterable<string>): Generator<
     tag === null ? `${line}\n` : taggedLine(tag, code, line);
   let text = '';
   // Hold each line back until it is known whether it is the last.
-  let last: string | null = null;
+  let heldLine: string | null = null;
   for (const line of lines) {
-    if (last !== null) text += formatLine(last, '+');
-    last = line;
+    if (heldLine !== null) text += formatLine(heldLine, '+');
+    heldLine = line;
     if (text.length < PIECE_CHARACTERS) continue;
     yield text;
     text = '';
   }
-  return last === null ? text : text + formatLine(last, 'ok');
+  return heldLine === null ? text : text + formatLine(heldLine, 'ok');
 }
 
 /** Why a connection was logged out although it did not request it. */
 type LogoutReason = Exclude<LoggedOutBecause, null>;
 
-const REASONS: Readonly<Record<LogoutReason, string>> = {
+/** The text for each reason. `lapsed` means that the account's single sign-on has expired. */
+const LOGOUT_TEXTS: Readonly<Record<LogoutReason, string>> = {
   elsewhere: 'your account logged in elsewhere',
   deleted: 'your account has been deleted',
   password: 'your password has been changed',
@@ -327,11 +335,11 @@ const REASONS: Readonly<Record<LogoutReason, string>> = {
 
 /**
  * The human-readable logout notice.
- * @param app the name of the app password that the connection logged in with. A password change ends such
- *   logins too.
+ * @param app the name of the app password (a separate password for one program) that the connection logged in
+ * with, or empty.
  */
 export const loggedOutNotice = (because: LogoutReason, app = ''): string =>
-  `You have been logged out: ${because === 'password' && app !== '' ? `the password for ${app} has ended` : REASONS[because]}\n`;
+  `You have been logged out: ${because === 'password' && app !== '' ? `the password for ${app} has ended` : LOGOUT_TEXTS[because]}\n`;
 
 /** The machine-readable logout notice for a client, such as `!logged-out|elsewhere`. */
 export const clientLoggedOutNotice = (because: LogoutReason): string => `!logged-out|${because}\n`;
@@ -359,8 +367,8 @@ export const gapNotice = (after: number, upTo: number): string => `!gap|${after}
 export const historyNotice = ({ historyDays, historyLines }: ConversationLimits): string =>
   `!history|days=${historyDays};lines=${historyLines}\n`;
 /**
- * Reports the version of the rules and the Activity marks to a device, from version 6 on. Sent at login, and
- * when it may have missed a change.
+ * Reports the version of the rules and the state of Activity (see below) to a device, from version 6 on. Sent
+ * at login, and when the device may have missed a change.
  */
 export const statusNotices = (account: AccountIndex, views: ConversationViews): string =>
   views.rules < VERSION_WITH_COMMENTS
@@ -378,8 +386,8 @@ export const CHANGED_NOTICE = '!changed|\n';
 export const marksNotices = ({ name, readUpTo, receivedUpTo }: ChatMarks): string =>
   `!read|${name}|${readUpTo}\n!received|${name}|${receivedUpTo}\n`;
 /** Reports all current reactions to a message to a device. */
-export const reactionsNotice = (it: MessageReactions): string =>
-  `!reactions|${it.conversation}|${it.id}|${reactionFields(it)}\n`;
+export const reactionsNotice = (reactions: MessageReactions): string =>
+  `!reactions|${reactions.conversation}|${reactions.id}|${reactionFields(reactions)}\n`;
 /** Reports a conversation's currently pinned messages to a device. */
 export const pinsNotice = ({ conversation, messages }: PinnedMessages): string =>
   `!pins|${conversation}|${messages.join(',')}\n`;

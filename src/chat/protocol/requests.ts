@@ -1,4 +1,12 @@
-/* Parses a line of the pipe protocol (docs/protocol.md) into a request, and builds the reply to `help`. */
+/*
+ * Parses a line of the pipe protocol (docs/protocol.md), such as `#7|3|ann|hello`, into a request. A line has
+ * an optional tag (`#7`), which the reply repeats, a command word (`3`, which sends a message), and
+ * arguments. Commands and queries declare their own parsers; only the requests about the connection itself
+ * are parsed here.
+ *
+ * The end of the file builds the reply to `help`. It depends on the version of the rules, which is the
+ * feature level that the cluster runs.
+ */
 
 import {
   COMMANDS,
@@ -29,14 +37,15 @@ export type Request =
   /** The client opts in to having its password checks queued, and is then sent its position in the queue. */
   | { readonly kind: 'queue' }
   /**
-   * Flow control. A device accepts this many more lines. With `all`, no lines are skipped, however far behind
-   * it is.
+   * Flow control for a device, a client that receives the history lines of all its conversations. It accepts
+   * this many more lines. With `all`, none are skipped, however far behind it is.
    */
   | { readonly kind: 'credit'; readonly lines: number; readonly all: boolean }
-  /** Requests that lines include their flags. */
+  /** Requests that history lines include their flags field. */
   | { readonly kind: 'flags' }
   /**
-   * Logs in on a device that the node manages for the account, because IRC clients cannot store a client ID.
+   * Logs in to the account `id` as one of the devices that the node manages for it, because IRC clients
+   * cannot store a client ID of their own.
    */
   | {
       readonly kind: 'attach';
@@ -46,14 +55,17 @@ export type Request =
       readonly password: string | null;
     }
   /**
-   * A malformed request. `why` is the error for the user. `asked` marks a failed `hello`, whose reply is
-   * formatted as a notice.
+   * A malformed request. `why` is the error for the user. `asked` is `hello` for a failed handshake, whose
+   * reply has another format.
    */
   | {
       readonly kind: 'invalid';
       readonly why: string;
       readonly asked: 'hello' | 'other';
-      /** Set if `why` describes syntax that needs newer chat rules. It has the error for older rules. */
+      /**
+       * Set if `why` describes syntax that needs a newer version of the rules. It has the error for older
+       * versions.
+       */
       readonly newer?: Fault['newer'];
     };
 
@@ -71,12 +83,13 @@ interface ParseLimits {
 }
 
 type Invalid = Extract<Request, { readonly kind: 'invalid' }>;
+/** Parses `rest`, the text after the command word and its `|`. It is null if the line has no `|`. */
 type Parser = (rest: string | null) => Request | Fault;
 
 /** Files saved on Windows may begin with this. */
 const BYTE_ORDER_MARK = '\u{feff}';
 /** The first lines that IRC clients send. Users of this protocol type none of them. */
-const IRC = /^(?:CAP (?:LS|REQ)\b|NICK \S+$|PASS \S+$|USER \S+ \S+ \S+ )/i;
+const IRC_GREETING = /^(?:CAP (?:LS|REQ)\b|NICK \S+$|PASS \S+$|USER \S+ \S+ \S+ )/i;
 
 const TAG = /^[A-Za-z0-9_-]{1,64}$/;
 const CREDIT = /^(\d{1,9})(\|all)?$/;
@@ -85,23 +98,24 @@ const WHOLE_NUMBER = /^[1-9][0-9]*$/;
 /** The parser for each command word. */
 const PARSERS: ReadonlyMap<string, Parser> = new Map([
   ...COMMANDS.map(({ kind, protocol }): [string, Parser] => {
-    const read = protocol.parse as LineReader<object>;
+    const parse = protocol.parse as LineReader<object>;
     return [
       commandWordOf(protocol.syntax),
       (rest) => {
-        const args = read(rest);
+        const args = parse(rest);
         return isFault(args) ? args : ({ kind, ...args } as Request);
       },
     ];
   }),
   ...QUERIES.map(({ kind, protocol }): [string, Parser] => {
-    const read = protocol.parse as LineReader<object>;
+    const parse = protocol.parse as LineReader<object>;
     return [
       commandWordOf(protocol.syntax),
       (rest) => {
-        const args = read(rest);
+        const args = parse(rest);
         if (isFault(args)) return args;
         const query = { kind, ...args };
+        // `list`, which lists accounts, is a request of its own. All other queries are wrapped.
         return (kind === 'list' ? query : { kind: 'query', query }) as Request;
       },
     ];
@@ -151,7 +165,7 @@ const tagOf = (line: string): string | null => {
 };
 
 const parseCommand = (command: string, { maxPatternLength }: ParseLimits): Request => {
-  // Fast path, because nearly every line is a `send`.
+  // Fast path for `3|recipient|text`, which sends a message, because nearly every line is one.
   if (command.startsWith('3|')) {
     const typed = send.protocol.parse(command.slice(2));
     return isFault(typed) ? invalid(typed.fault) : { kind: 'send', to: typed.to, text: typed.text };
@@ -197,7 +211,7 @@ const parseConnectionCommand = (word: string, rest: string | null): Request => {
         : { kind: 'credit', lines: Number(lines), all: all !== undefined };
     }
     default:
-      return rest === null && IRC.test(word) ? { kind: 'irc' } : noCommand(word);
+      return rest === null && IRC_GREETING.test(word) ? { kind: 'irc' } : noCommand(word);
   }
 };
 
@@ -229,10 +243,10 @@ export function helpFor(version: number): Reply {
 
 function buildHelp(version: number): Reply {
   // One row per command of this version, and one per later addition to a command that this version includes.
-  const rows = PROTOCOL_REQUESTS.flatMap(({ sinceVersion, protocol: { syntax, help }, ...it }) => [
+  const rows = PROTOCOL_REQUESTS.flatMap(({ sinceVersion, protocol: { syntax, help }, ...rest }) => [
     ...(sinceVersion <= version && typeof help === 'string' ? [{ line: syntax, help }] : []),
-    ...('extensions' in it
-      ? it.extensions.flatMap((newer) => (newer.sinceVersion <= version ? (newer.helpRow ?? []) : []))
+    ...('extensions' in rest
+      ? rest.extensions.flatMap((added) => (added.sinceVersion <= version ? (added.helpRow ?? []) : []))
       : []),
   ]);
   const width = Math.max(MIN_COLUMN_WIDTH, ...rows.map(({ line }) => line.length + 2));

@@ -1,4 +1,7 @@
-/* Converts the words with which other chats mention everyone in a room. */
+/*
+ * Converts the words with which other chats mention everyone in a room (`@here`, `@channel`, `@everyone`) to
+ * Conclave's `@all`.
+ */
 
 import { HERE, splitProse } from './mentions.ts';
 
@@ -26,6 +29,7 @@ export function normalizeAllMentions(text: string, isAccount: (name: string) => 
     if (isAccount(name)) return typed;
     return name === 'here' ? HERE : '@all';
   };
+  // The parts at odd indexes are code and URLs.
   return splitProse(text)
     .map((part, at) => (at % 2 === 1 ? part : part.replace(ALIAS, replace)))
     .join('');

@@ -1,8 +1,11 @@
 import { isWordChar, visibleBefore } from './letters.ts';
 
 /*
- * Finds code in a text: spans between backticks, and blocks between triple backticks. Markup, mentions and
- * links are ignored inside code, so every text parser uses this.
+ * Finds code in a message: inline spans between backticks, and blocks between fences (three or more
+ * backticks). Markup, mentions and links are ignored inside code, so every text parser uses this.
+ *
+ * It first lists all runs of backticks, each with the later run that could close it. Then it pairs them from
+ * left to right, in linear time.
  */
 
 /** A code span or block. The range includes the backticks. */
@@ -21,21 +24,21 @@ interface BacktickRun {
   /** The offset from the start of its line. */
   readonly column: number;
   readonly length: number;
-  /** The number of its line, and of the block quote that contains it (0 for none). */
+  /** The number of its line. */
   readonly line: number;
-  readonly quote: number;
-  /**
-   * The indexes of the next run of the same length, and of the next that is at least as long. -1 if there is
-   * none.
-   */
-  same: number;
-  atLeast: number;
+  /** The number of the block quote that contains it, from 1. It is 0 outside quotes. */ readonly quote: number;
+  /** The index of the next run of the same length, which closes inline code. -1 if there is none. */
+  nextSameLength: number;
+  /** The index of the next run that is at least as long, which closes a block. -1 if there is none. */
+  nextAtLeastAsLong: number;
 }
 
 const MIN_FENCE_LENGTH = 3;
 const QUOTED = /^>(?: |$)/;
+/** What may precede a fence on its line: spaces and a list marker. */
 const INDENT = /^ *(?:(?:[-*•]|\d+[.)]) +)?$/;
 const MAX_INDENT = 12;
+/** The rest of the opening fence's line, which may name a language and is not part of the code. */
 const LANGUAGE = /^[\w+#.-]*\n/;
 
 /** Returns all code in a text, in order. */
@@ -47,13 +50,13 @@ export function codeIn(text: string): readonly Code[] {
     const run = runs[at];
     if (run === undefined) break;
     const isFence = run.length >= MIN_FENCE_LENGTH;
-    const next = isFence ? run.atLeast : run.same;
-    const end = runs[next];
-    if (end === undefined) continue;
-    const code = isFence ? blockBetween(text, run, end) : inlineCodeBetween(text, run, end);
+    const closerIndex = isFence ? run.nextAtLeastAsLong : run.nextSameLength;
+    const closer = runs[closerIndex];
+    if (closer === undefined) continue;
+    const code = isFence ? blockBetween(text, run, closer) : inlineCodeBetween(text, run, closer);
     if (code === null) continue;
     found.push(code);
-    at = next;
+    at = closerIndex;
   }
   return found;
 }
@@ -62,12 +65,12 @@ export function codeIn(text: string): readonly Code[] {
 function runsIn(text: string): readonly BacktickRun[] {
   const runs: BacktickRun[] = [];
   let offset = 0;
-  let quotes = 0;
+  let quoteCount = 0;
   let wasQuoted = false;
   for (const [line, lineText] of text.split('\n').entries()) {
     const isQuoted = lineText.startsWith('>') && QUOTED.test(lineText);
-    if (isQuoted && !wasQuoted) quotes += 1;
-    const quote = isQuoted ? quotes : 0;
+    if (isQuoted && !wasQuoted) quoteCount += 1;
+    const quote = isQuoted ? quoteCount : 0;
     for (const { index, 0: run } of lineText.includes('`') ? lineText.matchAll(/`+/g) : [])
       runs.push({
         start: offset + index,
@@ -75,56 +78,59 @@ function runsIn(text: string): readonly BacktickRun[] {
         length: run.length,
         line,
         quote,
-        same: -1,
-        atLeast: -1,
+        nextSameLength: -1,
+        nextAtLeastAsLong: -1,
       });
     wasQuoted = isQuoted;
     offset += lineText.length + 1;
   }
-  const byLength = new Map<number, number>();
-  /** A stack of later runs, with the nearest on top. No run is longer than the one below it. */
+  // Walk backwards, so that all later runs are known.
+  const nearestByLength = new Map<number, number>();
+  /**
+   * A stack of the indexes of later runs, with the nearest on top. No run is longer than the one below it.
+   */
   const longer: number[] = [];
   for (let at = runs.length - 1; at >= 0; at -= 1) {
     const run = runs[at];
     if (run === undefined) break;
-    run.same = byLength.get(run.length) ?? -1;
-    byLength.set(run.length, at);
+    run.nextSameLength = nearestByLength.get(run.length) ?? -1;
+    nearestByLength.set(run.length, at);
     while ((runs[longer.at(-1) ?? -1]?.length ?? Infinity) < run.length) longer.pop();
-    run.atLeast = longer.at(-1) ?? -1;
+    run.nextAtLeastAsLong = longer.at(-1) ?? -1;
     longer.push(at);
   }
   return runs;
 }
 
 /** Returns the inline code between two runs. A backtick within a word counts as an apostrophe. */
-function inlineCodeBetween(text: string, run: BacktickRun, end: BacktickRun): Code | null {
-  const from = run.start + run.length;
-  const code = text.slice(from, end.start);
-  const isInWord = isWordChar(visibleBefore(text, run.start));
-  return run.line !== end.line || isInWord || code.trim() === ''
+function inlineCodeBetween(text: string, opener: BacktickRun, closer: BacktickRun): Code | null {
+  const from = opener.start + opener.length;
+  const code = text.slice(from, closer.start);
+  const isInWord = isWordChar(visibleBefore(text, opener.start));
+  return opener.line !== closer.line || isInWord || code.trim() === ''
     ? null
-    : { start: run.start, end: end.start + end.length, text: code, kind: 'code' };
+    : { start: opener.start, end: closer.start + closer.length, text: code, kind: 'code' };
 }
 
 /**
  * Returns the code between two fences. It is inline if it has no line break and shares its line with other
  * text.
  */
-function blockBetween(text: string, run: BacktickRun, end: BacktickRun): Code | null {
-  const crossesQuoteEnd = run.quote !== 0 && end.quote !== run.quote;
-  const content = crossesQuoteEnd ? '' : text.slice(run.start + run.length, end.start);
+function blockBetween(text: string, opener: BacktickRun, closer: BacktickRun): Code | null {
+  const crossesQuoteEnd = opener.quote !== 0 && closer.quote !== opener.quote;
+  const content = crossesQuoteEnd ? '' : text.slice(opener.start + opener.length, closer.start);
   if (content.trim() === '') return null;
-  const whole = { start: run.start, end: end.start + run.length };
-  const isAlone = /^\n?$/.test(text.charAt(whole.start - 1)) && /^\n?$/.test(text.charAt(whole.end));
-  if (!isAlone && !content.includes('\n')) return { ...whole, text: content, kind: 'code' };
-  const code = withoutPrefixes(text, run, content.replace(LANGUAGE, ''));
+  const whole = { start: opener.start, end: closer.start + opener.length };
+  const fillsLine = /^\n?$/.test(text.charAt(whole.start - 1)) && /^\n?$/.test(text.charAt(whole.end));
+  if (!fillsLine && !content.includes('\n')) return { ...whole, text: content, kind: 'code' };
+  const code = withoutPrefixes(text, opener, content.replace(LANGUAGE, ''));
   return { ...whole, text: code.replace(/\n$/, ''), kind: 'block' };
 }
 
 /** Strips the quote marker or list indentation from each line of a code block. */
-function withoutPrefixes(text: string, run: BacktickRun, code: string): string {
-  if (run.quote !== 0) return code.replaceAll(/^> ?/gm, '');
-  const before = run.column > MAX_INDENT ? '' : text.slice(run.start - run.column, run.start);
+function withoutPrefixes(text: string, opener: BacktickRun, code: string): string {
+  if (opener.quote !== 0) return code.replaceAll(/^> ?/gm, '');
+  const before = opener.column > MAX_INDENT ? '' : text.slice(opener.start - opener.column, opener.start);
   const indent = INDENT.test(before) ? before.length : 0;
   return indent === 0
     ? code

@@ -1,3 +1,8 @@
+/*
+ * A message carries an attached file as an address at the end of its text. These functions write, parse and
+ * rewrite such addresses, and format file names and sizes.
+ */
+
 /**
  * The address of a file, which ends the text of its message:
  * `/files/ID/photo.jpg?bytes=81234&type=image/jpeg&size=800x600`. Clients without support for files show it
@@ -29,6 +34,7 @@ interface FileText {
   readonly file: FileAddress;
 }
 
+/** Captures the origin, ID, encoded name, bytes, type, width, height and `gone` flag. */
 const ADDRESS =
   /(?:^|\s)(https?:\/\/[^\s/]+)?\/files\/([0-9a-f]{32})\/([^\s/?]{1,1000})\?bytes=(\d{1,15})(?:&type=([\w.+-]+\/[\w.+-]+))?(?:&size=(\d{1,6})x(\d{1,6}))?(&gone=yes)?$/;
 const DEFAULT_TYPE = 'application/octet-stream';
@@ -100,7 +106,8 @@ export function parseAllFiles(text: string): {
 
 /** Makes the file address in a text absolute, with the origin `site`. */
 export function withAbsoluteFileAddress(text: string, site: string | null): string {
-  if (site === null || parseFileText(text)?.site !== null) return text;
+  const hasRelativeAddress = site !== null && parseFileText(text)?.site === null;
+  if (!hasRelativeAddress) return text;
   const at = text.lastIndexOf('/files/');
   return `${text.slice(0, at)}${site}${text.slice(at)}`;
 }
@@ -110,9 +117,9 @@ export function plainFileText(text: string): string {
   const found = parseFileText(text);
   if (found === null) return text;
   const { caption, site, file } = found;
-  const words = `${file.name} (${fileSizeText(file.bytes)})`;
+  const label = `${file.name} (${fileSizeText(file.bytes)})`;
   const where = file.isGone ? 'is gone' : `${site ?? ''}${fileUrlPath(file)}`;
-  return `${caption === '' ? '' : `${caption} `}${words} ${where}`;
+  return `${caption === '' ? '' : `${caption} `}${label} ${where}`;
 }
 
 const UNITS = ['bytes', 'kB', 'MB', 'GB'] as const;
@@ -121,12 +128,13 @@ const UNITS = ['bytes', 'kB', 'MB', 'GB'] as const;
 export function fileSizeText(bytes: number): string {
   let value = bytes;
   let unit = 0;
+  // From 999.5 on, the value would be rounded to 1000.
   while (value >= 999.5 && unit < UNITS.length - 1) {
     value /= 1_000;
     unit += 1;
   }
-  const digits = unit < 2 || value >= 99.5 ? 0 : 1;
-  return bytes === 1 ? '1 byte' : `${value.toFixed(digits)} ${UNITS[unit]}`;
+  const decimals = unit < 2 || value >= 99.5 ? 0 : 1;
+  return bytes === 1 ? '1 byte' : `${value.toFixed(decimals)} ${UNITS[unit]}`;
 }
 
 /**

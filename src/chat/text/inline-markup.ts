@@ -9,7 +9,10 @@
 import { charAt, isWordChar, isUnspaced, visibleAfter, visibleBefore } from './letters.ts';
 import { mailAddressAround, phoneAt, webAddressAt, type Span } from './links.ts';
 
-/** A node of a parsed message. User input appears only in `text`, and never becomes HTML. */
+/**
+ * A node of a parsed message. `words` is plain text, `code` inline code, and `block` a code block. User input
+ * appears only in `text`, and never becomes HTML.
+ */
 export type Markup =
   | { readonly type: 'words' | 'code' | 'block'; readonly text: string }
   | { readonly type: 'bold' | 'italic' | 'struck' | 'quote' | 'heading'; readonly content: readonly Markup[] }
@@ -53,7 +56,7 @@ const EMOJI = /\p{Extended_Pictographic}/u;
  * differ in which one opens.
  */
 const BEFORE_OPENING_MARK = /[\p{Ps}\p{Pi}\p{Pf}–—]/u;
-/** Punctuation that ends a sentence or clause, in any script. */
+/** Punctuation that may follow a closing mark. It ends a sentence or clause, in any script. */
 const AFTER_CLOSING_MARK = /[\p{Pe}\p{Pi}\p{Pf},;!?–—]|(?![\0-\u{a0}])\p{Po}/u;
 /** Punctuation that may come directly before a closing mark. */
 const BEFORE_CLOSING_MARK = /[\p{Pe}\p{Pi}\p{Pf}\p{Sc}"'.,;:!?%°+™®]|(?![\0-\u{a0}])\p{Po}/u;
@@ -89,9 +92,10 @@ function mayOpen(text: string, start: number, end: number): boolean {
   const edge = skipMarks(text, start, -1);
   const before = visibleBefore(text, edge);
   const twoBefore = text.slice(Math.max(0, edge - 2), edge);
-  const isEdge =
+  // The last pattern accepts the slash in `*a*/*b*`, and an opening quotation mark.
+  const isWordStart =
     isBoundary(before) || BEFORE_OPENING_MARK.test(before) || /^(?:[*_~]\/|[\s([{]?["'])$/.test(twoBefore);
-  return isEdge && startsContent(text, end);
+  return isWordStart && startsContent(text, end);
 }
 
 /** Whether content follows at `start`, after at most a few punctuation characters. */
@@ -122,8 +126,9 @@ function mayClose(text: string, start: number, end: number): boolean {
   return after === "'" || (/[".:-]/.test(after) && !isContent(next));
 }
 
-/** A delimiter that may open a span. It is plain text until it is closed. */
+/** A delimiter that may open a span: a mark, `[` for a link, or `(`. It is plain text until it is closed. */
 interface Opener {
+  /** The delimiter's character. */
   readonly sign: string;
   /** How often the character is repeated. */
   readonly count: number;
@@ -132,16 +137,16 @@ interface Opener {
   /** Its index in `#parts`. */
   readonly partIndex: number;
   /**
-   * A bit set of the marks used between this opener and the next. No mark nests within itself, which limits
-   * the depth.
+   * A bit set of the marks (see `MARKS`) of the spans that were closed inside this one. No mark nests within
+   * itself, which limits the depth.
    */
   nestedMarks: number;
 }
 
-const PLAIN = /[a-z\d]+/iy;
+const ALPHANUMERIC = /[a-z\d]+/iy;
 const MENTION = /@\w(?:[\w.-]*\w)?/y;
 const ROOM = /#\w(?:[\w.-]*\w)?/y;
-const ESCAPED = /[*_~`[]/;
+const ESCAPABLE = /[*_~`[]/;
 
 /** Parses inline markup: marks, links and mentions. `takeCode` returns the code for the next placeholder. */
 export const parseInlineMarkup = (text: string, takeCode: () => Markup): readonly Markup[] =>
@@ -159,13 +164,14 @@ class InlineParser {
   #openers: Opener[] = [];
   /** How many openers there are of each kind, such as `**`. */
   readonly #openerCounts = new Map<string, number>();
+  /** The current position in the text. */
   #at = 0;
   /** The text before this offset is already in `#parts`. */
   #emittedTo = 0;
   /** The range of the next email address. */
-  #mail: Span | null = null;
+  #email: Span | null = null;
   /** The offset at which the search for the next `@` resumes. */
-  #mailFrom = 0;
+  #emailSearchFrom = 0;
 
   constructor(text: string, takeCode: () => Markup) {
     this.#text = text;
@@ -173,7 +179,7 @@ class InlineParser {
   }
 
   read(): readonly Markup[] {
-    this.#findMail();
+    this.#findNextEmail();
     while (this.#at < this.#text.length) if (!this.#readPart()) this.#at += 1;
     this.#flushText();
     return mergeText(this.#parts);
@@ -182,17 +188,17 @@ class InlineParser {
   /** Parses whatever begins at the current position. Returns whether the position has advanced. */
   #readPart(): boolean {
     const char = this.#text.charAt(this.#at);
-    if (this.#mail !== null && this.#mail.start <= this.#at && this.#takeMail(this.#mail)) return true;
+    if (this.#email !== null && this.#email.start <= this.#at && this.#takeEmail(this.#email)) return true;
     switch (char) {
       case '\n':
         this.#openers = [];
         this.#openerCounts.clear();
         return false;
       case CODE_PLACEHOLDER:
-        return this.#take(this.#at + 1, this.#takeCode());
+        return this.#emit(this.#at + 1, this.#takeCode());
       case '\\':
         // A backslash escapes the next mark, and is kept: ¯\_(ツ)_/¯
-        if (ESCAPED.test(this.#text.charAt(this.#at + 1))) this.#at += 1;
+        if (ESCAPABLE.test(this.#text.charAt(this.#at + 1))) this.#at += 1;
         return false;
       case '*':
       case '_':
@@ -212,7 +218,7 @@ class InlineParser {
       case '#':
         return this.#takeName('room', ROOM, /[\w&/#]/);
       default:
-        return this.#takeAddress(char) || this.#takePhone() || this.#skip(PLAIN);
+        return this.#takeUrl(char) || this.#takePhone() || this.#skip(ALPHANUMERIC);
     }
   }
 
@@ -243,6 +249,7 @@ class InlineParser {
         .filter((kind) => this.#openerCounts.has(kind));
       if (unused === 0 || kinds.length === 0) return unused;
       const opener = this.#unwindTo(kinds);
+      // `***a***` is closed in two rounds: first the italics, then the bold.
       const used = opener.count === 3 && unused === 3 ? 1 : Math.min(opener.count, unused);
       const { type, bit } = MARKS[sign.repeat(used)] ?? { type: 'italic', bit: 0 };
       // `(*o*)` is a smiley, not italics.
@@ -258,6 +265,7 @@ class InlineParser {
       const content = mergeText(this.#parts.splice(opener.partIndex + 1));
       const rest = opener.count - used;
       this.#pop(opener);
+      // Remove the opener's own text, which stood there in case it was never closed.
       this.#parts.pop();
       if (rest > 0) this.#reopen(opener, rest);
       this.#parts.push({ type, content });
@@ -269,11 +277,12 @@ class InlineParser {
   /** Records a delimiter that may open a span. */
   #addOpener(sign: string, count: number): boolean {
     const end = this.#at + count;
-    this.#take(end, { type: 'words', text: sign.repeat(count) });
+    this.#emit(end, { type: 'words', text: sign.repeat(count) });
     this.#push({ sign, count, end, partIndex: this.#parts.length - 1, nestedMarks: 0 });
     return true;
   }
 
+  /** Opens the remaining marks of an opener that was only partly closed, as in `***a* b**`. */
   #reopen(opener: Opener, count: number): void {
     this.#parts.push({ type: 'words', text: opener.sign.repeat(count) });
     this.#push({ ...opener, count });
@@ -298,13 +307,13 @@ class InlineParser {
   }
 
   /** Pops the last opener. */
-  #pop({ sign, count, nestedMarks: within }: Opener): void {
+  #pop({ sign, count, nestedMarks }: Opener): void {
     const kind = sign.repeat(count);
-    const others = (this.#openerCounts.get(kind) ?? 0) - 1;
-    if (others > 0) this.#openerCounts.set(kind, others);
+    const remaining = (this.#openerCounts.get(kind) ?? 0) - 1;
+    if (remaining > 0) this.#openerCounts.set(kind, remaining);
     else this.#openerCounts.delete(kind);
     this.#openers.pop();
-    this.#addNestedMarks(within);
+    this.#addNestedMarks(nestedMarks);
   }
 
   /** Records in the innermost opener that these marks were used inside it. */
@@ -332,7 +341,8 @@ class InlineParser {
     return this.#takeLink(address.endInBrackets + 1, url, [...content, ...hostSuffix(words, url)]);
   }
 
-  #takeAddress(char: string): boolean {
+  #takeUrl(char: string): boolean {
+    // A URL begins with `http` or `www`.
     if (!/[hw]/i.test(char) || isWordChar(visibleBefore(this.#text, this.#at))) return false;
     const marks = [...this.#openerCounts.keys()].filter((kind) => MARK.test(kind));
     const found = webAddressAt(this.#text, this.#at, marks);
@@ -343,44 +353,46 @@ class InlineParser {
     if (!/[\d+(]/.test(this.#text.charAt(this.#at))) return false;
     const twoBefore = this.#text.slice(Math.max(0, this.#at - 2), this.#at);
     const before = visibleBefore(this.#text, this.#at);
+    // Digits that continue a word, a path or another number do not start a phone number.
     if (isWordChar(before) || /[.,/#@=&\\_-]/.test(before) || /\d[\s:]$/.test(twoBefore)) return false;
     const found = phoneAt(this.#text, this.#at);
     return found !== null && this.#takeLink(found.end, `tel:${found.number}`);
   }
 
-  #takeMail({ start, end }: Span): boolean {
+  #takeEmail({ start, end }: Span): boolean {
     const isHere = start === this.#at;
     if (isHere) this.#takeLink(end, `mailto:${this.#text.slice(start, end)}`);
-    this.#findMail();
+    this.#findNextEmail();
     return isHere;
   }
 
-  #findMail(): void {
+  #findNextEmail(): void {
     const text = this.#text;
-    this.#mail = null;
-    let sign = text.indexOf('@', Math.max(this.#at, this.#mailFrom));
-    while (sign !== -1 && this.#mail === null) {
-      this.#mail = mailAddressAround(text, sign, this.#at);
-      this.#mailFrom = sign + 1;
-      sign = text.indexOf('@', this.#mailFrom);
+    this.#email = null;
+    let sign = text.indexOf('@', Math.max(this.#at, this.#emailSearchFrom));
+    while (sign !== -1 && this.#email === null) {
+      this.#email = mailAddressAround(text, sign, this.#at);
+      this.#emailSearchFrom = sign + 1;
+      sign = text.indexOf('@', this.#emailSearchFrom);
     }
-    if (this.#mail === null) this.#mailFrom = text.length;
+    if (this.#email === null) this.#emailSearchFrom = text.length;
   }
 
+  /** Consumes `@name` or `#room`, unless the character before it matches `forbiddenBefore`. */
   #takeName(type: 'mention' | 'room', pattern: RegExp, forbiddenBefore: RegExp): boolean {
     if (forbiddenBefore.test(this.#text.charAt(this.#at - 1))) return false;
     pattern.lastIndex = this.#at;
     const [name] = pattern.exec(this.#text) ?? [];
-    return name !== undefined && this.#take(this.#at + name.length, { type, name });
+    return name !== undefined && this.#emit(this.#at + name.length, { type, name });
   }
 
   #takeLink(end: number, url: string, content?: readonly Markup[]): boolean {
     const text = this.#text.slice(this.#at, end);
-    return this.#take(end, { type: 'link', url, content: content ?? [{ type: 'words', text }] });
+    return this.#emit(end, { type: 'link', url, content: content ?? [{ type: 'words', text }] });
   }
 
   /** Emits `part` for the text up to `end`. */
-  #take(end: number, part: Markup): true {
+  #emit(end: number, part: Markup): true {
     this.#flushText();
     this.#parts.push(part);
     this.#at = end;
@@ -412,14 +424,14 @@ const withoutLinks = (parts: readonly Markup[]): readonly Markup[] =>
   });
 
 /** Returns the real host as a suffix for a link whose label names another site. */
-function hostSuffix(words: string, url: string): readonly Markup[] {
-  const names = words.toLowerCase().split(/[^\p{L}\p{N}.-]+|\.(?![\p{L}\p{N}])/u);
-  const isOther = names.some((name) => /\.\p{L}{2}/u.test(name) && !url.toLowerCase().includes(name));
-  return isOther ? [{ type: 'words', text: ` (${new URL(url).host})` }] : [];
+function hostSuffix(label: string, url: string): readonly Markup[] {
+  const names = label.toLowerCase().split(/[^\p{L}\p{N}.-]+|\.(?![\p{L}\p{N}])/u);
+  const namesOtherSite = names.some((name) => /\.\p{L}{2}/u.test(name) && !url.toLowerCase().includes(name));
+  return namesOtherSite ? [{ type: 'words', text: ` (${new URL(url).host})` }] : [];
 }
 
-const isBlock = (one: Markup | undefined): boolean =>
-  one !== undefined && ['block', 'quote', 'list', 'heading', 'table'].includes(one.type);
+const isBlock = (part: Markup | undefined): boolean =>
+  part !== undefined && ['block', 'quote', 'list', 'heading', 'table'].includes(part.type);
 
 /** Merges adjacent text nodes. Drops the line breaks beside a block, which has lines of its own. */
 export function mergeText(parts: readonly Markup[]): readonly Markup[] {

@@ -1,6 +1,6 @@
 /*
- * Classifies the characters at a position in a text: letters, invisible characters and emoji. Each function
- * reads only a few characters, however long the text is.
+ * Unicode helpers for the text parsers: they classify characters, step over invisible ones, shorten texts and
+ * recognize emoji. Each function reads a bounded number of characters, however long the text is.
  */
 
 const WORD = /[\p{L}\p{M}\p{N}]/u;
@@ -40,8 +40,8 @@ export function visibleAfter(text: string, at: number): string {
 export function visibleBefore(text: string, at: number): string {
   let end = at;
   for (let skipped = 0; skipped <= MAX_INVISIBLE; skipped += 1) {
-    const isPair = end > 1 && /[\udc00-\udfff]/.test(text.charAt(end - 1));
-    const char = text.slice(Math.max(0, end - (isPair ? 2 : 1)), end);
+    const isSurrogatePair = end > 1 && /[\udc00-\udfff]/.test(text.charAt(end - 1));
+    const char = text.slice(Math.max(0, end - (isSurrogatePair ? 2 : 1)), end);
     if (!INVISIBLE.test(char)) return char;
     end -= char.length;
   }
@@ -49,21 +49,24 @@ export function visibleBefore(text: string, at: number): string {
 }
 
 /** The maximum number of UTF-16 units assumed for one grapheme. That is more than any emoji has. */
-const MAX_UNITS = 32;
+const MAX_GRAPHEME_UNITS = 32;
 
 /** Returns the first `max` graphemes of a text. */
 export function firstGraphemes(text: string, max: number): string {
   if (text.length <= max) return text;
-  const piece = text.slice(0, max * MAX_UNITS);
+  const prefix = text.slice(0, max * MAX_GRAPHEME_UNITS);
   // Firefox has had `Intl.Segmenter` only since 2024.
   const characters =
     'Segmenter' in Intl
-      ? Array.from(new Intl.Segmenter().segment(piece), ({ segment }) => segment)
-      : Array.from(piece);
+      ? Array.from(new Intl.Segmenter().segment(prefix), ({ segment }) => segment)
+      : Array.from(prefix);
   return characters.slice(0, max).join('');
 }
 
-/** In UTF-16 units. The longest emoji, a couple with two skin tones, has 15. */
+/**
+ * The maximum length of a normalized emoji, in UTF-16 units. The longest one, a couple with two skin tones,
+ * has 15.
+ */
 const LONGEST_EMOJI = 16;
 /** The limit before normalization, because some keyboards add needless variation selectors. */
 const MAX_RAW_EMOJI = 24;
@@ -94,7 +97,7 @@ function endOfEmoji(text: string, start: number): number {
  */
 export function normalizeEmoji(typed: string): string | undefined {
   if (typed.length > MAX_RAW_EMOJI || endOfEmoji(typed, 0) !== typed.length) return undefined;
-  const emoji = typed.replaceAll(SELECTORS, '').replaceAll(NEEDS_SELECTOR, (it) => it + EMOJI_SELECTOR);
+  const emoji = typed.replaceAll(SELECTORS, '').replaceAll(NEEDS_SELECTOR, (char) => char + EMOJI_SELECTOR);
   return emoji.length > LONGEST_EMOJI ? undefined : emoji;
 }
 

@@ -23,6 +23,7 @@ const URL_TERMINATOR =
   /[\s\p{Cc}\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060-\u206f\ufeff<>"`“”„‟«»‹›…—―\u3001-\u3003\u3008-\u3011\u3014-\u301f\uff01-\uff0f\uff1a-\uff20\uff3b-\uff40\uff5b-\uff64]/u;
 /** Punctuation, in any script, that belongs to the sentence if it is at the end of a URL. */
 const TRAILING_PUNCTUATION = /(?![/%&#@\\])[\p{Po}\p{Pi}\p{Pf}|]/u;
+/** The opening bracket for each closing one. */
 const BRACKETS: Readonly<Record<string, string>> = { ')': '(', ']': '[', '}': '{' };
 /** Characters that never interrupt a URL's path. */
 const PLAIN_PATH = /[a-z\d%./?&=+#:!$@-]+/iy;
@@ -45,27 +46,28 @@ interface WebAddress {
 
 /**
  * Parses the URL that begins at `start`, or returns null. Only http and https become links.
- * @param open the markup delimiters that are open, such as `**`. The URL ends where one of them closes.
+ * @param marks the markup delimiters that are open, such as `**`. The URL ends where one of them closes.
  */
-export function webAddressAt(text: string, start: number, open: readonly string[] = []): WebAddress | null {
+export function webAddressAt(text: string, start: number, marks: readonly string[] = []): WebAddress | null {
   SCHEME.lastIndex = start;
   const scheme = SCHEME.exec(text)?.[0] ?? '';
+  // `SCHEME` also matches `www.`.
   const hasNoScheme = scheme.endsWith('.');
   if (scheme === '' || (hasNoScheme && /[.-]/.test(text.charAt(start - 1)))) return null;
-  const from = start + (hasNoScheme ? 0 : scheme.length);
-  const hostEndsAt = hostEnd(text, matchLength(CREDENTIALS, text, from) + from);
+  const authorityStart = start + (hasNoScheme ? 0 : scheme.length);
+  const hostEndsAt = hostEnd(text, matchLength(CREDENTIALS, text, authorityStart) + authorityStart);
   const portEnd = hostEndsAt + matchLength(PORT, text, hostEndsAt);
-  const authority = text.slice(from, portEnd);
+  const authority = text.slice(authorityStart, portEnd);
   // Only the host is validated, because the rest cannot make a URL invalid.
   // Without a scheme, the host needs two dots, as in `www.example.com`.
   if (
-    hostEndsAt === from ||
+    hostEndsAt === authorityStart ||
     (hasNoScheme && !/\..*\./.test(authority)) ||
     !URL.canParse(`http://${authority}`)
   )
     return null;
   const charBefore = text.charAt(start - 1);
-  const closers = ENCLOSING.test(charBefore) ? [...open, charBefore === '‘' ? '’' : charBefore] : open;
+  const closers = ENCLOSING.test(charBefore) ? [...marks, charBefore === '‘' ? '’' : charBefore] : marks;
   const endInBrackets = /[/?#]/.test(text.charAt(portEnd)) ? pathEnd(text, portEnd, closers) : portEnd;
   let end = endInBrackets;
   while (end > portEnd && TRAILING_PUNCTUATION.test(text.charAt(end - 1))) end -= 1;
@@ -98,32 +100,35 @@ function hostEnd(text: string, start: number): number {
 
 /**
  * Returns the end of a URL's path. A closing bracket is included if it was opened in the path, as in `a_(b)`.
+ * The path ends before a bracket that is never closed, and at one of `closers`, the delimiters around the
+ * URL.
  */
 function pathEnd(text: string, start: number, closers: readonly string[]): number {
-  const opened: { readonly bracket: string; readonly at: number }[] = [];
+  const openBrackets: { readonly bracket: string; readonly at: number }[] = [];
   let at = start + matchLength(PLAIN_PATH, text, start);
   for (; at < text.length; at += 1 + matchLength(PLAIN_PATH, text, at + 1)) {
     const char = text.charAt(at);
     if (
       URL_TERMINATOR.test(char) ||
-      at - (opened[0]?.at ?? at) > MAX_IN_BRACKETS ||
+      at - (openBrackets[0]?.at ?? at) > MAX_IN_BRACKETS ||
       matchLength(NEXT_URL, text, at) > 0
     )
       break;
-    if ('([{'.includes(char)) opened.push({ bracket: char, at });
+    if ('([{'.includes(char)) openBrackets.push({ bracket: char, at });
     else if (char in BRACKETS) {
-      if (opened.at(-1)?.bracket !== BRACKETS[char]) break;
-      opened.pop();
+      if (openBrackets.at(-1)?.bracket !== BRACKETS[char]) break;
+      openBrackets.pop();
     } else if (char === '’' && !isWordChar(charAt(text, at + 1))) break;
-    else if (closers.some((end) => text.startsWith(end, at) && !continues(text, at + end.length))) break;
+    else if (closers.some((end) => text.startsWith(end, at) && !continuesUrl(text, at + end.length))) break;
   }
-  return opened[0]?.at ?? at;
+  return openBrackets[0]?.at ?? at;
 }
 
 /** Whether the character at `at` continues a URL after punctuation that could have ended it. */
-const continues = (text: string, at: number): boolean =>
+const continuesUrl = (text: string, at: number): boolean =>
   isWordChar(charAt(text, at)) || /[(/=&%#+@$-]/.test(text.charAt(at));
 
+/** A character of the part of an email address before the `@`. */
 const LOCAL_PART_CHAR = /[\p{L}\p{M}\p{N}.+_%-]/u;
 const MAX_LOCAL_PART = 64;
 
@@ -159,7 +164,7 @@ export function mailAddressAround(text: string, atSignIndex: number, from: numbe
 }
 
 /** Groups of digits, some in brackets, separated by spaces or punctuation. */
-const DIGITS =
+const PHONE_DIGITS =
   /^(?:\(\+?\d{1,4}\)\d*|\+?\d+)(?:(?:[ \u00a0\u202f][/.\u2010-\u2013-]?[ \u00a0\u202f]?|[/.\u2010-\u2013-][ \u00a0\u202f]?)(?:\(\d{1,4}\)\d*|\d+)|\(\d{1,4}\)\d*)*/;
 const MAX_DIGITS = 15;
 /** The longest phone number in characters, including separators. */
@@ -172,7 +177,7 @@ export function phoneAt(
   text: string,
   start: number,
 ): { readonly end: number; readonly number: string } | null {
-  const [all = ''] = DIGITS.exec(text.slice(start, start + MAX_PHONE_LENGTH)) ?? [];
+  const [all = ''] = PHONE_DIGITS.exec(text.slice(start, start + MAX_PHONE_LENGTH)) ?? [];
   // `030 / 123456` is one number, and `0171 1234567 / 0172 1234567` are two.
   const typed = all.replaceAll(/\D/g, '').length > MAX_DIGITS ? (all.split(/ [/–-] /)[0] ?? '') : all;
   const end = start + typed.length;
@@ -185,6 +190,7 @@ export function phoneAt(
   // In `+49 (0)30 123456`, the zero is for callers within the country.
   if (/^\(?\+/.test(typed))
     return digits.length < 8 ? null : { end, number: `+${typed.replace('(0)', '').replaceAll(/\D/g, '')}` };
+  // A national number begins with 0 and an area code. A North American one looks like `(212) 555-0100`.
   const isNational = /^(?:\(?0\d+\D|0[1-9]\d{8,9}$)/.test(typed) && digits.length >= 9 && digits.length <= 14;
   const isAmerican = /^(?:1\D)?(?:\([2-9]\d\d\)|[2-9]\d\d)\D+\d{3}\D\d{4}$/.test(typed);
   return isNational || isAmerican ? { end, number: digits } : null;

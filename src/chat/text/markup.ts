@@ -11,8 +11,10 @@ import {
 /*
  * Parses the markup of messages, a subset of Markdown. Ambiguous markup stays plain text, because smileys,
  * formulas and file names use the same characters.
- * A text is read once, from start to end. Code is replaced by placeholders first. Then come blocks (quotes,
- * lists, headings, tables), and then the inline markup within them.
+ *
+ * Code is replaced by placeholders first. Then come blocks (quotes, lists, headings, tables), and then the
+ * inline markup within them. The end of the file does the reverse: `plainText` flattens a message to one
+ * line.
  */
 
 /**
@@ -31,30 +33,35 @@ export function markup(text: string): readonly Markup[] {
 
 function read(text: string): readonly Markup[] {
   const codes = codeIn(text);
-  let plain = '';
+  let masked = '';
   let from = 0;
   for (const { start, end } of codes) {
-    plain += withoutPlaceholders(text.slice(from, start)) + CODE_PLACEHOLDER;
+    masked += withoutPlaceholders(text.slice(from, start)) + CODE_PLACEHOLDER;
     from = end;
   }
-  return new BlockParser(codes).read(plain + withoutPlaceholders(text.slice(from)), 0);
+  return new BlockParser(codes).read(masked + withoutPlaceholders(text.slice(from)), 0);
 }
 
 /** A text without any of these characters has no markup. */
 const MAY_HAVE_MARKUP = /[*_~`@#[•>:+(|\d]|www\.|^ {0,3}-/im;
+/** Replaces placeholder characters that the user typed, so that each remaining one stands for code. */
 const withoutPlaceholders = (text: string): string => text.replaceAll(CODE_PLACEHOLDER, '\ufffd');
 
 /** The deepest nesting of quotes and lists. Deeper markers are plain text. */
 const MAX_DEPTH = 6;
 const QUOTED = /^>(?: |$)/;
 const HEADING = /^(#{1,6}) +(?=\S)/;
-const ITEM = /^( {0,3})(?:[-*•]|(\d{1,9})[.)]) +(?=\S)/;
+/** The start of a list item. Captures its indentation and its number, if any. */
+const LIST_ITEM = /^( {0,3})(?:[-*•]|(\d{1,9})[.)]) +(?=\S)/;
 const CONTINUATION = /^ {2,}\S/;
+/** A cell of the row below a table's header, such as `--:`. */
 const DELIMITER = /^:?-+:?$/;
+/** A bar that separates cells, because it is not escaped. */
 const BAR = /(?<!\\)\|/;
 
 /** Parses quotes, lists, headings and tables, and their content. */
 class BlockParser {
+  /** The message's code spans and blocks, in the order of their placeholders. */
   readonly #codes: Iterator<Code>;
 
   constructor(codes: readonly Code[]) {
@@ -68,14 +75,14 @@ class BlockParser {
   read(text: string, depth: number, minItems = 2): readonly Markup[] {
     const lines = text.split('\n');
     const parts: Markup[] = [];
-    let plain: string[] = [];
+    let plainLines: string[] = [];
     const flushPlain = (end = ''): void => {
-      if (plain.length > 0) parts.push(...this.#parseInline(plain.join('\n') + end));
-      plain = [];
+      if (plainLines.length > 0) parts.push(...this.#parseInline(plainLines.join('\n') + end));
+      plainLines = [];
     };
     for (let at = 0; at < lines.length;) {
       const block = depth < MAX_DEPTH ? blockAt(lines, at, minItems) : null;
-      if (block === null) plain.push(lines[at] ?? '');
+      if (block === null) plainLines.push(lines[at] ?? '');
       else {
         flushPlain('\n');
         parts.push(this.#parseBlock(block, depth));
@@ -103,6 +110,7 @@ class BlockParser {
         return {
           type,
           columns: cellsOf(lines[1] ?? '').map(alignmentOf),
+          // The second line is the delimiter row.
           rows: lines
             .filter((_, at) => at !== 1)
             .map((line) => cellsOf(line).map((cell) => this.#parseInline(cell))),
@@ -135,7 +143,7 @@ function blockAt(lines: readonly string[], at: number, minItems: number): Block 
     while (QUOTED.test(lines[end] ?? '')) end += 1;
     return { type: 'quote', lines: lines.slice(at, end) };
   }
-  return ITEM.test(first) ? listAt(lines, at, minItems) : tableAt(lines, at);
+  return LIST_ITEM.test(first) ? listAt(lines, at, minItems) : tableAt(lines, at);
 }
 
 /**
@@ -172,8 +180,8 @@ function listAt(lines: readonly string[], at: number, minItems: number): Block |
   for (; end < lines.length; end += 1) {
     const line = lines[end] ?? '';
     // One empty line may stand between two items.
-    const isGap = line === '' && ITEM.test(lines[end + 1] ?? '');
-    if (ITEM.test(line)) items += 1;
+    const isGap = line === '' && LIST_ITEM.test(lines[end + 1] ?? '');
+    if (LIST_ITEM.test(line)) items += 1;
     else if (!isGap && !CONTINUATION.test(line)) break;
   }
   return items < minItems ? null : { type: 'list', lines: lines.slice(at, end) };
@@ -187,9 +195,9 @@ interface Item {
 /** Splits a list into items. Lines that are indented more than the first belong to the item above them. */
 function itemsOf(lines: readonly string[]): readonly Item[] {
   const items: { readonly number: number | null; readonly lines: string[] }[] = [];
-  const outermost = ITEM.exec(lines[0] ?? '')?.[1]?.length ?? 0;
+  const outermost = LIST_ITEM.exec(lines[0] ?? '')?.[1]?.length ?? 0;
   for (const line of lines) {
-    const [marker = '', indent = '', digits] = ITEM.exec(line) ?? [];
+    const [marker = '', indent = '', digits] = LIST_ITEM.exec(line) ?? [];
     if (marker !== '' && indent.length <= outermost)
       items.push({
         number: digits === undefined ? null : Number(digits),
@@ -197,7 +205,7 @@ function itemsOf(lines: readonly string[]): readonly Item[] {
       });
     else if (line !== '') items.at(-1)?.lines.push(line.replace(/^ {1,4}/, ''));
   }
-  return items.map(({ number, lines: own }) => ({ number, text: own.join('\n') }));
+  return items.map(({ number, lines: itemLines }) => ({ number, text: itemLines.join('\n') }));
 }
 
 /** The prefix of a stored action, as in `/me waves`. IRC clients send and receive it as a CTCP ACTION. */
@@ -212,7 +220,7 @@ export const plainText = (text: string): string =>
 
 function withoutMarkup(text: string): string {
   const { caption, files } = parseAllFiles(text);
-  const words = inOneLine(plain(markup(caption)));
+  const words = inOneLine(flatten(markup(caption)));
   if (files.length === 0) return words;
   const names = files.map(({ name }) => name).join(', ');
   return caption === '' ? names : `${words} (${names})`;
@@ -221,16 +229,16 @@ function withoutMarkup(text: string): string {
 /** Collapses whitespace. U+FEFF is kept, because it is not a space although `\s` matches it. */
 const inOneLine = (text: string): string => text.replaceAll(/[^\S\ufeff]+/g, ' ').trim();
 
-const plain = (parts: readonly Markup[]): string =>
+const flatten = (parts: readonly Markup[]): string =>
   parts
     .map((part) => {
       if ('text' in part) return part.type === 'block' ? ` ${part.text} ` : part.text;
       if (part.type === 'list')
-        return part.items.map(({ number, content }) => ` ${bullet(number)} ${plain(content)} `).join('');
-      if (part.type === 'table') return ` ${part.rows.map((row) => row.map(plain).join(', ')).join('; ')} `;
+        return part.items.map(({ number, content }) => ` ${bullet(number)} ${flatten(content)} `).join('');
+      if (part.type === 'table') return ` ${part.rows.map((row) => row.map(flatten).join(', ')).join('; ')} `;
       if (!('content' in part)) return part.name;
-      if (part.type === 'heading') return ` ${plain(part.content)} `;
-      return part.type === 'quote' ? ` “${plain(part.content)}” ` : plain(part.content);
+      if (part.type === 'heading') return ` ${flatten(part.content)} `;
+      return part.type === 'quote' ? ` “${flatten(part.content)}” ` : flatten(part.content);
     })
     .join('');
 

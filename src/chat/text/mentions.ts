@@ -13,8 +13,10 @@ const URL_START = /https?:\/\/|www\./gi;
 export function splitProse(text: string): readonly string[] {
   const codes = codeIn(text);
   const nonProse: { readonly start: number; readonly end: number }[] = [];
+  // The index of the first code that is not in `nonProse` yet.
   let next = 0;
   for (const { index } of text.matchAll(URL_START)) {
+    // Add the code that ends before this URL first, so that the ranges stay in order.
     for (let code = codes[next]; code !== undefined && code.end <= index; code = codes[next]) {
       nonProse.push(code);
       next += 1;
@@ -62,18 +64,18 @@ export function* mentionedNames(text: string): Iterable<string> {
  */
 export function mentionMatcher(name: string, isBot = false): (text: string) => boolean {
   const names = [name.toLowerCase(), ...(isBot ? [] : ['all'])];
-  const isMentioned = (text: string): boolean => {
+  const hasMention = (text: string): boolean => {
     for (const [, typed = ''] of text.matchAll(MENTION)) {
       const word = typed.toLowerCase();
-      if (names.some((one) => word.startsWith(one) && !/\w/.test(word.slice(one.length)))) return true;
+      if (names.some((own) => word.startsWith(own) && !/\w/.test(word.slice(own.length)))) return true;
     }
     return false;
   };
   return (text) => {
-    if (!text.includes('@') || !isMentioned(text)) return false;
+    if (!text.includes('@') || !hasMention(text)) return false;
     // Fast path, because nearly every text has no code or URL.
     if (!/`|:\/\/|www\./i.test(text)) return true;
-    return splitProse(text).some((part, index) => index % 2 === 0 && isMentioned(part));
+    return splitProse(text).some((part, index) => index % 2 === 0 && hasMention(part));
   };
 }
 
@@ -90,8 +92,8 @@ export interface MentionOptions {
 }
 
 /**
- * How the page sends `@here`. Every client and node reads it as `@all`, but it causes no email or push
- * notification.
+ * The text that the web client sends for `@here`. Every client and node reads it as `@all`, but it causes no
+ * email or push notification.
  */
 export const HERE = '@all (here)';
 

@@ -11,6 +11,7 @@ interface QuietHours {
   /** Minutes since local midnight. */
   readonly from: number;
   readonly to: number;
+  /** Formats a time as `HH:MM` in the user's time zone. */
   readonly clock: Intl.DateTimeFormat;
 }
 
@@ -18,15 +19,15 @@ interface QuietHours {
  * Formatters by lower-case time zone. The cache is bounded, because only the roughly 600 known zones are
  * stored.
  */
-const clocks = new Map<string, Intl.DateTimeFormat>();
+const formatters = new Map<string, Intl.DateTimeFormat>();
 
 function formatterFor(timeZone: string): Intl.DateTimeFormat | null {
   const key = timeZone.toLowerCase();
   try {
     const clock =
-      clocks.get(key) ??
+      formatters.get(key) ??
       new Intl.DateTimeFormat('en-GB', { timeZone, hour: '2-digit', minute: '2-digit', hourCycle: 'h23' });
-    clocks.set(key, clock);
+    formatters.set(key, clock);
     return clock;
   } catch {
     return null;
@@ -58,10 +59,11 @@ function minutesLeft({ from, to, clock }: QuietHours, timeMs: number): number {
  */
 export function endOfQuietHours(text: string, timeMs: number): number {
   const hours = text === '' ? null : parseQuietHours(text);
-  const left = hours === null ? 0 : minutesLeft(hours, timeMs);
-  if (hours === null || left === 0) return 0;
-  const endMs = timeMs - (timeMs % MINUTE_MS) + left * MINUTE_MS;
-  // The clock may be set forward or back in between, for daylight saving time.
+  const remainingMinutes = hours === null ? 0 : minutesLeft(hours, timeMs);
+  if (hours === null || remainingMinutes === 0) return 0;
+  const endMs = timeMs - (timeMs % MINUTE_MS) + remainingMinutes * MINUTE_MS;
+  // Daylight saving time may begin or end before `endMs`. If the clock is set forward, the quiet hours end an
+  // hour earlier. If it is set back, some of them are still left at `endMs`.
   const earlierMs = endMs - 60 * MINUTE_MS;
   if (earlierMs > timeMs && minutesLeft(hours, earlierMs) === 0) return earlierMs;
   return endMs + minutesLeft(hours, endMs) * MINUTE_MS;

@@ -9,8 +9,8 @@ export const LOGGED_IN = 'user : {name} is now logged in';
 
 /** The account name in the reply to a successful login or sign-up; null for other texts. */
 export function nameInLogin(text: string): string | null {
-  for (const sentence of [ACCOUNT_CREATED, LOGGED_IN]) {
-    const [before = '', after = ''] = sentence.split('{name}');
+  for (const template of [ACCOUNT_CREATED, LOGGED_IN]) {
+    const [before = '', after = ''] = template.split('{name}');
     if (text.startsWith(before) && text.endsWith(after)) return text.slice(before.length, -after.length);
   }
   return null;
@@ -21,7 +21,7 @@ export const LIST_ALL_PREFIX = 'Showing all accounts: ';
 export const LIST_MATCHED_PREFIX = 'Account matched: ';
 
 export function namesInList(text: string): readonly string[] {
-  const prefix = [LIST_ALL_PREFIX, LIST_MATCHED_PREFIX].find((it) => text.startsWith(it));
+  const prefix = [LIST_ALL_PREFIX, LIST_MATCHED_PREFIX].find((candidate) => text.startsWith(candidate));
   return prefix === undefined || text === prefix ? [] : text.slice(prefix.length).split(',');
 }
 

@@ -1,16 +1,19 @@
 /*
- * The texts with which a node refuses a command. Each is declared here once, and only `refusalIn` parses
- * them.
+ * The texts with which a node refuses a command, and the parser with which clients recognize them
+ * (`refusalIn`). Each text is declared here once.
+ *
  * The keys and texts are stored or released, so they keep some older words. A `talk` is a group conversation,
- * a `company` an identity provider, a `pass` a login code, and a `place` a membership.
+ * a `company` an identity provider, a `pass` a login code, a `place` a membership, a `hook` a webhook, and a
+ * `ticket` the signed token of a login in progress.
  */
 
 import { withoutBrackets } from './read-replies.ts';
 
 /**
- * The codes of tagged replies. They are documented in docs/protocol.md and stable, because clients depend on
- * them. `unavailable` and `busy` guarantee that nothing was done. `unknown` means that the command is in
- * doubt.
+ * The machine-readable codes of replies. They are documented in docs/protocol.md and stable, because clients
+ * depend on them. `unavailable` and `busy` guarantee that nothing was done, and `unknown` means that the
+ * command may still take effect. `taken` is for a name in use, and `below-floor` for a request number that
+ * the client has declared finished.
  */
 export type ReplyCode =
   | 'ok'
@@ -29,9 +32,9 @@ export type ReplyCode =
   | 'unknown';
 
 /**
- * The reasons for which the state machine's rules refuse a command, each with its reply code and text. A text
- * may use `{subject}` and `{limit}`. The optional second text is used when the subject is empty. Append new
- * reasons at the end, because their indexes are stored.
+ * The reasons for which the replicated state machine refuses a command, each with its reply code and text. A
+ * text may use `{subject}` and `{limit}`. The optional second text is used when the subject is empty. Append
+ * new reasons at the end, because their indexes are stored.
  */
 export const REFUSALS = {
   'no-room': ['not-found', 'there is no room {subject}'],
@@ -50,7 +53,10 @@ export const REFUSALS = {
   'too-many-rooms-of-yours': ['full', 'you are already in {limit} rooms, the limit: leave one first'],
   'room-full': ['full', '{subject} is full ({limit} people)'],
   'too-many-blocked': ['full', 'you have already blocked {limit} people, the limit'],
-  /** A client ID that belongs to a device was used for a client that is not a device, or the reverse. */
+  /**
+   * A client ID that belongs to a device (a client that syncs all conversations) was used for another kind of
+   * client, or the reverse.
+   */
   'other-kind-of-client': ['conflict', 'this client ID belongs to another kind of client: use a new one'],
   'no-conversation': ['not-found', 'you have not talked to {subject} yet'],
   'not-yourself': ['invalid', 'you cannot block yourself'],
@@ -181,8 +187,8 @@ export const REFUSALS = {
 export type Refusal = keyof typeof REFUSALS;
 
 /**
- * Reasons for which a node refuses a command without running the rules, grouped by reply code. They are not
- * stored, so their order does not matter.
+ * Reasons for which a node refuses a command itself, before the state machine sees it. The comments give
+ * their reply codes. They are not stored, so their order does not matter.
  */
 const NODE_REFUSALS = {
   // invalid
@@ -248,8 +254,8 @@ export const REASON_PREFIX = {
  */
 export function reasonText(text: string): string {
   if (text.startsWith('[')) return withoutBrackets(text);
-  const before = Object.values(REASON_PREFIX).find((words) => text.includes(words));
-  return before === undefined ? text : text.slice(text.indexOf(before) + before.length);
+  const prefix = Object.values(REASON_PREFIX).find((words) => text.includes(words));
+  return prefix === undefined ? text : text.slice(text.indexOf(prefix) + prefix.length);
 }
 
 /** A parsed refusal. `subject` and `limit` are empty if its text has none. */
@@ -264,12 +270,13 @@ let templates: readonly (readonly [reason: string, parts: readonly string[]])[] 
 
 /** Parses the reason from a reply's text, in linear time. Returns null if the text is not declared here. */
 export function refusalIn(text: string): ParsedRefusal | null {
-  // Try templates that begin with a placeholder last. Other texts may quote user input, and so end like them.
+  // Sort by the length of the leading literal text, longest first. A template that begins with a placeholder
+  // must be tried last, because it could match another refusal that quotes user input.
   templates ??= [
-    ...Object.entries(REFUSALS).flatMap(([reason, [, ...texts]]) => texts.map((it) => [reason, it] as const)),
+    ...Object.entries(REFUSALS).flatMap(([reason, [, ...texts]]) => texts.map((t) => [reason, t] as const)),
     ...Object.entries(NODE_REFUSALS),
   ]
-    .map(([reason, sentence]) => [reason, sentence.split(PLACEHOLDER)] as const)
+    .map(([reason, template]) => [reason, template.split(PLACEHOLDER)] as const)
     .sort(
       ([, a], [, b]) => (b[0]?.length ?? 0) - (a[0]?.length ?? 0) || b.join('').length - a.join('').length,
     );
@@ -286,18 +293,18 @@ export function refusalIn(text: string): ParsedRefusal | null {
  * alternates literal text and placeholder names.
  */
 function matchTemplate(
-  [start = '', ...others]: readonly string[],
+  [start = '', ...rest]: readonly string[],
   text: string,
 ): Record<string, string> | null {
   if (!text.startsWith(start)) return null;
   const values: Record<string, string> = {};
   let at = start.length;
-  for (let next = 0; next < others.length; next += 2) {
-    const [name = '', after = ''] = others.slice(next, next + 2);
-    const end = next + 2 < others.length ? text.indexOf(after, at) : text.length - after.length;
-    if (end < at || !text.startsWith(after, end)) return null;
+  for (let index = 0; index < rest.length; index += 2) {
+    const [name = '', literal = ''] = rest.slice(index, index + 2);
+    const end = index + 2 < rest.length ? text.indexOf(literal, at) : text.length - literal.length;
+    if (end < at || !text.startsWith(literal, end)) return null;
     values[name] = text.slice(at, end);
-    at = end + after.length;
+    at = end + literal.length;
   }
   return at === text.length ? values : null;
 }

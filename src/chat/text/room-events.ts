@@ -1,6 +1,6 @@
 /**
- * The texts of the history lines that report a change to a room. Each follows the name of the user who acted.
- * They never change, because clients both show them as they are and parse them.
+ * The texts of the history lines that report a change to a room. Each follows the name of the user who acted,
+ * as in "ann renamed #a to #b". They never change, because clients both show them as they are and parse them.
  */
 const SENTENCES = {
   renamed: 'renamed {from} to {to}',
@@ -36,6 +36,7 @@ export type RoomEvent = {
 export const roomEventText = (event: RoomEvent): string =>
   SENTENCES[event.kind].replaceAll(/\{(\w+)\}/g, (_, placeholder: string) => event[placeholder as 'kind']);
 
+/** A pattern for each sentence, with a named group for each placeholder. */
 const PATTERNS = Object.entries(SENTENCES).map(
   ([kind, sentence]) => [kind, new RegExp(`^${sentence.replaceAll(/\{(\w+)\}/g, '(?<$1>\\S+)')}$`)] as const,
 );
@@ -50,8 +51,9 @@ export function roomEventIn(text: string): RoomEvent | null {
 }
 
 /**
- * The text of the line that reports an operator's purge of a user's messages (kind `clearing`). It is part of
- * the state's hash.
+ * The text of the history line that reports a purge: an operator deleted a user's messages with IDs from
+ * `first` to `last`. The stored kind of that line is `clearing`. The text is part of the state's hash, so it
+ * never changes.
  */
 export const clearingText = (name: string, first: number, last: number): string =>
   `removed what ${name} wrote from ${first} to ${last}`;

@@ -1,4 +1,7 @@
-/* Normalizes ("folds") texts for search, and parses search queries. */
+/*
+ * Normalizes ("folds") texts for search, so that case and accents do not matter, and parses search queries
+ * with their filters and dates.
+ */
 
 /**
  * Matches more than 30 combining marks in a row. That is the limit of Unicode's stream-safe format, and more
@@ -44,7 +47,7 @@ const EQUIVALENTS: ReadonlyMap<string, string> = new Map(
     ['þ', 'th'],
     ['æ', 'ae'],
     ['œ', 'oe'],
-  ].flatMap(([letters = '', same = '']) => Array.from(letters, (it): [string, string] => [it, same])),
+  ].flatMap(([letters = '', to = '']) => Array.from(letters, (letter): [string, string] => [letter, to])),
 );
 const HAS_EQUIVALENT = /[‘’‚‛ʼ′“”„‟″«»‐‑‒–—−يىكςłøđðþæœ]/g;
 
@@ -71,7 +74,10 @@ function foldCached(part: string): string {
   return result;
 }
 
-/** Converts to lower, upper and lower case again, which turns ß into ss and unifies the sigmas. */
+/**
+ * The full normalization. It converts to lower, upper and lower case again, which turns ß into ss and unifies
+ * the sigmas.
+ */
 const fold = (text: string): string =>
   limitCombiningMarks(text)
     .normalize('NFKD')
@@ -79,7 +85,7 @@ const fold = (text: string): string =>
     .toLowerCase()
     .toUpperCase()
     .toLowerCase()
-    .replaceAll(HAS_EQUIVALENT, (it) => EQUIVALENTS.get(it) ?? it)
+    .replaceAll(HAS_EQUIVALENT, (letter) => EQUIVALENTS.get(letter) ?? letter)
     .normalize('NFC');
 
 /** Percent-encoded bytes in a URL, as in `M%C3%A4rz`. */
@@ -104,9 +110,9 @@ function percentDecode(coded: string): string {
 
 /** A parsed search query. */
 export interface SearchTerms {
-  /** Words and quoted phrases, in the form of `folded`. A line must have them all. */
+  /** Words and quoted phrases, as `foldForSearch` returns them. A message must have them all. */
   readonly words: readonly string[];
-  /** The lower-case names after `from:`. A line from any of them matches. */
+  /** The lower-case names after `from:`. A message from any of them matches. */
   readonly from: readonly string[];
   /** The time range. `sinceMs` is inclusive, and `untilMs` exclusive. */
   readonly sinceMs: number;
@@ -114,6 +120,7 @@ export interface SearchTerms {
   readonly hasFile: boolean;
 }
 
+/** A phrase in quotation marks. */
 const PHRASE = /(?<!\S)["“„«]([^"“„«”»]+)["“”»](?!\S)/;
 const FROM = /^from:@?([\w.-]{1,32})$/i;
 const DAY = /^(\d{4})-(\d{1,2})-(\d{1,2})$/;

@@ -5,6 +5,7 @@
 
 import { codeIn } from './code-spans.ts';
 
+/** Captures an opening fence, and the single word that follows it on its line. */
 const FIRST_WORD = /^(`+)([\w+#.-]+)\n/;
 
 /** Names of languages that senders of Markdown put after the backticks. */
@@ -25,13 +26,15 @@ export const breakAfterFences = (text: string): string => withBreaks(text, new S
  */
 export const breakAfterFencesExceptLanguages = (text: string): string => withBreaks(text, LANGUAGES);
 
+/** Adds the line breaks, except where the first word is one of `languages`. */
 function withBreaks(text: string, languages: ReadonlySet<string>): string {
   let result = '';
   let from = 0;
   for (const { start, end } of codeIn(text)) {
     const [, fence = '', word] = FIRST_WORD.exec(text.slice(start, end)) ?? [];
     if (word === undefined || languages.has(word.toLowerCase())) continue;
-    // Each such block has a line break, so this search stays within the text since the previous one.
+    // Inside a quote, the new line needs the quote marker too. The backward search is cheap, because it stops
+    // at the previous block's line break at the latest.
     const isQuoted = text.startsWith('> ', text.lastIndexOf('\n', start) + 1);
     result += `${text.slice(from, start)}${fence}\n${isQuoted ? '> ' : ''}`;
     from = start + fence.length;

@@ -1,6 +1,9 @@
 /*
- * Converts a Slack message (its text, Block Kit blocks and attachments) to lines of text. It serves incoming
- * webhooks and the import of Slack exports.
+ * Converts a Slack message to Conclave's text, for incoming webhooks and for the import of Slack exports.
+ *
+ * A Slack message has up to three sources of text: `text`, `blocks` (Slack's Block Kit layout) and
+ * `attachments`. `SlackReader` walks this untrusted JSON and yields lines. The functions after it convert the
+ * inline markup within a line.
  */
 
 import { HERE } from './mentions.ts';
@@ -21,9 +24,9 @@ export { isObject };
  * Slack allows a few hundred.
  */
 const MAX_PARTS = 2_000;
-/** More fields than any Slack block has. */
+/** The maximum number of fields read from one block, which is more than any Slack block has. */
 const MAX_KEYS = 50;
-/** Deeper than any Slack block. */
+/** The maximum nesting depth, which is deeper than any Slack block. */
 const MAX_LEVELS = 12;
 
 /** The fields that hold visible text, in any type of block. */
@@ -49,11 +52,14 @@ const SKIPPED_FIELDS = new Set(['confirm', 'placeholder', 'options', 'option_gro
 const MESSAGE_FIELDS = new Set(['text', 'blocks', 'attachments']);
 
 /** Slack's own fallback for a message that has only blocks. */
-const PLACEHOLDER = /^This (?:content|message) (?:can.t be displayed|contains interactive elements)\.?$/;
-/** Markup and repetition make the input longer than the result, but rarely by more than this factor. */
+const STUB_TEXT = /^This (?:content|message) (?:can.t be displayed|contains interactive elements)\.?$/;
+/**
+ * At most this many times the result's maximum length is read, because markup and repetition make the input
+ * longer than the result.
+ */
 const INPUT_FACTOR = 5;
 
-/** Context that only an import has. Webhooks have none. */
+/** What an import knows about the exported workspace, such as its users' names. Webhooks have no context. */
 export interface SlackContext {
   /** Converts a text with Slack's markup, mentions and emoji names. */
   convert(text: string): string;
@@ -105,14 +111,14 @@ class SlackReader {
 
   /** Collects lines until their total length exceeds the character limit. */
   takeWithinLimit(lines: Iterable<string>): readonly string[] {
-    const taken: string[] = [];
+    const collected: string[] = [];
     let characters = 0;
     for (const line of lines) {
-      taken.push(line);
+      collected.push(line);
       characters += line.length + 1;
       if (characters > this.#maxCharacters) break;
     }
-    return taken;
+    return collected;
   }
 
   *#message(message: Fields): Lines {
@@ -122,8 +128,8 @@ class SlackReader {
     // Many senders repeat the message's text at the start of the first attachment.
     const repeated = new Set(body);
     for (const attachment of this.#objects(attachments)) {
-      // The attachment's color becomes a symbol. It ends the first line, because bots and the page match the
-      // beginning of an alert.
+      // The attachment's color becomes a colored circle. It goes at the end of the first line, because bots
+      // and the web client match the beginning of an alert.
       let colorSymbol = this.#isWebhook ? colorMark(asText(attachment['color'])) : '';
       for (const line of this.#attachment(attachment, asText(username))) {
         if (repeated.has(line)) continue;
@@ -146,17 +152,17 @@ class SlackReader {
     const isStoredTwice =
       this.#importContext !== undefined &&
       Array.isArray(blocks) &&
-      blocks.every((it) => it?.type === 'rich_text');
+      blocks.every((item) => item?.type === 'rich_text');
     if (isStoredTwice && asText(bot) === '' && textLines.length > 0) return textLines;
     const blockLines = this.takeWithinLimit(this.#blocks(blocks, 0));
     if (blockLines.length === 0) return textLines;
-    // If a bot sends only one of the two, Slack generates the other.
+    // If a bot sends only `text` or only `blocks`, Slack generates the other. Avoid showing both.
     if (this.#importContext !== undefined && containsAllWords(textLines, blockLines)) {
       if (isStoredTwice) return textLines;
       if (containsAllWords(blockLines, textLines)) return blockLines;
     }
     const known = new Set(blockLines.map(withoutMarks));
-    const addsNothing = textLines.every((line) => known.has(withoutMarks(line)) || PLACEHOLDER.test(line));
+    const addsNothing = textLines.every((line) => known.has(withoutMarks(line)) || STUB_TEXT.test(line));
     return addsNothing ? blockLines : [...textLines, ...blockLines];
   }
 
@@ -188,6 +194,7 @@ class SlackReader {
     }
   }
 
+  /** Yields an attachment's lines, or else its `fallback` text. A shared message becomes a quote. */
   *#attachment(attachment: Fields, username: string): Lines {
     const quote = attachment['is_share'] === true || attachment['is_msg_unfurl'] === true ? '> ' : '';
     let isEmpty = true;
@@ -203,6 +210,7 @@ class SlackReader {
     yield* this.#textLines(pretext);
     yield* this.#textLines(attachment['author_name']);
     yield* urlIn(attachment['author_link']);
+    // Senders often repeat the title or its link in other fields. Each is shown only once.
     if (![link, pretext].includes(title)) yield* this.#textLines(title);
     const links = new Set<string>();
     if (text !== title) yield* this.#textLines(text, links);
@@ -272,15 +280,15 @@ class SlackReader {
     if (type === 'rich_text_list') {
       const indent = '  '.repeat(Math.min(MAX_LEVELS, toCount(part['indent'])));
       let itemNumber = toCount(part['offset']);
-      for (const item of this.#objects(elements)) {
+      for (const el of this.#objects(elements)) {
         itemNumber += 1;
-        const [words = '', ...others] = this.#richText(item, level + 1);
+        const [words = '', ...others] = this.#richText(el, level + 1);
         yield `${indent}${style === 'ordered' ? `${itemNumber}.` : '-'} ${words}`;
         for (const line of others) yield `${indent}  ${line}`;
       }
       return;
     }
-    const lines = linesIn(Array.from(this.#objects(elements), (it) => this.#richWords(it)).join(''));
+    const lines = linesIn(Array.from(this.#objects(elements), (el) => this.#readElement(el)).join(''));
     if (type === 'rich_text_preformatted') yield* ['```', ...lines, '```'];
     else for (const line of lines) yield type === 'rich_text_quote' ? `> ${line}` : line;
   }
@@ -296,6 +304,7 @@ class SlackReader {
     }
   }
 
+  /** Formats a field of an attachment as `title: value`. */
   *#field({ title, value }: Fields): Lines {
     const name = joinLines(this.#textLines(title));
     const [first = '', ...others] = this.#textLines(value);
@@ -318,8 +327,11 @@ class SlackReader {
         yield plainLine(line, links);
   }
 
-  #richWords(element: Fields): string {
-    const words = this.#readString(richWords(element));
+  /**
+   * The text of one element of rich text. An import resolves the IDs of users and channels, and emoji names.
+   */
+  #readElement(element: Fields): string {
+    const words = this.#readString(elementText(element));
     const { type } = element;
     if (this.#importContext === undefined)
       return type === 'broadcast' && element['range'] === 'here' ? HERE : words;
@@ -334,6 +346,7 @@ class SlackReader {
     return text;
   }
 
+  /** Returns an object's keys, and charges them to the budget of parts. */
   #keys(object: Fields): readonly string[] {
     const keys = Object.keys(object).slice(0, Math.max(0, this.#partsLeft));
     this.#partsLeft -= keys.length;
@@ -343,10 +356,10 @@ class SlackReader {
   /** Yields the objects in an array, and charges each element to the budget of parts. */
   *#objects(value: unknown): Generator<Fields, void> {
     if (!Array.isArray(value)) return;
-    for (const one of value as readonly unknown[]) {
+    for (const item of value as readonly unknown[]) {
       this.#partsLeft -= 1;
       if (this.#partsLeft < 0) return;
-      if (isObject(one)) yield one;
+      if (isObject(item)) yield item;
     }
   }
 }
@@ -357,17 +370,17 @@ const joinLines = (lines: Lines): string => [...lines].join(' ');
 const withoutMarks = (line: string): string => line.replace(/[*_~`\s]/g, '');
 
 /**
- * Whether `first` contains all words of `second`, apart from list numbers and the names that Slack gives to
- * controls.
+ * Whether `haystack` contains all words of `needles`, apart from list numbers and the names that Slack gives
+ * to controls.
  */
-function containsAllWords(first: readonly string[], second: readonly string[]): boolean {
+function containsAllWords(haystack: readonly string[], needles: readonly string[]): boolean {
   const wordsIn = (lines: readonly string[]): readonly string[] =>
     lines
       .join('\n')
       .replace(GENERATED, '')
       .match(/[\p{L}\p{N}]+/gu) ?? [];
-  const known = new Set(wordsIn(first));
-  return first.length > 0 && wordsIn(second).every((word) => known.has(word));
+  const known = new Set(wordsIn(haystack));
+  return haystack.length > 0 && wordsIn(needles).every((word) => known.has(word));
 }
 
 /** Matches what Slack adds when it generates a text from blocks: list numbers and the names of controls. */
@@ -379,9 +392,9 @@ const toCount = (value: unknown): number => Math.max(0, Math.floor(Number(value)
 
 type Lines = Generator<string, void>;
 
-/** Slack cuts longer texts. */
+/** Longer strings are truncated, as Slack does. */
 const MAX_CHARACTERS = 40_000;
-/** Further links of one line are left out. */
+/** The maximum number of URLs that are appended to one line. */
 const MAX_LINKS = 20;
 /**
  * `<` starts a link or mention only if the rest looks like one, because many senders do not escape their
@@ -393,6 +406,7 @@ const ENTITIES: Readonly<Record<string, string>> = { '&lt;': '<', '&gt;': '>', '
 
 /** Matches Slack's `*bold*`, which Conclave would show as italic. */
 export const BOLD = /(?<![\w*])\*(?=[^\s*])([^*\n]{1,2000})(?<=\S)\*(?![\w*])/g;
+/** Code and URLs, in which markup has no meaning. */
 const VERBATIM = /```[^]*?```|`[^`\n]*`|https?:\/\/[^\s|>]*/;
 const BOLD_OR_VERBATIM = new RegExp(`${VERBATIM.source}|${BOLD.source}`, 'g');
 
@@ -413,7 +427,7 @@ function plainLine(line: string, shownLinks: Set<string> | undefined): string {
   const links = new Set<string>();
   const words = line.replace(
     MARKUP,
-    (sign, inside: string | undefined) => ENTITIES[sign] ?? referenceText(inside ?? sign, links),
+    (match, inside: string | undefined) => ENTITIES[match] ?? referenceText(inside ?? match, links),
   );
   const shown = [...links].filter((link) => !isPrefixOfAnother(link, links));
   for (const link of shown) if (shownLinks !== undefined && shownLinks.size < MAX_LINKS) shownLinks.add(link);
@@ -462,12 +476,12 @@ export function referenceIn(inside: string): Reference {
       target,
       words: mentionsEveryone(target) ? '@all' : words || target.replace(/^subteam\^/, '@'),
     };
-  const isBare = ['', target, whole].includes(words);
-  return isBare ? { kind: 'text', target, words: target } : { kind: 'link', target, words };
+  const hasNoLabel = ['', target, whole].includes(words);
+  return hasNoLabel ? { kind: 'text', target, words: target } : { kind: 'link', target, words };
 }
 
 /** The text of one rich text element. */
-function richWords(element: Fields): string {
+function elementText(element: Fields): string {
   const { type, text, url } = element;
   switch (type) {
     case 'link':
@@ -505,7 +519,7 @@ function dateOf(seconds: number): string {
 }
 
 export const unescaped = (text: string): string =>
-  text.replace(/&(?:lt|gt|amp);/g, (it) => ENTITIES[it] ?? it);
+  text.replace(/&(?:lt|gt|amp);/g, (item) => ENTITIES[item] ?? item);
 
 const mentionsEveryone = (range: string): boolean => /^(?:all|channel|here|everyone|group)\b/.test(range);
 

@@ -2,7 +2,10 @@ import { limitCombiningMarks } from './search-terms.ts';
 import { refusalText } from './refusals.ts';
 
 /*
- * Makes user input safe to show, and validates names and profile texts.
+ * Makes user input safe to show. In this order: escaping of unprintable characters, the encoding of
+ * multi-line texts in a protocol line, validation of names and profile texts, and deriving valid names from
+ * external ones.
+ *
  * Characters that must not reach another user's terminal are escaped, as in `\u{1b}`. These are control
  * characters (escape sequences, tabs), line and paragraph separators, and invisible characters. The joiners
  * U+200C and U+200D and the variation selectors are kept. Persian, several Indian scripts, Mongolian and many
@@ -15,7 +18,7 @@ const UNPRINTABLE =
 /** Printable ASCII, the fast path for most texts. */
 const PLAIN = /^[\x20-\x7e]*$/;
 
-const ECHO_CHARACTERS = 64;
+const MAX_QUOTED_LENGTH = 64;
 
 const escaped = (character: string): string => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`;
 
@@ -34,7 +37,7 @@ const FLAG_OR_UNPRINTABLE =
  * them silently.
  */
 const HARMLESS = /[\u{34f}\u{ad}\u{61c}\u{180e}\u{200b}\u{200e}\u{200f}\u{2060}-\u{2064}\u{feff}]/u;
-/** Matches the unprintable characters that `safeLines` does not keep everywhere. Few texts have one. */
+/** Matches the unprintable characters other than newlines, tabs and harmless ones. Few texts have one. */
 const SUSPECT = new RegExp(`${UNPRINTABLE.source}(?<![\\n\\t]|${HARMLESS.source})`, 'u');
 const BIDI_CONTROLS = /[\u{202a}-\u{202e}\u{2066}-\u{2069}]/gu;
 
@@ -51,14 +54,16 @@ export const safeLines = (text: string): string =>
         .join('\n');
 
 /**
- * Escapes unprintable characters, except for regional flags (the only long matches), the character `kept`,
- * and harmless ones.
+ * Escapes unprintable characters, except for regional flags (the only matches longer than 2), the character
+ * `allowed`, and harmless ones.
  */
-function escapeLine(line: string, kept: string): string {
+function escapeLine(line: string, allowed: string): string {
   if (PLAIN.test(line)) return line;
-  const directions = harmlessBidiControls(line);
-  return line.replace(FLAG_OR_UNPRINTABLE, (it, at: number) =>
-    it.length > 2 || it === kept || HARMLESS.test(it) || directions.has(at) ? it : escaped(it),
+  const safeBidi = harmlessBidiControls(line);
+  return line.replace(FLAG_OR_UNPRINTABLE, (match, at: number) =>
+    match.length > 2 || match === allowed || HARMLESS.test(match) || safeBidi.has(at)
+      ? match
+      : escaped(match),
   );
 }
 
@@ -70,54 +75,56 @@ const POP_ISOLATE = '\u{2069}';
 const ISOLATES = '\u{2066}\u{2067}\u{2068}';
 
 /**
- * Returns the offsets of harmless bidi controls. A control applies until its terminator or the end of the
- * line. Left-to-right embeddings move nothing. Right-to-left ones must be terminated, or characters after the
- * text would move. Overrides reorder letters, and are escaped. The exception is a left-to-right override
- * without letters, which often comes with phone numbers.
+ * Returns the offsets of the harmless bidi controls, the invisible characters that set the direction of text.
+ * A control applies until its terminator or the end of the line.
+ * - Left-to-right embeddings move nothing, and are harmless.
+ * - Right-to-left ones are harmless only if terminated, or characters after the text would move.
+ * - Overrides reorder letters. Only a left-to-right one without letters is harmless. It often comes with
+ *   phone numbers.
  */
 function harmlessBidiControls(line: string): ReadonlySet<number> {
   const harmless = new Set<number>();
   const open: { readonly sign: string; readonly at: number }[] = [];
-  let isolates = 0;
-  /** No letter so far is at or after this offset. */
+  let openIsolates = 0;
+  /** The offset after which no letter has been seen so far. */
   let lettersEnd = 0;
-  let from = 0;
+  let scannedTo = 0;
   /**
    * Closes the innermost `count` controls, and records the harmless ones. `open` means that the line ended
    * without their terminator.
    */
   const closeControls = (count: number, how: 'ended' | 'open'): void => {
-    for (const { sign, at } of open.splice(open.length - count)) {
-      if (ISOLATES.includes(sign)) isolates -= 1;
-      const isHarmless = sign === LTR_OVERRIDE ? lettersEnd <= at : sign !== RTL_OVERRIDE && how === 'ended';
-      if (isHarmless || LTR_EMBEDDINGS.includes(sign)) harmless.add(at);
+    for (const { sign: char, at } of open.splice(open.length - count)) {
+      if (ISOLATES.includes(char)) openIsolates -= 1;
+      const isHarmless = char === LTR_OVERRIDE ? lettersEnd <= at : char !== RTL_OVERRIDE && how === 'ended';
+      if (isHarmless || LTR_EMBEDDINGS.includes(char)) harmless.add(at);
     }
   };
-  for (const { index, 0: sign } of line.matchAll(BIDI_CONTROLS)) {
-    if (/\p{L}/u.test(line.slice(from, index))) lettersEnd = index;
-    from = index;
-    if (sign === POP_FORMATTING || sign === POP_ISOLATE) harmless.add(index);
+  for (const { index, 0: char } of line.matchAll(BIDI_CONTROLS)) {
+    if (/\p{L}/u.test(line.slice(scannedTo, index))) lettersEnd = index;
+    scannedTo = index;
+    if (char === POP_FORMATTING || char === POP_ISOLATE) harmless.add(index);
     else {
-      open.push({ sign, at: index });
-      if (ISOLATES.includes(sign)) isolates += 1;
+      open.push({ sign: char, at: index });
+      if (ISOLATES.includes(char)) openIsolates += 1;
     }
     const last = open.at(-1);
-    if (sign === POP_FORMATTING && last !== undefined && !ISOLATES.includes(last.sign))
+    if (char === POP_FORMATTING && last !== undefined && !ISOLATES.includes(last.sign))
       closeControls(1, 'ended');
     // The end of an isolate also ends everything that began inside it.
-    if (sign === POP_ISOLATE && isolates > 0)
-      closeControls(open.length - open.findLastIndex((it) => ISOLATES.includes(it.sign)), 'ended');
+    if (char === POP_ISOLATE && openIsolates > 0)
+      closeControls(open.length - open.findLastIndex((control) => ISOLATES.includes(control.sign)), 'ended');
   }
-  if (open.length > 0 && /\p{L}/u.test(line.slice(from))) lettersEnd = line.length;
+  if (open.length > 0 && /\p{L}/u.test(line.slice(scannedTo))) lettersEnd = line.length;
   closeControls(open.length, 'open');
   return harmless;
 }
 
 /** Escapes and truncates input for quoting in an error. */
 export const quoteInput = (text: string): string => {
-  if (text.length <= ECHO_CHARACTERS) return visibleText(text);
-  const characters = Array.from(text.slice(0, 2 * ECHO_CHARACTERS));
-  return `${visibleText(characters.slice(0, ECHO_CHARACTERS).join(''))}…`;
+  if (text.length <= MAX_QUOTED_LENGTH) return visibleText(text);
+  const characters = Array.from(text.slice(0, 2 * MAX_QUOTED_LENGTH));
+  return `${visibleText(characters.slice(0, MAX_QUOTED_LENGTH).join(''))}…`;
 };
 
 /*
@@ -125,7 +132,7 @@ export const quoteInput = (text: string): string => {
  * they are escaped in both directions.
  */
 
-const ESCAPED = /[\\\n\t\u2028\u2029]/g;
+const NEEDS_ESCAPE = /[\\\n\t\u2028\u2029]/g;
 /** U+2028 and U+2029 become newlines, because some programs end lines with them. */
 const ESCAPES: Readonly<Record<string, string>> = {
   '\\': '\\\\',
@@ -134,18 +141,19 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '\u2028': '\\n',
   '\u2029': '\\n',
 };
-const ESCAPE = /\\([\\nt])/g;
+const ESCAPE_SEQUENCE = /\\([\\nt])/g;
 const UNESCAPED: Readonly<Record<string, string>> = { '\\': '\\', n: '\n', t: '\t' };
 
 /** Escapes backslashes, newlines and tabs for a protocol line. */
-export const escapeText = (text: string): string => text.replace(ESCAPED, (it) => ESCAPES[it] ?? it);
+export const escapeText = (text: string): string =>
+  text.replace(NEEDS_ESCAPE, (char) => ESCAPES[char] ?? char);
 
 /** Encodes a text that is sent to a device. Characters that could control a terminal are escaped too. */
 export const encodeDeviceText = (text: string): string => escapeText(safeLines(text));
 
 /** Decodes a text that a device sent. */
 export const decodeDeviceText = (text: string): string =>
-  text.replace(ESCAPE, (_, it: string) => UNESCAPED[it] ?? it);
+  text.replace(ESCAPE_SEQUENCE, (_, letter: string) => UNESCAPED[letter] ?? letter);
 
 const NAME = /^[A-Za-z0-9_.-]{1,32}$/;
 
@@ -194,9 +202,9 @@ const NOT_ASCII = /[^\n\x20-\x7e]/gu;
  */
 export const asciiOnly = (text: string): string => text.replace(NOT_ASCII, '?');
 
-const MAX_CHARACTERS = 32;
+const MAX_NAME_LENGTH = 32;
 /** ASCII forms of letters that do not decompose into a base letter and a mark. */
-const LETTERS: Readonly<Record<string, string>> = {
+const ASCII_FORMS: Readonly<Record<string, string>> = {
   ß: 'ss',
   æ: 'ae',
   Æ: 'AE',
@@ -224,10 +232,10 @@ export function accountName(
   isTaken: (name: string) => boolean,
   from = 2,
 ): string {
-  const baseName = candidates.map(plainName).find((it) => nameFault(it) === null) ?? '';
+  const baseName = candidates.map(plainName).find((candidate) => nameFault(candidate) === null) ?? '';
   if (!isTaken(baseName)) return baseName;
   for (let number = from; ; number += 1) {
-    const next = `${baseName.slice(0, MAX_CHARACTERS - `${number}`.length)}${number}`;
+    const next = `${baseName.slice(0, MAX_NAME_LENGTH - `${number}`.length)}${number}`;
     if (!isTaken(next)) return next;
   }
 }
@@ -245,13 +253,14 @@ export function roomNameFor(displayName: string): string {
   return `#${nameFault(name) === null ? name : 'room'}`;
 }
 
+/** Reduces a text to the characters of a name. Accents are dropped, and other characters become dots. */
 function plainName(text: string): string {
   return text
     .slice(0, 200)
-    .replaceAll(/[^\0-\x7f]/gu, (letter) => LETTERS[letter] ?? letter)
+    .replaceAll(/[^\0-\x7f]/gu, (letter) => ASCII_FORMS[letter] ?? letter)
     .normalize('NFD')
     .replaceAll(/\p{M}/gu, '')
     .replaceAll(/[^A-Za-z0-9_.-]+/g, '.')
-    .slice(0, MAX_CHARACTERS)
+    .slice(0, MAX_NAME_LENGTH)
     .replaceAll(/^\.+|(?<!\.)\.+$/g, '');
 }

@@ -3,7 +3,7 @@
 /** A JSON object. */
 export type Fields = Readonly<Record<string, unknown>>;
 
-export const isObject = (it: unknown): it is Fields => typeof it === 'object' && it !== null;
+export const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
 
 /** Slack's fields that hold no text. */
 const SETTING =
@@ -13,23 +13,24 @@ const CREDENTIAL =
 
 export const isCredential = (name: string): boolean => CREDENTIAL.test(name);
 
+/** Whether a field with this name may be shown in the posted message. */
 export const mayPost = (name: string): boolean => !SETTING.test(name) && !isCredential(name);
 
 /** The fields that hold a title or the URL of a web page, best first. A plain `url` often leads to an API. */
-const TITLES = ['title', 'display_title', 'description_title', 'summary', 'message'];
-const PAGES = ['html_url', 'web_url', 'permalink', 'generatorURL'];
+const TITLE_FIELDS = ['title', 'display_title', 'description_title', 'summary', 'message'];
+const PAGE_URL_FIELDS = ['html_url', 'web_url', 'permalink', 'generatorURL'];
 
 /**
  * Summarizes a nested object, such as a Sentry event, a GitHub issue or an Alertmanager alert, as its state,
  * title and link. Returns an empty string if it has neither a title nor a page.
  */
 export function headlineOf(item: Fields): string {
-  const page = firstText(item, PAGES);
+  const page = firstText(item, PAGE_URL_FIELDS);
   const title =
-    firstText(item, TITLES) ||
-    firstText(item['annotations'], [...TITLES, 'description']) ||
+    firstText(item, TITLE_FIELDS) ||
+    firstText(item['annotations'], [...TITLE_FIELDS, 'description']) ||
     (page === '' ? '' : firstText(item, ['name', 'tag_name', 'body']));
-  const names = [firstText(item['labels'], ['alertname']), title].filter((it) => it !== '');
+  const names = [firstText(item['labels'], ['alertname']), title].filter((value) => value !== '');
   if (names.length === 0) return '';
   const state = firstText(item, ['conclusion', 'status']);
   return `${state === '' ? '' : `${state}: `}${names.join(': ')} ${page || firstText(item, ['url'])}`;
@@ -37,7 +38,7 @@ export function headlineOf(item: Fields): string {
 
 function firstText(item: unknown, names: readonly string[]): string {
   const values = isObject(item) ? names.map((name) => item[name]) : [];
-  return values.find((it): it is string => typeof it === 'string' && it !== '') ?? '';
+  return values.find((value): value is string => typeof value === 'string' && value !== '') ?? '';
 }
 
 const NAMED_COLORS = new Map([
@@ -56,6 +57,7 @@ export function colorMark(color: string): string {
     'hex',
   );
   const isGray = Math.max(red, green, blue) - Math.min(red, green, blue) < 48;
+  // The angle on the color wheel in degrees: 0 is red, 60 yellow and 120 green.
   const hue = (Math.atan2(Math.sqrt(3) * (green - blue), 2 * red - green - blue) * 180) / Math.PI;
   if (isGray || hue < -30 || hue > 170) return '';
   if (hue < 15) return '🔴';
