@@ -1,7 +1,10 @@
 /*
- * The index behind Activity, a user's feed of mentions and thread replies. A "line" is one item of a
- * conversation's history, and a "text" is a line that is a message. Generators yield so that the event loop
- * can run.
+ * The index behind Activity, a user's feed of mentions and thread replies. `ActivityIndex` holds it, and
+ * `ActivityIndexer` feeds it new lines and rebuilds it.
+ *
+ * A "line" is one item of a conversation's history, and a "text" is a line that is a message. A line's
+ * `about` is the message that it replies to or edits, or 0. `cold` is the part of history that is on disk.
+ * Generators yield so that the event loop can run, and a "turn" is the work between two yields.
  */
 
 import type { Pause } from '../../base/cold-store.ts';
@@ -26,18 +29,18 @@ const INDEXED_LINES = 1_000_000;
 /** An index is rebuilt at this size. A line takes 44 to 108 bytes, so `INDEXED_LINES` always fit. */
 const MAX_BYTES = 128 * 2 ** 20;
 /** An index with fewer lines is never rebuilt, even if all of them were removed. */
-const FEW_LINES = 10_000;
+const MIN_LINES_FOR_REBUILD = 10_000;
 /** Looking up this many names costs one unit of work. */
 const NAMES_PER_UNIT = 8;
 /** A scan of the index pauses after this many rows, or candidates. */
 const ROWS_PER_BATCH = 8_192;
 const CANDIDATES_PER_BATCH = 50;
-/** In `#posters`, the key of the entry that holds a room's last row, regardless of its sender. */
+/** A stand-in for the sender in `#posters`. Its entry holds the room's last row, whoever sent it. */
 const ANY_SENDER = -1;
 
 /** One step of a scan of the index. */
 export interface Candidates {
-  /** Descending. */
+  /** The messages that may match, newest first. */
   readonly ids: readonly MessageId[];
   /** Everything from this ID up was scanned. 0 if the scan is complete. */
   readonly downTo: number;
@@ -55,9 +58,9 @@ export class ActivityIndexer {
   }
 
   /**
-   * Indexes the new lines and returns the index, without blocking on the history file. Does not yield if they
+   * Indexes the new lines, at least those up to the ID `upTo`, and returns the index. Does not yield if they
    * are few and in memory. All callers share the progress.
-   * @returns null if `isLate` stopped it.
+   * @returns null if `isLate`, the caller's deadline check, stopped it.
    */
   *current(
     state: ChatState,
@@ -81,14 +84,17 @@ export class ActivityIndexer {
     }
   }
 
-  /** Returns the index, or an empty one if it has outgrown its limits. */
+  /**
+   * Returns the index. Replaces it with an empty one if it is too large, or most of its lines are gone or too
+   * old.
+   */
   #withinLimits(state: ChatState): ActivityIndex {
     if (
       this.#index === null ||
       this.#index.memory.bytes > this.#maxBytes ||
-      this.#index.indexedCount > 2 * Math.min(state.messages.live, this.#maxLines) + FEW_LINES
+      this.#index.indexedCount > 2 * Math.min(state.messages.live, this.#maxLines) + MIN_LINES_FOR_REBUILD
     )
-      this.#index = new ActivityIndex(lastBefore(state, this.#maxLines));
+      this.#index = new ActivityIndex(idBeforeNewest(state, this.#maxLines));
     return this.#index;
   }
 }
@@ -97,7 +103,7 @@ export class ActivityIndexer {
  * Returns the ID just before the newest `lines` stored lines, by binary search. Returns 0 if no more than
  * that many are stored.
  */
-function lastBefore({ messages }: ChatState, lines: number): number {
+function idBeforeNewest({ messages }: ChatState, lines: number): number {
   if (messages.live <= lines) return 0;
   const countAfter = (id: number): number => messages.countBetween(id + 1, messages.length + 1);
   let low = 0;
@@ -115,7 +121,7 @@ function lastBefore({ messages }: ChatState, lines: number): number {
 function idsAfter({ messages }: ChatState, after: number): readonly MessageId[] {
   const ids: MessageId[] = [];
   for (let id = after; id < messages.length && ids.length < LINES_PER_TURN;) {
-    // After a restore, IDs continue hundreds of millions higher.
+    // Skip unused IDs. After a restore from a backup, IDs continue hundreds of millions higher.
     id = Math.min(messages.skipGap(messageId(id + 1)), messages.length);
     ids.push(messageId(id));
   }
@@ -130,12 +136,15 @@ export function* loadWithParents({ messages }: ChatState, ids: readonly MessageI
 }
 
 /**
- * Indexes the mentions and threads in all rooms, for Activity (a user's feed of mentions and thread replies).
- * It is not part of the replicated state. A node builds it on first use, and then adds new lines.
+ * Indexes the mentions and threads in all rooms. It is not part of the replicated state. A node builds it on
+ * first use, and then adds new lines.
  *
- * Each text has one row of a fixed size, however many people it names, and an edit overwrites that row. The
- * names are a Bloom filter of 64 bits, so callers must check each candidate's text. Rights are checked during
- * a scan, because people who join a room later may read its earlier lines.
+ * It is a table with one `Column` (an array of numbers) per field. Each text has one row of a fixed size,
+ * however many people it names, and an edit overwrites that row. Row 0 means "none". A `PairIndex` gives each
+ * key, or pair of keys, a number from 1, which indexes the columns declared below it.
+ *
+ * The mentioned names are a Bloom filter of 64 bits, so callers must check each candidate's text. Rights are
+ * checked during a scan, because people who join a room later may read its earlier lines.
  */
 export class ActivityIndex {
   /** All lines up to this ID are indexed. */
@@ -144,17 +153,20 @@ export class ActivityIndex {
   indexedCount = 0;
   readonly memory: MemoryMeter = { bytes: 0 };
 
-  /** Rows are numbered from 1, in the order of their IDs. */
-  #rows = 0;
+  /** The number of rows. They are numbered from 1, in the order of their IDs. */
+  #rowCount = 0;
   readonly #ids = new Column(this.memory, Float64Array);
   readonly #rooms = new Column(this.memory);
   readonly #senders = new Column(this.memory);
   readonly #previousInRoom = new Column(this.memory);
-  /** The two halves of the filter of mentioned accounts. `@all` sets every bit. */
+  /**
+   * The two 32-bit halves of the filter of mentioned accounts. An account sets `bitsOf(account)` in the low
+   * half, and `bitsOf(~account)` in the high one. `@all` sets every bit.
+   */
   readonly #namesLow = new Column(this.memory);
   readonly #namesHigh = new Column(this.memory);
   /** `#namesLow` combined with the writers of the row's thread. It lets a scan skip most rows in one test. */
-  readonly #hints = new Column(this.memory);
+  readonly #scanFilter = new Column(this.memory);
   /** For a reply: its thread, the row of the previous reply there, and the author of its parent. */
   readonly #threadOfRow = new Column(this.memory);
   readonly #previousReplies = new Column(this.memory);
@@ -164,13 +176,13 @@ export class ActivityIndex {
   readonly #threads = new PairIndex(this.memory);
   readonly #lastReplies = new Column(this.memory);
   readonly #writerBits = new Column(this.memory);
-  /** The writers of each thread, with the row after which replies concern them. */
+  /**
+   * Pairs of a thread and an account that wrote in it, with the row of its first reply (0 for the thread's
+   * author).
+   */
   readonly #writers = new PairIndex(this.memory);
   readonly #writersSince = new Column(this.memory);
-  /**
-   * Each room's writers, with the row of their last text that is not a reply. `ANY_SENDER` has the room's
-   * last row.
-   */
+  /** Pairs of a room and an account that wrote in it, with the row of its last text that is not a reply. */
   readonly #posters = new PairIndex(this.memory);
   readonly #lastPosts = new Column(this.memory);
 
@@ -193,7 +205,7 @@ export class ActivityIndex {
     }
   }
 
-  /** Candidates below an ID for the account's Activity. */
+  /** Yields the candidates for the account's Activity whose IDs are less than `below`. */
   entriesFor(account: AccountIndex, below: number, mayRead: MayRead): Generator<Candidates> {
     return this.#scan(
       account,
@@ -206,7 +218,9 @@ export class ActivityIndex {
     );
   }
 
-  /** The last reply of each thread in which the account has written, if it is below an ID. */
+  /**
+   * Yields the last reply of each thread in which the account has written, if its ID is less than `below`.
+   */
   lastRepliesFor(account: AccountIndex, below: number): Generator<Candidates> {
     return this.#scan(account, this.#rowBelow(below), 0, null, (row) => {
       const thread = this.#threadOfRow.get(row);
@@ -214,18 +228,18 @@ export class ActivityIndex {
     });
   }
 
-  /** Texts of one room above an ID that may mention the account or reply to it. */
+  /** Yields the texts of one room, with IDs above `after`, that may mention the account or reply to it. */
   mentionsIn(
     room: ConversationIndex,
     account: AccountIndex,
     after: number,
     mayRead: MayRead,
   ): Generator<Candidates> {
-    const isWanted = (row: number): boolean =>
+    const matches = (row: number): boolean =>
       (this.#mayMention(account, row) || this.#parentAuthors.get(row) === account) &&
       this.#isReadable(row, mayRead);
     const last = this.#lastPosts.get(this.#posters.find(room, ANY_SENDER));
-    return this.#scan(account, last, this.#rowBelow(after + 1), this.#previousInRoom, isWanted);
+    return this.#scan(account, last, this.#rowBelow(after + 1), this.#previousInRoom, matches);
   }
 
   /** The account's last text in a room that is not a reply, or 0. Everything before it counts as read. */
@@ -253,19 +267,22 @@ export class ActivityIndex {
     return ids;
   }
 
-  /** Visits the rows from `from` down to `above` (exclusive): all of them, or those that `links` chains. */
+  /**
+   * Visits the rows from `from` down to `above` (exclusive), and yields the wanted ones in batches. `links`
+   * gives the next row to visit after each row. With null, all rows are visited.
+   */
   *#scan(
     account: AccountIndex,
     from: number,
     above: number,
     links: Column | null,
-    isWanted: (row: number) => boolean,
+    matches: (row: number) => boolean,
   ): Generator<Candidates> {
     const bits = bitsOf(account);
     for (let row = from; row > above;) {
       const ids: MessageId[] = [];
       for (let left = ROWS_PER_BATCH; left > 0 && row > above && ids.length < CANDIDATES_PER_BATCH; left--) {
-        if (hasAll(this.#hints.get(row), bits) && isWanted(row)) ids.push(messageId(this.#ids.get(row)));
+        if (hasAll(this.#scanFilter.get(row), bits) && matches(row)) ids.push(messageId(this.#ids.get(row)));
         row = links === null ? row - 1 : links.get(row);
       }
       yield { ids, downTo: row > above ? this.#ids.get(row) + 1 : 0 };
@@ -294,7 +311,7 @@ export class ActivityIndex {
   /** The last row whose ID is below this one, by binary search; 0 if there is none. */
   #rowBelow(id: number): number {
     let low = 0;
-    let high = this.#rows;
+    let high = this.#rowCount;
     while (low < high) {
       const middle = (low + high + 1) >>> 1;
       if (this.#ids.get(middle) < id) low = middle;
@@ -315,7 +332,7 @@ export class ActivityIndex {
     if (kind === 'edit' || kind === 'deletion') return this.#indexNames(state, this.#rowOf(messageId(about)));
     // A deleted reply stays in its thread, because others may have replied to it.
     if (!isText(kind) && kind !== 'deleted') return 1;
-    const row = (this.#rows += 1);
+    const row = (this.#rowCount += 1);
     const room = this.#posters.add(conversation, ANY_SENDER);
     this.#ids.set(row, id);
     this.#rooms.set(row, conversation);
@@ -327,6 +344,7 @@ export class ActivityIndex {
     return this.#indexNames(state, row);
   }
 
+  /** Adds a reply to its parent's thread. The first reply creates the thread. */
   #indexReply(row: number, sender: AccountIndex, parent: MessageId, parentAuthor?: AccountIndex): void {
     const thread = this.#threadOfRow.get(this.#rowOf(parent)) || this.#threads.add(parent);
     const previous = this.#lastReplies.get(thread);
@@ -350,18 +368,19 @@ export class ActivityIndex {
     const text = state.messages.line(messageId(this.#ids.get(row)))?.text ?? '';
     let low = 0;
     let high = 0;
-    let names = 0;
+    let nameCount = 0;
     for (const name of mentionedNames(text)) {
       const mentioned = name === 'all' ? name : state.accountByNameKey.get(nameKey(name));
-      names += 1;
+      nameCount += 1;
       if (mentioned === undefined) continue;
+      // -1 has all bits set.
       low |= mentioned === 'all' ? -1 : bitsOf(mentioned);
       high |= mentioned === 'all' ? -1 : bitsOf(~mentioned);
     }
     this.#namesLow.set(row, low);
     this.#namesHigh.set(row, high);
-    this.#hints.set(row, low | this.#writerBits.get(this.#threadOfRow.get(row)));
-    return scanCost(text) + Math.floor(names / NAMES_PER_UNIT);
+    this.#scanFilter.set(row, low | this.#writerBits.get(this.#threadOfRow.get(row)));
+    return scanCost(text) + Math.floor(nameCount / NAMES_PER_UNIT);
   }
 }
 

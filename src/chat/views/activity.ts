@@ -1,6 +1,10 @@
 /*
- * Lists an account's Activity (its feed of mentions and thread replies), and counts its unread mentions. The
- * index proposes candidates, and this file checks them. Generators yield so that the event loop can run.
+ * Lists an account's Activity (its feed of mentions and thread replies), and then, from `withOlderMentions`
+ * on, refines the count of unread mentions in a room's summary. `ActivityIndex` proposes candidates, and this
+ * file checks them.
+ *
+ * A "line" is one item of a conversation's history, and a "text" is a line that is a message. `cold` is the
+ * part of history that is on disk. Generators yield so that the event loop can run.
  */
 
 import type { Pause } from '../../base/cold-store.ts';
@@ -21,11 +25,11 @@ const LINES_PER_TURN = 50;
 /** After this many lines, the scan stops and returns a cursor to continue from. */
 const MAX_SCANNED = 100_000;
 /**
- * A scan that stops early continues down to a multiple of this ID. An exact cursor could reveal the ID of a
- * message that is hidden from the account.
+ * A scan that stops early continues down to an ID that is a multiple of this. An exact cursor could reveal
+ * the ID of a message that is hidden from the account.
  */
 const CURSOR_STEP = 1_024;
-const MAX_LINES = 50;
+const MAX_PAGE_LINES = 50;
 /** Replies that are listed with each thread, and how many are checked to find them. */
 const LAST_REPLIES = 3;
 const REPLIES_CHECKED = 10;
@@ -34,7 +38,10 @@ const REPLIES_CHECKED = 10;
  * request.
  */
 const MAX_INDEX_TURNS = 1_000;
-/** The most candidate mentions checked in one room. Only quoted ones and long lists of names can reach it. */
+/**
+ * The most candidate mentions checked in one room. Only false candidates, such as names in code, can exhaust
+ * it.
+ */
 const MAX_CANDIDATES = 2_000;
 
 export interface ActivityEntry extends Line {
@@ -69,13 +76,14 @@ export function* activityOf(
   { of, below, isLate }: ActivityQuery,
 ): Generator<Pause, Activity> {
   const index = yield* activity.current(state, { isLate });
+  // The index was not ready in time. Return an empty page, from whose cursor the client tries again.
   if (index === null) return { lines: [], below: Math.min(below, state.messages.length + 1) };
   const reader = new ActivityReader(state, edits, index, account);
   const lines: ActivityEntry[] = [];
   let scanned = 0;
   let yieldAt = LINES_PER_TURN;
   // 0 until the scan decides to stop early. Then it is the ID at which the scan stops.
-  let cursor = 0;
+  let stopAt = 0;
   const batches =
     of === 'entries'
       ? index.entriesFor(account, below, mayRead(state, edits, account))
@@ -83,20 +91,20 @@ export function* activityOf(
   for (const { ids, downTo } of batches) {
     if (of === 'entries') yield* state.messages.cold.load(ids);
     for (const id of ids) {
-      if (id < cursor) return { lines, below: cursor };
+      if (id < stopAt) return { lines, below: stopAt };
       const found = of === 'entries' ? reader.entry(id) : yield* reader.threadEndingWith(id);
       lines.push(...found);
       scanned += reader.takeWork();
-      if (lines.length >= MAX_LINES) return { lines, below: id };
+      if (lines.length >= MAX_PAGE_LINES) return { lines, below: id };
       if (scanned >= MAX_SCANNED || (scanned >= yieldAt && isLate?.() === true))
-        cursor = id - (id % CURSOR_STEP);
+        stopAt = id - (id % CURSOR_STEP);
       if (scanned < yieldAt) continue;
       yieldAt = scanned + LINES_PER_TURN;
       yield;
     }
     if (downTo === 0) break;
-    if (downTo <= cursor) return { lines, below: cursor };
-    if (isLate?.() === true) cursor = downTo - (downTo % CURSOR_STEP);
+    if (downTo <= stopAt) return { lines, below: stopAt };
+    if (isLate?.() === true) stopAt = downTo - (downTo % CURSOR_STEP);
     yield;
   }
   return { lines, below: 0 };
@@ -165,9 +173,10 @@ class ActivityReader {
    * threads. Otherwise returns nothing.
    */
   entry(id: MessageId): readonly ActivityEntry[] {
+    // `answer` is a reply in one of the account's threads, and `no` is neither that nor a mention.
     const relevance = this.#index.relevanceTo(this.#account, id);
     const isFromOtherUser = relevance !== 'no' && this.#state.messages.lineHead(id)?.sender !== this.#account;
-    return (isFromOtherUser ? this.#text(id, this.#index.threadOf(id)) : []).filter(
+    return (isFromOtherUser ? this.#visibleText(id, this.#index.threadOf(id)) : []).filter(
       ({ thread, text }) => (relevance === 'answer' && !this.#isMuted(thread)) || this.#isMentioned(text),
     );
   }
@@ -177,15 +186,15 @@ class ActivityReader {
     const first = messageId(this.#index.threadOf(id));
     const ids = this.#index.repliesUpTo(id, REPLIES_CHECKED);
     yield* this.#state.messages.cold.load([first, ...ids]);
-    const lastReplies = ids.flatMap((it) => this.#text(it, first)).slice(-LAST_REPLIES);
-    return lastReplies.length === 0 ? [] : [...this.#text(first, first), ...lastReplies];
+    const lastReplies = ids.flatMap((replyId) => this.#visibleText(replyId, first)).slice(-LAST_REPLIES);
+    return lastReplies.length === 0 ? [] : [...this.#visibleText(first, first), ...lastReplies];
   }
 
   /**
    * Returns the line if it is a text that the account may see. Skips continuation lines, which carry a
    * message's additional files.
    */
-  #text(id: MessageId, thread: MessageId | 0): readonly ActivityEntry[] {
+  #visibleText(id: MessageId, thread: MessageId | 0): readonly ActivityEntry[] {
     const line = textSeenBy(this.#state, this.#edits, this.#account, id);
     this.#work += scanCost(line?.text ?? '');
     return line === null || ((line.flags ?? 0) & FLAG.continued) !== 0 ? [] : [{ ...line, thread }];
@@ -193,25 +202,28 @@ class ActivityReader {
 }
 
 /**
- * Thread-only replies and continuation lines (additional files) have flags. They do not count as unread in
- * the room.
+ * Whether a line counts as unread in the room. The lines with flags do not: thread-only replies, and
+ * continuation lines (additional files).
  */
 const countsInRoom = ({ flags = 0 }: Line): boolean => flags === 0;
 
-/** Adds older mentions to the summary of a room that has more than `MAX_UNREAD_COUNT` unread texts. */
+/**
+ * The ordinary count of a room stops after `MAX_UNREAD_COUNT` unread texts. If it did, this adds the mentions
+ * in the older unread texts to the summary.
+ */
 export function* withOlderMentions(
   state: ChatState,
   caches: ViewCaches,
   account: AccountIndex,
   room: ConversationIndex,
-  chat: ChatSummary,
+  summary: ChatSummary,
 ): Generator<Pause, ChatSummary> {
-  const { notifications, unread } = chat;
+  const { notifications, unread } = summary;
   if (notifications === null || unread < MAX_UNREAD_COUNT || notifications.mentions >= MAX_UNREAD_COUNT)
-    return chat;
-  const mentions = yield* unreadMentions(state, caches, account, room, chat, countsInRoom);
+    return summary;
+  const mentions = yield* unreadMentions(state, caches, account, room, summary, countsInRoom);
   return {
-    ...chat,
+    ...summary,
     notifications: { ...notifications, mentions: Math.max(mentions, notifications.mentions) },
   };
 }
@@ -222,14 +234,14 @@ export function* withoutHereMentions(
   caches: ViewCaches,
   account: AccountIndex,
   room: ConversationIndex,
-  chat: ChatSummary,
+  summary: ChatSummary,
 ): Generator<Pause, ChatSummary> {
-  const { notifications } = chat;
-  if (notifications === null || notifications.mentions === 0) return chat;
+  const { notifications } = summary;
+  if (notifications === null || notifications.mentions === 0) return summary;
   const hasHere = ({ text }: Line): boolean => text.includes(HERE);
-  if ((yield* unreadMentions(state, caches, account, room, chat, hasHere)) === 0) return chat;
-  const mentions = yield* unreadMentions(state, caches, account, room, chat, countsInRoom, true);
-  return { ...chat, notifications: { ...notifications, mentions } };
+  if ((yield* unreadMentions(state, caches, account, room, summary, hasHere)) === 0) return summary;
+  const mentions = yield* unreadMentions(state, caches, account, room, summary, countsInRoom, true);
+  return { ...summary, notifications: { ...notifications, mentions } };
 }
 
 /**
@@ -242,33 +254,36 @@ export function* withCommentMentions(
   caches: ViewCaches,
   account: AccountIndex,
   room: ConversationIndex,
-  chat: ChatSummary,
+  summary: ChatSummary,
 ): Generator<Pause, ChatSummary> {
-  const { notifications, unread, last } = chat;
+  const { notifications, unread, last } = summary;
   const { readUpTo, opened } = activityMarksOf(state, account);
-  const lastRead = readUpTo !== 0 && readUpTo > chat.readUpTo ? readUpTo : chat.readUpTo;
-  if (state.rules < VERSION_WITH_COMMENTS || notifications === null || last <= lastRead) return chat;
-  const isNew = ({ id, flags }: Line): boolean => flags === FLAG.thread && !opened.includes(id);
+  const lastRead = readUpTo !== 0 && readUpTo > summary.readUpTo ? readUpTo : summary.readUpTo;
+  if (state.rules < VERSION_WITH_COMMENTS || notifications === null || last <= lastRead) return summary;
+  const isUnopenedComment = ({ id, flags }: Line): boolean => flags === FLAG.thread && !opened.includes(id);
   const comments = yield* unreadMentions(
     state,
     caches,
     account,
     room,
-    { ...chat, readUpTo: lastRead },
-    isNew,
+    { ...summary, readUpTo: lastRead },
+    isUnopenedComment,
     true,
   );
   const mentions = notifications.mentions + comments;
-  return { ...chat, unread: unread + comments, notifications: { ...notifications, mentions } };
+  return { ...summary, unread: unread + comments, notifications: { ...notifications, mentions } };
 }
 
-/** Counts the unread mentions in a room that pass a filter, up to `MAX_UNREAD_COUNT`. */
+/**
+ * Counts the unread mentions in a room that pass `isCounted`, up to `MAX_UNREAD_COUNT`. With `ignoresHere`,
+ * `@here` is not a mention.
+ */
 function* unreadMentions(
   state: ChatState,
   { edits, activity }: ViewCaches,
   account: AccountIndex,
   room: ConversationIndex,
-  chat: ChatSummary,
+  summary: ChatSummary,
   isCounted: (line: Line) => boolean,
   ignoresHere = false,
 ): Generator<Pause, number> {
@@ -277,12 +292,13 @@ function* unreadMentions(
   const index = yield* activity.current(state, { isLate: () => (turns += 1) > MAX_INDEX_TURNS });
   if (index === null) return 0;
   const lastOwnPost = index.lastPostIn(room, account);
-  const lastRead = chat.unreadFrom > 0 ? chat.unreadFrom - 1 : Math.max(chat.readUpTo, lastOwnPost);
+  // `unreadFrom` is set if the user marked a message as unread. Otherwise, posting counts as reading.
+  const lastRead = summary.unreadFrom > 0 ? summary.unreadFrom - 1 : Math.max(summary.readUpTo, lastOwnPost);
   let mentions = 0;
   let checked = 0;
   let scanned = 0;
   for (const batch of index.mentionsIn(room, account, lastRead, mayRead(state, edits, account))) {
-    const ids = batch.ids.filter((id) => id <= chat.last);
+    const ids = batch.ids.filter((id) => id <= summary.last);
     yield* loadWithParents(state, ids);
     for (const id of ids) {
       const line =

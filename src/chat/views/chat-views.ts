@@ -1,3 +1,11 @@
+/*
+ * What a node reads from the replicated chat state to serve its connections.
+ *
+ * A connection is one socket. A "client" is a program that has sent `hello`: it numbers its commands, and
+ * keeps its identity and login across connections. A "device" is a client that receives all its account's
+ * conversations. The "rules" are the versioned code that decides commands.
+ */
+
 import type { ClientRequest } from '../rules/command.ts';
 import type { ChatResult, Message } from '../state/result.ts';
 import type { ConversationViews } from './conversation-views.ts';
@@ -9,37 +17,36 @@ import type { ChatState } from '../state/chat-state.ts';
 import type { InFlightEntry } from '../state/containers/message-lists.ts';
 import { currentClient } from '../state/presence.ts';
 
-/**
- * What a node may read of the chat state to serve its own connections. Everything here is derived from the
- * state.
- */
+/** The entry point to all read-only views of the chat state. */
 export interface ChatViews {
   /** The cluster's current version of the rules, the code that decides commands. */
   readonly rulesVersion: number;
   /** Returns a connection's state. Undefined if it has never logged in or sent `hello`, or has ended. */
   connection(node: NodeId, connection: ConnectionNumber): ConnectionView | undefined;
   /**
-   * Returns the connections of this node's current incarnation whose view may have changed since the last
-   * call. This saves checking all of them. After a snapshot, it returns all. Deliveries and acknowledgements
-   * that the node itself reported do not count as changes.
+   * Returns this node's connections whose view may have changed since the last call. This saves checking all
+   * of them. After a snapshot, it returns all. Deliveries and acknowledgements that the node itself reported
+   * do not count as changes.
    */
   takeChangedConnections(node: NodeId): readonly ConnectionNumber[];
-  /** Returns the key of the client that uses this connection, if it has sent `hello` (protocol part 2). */
+  /** Returns the key of the client that uses this connection, if it has sent `hello`. */
   clientAt(node: NodeId, connection: ConnectionNumber): ClientKey | undefined;
   /**
    * Returns the stored result of a client's numbered command, if exactly that command has taken effect. A
-   * node needs this if its replica skipped ahead, and so did not apply the command itself.
+   * node needs this if it installed a snapshot, and so did not apply the command itself.
    */
   storedResult(client: ClientKey, request: ClientRequest): ChatResult | undefined;
   /** Returns a client's state, or undefined if there never was one with this key. */
   client(client: ClientKey): ClientView | undefined;
-  /** Returns the credentials of the account with this ID (`wayne123`), ignoring case. */
+  /**
+   * Returns the credentials of the account with this ID, ignoring case. An ID is the name followed by `123`.
+   */
   credentialById(id: string): CredentialView | undefined;
   /** Whether this client was last logged in as this account. */
   isOwnClient(client: ClientKey, account: AccountIndex): boolean;
   /** Returns the plain connection (one without `hello`) that is logged in as this account, on any node. */
   plainLoginOf(account: AccountIndex): ConnectionRef | null;
-  /** Returns a snapshot of all names in order of creation. Later commands do not change it. */
+  /** Returns the current names of all accounts. Later commands do not change the result. */
   freezeNames(): FrozenNames;
   /** Rooms, history and devices; null before version 2 of the rules. */
   conversations(): ConversationViews | null;
@@ -59,7 +66,7 @@ export interface ChatViews {
   memoryUse(): { readonly usedBytes: number; readonly limitBytes: number };
 }
 
-/** The state of a client, a program that numbers its commands and keeps its identity across connections. */
+/** The state of a client. */
 export interface ClientView {
   /** The lowest command number that the client has not used. */
   readonly next: number;
@@ -68,10 +75,7 @@ export interface ClientView {
   readonly isConnected: boolean;
   /** Its position in the least-recently-used order of clients. */
   readonly lastUse: number;
-  /**
-   * For a device (a client that receives all its account's conversations), the ID up to which it has received
-   * all lines. Null for other clients.
-   */
+  /** For a device, the ID up to which it has received all messages and events. Null for other clients. */
   readonly receivedUpTo: MessageId | null;
 }
 
@@ -79,7 +83,10 @@ export interface ClientView {
 export interface InFlight {
   /** The sequence number among all deliveries to this connection, from 1. */
   readonly ordinal: number;
-  /** Whether the node pushes the message, or sends it in the reply to the command that reads the mailbox. */
+  /**
+   * `push`: the node sends the message unasked. `collect`: it is in the reply to the command that reads the
+   * mailbox.
+   */
   readonly by: 'push' | 'collect';
   readonly message: Message;
 }
@@ -106,15 +113,13 @@ export interface FrozenNames {
 export class ConnectionView {
   /** Why the connection was logged out, if it did not log out itself. */
   readonly loggedOutBecause: LoggedOutBecause;
-  /** The name of the app password that it logged in with, or empty. */
+  /** The name of the app password (a separate password for one program) that it logged in with, or empty. */
   readonly app: string;
   /**
    * `current`: the connection belongs to a client. `replaced`: that client has moved to another connection.
    */
   readonly client: 'none' | 'current' | 'replaced';
-  /**
-   * For a device, the ID up to which it has received all of its account's lines. Null for other connections.
-   */
+  /** For a device, the ID up to which it has received all messages and events. Null for other connections. */
   readonly receivedUpTo: MessageId | null;
   readonly #state: ChatState;
   readonly #connection: Readonly<Connection>;
@@ -123,6 +128,7 @@ export class ConnectionView {
     this.#state = state;
     this.#connection = connection;
     const client = currentClient(state, connection);
+    // A client's login belongs to the client, and any other login to the connection.
     this.loggedOutBecause = (client ?? connection).loggedOutBecause;
     this.receivedUpTo = client?.receivedUpTo ?? null;
     this.app = (client ?? connection).app;
@@ -131,21 +137,20 @@ export class ConnectionView {
 
   /** The account that it is logged in as. */
   get account(): { readonly index: AccountIndex; readonly name: string } | null {
-    const holder = currentClient(this.#state, this.#connection) ?? this.#connection;
-    const account = holder.account === null ? undefined : this.#state.accounts.get(holder.account);
+    const loginOwner = currentClient(this.#state, this.#connection) ?? this.#connection;
+    const account = loginOwner.account === null ? undefined : this.#state.accounts.get(loginOwner.account);
     return account === undefined ? null : { index: account.index, name: account.name };
   }
 
   /**
-   * Returns at most `max` messages in flight above this ordinal, in order. Those marked `collect` are carried
-   * by that command's reply. Messages that a client collects are held by its numbered result, and are not
-   * included.
+   * Returns at most `max` messages in flight above this ordinal, in order. When a client reads its mailbox,
+   * those messages are stored with that command's result instead, and are not included.
    */
   inFlightAfter(ordinal: number, max: number): readonly InFlight[] {
     const found: InFlight[] = [];
-    for (const { ordinal: at, by, message: id } of this.#connection.inFlight.after(ordinal, max)) {
+    for (const { ordinal: entryOrdinal, by, message: id } of this.#connection.inFlight.after(ordinal, max)) {
       const message = this.#state.messages.get(id);
-      if (message !== undefined) found.push({ ordinal: at, by, message });
+      if (message !== undefined) found.push({ ordinal: entryOrdinal, by, message });
     }
     return found;
   }

@@ -1,4 +1,8 @@
-/* The types that `ConversationViews` returns: lines, pages and summaries, each as one account sees it. */
+/*
+ * The types that `ConversationViews` returns: lines, pages and summaries, each as one account (the "caller")
+ * sees it. A conversation is a room, a group conversation, or the direct messages of two users. Lines have
+ * increasing IDs, so an ID also serves as a position in history.
+ */
 
 import type { MessageId } from '../ids.ts';
 import type {
@@ -53,9 +57,10 @@ export interface ChatSummary {
   readonly name: string;
   /** Only for a room that has a display name. */
   readonly displayName?: string | undefined;
-  /** The last line, or 0 if none is stored. */
+  /** The ID of the last line, or 0 if none is stored. */
   readonly last: MessageId | 0;
   readonly lastMs: number;
+  /** The read mark: the last line that the account has read. */
   readonly readUpTo: MessageId;
   /** The message from which the account marked the conversation as unread, or 0. */
   readonly unreadFrom: MessageId | 0;
@@ -63,7 +68,10 @@ export interface ChatSummary {
   readonly unread: number;
   /** The account's own messages in this conversation have been received up to this ID. */
   readonly receivedUpTo: MessageId | 0;
-  /** The notification level, and the number of unread mentions; null before version 4 of the rules. */
+  /**
+   * The notification level, and the number of unread mentions. Null if the cluster is too old to support them
+   * (before version 4 of the rules).
+   */
   readonly notifications: { readonly notify: Level['level']; readonly mentions: number } | null;
   /** Whether the account has starred the conversation. */
   readonly isStarred: boolean;
@@ -79,7 +87,7 @@ export interface ChatSummary {
 /** How far an account has read a conversation, and how far others have received its messages. */
 export type ChatMarks = Pick<ChatSummary, 'name' | 'readUpTo' | 'receivedUpTo'>;
 
-/** The order of a list of conversations. */
+/** Sorts conversations by their last line, newest first, and then by name. */
 export const newestFirst = (a: ChatSummary, b: ChatSummary): number =>
   b.last - a.last || (a.name < b.name ? -1 : 1);
 
@@ -97,7 +105,10 @@ export interface RoomSummary {
   readonly topic: string;
   /** The caller's membership in the room. */
   readonly role: 'owner' | 'member' | 'invited' | 'none';
-  /** The caller's rank in the room. */
+  /**
+   * Whether the caller is also an operator (a member who manages the room), or is banned from it. Null if
+   * neither.
+   */
   readonly rank: 'operator' | 'banned' | null;
   /** Who may post. */
   readonly writes: RoomWriters;
@@ -106,8 +117,8 @@ export interface RoomSummary {
   /** Whether the caller may post even if posting is restricted to room operators. */
   readonly speaks: boolean;
   /**
-   * The other participants of a group conversation. Null for an ordinary room. `talk` is its key in a user's
-   * export.
+   * The other participants of a group conversation, which the protocol calls `talk`. Null for an ordinary
+   * room.
    */
   readonly talk: ChatSummary['talk'];
 }
@@ -126,7 +137,7 @@ export interface MemberSummary {
   readonly picture?: string | undefined;
 }
 
-/** One emoji below a message. */
+/** One emoji with which users reacted to a message. */
 export interface ReactionSummary {
   readonly emoji: string;
   readonly count: number;
@@ -147,8 +158,8 @@ export interface ReactionPage {
 }
 
 /**
- * One step of a scan for reactions. `from` is the message to continue from. `scanBudget` is the maximum
- * number of lines to scan, 1,000 by default.
+ * The limits of one step of a scan for reactions. `from` is the message to continue from. `scanBudget` is the
+ * maximum number of lines to scan, 1,000 by default.
  */
 export interface ReactionStep {
   readonly from?: number;

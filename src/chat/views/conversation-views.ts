@@ -28,17 +28,8 @@ import {
   type PrivateProfile,
   type PeopleQuery,
 } from './people-views.ts';
-import {
-  ViewCaches,
-  firstSince,
-  loadPage,
-  marksOf,
-  pageOf,
-  summaryOf,
-  threadOf,
-  type Thread,
-  type ThreadQuery,
-} from './history-views.ts';
+import { ViewCaches, firstSince, loadPage, marksOf, pageOf, summaryOf } from './history-views.ts';
+import { threadOf, type Thread, type ThreadQuery } from './thread-views.ts';
 import {
   buildSearchQuery,
   searchStep,
@@ -86,9 +77,12 @@ import {
 } from './conversation-types.ts';
 
 /**
- * Read-only access to the current conversations, for the code that serves connections. A "line" is one item
- * of a conversation's history. Methods that are generators yield so that the event loop can run, and the
- * state may change at each `yield`.
+ * Read-only access to the current conversations, for the code that serves connections. It is a facade: most
+ * methods pass the state and this node's caches to a function of the same folder.
+ *
+ * A "line" is one item of a conversation's history, and a "chat" is a conversation's summary in an account's
+ * list. A `Refusal` is a string that names why the account gets no result. Methods that are generators yield
+ * so that the event loop can run, and the state may change at each `yield`.
  */
 export class ConversationViews {
   readonly #state: ChatState;
@@ -135,7 +129,8 @@ export class ConversationViews {
   }
 
   /**
-   * Returns the next lines above `after` that the account may read, in order. `rooms` limits them to rooms.
+   * Returns the next lines above `after` that the account may read, in order, of all conversations or only of
+   * rooms.
    */
   linesAfter(account: AccountIndex, after: number, max: number, of: 'all' | 'rooms'): readonly Line[] {
     return this.nextLines(account, after, { max, of, scanBudget: Infinity }).lines;
@@ -155,8 +150,8 @@ export class ConversationViews {
   }
 
   /**
-   * Runs `view`, a function that calls this class's synchronous methods, and yields while they need the disk.
-   * `view` may run several times.
+   * Runs `view`, a function that calls this class's synchronous methods. If they need history that is on disk
+   * (`cold`), it yields while that loads, so `view` may run several times.
    */
   read<Result>(view: () => Result): Generator<Pause, Result> {
     return this.#state.messages.cold.read(view);
@@ -212,14 +207,17 @@ export class ConversationViews {
     return this.#state.conversations.of(account).slice();
   }
 
-  /** The account's conversations with their unread counts, newest first. Blocks like `chat`. */
+  /** The account's conversations with their unread counts, newest first. Like `chat`, it never yields. */
   chats(account: AccountIndex): readonly ChatSummary[] {
     return this.conversationsOf(account)
       .flatMap((index) => this.chat(account, index) ?? [])
       .sort(newestFirst);
   }
 
-  /** One conversation's summary. It blocks during the whole count, so a node uses `loadChat` or `marks`. */
+  /**
+   * One conversation's summary. It counts all unread messages without yielding, so a node uses `loadChat` or
+   * `marks` instead.
+   */
   chat(account: AccountIndex, conversation: ConversationIndex): ChatSummary | null {
     const loading = this.loadChat(account, conversation);
     for (let step = loading.next(); ; step = loading.next()) if (step.done === true) return step.value;
@@ -230,14 +228,16 @@ export class ConversationViews {
     return summaryOf(this.#state, this.#caches, account, conversation);
   }
 
+  /** How far the account has read a conversation, and how far others have received its messages. */
   marks(account: AccountIndex, conversation: ConversationIndex): ChatMarks | null {
     return marksOf(this.#state, account, conversation);
   }
 
   /**
-   * Like `loadChat`, but also counts the mentions before the newest 100 unread texts.
-   * @param counts `unseen` is for email reminders. It adds mentions in comments, and leaves out `@here` and
-   *   messages that were marked as unread again.
+   * Like `loadChat`, which looks only at the newest 100 unread messages, but also counts the mentions in
+   * older ones.
+   * @param counts `unseen` is for email reminders. It adds mentions in thread-only replies, and leaves out
+   * `@here` and messages that were marked as unread again.
    */
   *fullChat(
     account: AccountIndex,
@@ -247,20 +247,20 @@ export class ConversationViews {
     const chat = yield* summaryOf(this.#state, this.#caches, account, conversation, counts);
     const full = chat && (yield* withOlderMentions(this.#state, this.#caches, account, conversation, chat));
     if (full === null || counts === 'unread') return full;
-    const missed = yield* withoutHereMentions(this.#state, this.#caches, account, conversation, full);
-    return yield* withCommentMentions(this.#state, this.#caches, account, conversation, missed);
+    const withoutHere = yield* withoutHereMentions(this.#state, this.#caches, account, conversation, full);
+    return yield* withCommentMentions(this.#state, this.#caches, account, conversation, withoutHere);
   }
 
-  /** The summary of one conversation, by the account's name for it. Blocks like `chat`. */
+  /** Like `chat`, by the account's name for the conversation. */
   chatByName(account: AccountIndex, conversation: string): ChatSummary | null {
-    const it = findConversation(this.#state, account, conversation);
-    return typeof it === 'string' ? null : this.chat(account, it.index);
+    const found = findConversation(this.#state, account, conversation);
+    return typeof found === 'string' ? null : this.chat(account, found.index);
   }
 
   /** Like `marks`, by the account's name for the conversation. */
   marksByName(account: AccountIndex, conversation: string): ChatMarks | null {
-    const it = findConversation(this.#state, account, conversation);
-    return typeof it === 'string' ? null : this.marks(account, it.index);
+    const found = findConversation(this.#state, account, conversation);
+    return typeof found === 'string' ? null : this.marks(account, found.index);
   }
 
   /**
@@ -360,6 +360,7 @@ export class ConversationViews {
     return activityMatchOf(this.#state, this.#caches, account, id);
   }
 
+  /** What the account has read in its Activity, and which threads it has muted. */
   activityMarks(account: AccountIndex): ActivityMarks {
     return activityMarksOf(this.#state, account);
   }
@@ -374,8 +375,8 @@ export class ConversationViews {
   }
 
   /**
-   * The next lines that may match, read from the disk, so that `search` does not block. Undefined if all are
-   * in memory.
+   * Preselects the next lines that may match and loads them from the disk, so that `search` does not block.
+   * Undefined if all lines are in memory.
    */
   shortlist(account: AccountIndex, query: SearchQuery): Generator<Pause, Shortlist | undefined> {
     return shortlistFor(this.#state, this.#caches, account, query);
@@ -423,7 +424,7 @@ export class ConversationViews {
     return storedEmoji(this.#state, account, message, emoji);
   }
 
-  /** Null if the account does not see the message. */
+  /** The reactions to one message. Null if the account does not see the message. */
   reactionsTo(account: AccountIndex, message: MessageId): MessageReactions | null {
     return reactionsTo(this.#state, this.#caches.edits, account, message);
   }
@@ -442,13 +443,14 @@ export class ConversationViews {
     return pinnedLines(this.#state, this.#caches.edits, account, conversation);
   }
 
-  /** Null if the account does not take part in the conversation. */
+  /** The IDs of a conversation's pinned messages. Null if the account does not take part in it. */
   pinnedIn(account: AccountIndex, conversation: ConversationIndex): PinnedMessages | null {
     return pinnedIn(this.#state, this.#caches.edits, account, conversation);
   }
 
   /** The names of the users whom the account currently blocks. */
   blocked(account: AccountIndex): readonly string[] {
+    // A block that was lifted stays on record, with its end in `upTo`.
     const active = blocksOf(this.#state, account).filter(({ upTo }) => upTo === null);
     return active.flatMap(({ blocked }) => this.accountName(blocked) ?? []);
   }
@@ -458,7 +460,7 @@ export class ConversationViews {
   }
 
   online(): readonly string[] {
-    return Array.from(this.#state.presence.online, (it) => this.accountName(it) ?? '').sort();
+    return Array.from(this.#state.presence.online, (account) => this.accountName(account) ?? '').sort();
   }
 
   accountName(account: AccountIndex): string | null {

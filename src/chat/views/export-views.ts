@@ -1,3 +1,12 @@
+/*
+ * Read-only access to the whole state for two jobs: exporting the chat, and telling an import what already
+ * exists, so that it can be repeated or continued. The types come first, then `ExportViews`.
+ *
+ * A "line" is one item of a conversation's history, and a "text" is a line that is a message. An "origin" is
+ * the ID that an imported record had in its source chat. The "rules" are the versioned code that decides
+ * commands.
+ */
+
 import {
   accountIndex,
   conversationIndex,
@@ -40,7 +49,7 @@ export interface PersonForExport {
   readonly givenMail: string;
 }
 
-/** A text with its metadata. */
+/** A message with its metadata, such as its reactions and file. */
 export interface LineForExport extends StoredLine {
   readonly metadata: MessageMetadata | undefined;
   readonly isPinned: boolean;
@@ -56,8 +65,8 @@ export interface ImportFacts {
   /** Present if the text of history does not count against `stateBytes`. */
   readonly isTextExempt?: true;
   /**
-   * Present if the cluster supports late lines (messages that a repeated import adds), revocations, display
-   * names and reactions without an account.
+   * Present if a repeated import can update an earlier one: add newer messages ("late" lines), revoke rights,
+   * and set display names and reactions of people without an account.
    */
   readonly takesUpdates?: true;
   readonly people: readonly KnownPerson[];
@@ -100,7 +109,7 @@ export interface KnownPerson {
 /** Who can read and write an imported room. */
 export interface RoomAccess extends Pick<Room, 'entry' | 'writes'> {
   readonly owner: number;
-  /** Without webhooks, which only post. */
+  /** The members, without the bot accounts of webhooks. */
   readonly members: readonly number[];
   readonly invited: readonly number[];
   /**
@@ -133,11 +142,11 @@ export interface KnownRoom {
   readonly lines: number;
   /** The time of its last line, or 0. Joins, leaves and similar events since the import do not count. */
   readonly lastMs: number;
-  /** The time of the last imported line, or 0. */
+  /** The time of the last imported ("brought") line, or 0. */
   readonly broughtMs: number;
   /**
-   * The original time of the last imported line. A repeated import adds the lines after it. Missing if the
-   * cluster does not support that, or if the line is gone.
+   * The time that the last imported line had in the source chat. A repeated import adds the lines after it.
+   * Missing if the cluster does not support that, or if the line is gone.
    */
   readonly lateMs?: number;
   readonly displayName?: string;
@@ -145,14 +154,11 @@ export interface KnownRoom {
   readonly isComing: boolean;
   /** The source chat and the ID there. Empty if the conversation was not imported. */
   readonly origin: string;
-  /** Only for an imported room with a name of its own. Nodes before 0.5.2 omit it. */
+  /** Only for an imported room, and not for a group conversation. Nodes before 0.5.2 omit it. */
   readonly access?: RoomAccess;
 }
 
-/**
- * Read-only access to everything that is stored, regardless of what an account may see. For exports and
- * imports.
- */
+/** Read-only access to everything that is stored, regardless of what an account may see. */
 export class ExportViews {
   readonly #state: ChatState;
 
@@ -183,15 +189,16 @@ export class ExportViews {
 
   /** All rooms, in order of creation. */
   rooms(): readonly Readonly<Room>[] {
-    return this.#all().filter((it): it is Readonly<Room> => it.kind === 'room');
+    return this.#allConversations().filter((room): room is Readonly<Room> => room.kind === 'room');
   }
 
   /** Conversations of two people, and notes to oneself. */
   pairs(): readonly Readonly<Pair>[] {
-    return this.#all().filter((it): it is Readonly<Pair> => it.kind === 'pair');
+    return this.#allConversations().filter((pair): pair is Readonly<Pair> => pair.kind === 'pair');
   }
 
-  #all(): readonly Readonly<Conversation>[] {
+  /** All conversations that are not being deleted (`ended`), in order of creation. */
+  #allConversations(): readonly Readonly<Conversation>[] {
     const { table, ended } = this.#state.conversations;
     return [...table.values()]
       .filter(({ index }) => !ended.includes(index))
@@ -200,13 +207,13 @@ export class ExportViews {
 
   /** The members of a room: the owner first, then its operators. */
   membersOf(room: Readonly<Room>): readonly AccountIndex[] {
-    const rankOf = (account: AccountIndex): number => {
+    const sortRank = (account: AccountIndex): number => {
       if (account === room.owner) return 0;
       return isOperatorOf(room, account) ? 1 : 2;
     };
     return [...room.memberships.keys()]
       .filter((account) => memberOf(room, account) !== null && !this.#state.people.departures.has(account))
-      .sort((a, b) => rankOf(a) - rankOf(b) || a - b);
+      .sort((a, b) => sortRank(a) - sortRank(b) || a - b);
   }
 
   isOperator(room: Readonly<Room>, account: AccountIndex): boolean {
@@ -248,7 +255,7 @@ export class ExportViews {
     }
   }
 
-  /** Returns null if the line is not a text. */
+  /** One message with its metadata. Returns null if the line is gone or is not a message. */
   text(id: MessageId): LineForExport | null {
     const line = this.#state.messages.line(id);
     if (line === undefined || !isText(line.kind)) return null;
@@ -260,14 +267,15 @@ export class ExportViews {
     return this.#state.rules >= VERSION_WITH_IMPORTS;
   }
 
-  /** Whether a repeated import can revoke rights and append late lines. */
+  /** Whether a repeated import can revoke rights and append newer messages. */
   get supportsImportUpdates(): boolean {
     return this.#state.rules >= VERSION_WITH_IMPORT_UPDATES;
   }
 
+  /** Everything that an import needs to know before it begins. */
   facts(): ImportFacts {
-    const people = [...this.knownPeople()].filter((it) => it !== undefined);
-    const rooms = [...this.knownRooms()].filter((it) => it !== undefined);
+    const people = [...this.knownPeople()].filter((item) => item !== undefined);
+    const rooms = [...this.knownRooms()].filter((room) => room !== undefined);
     return { ...this.importLimits(), people, rooms };
   }
 
@@ -305,9 +313,9 @@ export class ExportViews {
   *knownPeople(): Generator<KnownPerson | undefined> {
     const { accounts, people } = this.#state;
     for (let index = 1; index < this.#state.nextAccount; index += 1) {
-      const it = accounts.get(accountIndex(index));
+      const account = accounts.get(accountIndex(index));
       const { origin, mail, ban } = people.personOf(accountIndex(index));
-      yield it && { account: it.index, name: it.name, origin, mail, isBanned: ban !== null };
+      yield account && { account: account.index, name: account.name, origin, mail, isBanned: ban !== null };
     }
   }
 
@@ -318,9 +326,9 @@ export class ExportViews {
   *knownRooms(): Generator<KnownRoom | undefined> {
     const { conversations } = this.#state;
     for (let index = 1; index < conversations.next; index += 1) {
-      const it = conversations.table.get(conversationIndex(index));
-      const isListed = it !== undefined && (it.kind === 'room' || it.origin !== '');
-      yield isListed && !conversations.ended.includes(it.index) ? this.#knownRoom(it) : undefined;
+      const found = conversations.table.get(conversationIndex(index));
+      const isListed = found !== undefined && (found.kind === 'room' || found.origin !== '');
+      yield isListed && !conversations.ended.includes(found.index) ? this.#knownRoom(found) : undefined;
     }
   }
 
@@ -331,6 +339,7 @@ export class ExportViews {
         ? { importedMs: 0, lastMs: this.#state.conversations.lines.latestMs(conversation.index) }
         : importedEnd(this.#state, conversation.index);
     const lateMs = Math.max(conversation.lateMs, importedMs);
+    // `shownFrom` is 0 if no lines were imported. Otherwise, a time of 0 means that they are all gone.
     const hasLateMs =
       this.supportsImportUpdates &&
       conversation.origin !== '' &&
@@ -361,11 +370,11 @@ export class ExportViews {
     const invitedBy: [number, number][] = [];
     const operators: number[] = [];
     const speakers: number[] = [];
-    for (const [account, relation] of memberships) {
-      const inviter = inviterOf(relation);
+    for (const [account, membership] of memberships) {
+      const inviter = inviterOf(membership);
       if (inviter !== undefined) invitedBy.push([account, inviter]);
-      if (relation.kind === 'member' && relation.rank === 'operator') operators.push(account);
-      else if (relation.kind === 'member' && relation.speaks) speakers.push(account);
+      if (membership.kind === 'member' && membership.rank === 'operator') operators.push(account);
+      else if (membership.kind === 'member' && membership.speaks) speakers.push(account);
     }
     return { ...access, invitedBy, operators, speakers };
   }
@@ -375,6 +384,7 @@ export class ExportViews {
     const { conversations, messages, hooks } = this.#state;
     const index = conversations.findByOrigin(origin);
     if (index === undefined) return { times: [], joined: [], next: null };
+    // The lines below the ID `shownFrom` were imported.
     const { shownFrom = 0 } = conversations.table.get(index) ?? {};
     const ids = conversations.lines.of(index).after(after, LINES_PER_PAGE);
     const lines = ids.flatMap((id) => messages.line(id) ?? []);

@@ -12,10 +12,14 @@ import type { PrivateProfile, PublicProfile } from './people-views.ts';
 import { safeLine, encodeDeviceText } from '../text/visible-text.ts';
 
 /*
- * Formats the results of views as lines of the pipe protocol. Programs get `|`-separated fields, and people
- * get readable text, mostly in brackets.
+ * Formats history, conversations, rooms, people and webhooks as output lines of the pipe protocol. Most
+ * functions have two forms. Programs get `|`-separated fields, and people get readable text, mostly in
+ * brackets. A `Line` is one item of a conversation's history, a message or an event.
  */
 const isoTime = (timeMs: number): string => new Date(timeMs).toISOString();
+
+/** Formats a time for a person, as in `2026-01-31 12:00`. */
+const shortTime = (timeMs: number): string => isoTime(timeMs).slice(0, 16).replace('T', ' ');
 /** Formats a text as one line for a person. */
 const singleLineText = (text: string): string =>
   safeLine(text.replaceAll('\n', ' / ').replaceAll('\t', '  '));
@@ -26,27 +30,34 @@ const flagSuffix = ({ flags = 0 }: Line): string =>
   `${(flags & FLAG.thread) === 0 ? '' : '+thread'}${(flags & FLAG.continued) === 0 ? '' : '+continued'}`;
 
 /** A line with all its fields, as programs read it: `18|#room|ann|2026-01-31T12:00:01.000Z|text|0|hi`. */
-export const fieldsOf = (it: Line, withFlags = false): string =>
-  `${it.id}|${it.conversation}|${it.from}|${isoTime(it.wallTimeMs)}|${it.kind}${withFlags ? flagSuffix(it) : ''}|${it.about}|${encodeDeviceText(it.text)}`;
+export const fieldsOf = (line: Line, withFlags = false): string =>
+  `${line.id}|${line.conversation}|${line.from}|${isoTime(line.wallTimeMs)}|${line.kind}${withFlags ? flagSuffix(line) : ''}|${line.about}|${encodeDeviceText(line.text)}`;
 
-/** A line with all its fields, as it is pushed to a device. */
-export const devicePushLine = (it: Line, withFlags = false): string => `@${fieldsOf(it, withFlags)}\n`;
+/** A line with all its fields, as it is pushed to a device (a client that syncs all conversations). */
+export const devicePushLine = (line: Line, withFlags = false): string => `@${fieldsOf(line, withFlags)}\n`;
 
 /**
  * Formats a room's line for a person, as in `mason in #room: hello`. The form is unambiguous, because a
  * direct message begins with a name and a colon, and all other lines begin with a bracket.
  */
-export const roomPushLine = (it: Line): string =>
-  isMessage(it) ? `${it.from} in ${it.conversation}: ${singleLineText(it.text)}\n` : `[${eventText(it)}]\n`;
+export const roomPushLine = (line: Line): string =>
+  isMessage(line)
+    ? `${line.from} in ${line.conversation}: ${singleLineText(line.text)}\n`
+    : `[${eventText(line)}]\n`;
 
 /** Formats a line of history for a person. With `withConversation`, it names the conversation. */
-export const historyLine = (it: Line, withConversation: boolean): string => {
-  const head = `${it.id} ${isoTime(it.wallTimeMs).slice(0, 16).replace('T', ' ')}`;
-  const text = isMessage(it) ? `${it.from}: ${singleLineText(it.text)}` : eventText(it);
-  return `[${head}${withConversation ? ` ${it.conversation}` : ''} ${text}]`;
+export const historyLine = (line: Line, withConversation: boolean): string => {
+  const head = `${line.id} ${shortTime(line.wallTimeMs)}`;
+  const text = isMessage(line) ? `${line.from}: ${singleLineText(line.text)}` : eventText(line);
+  return `[${head}${withConversation ? ` ${line.conversation}` : ''} ${text}]`;
 };
 
-/** Describes an event line for a person. */
+/**
+ * Describes an event for a person. `text` depends on the kind. For `left` and `deletion` it names who removed
+ * the user or message, and is empty if they did it themselves. `invitation` and `removal` are lines of a
+ * direct conversation, with the room in `text`. There, `conversation === from` means that the reader is the
+ * target.
+ */
 function eventText({ kind, from, conversation, about, text }: Line): string {
   switch (kind) {
     case 'text':
@@ -100,15 +111,20 @@ export const reactionFields = ({ reactions }: MessageReactions): string =>
 export const reactionLine = ({ id, reactions }: MessageReactions): string =>
   `[${id} ${reactions.map(({ emoji, count, names }) => `${emoji} ${count}${names.length === 0 ? '' : ': '}${names.join(', ')}`).join('; ')}]`;
 
-/** Formats an entry of the list of conversations, for a program or a person. */
-export const chatLine = (it: ChatSummary, reader: 'program' | 'person'): string =>
+/**
+ * Formats an entry of the list of conversations. For a program it is
+ * `#tea|last=18;at=…;unread=2;read=15;received=18`, plus the optional fields below. For a person it is
+ * `[#tea, 2 unread, 2026-01-31 12:00]`.
+ */
+export const chatLine = (chat: ChatSummary, reader: 'program' | 'person'): string =>
   reader === 'program'
-    ? `${it.name}|last=${it.last};at=${isoTime(it.lastMs)};unread=${it.unread};read=${it.readUpTo};received=${it.receivedUpTo}${notificationFields(it)}${markFields(it)}${writersField(it)}${participantsField(it)}${displayField(it)}`
-    : `[${withDisplayName(it.name, it.displayName)}, ${unreadWords(it)}, ${isoTime(it.lastMs).slice(0, 16).replace('T', ' ')}]`;
+    ? `${chat.name}|last=${chat.last};at=${isoTime(chat.lastMs)};unread=${chat.unread};read=${chat.readUpTo};received=${chat.receivedUpTo}${notificationFields(chat)}${markFields(chat)}${writersField(chat)}${participantsField(chat)}${displayField(chat)}`
+    : `[${withDisplayName(chat.name, chat.displayName)}, ${statusText(chat)}, ${shortTime(chat.lastMs)}]`;
 
 const notificationFields = ({ notifications }: ChatSummary): string =>
   notifications === null ? '' : `;mentions=${notifications.mentions};notify=${notifications.notify}`;
 
+/** The other participants of a group conversation, which the protocol calls `talk`. */
 const participantsField = ({ talk }: Pick<ChatSummary, 'talk'>): string =>
   talk === null ? '' : `;talk=${talk.join(',')}`;
 
@@ -120,6 +136,7 @@ export const fieldIf = (name: string, value: string | undefined): string =>
 const displayField = ({ displayName }: Pick<ChatSummary, 'displayName'>): string =>
   fieldIf('display', displayName && encodeURIComponent(displayName));
 
+/** The message from which the account marked the conversation as unread, and its star. */
 const markFields = ({ unreadFrom, isStarred }: ChatSummary): string =>
   `${unreadFrom === 0 ? '' : `;marked=${unreadFrom}`}${isStarred ? ';star=yes' : ''}`;
 
@@ -127,7 +144,7 @@ const markFields = ({ unreadFrom, isStarred }: ChatSummary): string =>
 const writersField = ({ writes }: Pick<RoomSummary, 'writes'>): string =>
   writes === 'all' ? '' : `;writes=${writes}`;
 
-function unreadWords({ unread, notifications, isStarred, writes }: ChatSummary): string {
+function statusText({ unread, notifications, isStarred, writes }: ChatSummary): string {
   const words = unread === 0 ? 'all read' : `${unread} unread`;
   const mentionText = (notifications?.mentions ?? 0) === 0 ? '' : `, ${notifications?.mentions} for you`;
   const muted = notifications?.notify === 'none' ? ', muted' : '';
@@ -143,41 +160,49 @@ const OWN_ROLE = {
 const OWN_RANK = { operator: ', you are an operator', banned: ', you are banned' } as const;
 const WRITERS = { all: '', operators: ', only operators write', nobody: ', archived' } as const;
 
-/** Formats an entry of the list of rooms, for a program or a person. */
-export const roomLine = (it: RoomSummary, reader: 'program' | 'person'): string => {
-  const { name, entry, members, shows, role, rank, topic, writes, topics, speaks } = it;
+/**
+ * Formats an entry of the list of rooms. For a program it is
+ * `#tea|entry=open;members=3;role=member;shows=…|topic`. For a person it is `[#tea open, 3 in it, you are in
+ * it: topic]`.
+ */
+export const roomLine = (room: RoomSummary, reader: 'program' | 'person'): string => {
+  const { name, entry, members, shows, role, rank, topic, writes, topics, speaks } = room;
   const rankField = rank === null ? '' : `;rank=${rank}`;
-  const permissionFields = `${writersField(it)}${topics === 'all' ? '' : `;topics=${topics}`}${speaks ? ';speaks=yes' : ''}${participantsField(it)}`;
+  const permissionFields = `${writersField(room)}${topics === 'all' ? '' : `;topics=${topics}`}${speaks ? ';speaks=yes' : ''}${participantsField(room)}`;
   if (reader === 'program')
-    return `${name}|entry=${entry};members=${members};role=${role};shows=${shows}${rankField}${permissionFields}${displayField(it)}${fieldIf('by', it.invitedBy)}|${encodeDeviceText(topic)}`;
+    return `${name}|entry=${entry};members=${members};role=${role};shows=${shows}${rankField}${permissionFields}${displayField(room)}${fieldIf('by', room.invitedBy)}|${encodeDeviceText(topic)}`;
   const ownRoleText = rank === null ? OWN_ROLE[role] : OWN_RANK[rank];
   const writers = writes === 'operators' && speaks ? `${WRITERS.operators}, and you` : WRITERS[writes];
   const entryText = entry === 'open' ? 'open' : 'by invitation';
-  const words = `${it.talk === null ? entryText : 'a talk'}, ${members} in it${ownRoleText}${it.invitedBy === undefined ? '' : ` by ${it.invitedBy}`}${writers}`;
-  return `[${withDisplayName(name, it.displayName)} ${words}${topic === '' ? '' : `: ${singleLineText(topic)}`}]`;
+  const words = `${room.talk === null ? entryText : 'a talk'}, ${members} in it${ownRoleText}${room.invitedBy === undefined ? '' : ` by ${room.invitedBy}`}${writers}`;
+  return `[${withDisplayName(name, room.displayName)} ${words}${topic === '' ? '' : `: ${singleLineText(topic)}`}]`;
 };
 
 /** Formats an entry of a room's list of members, for a program or a person. */
-export const memberLine = (it: MemberSummary, reader: 'program' | 'person'): string => {
-  const { name, role, isOperator, speaks, isOnline, displayName } = it;
+export const memberLine = (member: MemberSummary, reader: 'program' | 'person'): string => {
+  const { name, role, isOperator, speaks, isOnline, displayName } = member;
   if (reader === 'person') {
-    let rank = speaks ? ', speaker' : '';
-    if (role === 'owner') rank = ', owner';
-    else if (isOperator) rank = ', operator';
-    return `[${withDisplayName(name, displayName)}${rank}${isOnline ? ', online' : ''}]`;
+    let title = speaks ? ', speaker' : '';
+    if (role === 'owner') title = ', owner';
+    else if (isOperator) title = ', operator';
+    return `[${withDisplayName(name, displayName)}${title}${isOnline ? ', online' : ''}]`;
   }
   const details = `role=${role};online=${isOnline ? 'yes' : 'no'}${isOperator ? ';rank=operator' : ''}${speaks ? ';speaks=yes' : ''}`;
-  return `${name}|${details}${fieldIf('picture', it.picture)}${displayName === '' ? '' : `|${singleLineText(displayName)}`}`;
+  return `${name}|${details}${fieldIf('picture', member.picture)}${displayName === '' ? '' : `|${singleLineText(displayName)}`}`;
 };
 
-/** Formats a result of `people`. `own` is set for the caller's own account. */
+/**
+ * Formats a user's profile for a program or a person. `own` has the private details, and is set only for the
+ * caller's own account. In the protocol, `company` is the time of the last single sign-on, and `lapses` its
+ * expiry.
+ */
 export const personLine = (
-  it: PublicProfile,
+  profile: PublicProfile,
   reader: 'program' | 'person',
   own: PrivateProfile | null = null,
 ): string => {
-  const { name, displayName, status, away, isBot, isOnline } = it;
-  const yesOrNo = (is: boolean): string => (is ? 'yes' : 'no');
+  const { name, displayName, status, away, isBot, isOnline } = profile;
+  const yesOrNo = (value: boolean): string => (value ? 'yes' : 'no');
   const {
     quietUntilMs = 0,
     quietHours = '',
@@ -190,8 +215,8 @@ export const personLine = (
     const fields = [
       `online=${yesOrNo(isOnline)}`,
       `bot=${yesOrNo(isBot)}`,
-      ...(it.statusUntilMs === undefined ? [] : [`until=${isoTime(it.statusUntilMs)}`]),
-      ...(it.picture === undefined ? [] : [`picture=${it.picture}`]),
+      ...(profile.statusUntilMs === undefined ? [] : [`until=${isoTime(profile.statusUntilMs)}`]),
+      ...(profile.picture === undefined ? [] : [`picture=${profile.picture}`]),
       ...(quietHours === '' ? [] : [`hours=${quietHours}`]),
       ...(quietUntilMs === 0 ? [] : [`quiet=${isoTime(quietUntilMs)}`]),
       ...(mail === '' ? [] : [`mail=${mail}`]),
@@ -206,7 +231,7 @@ export const personLine = (
     isBot ? 'bot' : '',
     isOnline ? 'online' : '',
     away === '' ? '' : `away: ${away}`,
-    it.statusUntilMs === undefined ? status : `${status} until ${isoTime(it.statusUntilMs)}`,
+    profile.statusUntilMs === undefined ? status : `${status} until ${isoTime(profile.statusUntilMs)}`,
     quietHours === '' ? '' : `quiet hours ${quietHours}`,
     quietUntilMs === 0 ? '' : `notified of nothing until ${isoTime(quietUntilMs)}`,
     mail === '' ? '' : `mail goes to ${mail}`,
@@ -214,7 +239,7 @@ export const personLine = (
   ];
   const words = [
     withDisplayName(name, displayName),
-    ...details.filter((fact) => fact !== '').map(singleLineText),
+    ...details.filter((detail) => detail !== '').map(singleLineText),
   ];
   return `[${words.join(', ')}]`;
 };
@@ -224,14 +249,14 @@ export const hookLine = ({ name, bot, by, createdMs, usedMs }: HookSummary, read
   const used = usedMs === 0 ? 'never' : isoTime(usedMs);
   return reader === 'program'
     ? `${name}|bot=${bot};by=${by};created=${isoTime(createdMs)};used=${used}`
-    : `[${name}, made by ${by}, ${usedMs === 0 ? 'never used' : `last used ${used.slice(0, 16).replace('T', ' ')}`}]`;
+    : `[${name}, made by ${by}, ${usedMs === 0 ? 'never used' : `last used ${shortTime(usedMs)}`}]`;
 };
 
 /** Formats an app password in a list. */
 export const appLine = ({ name, createdMs }: AppPassword, reader: 'program' | 'person') =>
   reader === 'program'
     ? `${singleLineText(name)}|created=${isoTime(createdMs)}`
-    : `[${singleLineText(name)}, since ${isoTime(createdMs).slice(0, 16).replace('T', ' ')}]`;
+    : `[${singleLineText(name)}, since ${shortTime(createdMs)}]`;
 
 const withDisplayName = (name: string, displayName = ''): string =>
   displayName === '' ? name : `${name} (${singleLineText(displayName)})`;

@@ -1,3 +1,8 @@
+/*
+ * Estimates how full the stored history is, how fast it grows, and how much the retention limits delete. A
+ * "line" is one item of history, a message or an event.
+ */
+
 import { conversationIndex } from '../ids.ts';
 import { VERSION_WITH_HISTORY_ON_DISK } from '../newest-version.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -5,7 +10,7 @@ import { HISTORY_SHARE, MAX_EXEMPT_FACTOR, NEARLY_FULL } from '../state/retentio
 
 const HOUR_MS = 3_600_000;
 const HOURS_A_DAY = 24;
-/** Growth is the median of this many days, so that one import or flood does not count. */
+/** Growth is the median over this many days, so that one import or flood does not count. */
 const GROWTH_DAYS = 3;
 /** The assumed size of a line of about 90 characters, used while there are too few lines to measure. */
 const USUAL_LINE_BYTES = 210;
@@ -14,8 +19,9 @@ const USUAL_LINE_BYTES = 210;
  * memory limit, and the text is exempt.
  */
 const USUAL_INDEX_BYTES = 24;
-const ENOUGH_LINES = 1_000;
-/** The most lines counted in conversations that are at their limit. */
+/** From this many lines on, their average size is measured instead of assumed. */
+const MIN_LINES_TO_MEASURE = 1_000;
+/** The most displaced lines that are counted, which bounds the work. */
 const MAX_COUNTED = 200_000;
 
 /**
@@ -63,6 +69,7 @@ export function historyStats(state: ChatState): HistoryStats {
     fullConversations += 1;
     displaced += conversations.lines.of(index).after(firstOfLastDay - 1, MAX_COUNTED - displaced).length;
   }
+  // The lines that reach the age limit within a day.
   const expiring = messages.countBetween(conversations.trimmedTo + 1, firstMessageWithin(historyDays - 1));
   const space = spaceLeft(state);
   return {
@@ -72,37 +79,41 @@ export function historyStats(state: ChatState): HistoryStats {
     historyLines,
     fullConversations,
     addedPerDay: isOldEnough ? (addedByDay.toSorted((a, b) => a - b)[GROWTH_DAYS >> 1] ?? 0) : null,
+    // Without space left, every new line displaces an old one.
     deletedPerDay: Math.max(expiring + displaced, space.linesLeft === 0 ? (addedByDay[0] ?? 0) : 0),
   };
 }
 
 /**
- * Estimates how many more lines fit below each threshold at which history is trimmed (`exceededLimit` in
- * state/retention.ts), and returns the lowest. Space for less than 0.1% more lines counts as none, because a
- * full chat hovers just below its limit.
+ * Estimates how many more lines fit before history is trimmed (`exceededLimit` in state/retention.ts).
+ * History may fill `HISTORY_SHARE` of a limit, and the whole state `NEARLY_FULL` of it. That holds for both
+ * memory and the number of messages. Text that is exempt from the memory limit has a cap of its own. The
+ * lowest of these results counts.
+ *
+ * Space for less than 0.1% more lines counts as none, because a full chat hovers just below its limit.
  */
 function spaceLeft(state: ChatState): Pick<HistoryStats, 'linesLeft' | 'limitedBy'> {
   const { limits, messages, exemptBytes } = state;
   const { messages: lines, bytes } = state.conversations.history;
-  const isMeasurable = lines >= ENOUGH_LINES;
+  const isMeasurable = lines >= MIN_LINES_TO_MEASURE;
   const isExempt = state.rules >= VERSION_WITH_HISTORY_ON_DISK;
   // What one more line counts against the memory limit. Once history is on disk, its text is exempt.
   const assumed = isExempt ? { line: 0, index: USUAL_INDEX_BYTES } : { line: USUAL_LINE_BYTES, index: 0 };
   const lineBytes = isMeasurable ? (bytes - exemptBytes) / lines : assumed.line;
   const indexBytes = isMeasurable ? messages.chunkBytes / messages.live : assumed.index;
-  const byMemory = Math.min(
+  const fitInMemory = Math.min(
     (limits.stateBytes * HISTORY_SHARE - (bytes - exemptBytes)) / lineBytes,
     (limits.stateBytes * NEARLY_FULL - state.limitedBytes) / (lineBytes + indexBytes),
   );
-  const byCount = Math.min(
+  const fitInCount = Math.min(
     limits.storedMessages * HISTORY_SHARE - lines,
     limits.storedMessages * NEARLY_FULL - messages.live,
   );
   const maxBytes = limits.stateBytes * (MAX_EXEMPT_FACTOR + HISTORY_SHARE);
-  const byText = (maxBytes - bytes) / (isMeasurable ? bytes / lines : USUAL_LINE_BYTES);
-  const left = Math.floor(Math.min(byMemory, byText, byCount));
+  const fitInTextCap = (maxBytes - bytes) / (isMeasurable ? bytes / lines : USUAL_LINE_BYTES);
+  const left = Math.floor(Math.min(fitInMemory, fitInTextCap, fitInCount));
   return {
     linesLeft: left <= lines / 1_000 ? 0 : left,
-    limitedBy: byCount < Math.min(byMemory, byText) ? 'storedMessages' : 'memoryMB',
+    limitedBy: fitInCount < Math.min(fitInMemory, fitInTextCap) ? 'storedMessages' : 'memoryMB',
   };
 }

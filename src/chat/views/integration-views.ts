@@ -1,6 +1,10 @@
 /*
- * Read-only access to the chat state for features beyond chat connections: webhooks, Web Push and file
- * storage.
+ * Read-only access to the chat state for features beyond chat connections. `IntegrationViews` serves webhooks
+ * and Web Push, the functions below it decide who is notified of a message, and `FileViews` serves the file
+ * store.
+ *
+ * A "line" is one item of a conversation's history, and a `pair` is the direct conversation of two users.
+ * "Activity" is a user's feed of mentions and thread replies.
  */
 
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
@@ -67,7 +71,7 @@ export class IntegrationViews {
     return this.#state.settings.get(PUSH) !== undefined;
   }
 
-  /** The decisions that an operator still has to make after a restore from a backup. */
+  /** The features that are suspended after a restore from a backup, until an operator decides on them. */
   get undecided(): SuspendedFeatures {
     return suspendedFeaturesOf(this.#state);
   }
@@ -77,6 +81,7 @@ export class IntegrationViews {
     return pushKey(this.#state);
   }
 
+  /** The operator's address that is given to push services, or null. */
   get contact(): string | null {
     return pushContact(this.#state);
   }
@@ -138,10 +143,11 @@ function pushCandidates(state: ChatState, subscribers: Subscribers, id: MessageI
   const head = subscriptionsOf.size === 0 ? undefined : messages.lineHead(id);
   const conversation = head === undefined ? undefined : conversations.table.get(head.conversation);
   if (head === undefined || conversation === undefined) return [];
-  const hasBrowsers = (it: AccountIndex): boolean => it !== head.sender && subscriptionsOf.count(it) > 0;
+  const isRecipient = (user: AccountIndex): boolean =>
+    user !== head.sender && subscriptionsOf.count(user) > 0;
   if (conversation.kind === 'pair')
-    return [conversation.first.account, conversation.second.account].filter(hasBrowsers);
-  return subscribers.in(state, conversation).filter((it) => it !== head.sender);
+    return [conversation.first.account, conversation.second.account].filter(isRecipient);
+  return subscribers.in(state, conversation).filter((user) => user !== head.sender);
 }
 
 /**
@@ -162,8 +168,7 @@ function buildNotification(
   const line = viewer === null ? null : visibleLine(viewer, id);
   if (line === null || !['text', 'edited', 'notice'].includes(line.kind)) return null;
   const level = levelForLine(state, conversation, account, line);
-  // `@here` alone puts a line in Activity (the feed of mentions and replies), but is no reason for a push
-  // notification.
+  // `@here` alone puts a line in Activity, but is no reason for a push notification.
   const isEntry = activityMatch.isEntry && (activityMatch.isAnswer === true || !line.text.includes(HERE));
   const isWanted =
     level === 'all' || (level === 'mentions' && (isEntry || isMention(state, account, line, true)));
@@ -180,8 +185,9 @@ function buildNotification(
 const MAX_DEPTH = 100;
 
 /**
- * Returns the account's notification level for a line. The conversation's level is lowered for thread-only
- * replies, additional files, and muted threads.
+ * Returns the account's notification level for a line: `all`, `mentions` or `none`. It is the conversation's
+ * level, lowered for thread-only replies, for the lines that carry a message's additional files, and in muted
+ * threads.
  */
 function levelForLine(
   state: ChatState,
@@ -219,12 +225,14 @@ function hasRead(
   const { readUpTo, opened } = activityMarksOf(state, account);
   if (isEntry && (id <= readUpTo || opened.includes(id))) return true;
   const isInRoom = (flags & FLAG.thread) === 0;
-  const mark = conversation.kind === 'pair' ? sideOf(conversation, account) : memberOf(conversation, account);
-  if (isInRoom && (mark?.readUpTo ?? 0) >= id) return true;
+  const member =
+    conversation.kind === 'pair' ? sideOf(conversation, account) : memberOf(conversation, account);
+  if (isInRoom && (member?.readUpTo ?? 0) >= id) return true;
   const newerLines = state.conversations.lines.of(conversation.index).after(id, RESPONSE_WINDOW);
-  return newerLines.some((it) => {
-    const head = state.messages.lineHead(it);
+  return newerLines.some((newerId) => {
+    const head = state.messages.lineHead(newerId);
     if (head?.sender !== account || !isText(head.kind)) return false;
+    // `about` is the message that the account replied to, or 0 for a post in the conversation itself.
     return head.about === 0 ? isInRoom : head.about === id || head.about === thread;
   });
 }
@@ -239,7 +247,7 @@ interface CachedSubscribers {
 }
 
 /** The most new lines scanned for joins. With more, the room's list is rebuilt. */
-const MAX_LINES = 64;
+const MAX_LINES_FOR_JOINS = 64;
 
 /**
  * Caches the members of each room who have push subscriptions, so that a message needs no scan of all
@@ -248,14 +256,18 @@ const MAX_LINES = 64;
 class Subscribers {
   readonly #cache = new Map<ConversationIndex, CachedSubscribers>();
 
+  /**
+   * Returns a room's subscribers. The cached list is extended with new joins, and rebuilt if any subscription
+   * changed.
+   */
   in(state: ChatState, { index, memberships }: Readonly<Room>): readonly AccountIndex[] {
     const { subscriptionsOf, conversations, messages } = state;
     const cached = this.#cache.get(index);
     const lines = conversations.lines.of(index);
     const newerLines =
-      cached?.version === subscriptionsOf.version ? lines.after(cached.upTo, MAX_LINES) : null;
-    if (cached === undefined || newerLines === null || newerLines.length === MAX_LINES) {
-      const accounts = subscriptionsOf.fields().filter((it) => memberships.has(it));
+      cached?.version === subscriptionsOf.version ? lines.after(cached.upTo, MAX_LINES_FOR_JOINS) : null;
+    if (cached === undefined || newerLines === null || newerLines.length === MAX_LINES_FOR_JOINS) {
+      const accounts = subscriptionsOf.fields().filter((account) => memberships.has(account));
       this.#cache.set(index, { version: subscriptionsOf.version, accounts, upTo: lines.last ?? 0 });
       return accounts;
     }

@@ -1,3 +1,8 @@
+/*
+ * Estimates how much would be deleted if an operator set a storage limit to a new value. The formulas follow
+ * state/retention.ts: history may fill `HISTORY_SHARE` of a limit, and the whole state `NEARLY_FULL` of it.
+ */
+
 import { conversationIndex } from '../ids.ts';
 import { VERSION_WITH_HISTORY_ON_DISK } from '../newest-version.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -8,9 +13,10 @@ const HOUR_MS = 3_600_000;
 const MEGABYTE = 2 ** 20;
 
 /**
- * Estimates what a limit would delete at this value, by the rules in state/retention.ts. Yields a part of the
- * count for each conversation, file or account, so that the caller can pause. Reads no messages, so
- * the count can include pinned and undelivered ones, which stay.
+ * Estimates what the limit `name` would delete at the value `limit`: lines of history, or files for
+ * `filesMB`. The caller sums the yielded numbers, and can pause between them. Reads no messages, so the count
+ * can include pinned and undelivered ones, which stay. Yields nothing for a memory or message limit below
+ * what is in use.
  */
 export function* deletionsByLimit(state: ChatState, name: string, limit: number): Generator<number> {
   const { conversations, messages, files } = state;
@@ -21,8 +27,8 @@ export function* deletionsByLimit(state: ChatState, name: string, limit: number)
       conversations.hours.find(({ hour }) => hour >= oldestHour)?.first ?? messages.length + 1;
     yield messages.countBetween(Math.max(conversations.trimmedTo + 1, conversations.firstLine), firstKept);
   } else if (name === 'historyLines') {
-    for (let at = 1; at <= conversations.createdCount; at++) {
-      const index = conversationIndex(at);
+    for (let number = 1; number <= conversations.createdCount; number++) {
+      const index = conversationIndex(number);
       yield Math.max(0, conversations.lines.size(index) - pinsOf(state, index).length - limit);
     }
   } else if (name === 'storedMessages' && limit >= messages.live) {
@@ -38,21 +44,25 @@ export function* deletionsByLimit(state: ChatState, name: string, limit: number)
       yield 1;
     }
   } else if (name === 'filesOfSenderMB') {
-    // This counts accounts, because the sender of a file may be in the history file.
+    // This counts the accounts over the limit instead of their files, because finding a file's sender may
+    // need the disk.
     for (const { index } of state.accounts.values()) yield Number(files.bytesOf(index) > limit * MEGABYTE);
   }
 }
 
-/** The share of history that stays under this memory limit, if all its lines have the same size. */
+/**
+ * The share of history, from 0 to 1, that fits under this memory limit, if all its lines have the same size.
+ */
 function shareThatFits(state: ChatState, limitBytes: number): number {
   const { bytes, lineBytes } = state.conversations.history;
-  const exempt = state.rules >= VERSION_WITH_HISTORY_ON_DISK ? lineBytes : 0;
+  // Text that is stored on disk is exempt from the limit, up to `MAX_EXEMPT_FACTOR` times the limit.
+  const exemptBytes = state.rules >= VERSION_WITH_HISTORY_ON_DISK ? lineBytes : 0;
   const fittingShare = (total: number, space: number): number =>
-    Math.min(space / (total - exempt), (space + MAX_EXEMPT_FACTOR * limitBytes) / total);
-  const withIndex = bytes + state.messages.chunkBytes;
+    Math.min(space / (total - exemptBytes), (space + MAX_EXEMPT_FACTOR * limitBytes) / total);
+  const bytesWithIndex = bytes + state.messages.chunkBytes;
   const share = Math.min(
     fittingShare(bytes, limitBytes * HISTORY_SHARE),
-    fittingShare(withIndex, limitBytes * NEARLY_FULL - (state.bytes - withIndex)),
+    fittingShare(bytesWithIndex, limitBytes * NEARLY_FULL - (state.bytes - bytesWithIndex)),
   );
   return Math.max(0, Math.min(1, share));
 }

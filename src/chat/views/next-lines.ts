@@ -1,8 +1,14 @@
+/*
+ * Finds the next lines to push to an account's connection, across all its conversations. A "line" is one item
+ * of history, a message or an event. IDs increase over all conversations, so one ID marks how far a
+ * connection has got. `cold` is the part of history that is on disk.
+ */
+
 import type { Pause } from '../../base/cold-store.ts';
 import type { AccountIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Line } from './conversation-types.ts';
-import { idsAfter, readLegacyMessage } from './history-views.ts';
+import { idsAfter } from './merge-line-ids.ts';
 import { visibleLine, sees, viewerIn, type LastEdits, type Viewer } from './visibility.ts';
 
 /** The limits of one read. */
@@ -15,14 +21,14 @@ export interface LinesQuery {
   readonly characters?: number;
 }
 
-/** The next lines (messages and events) to push to a connection. */
+/** The result of one read. */
 export interface NextLines {
   readonly lines: readonly Line[];
   /** Everything up to this ID was scanned. */
   readonly upTo: number;
 }
 
-/** `isBehind` scans at most this many lines, including hidden ones, for each visible line that it allows. */
+/** With more than this many times `max` lines, `isBehind` returns true without checking which are visible. */
 const SCANS_PER_VISIBLE_LINE = 5;
 /** Lines that are read from the disk together. */
 const LOAD_BATCH = 256;
@@ -44,14 +50,14 @@ export class AccountLines {
     const lines: Line[] = [];
     let upTo = after;
     let scanned = 0;
-    let length = 0;
+    let textLength = 0;
     for (const id of idsAfter(this.#state, this.#account, after, of)) {
-      if (lines.length === max || scanned === scanBudget || length >= characters) return { lines, upTo };
+      if (lines.length === max || scanned === scanBudget || textLength >= characters) return { lines, upTo };
       const line = this.read(id);
       if (line !== null && (of === 'all' || line.conversation.startsWith('#'))) lines.push(line);
       upTo = id;
       scanned += 1;
-      length += line?.text.length ?? 0;
+      textLength += line?.text.length ?? 0;
     }
     return { lines, upTo: Math.max(after, this.#state.messages.length) };
   }
@@ -82,27 +88,29 @@ export class AccountLines {
 
   /**
    * Whether more than `max` visible lines follow `after`. It decodes no texts, because a thousand long ones
-   * would take a whole turn.
+   * would block the event loop.
    */
   *isBehind(after: number, max: number): Generator<Pause, boolean> {
     const { messages } = this.#state;
     if (messages.length - after <= max) return false;
     const ids = this.#idsAfter(after, 'all', SCANS_PER_VISIBLE_LINE * max + 1);
+    // Too few lines to be behind, or too many to check.
     if (ids.length <= max || ids.length > SCANS_PER_VISIBLE_LINE * max) return ids.length > max;
     // The messages in the mailbox are visible, and need no read.
     const inMailbox = new Set(this.#state.accounts.get(this.#account)?.mailbox.after(after, max + 1));
     const others = ids.filter((id) => !inMailbox.has(id));
-    let shown = inMailbox.size;
-    for (let at = 0; at < others.length && shown <= max; at += LOAD_BATCH) {
+    let visibleCount = inMailbox.size;
+    for (let at = 0; at < others.length && visibleCount <= max; at += LOAD_BATCH) {
       const batch = others.slice(at, at + LOAD_BATCH);
       yield* messages.cold.load(batch);
-      shown += batch.filter((id) => this.#isShown(id)).length;
+      visibleCount += batch.filter((id) => this.#isShown(id)).length;
     }
-    return shown > max;
+    return visibleCount > max;
   }
 
   /** Returns one line as the account sees it, or null if it is not pushed to the account. */
   read(id: MessageId): Line | null {
+    // IDs below `firstLine` are direct messages from before conversations existed.
     if (id < this.#state.conversations.firstLine) return readLegacyMessage(this.#state, id);
     const viewer = this.#viewerOf(id);
     return viewer === null ? null : visibleLine(viewer, id);
@@ -114,6 +122,7 @@ export class AccountLines {
     return ids;
   }
 
+  /** Whether `read` would return a line, without decoding its text. */
   #isShown(id: MessageId): boolean {
     const { conversations, messages } = this.#state;
     if (id < conversations.firstLine) return messages.has(id);
@@ -122,9 +131,24 @@ export class AccountLines {
     return viewer !== null && head !== undefined && sees(viewer, id, head);
   }
 
+  /**
+   * The account's view of the line's conversation. Null if it has none, or if the line is older than those
+   * pushed to it.
+   */
   #viewerOf(id: MessageId): Viewer | null {
     const index = this.#state.messages.lineHead(id)?.conversation;
     const viewer = index === undefined ? null : viewerIn(this.#state, this.#edits, this.#account, index);
     return viewer === null || id < viewer.shownFrom ? null : viewer;
   }
+}
+
+/**
+ * Converts a direct message from before conversations existed (version 2 of the rules) to a line. The
+ * conversation is assumed to be the one with its sender.
+ */
+function readLegacyMessage(state: ChatState, id: MessageId): Line | null {
+  const message = state.messages.get(id);
+  if (message === undefined) return null;
+  const { from, wallTimeMs, text } = message;
+  return { id, conversation: from, from, wallTimeMs, kind: 'text', about: 0, text };
 }

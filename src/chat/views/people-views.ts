@@ -1,6 +1,7 @@
 /*
- * Read-only access to accounts: summaries for operators, users' profiles, and searches. Generators yield so
- * that the event loop can run. The "rules" are the versioned code that decides commands.
+ * Read-only access to accounts, in three parts: `PeopleViews` for the server's operators, users' profiles and
+ * the search for people, and `writtenBy`, which finds all messages and events ("lines") of one account.
+ * Generators yield so that the event loop can run. The "rules" are the versioned code that decides commands.
  */
 
 import { VERSION_WITH_SHARED_SETTINGS } from '../newest-version.ts';
@@ -63,7 +64,10 @@ export interface WebhookSummary extends HookSummary {
 export interface PersonSummary extends Person {
   readonly name: string;
   readonly isOnline: boolean;
-  /** The number of logins. An account has any number of devices, and at most one other session. */
+  /**
+   * The number of logins. An account has any number of devices (clients that sync all conversations), and at
+   * most one other session.
+   */
   readonly logins: number;
   /** `to-choose` means that the account has a one-time password, and must choose its own. */
   readonly password: 'none' | 'own' | 'to-choose';
@@ -133,7 +137,10 @@ export class PeopleViews {
     return this.#summaries(this.#state.hooks.ascending());
   }
 
-  /** The webhooks that the member with this name has created. */
+  /**
+   * The webhooks that the member with this name has created. `maker` is 0 for those that a server operator
+   * created.
+   */
   webhooksBy(name: string): readonly WebhookSummary[] {
     return this.#summaries(
       this.#state.hooks.ascending().filter(({ by, maker }) => maker !== 0 && by === name),
@@ -179,28 +186,28 @@ export class PeopleViews {
 
   /**
    * Accounts that may get an email about missed messages. They are offline, and have had no such email since
-   * they were last online.
+   * they were last online (`mailedUpTo` is 0).
    */
   emailCandidates(
     wallTimeMs: number,
     /**
-     * Returns the `mailedUpTo` value that the caller has recorded for an email that it could not send yet, or
-     * null.
+     * For an account whose email is recorded as sent but is still waiting, returns that `mailedUpTo`, so that
+     * it stays a candidate. Null for other accounts.
      */
-    unsent: (account: AccountIndex) => number | null = () => null,
+    pendingEmailOf: (account: AccountIndex) => number | null = () => null,
   ): readonly AccountIndex[] {
     const { people, presence } = this.#state;
     return Array.from(people.persons.values())
       .filter(
-        (it) =>
-          it.mail !== '' &&
-          !it.isUnsubscribed &&
-          (it.mailedUpTo === 0 || it.mailedUpTo === unsent(it.account)) &&
-          it.ban === null &&
-          it.quietUntilMs <= wallTimeMs &&
-          endOfQuietHours(it.quietHours, wallTimeMs) === 0 &&
-          !presence.online.has(it.account) &&
-          !isSsoExpired(this.#state, it),
+        (person) =>
+          person.mail !== '' &&
+          !person.isUnsubscribed &&
+          (person.mailedUpTo === 0 || person.mailedUpTo === pendingEmailOf(person.account)) &&
+          person.ban === null &&
+          person.quietUntilMs <= wallTimeMs &&
+          endOfQuietHours(person.quietHours, wallTimeMs) === 0 &&
+          !presence.online.has(person.account) &&
+          !isSsoExpired(this.#state, person),
       )
       .map(({ account }) => account);
   }
@@ -208,8 +215,9 @@ export class PeopleViews {
   /** Whether an account whose single sign-on has expired is still logged in. */
   get hasExpiredSsoLogins(): boolean {
     const { people, accounts } = this.#state;
-    return people.withSsoIdentity().some((it) => {
-      const account = isSsoExpired(this.#state, it) ? accounts.get(it.account) : undefined;
+    return people.withSsoIdentity().some((person) => {
+      const account = isSsoExpired(this.#state, person) ? accounts.get(person.account) : undefined;
+      // `logOut` only lists the changes that would end the account's logins. It applies nothing.
       return account !== undefined && logOut(this.#state, account, 'lapsed').length > 0;
     });
   }
@@ -228,10 +236,10 @@ export class PeopleViews {
     return this.#state.conversations.findRoom(name) !== undefined;
   }
 
-  /** The account with this index, if it exists and its lower-case name contains `part`. */
-  at(index: number, part = ''): PersonSummary | null {
+  /** The account with this index, if it exists and its lower-case name contains `namePart`. */
+  at(index: number, namePart = ''): PersonSummary | null {
     const account = this.#state.accounts.get(accountIndex(index));
-    return account?.name.toLowerCase().includes(part) === true ? this.#summary(account) : null;
+    return account?.name.toLowerCase().includes(namePart) === true ? this.#summary(account) : null;
   }
 
   #summary({ index, name, passwordHash, mailbox, outstanding, session, devices }: Readonly<Account>) {
@@ -290,7 +298,7 @@ export function privateProfile(state: ChatState, account: AccountIndex): Private
   const person = state.people.personOf(account);
   const nowMs = wallTimeNow(state);
   const untilMs = loginUntilMs(state, person);
-  /** Converts cluster time, by which logins expire, to wall-clock time. */
+  /** Converts cluster time (the replicated, monotonic clock by which logins expire) to wall-clock time. */
   const toWallTime = (timeMs: number): number => nowMs + timeMs - state.atMs;
   return {
     quietUntilMs: person.quietUntilMs > nowMs ? person.quietUntilMs : 0,
@@ -304,8 +312,8 @@ export function privateProfile(state: ChatState, account: AccountIndex): Private
 
 export interface PeopleQuery {
   /**
-   * Normalized by `folded`. Matches a part of any of a user's names. With a leading `@`, it is the full name
-   * of one account.
+   * Normalized by `foldForSearch`. Matches a part of any of a user's names. With a leading `@`, it is the
+   * full name of one account.
    */
   readonly words: string;
   /** Only accounts with a higher index than this. */
@@ -321,7 +329,7 @@ export interface FoundPeople {
 const MAX_FOUND = 100;
 /** The most accounts that one request scans. The next request continues from there. */
 const MAX_SCANNED = 10_000;
-/** Accounts scanned in one turn. */
+/** Accounts scanned in one turn of the event loop. */
 const ACCOUNTS_PER_TURN = 250;
 
 /** People with these words in one of their names, in the order in which their accounts were created. */
@@ -331,19 +339,19 @@ export function* findPeople(
 ): Generator<undefined, FoundPeople> {
   const { accounts, nameList } = state;
   if (words.startsWith('@')) {
-    const one = publicProfileByName(state, words.slice(1));
-    return { people: one === null ? [] : [one], next: 0 };
+    const exactMatch = publicProfileByName(state, words.slice(1));
+    return { people: exactMatch === null ? [] : [exactMatch], next: 0 };
   }
   const found: PublicProfile[] = [];
   const end = Math.min(nameList.length, after + MAX_SCANNED);
-  for (let at = after + 1; at <= end; at += 1) {
-    if (at % ACCOUNTS_PER_TURN === 0) yield;
-    const account = accounts.get(accountIndex(at));
+  for (let index = after + 1; index <= end; index += 1) {
+    if (index % ACCOUNTS_PER_TURN === 0) yield;
+    const account = accounts.get(accountIndex(index));
     if (account === undefined) continue;
     const profile = publicProfileOf(state, account);
     if (![profile.name, profile.displayName].some((name) => foldForSearch(name).includes(words))) continue;
     found.push(profile);
-    if (found.length === MAX_FOUND) return { people: found, next: at < nameList.length ? at : 0 };
+    if (found.length === MAX_FOUND) return { people: found, next: index < nameList.length ? index : 0 };
   }
   return { people: found, next: end < nameList.length ? end : 0 };
 }
@@ -355,13 +363,13 @@ export function publicProfileByName(state: ChatState, name: string): PublicProfi
 
 function publicProfileOf(state: ChatState, { index, name }: Readonly<Account>): PublicProfile {
   const { displayName, status, statusUntilMs, away, isBot } = state.people.personOf(index);
-  const hasEnd = statusUntilMs !== 0 && status !== '';
-  const isExpired = hasEnd && statusUntilMs <= wallTimeNow(state);
+  const hasExpiry = statusUntilMs !== 0 && status !== '';
+  const isExpired = hasExpiry && statusUntilMs <= wallTimeNow(state);
   return {
     name,
     displayName,
     status: isExpired ? '' : status,
-    statusUntilMs: hasEnd && !isExpired ? statusUntilMs : undefined,
+    statusUntilMs: hasExpiry && !isExpired ? statusUntilMs : undefined,
     picture: state.pictures.get(index)?.file.id,
     away,
     isBot,
@@ -369,7 +377,7 @@ function publicProfileOf(state: ChatState, { index, name }: Readonly<Account>): 
   };
 }
 
-/** Lines scanned in one turn. */
+/** Lines scanned in one turn of the event loop. */
 const LINES_PER_TURN = 1_000;
 
 /** The stored lines that one account wrote in one conversation. */

@@ -1,3 +1,9 @@
+/*
+ * How a query, a read-only request of the pipe protocol, is declared (`defineQuery`), and helpers that build
+ * its answer. A `Line` is one item of a conversation's history, while an answer's `lines` are lines of
+ * output.
+ */
+
 import type { Pause } from '../../base/cold-store.ts';
 import type { Help, SlashCommands } from '../rules/command.ts';
 import { lineReader, type LineReader } from '../schema/line.ts';
@@ -7,7 +13,7 @@ import type { ConversationViews } from './conversation-views.ts';
 import type { Line } from './conversation-types.ts';
 import { fieldsOf, historyLine } from './format-lines.ts';
 
-/** The context of a query (a read-only request): the calling account, and the views that answer it. */
+/** What a query's handler gets: the calling account, and the views that answer it. */
 export interface QueryContext {
   /** The current state. It may change at each `yield`. */
   readonly views: ConversationViews;
@@ -22,13 +28,13 @@ export interface QueryContext {
   readonly isLate: () => boolean;
   /** Turns presence updates for the connection on or off. */
   readonly watchPeople: (wanted: 'on' | 'off') => void;
-  /** Subscribes a device to new entries in its Activity (mentions and thread replies). */
+  /** Subscribes the connection to new entries in its Activity (mentions and thread replies). */
   readonly watchActivity: () => void;
 }
 
 /**
- * A reply or a refusal. `words` is the reply's closing summary for people. If `end` is set, programs get it
- * instead, because they parse it.
+ * A reply or a refusal. `words` is the reply's last line, a summary such as `2 rooms`. If `end` is set,
+ * programs get it as the last line instead, because they parse it.
  */
 export type Answer =
   | { readonly lines: Iterable<string>; readonly words: string; readonly end?: string }
@@ -48,7 +54,7 @@ interface QueryOptions<Args> {
   readonly syntax: string;
   /** A custom parser, for a line that those placeholders cannot describe. */
   readonly parse?: LineReader<Args>;
-  /** The first version of the chat rules that supports the query. */
+  /** The first version of the rules (the cluster's feature level) that supports the query. */
   readonly sinceVersion: number;
   readonly help: Help;
   readonly slashCommand: SlashCommands;
@@ -107,14 +113,14 @@ export const counted = (count: number, one: string, several = `${one}s`): string
 
 /** Builds an answer with one line per item and their count, or passes on the refusal. */
 export const listAnswer = <Item>(
-  found: readonly Item[] | Refusal,
+  items: readonly Item[] | Refusal,
   subject: string,
-  formatItem: (it: Item) => string,
+  formatItem: (item: Item) => string,
   ...noun: readonly [one: string, several?: string]
 ): Answer =>
-  typeof found === 'string'
-    ? { refused: found, subject }
-    : { lines: formatLazily(found, formatItem), words: counted(found.length, ...noun) };
+  typeof items === 'string'
+    ? { refused: items, subject }
+    : { lines: formatLazily(items, formatItem), words: counted(items.length, ...noun) };
 
 /** Builds an answer that lists names, in one line for people and one per line for programs. */
 export const namesAnswer = (
@@ -143,8 +149,8 @@ export const linesFor = (
 
 /** Formats each line only when it is about to be written. */
 export function* formatLazily<Item>(
-  found: Iterable<Item>,
-  formatItem: (it: Item) => string,
+  items: Iterable<Item>,
+  formatItem: (item: Item) => string,
 ): Iterable<string> {
-  for (const it of found) yield formatItem(it);
+  for (const item of items) yield formatItem(item);
 }

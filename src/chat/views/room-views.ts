@@ -1,5 +1,9 @@
 /*
- * Reads rooms as one account may see them: lists of rooms, members, webhooks, reactions and pinned messages.
+ * Reads rooms as one account may see them. In this order: lists and summaries of rooms, their members and
+ * webhooks, reactions, and pinned messages.
+ *
+ * A `Refusal` is a string that names why the account gets no result. A `Viewer` is one account's view of one
+ * conversation. A group conversation is stored as a room with `groupAccounts`.
  */
 
 import {
@@ -49,6 +53,7 @@ export function roomsFor(state: ChatState, account: AccountIndex): readonly Room
   }
 }
 
+/** Rooms summarized between two yields to the event loop. */
 const ROOMS_PER_TURN = 500;
 
 /** Like `roomsFor`, but yields about every millisecond. */
@@ -160,7 +165,7 @@ export const participantsIn = (
 ): readonly string[] | null =>
   groupAccounts === null
     ? null
-    : groupAccounts.flatMap((it) => (it === account ? [] : (accounts.get(it)?.name ?? []))).toSorted();
+    : groupAccounts.flatMap((id) => (id === account ? [] : (accounts.get(id)?.name ?? []))).toSorted();
 
 /**
  * Whether two accounts share a room. It scans the rooms of the account that has fewer, and no member lists.
@@ -176,7 +181,10 @@ export function shareRoom(state: ChatState, account: AccountIndex, other: Accoun
   return false;
 }
 
-/** Finds a conversation by this account's name for it, or returns the refusal. */
+/**
+ * Finds a conversation by this account's name for it, or returns the refusal. A room that is hidden from the
+ * account is reported as not existing.
+ */
 export function conversationFor(
   state: ChatState,
   account: AccountIndex,
@@ -197,10 +205,10 @@ export function membersOf(
   if (room.kind !== 'room') return 'no-room';
   const members = Array.from(room.memberships.keys(), (index) => memberSummary(state, room, index));
   return members
-    .filter((it) => it !== null)
-    .map((it) => [it.name.toLowerCase(), it] as const)
+    .filter((member) => member !== null)
+    .map((member) => [member.name.toLowerCase(), member] as const)
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, it]) => it);
+    .map(([, member]) => member);
 }
 
 /** One member of a room, by name. */
@@ -247,15 +255,15 @@ export function hooksIn(
   if (typeof room === 'string') return room;
   return state.hooksIn
     .of(room.index)
-    .map((it) => hookSummary(state, it))
+    .map((hook) => hookSummary(state, hook))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 const OUTSIDER_STATUS = { invited: 'invited', barred: 'removed', banned: 'banned' } as const;
 
 /**
- * Users who are invited to a room, or were removed or banned. Only operators see the last two, because only
- * they can lift bans.
+ * Users who are invited to a room, or were removed or banned. Only the room's operators see the last two,
+ * because only they can lift bans.
  */
 export function outsidersOf(
   state: ChatState,
@@ -276,11 +284,13 @@ export function outsidersOf(
     .sort((a, b) => (a.name.toLowerCase() < b.name.toLowerCase() ? -1 : 1));
 }
 
+/** The account's membership in the room. */
 function roleIn(room: Readonly<Room>, account: AccountIndex): RoomSummary['role'] {
   if (memberOf(room, account) !== null) return room.owner === account ? 'owner' : 'member';
   return room.memberships.get(account)?.kind === 'invited' ? 'invited' : 'none';
 }
 
+/** Whether the account is an operator of the room other than its owner, or is banned. */
 function rankIn(room: Readonly<Room>, account: AccountIndex): RoomSummary['rank'] {
   const membership = room.memberships.get(account);
   if (membership?.kind === 'banned') return 'banned';
@@ -289,7 +299,7 @@ function rankIn(room: Readonly<Room>, account: AccountIndex): RoomSummary['rank'
     : null;
 }
 
-/** The most names listed for one emoji. A request for a single message lists them all. */
+/** The most names listed for one emoji, except where `reactionsIn` lists them all. */
 const MAX_NAMES = 5;
 /** The most lines scanned by default. */
 const MAX_SCANNED = 1_000;
@@ -330,6 +340,7 @@ export function reactionsIn(
           .toReversed()
           .slice(0, scanBudget)
       : lines.after(Math.max(between.first, from) - 1, scanBudget).filter((id) => id <= between.last);
+  // All names are listed for a single message, and if there is no range.
   const maxNames = between?.first === between?.last ? Infinity : MAX_NAMES;
   const messages = ids.flatMap((id) => {
     const found = state.messageMetadata.has(id) ? reactionsFor(viewer, id, maxNames) : null;
@@ -339,22 +350,27 @@ export function reactionsIn(
   return { messages, next: next <= (between?.last ?? lines.last ?? 0) ? next : 0 };
 }
 
+/**
+ * Summarizes a message's reactions, without those of users whom the viewer currently blocks. `by` lists who
+ * reacted.
+ */
 function reactionsFor(viewer: Viewer, id: MessageId, maxNames: number): MessageReactions | null {
   const { state, account, conversation } = viewer;
   const head = state.messages.lineHead(id);
   if (head === undefined || !seesText(viewer, id, head)) return null;
   const blocks = blocksOf(state, account);
-  const isShown = (it: AccountIndex): boolean => !blocksAgainst(blocks, it).some(({ upTo }) => upTo === null);
-  const summary = ({ emoji, by }: Reaction): ReactionSummary[] => {
+  const isShown = (who: AccountIndex): boolean =>
+    !blocksAgainst(blocks, who).some(({ upTo }) => upTo === null);
+  const summarize = ({ emoji, by }: Reaction): ReactionSummary[] => {
     const shown = blocks.length === 0 ? by : by.filter(isShown);
     // The account's own name comes first, so that its own reaction is never cut off.
     const listed = new Set([...(shown.includes(account) ? [account] : []), ...shown.slice(0, maxNames)]);
     listed.delete(WITHOUT_ACCOUNT);
-    const names = [...listed].slice(0, maxNames).map((it) => state.accounts.get(it)?.name ?? '');
+    const names = [...listed].slice(0, maxNames).map((who) => state.accounts.get(who)?.name ?? '');
     return shown.length === 0 ? [] : [{ emoji, count: shown.length, names }];
   };
   const reactions = withoutDeletedAccounts(state, state.messageMetadata.get(id)?.reactions ?? []);
-  return { id, conversation: nameFor(state, account, conversation), reactions: reactions.flatMap(summary) };
+  return { id, conversation: nameFor(state, account, conversation), reactions: reactions.flatMap(summarize) };
 }
 
 /** A placeholder for each person who reacted in an imported chat and has no account here. */
@@ -382,7 +398,7 @@ function withoutDeletedAccounts(
   if (cached?.deleted === deleted) return cached.reactions;
   const reactions = mergeEncodings(stored).map(({ emoji, by }) => ({
     emoji,
-    by: by.filter((it) => it === WITHOUT_ACCOUNT || accounts.get(it) !== undefined),
+    by: by.filter((who) => who === WITHOUT_ACCOUNT || accounts.get(who) !== undefined),
   }));
   reactionCache.set(stored, { deleted, reactions });
   return reactions;
@@ -391,18 +407,18 @@ function withoutDeletedAccounts(
 /** Merges different encodings of one emoji, which versions up to 0.4.0 stored separately. */
 function mergeEncodings(reactions: readonly Reaction[]): readonly Reaction[] {
   const accountsByEmoji = new Map<string, readonly AccountIndex[]>();
-  for (const { emoji: written, by } of reactions) {
-    const emoji = normalizeEmoji(written) ?? written;
+  for (const { emoji: encoding, by } of reactions) {
+    const emoji = normalizeEmoji(encoding) ?? encoding;
     const all = [...(accountsByEmoji.get(emoji) ?? []), ...by];
-    const nameless = all.filter((it) => it === WITHOUT_ACCOUNT);
-    accountsByEmoji.set(emoji, [...new Set(all.filter((it) => it !== WITHOUT_ACCOUNT)), ...nameless]);
+    const withoutAccount = all.filter((who) => who === WITHOUT_ACCOUNT);
+    accountsByEmoji.set(emoji, [...new Set(all.filter((who) => who !== WITHOUT_ACCOUNT)), ...withoutAccount]);
   }
   return Array.from(accountsByEmoji, ([emoji, by]) => ({ emoji, by }));
 }
 
 /**
- * Returns the encoding with which an emoji is stored on a message, so that the rules find it. The account's
- * own reaction is preferred.
+ * Returns the encoding (with or without variation selectors) in which an emoji is stored on a message, so
+ * that a command can name it exactly. The account's own reaction is preferred.
  */
 export function storedEmoji(
   state: ChatState,
@@ -410,11 +426,11 @@ export function storedEmoji(
   message: MessageId,
   emoji: string,
 ): string {
-  const same = (state.messageMetadata.get(message)?.reactions ?? []).filter(
-    (it) => normalizeEmoji(it.emoji) === emoji,
+  const matching = (state.messageMetadata.get(message)?.reactions ?? []).filter(
+    (reaction) => normalizeEmoji(reaction.emoji) === emoji,
   );
-  const own = same.find(({ by }) => account !== null && by.includes(account));
-  return (own ?? same[0])?.emoji ?? emoji;
+  const own = matching.find(({ by }) => account !== null && by.includes(account));
+  return (own ?? matching[0])?.emoji ?? emoji;
 }
 
 /** The pinned messages of a conversation that the account sees, in the order of pinning. */

@@ -1,4 +1,9 @@
-/* Searches messages by scanning history in small steps, newest first. */
+/*
+ * Searches messages by scanning history in small steps, newest first. There is no search index. A caller
+ * builds the query once (`buildSearchQuery`), and then alternates `shortlistFor`, which loads candidates from
+ * the history on disk (`cold`), and `searchStep`, which checks them. A "line" is one item of history, and a
+ * `Refusal` is a string that names why the account gets no result.
+ */
 
 import type { Pause } from '../../base/cold-store.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
@@ -11,20 +16,22 @@ import type { Refusal } from '../state/result.ts';
 import { parseFileText } from '../text/file-address.ts';
 import { foldForSearch, searchableText, type SearchTerms } from '../text/search-terms.ts';
 import type { Line } from './conversation-types.ts';
-import { mergeConversationIds, type ViewCaches, type Span } from './history-views.ts';
+import type { ViewCaches } from './history-views.ts';
+import { mergeConversationIds, type Span } from './merge-line-ids.ts';
 import { conversationFor } from './room-views.ts';
 import { mayRead, visibleLine, seesText, viewerIn, withFileStatus, type Viewer } from './visibility.ts';
 
 export interface SearchQuery {
   /** A conversation, or null for all of the account's. */
   readonly conversation: string | null;
-  /** Words normalized by `folded`. A line must contain them all. */
+  /** Words normalized by `foldForSearch`. A line must contain them all. */
   readonly words: readonly string[];
   /** Only lines below this ID. */
   readonly below: number;
   /**
-   * Only lines from one of these lower-case names. An account's name maps to null. Any other name maps to the
-   * literal `from:name`, and lines that contain that text match too.
+   * The `from:` filters, keyed by lower-case name. A line matches if one of these names sent it. If no
+   * account has a name, the user may have meant the literal text `from:name`. That text is then the value,
+   * and lines that contain it match too. Otherwise the value is null.
    */
   readonly from?: ReadonlyMap<string, string | null>;
   readonly hasFile?: boolean;
@@ -41,7 +48,7 @@ export interface SearchStep {
   readonly below: number;
 }
 
-/** How many conversations have their time range resolved in one turn. */
+/** How many conversations have their time range resolved in one turn of the event loop. */
 const CONVERSATIONS_PER_TURN = 25;
 
 /**
@@ -56,7 +63,7 @@ export function* buildSearchQuery(
   const conversation = name === null ? null : conversationFor(state, account, name);
   if (typeof conversation === 'string') return conversation;
   const names = new Map(
-    from.map((it) => [it, findAccount(state, it) === undefined ? foldForSearch(`from:${it}`) : null]),
+    from.map((who) => [who, findAccount(state, who) === undefined ? foldForSearch(`from:${who}`) : null]),
   );
   const query = { conversation: name, words, hasFile, ...(names.size > 0 && { from: names }) };
   if (sinceMs === 0 && untilMs === Infinity) return query;
@@ -81,8 +88,8 @@ function linesToSearch(
 ): Iterable<MessageId> | Refusal {
   const conversation = name === null ? null : conversationFor(state, account, name);
   if (typeof conversation === 'string') return conversation;
-  const all = conversation === null ? state.conversations.of(account) : [conversation.index];
-  return mergeConversationIds(state, all, below, 'before', (index) => {
+  const indexes = conversation === null ? state.conversations.of(account) : [conversation.index];
+  return mergeConversationIds(state, indexes, below, 'before', (index) => {
     const span = spans === undefined ? ALL_LINES : spans.get(index);
     const viewer = viewerIn(state, null, account, index);
     return span && viewer ? { first: Math.max(span.first, viewer.readsFrom), below: span.below } : null;
@@ -102,7 +109,8 @@ export function* shortlistFor(
   const { cold } = state.messages;
   const lines = cold.isEmpty ? null : linesToSearch(state, account, query);
   if (lines === null || typeof lines === 'string') return undefined;
-  // The longest word is usually the rarest.
+  // The longest word is usually the rarest. Without words, a search for files uses the start of a file's
+  // address.
   const [word = query.hasFile === true ? '/files/' : ''] = query.words.toSorted(
     (a, b) => b.length - a.length,
   );
@@ -124,8 +132,8 @@ export function searchStep(
   scanBudget: number,
 ): SearchStep | Refusal {
   const { words, below, from, hasFile = false, shortlist } = query;
-  const all = linesToSearch(state, account, query);
-  if (typeof all === 'string') return all;
+  const candidates = linesToSearch(state, account, query);
+  if (typeof candidates === 'string') return candidates;
   const viewers = new Map<ConversationIndex, Viewer | null>();
   const viewerAt = (index: ConversationIndex): Viewer | null => {
     const cached = viewers.get(index);
@@ -136,23 +144,23 @@ export function searchStep(
   };
   const found: Line[] = [];
   let scanned = 0;
-  for (const id of shortlist?.ids.filter((it) => it < below) ?? all) {
+  for (const id of shortlist?.ids.filter((candidate) => candidate < below) ?? candidates) {
     const bytes = state.messages.bytesOf(id);
     const head = bytes === undefined ? null : decodeLineHead(bytes);
     const viewer = head === null ? null : viewerAt(head.conversation);
     if (bytes !== undefined && head !== null && viewer !== null && seesText(viewer, id, head)) {
       const text = searchableText(withFileStatus(state, decodeText(bytes)));
       // Stop at the first missing word. Only the words tried count as work.
-      const missing = words.findIndex((word) => !text.includes(word));
+      const missingAt = words.findIndex((word) => !text.includes(word));
       // Most lines lack a word, and for those only the text is decoded.
-      const line = missing === -1 ? visibleLine(viewer, id) : null;
-      const isWanted =
+      const line = missingAt === -1 ? visibleLine(viewer, id) : null;
+      const matches =
         line !== null &&
         (!hasFile || parseFileText(line.text) !== null) &&
         (!from || isFrom(from, line, text));
-      if (isWanted) found.push(line);
+      if (matches) found.push(line);
       // Each text is scanned at least once, and once more for each `from:` name.
-      const passes = Math.max(1, missing === -1 ? words.length : missing + 1) + (from?.size ?? 0);
+      const passes = Math.max(1, missingAt === -1 ? words.length : missingAt + 1) + (from?.size ?? 0);
       scanned += Math.floor((text.length * passes) / CHARACTERS_PER_UNIT);
     }
     scanned += 1;
@@ -161,6 +169,6 @@ export function searchStep(
   return { found, below: shortlist?.downTo ?? 0 };
 }
 
-const isFrom = (wanted: ReadonlyMap<string, string | null>, line: Line, text: string): boolean =>
-  wanted.has(line.from.toLowerCase()) ||
-  [...wanted.values()].some((typed) => typed !== null && text.includes(typed));
+const isFrom = (senders: ReadonlyMap<string, string | null>, line: Line, text: string): boolean =>
+  senders.has(line.from.toLowerCase()) ||
+  [...senders.values()].some((literal) => literal !== null && text.includes(literal));

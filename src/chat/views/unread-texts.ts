@@ -1,6 +1,11 @@
 /*
  * Counts an account's unread texts and mentions in a conversation. A "line" is any item of history, and a
- * "text" is a line that is a message. A count may pause, so that it does not block the event loop.
+ * "text" is a line that is a message. A line's `about` is the message that it replies to, or 0.
+ *
+ * A count scans from the newest line backwards, and is cached, so that the next one scans only new lines. The
+ * scan is a generator (`Scan`) that announces the IDs it is about to read. `finish` drives it: it loads those
+ * lines from the disk (`cold`), and yields to the event loop now and then. A scan in progress is cached too,
+ * so another query can continue it.
  */
 
 import type { Pause } from '../../base/cold-store.ts';
@@ -37,19 +42,23 @@ export interface Unread {
 
 /** The inputs of an unread count. The cached count is valid while they are unchanged. */
 interface CountInputs {
-  /** The newest line that was scanned. The scan went down only as far as needed. */
+  /** The conversation's newest line, at which the scan begins. */
   readonly lastLine: number;
+  /** The number of lines in the conversation. */
   readonly lines: number;
   /** Counts edits and deletions, because their own lines may have been removed already. */
   readonly rewrites: number;
+  /** The account's read mark: the last line that it has read. */
   readonly readUpTo: number;
   /** The message from which the account marked the conversation as unread, or 0. */
   readonly unreadFrom: number;
+  /** The first message that the account may read. */
   readonly readsFrom: number;
+  /** The account's name, which mentions are matched against. */
   readonly name: string;
   /** `@all` does not include bots. */
   readonly isBot: boolean;
-  /** Whether mentions are counted: from version 4 of the rules on. */
+  /** Whether mentions are counted. Clusters before version 4 of the rules do not count them. */
   readonly hasMentions: boolean;
   /** The account's muted threads. */
   readonly muted: readonly MessageId[];
@@ -59,7 +68,7 @@ interface CountInputs {
 interface CachedCount {
   readonly inputs: CountInputs;
   readonly unread: Unread;
-  /** Blocks hide lines permanently, so a change of blocks invalidates the count. */
+  /** The users that the account has blocked. Blocks hide lines, so a change invalidates the count. */
   readonly blocks: readonly Block[];
   /** Unread texts of others, the newest first. */
   readonly texts: readonly MessageId[];
@@ -74,7 +83,9 @@ interface CachedCount {
   readonly ownLastText: MessageId | 0;
 }
 
-/** A computation that yields the IDs of messages before it reads them, or `pause` to end the turn. */
+/**
+ * A computation that yields the IDs of messages before it reads them, or `pause` to let the event loop run.
+ */
 type Scan<Result> = Generator<readonly MessageId[] | 'pause', Result>;
 
 /** A count in progress, and its next step. */
@@ -115,7 +126,7 @@ export class UnreadTexts {
     ofAccount.set(viewer.conversation.index, entry);
     const previous = entry.count !== undefined && isReusable(entry.count, viewer) ? entry.count : undefined;
     const inputs = inputsOf(viewer, marks);
-    if (previous !== undefined && isSame(previous.inputs, inputs)) return previous.unread;
+    if (previous !== undefined && isSameInputs(previous.inputs, inputs)) return previous.unread;
     const scan = countUnread(viewer, inputs, previous);
     return yield* finish(viewer.state, entry, { scan, step: scan.next() });
   }
@@ -131,36 +142,37 @@ export class UnreadTexts {
    * accounts while the cache is full.
    */
   #countsOf(account: AccountIndex): Map<ConversationIndex, CacheEntry> {
-    const known = this.#cache.get(account) ?? new Map<ConversationIndex, CacheEntry>();
+    const accountCounts = this.#cache.get(account) ?? new Map<ConversationIndex, CacheEntry>();
     this.#cache.delete(account);
-    this.#cache.set(account, known);
+    this.#cache.set(account, accountCounts);
     for (const [oldest, counts] of this.#cache) {
       if (this.#size < this.#capacity) break;
       this.#size -= counts.size;
       counts.clear();
       if (oldest !== account) this.#cache.delete(oldest);
     }
-    return known;
+    return accountCounts;
   }
 }
 
-/** Runs a count to its end, and caches the result. Several queries may take turns at one count. */
+/** Runs a count to its end, and caches the result. Several queries may drive the same count. */
 function* finish({ messages }: ChatState, entry: CacheEntry, count: RunningCount): Generator<Pause, Unread> {
-  for (let lines = 0; ;) {
+  for (let linesSincePause = 0; ;) {
     const { step } = count;
     if (step.done === true) {
       entry.count = step.value;
       return step.value.unread;
     }
     entry.running = count;
-    if (step.value === 'pause' || lines >= LINES_PER_TURN) {
-      lines = 0;
+    if (step.value === 'pause' || linesSincePause >= LINES_PER_TURN) {
+      linesSincePause = 0;
       yield;
     }
     const ids = step.value === 'pause' ? [] : step.value;
     yield* messages.cold.load(ids);
-    lines += ids.length;
-    // Unset during the step, because a scan that has thrown cannot be resumed.
+    linesSincePause += ids.length;
+    // Unset during the step, because a scan that has thrown cannot be resumed. Another query may have taken
+    // the step while this one yielded.
     entry.running = undefined;
     if (count.step === step) count.step = count.scan.next();
   }
@@ -172,7 +184,7 @@ function* countUnread(
   previous: CachedCount | undefined,
 ): Scan<CachedCount> {
   const { state, account, blocks } = viewer;
-  // A scan for another unread mark cannot be reused.
+  // A scan cannot be reused after the account has marked another message as unread.
   const reusable = previous?.inputs.unreadFrom === inputs.unreadFrom ? previous : undefined;
   const { unread: texts, ...counted } = yield* scanUnread(viewer, inputs, reusable);
   const last = yield* lastVisible(viewer, inputs.lastLine, previous);
@@ -208,7 +220,7 @@ const inputsOf = (
   muted: activityMarksOf(state, account).muted,
 });
 
-const isSame = (one: CountInputs, other: CountInputs): boolean =>
+const isSameInputs = (one: CountInputs, other: CountInputs): boolean =>
   one.lastLine === other.lastLine &&
   one.lines === other.lines &&
   one.rewrites === other.rewrites &&
@@ -220,6 +232,7 @@ const isSame = (one: CountInputs, other: CountInputs): boolean =>
   one.muted === other.muted &&
   one.hasMentions === other.hasMentions;
 
+/** Whether a new scan can build on this cached count. */
 const isReusable = ({ blocks, ownLastText }: CachedCount, viewer: Viewer): boolean =>
   blocks === viewer.blocks && (ownLastText === 0 || viewer.state.messages.has(ownLastText));
 
@@ -229,11 +242,11 @@ const isReusable = ({ blocks, ownLastText }: CachedCount, viewer: Viewer): boole
  */
 function* scanUnread(
   viewer: Viewer,
-  { readUpTo: mark, unreadFrom, lastLine }: CountInputs,
+  { readUpTo: readMark, unreadFrom, lastLine }: CountInputs,
   previous: CachedCount | undefined,
 ): Scan<Pick<CachedCount, 'texts' | 'below' | 'ownLastText'> & { readonly unread: readonly MessageId[] }> {
   const { state, account } = viewer;
-  const readUpTo = unreadFrom === 0 ? mark : unreadFrom - 1;
+  const readUpTo = unreadFrom === 0 ? readMark : unreadFrom - 1;
   // `texts` is cached for the next scan. `unread` is the part of it whose text the viewer can see now.
   const texts: MessageId[] = [];
   const unread: MessageId[] = [];
@@ -273,10 +286,10 @@ function* scanUnread(
       if (head !== undefined) addText(id, head);
       if (unread.length === MAX_UNREAD_COUNT) break;
     }
-    const lowest = previous.texts.at(-1) ?? 0;
+    const oldestCached = previous.texts.at(-1) ?? 0;
     if (unread.length < MAX_UNREAD_COUNT) {
       ownLastText = previous.ownLastText;
-      below = previous.below === 'more' ? yield* scan(lowest, 0) : 'nothing';
+      below = previous.below === 'more' ? yield* scan(oldestCached, 0) : 'nothing';
     }
   }
   return { texts, below, ownLastText, unread };
@@ -289,7 +302,7 @@ function* lastVisible(
   previous: CachedCount | undefined,
 ): Scan<MessageId | 0> {
   const ranges = [linesBelow(viewer, lastLine + 1, previous?.inputs.lastLine ?? 0)];
-  // Messages may have been removed since.
+  // If no new line is visible, search down from the previous result, which may have been removed since.
   if (previous !== undefined) ranges.push(linesBelow(viewer, previous.unread.last + 1, 0));
   for (const range of ranges)
     for (const ids of range) {
@@ -308,13 +321,13 @@ function* linesBelow(
   from: number,
   downTo: number,
 ): Generator<readonly MessageId[]> {
-  let at = from;
-  for (let max = 1; ; max = Math.min(8 * max, MAX_BATCH)) {
+  let cursor = from;
+  for (let batchSize = 1; ; batchSize = Math.min(8 * batchSize, MAX_BATCH)) {
     const lines = state.conversations.lines.of(conversation.index);
-    const ids = lines.before(at, max).filter((id) => id > downTo);
+    const ids = lines.before(cursor, batchSize).filter((id) => id > downTo);
     yield ids;
-    if (ids.length < max) return;
-    at = ids.at(-1) ?? 0;
+    if (ids.length < batchSize) return;
+    cursor = ids.at(-1) ?? 0;
   }
 }
 
@@ -333,8 +346,9 @@ export function isMention(
   if (name === undefined) return false;
   const { muted } = activityMarksOf(state, account);
   const parentLine = line.about === 0 ? undefined : messages.lineHead(line.about);
-  // Most replies are at most two steps from the start of their thread.
-  if (parentLine?.sender === account && !muted.some((it) => it === line.about || it === parentLine.about))
+  // A reply counts unless its thread is muted. Only the parent and grandparent are checked, because most
+  // replies are that close to the start of their thread.
+  if (parentLine?.sender === account && !muted.some((id) => id === line.about || id === parentLine.about))
     return true;
   return mentionMatcher(
     name,

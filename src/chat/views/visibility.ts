@@ -16,28 +16,31 @@ import type { ChatState } from '../state/chat-state.ts';
 import { parseFileText, withFileGone } from '../text/file-address.ts';
 
 /**
- * Decides who sees what, for everything that shows messages: live lines, history, search, lists of
- * conversations, unread counts and reactions. From version 4 on, the rules also use it to decide who may
- * reply, react or pin.
+ * Decides which lines (the messages and events of a conversation's history) an account sees. Everything that
+ * shows messages uses it: pushes, history, search, unread counts and reactions. So do the "rules", the
+ * versioned code that decides commands, to check who may reply, react or pin.
  *
- * 1. Membership: the line is in the account's direct messages, or in a room that it is in and within the
- *    history that it may read there.
+ * 1. Membership: the line is in the account's direct messages (a `pair`), or in a room that it is in and
+ *    within the history that it may read there.
  * 2. Blocks, in rooms: the account was not blocking the author when the message was written, or last edited.
  *    An edit that hides a message looks like a deletion.
- * 3. Subject: an edit, a deletion, a reaction or a pin is visible if the message that it refers to is. Its
- *    own ID does not matter.
+ * 3. Subject: an edit, a deletion, a reaction or a pin is visible if the message that it refers to (`about`)
+ *    is. Its own ID does not matter.
  */
 
 /** One account's view of one conversation. */
 export interface Viewer {
   readonly state: ChatState;
-  /** Null when a command is being decided, because its result must not depend on a replica's caches. */
+  /**
+   * The node's cache of old edits. Null when a command is being decided, because its result must not depend
+   * on a cache.
+   */
   readonly edits: LastEdits | null;
   readonly account: AccountIndex;
   readonly conversation: Readonly<Conversation>;
   /** The first message that the account may read. */
   readonly readsFrom: number;
-  /** The first line that is pushed to the account's devices. Earlier history of a room must be requested. */
+  /** The first line that is pushed to the account's clients. Earlier history must be requested. */
   readonly shownFrom: number;
   /** The account's blocks, which may hide lines here. */
   readonly blocks: readonly Block[];
@@ -98,8 +101,8 @@ function visibilityOf(viewer: Viewer, message: MessageId, sender: AccountIndex):
 }
 
 /**
- * Returns the line of a message's last edit, or 0 if it is unedited. The message's metadata has it, except
- * for edits under versions 2 and 3 of the rules.
+ * Returns the ID of a message's last edit, or 0 if it is unedited. Messages from the ID `metadataFrom` on
+ * have it in their metadata. For older ones, and while `metadataFrom` is 0, the `edit` lines are scanned.
  */
 function lastEditOf({ state, edits, conversation }: Viewer, message: MessageId): MessageId | 0 {
   const { metadataFrom } = state.conversations;
@@ -131,7 +134,7 @@ const AUTHORED_KINDS: ReadonlySet<LineHead['kind']> = new Set([
   'topic',
 ]);
 
-/** Whether a purge of this account's messages removes the line. */
+/** Whether the line holds this author's words, so that a purge of the author's messages removes it. */
 export const isAuthoredBy = (head: LineHead, author: AccountIndex): boolean =>
   head.sender === author && AUTHORED_KINDS.has(head.kind);
 
@@ -140,8 +143,8 @@ export const seesText = (viewer: Viewer, id: MessageId, { kind, sender }: LineHe
   isText(kind) && visibilityOf(viewer, id, sender) === 'whole';
 
 /**
- * Returns the check of whether the account may read a message. No search match may be loaded or counted
- * without it, or a cursor reveals hidden text.
+ * Returns a predicate for whether the account may read a message. A search must apply it before it loads or
+ * counts a match, or its cursor would reveal hidden text.
  */
 export const mayRead =
   (state: ChatState, edits: LastEdits, account: AccountIndex): MayRead =>
@@ -152,7 +155,7 @@ export const mayRead =
 
 /** Whether the viewer can see any of the line. */
 export function sees(viewer: Viewer, id: MessageId, { kind, sender, about }: LineHead): boolean {
-  // A reply is a message of its own.
+  // A reply has an `about` too, but is a message of its own.
   if (about === 0 || isText(kind) || kind === 'deleted') return wasVisibleTo(viewer, id, sender);
   // An edit line shows the message's current text, and is hidden if the message was removed.
   return wasVisibleTo(viewer, about, sender) && (kind !== 'edit' || viewer.state.messages.has(about));
@@ -171,7 +174,7 @@ export function visibleLine(viewer: Viewer, id: MessageId): Line | null {
   if (line === undefined || !sees(viewer, id, line)) return null;
   const { from, wallTimeMs, sender, about, flags } = line;
   const lineAs = (kind: Line['kind'], text: string): Line => {
-    const shown = {
+    const result = {
       id,
       conversation: nameFor(state, account, conversation),
       from,
@@ -180,7 +183,7 @@ export function visibleLine(viewer: Viewer, id: MessageId): Line | null {
       about,
       text,
     };
-    return flags === 0 ? shown : { ...shown, flags };
+    return flags === 0 ? result : { ...result, flags };
   };
   switch (line.kind) {
     case 'text':
@@ -213,7 +216,7 @@ export function withFileStatus(state: ChatState, text: string): string {
 }
 
 /** Lines scanned in one batch. */
-const BATCH = 256;
+const LINES_PER_BATCH = 256;
 /** The most cached conversations. Beyond that, the cache is cleared. */
 const MAX_CONVERSATIONS = 1_000;
 
@@ -244,12 +247,13 @@ export class LastEdits {
     const { metadataFrom } = state.conversations;
     const last = Math.min(lines.last ?? 0, metadataFrom === 0 ? Infinity : metadataFrom - 1);
     while (cached.upTo < last) {
-      for (const id of lines.after(cached.upTo, BATCH)) {
+      for (const id of lines.after(cached.upTo, LINES_PER_BATCH)) {
         const head = state.messages.lineHead(id);
         if (head?.kind === 'edit' && head.about !== 0) cached.edits.set(head.about, id);
         cached.upTo = id;
       }
     }
+    // Drop the entries of removed messages once they outnumber the lines.
     if (cached.edits.size > lines.size)
       for (const message of cached.edits.keys())
         if (!state.messages.has(message)) cached.edits.delete(message);
