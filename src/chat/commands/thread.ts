@@ -1,6 +1,6 @@
 import { fault } from '../schema/line.ts';
 import { messageId } from '../ids.ts';
-import type { ThreadQuery } from '../views/history-views.ts';
+import type { ThreadQuery } from '../views/thread-views.ts';
 import { counted, linesFor, defineQuery } from '../views/query.ts';
 
 const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;

@@ -1,15 +1,16 @@
 /*
- * Admission control for client connections: connection limits, eviction of idle connections, and the PROXY
- * protocol.
+ * Admission control for client connections. `ConnectionLimits` is the entry point. It uses `ProxyHandshakes`
+ * to learn the client's address behind a proxy, `ConnectionSlots` to count connections against the limits,
+ * and `IdleConnections` to make room by eviction. An "address key" is a client's address in the form that
+ * limits are counted by.
  */
 
-import { isIP } from 'node:net';
 import { connectionNumber } from '../../chat/ids.ts';
 import { formatReply, nothingDone } from '../../chat/protocol/replies.ts';
-import { Networks } from '../../config/limits-schema.ts';
 import { Connection, type ConnectionRules } from './connection.ts';
 import type { PipeListener, PipeOptions, SocketId } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
+import { ProxyHandshakes } from './proxy-protocol.ts';
 import { AddressQuotas, isOwnMachine, rateLimitKey } from './rate-limits.ts';
 import { EVICTED, NO_PROXY_HEADER, SHUTTING_DOWN } from './failure-reasons.ts';
 
@@ -48,7 +49,7 @@ export class ConnectionLimits {
 
   /** Handles a new socket. A trusted proxy must first send a PROXY header. */
   opened(socket: SocketId, listener: PipeListener, address: string): void {
-    if (!this.#proxyHandshakes.opened(socket, listener, address)) this.#enter(socket, listener, address);
+    if (!this.#proxyHandshakes.opened(socket, listener, address)) this.#admit(socket, listener, address);
   }
 
   /**
@@ -62,7 +63,7 @@ export class ConnectionLimits {
       this.#refuse(socket, NO_PROXY_HEADER);
     }
     if (client === null || client === 'none') return null;
-    this.#enter(socket, client.listener, client.address);
+    this.#admit(socket, client.listener, client.address);
     return client.rest;
   }
 
@@ -71,6 +72,7 @@ export class ConnectionLimits {
     return this.#proxyHandshakes.forget(socket);
   }
 
+  /** Frees the slot of a connection that has closed. */
   leave({ addressKey }: Connection): void {
     this.#slots.leave(addressKey);
   }
@@ -85,7 +87,7 @@ export class ConnectionLimits {
     this.#slots.count(addressKey);
   }
 
-  #enter(socket: SocketId, listener: PipeListener, address: string): void {
+  #admit(socket: SocketId, listener: PipeListener, address: string): void {
     const { context, reports } = this.#service;
     const nowMs = context.clock.nowMs();
     const addressKey = rateLimitKey(address);
@@ -122,7 +124,10 @@ export class ConnectionLimits {
   }
 }
 
-/** Returns the rules that all connections share. The getters always read the current options. */
+/**
+ * Returns the framing and rate settings that all connections share. The getters always read the current
+ * options.
+ */
 export const connectionRulesFrom = (options: PipeOptions): ConnectionRules => ({
   lines: {
     get maxLineBytes() {
@@ -180,7 +185,10 @@ class ConnectionSlots {
     return this.#byAddress.get(address) ?? 0;
   }
 
-  /** Counts the connection and returns null, or returns why it is refused. */
+  /**
+   * Counts the connection and returns null, or returns why it is refused. An address without a connection may
+   * use the reserved slots.
+   */
   enter(address: string): Refusal | null {
     const { maxConnections, connectionsPerAddress, ownMachine } = this.#options;
     const fromAddress = this.countOf(address);
@@ -191,8 +199,9 @@ class ConnectionSlots {
         why: `this node has ${maxConnections} connections already, try another node or later`,
       };
     }
-    const isBounded = ownMachine === 'as-others' || !isOwnMachine(address);
-    if (isBounded && fromAddress >= connectionsPerAddress) {
+    // `as-others` means that loopback is limited like any other address.
+    const isAddressLimited = ownMachine === 'as-others' || !isOwnMachine(address);
+    if (isAddressLimited && fromAddress >= connectionsPerAddress) {
       return {
         where: 'address',
         why: `your address has ${connectionsPerAddress} connections to this node already`,
@@ -222,7 +231,7 @@ const EVICTION_GRACE_MS = 60_000;
  * The shortest interval between searches through all connections, which take some milliseconds if there are
  * many.
  */
-const POLL_EVERY_MS = 1_000;
+const SEARCH_EVERY_MS = 1_000;
 
 /**
  * Chooses the connection to evict when all slots are taken. Candidates have been open for a minute and are
@@ -250,8 +259,8 @@ class IdleConnections {
     const isEvictable = (idle: Connection): boolean =>
       idle.addressKey === address ||
       (where === 'node' && this.#slots.countOf(idle.addressKey) > this.#slots.countOf(address));
-    const known = this.#candidates.find((idle) => isIdle(idle, nowMs) && isEvictable(idle));
-    if (known !== undefined || nowMs - this.#searchedAtMs < POLL_EVERY_MS) return known;
+    const cached = this.#candidates.find((idle) => isIdle(idle, nowMs) && isEvictable(idle));
+    if (cached !== undefined || nowMs - this.#searchedAtMs < SEARCH_EVERY_MS) return cached;
     this.#searchedAtMs = nowMs;
     this.#candidates = [...connections]
       .filter((connection) => isIdle(connection, nowMs))
@@ -266,113 +275,3 @@ class IdleConnections {
 
 const isIdle = ({ phase, isLoggedIn, openedAtMs }: Connection, nowMs: number): boolean =>
   phase.kind === 'open' && !isLoggedIn && nowMs - openedAtMs >= EVICTION_GRACE_MS;
-
-/** A proxy connection whose PROXY header is incomplete. */
-interface PendingProxy {
-  readonly listener: PipeListener;
-  /** The proxy's own address. */
-  readonly address: string;
-  bytes: Buffer;
-}
-
-/** The client for which a proxy has opened a connection, and the bytes after the header. */
-interface ProxiedClient {
-  readonly listener: PipeListener;
-  readonly address: string;
-  readonly rest: Uint8Array;
-}
-
-/** Connections of trusted proxies whose header is not complete yet. */
-class ProxyHandshakes {
-  readonly #proxies: Networks;
-  readonly #waiting = new Map<SocketId, PendingProxy>();
-
-  constructor(options: Pick<PipeOptions, 'clientLimits'>) {
-    this.#proxies = new Networks(() => options.clientLimits.trustedProxies);
-  }
-
-  /** Returns whether the socket comes from a trusted proxy, and if so waits for its header. */
-  opened(socket: SocketId, listener: PipeListener, address: string): boolean {
-    const plain = address.replace(/^::ffff:(?=\d+\.)/i, '');
-    // WebSockets use an HTTP header instead.
-    if (listener.framing !== 'guess' || !this.#proxies.has(plain)) return false;
-    this.#waiting.set(socket, { listener, address: rateLimitKey(plain), bytes: Buffer.alloc(0) });
-    return true;
-  }
-
-  /**
-   * Returns the client of the connection; `none` if the header is invalid; null if it is incomplete, or if
-   * the socket was refused or has ended.
-   */
-  received(socket: SocketId, bytes: Uint8Array): ProxiedClient | 'none' | null {
-    const waiting = this.#waiting.get(socket);
-    if (waiting === undefined) return null;
-    waiting.bytes = Buffer.concat([waiting.bytes, bytes]);
-    const header = readProxyHeader(waiting.bytes);
-    if (header.kind === 'unfinished') return null;
-    this.#waiting.delete(socket);
-    if (header.kind === 'none') return 'none';
-    const { listener, address } = waiting;
-    return { listener, address: header.address ?? address, rest: waiting.bytes.subarray(header.length) };
-  }
-
-  /** Forgets a socket that has ended. Returns whether its header was still missing. */
-  forget(socket: SocketId): boolean {
-    return this.#waiting.delete(socket);
-  }
-}
-
-/** The maximum length of a version 1 header, such as `PROXY TCP4 192.0.2.7 192.0.2.1 50000 6666`. */
-const MAX_TEXT_BYTES = 107;
-const TEXT_HEADER = /^PROXY (?:UNKNOWN\b.*|TCP[46] (\S+) \S+ \d+ \d+)$/;
-const BINARY_SIGNATURE = Buffer.from('0d0a0d0a000d0a515549540a', 'hex');
-const BINARY_HEAD_BYTES = 16;
-
-type ProxyHeader =
-  /** More bytes are to come. */
-  | { readonly kind: 'unfinished' }
-  /**
-   * `address` is null if the connection is the proxy's own. `length` is the offset of the client's first
-   * byte.
-   */
-  | { readonly kind: 'header'; readonly address: string | null; readonly length: number }
-  | { readonly kind: 'none' };
-
-/** Reads the PROXY protocol's header, version 1 or 2, from the first bytes of a connection. */
-function readProxyHeader(bytes: Buffer): ProxyHeader {
-  const looksBinary = BINARY_SIGNATURE.subarray(0, bytes.length).equals(
-    bytes.subarray(0, BINARY_SIGNATURE.length),
-  );
-  return looksBinary && bytes.length > 0 ? readBinaryHeader(bytes) : readTextHeader(bytes);
-}
-
-function readTextHeader(bytes: Buffer): ProxyHeader {
-  const end = bytes.indexOf('\r\n');
-  if (end === -1)
-    return bytes.length < MAX_TEXT_BYTES && 'PROXY '.startsWith(bytes.toString('latin1', 0, 6))
-      ? { kind: 'unfinished' }
-      : { kind: 'none' };
-  const match = end < MAX_TEXT_BYTES ? TEXT_HEADER.exec(bytes.toString('latin1', 0, end)) : null;
-  const address = match?.[1] ?? null;
-  if (match === null || (address !== null && isIP(address) === 0)) return { kind: 'none' };
-  return { kind: 'header', address, length: end + 2 };
-}
-
-function readBinaryHeader(bytes: Buffer): ProxyHeader {
-  if (bytes.length < BINARY_HEAD_BYTES) return { kind: 'unfinished' };
-  const version = bytes.readUInt8(12) >> 4;
-  const command = bytes.readUInt8(12) & 0x0f;
-  const family = bytes.readUInt8(13) >> 4;
-  const length = BINARY_HEAD_BYTES + bytes.readUInt16BE(14);
-  if (version !== 2) return { kind: 'none' };
-  if (bytes.length < length) return { kind: 'unfinished' };
-  const body = bytes.subarray(BINARY_HEAD_BYTES, length);
-  // Command 1 is a proxied connection. Family 1 is IPv4, and 2 is IPv6. The client's address comes first.
-  if (command === 1 && family === 1 && body.length >= 12)
-    return { kind: 'header', address: [...body.subarray(0, 4)].join('.'), length };
-  if (command === 1 && family === 2 && body.length >= 36) {
-    const groups = Array.from({ length: 8 }, (_, at) => body.readUInt16BE(2 * at).toString(16));
-    return { kind: 'header', address: groups.join(':'), length };
-  }
-  return { kind: 'header', address: null, length };
-}

@@ -1,3 +1,11 @@
+/*
+ * Answers read-only requests, and writes every long reply, without blocking the node.
+ *
+ * A reply is an iterator of text `Pieces`. `Answers` runs these iterators as jobs, in short slices within a
+ * time budget per turn of the event loop. A job pauses while its socket is full or it waits for the disk. The
+ * scheduler comes first, and then the two producers of jobs: queries, and lists of account names.
+ */
+
 import { QUERIES } from '../../chat/commands/index.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import {
@@ -19,11 +27,11 @@ import { refused } from '../../chat/state/result.ts';
 import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../chat/text/read-replies.ts';
 import type { FrozenNames } from '../../chat/views/chat-views.ts';
 import type { Answer, AnswerOrGenerator, QueryContext } from '../../chat/views/query.ts';
-import type { ReadId } from '../../base/ordered-log.ts';
 import type { Pause, PendingReads } from '../../base/cold-store.ts';
 import { publicKeyOf } from '../push-notices.ts';
-import { wait, type Connection, type PendingRequest, type Steps } from './connection.ts';
+import type { Connection, PendingRequest } from './connection.ts';
 import { withFileUrl } from './files.ts';
+import { isDropped } from './linearizable-reads.ts';
 import type { PipeContext } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 import { answerTookTooLong, listTookTooLong } from './failure-reasons.ts';
@@ -33,17 +41,17 @@ import { TimeBudget, type Turn } from './request-flow.ts';
 const TURN_MS = 4;
 /** How long one answer runs before the next one gets to run. Most finish within one slice. */
 const SLICE_MS = 1;
-/** The most pieces of answers produced in one turn. */
+/** The most pieces of text produced in one turn. */
 const PIECES_PER_TURN = 16;
 
-/** How many steps a name list runs before it yields. A step takes about 0.1 microseconds. */
-const LIST_STEPS = 2_500;
+/** A name list measures its work in steps of about 0.1 microseconds, and yields after this many. */
+const STEPS_PER_PIECE = 2_500;
 /** The cost in steps of one instruction of a compiled pattern, and of compiling a pattern. */
 const STEPS_PER_INSTRUCTION = 5;
 const COMPILING_STEPS = 10_000;
 
-/** How each query (read-only request) is answered, by its kind. */
-const ANSWERS = new Map(
+/** The handler of each query, by its kind. `by-node` marks those that this file answers itself. */
+const HANDLERS = new Map(
   QUERIES.map(({ kind, answer }) => [
     kind,
     answer as ((context: QueryContext, args: ConversationQuery) => AnswerOrGenerator) | 'by-node',
@@ -67,11 +75,7 @@ interface PatternSearch {
   readonly pattern: string;
 }
 
-/**
- * Answers queries from this node's replica after a linearizable read (ReadIndex). Also streams all long
- * replies, in slices and as fast as each socket accepts them. So neither a costly query nor many simultaneous
- * ones block the node.
- */
+/** Schedules and writes answers. Queries are answered from this node's replica, after a linearizable read. */
 export class Answers {
   readonly #service: PipeService;
   readonly #context: PipeContext;
@@ -83,14 +87,17 @@ export class Answers {
   #uncompiled: PatternSearch[] = [];
   /** Requests whose compiled pattern is in memory. */
   readonly #withPattern = new Set<PendingRequest>();
-  /** Set by the answer that has just yielded, if it waits for old messages from the disk. */
-  #awaited: PendingReads | null = null;
-  readonly #turn: TimeBudget;
+  /**
+   * The disk reads that the job in `#step` waits for. A piece is only a string, so `#answer` passes them here
+   * just before it yields.
+   */
+  #awaitedReads: PendingReads | null = null;
+  readonly #budget: TimeBudget;
 
   constructor(service: PipeService) {
     this.#service = service;
     this.#context = service.context;
-    this.#turn = new TimeBudget(service.context.clock, TURN_MS, PIECES_PER_TURN);
+    this.#budget = new TimeBudget(service.context.clock, TURN_MS, PIECES_PER_TURN);
   }
 
   /**
@@ -130,19 +137,22 @@ export class Answers {
     return 'answered';
   }
 
-  /** Whether any job is runnable. */
+  /** Whether any job is runnable, or a pattern can be compiled. */
   get areWaiting(): boolean {
     return this.#runnable.length > 0 || this.#mayCompile();
   }
 
-  /** Runs queued jobs within one turn's time budget. Returns whether runnable work remains. */
+  /**
+   * Runs queued jobs within one turn's time budget. A `new` turn also compiles one pattern. Returns whether
+   * runnable work remains.
+   */
   work(turn: Turn): 'more' | 'idle' {
-    this.#turn.begin(turn);
+    this.#budget.begin(turn);
     if (turn === 'new') this.#compileOne();
-    while (this.#turn.hasRemaining) {
+    while (this.#budget.hasRemaining) {
       const job = this.#runnable.shift();
       if (job === undefined) break;
-      this.#slice(job);
+      this.#runSlice(job);
       if (job.pending.isSettled) this.#onAnswered(job.connection);
     }
     return this.areWaiting ? 'more' : 'idle';
@@ -150,31 +160,36 @@ export class Answers {
 
   /** Runs the job at once if no other is queued and the turn has time left. Otherwise queues it. */
   #runOrEnqueue(job: Job): void {
-    if (this.#runnable.length === 0 && this.#turn.hasRemaining) this.#slice(job);
+    if (this.#runnable.length === 0 && this.#budget.hasRemaining) this.#runSlice(job);
     else this.#enqueue(job);
   }
 
-  #slice(job: Job): void {
-    let outcome: 'more' | 'held-back' | 'over' = 'more';
-    for (let tookMs = 0; outcome === 'more' && tookMs < SLICE_MS && this.#turn.hasRemaining;) {
-      outcome = this.#turn.spend(() => this.#step(job));
-      tookMs += this.#turn.lastMs;
+  /** Runs a job for one time slice, and queues it again if it can continue. */
+  #runSlice(job: Job): void {
+    let outcome: 'more' | 'suspended' | 'done' = 'more';
+    for (let tookMs = 0; outcome === 'more' && tookMs < SLICE_MS && this.#budget.hasRemaining;) {
+      outcome = this.#budget.spend(() => this.#step(job));
+      tookMs += this.#budget.lastMs;
     }
     if (outcome === 'more') this.#enqueue(job);
   }
 
-  /** Produces and writes one piece. */
-  #step(job: Job): 'more' | 'held-back' | 'over' {
+  /**
+   * Produces and writes one piece. `suspended` means that the job was put aside, and will be queued again
+   * when it can continue.
+   */
+  #step(job: Job): 'more' | 'suspended' | 'done' {
     const { connection, pending, pieces } = job;
     if (isDropped(connection, pending)) {
       if (!pending.isSettled) pending.progress = { kind: 'written' };
-      return 'over';
+      return 'done';
     }
     if (job.buffering !== undefined) return this.#buffer(job, job.buffering);
     const { value, done } = pieces.next();
+    // The iterator returned a whole short reply, such as a refusal, instead of text.
     if (typeof value !== 'string') {
       pending.answer(value);
-      return 'over';
+      return 'done';
     }
     if (value !== '') {
       pending.progress = { kind: 'streaming' };
@@ -182,30 +197,31 @@ export class Answers {
     }
     if (done === true) {
       pending.progress = { kind: 'written' };
-      return 'over';
+      return 'done';
     }
-    if (this.#awaited !== null) {
-      this.#awaited.whenDone(() => this.#enqueue(job));
-      this.#awaited = null;
-      return 'held-back';
+    if (this.#awaitedReads !== null) {
+      this.#awaitedReads.whenDone(() => this.#enqueue(job));
+      this.#awaitedReads = null;
+      return 'suspended';
     }
     // A step without output needs no buffer space.
     if (value === '' || !this.#isFull(connection)) return 'more';
-    // Only a query's remaining answer is buffered. Lists and mailboxes read the rest from the state when they
-    // resume.
-    const shouldBuffer = pending.request.kind === 'query' && connection.answerCharacters === 0;
+    // The socket is full. A query's remaining answer is buffered, once, because the state may change. Lists
+    // and mailboxes read the rest from the state when they resume.
+    const isBuffered = connection.answerCharacters !== 0;
+    const shouldBuffer = pending.request.kind === 'query' && !isBuffered;
     if (shouldBuffer) this.#enqueue({ ...job, buffering: bufferRest(connection, pieces) });
     else this.#paused.set(connection, job);
-    return 'held-back';
+    return 'suspended';
   }
 
   /** Buffers one more piece. After the last one, the job waits until the socket has space. */
-  #buffer({ connection, pending }: Job, buffering: Generator<undefined, Pieces>): 'more' | 'held-back' {
+  #buffer({ connection, pending }: Job, buffering: Generator<undefined, Pieces>): 'more' | 'suspended' {
     const next = buffering.next();
     if (next.done !== true) return 'more';
     this.#paused.set(connection, { connection, pending, pieces: next.value });
     this.onDrain(connection);
-    return 'held-back';
+    return 'suspended';
   }
 
   /**
@@ -228,6 +244,7 @@ export class Answers {
 
   // ---- queries ----
 
+  /** Waits until the replica is up to date, and then starts the job that answers the query. */
   answerQuery(connection: Connection, pending: PendingRequest, query: ConversationQuery): void {
     this.#service.reads.start(connection, pending, () => {
       const { node, views } = this.#context;
@@ -259,9 +276,9 @@ export class Answers {
     const reader = tag === null ? 'person' : 'program';
     const context: QueryContext = {
       get views() {
-        const now = views.conversations();
-        if (now === null) throw new TypeError('the rules have no conversations any more');
-        return now;
+        const current = views.conversations();
+        if (current === null) throw new TypeError('the rules have no conversations any more');
+        return current;
       },
       account,
       reader,
@@ -271,20 +288,26 @@ export class Answers {
       watchPeople: (wanted) => (connection.watchesPeople = wanted === 'on'),
       watchActivity: () => (connection.watchesActivity = true),
     };
-    // The only query that the node answers itself here is the one for the Web Push key.
-    const handler = ANSWERS.get(query.kind);
+    // Of the `by-node` queries, only the one for the Web Push key gets here. `upload` is handled before.
+    const handler = HANDLERS.get(query.kind);
     const answering = typeof handler === 'function' ? handler(context, query) : this.#pushKey();
-    // `answering` is either the finished answer, or a generator that pauses until it returns the answer.
-    let step = Symbol.iterator in answering ? answering.next() : { done: true as const, value: answering };
-    for (; step.done !== true; step = (answering as Generator<Pause, Answer>).next()) {
-      if (step.value?.isDone === false) this.#awaited = step.value;
-      yield '';
-    }
-    const { value } = step;
+    // A handler returns either the finished answer, or a generator that pauses until it has the answer. Each
+    // pause becomes an empty piece.
+    const value = Symbol.iterator in answering ? yield* this.#pausesAsPieces(answering) : answering;
     if ('refused' in value) return conversationReply(refused(value.refused, value.subject));
     return yield* textOf(tag, linesOf(value, reader));
   }
 
+  /** Runs a query's generator to its end, and yields an empty piece at each of its pauses. */
+  *#pausesAsPieces(answering: Generator<Pause, Answer>): Generator<string, Answer> {
+    for (let step = answering.next(); ; step = answering.next()) {
+      if (step.done === true) return step.value;
+      if (step.value?.isDone === false) this.#awaitedReads = step.value;
+      yield '';
+    }
+  }
+
+  /** Answers the query for the cluster's public Web Push key. */
   #pushKey(): Answer {
     const push = this.#context.views.integrations();
     return push?.isPushEnabled !== true || push.key === null
@@ -336,6 +359,7 @@ export class Answers {
     this.#service.writes.wake();
   }
 
+  /** Whether a pattern waits to be compiled, and fewer than the maximum are in memory. */
   #mayCompile(): boolean {
     if (this.#uncompiled.length === 0) return false;
     for (const pending of this.#withPattern)
@@ -363,10 +387,10 @@ export class Answers {
    * does not delay others.
    */
   #takeUncompiled(): PatternSearch {
-    const next = this.#uncompiled.reduce((least, it) =>
-      it.connection.searchSteps < least.connection.searchSteps ? it : least,
+    const next = this.#uncompiled.reduce((least, search) =>
+      search.connection.searchSteps < least.connection.searchSteps ? search : least,
     );
-    this.#uncompiled = this.#uncompiled.filter((it) => it !== next);
+    this.#uncompiled = this.#uncompiled.filter((search) => search !== next);
     return next;
   }
 
@@ -418,29 +442,30 @@ function* nameListPieces(
   { connection, tag }: PendingRequest,
   pattern: Pattern | null,
 ): Generator<string, string | Reply> {
-  const head = `${tag === null ? '' : `#${tag}|ok|`}${pattern === null ? LIST_ALL_PREFIX : LIST_MATCHED_PREFIX}`;
+  const prefix = `${tag === null ? '' : `#${tag}|ok|`}${pattern === null ? LIST_ALL_PREFIX : LIST_MATCHED_PREFIX}`;
   const stepsPerName = pattern === null ? 1 : STEPS_PER_INSTRUCTION * (pattern.compiled.stepsPerName + 1);
-  let text = pattern === null ? head : '';
-  let found = 0;
+  let text = pattern === null ? prefix : '';
+  let matchCount = 0;
   let steps = 0;
   for (let index = 0; index < names.length; index += 1) {
     const name = names.at(index);
     steps += name === undefined ? 1 : stepsPerName;
     if (name !== undefined && (pattern === null || pattern.compiled.matches(name))) {
-      if (found === 0) text = head;
-      text += found === 0 ? name : `,${name}`;
-      found += 1;
+      if (matchCount === 0) text = prefix;
+      text += matchCount === 0 ? name : `,${name}`;
+      matchCount += 1;
     }
-    if (steps < LIST_STEPS && text.length < PIECE_CHARACTERS) continue;
+    if (steps < STEPS_PER_PIECE && text.length < PIECE_CHARACTERS) continue;
     connection.searchSteps += steps;
     yield text;
     text = '';
     steps = 0;
   }
   connection.searchSteps += steps;
-  return pattern !== null && found === 0 ? noMatchReply(pattern.source) : `${text}\n`;
+  return pattern !== null && matchCount === 0 ? noMatchReply(pattern.source) : `${text}\n`;
 }
 
+/** Yields an answer's lines, and then its closing line for a program or a person. */
 function* linesOf(
   { lines, words, end }: Extract<Answer, { readonly words: string }>,
   reader: QueryContext['reader'],
@@ -449,78 +474,3 @@ function* linesOf(
   if (reader === 'program') yield end ?? words;
   else if (words !== '') yield `[${words}]`;
 }
-
-/** A caller that waits for a linearizable read. */
-interface Read {
-  readonly begun: (read: ReadId) => void;
-  /** Whether the caller has stopped waiting. */
-  readonly isDropped: () => boolean;
-  readonly onSafe: () => void;
-}
-
-/** Requests that wait until this node's replica is recent enough (ReadIndex). */
-export class LinearizableReads {
-  readonly #service: PipeService;
-  readonly #reading = new Map<ReadId, Read>();
-  #readAgain: Read[] = [];
-
-  constructor(service: PipeService) {
-    this.#service = service;
-  }
-
-  /** Calls back once the replica may be read, unless the request is settled by then. */
-  start(connection: Connection, pending: PendingRequest, onSafe: () => void): void {
-    this.#read({
-      begun: (read) => (pending.progress = { kind: 'reading', read }),
-      isDropped: () => isDropped(connection, pending),
-      onSafe: () => {
-        onSafe();
-        this.#service.flow.advance(connection);
-      },
-    });
-  }
-
-  /** Waits until the replica may be read. */
-  *untilReadable(pending: PendingRequest): Steps<void> {
-    yield* wait<void>((done) => this.start(pending.connection, pending, done));
-  }
-
-  /**
-   * Calls back once the replica may be read, unless `isDropped` is true by then. For callers without a
-   * connection.
-   */
-  wait(isDropped: () => boolean, onSafe: () => void): void {
-    this.#read({ begun: () => undefined, isDropped, onSafe });
-  }
-
-  readSafe(read: ReadId): void {
-    this.#take(read)?.onSafe();
-  }
-
-  readFailed(read: ReadId): void {
-    const waiter = this.#take(read);
-    if (waiter !== undefined) this.#readAgain.push(waiter);
-  }
-
-  tick(): void {
-    const waiters = this.#readAgain;
-    this.#readAgain = [];
-    for (const waiter of waiters) if (!waiter.isDropped()) this.#read(waiter);
-  }
-
-  #read(waiter: Read): void {
-    const read = this.#service.context.log.read();
-    waiter.begun(read);
-    this.#reading.set(read, waiter);
-  }
-
-  #take(read: ReadId): Read | undefined {
-    const waiter = this.#reading.get(read);
-    this.#reading.delete(read);
-    return waiter === undefined || waiter.isDropped() ? undefined : waiter;
-  }
-}
-
-/** Whether no client is left to read the answer. */
-const isDropped = ({ phase, outbox }: Connection, pending: PendingRequest): boolean =>
-  pending.isSettled || phase.kind === 'gone' || outbox.isAbandoned;

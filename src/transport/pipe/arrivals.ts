@@ -4,12 +4,12 @@ import { keyOf, unacknowledgedBy } from './tcp-table.ts';
 
 /**
  * Reading the kernel's TCP table blocks the node for a millisecond or more. The pause after a read is the
- * read's duration times this factor.
+ * read's duration times this factor, so reads take at most 2% of the time, or 50% if they are urgent.
  */
 const PAUSE_AFTER_READ = { soon: 49, 'at-once': 1 };
 const SHORTEST_READ_MS = 0.5;
 /** Without the table, bytes count as arrived if the connection is still open after this time. */
-const BREAKS_WITHIN_MS = 100;
+const ASSUME_ARRIVED_AFTER_MS = 100;
 
 /** A socket whose acknowledged bytes are to be checked. */
 interface WatchedSocket {
@@ -18,6 +18,7 @@ interface WatchedSocket {
   readonly pipeSocket: { readonly takenBytes: number };
 }
 
+/** Reports the total number of bytes that the client has received, and whether it has closed its side. */
 type OnArrived = (id: SocketId, bytes: number, input: 'open' | 'ended') => void;
 
 /**
@@ -30,7 +31,7 @@ export class Arrivals {
   readonly #onArrived: OnArrived;
   readonly #watched = new Set<SocketId>();
   /** Sockets that were missing from the table at their last read. */
-  readonly #unlisted = new WeakSet<Socket>();
+  readonly #missingFromTable = new WeakSet<Socket>();
   /** The scheduled read of the table; null if there is none. */
   #nextRead: { readonly atMs: number; readonly timer: NodeJS.Timeout | undefined } | null = null;
   /** When the last read ended, and how long it took. */
@@ -78,15 +79,15 @@ export class Arrivals {
     for (const { id, tcp, takenBytes } of watched) {
       const entry = table?.get(keyOf(tcp));
       if (entry !== undefined) {
-        this.#unlisted.delete(tcp);
+        this.#missingFromTable.delete(tcp);
         this.#onArrived(id, takenBytes - entry.bytes, entry.hasEnded ? 'ended' : 'open');
-      } else if (table === null || this.#unlisted.has(tcp)) {
+      } else if (table === null || this.#missingFromTable.has(tcp)) {
         // There is no table, or the socket was missing from it twice.
         const arrived = (): void => this.#onArrived(id, takenBytes, 'open');
-        setTimeout(() => ifOpen(tcp, arrived), BREAKS_WITHIN_MS).unref();
+        setTimeout(() => ifOpen(tcp, arrived), ASSUME_ARRIVED_AFTER_MS).unref();
       } else {
         // The connection was probably reset. But Linux can also skip an entry while the table changes.
-        this.#unlisted.add(tcp);
+        this.#missingFromTable.add(tcp);
         ifOpen(tcp, () => this.checkArrival(id, 'soon'));
       }
     }

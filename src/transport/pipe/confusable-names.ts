@@ -24,7 +24,7 @@ export class ConfusableNames {
   /** Indexes the next batch of names. Returns `ready` once `find` may be called. */
   indexMore(): 'ready' | 'more' {
     const names = this.#views.freezeNames();
-    // The state was replaced by an older one.
+    // Start again if the state was replaced by an older one.
     if (names.length < this.#indexedCount) this.#indexedCount = 0;
     const end = this.#indexedCount + NAMES_PER_TURN;
     for (; this.#indexedCount < names.length; this.#indexedCount += 1) {
@@ -32,8 +32,9 @@ export class ConfusableNames {
       const existing = names.at(this.#indexedCount);
       if (existing === undefined) continue;
       const nameSkeleton = skeleton(existing);
-      const knownIndex = this.#indexBySkeleton.get(nameSkeleton);
-      if (knownIndex === undefined || names.at(knownIndex) === undefined)
+      const earlierIndex = this.#indexBySkeleton.get(nameSkeleton);
+      // The oldest name with a skeleton stays in the index, unless its account was deleted.
+      if (earlierIndex === undefined || names.at(earlierIndex) === undefined)
         this.#indexBySkeleton.set(nameSkeleton, this.#indexedCount);
     }
     return 'ready';

@@ -1,7 +1,13 @@
 /*
- * The state of a connection of the pipe protocol (the chat's line protocol), and of its pending requests. A
- * "device" is a client that receives the lines of all its account's conversations. A "turn" is one of the
- * event loop.
+ * The state of one connection of the pipe protocol (the chat's line protocol): `Connection`, each
+ * `PendingRequest`, and their `RequestQueue`. Other components hold the logic, and modify these fields.
+ *
+ * Terms:
+ * - A "device" is a client that receives the history lines of all its account's conversations (its "feed").
+ * - A direct message is "in flight" until its delivery is confirmed. Its "ordinal" is its sequence number
+ *   among those sent to this connection.
+ * - A "collect" is the request that reads the mailbox.
+ * - A "turn" is one of the event loop.
  */
 
 import { Deque } from '../../base/deque.ts';
@@ -60,7 +66,7 @@ export interface ConnectionRules {
   readonly pace: RateLimit;
 }
 
-/** The state of one client connection. The components of `PipeService` modify it. */
+/** The state of one connection. */
 export class Connection {
   readonly socket: SocketId;
   readonly number: ConnectionNumber;
@@ -71,6 +77,7 @@ export class Connection {
   addressKey: string;
   readonly openedAtMs: number;
   readonly framer: LineFramer;
+  /** The rate limit of its commands. */
   readonly bucket: TokenBucket;
   /** The limits that it shares with other connections from its address; null if there are none. */
   quota: Quota | null;
@@ -91,32 +98,29 @@ export class Connection {
    */
   isBound = false;
 
-  /**
-   * All in-flight messages up to this ordinal were written, by a push or by a reply. An ordinal is a
-   * message's sequence number among those in flight to this connection.
-   */
+  /** All in-flight messages up to this ordinal were written, by a push or by a reply. */
   pushedOrdinal = 0;
-  /**
-   * The ordinal of the last in-flight message in the reply to a collect, which is the request that reads the
-   * mailbox.
-   */
+  /** The ordinal of the last in-flight message in the reply to a collect. */
   collectedOrdinal = 0;
   /** The number of collects whose reply is not written yet. Their messages are not pushed. */
   openCollects = 0;
   /** Messages that were sent in the reply to a collect, and so must not be pushed. */
   readonly carriedByReply = new Set<MessageId>();
-  /** The ordinal in the last `delivered` command. */
+  /** The ordinal up to which the node has reported deliveries to the cluster. */
   deliveredOrdinal = 0;
   /** The result of the connection's last password check. A newly hashed password counts as right. */
   lastPassword: 'none' | 'right' | 'wrong' = 'none';
   loggedOutBecause: LoggedOutBecause = null;
-  /** The app password of the current login, as of the last check. Empty for other logins. */
+  /**
+   * The name of the app password (a separate password for one program) of the current login, as of the last
+   * check. Empty for other logins.
+   */
   app = '';
-  /** How far the lines of its account's conversations were written. */
+  /** The connection's position in its feed; null if it has none. */
   feed: Feed | null = null;
   /** How many more feed lines the device accepts; null if there is no limit. */
   lineCredit: number | null = null;
-  /** Whether the device wants all missed lines instead of a gap notice. */
+  /** Whether the device wants all missed lines, instead of a notice that some were skipped. */
   wantsAllLines = false;
   /** Whether lines are sent with flags in their kind field. Older clients would skip such lines. */
   wantsFlags = false;
@@ -127,18 +131,19 @@ export class Connection {
   readsRoomsFrom: number | null = null;
   /** Whether the connection gets presence notices. */
   watchesPeople = false;
-  /** Whether the connection gets `!activity` notices. */
+  /** Whether the connection gets `!activity` notices, about mentions and thread replies. */
   watchesActivity = false;
   /**
    * Whether the client sent `queue`, so that it waits in the password queue and gets notices of its position.
    */
   wantsQueuePosition = false;
-  /** The best queue position sent so far. */
+  /** The lowest position in the password queue that it was sent so far. */
   sentQueuePosition = Infinity;
   /** Characters of an answer that are buffered until the socket has room. */
   answerCharacters = 0;
   /**
-   * The work spent on its name lists so far. The connection with the least gets its pattern compiled first.
+   * The work spent on listing account names for it. The connection with the least gets its pattern compiled
+   * first.
    */
   searchSteps = 0;
   /** After the socket has closed, the deadline for processing lines that arrived earlier. */
@@ -197,9 +202,9 @@ export class Connection {
   /** Whether the connection is open and has no pending input, request, output or timer. */
   get isQuiet(): boolean {
     const { phase, queue, outbox, framer } = this;
-    const isRead = !framer.hasBacklog && framer.pauseEndsAtMs() === null;
-    const isTaken = outbox.bufferedBytes === 0 && !this.hasUnconfirmedMessages;
-    return phase.kind === 'open' && queue.length === 0 && isTaken && isRead;
+    const isInputConsumed = !framer.hasBacklog && framer.pauseEndsAtMs() === null;
+    const isOutputDelivered = outbox.bufferedBytes === 0 && !this.hasUnconfirmedMessages;
+    return phase.kind === 'open' && queue.length === 0 && isOutputDelivered && isInputConsumed;
   }
 
   /**
@@ -232,13 +237,17 @@ export class Connection {
 type Progress =
   /** Not started. */
   | { readonly kind: 'waiting' }
+  /** Its password waits to be hashed or checked. */
   | { readonly kind: 'hashing'; readonly job: PasswordJobId }
+  /** Its command was passed to the replicated log. */
   | { readonly kind: 'submitted'; readonly id: SubmissionId }
   /** Waits for other work, such as compiling its pattern, or for the retry of a linearizable read. */
   | { readonly kind: 'preparing' }
+  /** Waits for a linearizable read. */
   | { readonly kind: 'reading'; readonly read: ReadId }
-  /** The list is being built from a frozen copy of the names. Nothing is written yet. */
+  /** A list of account names is being built. Nothing is written yet. */
   | { readonly kind: 'listing' }
+  /** Its reply is being written in pieces. */
   | { readonly kind: 'streaming' }
   | { readonly kind: 'answered'; readonly reply: Reply }
   /** Settled, with a reply that is generated while it is written. `streaming` comes next. */
@@ -303,7 +312,7 @@ export class PendingRequest {
 }
 
 /** An empty queue frees its ring buffer if the capacity is above this. */
-const KEPT_CAPACITY = 64;
+const MAX_IDLE_CAPACITY = 64;
 
 /** A connection's requests in arrival order. They are started and answered in that order. */
 export class RequestQueue {
@@ -344,6 +353,7 @@ export class RequestQueue {
     if (isCostly(request.request)) this.#costly += 1;
   }
 
+  /** Records that `nextToStart` was started. */
   started(): void {
     this.#started += 1;
   }
@@ -356,7 +366,7 @@ export class RequestQueue {
     if (isCostly(front.request)) this.#costly -= 1;
     if (this.#started > 0) this.#started -= 1;
     this.#removed += 1;
-    if (this.length === 0 && this.#requests.capacity > KEPT_CAPACITY) this.#requests.clear();
+    if (this.length === 0 && this.#requests.capacity > MAX_IDLE_CAPACITY) this.#requests.clear();
   }
 
   /**

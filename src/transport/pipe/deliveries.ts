@@ -1,25 +1,34 @@
+/*
+ * A direct message stays "in flight" until the cluster learns that it has arrived. Clients that sent `hello`
+ * acknowledge messages themselves. For other ("plain") connections the node does it, with the `delivered`
+ * commands that this file submits. It also delays a login that would overtake such a report.
+ */
+
 import type { AccountIndex } from '../../chat/ids.ts';
 import { sameConnection } from '../../chat/state/records.ts';
 import { wait, type Connection, type PendingRequest, type Steps } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 
 /**
- * The longest delay of a login. A node with 10,000 connections needs almost this long to report a delivery.
+ * The longest delay of a login that replaces another. A node with 10,000 connections needs almost this long
+ * to report a delivery.
  */
 const TAKEOVER_WAIT_MS = 500;
 
 /** A login that waits for the deliveries of the connection that it replaces. */
 interface Takeover {
   readonly connection: Connection;
+  /** Whether the previous connection has no messages in flight any more. */
   readonly isConfirmed: () => boolean;
   readonly dueAtMs: number;
   readonly resume: () => void;
 }
 
 /**
- * Reports to the cluster which messages have arrived at plain connections (those without a `hello`), as one
- * watermark per connection. Each report is delayed by `deliveredAfterMs`. The delay batches messages, and
- * leaves time for the TCP reset that follows if the client exits with unread data.
+ * Reports to the cluster which messages have arrived at plain connections. A report is one number, `upTo`:
+ * the ordinal (sequence number on that connection) of the last message that arrived. Each report is delayed
+ * by `deliveredAfterMs`. The delay batches messages, and leaves time for the TCP reset that follows if the
+ * client exits with unread data.
  */
 export class Deliveries {
   readonly #service: PipeService;
@@ -49,9 +58,9 @@ export class Deliveries {
   }
 
   /**
-   * Delays a login while the account's previous connection has unconfirmed messages, because the login
-   * returns those to the mailbox. Without the delay, it could overtake the delivery report that another node
-   * submits after a `bye`. The user would then read the messages twice.
+   * Delays a login while the account's previous connection has messages in flight, because the login returns
+   * those to the mailbox. Without the delay, it could overtake the delivery report that another node submits
+   * after a `bye`. The user would then read the messages twice.
    */
   *beforeTakeover(pending: PendingRequest, account: AccountIndex): Steps<void> {
     const { views, node, clock } = this.#service.context;
@@ -115,6 +124,7 @@ export class Deliveries {
   /** Schedules the report again, because its command was not executed. */
   failed(connection: Connection): void {
     if (connection.phase.kind === 'gone') return;
+    // Forget what was reported, so that everything that has arrived counts as unreported.
     connection.deliveredOrdinal = 0;
     this.scheduleReport(connection);
   }

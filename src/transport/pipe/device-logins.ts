@@ -21,14 +21,20 @@ const UNNAMED_SLOTS = ['/1', '/2', '/3', '/4'] as const;
 /** How many client IDs are tried for one device. A device whose ID has expired needs a new one. */
 const MAX_GENERATIONS = 16;
 
-/** A command's fingerprint is normally a hash of its line. This one is fixed, to leave out the password. */
+/**
+ * A command's fingerprint, by which the cluster recognizes a retry, is normally a hash of its line. This one
+ * is fixed, to leave out the password.
+ */
 const LOGIN_FINGERPRINT = createHash('sha256').update('attach').digest('hex').slice(0, 32);
 
 /** The protocol's word for a device login is `attach`. */
 type DeviceLoginRequest = Extract<Request, { readonly kind: 'attach' }>;
 
 interface Device {
-  /** It has a form that no client can send, so the device cannot be taken over without the password. */
+  /**
+   * It has a form that no client can send in `hello`, so the device cannot be taken over without the
+   * password.
+   */
   readonly clientId: string;
   /** The hash of `clientId`, under which the cluster stores the device. */
   readonly key: ClientKey;
@@ -37,13 +43,16 @@ interface Device {
   readonly receivedUpTo: number;
 }
 
-/** A login by app password. `key` is the password's stored hash. */
+/** A login by app password, a separate password for one program. `key` is its stored hash. */
 interface AppProof {
   readonly kind: 'app';
   readonly key: string;
 }
 
-/** Handles `attach|id|device|password`, which logs a connection in as one of an account's devices. */
+/**
+ * Handles `attach|id|device|password`, which logs a connection in as one of an account's devices. `id` is the
+ * account's ID.
+ */
 export class DeviceLogins {
   readonly #service: PipeService;
   /** The devices that are reserved for logins in progress. */
@@ -100,13 +109,14 @@ export class DeviceLogins {
     // A user without a position begins where the pushes begin. The client fetches older messages itself.
     const pushedAfter = views.client(device.key)?.receivedUpTo ?? 0;
     const receivedUpTo = device.receivedUpTo === 0 ? pushedAfter : device.receivedUpTo;
+    // For the IRC service: the next command number, the user's position, and where the pushes begin.
     const details = `next=${device.nextCommandNumber + 1};name=${result.name};after=${receivedUpTo};from=${pushedAfter}`;
     return { ...reply, before: [details] };
   }
 
   #loginCommand(id: string, proof: LoginProof | AppProof, receivedUpTo: MessageId | 0): CommandBody {
     if (proof.kind === 'app') return { kind: 'log-in-app', id, key: proof.key, after: receivedUpTo };
-    // Before version 4 of the chat rules, a login cannot carry a position.
+    // Before version 4 of the rules (the cluster's feature level), a login cannot carry a position.
     return this.#service.context.views.rulesVersion < 4
       ? { kind: 'login', id, proof }
       : { kind: 'attach', id, proof, after: receivedUpTo };
@@ -169,6 +179,7 @@ export function parseInternalLine(text: string, { role }: Connection): ParsedLin
       request: { kind: 'attach', id, device, password: password === '' ? null : password },
     };
   }
+  // `settle` is a repeated `hello` with a higher floor.
   if (word === 'settle' && role.kind === 'client')
     return {
       tag,

@@ -22,6 +22,7 @@ export const NO_PROXY_HEADER =
 export const tooManyAccounts = (limit: number): string => refusalText('too-many-accounts', { limit });
 export const SHUTTING_DOWN = 'this node is shutting down';
 
+/** Why a command timed out. */
 export const noAnswerIn = (timeoutMs: number, log: OrderedLog): string =>
   refusalText(log.leader() === null ? 'no-leader' : 'no-majority', { limit: timeoutMs / 1_000 });
 
@@ -31,6 +32,7 @@ export const answerTookTooLong = (timeoutMs: number): string =>
 export const listTookTooLong = (timeoutMs: number): string =>
   refusalText('list-slow', { limit: timeoutMs / 1_000 });
 
+/** Why the log did not accept a command. */
 export const refusedBecause = (answer: Extract<SubmitAnswer, { kind: 'refused' }>): string => {
   switch (answer.reason) {
     case 'full':

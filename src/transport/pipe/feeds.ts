@@ -1,3 +1,12 @@
+/*
+ * Pushes new history lines (messages and events) to connections. A "feed" is one connection's position in
+ * those lines. A "device", a client that syncs its whole account, gets the lines of all conversations. A
+ * "plain" connection, one that never sent `hello`, gets only those of its rooms.
+ *
+ * A device that is far behind gets a "gap" notice instead of the missed lines, and fetches what it needs
+ * itself. A device may also limit how many lines it accepts, with its `lineCredit`.
+ */
+
 import type { Pause, PendingReads } from '../../base/cold-store.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import { gapNotice, historyNotice, statusNotices } from '../../chat/protocol/replies.ts';
@@ -16,7 +25,8 @@ const BATCH = 64;
 const BATCH_CHARACTERS = 16_384;
 
 /**
- * `held`: the output buffer is full. `more`: other connections go first. `loading`: a disk read is pending.
+ * The result of sending one batch. `done`: up to date. `held`: the output buffer is full, or the credit is
+ * used up. `more`: lines remain, but other connections go first. `loading`: a disk read is pending.
  */
 type Outcome = 'done' | 'held' | 'more' | 'loading';
 
@@ -26,14 +36,15 @@ export interface Feed {
   /** The ID of the last line that was sent or skipped. */
   upTo: number;
   /**
-   * The range of IDs that is skipped after a long absence. From it, only messages that no device has received
-   * are sent.
+   * The range of IDs that is skipped after a long absence. Only its direct messages that no device has
+   * received are still sent. `from` advances as they are.
    */
   gap: { from: number; readonly end: number } | null;
   /** True until the feed has checked whether the device is far enough behind for a gap. */
   mayHaveGap: boolean;
   /**
-   * A suspended read that waits for the history file. The other fields do not change until it has finished.
+   * A read that is suspended until `reads` from the disk are done. The other fields do not change until it
+   * has finished.
    */
   loading: {
     readonly views: ConversationViews;
@@ -42,7 +53,7 @@ export interface Feed {
   } | null;
 }
 
-const feedFrom = (account: number, upTo: number, mayHaveGap: boolean): Feed => ({
+const newFeed = (account: number, upTo: number, mayHaveGap: boolean): Feed => ({
   account,
   upTo,
   gap: null,
@@ -51,9 +62,8 @@ const feedFrom = (account: number, upTo: number, mayHaveGap: boolean): Feed => (
 });
 
 /**
- * Sends devices (clients that receive all their account's conversations) every line in ID order. Sends plain
- * connections, which are no clients, the lines of their rooms. A feed's position tracks what was written, not
- * what was applied, so no line is skipped when a replica loads a snapshot.
+ * Sends each feed's lines in ID order. A feed's position tracks what was written, not what was applied, so no
+ * line is skipped when a replica loads a snapshot.
  */
 export class Feeds {
   readonly #service: PipeService;
@@ -76,6 +86,7 @@ export class Feeds {
       if (views !== null && connection.readsRoomsFrom !== null) connection.readsRoomsFrom = views.last;
       return 'done';
     }
+    // Only a device has a `receivedUpTo`.
     if (view.receivedUpTo !== null) return this.#sendToDevice(connection, view, view.receivedUpTo, views);
     const from = connection.readsRoomsFrom;
     return from === null ? 'done' : this.#sendRoomLines(connection, view, from, views);
@@ -94,9 +105,10 @@ export class Feeds {
         activityNotice(connection, views, account.index, line) + devicePushLine(line, connection.wantsFlags)
       );
     };
+    // Start a new feed after a login.
     let { feed } = connection;
     if (feed?.account !== account.index) {
-      feed = feedFrom(account.index, receivedUpTo, !connection.wantsAllLines);
+      feed = newFeed(account.index, receivedUpTo, !connection.wantsAllLines);
       connection.feed = feed;
       this.#service.writes.write(
         connection,
@@ -142,13 +154,15 @@ export class Feeds {
     views: ConversationViews,
   ): Outcome {
     if (account === null) return 'done';
+    // After a change of account, the new feed begins at the newest line.
     const previous = connection.feed;
     const feed: Feed =
       previous?.account === account.index
         ? previous
-        : feedFrom(account.index, previous === null ? from : views.last, false);
+        : newFeed(account.index, previous === null ? from : views.last, false);
     connection.feed = feed;
-    // Users have already seen their own actions in the reply.
+    // Skip the user's own lines, and removals by the user (whose name is then in `text`). The reply has
+    // reported them.
     return this.#sendBatch(connection, feed, views, 'rooms', (line) =>
       line.from === account.name || (line.kind === 'left' && line.text === account.name)
         ? ''
@@ -178,8 +192,9 @@ export class Feeds {
   }
 
   /**
-   * Starts a read with `begin`, or resumes the one that was suspended at this call. Returns null while it
-   * waits for the disk.
+   * Starts a read with `begin`, or resumes the feed's suspended one. Returns null while it waits for the
+   * disk. `send` is then called again, and reaches the same call of this method, because the feed has not
+   * changed.
    */
   #read<Result>(
     connection: Connection,

@@ -1,6 +1,7 @@
 /*
- * File handling in the pipe protocol: the service that stores uploads, and the requests that attach them to
- * messages.
+ * File handling in the pipe protocol. A client first uploads a file over HTTP, with a ticket from
+ * `FileService`. Then it sends a request with the file's ID, which `sendFile` turns into a command. The
+ * "rules" are the replicated code that decides that command.
  */
 
 import type { ParsedCommand } from '../../chat/commands/index.ts';
@@ -61,6 +62,10 @@ export function withFileUrl<Message extends { readonly text: string }>(
   return { ...message, text: reader === 'person' ? plainFileText(text) : text };
 }
 
+/**
+ * The requests that use uploads: a message with one `file` or several `files`, a reply with a file
+ * (`answer`), and a profile `picture`.
+ */
 type SendFile = Extract<ParsedCommand, { readonly kind: 'file' | 'answer' | 'files' | 'picture' }>;
 type ReplicatedUpload = Omit<Upload, 'account'>;
 
@@ -82,7 +87,8 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
   const uploads: ReplicatedUpload[] = [];
   for (const id of 'ids' in request ? request.ids : [request.id]) {
     const alreadySent = views.files()?.find(id) ?? null;
-    // The rules do not know the uploader, and would accept the file if its message were deleted first.
+    // Refuse a file that was sent before. The rules do not know the uploader, and would accept it if its
+    // message were deleted first.
     if (alreadySent !== null && request.kind !== 'picture') return refuse('file-sent', alreadySent.name);
     if (alreadySent === null && files === undefined) return NO_FILES;
     const uploaded =
@@ -98,18 +104,20 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
       return invalidReply(refusalText('picture-too-wide', { limit: MAX_PIXELS }));
     return yield* service.runner.submitAndWait(pending, {
       kind: 'picture',
-      // Unknown dimensions could be any, so the rules must refuse the file unless it is the account's picture
-      // already.
+      // Without dimensions, the picture could be too large. Its type is then replaced by one that the rules
+      // refuse, unless the file is the account's picture already.
       file:
         upload === undefined
           ? null
           : { ...toStoredFile(upload), ...(upload.width === null && { type: UNKNOWN_FILE_INFO.type }) },
     });
   }
+  // Devices (clients that sync a whole account) escape newlines and tabs.
   const caption = connection.isDevice ? decodeDeviceText(request.caption) : request.caption;
-  const parts = uploads.map((it, at) => ({
-    text: textWithFile(at === 0 ? caption : '', { ...it, isGone: false }),
-    file: toStoredFile(it),
+  // Each file is one message. The first one carries the caption.
+  const parts = uploads.map((stored, index) => ({
+    text: textWithFile(index === 0 ? caption : '', { ...stored, isGone: false }),
+    file: toStoredFile(stored),
   }));
   const [first] = parts;
   if (request.kind === 'files') return yield* service.runner.submitAndWait(pending, { ...request, parts });

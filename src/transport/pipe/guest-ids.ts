@@ -15,8 +15,8 @@ import { clientKeyOf } from './secret-hashes.ts';
 const IDS_PER_NICK = 64;
 
 /**
- * Yields the possible client IDs of IRC guests with this nick. They are derived from a cluster secret, so
- * only nodes can compute them.
+ * Yields the possible client IDs of IRC guests with this nick. They are derived from the key that signs
+ * uploads, which serves here as a secret that only nodes have.
  */
 export function* guestIdsOf(chat: ChatViews, nick: string): Generator<string> {
   const secret = chat.files()?.uploadKey ?? null;
@@ -26,8 +26,8 @@ export function* guestIdsOf(chat: ChatViews, nick: string): Generator<string> {
 }
 
 /**
- * Returns the client key that an account used as an IRC guest, even if it has a password by now. Null if
- * there is none.
+ * Returns the key (the hash of the client ID) that an account used as an IRC guest, even if it has a password
+ * by now. Null if there is none.
  */
 export function guestClientKeyOf(chat: ChatViews, nick: string, account: AccountIndex): ClientKey | null {
   for (const id of guestIdsOf(chat, nick)) {

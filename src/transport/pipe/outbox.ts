@@ -1,31 +1,38 @@
+/*
+ * The output side of connections: an `Outbox` for each, and `Writes`, which flushes them all at the end of a
+ * turn of the event loop.
+ *
+ * Text passes four stages. It is added to the outbox, written to the socket, accepted by the kernel, and has
+ * arrived once the client acknowledges it at the TCP level. A direct message is "in flight" until then. Its
+ * "ordinal" is its sequence number on the connection.
+ */
+
 import { asciiOnly } from '../../chat/text/visible-text.ts';
 import type { Connection } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 
 /** Links an offset in a connection's output to the last in-flight message written before it. */
-interface Mark {
-  /**
-   * The total number of bytes written to the socket, up to and including the message at `ordinal`. The
-   * ordinal is its sequence number among those in flight.
-   */
+interface Checkpoint {
+  /** The total number of bytes written to the socket, up to and including the message at `ordinal`. */
   readonly atByte: number;
   readonly ordinal: number;
   readonly atMs: number;
 }
 
 /**
- * The output buffer of one socket. Batches the text of one turn of the event loop into one write, counts the
- * bytes that the socket has not accepted yet, and tracks which in-flight messages have reached the client.
+ * The output buffer of one socket. It counts the bytes that the socket has not accepted yet, and tracks which
+ * in-flight messages have reached the client.
  */
 export class Outbox {
   #unflushedText = '';
   #writtenBytes = 0;
   #acceptedBytes = 0;
   #lastProgressAtMs = 0;
+  /** The last message that was added, the last that has a checkpoint, and the last that has arrived. */
   #addedOrdinal = 0;
-  #markedOrdinal = 0;
+  #checkpointOrdinal = 0;
   #arrivedOrdinal = 0;
-  #marks: Mark[] = [];
+  #checkpoints: Checkpoint[] = [];
   #abandoned = false;
 
   /** Bytes that the socket has not accepted yet. Text that is not flushed yet is counted in characters. */
@@ -69,9 +76,9 @@ export class Outbox {
     if (this.#abandoned) return;
     if (bytes > 0 && this.#writtenBytes === this.#acceptedBytes) this.#lastProgressAtMs = nowMs;
     this.#writtenBytes += bytes;
-    if (this.#addedOrdinal <= this.#markedOrdinal) return;
-    this.#markedOrdinal = this.#addedOrdinal;
-    this.#marks.push({ atByte: this.#writtenBytes, ordinal: this.#addedOrdinal, atMs: nowMs });
+    if (this.#addedOrdinal <= this.#checkpointOrdinal) return;
+    this.#checkpointOrdinal = this.#addedOrdinal;
+    this.#checkpoints.push({ atByte: this.#writtenBytes, ordinal: this.#addedOrdinal, atMs: nowMs });
   }
 
   /** Records that the socket has accepted `bytes` more bytes. */
@@ -83,21 +90,22 @@ export class Outbox {
   /** Records the total number of bytes that the client has acknowledged. */
   arrived(bytes: number): void {
     let passed = 0;
-    for (const mark of this.#marks) {
-      if (mark.atByte > bytes) break;
-      this.#arrivedOrdinal = mark.ordinal;
+    for (const checkpoint of this.#checkpoints) {
+      if (checkpoint.atByte > bytes) break;
+      this.#arrivedOrdinal = checkpoint.ordinal;
       passed += 1;
     }
-    if (passed > 0) this.#marks.splice(0, passed);
+    if (passed > 0) this.#checkpoints.splice(0, passed);
   }
 
   /** Ensures that messages written after the time `ms` do not count as delivered, even if they arrive. */
   ignoreDeliveriesSince(ms: number): void {
-    this.#marks = this.#marks.filter(({ atMs }) => atMs <= ms);
-    this.#markedOrdinal = this.#marks.at(-1)?.ordinal ?? this.#arrivedOrdinal;
-    this.#addedOrdinal = this.#markedOrdinal;
+    this.#checkpoints = this.#checkpoints.filter(({ atMs }) => atMs <= ms);
+    this.#checkpointOrdinal = this.#checkpoints.at(-1)?.ordinal ?? this.#arrivedOrdinal;
+    this.#addedOrdinal = this.#checkpointOrdinal;
   }
 
+  /** Drops all pending output, because the socket is closed. */
   abandon(): void {
     this.#abandoned = true;
     this.#unflushedText = '';
@@ -115,7 +123,7 @@ export class Outbox {
 export class Writes {
   readonly #service: PipeService;
   /** Connections with `waitsForFlush` set, and some that were flushed since. */
-  #changed: Connection[] = [];
+  #toFlush: Connection[] = [];
   #isFlushScheduled = false;
 
   constructor(service: PipeService) {
@@ -142,11 +150,11 @@ export class Writes {
 
   flush(): void {
     this.#isFlushScheduled = false;
-    if (this.#changed.length === 0) return;
-    const changed = this.#changed;
-    this.#changed = [];
+    if (this.#toFlush.length === 0) return;
+    const connections = this.#toFlush;
+    this.#toFlush = [];
     const nowMs = this.#service.context.clock.nowMs();
-    for (const connection of changed) if (connection.waitsForFlush) this.#flush(connection, nowMs);
+    for (const connection of connections) if (connection.waitsForFlush) this.#flush(connection, nowMs);
   }
 
   flushOne(connection: Connection): void {
@@ -168,13 +176,14 @@ export class Writes {
 
   #scheduleFlush(connection: Connection): void {
     connection.waitsForFlush = true;
-    this.#changed.push(connection);
+    this.#toFlush.push(connection);
     this.wake();
   }
 
   #flush(connection: Connection, nowMs: number): void {
     connection.waitsForFlush = false;
     const { outbox } = connection;
+    // The original client, which sends no newlines (`unframed`), can only decode ASCII.
     const text = outbox.takeText(connection.framer.framing === 'unframed' ? 'ascii-only' : 'all');
     const bytes = text === '' ? 0 : Buffer.byteLength(text);
     outbox.written(bytes, nowMs);

@@ -23,8 +23,9 @@ export interface PipeClock {
 /** The node's single sign-on service. */
 interface SsoService {
   /**
-   * Returns the identity in a login ticket. `company` is the user's ID at the identity provider. Null if the
-   * ticket is invalid, has expired, or belongs to a page with another code.
+   * Returns the identity in a login ticket, the signed token that ends a single sign-on. `company` is the
+   * user's ID at the identity provider. Null if the ticket is invalid, has expired, or was issued to a
+   * browser page with another secret `code`.
    */
   verifyLoginTicket(
     ticket: string,
@@ -45,7 +46,7 @@ interface AccountMailService {
     languages?: string,
   ): 'sent' | 'off' | 'too-many';
   requestPasswordReset(mail: string, addressKey: string, languages?: string): 'sent' | 'off' | 'too-many';
-  /** Verifies the ticket of a password reset link. Null if it is invalid. */
+  /** Verifies the signed token in a password reset link. Null if it is invalid. */
   verifyResetTicket(ticket: string): { readonly account: number; readonly credentialVersion: number } | null;
 }
 
@@ -63,11 +64,14 @@ export interface PipeContext {
   readonly sso?: SsoService;
   /** Undefined if this node sends no email. */
   readonly accountMail?: AccountMailService;
-  /** Whether nodes may call this Web Push address. `added` lists the services that operators added. */
+  /**
+   * Whether nodes may call this Web Push address. `added` lists the push services that operators allowed
+   * besides the built-in ones.
+   */
   readonly mayPushTo?: (address: string, added: readonly string[]) => boolean;
   /** Called for each chat message that was submitted through this node, once it is applied. */
   readonly onMessage?: (id: MessageId) => void;
-  /** Called with reports about attackers, for the log. */
+  /** Called with reports of abuse, such as failed logins, for the node's log. */
   readonly report?: Reporter;
   /** The nodes in this node's configuration. Clients are assumed to have this list already. */
   readonly nodes?: readonly ReachableNode[];
@@ -84,7 +88,10 @@ export type PasswordJobId = number & { readonly [passwordJobBrand]: true };
 export const socketId = (n: number): SocketId => n as SocketId;
 export const passwordJobId = (n: number): PasswordJobId => n as PasswordJobId;
 
-/** The output of the service. These functions must not call the service before they return. */
+/**
+ * The I/O that the service asks its server to do. The server answers by calling methods of `PipeService`,
+ * such as `taken`, `arrived` and `flush`, but never before these functions have returned.
+ */
 export interface PipeOutput {
   /**
    * Writes text to the socket. `bytes` is its length in UTF-8, which equals its number of characters if it is
@@ -163,13 +170,16 @@ export interface PipeOptions {
   readonly stalledAfterMs: number;
   /** The maximum length of a line, without its newline. */
   readonly maxLineBytes: number;
-  /** The most characters in a pattern. */
+  /** The most characters in a pattern that searches for account names. */
   readonly maxPatternLength: number;
   /** The most unanswered requests of one connection. Above that, its socket is not read. */
   readonly pipelinedPerConnection: number;
   /** The most buffered bytes for one socket. Above that, it gets no pushes and its commands are not read. */
   readonly outputBytesPerConnection: number;
-  /** A device that is further behind gets a gap notice, and can request the missing lines. */
+  /**
+   * A device (a client that syncs all conversations) that is more lines behind gets a notice of the gap
+   * instead, and can request the missing lines.
+   */
   readonly maxLinesBehind: number;
   /**
    * The approximate memory limit for the buffered lines, requests and answers of all connections. Above it,
@@ -182,16 +192,18 @@ export interface PipeOptions {
   /** The sustained rate and the burst of one connection's commands. */
   readonly commandsPerSecond: number;
   readonly commandBurst: number;
-  /** Whether loopback is exempt from `connectionsPerAddress`. */
+  /**
+   * Whether loopback is exempt from `connectionsPerAddress` (`any-number`), or limited like other addresses.
+   */
   readonly ownMachine: 'any-number' | 'as-others';
   /**
-   * The per-address abuse limits, whose key in the configuration is `strangers`. `config/limits-schema.ts`
-   * describes them.
+   * The per-address abuse limits. Their key in the configuration is `strangers`, and
+   * `config/limits-schema.ts` describes them.
    */
   readonly clientLimits: ClusterConfig['strangers'];
   /**
    * How many wrong passwords for one account from one address cause no delay. Each further one doubles the
-   * delay. This is the node's share of `strangers.wrongPasswords`.
+   * delay. This is the node's share of the cluster-wide limit `wrongPasswords`.
    */
   readonly freeGuesses: number;
   /** Passwords that are hashed or checked at the same time. Each takes a thread of Node's pool and 32 MiB. */

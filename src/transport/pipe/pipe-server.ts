@@ -1,3 +1,9 @@
+/*
+ * The TCP server of the chat's line protocol. `PipeServer` connects sockets, timers and password hashing to
+ * `PipeService`, which has no I/O of its own. `PipeSocket` queues the output of one socket. Bytes are "taken"
+ * once the kernel has accepted them.
+ */
+
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { Duplex, Writable } from 'node:stream';
 import { formatAddress } from '../../config/address.ts';
@@ -16,6 +22,7 @@ import type { PipeService } from './pipe-service.ts';
 import type { ScryptPool } from './passwords/scrypt-pool.ts';
 import { closeDeadConnections } from './tcp-table.ts';
 
+/** The interval at which the service checks its timeouts. */
 const TICK_EVERY_MS = 10;
 /** The tick interval while nothing is pending. */
 const QUIET_TICK_EVERY_MS = 1_000;
@@ -24,6 +31,7 @@ const QUIET_TICK_EVERY_MS = 1_000;
  * seconds.
  */
 const KEEP_ALIVE_AFTER_MS = 10_000;
+/** How often connections whose peer has vanished are looked for. */
 const DEAD_CHECK_EVERY_MS = 10_000;
 /** How long an ended socket may go on sending before it is destroyed. */
 const LINGER_MS = 2_000;
@@ -31,7 +39,7 @@ const LINGER_MS = 2_000;
 const MAX_REFUSED_SOCKETS = 64;
 
 interface PipeServerOptions {
-  /** The longest time that `close` waits for commands in doubt and for stalled sockets. */
+  /** The longest time that `close` waits for the outcome of pending commands, and for stalled sockets. */
   readonly closeWithinMs: number;
   /**
    * The service's connection limit, which may change. A few connections above it are refused with a message,
@@ -69,12 +77,13 @@ export class PipeServer implements PipeOutput {
   readonly #sockets = new Map<SocketId, ClientSocket>();
   readonly #servers: Server[] = [];
   #service: PipeService | null = null;
-  #lastSocket = 0;
+  #lastSocketId = 0;
   #scheduledFlush: NodeJS.Immediate | null = null;
-  /** Whether the last flush ran out of time. */
+  /** Whether the last flush used up its time budget, and left work undone. */
   #hasBacklog = false;
   /** Runs only while there are connections, or logouts that the log has not accepted yet. */
   #timer: NodeJS.Timeout | null = null;
+  /** The tick interval: `usual` is the fast one, and `quiet` the slow one. */
   #pace: 'usual' | 'quiet' = 'quiet';
   #deadCheckAtMs = 0;
   readonly #arrivals = new Arrivals(
@@ -82,6 +91,7 @@ export class PipeServer implements PipeOutput {
     (id, bytes, input) => this.#service?.arrived(id, bytes, input),
   );
   #state: 'open' | 'closed' = 'open';
+  /** Set by `close`, which waits until the service is idle, and then until no socket is left. */
   #onIdle: (() => void) | null = null;
   #onEmpty: (() => void) | null = null;
 
@@ -131,17 +141,17 @@ export class PipeServer implements PipeOutput {
    * for the event loop.
    */
   flush(): void {
-    // This may be the second flush in one turn. A backlog gets new time budgets only from the flush that
-    // `wake` has scheduled.
+    // `flush` may run twice in one turn of the event loop. While work is left over, only the call that `wake`
+    // has scheduled gets a new time budget, so that sockets are read in between.
     const turn = this.#hasBacklog && this.#scheduledFlush !== null ? 'same' : 'new';
     if (turn === 'new' && this.#scheduledFlush !== null) {
       clearImmediate(this.#scheduledFlush);
       this.#scheduledFlush = null;
     }
     this.#service?.flush(turn);
-    const isMore = this.#service?.work(turn) === 'more';
-    this.#hasBacklog = isMore && this.#service?.hasBacklog === true;
-    if (isMore) this.wake();
+    const hasMoreWork = this.#service?.work(turn) === 'more';
+    this.#hasBacklog = hasMoreWork && this.#service?.hasBacklog === true;
+    if (hasMoreWork) this.wake();
     if (this.#service?.isIdle === true) this.#onIdle?.();
   }
 
@@ -230,8 +240,8 @@ export class PipeServer implements PipeOutput {
 
   #opened({ stream: socket, tcp, listener, remoteAddress }: AcceptedConnection): void {
     this.#tickFast();
-    this.#lastSocket += 1;
-    const id = socketId(this.#lastSocket);
+    this.#lastSocketId += 1;
+    const id = socketId(this.#lastSocketId);
     const pipeSocket = new PipeSocket(socket, (bytes) => this.#service?.taken(id, bytes));
     this.#sockets.set(id, { pipeSocket, tcp });
     socket.on('data', (bytes: Buffer) => {
@@ -316,40 +326,40 @@ const listenerOf = (server: Server): PipeListener => {
  * The largest single write. Sockets only report complete writes, so small ones show the progress of a slow
  * but steady reader.
  */
-const PIECE_BYTES = 64 * 1_024;
+const MAX_WRITE_BYTES = 64 * 1_024;
 /**
  * Queued text is collected up to this length, and then converted to bytes, which need half the memory and no
  * garbage collection.
  */
-const GATHERED_CHARACTERS = 8 * 1_024;
+const MAX_QUEUED_CHARACTERS = 8 * 1_024;
 
 /** Wraps a client's socket, with one write in progress at a time and a queue for further output. */
 export class PipeSocket<Socket extends Writable> {
   readonly socket: Socket;
-  readonly #onTaken: (bytes: number) => void;
+  readonly #onAccepted: (bytes: number) => void;
   /** The total number of bytes that the socket has accepted. */
   takenBytes = 0;
-  /** The size of the write in progress. */
+  /** The size of the write in progress; 0 if there is none. */
   #writingBytes = 0;
-  #waiting: Buffer[] = [];
-  #gathered = '';
+  #queuedBuffers: Buffer[] = [];
+  #queuedText = '';
   #state: 'open' | 'ending' = 'open';
 
-  constructor(socket: Socket, onTaken: (bytes: number) => void) {
+  constructor(socket: Socket, onAccepted: (bytes: number) => void) {
     this.socket = socket;
-    this.#onTaken = onTaken;
+    this.#onAccepted = onAccepted;
   }
 
   /** `bytes` is the text's length in UTF-8. */
   write(text: string, bytes: number): void {
-    if (this.#writingBytes === 0 && bytes <= PIECE_BYTES) {
+    if (this.#writingBytes === 0 && bytes <= MAX_WRITE_BYTES) {
       this.#writingBytes = bytes;
       // For ASCII, Latin-1 is the fastest encoding.
       this.socket.write(text, bytes === text.length ? 'latin1' : 'utf8', this.#onWritten);
       return;
     }
-    this.#gathered += text;
-    if (this.#gathered.length >= GATHERED_CHARACTERS) this.#queueGathered();
+    this.#queuedText += text;
+    if (this.#queuedText.length >= MAX_QUEUED_CHARACTERS) this.#encodeQueuedText();
     if (this.#writingBytes === 0) this.#writeNext();
   }
 
@@ -360,21 +370,21 @@ export class PipeSocket<Socket extends Writable> {
   }
 
   get #isQueueEmpty(): boolean {
-    return this.#waiting.length === 0 && this.#gathered === '';
+    return this.#queuedBuffers.length === 0 && this.#queuedText === '';
   }
 
-  #queueGathered(): void {
-    this.#waiting.push(Buffer.from(this.#gathered));
-    this.#gathered = '';
+  #encodeQueuedText(): void {
+    this.#queuedBuffers.push(Buffer.from(this.#queuedText));
+    this.#queuedText = '';
   }
 
   #writeNext(): void {
-    if (this.#waiting.length === 0 && this.#gathered !== '') this.#queueGathered();
-    const [first] = this.#waiting;
+    if (this.#queuedBuffers.length === 0 && this.#queuedText !== '') this.#encodeQueuedText();
+    const [first] = this.#queuedBuffers;
     if (first === undefined) return;
-    const piece = first.subarray(0, PIECE_BYTES);
-    if (piece.length === first.length) this.#waiting.shift();
-    else this.#waiting[0] = first.subarray(PIECE_BYTES);
+    const piece = first.subarray(0, MAX_WRITE_BYTES);
+    if (piece.length === first.length) this.#queuedBuffers.shift();
+    else this.#queuedBuffers[0] = first.subarray(MAX_WRITE_BYTES);
     this.#writingBytes = piece.length;
     this.socket.write(piece, this.#onWritten);
     if (this.#state === 'ending' && this.#isQueueEmpty) this.socket.end();
@@ -390,6 +400,6 @@ export class PipeSocket<Socket extends Writable> {
     if (error) return;
     this.takenBytes += bytes;
     this.#writeNext();
-    this.#onTaken(bytes);
+    this.#onAccepted(bytes);
   };
 }

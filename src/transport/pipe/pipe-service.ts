@@ -3,7 +3,8 @@ import { GREETING, SHUTDOWN_NOTICE, leaderNotice } from '../../chat/protocol/rep
 import type { ChatResult } from '../../chat/state/result.ts';
 import type { Incarnation, LogListener, NodeId, ReadId, SubmissionId } from '../../base/ordered-log.ts';
 import { ConnectionLimits } from './admission.ts';
-import { Answers, LinearizableReads } from './answers.ts';
+import { Answers } from './answers.ts';
+import { LinearizableReads } from './linearizable-reads.ts';
 import type { Connection } from './connection.ts';
 import { Deliveries } from './deliveries.ts';
 import { Writes } from './outbox.ts';
@@ -19,18 +20,20 @@ import { Logouts, NodeCommands, Submissions } from './submissions.ts';
 
 /**
  * The service of one node for the pipe protocol (the chat's line protocol), as a state machine without I/O.
- * Its inputs are socket bytes, log events, password results and time. Its outputs are bytes and submissions
- * to the log. After an input the service calls `wake`, and the server calls `flush` when the turn of the
- * event loop ends. An incarnation is one run of this node as the log records it, and its connections end with
- * it.
+ * Its inputs are socket bytes, events of the replicated log, password results and time. Its outputs are bytes
+ * and submissions to the log. After an input the service calls `wake`, and the server calls `flush` when the
+ * turn of the event loop ends.
+ *
+ * This class routes each input to the components that handle it. An "incarnation" is one run of this node as
+ * the log records it, and its connections end with it. A "client" is a connection that has sent `hello`.
  */
 export class PipeService implements LogListener<ChatResult> {
   readonly #bySocket = new Map<SocketId, Connection>();
   readonly #byNumber = new Map<ConnectionNumber, Connection>();
   readonly #connectionLimits: ConnectionLimits;
   readonly #deadlines: Deadlines;
-  /** Connections with `waitsForReplies` set. */
-  #answered: Connection[] = [];
+  /** Connections whose commands were just applied. `caughtUp` writes their replies. */
+  #withNewResults: Connection[] = [];
   #leader: NodeId | null = null;
 
   /* The service's components. They share its lifetime, and reach each other through these fields. */
@@ -133,6 +136,7 @@ export class PipeService implements LogListener<ChatResult> {
     const connection = this.#bySocket.get(socket);
     if (connection?.phase.kind === 'open') this.flow.received(connection, bytes);
     if (connection !== undefined) return;
+    // The socket is not admitted yet, because it comes from a proxy whose header is incomplete.
     const afterProxyHeader = this.#connectionLimits.received(socket, bytes);
     if (afterProxyHeader !== null && afterProxyHeader.length > 0) this.received(socket, afterProxyHeader);
   }
@@ -147,8 +151,8 @@ export class PipeService implements LogListener<ChatResult> {
     if (connection === undefined || connection.phase.kind !== 'open') return;
     connection.framer.end();
     connection.phase = { kind: 'finishing', by: 'client' };
-    // The latest pushes may have been written after the client left. A mailbox that it requested still counts
-    // as delivered.
+    // Messages pushed since the socket was last read may have been written after the client left, so they do
+    // not count as delivered. A mailbox that it requested still does.
     connection.outbox.ignoreDeliveriesSince(this.flow.readUpToMs);
     this.writes.markWrittenUpTo(connection, connection.collectedOrdinal);
     this.deliveries.submitNow(connection);
@@ -214,8 +218,8 @@ export class PipeService implements LogListener<ChatResult> {
   // ---- time and turns ----
 
   /**
-   * Runs the timers. Call it every few milliseconds while there are connections. `quiet` means that nothing
-   * is pending. Once a second is then enough, until the service gets input or produces output.
+   * Runs the timers, and returns the pace at which to call it. `usual` is every few milliseconds. `quiet`
+   * means that nothing is pending, and once a second is enough until the next input or output.
    */
   tick(): 'usual' | 'quiet' {
     const pace = this.#deadlines.tick();
@@ -238,8 +242,8 @@ export class PipeService implements LogListener<ChatResult> {
   work(turn: Turn = 'new'): 'more' | 'idle' {
     const { answers, flow, notices, pushes, runner } = this;
     const hasOpenWork = [answers.work(turn), runner.work()].includes('more');
-    const isMore = hasOpenWork || flow.areLinesWaiting || notices.areWaiting || pushes.areWaiting;
-    return isMore ? 'more' : 'idle';
+    const hasMoreWork = hasOpenWork || flow.areLinesWaiting || notices.areWaiting || pushes.areWaiting;
+    return hasMoreWork ? 'more' : 'idle';
   }
 
   /**
@@ -278,6 +282,7 @@ export class PipeService implements LogListener<ChatResult> {
 
   // ---- the log ----
 
+  /** A command that this node submitted was applied. Passes its result to whoever submitted it. */
   applied(id: SubmissionId, _index: number, result: ChatResult): void {
     if (!RESULTS_WITHOUT_METRICS.has(result.kind)) this.counts.result(result.kind);
     const submission = this.submissions.settle(id);
@@ -305,14 +310,16 @@ export class PipeService implements LogListener<ChatResult> {
   #scheduleAdvance(connection: Connection): void {
     if (connection.waitsForReplies) return;
     connection.waitsForReplies = true;
-    this.#answered.push(connection);
+    this.#withNewResults.push(connection);
   }
 
+  /** A command was not executed, and never will be. */
   voided(id: SubmissionId): void {
     this.counts.result('not-done');
     this.#failed(id, 'voided');
   }
 
+  /** A command may have been executed, but this node did not see its result. */
   lost(id: SubmissionId): void {
     this.counts.result('in-doubt');
     this.#failed(id, 'lost');
@@ -338,6 +345,7 @@ export class PipeService implements LogListener<ChatResult> {
     }
   }
 
+  /** The replica is now recent enough for this linearizable read. */
   readSafe(id: ReadId): void {
     this.reads.readSafe(id);
   }
@@ -354,6 +362,7 @@ export class PipeService implements LogListener<ChatResult> {
     this.nodeCommands.incarnationBegan();
   }
 
+  /** The cluster has ended this node's incarnation, and forgotten its connections. Closes them all. */
   incarnationEnded(): void {
     this.redirect.incarnation('ended');
     this.pushes.incarnationEnded();
@@ -368,10 +377,14 @@ export class PipeService implements LogListener<ChatResult> {
     }
   }
 
+  /**
+   * A batch of log entries was applied. Writes the replies, and schedules the pushes and notices that follow
+   * from it.
+   */
   caughtUp(_index: number): void {
-    const answered = this.#answered;
-    this.#answered = [];
-    for (const connection of answered) {
+    const connections = this.#withNewResults;
+    this.#withNewResults = [];
+    for (const connection of connections) {
       connection.waitsForReplies = false;
       this.flow.advance(connection);
     }
@@ -423,6 +436,7 @@ export class PipeService implements LogListener<ChatResult> {
     this.closed(connection.socket);
   }
 
+  /** Removes a connection that has ended from all components. */
   forget(connection: Connection): void {
     this.#bySocket.delete(connection.socket);
     this.#byNumber.delete(connection.number);
@@ -454,6 +468,7 @@ const RESULTS_WITHOUT_METRICS: ReadonlySet<ChatResult['kind']> = new Set([
   'logged-out',
 ]);
 
+/** The outcomes of commands that add a message: a post, a reply and a notice. */
 const MESSAGE_OUTCOMES: ReadonlySet<string> = new Set(['said', 'replied', 'noticed']);
 
 /** Returns the ID of the user message that a command added, or null. */

@@ -6,12 +6,12 @@ import type { Connection } from './connection.ts';
 import type { PipeContext } from './pipe-context.ts';
 
 /** Refusals for people outside a room. Their subject is the room's current name. */
-const FOR_OUTSIDERS: ReadonlySet<Refusal> = new Set(['not-a-member', 'not-invited', 'banned-from']);
+const OUTSIDER_REFUSALS: ReadonlySet<Refusal> = new Set(['not-a-member', 'not-invited', 'banned-from']);
 
 /**
- * Rewrites a refusal so that it reveals no private room or hidden message. The rules' own refusals do reveal
- * them, and released rules cannot change. Outsiders get "does not exist". A user who was removed or banned
- * gets the room name that they typed, because the room may have been renamed since.
+ * Rewrites a refusal so that it reveals no private room or hidden message. The replicated state machine's own
+ * refusals do reveal them, and its released behavior cannot change. Outsiders get "does not exist". A user
+ * who was removed or banned gets the room name that they typed, because the room may have been renamed since.
  */
 export function hidePrivateRooms(
   { node, views }: PipeContext,
@@ -23,12 +23,13 @@ export function hidePrivateRooms(
   if (result.kind !== 'refused' || conversations === null) return result;
   // The account may be undefined, because a client can fetch a stored result after it was logged out.
   const account = views.connection(node, connection.number)?.account?.index;
-  if (FOR_OUTSIDERS.has(result.why)) {
+  if (OUTSIDER_REFUSALS.has(result.why)) {
     if (account !== undefined && conversations.room(account, result.subject) !== null) return result;
     const room = roomIn(request);
+    // A request that names no room refers to it through one of its messages.
     if (room === null) return refused('no-message', 'message' in request ? `${request.message}` : '');
-    const isKnown = account === undefined || conversations.canSeeRoom(account, room);
-    return refused(isKnown ? result.why : 'no-room', room);
+    const mayKnowOfRoom = account === undefined || conversations.canSeeRoom(account, room);
+    return refused(mayKnowOfRoom ? result.why : 'no-room', room);
   }
   if (result.why === 'not-your-message' && account !== undefined) {
     const id = messageId(Number(result.subject));

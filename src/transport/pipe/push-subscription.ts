@@ -18,7 +18,8 @@ export function* subscribe(
     const push = context.views.integrations();
     return push?.isPushEnabled === true && context.mayPushTo?.(request.address, push.services) === false;
   };
-  // An operator may just have added the service on another node.
+  // This replica may be behind, so check again after a linearizable read. A retry gets its stored result in
+  // any case.
   if (isServiceForbidden()) yield* reads.untilReadable(pending);
   if (isServiceForbidden() && runner.storedResult(pending.connection, pending) === undefined)
     return invalidReply(

@@ -1,7 +1,16 @@
 /*
- * Everything that a node sends a connection without a request. A "turn" is one of the event loop, and a
- * "device" is a client that receives all its account's conversations. An incarnation is one run of this node
- * as the log records it.
+ * Everything that a node sends a connection without a request. `Pushes` sends messages and logout notices,
+ * and `ChangeNotices` sends notices of other changes, such as read marks, reactions and presence. Both work
+ * within a time budget per turn of the event loop.
+ *
+ * Terms:
+ * - A "client" has sent `hello`. A "device" is a client that receives the lines of all its account's
+ *   conversations.
+ * - A direct message is "in flight" until its delivery is confirmed. Its "ordinal" is its sequence number on
+ *   the connection.
+ * - A "collect" is the request that reads the mailbox. Its reply carries messages, which must not be pushed
+ *   too.
+ * - An "incarnation" is one run of this node as the log records it.
  */
 
 import type { AccountIndex, ConversationIndex, MessageId } from '../../chat/ids.ts';
@@ -35,7 +44,7 @@ import type { PipeService } from './pipe-service.ts';
 import { TimeBudget, type Turn } from './request-flow.ts';
 
 /** How many messages are read from the state at a time. */
-const BATCH = 64;
+const MESSAGES_PER_BATCH = 64;
 
 /**
  * The time budget of pushes and notices in one turn. A line sent to 500 users, or their simultaneous
@@ -52,10 +61,11 @@ const CONNECTIONS_PER_TURN = 256;
 export class Pushes {
   readonly #service: PipeService;
   readonly #feeds: Feeds;
+  /** Connections that may have something new to be sent. */
   readonly #stale = new Set<Connection>();
   /** Connections whose pushes are paused, because their output buffer is full or their credit is used up. */
   readonly #paused = new Set<Connection>();
-  readonly #turn: TimeBudget;
+  readonly #budget: TimeBudget;
   /**
    * Until this process has an incarnation, the state still shows the previous one's connections. They have
    * the same numbers, and must be ignored.
@@ -65,7 +75,7 @@ export class Pushes {
   constructor(service: PipeService) {
     this.#service = service;
     this.#feeds = new Feeds(service);
-    this.#turn = new TimeBudget(service.context.clock, TURN_MS, CONNECTIONS_PER_TURN);
+    this.#budget = new TimeBudget(service.context.clock, TURN_MS, CONNECTIONS_PER_TURN);
   }
 
   /** From now on, the connections that the state lists for this node are those of this process. */
@@ -98,11 +108,11 @@ export class Pushes {
    */
   catchUp(turn: Turn): readonly Connection[] {
     const replaced: Connection[] = [];
-    this.#turn.begin(turn);
+    this.#budget.begin(turn);
     for (const connection of this.#stale) {
-      if (!this.#turn.hasRemaining) break;
+      if (!this.#budget.hasRemaining) break;
       this.#stale.delete(connection);
-      this.#turn.spend(() => {
+      this.#budget.spend(() => {
         if (this.#check(connection) === 'current') return;
         this.#service.writes.write(connection, REPLACED_NOTICE);
         replaced.push(connection);
@@ -112,8 +122,9 @@ export class Pushes {
   }
 
   /**
-   * Handles `queue`, `flags` and `credit`, which configure pushes. `credit` is flow control for devices,
-   * which cannot stop reading the socket while they wait for a reply.
+   * Handles the requests that configure what a connection is sent. `queue` asks for its position in the
+   * password queue, and `flags` for the flags of lines. `credit` allows more lines. It is flow control for
+   * devices, which cannot stop reading the socket while they wait for a reply.
    */
   configure(
     connection: Connection,
@@ -151,8 +162,8 @@ export class Pushes {
   }
 
   /**
-   * Writes the connection's logout notice, pushes and lines. Returns `replaced` if its client has moved to
-   * another connection.
+   * Writes the connection's logout notice, in-flight messages, and one batch (`some`) or `all` of its new
+   * lines. Returns `replaced` if its client has moved to another connection.
    */
   #check(connection: Connection, lines: 'some' | 'all' = 'some'): 'replaced' | 'current' {
     const { phase, outbox } = connection;
@@ -161,7 +172,7 @@ export class Pushes {
     const view = this.#service.context.views.connection(this.#service.context.node, connection.number);
     if (view === undefined) return 'current';
     if (view.client === 'replaced') return 'replaced';
-    this.#noticeLogout(connection, view);
+    this.#sendLogoutNotice(connection, view);
     this.#push(connection, view);
     let outcome = this.#feeds.send(connection, view, lines === 'all');
     if (lines === 'all') while (outcome === 'more') outcome = this.#feeds.send(connection, view, true);
@@ -170,7 +181,8 @@ export class Pushes {
     return 'current';
   }
 
-  #noticeLogout(connection: Connection, view: ConnectionView): void {
+  /** Sends a notice if the connection was logged out since the last check. */
+  #sendLogoutNotice(connection: Connection, view: ConnectionView): void {
     // The notice names the app password of the login that has ended.
     const { app } = connection;
     connection.app = view.app;
@@ -181,6 +193,7 @@ export class Pushes {
     this.#service.writes.write(connection, notice(view.loggedOutBecause, app));
   }
 
+  /** Writes the in-flight messages that the connection has not been sent yet. */
   #push(connection: Connection, view: ConnectionView): void {
     const { files } = this.#service.context;
     const format: typeof pushLine =
@@ -190,6 +203,7 @@ export class Pushes {
     const previousOrdinal = connection.pushedOrdinal;
     let outcome: 'more' | 'wait' | 'done' = 'more';
     while (outcome === 'more') outcome = this.#pushBatch(connection, view, format);
+    // A client acknowledges messages itself. For other connections, the node tracks their arrival.
     if (connection.pushedOrdinal > previousOrdinal && view.client !== 'current')
       this.#service.writes.markWrittenUpTo(connection, connection.pushedOrdinal);
   }
@@ -204,11 +218,11 @@ export class Pushes {
     if (size > 0)
       for (const entry of view.inFlightIdsAfter(connection.pushedOrdinal, size))
         if (!skipIfCarried(connection, entry, entry.message)) break;
-    const items = view.inFlightAfter(connection.pushedOrdinal, BATCH);
+    const items = view.inFlightAfter(connection.pushedOrdinal, MESSAGES_PER_BATCH);
     for (const item of items) {
       if (skipIfCarried(connection, item, item.message.id)) continue;
-      // A client that has ended its input may be gone. It only gets the messages that it collected (read from
-      // its mailbox), and the pushes before them.
+      // A connection that has ended its input may be gone. It only gets the messages that it collected, and
+      // the pushes before them.
       if (mayBeGone(connection) && connection.carriedByReply.size === 0) return 'done';
       // A pending reply will carry this message. It is only pushed if that reply fails.
       if (item.by === 'collect' && connection.openCollects > 0) return 'wait';
@@ -219,7 +233,7 @@ export class Pushes {
       this.#service.writes.write(connection, format(item.message));
       connection.pushedOrdinal = item.ordinal;
     }
-    if (items.length === BATCH) return 'more';
+    if (items.length === MESSAGES_PER_BATCH) return 'more';
     this.#paused.delete(connection);
     if (connection.openCollects === 0) connection.carriedByReply.clear();
     return 'done';
@@ -261,13 +275,13 @@ export class ChangeNotices {
   readonly #pending = new WeakMap<Connection, PendingNotices>();
   /** Connections with pending notices that can be written now. A reply must not be interrupted. */
   readonly #ready = new Set<Connection>();
-  readonly #turn: TimeBudget;
+  readonly #budget: TimeBudget;
   /** Caches the presence text, which is identical for all watching connections. */
-  readonly #presence = new WeakMap<ChangeSet, Map<typeof presenceLine, string>>();
+  readonly #presenceTexts = new WeakMap<ChangeSet, Map<typeof presenceLine, string>>();
 
   constructor(service: PipeService) {
     this.#service = service;
-    this.#turn = new TimeBudget(service.context.clock, TURN_MS, CONNECTIONS_PER_TURN);
+    this.#budget = new TimeBudget(service.context.clock, TURN_MS, CONNECTIONS_PER_TURN);
   }
 
   /** Queues the latest changes. Called once a turn, with all connections of the node. */
@@ -290,11 +304,11 @@ export class ChangeNotices {
 
   /** Sends pending notices to as many connections as fit into a turn. */
   catchUp(turn: Turn): void {
-    this.#turn.begin(turn);
+    this.#budget.begin(turn);
     for (const connection of this.#ready) {
-      if (!this.#turn.hasRemaining) return;
+      if (!this.#budget.hasRemaining) return;
       this.#ready.delete(connection);
-      this.#turn.spend(() => this.sendPending(connection));
+      this.#budget.spend(() => this.sendPending(connection));
     }
   }
 
@@ -308,6 +322,7 @@ export class ChangeNotices {
     // `onDrain` resumes this once the buffer has space.
     if (connection.outbox.bufferedBytes >= this.#service.context.options.outputBytesPerConnection) return;
     let text = '';
+    // Take notices from the current change set, and go on to the next set when it has no more.
     for (let sent = 0; sent < NOTICES_PER_STEP;) {
       const changes = pending.notices === null ? pending.changeSets.shift() : undefined;
       if (changes !== undefined) pending.notices = this.#noticesOf(connection, changes);
@@ -333,6 +348,10 @@ export class ChangeNotices {
     this.#service.writes.wake();
   }
 
+  /**
+   * Queues a change set. If too many are queued, replaces them with one that says that everything may have
+   * changed.
+   */
   #add(connection: Connection, changes: ChangeSet): void {
     const pending = this.#pending.get(connection);
     if (pending === undefined) this.#pending.set(connection, { changeSets: [changes], notices: null });
@@ -365,13 +384,13 @@ export class ChangeNotices {
       if (name !== null) yield profileNotice(`${name}${changedParts}`);
     }
     const format = isProgram ? presenceNotice : presenceLine;
-    const textByFormat = this.#presence.get(changes) ?? new Map<typeof presenceLine, string>();
-    this.#presence.set(changes, textByFormat);
+    const textByFormat = this.#presenceTexts.get(changes) ?? new Map<typeof presenceLine, string>();
+    this.#presenceTexts.set(changes, textByFormat);
     let text = textByFormat.get(format);
     if (text === undefined) {
-      const names = Array.from(changes.presence, (it) => ({
-        name: views.accountName(it),
-        isOnline: views.isOnline(it),
+      const names = Array.from(changes.presence, (account) => ({
+        name: views.accountName(account),
+        isOnline: views.isOnline(account),
       }));
       text = names.map(({ name, isOnline }) => (name === null ? '' : format(name, isOnline))).join('');
       textByFormat.set(format, text);
@@ -396,10 +415,10 @@ function* noticesFor(account: AccountIndex, changes: ChangeSet, views: Conversat
   if (changes.history || changes.everything) yield statusNotices(account, views);
   else if (changes.activityMarks.has(account)) yield activityMarksNotice(views.activityMarks(account));
   if (changes.everything || changes.listChanged.has(account)) yield CHANGED_NOTICE;
-  const marks: Iterable<ConversationIndex> = changes.marks.get(account) ?? [];
-  for (const conversation of marks) {
-    const chat = views.marks(account, conversation);
-    yield chat === null ? CHANGED_NOTICE : marksNotices(chat);
+  const withNewMarks: Iterable<ConversationIndex> = changes.marks.get(account) ?? [];
+  for (const conversation of withNewMarks) {
+    const chatMarks = views.marks(account, conversation);
+    yield chatMarks === null ? CHANGED_NOTICE : marksNotices(chatMarks);
   }
   for (const message of changes.reactions) {
     const reactions = views.reactionsTo(account, message);

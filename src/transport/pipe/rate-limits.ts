@@ -1,6 +1,7 @@
 /*
- * Abuse protection for client connections: token buckets, per-address quotas, login throttling, and reports
- * for operators.
+ * Abuse protection for client connections. In this order: the key by which addresses are counted, token
+ * buckets and per-address quotas, the throttling of password guesses, counts of recent problems for warnings,
+ * and reports for the log.
  */
 
 import { isIPv6 } from 'node:net';
@@ -8,19 +9,23 @@ import { RecentMap } from '../../base/memory.ts';
 import type { Connection } from './connection.ts';
 import type { PipeOptions } from './pipe-context.ts';
 
-/** An IPv6 /64 network belongs to one customer, who can use any address in it. */
+/**
+ * An IPv6 address has 8 groups. The first 4 are its /64 network, which belongs to one customer, who can use
+ * any address in it.
+ */
 const GROUPS_OF_NETWORK = 4;
-const GROUPS = 8;
+const IPV6_GROUPS = 8;
 
 /** Returns the key for per-address limits, which is an IPv4 address or the /64 network of an IPv6 address. */
 export function rateLimitKey(address: string): string {
-  const plain = address.replace(/^::ffff:(?=\d+\.)/i, '');
-  if (!isIPv6(plain) || plain === '::1') return plain;
-  const [head = '', tail] = (plain.split('%')[0] ?? '').split('::');
+  const unmapped = address.replace(/^::ffff:(?=\d+\.)/i, '');
+  if (!isIPv6(unmapped) || unmapped === '::1') return unmapped;
+  // Drop the zone (`%eth0`), and expand `::` to groups of zeros.
+  const [head = '', tail] = (unmapped.split('%')[0] ?? '').split('::');
   const before = head === '' ? [] : head.split(':');
   const after = tail === undefined || tail === '' ? [] : tail.split(':');
   const zeros =
-    tail === undefined ? [] : Array.from({ length: GROUPS - before.length - after.length }, () => '0');
+    tail === undefined ? [] : Array.from({ length: IPV6_GROUPS - before.length - after.length }, () => '0');
   const network = [...before, ...zeros, ...after].slice(0, GROUPS_OF_NETWORK);
   return `${network.map((group) => Number.parseInt(group, 16).toString(16)).join(':')}::/64`;
 }
@@ -42,7 +47,7 @@ export interface RateLimit {
 export class TokenBucket {
   readonly #limit: RateLimit;
   /** Tokens used. The number decays at the sustained rate. */
-  #taken = 0;
+  #used = 0;
   #refilledAtMs: number;
 
   constructor(limit: RateLimit, nowMs: number) {
@@ -53,22 +58,22 @@ export class TokenBucket {
   /** Refills the bucket, and returns true if no token is available. */
   isEmpty(nowMs: number): boolean {
     const { perSecond, atOnce } = this.#limit;
-    this.#taken = Math.max(0, this.#taken - ((nowMs - this.#refilledAtMs) / 1_000) * perSecond);
+    this.#used = Math.max(0, this.#used - ((nowMs - this.#refilledAtMs) / 1_000) * perSecond);
     this.#refilledAtMs = nowMs;
-    return atOnce - this.#taken < 1;
+    return atOnce - this.#used < 1;
   }
 
   /** Takes tokens. The bucket can go into debt, which must be refilled first. */
   take(tokens = 1): void {
-    this.#taken += tokens;
+    this.#used += tokens;
   }
 }
 
-const HOUR_S = 3_600;
+const SECONDS_PER_HOUR = 3_600;
 /** How many addresses are remembered after their last connection has ended. */
 const MAX_ADDRESSES = 10_000;
 
-/** The shared limits of all connections from one address. */
+/** The shared limits of all connections from one address: on commands, and on creating accounts. */
 export interface Quota {
   readonly commands: TokenBucket;
   readonly accounts: TokenBucket;
@@ -78,7 +83,7 @@ export interface Quota {
 export class AddressQuotas {
   readonly #commands: RateLimit;
   readonly #accounts: RateLimit;
-  readonly #known = new RecentMap<string, Quota>(MAX_ADDRESSES);
+  readonly #byAddress = new RecentMap<string, Quota>(MAX_ADDRESSES);
 
   constructor(options: PipeOptions) {
     this.#commands = {
@@ -91,7 +96,7 @@ export class AddressQuotas {
     };
     this.#accounts = {
       get perSecond() {
-        return options.clientLimits.accountsPerHour / HOUR_S;
+        return options.clientLimits.accountsPerHour / SECONDS_PER_HOUR;
       },
       get atOnce() {
         return options.clientLimits.accountsPerHour;
@@ -102,11 +107,11 @@ export class AddressQuotas {
   /** Returns the address's quota, or null for loopback, which has none. */
   of(addressKey: string, nowMs: number): Quota | null {
     if (isOwnMachine(addressKey)) return null;
-    const quota = this.#known.get(addressKey) ?? {
+    const quota = this.#byAddress.get(addressKey) ?? {
       commands: new TokenBucket(this.#commands, nowMs),
       accounts: new TokenBucket(this.#accounts, nowMs),
     };
-    this.#known.set(addressKey, quota);
+    this.#byAddress.set(addressKey, quota);
     return quota;
   }
 }
@@ -132,7 +137,7 @@ interface Guesser {
  * a bounded number of entries.
  */
 export class LoginThrottle {
-  readonly #known = new RecentMap<string, Guesser>(MAX_GUESSERS);
+  readonly #guessers = new RecentMap<string, Guesser>(MAX_GUESSERS);
   readonly #options: Pick<PipeOptions, 'freeGuesses'>;
 
   constructor(options: Pick<PipeOptions, 'freeGuesses'>) {
@@ -141,29 +146,29 @@ export class LoginThrottle {
 
   /** Returns how long this address must wait before it may try this account again; 0 if it may try now. */
   waitMs(addressKey: string, account: number, nowMs: number): number {
-    const known = this.#known.get(keyOf(addressKey, account));
+    const entry = this.#guessers.get(keyOf(addressKey, account));
     const { freeGuesses } = this.#options;
-    if (known === undefined || known.failures < freeGuesses || nowMs - known.lastMs >= FORGOTTEN_AFTER_MS)
+    if (entry === undefined || entry.failures < freeGuesses || nowMs - entry.lastMs >= FORGOTTEN_AFTER_MS)
       return 0;
     const pauseMs = Math.min(
       LONGEST_WAIT_MS,
-      FIRST_WAIT_MS * 2 ** Math.min(16, known.failures - freeGuesses),
+      FIRST_WAIT_MS * 2 ** Math.min(16, entry.failures - freeGuesses),
     );
-    return Math.max(0, known.lastMs + pauseMs - nowMs);
+    return Math.max(0, entry.lastMs + pauseMs - nowMs);
   }
 
   /** Records a wrong password. Returns the number of consecutive failures. */
   recordFailure(addressKey: string, account: number, nowMs: number): number {
     const key = keyOf(addressKey, account);
-    const previous = this.#known.get(key);
+    const previous = this.#guessers.get(key);
     const isExpired = previous === undefined || nowMs - previous.lastMs >= FORGOTTEN_AFTER_MS;
     const failures = (isExpired ? 0 : previous.failures) + 1;
-    this.#known.set(key, { failures, lastMs: nowMs });
+    this.#guessers.set(key, { failures, lastMs: nowMs });
     return failures;
   }
 
   recordSuccess(addressKey: string, account: number): void {
-    this.#known.delete(keyOf(addressKey, account));
+    this.#guessers.delete(keyOf(addressKey, account));
   }
 }
 
@@ -192,7 +197,7 @@ const WINDOW_MS = 60_000;
 export class Problems {
   #previousWindow = new Map<Problem, number>();
   #currentWindow = new Map<Problem, number>();
-  #beganAtMs = 0;
+  #windowStartMs = 0;
 
   note(problem: Problem, nowMs: number): void {
     this.#advanceWindow(nowMs);
@@ -208,11 +213,11 @@ export class Problems {
   }
 
   #advanceWindow(nowMs: number): void {
-    const windows = Math.floor((nowMs - this.#beganAtMs) / WINDOW_MS);
+    const windows = Math.floor((nowMs - this.#windowStartMs) / WINDOW_MS);
     if (windows < 1) return;
     this.#previousWindow = windows === 1 ? this.#currentWindow : new Map();
     this.#currentWindow = new Map();
-    this.#beganAtMs += windows * WINDOW_MS;
+    this.#windowStartMs += windows * WINDOW_MS;
   }
 }
 
@@ -241,7 +246,7 @@ export class Reports {
   readonly #reporter: Reporter;
   #second = Number.NEGATIVE_INFINITY;
   #written = 0;
-  #unwritten = 0;
+  #suppressed = 0;
 
   constructor(reporter: Reporter) {
     this.#reporter = reporter;
@@ -260,11 +265,11 @@ export class Reports {
     if (second !== this.#second) this.#written = 0;
     this.#second = second;
     if (this.#written >= REPORTS_PER_SECOND) {
-      this.#unwritten += 1;
+      this.#suppressed += 1;
       return;
     }
     this.#written += 1;
-    this.#reporter(report, this.#unwritten);
-    this.#unwritten = 0;
+    this.#reporter(report, this.#suppressed);
+    this.#suppressed = 0;
   }
 }

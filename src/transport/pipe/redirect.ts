@@ -5,8 +5,11 @@ import type { NodeId, OrderedLog } from '../../base/ordered-log.ts';
 import type { PipeClock, PipeListener } from './pipe-context.ts';
 import { CATCHING_UP, NOT_A_MEMBER } from './failure-reasons.ts';
 
-/** How long a node may be behind before it redirects clients. A starting node usually catches up sooner. */
-const TIMEOUT_MS = 300;
+/**
+ * How long a node may lag behind the leader before it redirects clients. A starting node usually catches up
+ * sooner.
+ */
+const MAX_LAG_MS = 300;
 
 /**
  * Decides whether clients should go to another node, because this one has just started and must catch up, or
@@ -35,7 +38,7 @@ export class Redirect {
     this.#isCaughtUp = change === 'began';
   }
 
-  /** Sets the present members. Returns whether this node was just removed. */
+  /** Sets the cluster's current members. Returns `left` if this node was just removed. */
   setMembers(ids: readonly string[]): 'left' | 'as-before' {
     const wasMember = this.#isMember;
     this.#isMember = ids.includes(this.#self);
@@ -52,7 +55,7 @@ export class Redirect {
     }
     const nowMs = this.#clock.nowMs();
     this.#behindSinceMs ??= nowMs;
-    return nowMs - this.#behindSinceMs < TIMEOUT_MS ? null : CATCHING_UP;
+    return nowMs - this.#behindSinceMs < MAX_LAG_MS ? null : CATCHING_UP;
   }
 }
 
@@ -68,27 +71,29 @@ export interface ReachableNode {
 /**
  * Builds the notices that give clients the addresses of the nodes. None is needed while the cluster consists
  * of the nodes in the configuration, because clients have the same list. Once it differs, the addresses are
- * sent after each hello, and whenever they change.
+ * sent after each `hello` (a client's handshake), and whenever they change.
  */
 export class KnownNodes {
-  readonly #configured: string;
+  /** The notice for the nodes in the configuration. */
+  readonly #configuredNotice: string;
+  /** The notice for the current nodes; null until they differ from the configured ones. */
   #notice: string | null = null;
   #tlsNotice: string;
 
   constructor(configured: readonly ReachableNode[]) {
-    this.#configured = nodesNotice(configured);
+    this.#configuredNotice = nodesNotice(configured);
     this.#tlsNotice = tlsNotice(configured);
   }
 
   /**
-   * Returns the notice of node addresses for a client of this listener, or null if none is needed. `answer`
-   * is the reply code of its hello. The client may know only one address, as is usual with TLS, and needs
-   * another if this node cannot serve.
+   * Returns the notice of node addresses for a client of this listener, or null if none is needed.
+   * `helloCode` is the reply code of its `hello`. A client may know only one address, so it always gets the
+   * list if it uses TLS, or if this node cannot serve it.
    */
-  noticeFor({ by }: PipeListener, answer = 'ok'): string | null {
+  noticeFor({ by }: PipeListener, helloCode = 'ok'): string | null {
     if (by === 'tls') return this.#tlsNotice;
-    return answer === 'unavailable' && this.#configured !== EMPTY_NOTICE
-      ? (this.#notice ?? this.#configured)
+    return helloCode === 'unavailable' && this.#configuredNotice !== EMPTY_NOTICE
+      ? (this.#notice ?? this.#configuredNotice)
       : this.#notice;
   }
 
@@ -96,7 +101,7 @@ export class KnownNodes {
   change(nodes: readonly ReachableNode[]): 'news' | 'nothing-new' {
     this.#tlsNotice = tlsNotice(nodes);
     const notice = nodesNotice(nodes.filter(({ client }) => client !== ''));
-    const previousNotice = this.#notice ?? this.#configured;
+    const previousNotice = this.#notice ?? this.#configuredNotice;
     if (notice === previousNotice) return 'nothing-new';
     this.#notice = notice;
     return 'news';

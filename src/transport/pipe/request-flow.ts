@@ -1,6 +1,10 @@
 /*
- * Moves a connection's requests from its socket to their replies, and shares each turn of the event loop
- * fairly among connections.
+ * Moves a connection's requests from its socket to their replies. `RequestFlow.advance` is the main loop: it
+ * parses lines, starts requests, and writes finished replies in order.
+ *
+ * The rest of the file shares each turn of the event loop fairly. `LineScheduler` gives each connection a
+ * "share" of the turn's budget of input lines, in which costly lines have a higher "weight". `TimeBudget`
+ * limits the work of other components.
  */
 
 import { formatAsNotice, formatReply } from '../../chat/protocol/replies.ts';
@@ -15,12 +19,12 @@ import type { PipeService } from './pipe-service.ts';
  * The most characters in one connection's unanswered commands, so that a sender of many long texts does not
  * delay all others.
  */
-const PIPELINED_CHARACTERS = 64 * 1024;
+const MAX_PENDING_CHARACTERS = 64 * 1024;
 /**
  * The most unanswered commands of one connection whose cost grows with the state. Each may take a
  * millisecond, and delays everything after it in the log.
  */
-const PIPELINED_COSTLY = 32;
+const MAX_PENDING_COSTLY = 32;
 
 /** Parses a connection's lines into requests, and writes the replies in the same order. */
 export class RequestFlow {
@@ -28,8 +32,11 @@ export class RequestFlow {
   readonly #scheduler = new LineScheduler();
   /** Connections that have reached their rate limit. Their sockets are not read for the moment. */
   readonly #rateLimited = new Set<Connection>();
-  /** Connections with an unterminated line, which may become a command after a pause. */
-  #pausing = new Set<Connection>();
+  /**
+   * Connections with a line that has no newline yet. It becomes a command if the input pauses for long
+   * enough.
+   */
+  #awaitingPause = new Set<Connection>();
   #lastTickMs = Number.NEGATIVE_INFINITY;
   /**
    * All input that arrived before this time has been read. Pauses are measured up to this time, not until
@@ -57,13 +64,13 @@ export class RequestFlow {
       this.#rateLimited.delete(connection);
       this.advance(connection, nowMs);
     }
-    if (this.#pausing.size === 0) return;
-    const pausing = this.#pausing;
-    this.#pausing = new Set();
-    for (const connection of pausing) {
+    if (this.#awaitingPause.size === 0) return;
+    const connections = this.#awaitingPause;
+    this.#awaitingPause = new Set();
+    for (const connection of connections) {
       const endsAtMs = connection.framer.pauseEndsAtMs();
       if (endsAtMs === null) continue;
-      if (this.#readUpToMs < endsAtMs) this.#pausing.add(connection);
+      if (this.#readUpToMs < endsAtMs) this.#awaitingPause.add(connection);
       else this.advance(connection, nowMs);
     }
   }
@@ -97,15 +104,15 @@ export class RequestFlow {
   }
 
   /**
-   * Parses lines, starts requests and writes replies as far as possible. `readMs` is the current time, if the
-   * caller has it already.
+   * Parses lines, starts requests and writes replies as far as possible. `knownNowMs` is the current time, if
+   * the caller has it already.
    */
-  advance(connection: Connection, readMs: number | null = null): void {
+  advance(connection: Connection, knownNowMs: number | null = null): void {
     let outcome: 'again' | 'waits' = 'again';
     let share = this.#scheduler.shareOf(connection);
     while (outcome === 'again' && isActive(connection)) {
       if (share > 0 && connection.framer.mayHaveLine)
-        share -= this.#pullLines(connection, share, readMs ?? this.#service.context.clock.nowMs());
+        share -= this.#parseLines(connection, share, knownNowMs ?? this.#service.context.clock.nowMs());
       this.#service.runner.startNext(connection);
       outcome = this.#writeReplies(connection);
     }
@@ -126,7 +133,7 @@ export class RequestFlow {
     }
     this.#applyBackpressure(connection);
     if (connection.phase.kind === 'open' && connection.framer.pauseEndsAtMs() !== null)
-      this.#pausing.add(connection);
+      this.#awaitingPause.add(connection);
   }
 
   #waitForTurn(connection: Connection): void {
@@ -135,7 +142,7 @@ export class RequestFlow {
   }
 
   /** Processes lines up to the weight `share`, but at least one. Returns their weight. */
-  #pullLines(connection: Connection, share: number, nowMs: number): number {
+  #parseLines(connection: Connection, share: number, nowMs: number): number {
     const { commandTimeoutMs } = this.#service.context.options;
     let weight = 0;
     while (weight < share && this.#hasRoom(connection)) {
@@ -162,8 +169,8 @@ export class RequestFlow {
     const { pipelinedPerConnection, outputBytesPerConnection } = this.#service.context.options;
     return (
       queue.length < pipelinedPerConnection &&
-      queue.characters < PIPELINED_CHARACTERS &&
-      queue.costly < PIPELINED_COSTLY &&
+      queue.characters < MAX_PENDING_CHARACTERS &&
+      queue.costly < MAX_PENDING_COSTLY &&
       outbox.bufferedBytes < outputBytesPerConnection
     );
   }
@@ -175,8 +182,8 @@ export class RequestFlow {
       case 'line': {
         const internal = listener.by === 'irc' ? parseInternalLine(line.text, connection) : null;
         const parsed = internal ?? parseLine(line.text, options);
-        // Programs always send the newline, so this line was truncated. Its prefix could be a different
-        // command.
+        // A line with a tag (`#7|`) comes from a program, and programs always send the newline. So this line
+        // was truncated, and its prefix could be a different command.
         const isCut = line.endedBy === 'end-of-input' && parsed.tag !== null;
         return isCut ? unreadableLine(line.text, 'the line was cut off, its newline is missing') : parsed;
       }
@@ -197,6 +204,7 @@ export class RequestFlow {
     const { queue } = connection;
     let outcome: 'again' | 'waits' = 'waits';
     for (let pending = queue.front; pending?.isSettled === true; pending = queue.front) {
+      // A long reply is streamed, and the request is unsettled again until that is complete.
       if (pending.progress.kind === 'answered-at-length')
         this.#service.answers.begin(connection, pending, pending.progress.reply);
       if (!pending.isSettled) break;
@@ -223,6 +231,7 @@ export class RequestFlow {
       writes.write(connection, text);
       if (nodes !== null && reply.code === 'ok') writes.write(connection, nodes);
     } else {
+      // The reply was streamed, which held back pushes.
       pushes.markStale(connection);
     }
     // The rest concerns a request that reads the mailbox. The messages in its reply must not be pushed again.
@@ -235,15 +244,15 @@ export class RequestFlow {
 
   /** Applies backpressure by pausing the socket while unprocessed lines are waiting. */
   #applyBackpressure(connection: Connection): void {
-    const wanted = isActive(connection) && connection.framer.hasBacklog ? 'paused' : 'on';
+    const desired = isActive(connection) && connection.framer.hasBacklog ? 'paused' : 'on';
     if (
-      wanted === connection.socketReading ||
+      desired === connection.socketReading ||
       connection.phase.kind === 'gone' ||
       connection.outbox.isAbandoned
     )
       return;
-    connection.socketReading = wanted;
-    if (wanted === 'paused') this.#service.context.output.pauseReading(connection.socket);
+    connection.socketReading = desired;
+    if (desired === 'paused') this.#service.context.output.pauseReading(connection.socket);
     else this.#service.context.output.resumeReading(connection.socket);
   }
 }

@@ -1,3 +1,9 @@
+/*
+ * Checks that a node makes before it submits a command, mostly against misleading names. They cover what
+ * versions 1 to 3 of the "rules", the replicated code that decides commands, wrongly allow. Released rules
+ * cannot change, because all replicas must decide alike.
+ */
+
 import {
   NOT_LOGGED_IN,
   conversationReply,
@@ -15,9 +21,8 @@ import { refusalText } from '../../chat/text/refusals.ts';
 import type { ConfusableNames } from './confusable-names.ts';
 
 /**
- * Returns a refusal for a request that versions 1 to 3 of the rules wrongly allow; null if the request may
- * continue. Those rules cannot change, because all replicas must decide alike. So the node checks before it
- * submits the command.
+ * Returns the refusal of a request, or null if it may continue. `list` lists accounts, `collect` reads an
+ * account's mailbox, and `hook` creates a webhook.
  */
 export function guard(
   { node, views, options }: PipeContext,
@@ -51,9 +56,9 @@ export function guard(
       if (isOpenToNetwork(connection, options) && looksOfficial(request.words))
         return invalidReply(refusalText('name-reserved', { subject: request.words }));
       const ownName = views.connection(node, connection.number)?.account?.name ?? '';
-      const isOwn = skeleton(ownName) === skeleton(request.words);
+      const resemblesOwnName = skeleton(ownName) === skeleton(request.words);
       // The rules only refuse an exact match with another account's name.
-      return isOwn || confusableNames.find(request.words) === undefined
+      return resemblesOwnName || confusableNames.find(request.words) === undefined
         ? null
         : conversationReply(refused('name-of-another', request.words));
     }
@@ -77,8 +82,8 @@ function refuseMisleadingName(confusableNames: ConfusableNames, name: string): R
 }
 
 /**
- * Whether untrusted users can connect through this listener. Loopback listeners, and nodes that allow
- * accounts without a password, need no protection.
+ * Whether untrusted users can connect through this listener. Loopback listeners need no protection. Nor do
+ * nodes that allow accounts without a password everywhere (`openAccounts`), because they trust their network.
  */
 export const isOpenToNetwork = ({ listener }: Connection, { openAccounts }: PipeOptions): boolean =>
   listener.reach === 'network' && openAccounts !== 'everywhere';

@@ -1,6 +1,7 @@
 /*
- * Validates requests before they run. Mostly it checks them against the cluster's version of the rules (the
- * code that decides commands), which may be older than this node's during an upgrade.
+ * Validates requests before they run (`validate`). Mostly it checks them against the cluster's version of the
+ * rules (the code that decides commands), which may be older than this node's during an upgrade. A "client"
+ * is a connection that has sent `hello`, and a "device" is a client that syncs all conversations.
  */
 
 import { helloDevice } from '../../chat/commands/hello-device.ts';
@@ -62,8 +63,9 @@ export const validate = (
     return invalidReply(newer !== undefined && newer.sinceVersion > version ? newer.ifUnsupported : why);
   }
   if (!isSupported(version, request)) return unknownCommand(pending);
-  const requestOrRefusal = downgradeOrRefuse(version, request);
-  if (typeof requestOrRefusal === 'string') return invalidReply(requestOrRefusal);
+  const requestOrErrorText = downgradeOrRefuse(version, request);
+  if (typeof requestOrErrorText === 'string') return invalidReply(requestOrErrorText);
+  // These requests are allowed whatever the connection's role is.
   if (request.kind === 'hello' || request.kind === 'bye' || request.kind === 'irc') return null;
   if (request.kind === 'credit' || request.kind === 'flags') return null;
   if (request.kind === 'help') return helpFor(version);
@@ -75,15 +77,16 @@ export const validate = (
       "a client's command carries its number, a whole number from 1, as its tag, as in #1|2",
     );
   }
+  // `6` is the command word of `acknowledge`.
   if (request.kind === 'acknowledge' && connection.role.kind === 'plain') {
     return invalidReply('6 is for the connection of a client, say hello first');
   }
-  const makesOpenAccount =
+  const hasNoPassword =
     (request.kind === 'create' || request.kind === 'register') && request.password === null;
-  const isAllowed =
+  const allowsNoPassword =
     options.openAccounts === 'everywhere' ||
     (options.openAccounts === 'loopback' && connection.listener.reach === 'loopback');
-  if (makesOpenAccount && !isAllowed) {
+  if (hasNoPassword && !allowsNoPassword) {
     return invalidReply('this server makes no accounts without a password, use 1|name|password');
   }
   return null;
@@ -91,11 +94,14 @@ export const validate = (
 
 /** Returns the request without the parts that the cluster's version of the rules lacks. */
 export const downgraded = <Parsed extends ParsedCommand>(version: number, request: Parsed): Parsed => {
-  const requestOrRefusal = downgradeOrRefuse(version, request);
-  return typeof requestOrRefusal === 'string' ? request : requestOrRefusal;
+  const requestOrErrorText = downgradeOrRefuse(version, request);
+  return typeof requestOrErrorText === 'string' ? request : requestOrErrorText;
 };
 
-/** The cluster's version of the rules, as far as this node knows. */
+/**
+ * The cluster's version of the rules, as far as this node knows. Conversations came with version 2, and the
+ * views of people with version 3.
+ */
 export function rulesVersionOf(views: ChatViews): number {
   if (views.conversations() === null) return 1;
   return views.people() === null ? 2 : views.rulesVersion;
@@ -132,7 +138,7 @@ const needsNewerRules = (version: number, command: string): boolean =>
 const unknownCommand = ({ command, request }: PendingRequest): Reply =>
   invalidReply(request.kind === 'hello' ? HELLO_USAGE : noCommand(command.split('|', 1)[0] ?? '').why);
 
-/** A device's request, with its text unescaped. */
+/** Returns a device's request with the escapes for newlines and tabs in its text decoded. */
 export const withPlainText = <Parsed extends ParsedCommand>(request: Parsed): Parsed => {
   const field = TEXT_FIELDS.get(request.kind) ?? null;
   if (field === null) return request;

@@ -1,3 +1,13 @@
+/*
+ * Runs each request of a connection. `#start` validates it and dispatches on its kind. Most requests become a
+ * command in the replicated log (`submit`), and are answered when the log reports `applied`, `voided` or
+ * `lost`, or when they time out (`expire`).
+ *
+ * A "client" is a connection that has sent `hello`. It numbers its commands, so that a retry is executed only
+ * once and gets the stored result. Other connections are "plain". A command is "in doubt" if it may still
+ * take effect. The "rules" are the versioned code that decides commands.
+ */
+
 import type { CommandBody } from '../../chat/commands/index.ts';
 import type { ClientRequest } from '../../chat/rules/command.ts';
 import {
@@ -53,7 +63,9 @@ import {
 } from './failure-reasons.ts';
 import { InDoubt } from './in-doubt.ts';
 
-/** Results after which the cluster stores something about the connection. */
+/**
+ * Results after which the cluster has a record of the connection, which is then "bound" and needs a logout.
+ */
 const BINDING_RESULTS: ReadonlySet<ChatResult['kind']> = new Set([
   'created',
   'logged-in',
@@ -102,9 +114,9 @@ export class RequestRunner {
   #start(connection: Connection, pending: PendingRequest): void {
     const { options, views } = this.#service.context;
     const { request } = pending;
-    const rules = rulesVersionOf(views);
-    const reply = validate(connection, pending, options, rules);
-    if (!isSupported(rules, request) && pending.progress.kind === 'waiting') {
+    const rulesVersion = rulesVersionOf(views);
+    const reply = validate(connection, pending, options, rulesVersion);
+    if (!isSupported(rulesVersion, request) && pending.progress.kind === 'waiting') {
       // This replica may be behind and miss an upgrade of the rules, so check again after a linearizable
       // read.
       connection.blockingRequest = pending;
@@ -148,6 +160,7 @@ export class RequestRunner {
       case 'make-pass':
         this.submit(connection, pending, { kind: 'make-pass', key: loginCodeKeyOf(request.code) });
         return;
+      // Creates an app password. Like the other secret codes, it enters the log only as a hash.
       case 'app':
         this.submit(connection, pending, { kind: 'app', name: request.name, key: appKeyOf(request.code) });
         return;
@@ -187,6 +200,7 @@ export class RequestRunner {
         this.submit(connection, pending, { kind: 'send', to, text, wallTimeMs });
         return;
       }
+      // `answer` is a reply with a file.
       case 'file':
       case 'answer':
       case 'files':
@@ -222,6 +236,7 @@ export class RequestRunner {
       case 'flags':
         pending.answer(this.#service.pushes.configure(connection, request));
         return;
+      // `validate` has answered these.
       case 'help':
       case 'invalid':
         return;
@@ -230,12 +245,15 @@ export class RequestRunner {
         this.submit(
           connection,
           pending,
-          downgraded(rules, connection.isDevice ? withPlainText(request) : request),
+          downgraded(rulesVersion, connection.isDevice ? withPlainText(request) : request),
         );
     }
   }
 
-  /** Runs a handler coroutine until its request is answered. */
+  /**
+   * Runs a handler coroutine until its request is answered. It yields a function that starts an operation,
+   * and is resumed with the outcome. It returns a reply (which has a `code`), or a result to make one from.
+   */
   #runHandler(pending: PendingRequest, steps: Steps): void {
     const resume = (...outcome: [] | [never]): void => {
       if (pending.isSettled) return;
@@ -293,7 +311,7 @@ export class RequestRunner {
 
   /** Submits a command for the request, under the client's command number. */
   submit(connection: Connection, pending: PendingRequest, body: CommandBody): void {
-    const request = pending.request.kind === 'hello' ? null : numberOf(connection, pending);
+    const request = pending.request.kind === 'hello' ? null : numberingOf(connection, pending);
     this.submitAs(connection, pending, body, request);
   }
 
@@ -328,7 +346,7 @@ export class RequestRunner {
   *submitAndWait(
     pending: PendingRequest,
     body: CommandBody,
-    request = numberOf(pending.connection, pending),
+    request = numberingOf(pending.connection, pending),
   ): Steps<ChatResult> {
     return yield* wait<ChatResult>((done) => {
       pending.onResult = done;
@@ -336,6 +354,7 @@ export class RequestRunner {
     });
   }
 
+  /** Handles a command's result. It resumes the waiting handler, or becomes the reply. */
   applied(connection: Connection, pending: PendingRequest, result: ChatResult): void {
     this.#inDoubt.end(pending);
     if (opensSession(pending.request)) this.#bindingApplied(connection, result);
@@ -390,7 +409,7 @@ export class RequestRunner {
       const client = clientKeyOf(pending.request.clientId);
       return views.clientAt(node, connection.number) === client ? { kind: 'hello' } : undefined;
     }
-    const request = numberOf(connection, pending);
+    const request = numberingOf(connection, pending);
     if (request === null || connection.role.kind !== 'client') return undefined;
     return views.storedResult(clientKeyOf(connection.role.clientId), request);
   }
@@ -449,6 +468,7 @@ export class RequestRunner {
       this.#settle(connection, pending, nothingDone(NODE_CUT_OFF));
   }
 
+  /** Cancels the request's password job or command, if that is still possible. */
   #withdraw(connection: Connection, pending: PendingRequest): 'withdrawn' | 'in-doubt' {
     if (pending.progress.kind === 'hashing') this.#service.passwords.drop(pending.progress.job);
     if (pending.progress.kind !== 'submitted') return 'withdrawn';
@@ -467,6 +487,7 @@ export class RequestRunner {
     if (result.kind === 'created' || result.kind === 'logged-in') connection.loggedOutBecause = null;
   }
 
+  /** Answers the request, unless it is answered already. */
   #settle(connection: Connection, pending: PendingRequest, reply: Reply): void {
     if (pending.isSettled) return;
     // A retry must not get the reply that nothing was done while its first attempt may still take effect.
@@ -495,7 +516,10 @@ const roleAfterHello = (
   return { kind: 'refused-client', reply: SAY_HELLO_AGAIN };
 };
 
-const numberOf = (connection: Connection, pending: PendingRequest): ClientRequest | null => {
+/**
+ * A client's command number, and a fingerprint by which a retry is recognized. Null for a plain connection.
+ */
+const numberingOf = (connection: Connection, pending: PendingRequest): ClientRequest | null => {
   if (connection.role.kind !== 'client' || pending.tag === null) return null;
   const number = commandNumber(pending.tag);
   return number === null

@@ -1,11 +1,17 @@
+/*
+ * Predicates that decide how a request is ordered among the others of its connection. A connection may
+ * "pipeline" requests, that is, send them without waiting for replies, and most then run concurrently. A
+ * "client" has sent `hello` and numbers its commands. Other connections are "plain".
+ */
+
 import { COMMANDS, type ParsedCommand } from '../../chat/commands/index.ts';
 import type { ProtocolCommand } from '../../chat/rules/command.ts';
 import type { Request } from '../../chat/protocol/requests.ts';
 import type { Connection, PendingRequest } from './connection.ts';
 
 /**
- * The parts of a command's declaration that govern its ordering among the connection's other requests.
- * - `runsAlone`: when it must not run concurrently with them.
+ * The parts of a command's declaration that these predicates read.
+ * - `runsAlone`: when it must not run concurrently with the connection's other requests.
  * - `bindsConnectionTo`: what it ties the connection to, such as a login.
  * - `isNumbered`: whether a client's retry is recognized by its number.
  * - `scope`: whether it concerns the account or conversations.
@@ -60,7 +66,10 @@ export const isCostly = ({ kind }: Request): boolean =>
   TRAITS[kind].runsAlone === 'never' &&
   !(kind in NON_COMMAND_TRAITS);
 
-/** Whether the request ends the connection's login, which returns undelivered messages to the mailbox. */
+/**
+ * Whether the request ends the connection's current login, as a new login does. That returns undelivered
+ * messages to the mailbox.
+ */
 export const endsLogin = ({ kind }: Request): boolean => TRAITS[kind].bindsConnectionTo === 'login';
 
 /**
@@ -81,6 +90,7 @@ export const isAboutConversations = ({ kind }: Request): boolean => TRAITS[kind]
 export const allowsPipelining = (pending: PendingRequest): boolean => {
   if (pending.isSettled) return true;
   const { progress, request } = pending;
+  // A read lets others start once it has taken its data from the state.
   if (request.kind === 'query' || request.kind === 'list')
     return progress.kind === 'listing' || progress.kind === 'streaming';
   const { runsAlone } = TRAITS[request.kind];

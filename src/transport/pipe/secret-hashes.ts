@@ -1,5 +1,6 @@
 /*
- * The cluster stores no client ID, code or app password, only their hashes. This file computes those hashes.
+ * The cluster stores no client ID, code or app password, only their hashes, which it calls keys. This file
+ * computes them.
  */
 
 import { createHash, createHmac } from 'node:crypto';
@@ -7,29 +8,25 @@ import { clientKey, type ClientKey } from '../../chat/ids.ts';
 
 /** Each hash is cut to this length. */
 const HEX_DIGITS = 32;
+const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, HEX_DIGITS);
 
 /** Returns the hash that the cluster stores instead of the secret client ID. */
-export const clientKeyOf = (clientId: string): ClientKey =>
-  clientKey(createHash('sha256').update(clientId).digest('hex').slice(0, HEX_DIGITS));
+export const clientKeyOf = (clientId: string): ClientKey => clientKey(hashOf(clientId));
 
 /**
  * Returns the stored hash of an invitation code. Case and surrounding spaces are ignored, because people type
  * or paste it.
  */
-export const invitationKeyOf = (code: string): string =>
-  createHash('sha256').update(`invitation ${code.trim().toLowerCase()}`).digest('hex').slice(0, HEX_DIGITS);
+export const invitationKeyOf = (code: string): string => hashOf(`invitation ${code.trim().toLowerCase()}`);
 
 /** Returns the stored hash of a login code. */
-export const loginCodeKeyOf = (code: string): string =>
-  createHash('sha256').update(`pass ${code}`).digest('hex').slice(0, HEX_DIGITS);
+export const loginCodeKeyOf = (code: string): string => hashOf(`pass ${code}`);
 
 /** Returns the stored hash of an app password. It has no spaces, so any around it come from pasting. */
-export const appKeyOf = (code: string): string =>
-  createHash('sha256').update(`app ${code.trim()}`).digest('hex').slice(0, HEX_DIGITS);
+export const appKeyOf = (code: string): string => hashOf(`app ${code.trim()}`);
 
 /** Returns the stored hash of a webhook's code. */
-export const hookKeyOf = (code: string): string =>
-  createHash('sha256').update(`hook ${code}`).digest('hex').slice(0, HEX_DIGITS);
+export const hookKeyOf = (code: string): string => hashOf(`hook ${code}`);
 
 /**
  * Identifies a command, to check that a client which reuses a command number is retrying the same command. It

@@ -1,6 +1,7 @@
 /*
  * Ends connections and requests: the graceful close (`SignOff`), and timeouts and memory limits
- * (`Deadlines`).
+ * (`Deadlines`). A closing connection goes through the phases `draining`, `logging-out` and `gone`. Its
+ * outbox "is abandoned" if the socket is already closed.
  */
 
 import type { Connection } from './connection.ts';
@@ -84,7 +85,10 @@ export class Deadlines {
     this.#service = service;
   }
 
-  /** Returns `quiet` if a sweep found nothing pending on any connection. */
+  /**
+   * Checks all deadlines. Returns the pace of further ticks: `quiet` if a sweep found nothing pending on any
+   * connection, and otherwise `usual`.
+   */
   tick(): 'usual' | 'quiet' {
     const nowMs = this.#service.context.clock.nowMs();
     this.#service.flow.tick(nowMs);
@@ -110,7 +114,7 @@ export class Deadlines {
     return 'usual';
   }
 
-  /** Refuses a pending hello at once, so that the client tries another node. */
+  /** Refuses a pending `hello` (a client's handshake) at once, so that the client tries another node. */
   #redirectHello(connection: Connection, why: string): void {
     const { front } = connection.queue;
     if (front?.request.kind !== 'hello' || front.isSettled) return;
@@ -118,12 +122,14 @@ export class Deadlines {
     this.#service.flow.advance(connection);
   }
 
+  /** Checks the deadlines of one connection. */
   #sweep(connection: Connection, nowMs: number): void {
     const { context, flow, signOff } = this.#service;
     if (connection.outbox.stalledMs(nowMs) >= context.options.stalledAfterMs) {
       this.#service.dropSlowReader(connection);
       return;
     }
+    // Drop the input that a closed connection left behind, once its time is up.
     if (connection.readsUntilMs <= nowMs && connection.framer.hasBacklog) {
       connection.framer.discard();
       flow.advance(connection);
@@ -176,7 +182,7 @@ function slowestReaders(
   nowMs: number,
 ): readonly Connection[] {
   const bySlowness = [...connections]
-    .filter(({ outbox, heldBytes: own }) => !outbox.isAbandoned && own > 0)
+    .filter(({ outbox, heldBytes: bytes }) => !outbox.isAbandoned && bytes > 0)
     .map((connection) => ({ connection, slowness: slownessOf(connection, nowMs) }))
     .toSorted((one, other) => other.slowness - one.slowness);
   const chosen: Connection[] = [];
@@ -189,6 +195,10 @@ function slowestReaders(
   return chosen;
 }
 
+/**
+ * A score: the bytes held, times the time stalled. The added second makes the bytes count even without a
+ * stall.
+ */
 const slownessOf = (connection: Connection, nowMs: number): number =>
   connection.heldBytes *
   (1_000 + connection.outbox.stalledMs(nowMs)) *

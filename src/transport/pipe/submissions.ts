@@ -1,6 +1,8 @@
 /*
- * Submits commands to the replicated log, and tracks them until their outcome is known. An incarnation is one
- * run of this node, as the log records it.
+ * Submits commands to the replicated log. `Submissions` tracks each one until its outcome is known. `Logouts`
+ * submits and retries the logouts of ended connections. `NodeCommands` submits the commands that come from no
+ * connection, and does the node's periodic work. An "incarnation" is one run of this node, as the log records
+ * it. The "rules" are the versioned code that decides commands.
  */
 
 import { commandView } from '../../chat/command-codec.ts';
@@ -15,13 +17,16 @@ import { Deque } from '../../base/deque.ts';
 import type { Connection, PendingRequest } from './connection.ts';
 import type { PipeCounts, PipeService } from './pipe-service.ts';
 
-/** The purpose of a submitted command. */
+/**
+ * What a command was submitted for: a connection's request, a report of delivered messages, the node's own
+ * work, or a logout.
+ */
 type Submission =
   | PendingRequest
   | { readonly kind: 'delivered'; readonly connection: Connection }
   /** A command that comes from no connection. `done` is called with its outcome. */
   | { readonly kind: 'node-command'; readonly done: TaskDone | null }
-  | { readonly kind: 'logout'; readonly number: ConnectionNumber; readonly era: number };
+  | { readonly kind: 'logout'; readonly number: ConnectionNumber; readonly endedIncarnations: number };
 
 /** `refused`: certainly not done. `in-doubt`: it may have been. */
 export type TaskOutcome = 'done' | 'refused' | 'in-doubt';
@@ -39,7 +44,7 @@ export class Submissions {
   /**
    * Indexed by ID minus `#oldestId`. A settled submission leaves a gap until all earlier ones are settled.
    */
-  readonly #open = new Deque<Submission | undefined>();
+  readonly #pending = new Deque<Submission | undefined>();
   #oldestId = 0;
 
   constructor(log: OrderedLog, counts: PipeCounts) {
@@ -68,18 +73,18 @@ export class Submissions {
 
   /** Removes and returns a submission whose outcome is known. */
   settle(id: SubmissionId): Submission | undefined {
-    const open = this.#open;
-    const submission = open.at(id - this.#oldestId);
+    const pending = this.#pending;
+    const submission = pending.at(id - this.#oldestId);
     if (submission === undefined) return undefined;
-    open.set(id - this.#oldestId, undefined);
-    for (; open.length > 0 && open.at(0) === undefined; this.#oldestId += 1) open.shift();
+    pending.set(id - this.#oldestId, undefined);
+    for (; pending.length > 0 && pending.at(0) === undefined; this.#oldestId += 1) pending.shift();
     return submission;
   }
 
   #add(id: SubmissionId, submission: Submission): void {
-    if (this.#open.length === 0) this.#oldestId = id;
-    while (this.#oldestId + this.#open.length < id) this.#open.push(undefined);
-    this.#open.push(submission);
+    if (this.#pending.length === 0) this.#oldestId = id;
+    while (this.#oldestId + this.#pending.length < id) this.#pending.push(undefined);
+    this.#pending.push(submission);
   }
 }
 
@@ -90,8 +95,11 @@ export class Submissions {
 export class Logouts {
   readonly #service: PipeService;
   readonly #toRetry = new Set<ConnectionNumber>();
-  /** Counts ended incarnations, so that a failed logout of an earlier one is not retried. */
-  #era = 0;
+  /**
+   * The number of incarnations that have ended. Each logout records it, so that a failed logout of an earlier
+   * incarnation is not retried.
+   */
+  #endedIncarnations = 0;
 
   constructor(service: PipeService) {
     this.#service = service;
@@ -105,7 +113,7 @@ export class Logouts {
   submit(number: ConnectionNumber): void {
     const answer = this.#service.submissions.submit(
       { connection: number, request: null, body: { kind: 'logout' } },
-      { kind: 'logout', number, era: this.#era },
+      { kind: 'logout', number, endedIncarnations: this.#endedIncarnations },
     );
     if (answer.kind === 'refused') this.#toRetry.add(number);
     else this.#toRetry.delete(number);
@@ -116,17 +124,20 @@ export class Logouts {
   }
 
   failed(submission: Extract<Submission, { kind: 'logout' }>): void {
-    if (submission.era === this.#era) this.#toRetry.add(submission.number);
+    if (submission.endedIncarnations === this.#endedIncarnations) this.#toRetry.add(submission.number);
   }
 
   /** The incarnation has ended, and all its connections with it. */
   incarnationEnded(): void {
-    this.#era += 1;
+    this.#endedIncarnations += 1;
     this.#toRetry.clear();
   }
 }
 
-/** Commands that a node submits for itself, or for an operator. */
+/**
+ * Commands that a node submits for itself, or for an operator. `trim` deletes expired history, `depart`
+ * continues the cleanup after deleted accounts, and `sign-uploads` stores the key that signs upload tickets.
+ */
 type NodeCommand =
   | Extract<
       CommandBody,
@@ -179,9 +190,9 @@ const DEPART_EVERY_MS = 100;
  */
 export class NodeCommands {
   readonly #service: PipeService;
-  #dueAtMs = Number.NEGATIVE_INFINITY;
-  #departedAtMs = Number.NEGATIVE_INFINITY;
-  #trimmedAtMs: number | null = null;
+  #nextPeriodicWorkMs = Number.NEGATIVE_INFINITY;
+  #lastDepartMs = Number.NEGATIVE_INFINITY;
+  #lastTrimMs: number | null = null;
   /** The wall clock minus the monotonic clock at the last report; null before the first report. */
   #reportedOffsetMs: number | null = null;
 
@@ -235,8 +246,8 @@ export class NodeCommands {
   }
 
   /**
-   * Reports the clock again, because another node's clock now drives cluster time and the stored difference
-   * may be wrong.
+   * Reports the clock again. The state stores the difference between wall-clock time and cluster time, which
+   * follows the leader's clock, so it may be wrong after a change of leader.
    */
   leaderChanged(): void {
     if (this.#reportedOffsetMs === null) return;
@@ -249,36 +260,44 @@ export class NodeCommands {
   #continueDepartures(): void {
     const { clock, views, log, node } = this.#service.context;
     if (views.conversations()?.hasDepartures !== true || log.leader() !== node) return;
-    if (clock.nowMs() - this.#departedAtMs < DEPART_EVERY_MS) return;
-    this.#departedAtMs = clock.nowMs();
+    if (clock.nowMs() - this.#lastDepartMs < DEPART_EVERY_MS) return;
+    this.#lastDepartMs = clock.nowMs();
     this.#submit({ kind: 'depart' });
   }
 
-  /** Does the periodic work of a node without connections, which gets no ticks. Call it at all times. */
+  /**
+   * Does the periodic work of a node without connections, which gets no ticks. Call it regularly, whether or
+   * not there are connections.
+   */
   poll(): void {
-    // The start of this node has just advanced cluster time, so no `trim` is needed for that.
-    this.#trimmedAtMs ??= this.#service.context.clock.nowMs();
+    // Count the first interval between `trim` commands from now, because the node's start has just advanced
+    // cluster time.
+    this.#lastTrimMs ??= this.#service.context.clock.nowMs();
     if (this.#service.isIdle) this.tick('idle');
     else this.#continueDepartures();
   }
 
+  /**
+   * The periodic work: reports the clock, creates a missing upload key and, on the leader, trims history. An
+   * `idle` node, one without connections, makes no first clock report and no key.
+   */
   tick(activity: 'serving' | 'idle' = 'serving'): void {
     this.#continueDepartures();
     const { clock, views, log, node, files } = this.#service.context;
     const nowMs = clock.nowMs();
-    if (nowMs < this.#dueAtMs) return;
-    this.#dueAtMs = nowMs + PERIODIC_WORK_EVERY_MS;
+    if (nowMs < this.#nextPeriodicWorkMs) return;
+    this.#nextPeriodicWorkMs = nowMs + PERIODIC_WORK_EVERY_MS;
     const conversations = views.conversations();
     if (conversations === null) return;
     const needsClock = activity === 'serving' || this.#reportedOffsetMs !== null;
-    if (Math.abs(clock.wallTimeMs() - nowMs - (this.#reportedOffsetMs ?? 0)) > CLOCK_JUMP_MS)
-      this.#reportedOffsetMs = null;
+    const clockDriftMs = Math.abs(clock.wallTimeMs() - nowMs - (this.#reportedOffsetMs ?? 0));
+    if (clockDriftMs > CLOCK_JUMP_MS) this.#reportedOffsetMs = null;
     if (needsClock) this.reportClock();
     if (activity === 'serving' && files !== undefined && views.files()?.uploadKey === null)
       this.#submit({ kind: 'sign-uploads', key: files.makeKey() });
     if (log.leader() !== node) return;
-    if (!conversations.needsTrimming && nowMs - (this.#trimmedAtMs ?? -Infinity) < TRIM_EVERY_MS) return;
-    if (this.#submit({ kind: 'trim' }) === 'accepted') this.#trimmedAtMs = nowMs;
+    if (!conversations.needsTrimming && nowMs - (this.#lastTrimMs ?? -Infinity) < TRIM_EVERY_MS) return;
+    if (this.#submit({ kind: 'trim' }) === 'accepted') this.#lastTrimMs = nowMs;
   }
 
   /**
@@ -290,6 +309,7 @@ export class NodeCommands {
   }
 
   #submit(body: NodeCommand, done: TaskDone | null = null): 'accepted' | 'refused' {
+    // Connection 0 stands for the node itself.
     const command = { connection: connectionNumber(0), request: null, body };
     return this.#service.submissions.submit(command, { kind: 'node-command', done }).kind;
   }

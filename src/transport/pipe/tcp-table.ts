@@ -1,4 +1,11 @@
-/* Reads the state of connections from Linux's TCP tables, because Node does not expose it. */
+/*
+ * Reads the state of connections from Linux's TCP tables, because Node does not expose it. It serves two
+ * purposes: closing connections whose peer has vanished, and finding out how many sent bytes a peer has not
+ * acknowledged yet.
+ *
+ * A table has one line per connection. Its columns begin with: index, local address:port, remote
+ * address:port, state, unacknowledged:unread bytes, timer, retransmissions, user ID, and window probes.
+ */
 
 import { createReadStream, readFileSync } from 'node:fs';
 import { SocketAddress, type Socket } from 'node:net';
@@ -35,13 +42,14 @@ export async function closeDeadConnections(sockets: Iterable<Socket>): Promise<v
   for (const socket of sockets) if (vanished.has(keyOf(socket))) socket.destroy();
 }
 
+/** Streams a table, and yields the keys of its unresponsive connections. */
 async function* unansweredIn(table: string): AsyncGenerator<string> {
-  let rest = '';
-  for await (const piece of createReadStream(table, { encoding: 'latin1' })) {
-    const text = rest + String(piece);
+  let partialLine = '';
+  for await (const chunk of createReadStream(table, { encoding: 'latin1' })) {
+    const text = partialLine + String(chunk);
     const end = text.lastIndexOf('\n') + 1;
     yield* unanswered(text.slice(0, end));
-    rest = text.slice(end);
+    partialLine = text.slice(end);
   }
 }
 
@@ -58,7 +66,7 @@ export function unanswered(lines: string): readonly string[] {
     );
 }
 
-/** The number of bytes that the other end has not acknowledged, and whether it has ended its output. */
+/** The number of bytes that the peer has not acknowledged, and whether the peer has closed its side. */
 interface Unacknowledged {
   readonly bytes: number;
   readonly hasEnded: boolean;
@@ -105,7 +113,7 @@ const connectionKey = (localPort = 0, address = '', port = 0): string => `${loca
 export const keyOf = ({ localPort, remoteAddress, remotePort }: Socket): string =>
   connectionKey(localPort, remoteAddress?.split('%', 1)[0], remotePort);
 
-/** Parses a hexadecimal address made of little-endian 32-bit words. */
+/** Parses an IPv4 or IPv6 address, which the table has in hexadecimal, as little-endian 32-bit words. */
 function parseHexAddress(hex: string): string {
   const bytes = [...hex.matchAll(/(..)(..)(..)(..)/g)].flatMap(([, a, b, c, d]) => [d, c, b, a]);
   if (bytes.length === 4) return bytes.map((byte) => Number.parseInt(byte ?? '', 16)).join('.');

@@ -6,7 +6,7 @@
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { PipeHarness } from '../../transport/pipe/pipe-harness.ts';
-import { mergeConversationIds } from '../../../src/chat/views/history-views.ts';
+import { mergeConversationIds } from '../../../src/chat/views/merge-line-ids.ts';
 import { MessageStore } from '../../../src/chat/state/messages/message-store.ts';
 import type { ChatState } from '../../../src/chat/state/chat-state.ts';
 import type { ConversationIndex, MessageId } from '../../../src/chat/ids.ts';

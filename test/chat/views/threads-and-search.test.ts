@@ -4,7 +4,7 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId } from '../../../src/chat/ids.ts';
 import { searchTerms } from '../../../src/chat/text/search-terms.ts';
 import type { Line } from '../../../src/chat/views/conversation-types.ts';
-import type { Thread } from '../../../src/chat/views/history-views.ts';
+import type { Thread } from '../../../src/chat/views/thread-views.ts';
 import { NamedUsers } from '../conversations/named-users.ts';
 import { send } from '../harness.ts';
 

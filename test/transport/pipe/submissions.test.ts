@@ -37,7 +37,7 @@ describe('Submissions', () => {
         for (const step of steps) {
           const connection = connectionNumber(step + 1);
           for (let n = 0; n < step % 90; n += 1) {
-            const purpose = { kind: 'logout', number: connection, era: n } as const;
+            const purpose = { kind: 'logout', number: connection, endedIncarnations: n } as const;
             const answer = submissions.submit(
               { connection, request: null, body: { kind: 'logout' } },
               purpose,
@@ -45,14 +45,15 @@ describe('Submissions', () => {
             if (answer.kind === 'accepted') open.set(answer.id, n);
           }
           log.last += step % 7;
-          for (const [index, [id, era]] of [...open].entries()) {
+          for (const [index, [id, endedIncarnations]] of [...open].entries()) {
             if (index % 4 === step % 4 && index > 0) continue;
             open.delete(id);
-            expect(submissions.settle(id)).toMatchObject({ era });
+            expect(submissions.settle(id)).toMatchObject({ endedIncarnations });
             expect(submissions.settle(id)).toBeUndefined();
           }
         }
-        for (const [id, era] of open) expect(submissions.settle(id)).toMatchObject({ era });
+        for (const [id, endedIncarnations] of open)
+          expect(submissions.settle(id)).toMatchObject({ endedIncarnations });
       }),
       { numRuns: 40 },
     );
@@ -61,7 +62,7 @@ describe('Submissions', () => {
   it('settles neither a withdrawn submission nor an unknown ID', () => {
     const submissions = new Submissions(new FakeLog(), new PipeCounts());
     const connection = connectionNumber(1);
-    const purpose = { kind: 'logout', number: connection, era: 0 } as const;
+    const purpose = { kind: 'logout', number: connection, endedIncarnations: 0 } as const;
     submissions.submit({ connection, request: null, body: { kind: 'logout' } }, purpose);
     expect(submissions.withdraw(submissionId(1))).toBe('withdrawn');
     expect([0, 1, 2].map((id) => submissions.settle(submissionId(id)))).toEqual([

@@ -1,3 +1,8 @@
+/*
+ * Hashes and checks passwords with scrypt, and caches the ones that were verified recently. The work runs in
+ * a `ScryptPool`, which may delegate it to other nodes while this one is busy.
+ */
+
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { limitCombiningMarks } from '../../../chat/text/search-terms.ts';
 import { RecentMap } from '../../../base/memory.ts';
@@ -14,15 +19,15 @@ const P = 3;
 export const SCRYPT_COST: ScryptJob['cost'] = { N: 2 ** LOG2_N, r: R, p: P };
 const SALT_BYTES = 16;
 export const HASH_BYTES = 32;
-/** After a failed check, an account's passwords are not sent to other nodes for this long. */
-const GUESSES_STAY_LOCAL_MS = 15 * 60_000;
+/** After a failed check, further checks for that account are not delegated to other nodes for this long. */
+const NO_DELEGATION_MS = 15 * 60_000;
 
 const STORED_HASH_PATTERN =
   /^\$scrypt\$ln=([0-9]{1,2}),r=([0-9]{1,2}),p=([0-9]{1,2})\$([A-Za-z0-9+/]{1,88})\$([A-Za-z0-9+/]{1,88})$/;
 
 interface StoredHash {
   readonly cost: ScryptJob['cost'];
-  /** Whether the password was normalized before it was hashed. */
+  /** Whether the password was normalized (to Unicode NFC) before it was hashed. */
   readonly ofForm: 'normalised' | 'as-typed';
   readonly salt: Buffer;
   readonly hash: Buffer;
@@ -45,7 +50,7 @@ export class PasswordHasher {
   readonly #pool: ScryptPool;
   readonly #nowMs: () => number;
   /** For each stored hash, the start time of its last check. A successful check removes the entry. */
-  readonly #guessedAtMs = new RecentMap<string, number>(CACHE_SIZE);
+  readonly #lastAttemptMs = new RecentMap<string, number>(CACHE_SIZE);
 
   constructor(nowMs: () => number = () => performance.now(), pool = new ScryptPool()) {
     this.#pool = pool;
@@ -82,24 +87,25 @@ export class PasswordHasher {
       setImmediate(answer, { kind: 'checked', matches: true } satisfies PasswordAnswer);
       return;
     }
-    const stored = parseStored(passwordHash);
+    const stored = parseStoredHash(passwordHash);
     if (stored === null) {
       setImmediate(answer, UNREADABLE);
       return;
     }
     // Only the first attempt at an account may run on another node, so that guessing gets no faster.
     const nowMs = this.#nowMs();
-    const isFirst = nowMs - (this.#guessedAtMs.get(passwordHash) ?? -Infinity) >= GUESSES_STAY_LOCAL_MS;
-    this.#guessedAtMs.set(passwordHash, nowMs);
-    this.#checkForms(formsOf(password, stored), stored, isFirst, (result) => {
+    const isFirstAttempt = nowMs - (this.#lastAttemptMs.get(passwordHash) ?? -Infinity) >= NO_DELEGATION_MS;
+    this.#lastAttemptMs.set(passwordHash, nowMs);
+    this.#checkForms(formsOf(password, stored), stored, isFirstAttempt, (result) => {
       if (result.kind === 'checked' && result.matches) {
-        this.#guessedAtMs.delete(passwordHash);
+        this.#lastAttemptMs.delete(passwordHash);
         this.#cache.add(password, passwordHash);
       }
       answer(result);
     });
   }
 
+  /** Tries the Unicode forms of a password one after another, until one matches. */
   #checkForms(
     forms: readonly string[],
     stored: StoredHash,
@@ -125,11 +131,11 @@ const normalised = (password: string, form: 'NFC' | 'NFD'): string =>
 
 /** Returns the Unicode forms in which this password may have been hashed. There is nearly always just one. */
 const formsOf = (password: string, { ofForm }: StoredHash): readonly string[] => {
-  const typed = composed(password);
-  return ofForm === 'normalised' ? [typed] : [...new Set([typed, password, decomposed(password)])];
+  const nfc = composed(password);
+  return ofForm === 'normalised' ? [nfc] : [...new Set([nfc, password, decomposed(password)])];
 };
 
-const parseStored = (text: string): StoredHash | null => {
+const parseStoredHash = (text: string): StoredHash | null => {
   const match = STORED_HASH_PATTERN.exec(text);
   const [, log2N, r, p, salt, hash] = match ?? [];
   if (salt === undefined || hash === undefined) return null;
@@ -167,20 +173,20 @@ class PasswordCache {
   }
 
   add(password: string, passwordHash: string): void {
-    this.#entries.set(passwordHash, { tag: this.#tagOf(password, passwordHash), atMs: this.#nowMs() });
+    this.#entries.set(passwordHash, { tag: this.#hmacOf(password, passwordHash), atMs: this.#nowMs() });
   }
 
   has(password: string, passwordHash: string): boolean {
     const entry = this.#entries.get(passwordHash);
     if (entry === undefined) return false;
     if (this.#nowMs() - entry.atMs < CACHE_TTL_MS)
-      return timingSafeEqual(entry.tag, this.#tagOf(password, passwordHash));
+      return timingSafeEqual(entry.tag, this.#hmacOf(password, passwordHash));
     this.#entries.delete(passwordHash);
     return false;
   }
 
   /** The HMAC of the normalized password and its stored hash. */
-  #tagOf(password: string, passwordHash: string): Buffer {
+  #hmacOf(password: string, passwordHash: string): Buffer {
     return createHmac('sha256', this.#key)
       .update(`${passwordHash}\0${composed(password)}`)
       .digest();

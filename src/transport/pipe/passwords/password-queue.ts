@@ -1,3 +1,9 @@
+/*
+ * The queue for hashing and checking passwords, which is slow by design. `PasswordJobs` runs a few jobs at a
+ * time. `PasswordScheduler` picks the next one fairly, from one `RoundRobin` per class of connection. A
+ * client that has sent the request `queue` is willing to wait, and is sent its position meanwhile.
+ */
+
 import { queuePositionNotice } from '../../../chat/protocol/replies.ts';
 import type { CredentialView } from '../../../chat/views/chat-views.ts';
 import type { Connection, PendingRequest } from '../connection.ts';
@@ -25,7 +31,8 @@ export interface PasswordTask {
 /** Queues password jobs, and runs a few of them at a time. */
 export class PasswordJobs {
   readonly #service: PipeService;
-  readonly #open = new Map<PasswordJobId, PasswordTask>();
+  /** All jobs, queued and running. */
+  readonly #tasks = new Map<PasswordJobId, PasswordTask>();
   readonly #scheduler = new PasswordScheduler();
   /** Running jobs and their start times. */
   readonly #running = new Map<PasswordJobId, number>();
@@ -42,7 +49,7 @@ export class PasswordJobs {
     this.#lastJobId += 1;
     const job = passwordJobId(this.#lastJobId);
     task.pending.progress = { kind: 'hashing', job };
-    this.#open.set(job, task);
+    this.#tasks.set(job, task);
     const passwordHash = task.credential?.passwordHash ?? null;
     if (passwordHash !== null && this.#service.context.output.isPasswordCached(task.password, passwordHash)) {
       // A cached password takes no time, so it skips the queue.
@@ -53,17 +60,18 @@ export class PasswordJobs {
     this.#startNext();
     task.pending.connection.sentQueuePosition = Infinity;
     if (!this.#running.has(job))
-      this.#sendPosition(task.pending.connection, this.#open.size - this.#running.size);
+      this.#sendPosition(task.pending.connection, this.#tasks.size - this.#running.size);
   }
 
   /** Periodically sends queue positions to the clients that asked for them. */
   tick(nowMs: number): void {
-    if (nowMs - this.#positionsSentAtMs < POSITION_EVERY_MS || this.#open.size === this.#running.size) return;
+    if (nowMs - this.#positionsSentAtMs < POSITION_EVERY_MS || this.#tasks.size === this.#running.size)
+      return;
     this.#positionsSentAtMs = nowMs;
     let position = 0;
     for (const job of this.#scheduler.inOrder()) {
       position += 1;
-      const task = this.#open.get(job);
+      const task = this.#tasks.get(job);
       if (task !== undefined) this.#sendPosition(task.pending.connection, position);
     }
   }
@@ -81,12 +89,12 @@ export class PasswordJobs {
 
   /** Removes a finished job, returns its data, and starts the next one. */
   take(job: PasswordJobId): PasswordTask | undefined {
-    const task = this.#open.get(job);
+    const task = this.#tasks.get(job);
     if (task === undefined) return undefined;
     const tookMs = this.#service.context.clock.nowMs() - (this.#running.get(job) ?? 0);
     // Cache hits are left out of the average.
     if (tookMs > 1) this.#averageMs += (tookMs - this.#averageMs) * MEASUREMENT_WEIGHT;
-    this.#open.delete(job);
+    this.#tasks.delete(job);
     this.#running.delete(job);
     this.#startNext();
     return task;
@@ -99,9 +107,9 @@ export class PasswordJobs {
 
   /** Cancels a queued job. A running job is finished anyway. */
   drop(job: PasswordJobId): void {
-    const task = this.#open.get(job);
+    const task = this.#tasks.get(job);
     if (task !== undefined && this.#scheduler.remove(task.pending.connection, job) === 'removed')
-      this.#open.delete(job);
+      this.#tasks.delete(job);
   }
 
   /**
@@ -109,7 +117,7 @@ export class PasswordJobs {
    * `PasswordScheduler`.
    */
   requeue(job: PasswordJobId): void {
-    const task = this.#open.get(job);
+    const task = this.#tasks.get(job);
     if (task !== undefined && this.#scheduler.remove(task.pending.connection, job) === 'removed')
       this.#scheduler.add(task.pending.connection, job);
   }
@@ -120,14 +128,14 @@ export class PasswordJobs {
    */
   get #threads(): number {
     const { options, output } = this.#service.context;
-    const isBusy = this.#open.size > options.passwordsAtOnce;
+    const isBusy = this.#tasks.size > options.passwordsAtOnce;
     return options.passwordsAtOnce + (isBusy ? (output.remotePasswordThreads?.() ?? 0) : 0);
   }
 
   #startNext(): void {
     while (this.#running.size < this.#threads) {
       const job = this.#scheduler.next();
-      const task = job === undefined ? undefined : this.#open.get(job);
+      const task = job === undefined ? undefined : this.#tasks.get(job);
       if (job === undefined || task === undefined) return;
       this.#start(job, task);
     }
@@ -146,10 +154,11 @@ export class PasswordJobs {
 class RoundRobin {
   /** The next address is first. Addresses without jobs are removed. */
   readonly #byAddress = new Map<string, PasswordJobId[]>();
-  readonly #firstOfAddress: 'oldest' | 'newest';
+  /** Which of an address's jobs runs first. */
+  readonly #order: 'oldest' | 'newest';
 
-  constructor(firstOfAddress: 'oldest' | 'newest') {
-    this.#firstOfAddress = firstOfAddress;
+  constructor(order: 'oldest' | 'newest') {
+    this.#order = order;
   }
 
   add(address: string, job: PasswordJobId): void {
@@ -170,12 +179,12 @@ class RoundRobin {
   /** Yields the queued jobs in the order in which they would run. */
   *inOrder(): Generator<PasswordJobId> {
     let waiting = [...this.#byAddress.values()];
-    for (let turn = 0; waiting.length > 0; turn += 1) {
+    for (let round = 0; waiting.length > 0; round += 1) {
       for (const jobs of waiting) {
-        const job = this.#firstOfAddress === 'oldest' ? jobs[turn] : jobs.at(-1 - turn);
+        const job = this.#order === 'oldest' ? jobs[round] : jobs.at(-1 - round);
         if (job !== undefined) yield job;
       }
-      waiting = waiting.filter(({ length }) => length > turn + 1);
+      waiting = waiting.filter(({ length }) => length > round + 1);
     }
   }
 
@@ -183,7 +192,7 @@ class RoundRobin {
     const [first] = this.#byAddress;
     if (first === undefined) return undefined;
     const [address, jobs] = first;
-    const job = this.#firstOfAddress === 'oldest' ? jobs.shift() : jobs.pop();
+    const job = this.#order === 'oldest' ? jobs.shift() : jobs.pop();
     this.#byAddress.delete(address);
     if (jobs.length > 0) this.#byAddress.set(address, jobs);
     return job;
@@ -235,14 +244,14 @@ class PasswordScheduler {
   *inOrder(): Generator<PasswordJobId> {
     let waiting = this.#classQueues.map((queue) => queue.inOrder());
     while (waiting.length > 0) {
-      const others: Generator<PasswordJobId>[] = [];
+      const unfinished: Generator<PasswordJobId>[] = [];
       for (const queue of waiting) {
         const job = queue.next();
         if (job.done === true) continue;
         yield job.value;
-        others.push(queue);
+        unfinished.push(queue);
       }
-      waiting = others;
+      waiting = unfinished;
     }
   }
 

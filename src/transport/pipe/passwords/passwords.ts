@@ -1,3 +1,13 @@
+/*
+ * The requests that authenticate a user. `PasswordRequests` handles sign-up, login and password change. The
+ * end of the file has single sign-on and `mail`, which leads to a password reset.
+ *
+ * Hashing is too slow for the replicated state machine. So this node checks the password against its replica,
+ * and submits only the verdict, a `LoginProof`. If the password has changed by then, the result is
+ * `check-again`. An account's `id` is its name followed by `123`. A request's "stored result" is the result
+ * of its first attempt, if it is a client's retry.
+ */
+
 import type { LoginProof } from '../../../chat/rules/logins.ts';
 import {
   conversationReply,
@@ -29,13 +39,12 @@ import { idOfName } from '../../../chat/state/people.ts';
  * contain none.
  */
 const MAX_SEPARATORS = 4;
-/** How long a password may stay queued if its client sent `queue`. */
-const QUEUE_MS = 600_000;
+/** How long a password may stay queued if its client has opted in to waiting, with the request `queue`. */
+const MAX_QUEUED_MS = 600_000;
 
 /**
- * Handles requests that contain a password. It has the password hashed or checked, and then submits the
- * command. The handlers are coroutines, which suspend at each `yield*`. A `typed` parameter is raw text from
- * the request.
+ * Handles requests that contain a password. The handlers are coroutines, which suspend at each `yield*`. A
+ * `typed` parameter is raw text from the request.
  */
 export class PasswordRequests {
   readonly #service: PipeService;
@@ -86,7 +95,7 @@ export class PasswordRequests {
     if (people.registration === 'closed') return 'registration-closed';
     if (code === null) return people.registration === 'open' ? null : 'invitation-needed';
     const key = invitationKeyOf(code);
-    return people.invitations.some((it) => it.key === key) ? null : 'no-invitation';
+    return people.invitations.some((invitation) => invitation.key === key) ? null : 'no-invitation';
   }
 
   /** Refuses a weak new password on listeners that are open to the network. Existing passwords stay valid. */
@@ -116,6 +125,7 @@ export class PasswordRequests {
   *login(pending: PendingRequest, id: string, typed: string | null): Steps {
     for (;;) {
       const outcome = yield* this.#tryLogin(pending, id, typed);
+      // An outcome with a `code` is a finished reply.
       if ('code' in outcome || outcome.kind !== 'check-again') return outcome;
     }
   }
@@ -128,18 +138,18 @@ export class PasswordRequests {
       yield* deliveries.beforeTakeover(pending, credential.account);
       return yield* runner.submitAndWait(pending, { kind: 'log-in-app', id, key, after: 0 });
     }
-    // Password reset: `0|id|ticket|new`, where the ticket comes from an emailed link.
+    // A password reset: `typed` is `ticket|new password`, where the ticket comes from an emailed link.
     const [resetTicket, newPassword] = splitAt(typed ?? '', '|');
-    const link = context.accountMail?.verifyResetTicket(resetTicket) ?? null;
-    if (link !== null && credential?.account === link.account) {
+    const reset = context.accountMail?.verifyResetTicket(resetTicket) ?? null;
+    if (reset !== null && credential?.account === reset.account) {
       const { account } = credential;
-      const { credentialVersion } = link;
+      const { credentialVersion } = reset;
       if (newPassword === '') return conversationReply(refused('choose-password', nameOfId(id)));
       return yield* this.#submitNewPassword(pending, nameOfId(id), newPassword, (passwordHash) => {
         return { kind: 'renew-password', account, credentialVersion, passwordHash };
       });
     }
-    // With a one-time password from an operator, the line also contains the new password.
+    // With a one-time password from an operator (`once`), `typed` is `one-time password|new password`.
     const [currentPassword, chosenPassword] =
       typed !== null && credential?.serves === 'once' ? splitAt(typed, '|') : [typed, ''];
     const proof = yield* this.prove(pending, id, currentPassword);
@@ -165,8 +175,8 @@ export class PasswordRequests {
   }
 
   /**
-   * Returns the stored key if this is one of the account's app passwords, and otherwise null. Such logins
-   * need no slow hash, so they skip the queue.
+   * Returns the stored key if this is one of the account's app passwords (generated passwords for single
+   * programs), and otherwise null. Such logins need no slow hash, so they skip the queue.
    */
   appKeyFor(id: string, password: string | null): string | null {
     const { views } = this.#service.context;
@@ -174,10 +184,13 @@ export class PasswordRequests {
     const apps = account === undefined ? [] : (views.conversations()?.apps(account) ?? []);
     if (password === null || apps.length === 0) return null;
     const key = appKeyOf(password);
-    return apps.some((it) => it.key === key) ? key : null;
+    return apps.some((app) => app.key === key) ? key : null;
   }
 
-  /** Checks whether this is the account's password. */
+  /**
+   * Checks whether this is the account's password. The proof is `none` if there is no such account, or it has
+   * no password.
+   */
   *prove(pending: PendingRequest, id: string, typed: string | null): Steps<LoginProof> {
     const credential = this.#service.context.views.credentialById(id);
     if (credential === undefined || credential.passwordHash === null) return { kind: 'none' };
@@ -203,25 +216,26 @@ export class PasswordRequests {
     const account = context.views.connection(context.node, pending.connection.number)?.account ?? null;
     const id = idOfName(account?.name ?? '');
     const credential = account === null ? undefined : context.views.credentialById(id);
-    const cuts = separatorOffsets(typed);
-    let [cut = 0] = cuts;
+    const separators = separatorOffsets(typed);
+    let [separator = 0] = separators;
     let proof: LoginProof = { kind: 'none' };
     if (credential !== undefined && credential.passwordHash !== null) {
       let verdict: 'right' | 'wrong' = 'wrong';
-      for (let attempt = 0; verdict === 'wrong' && attempt < Math.max(1, cuts.length); attempt += 1) {
-        cut = cuts[attempt] ?? 0;
-        const guess = { id, password: typed.slice(0, cut), credential };
-        const isLast = attempt + 1 >= cuts.length;
+      for (let attempt = 0; verdict === 'wrong' && attempt < Math.max(1, separators.length); attempt += 1) {
+        separator = separators[attempt] ?? 0;
+        const guess = { id, password: typed.slice(0, separator), credential };
+        const isLast = attempt + 1 >= separators.length;
         verdict = yield* this.#check(pending, isLast ? guess : { ...guess, hasMoreAttempts: true });
       }
       proof = proofOf(credential, verdict);
+      // The cluster still gets the command, and refuses it, so no new hash is needed.
       if (verdict === 'wrong')
         return yield* runner.submitAndWait(pending, { kind: 'change-password', proof, passwordHash: '' });
     }
     return yield* this.#submitNewPassword(
       pending,
       account?.name ?? '',
-      typed.slice(cut + 1),
+      typed.slice(separator + 1),
       (passwordHash) => {
         return { kind: 'change-password', proof, passwordHash };
       },
@@ -280,6 +294,7 @@ export class PasswordRequests {
     if (!outbox.isAbandoned) queue.setDeadlineFrom(clock.nowMs() + options.commandTimeoutMs, pending);
   }
 
+  /** Hashes a new password. */
   #hash(pending: PendingRequest, password: string): Steps<string> {
     return wait((done) =>
       this.#enqueue({
@@ -293,6 +308,7 @@ export class PasswordRequests {
     );
   }
 
+  /** Checks one password, unless its address has guessed too often. Records the result for throttling. */
   #check(
     pending: PendingRequest,
     { id, password, credential, hasMoreAttempts = false }: Guess,
@@ -332,7 +348,7 @@ export class PasswordRequests {
    */
   #enqueue(task: PasswordTask): void {
     const { outbox, queue, listener, wantsQueuePosition } = task.pending.connection;
-    const timeoutMs = wantsQueuePosition ? QUEUE_MS : listener.passwordWithinMs;
+    const timeoutMs = wantsQueuePosition ? MAX_QUEUED_MS : listener.passwordWithinMs;
     if (timeoutMs !== undefined && !outbox.isAbandoned)
       queue.setDeadlineFrom(this.#service.context.clock.nowMs() + timeoutMs, task.pending);
     this.#jobs.enqueue(task);
@@ -358,18 +374,18 @@ interface NewAccount {
 
 /** Returns the positions of the first few `|` characters that are followed by text. */
 function separatorOffsets(typed: string): readonly number[] {
-  const cuts: number[] = [];
+  const separators: number[] = [];
   let bar = typed.indexOf('|');
-  while (bar !== -1 && bar + 1 < typed.length && cuts.length < MAX_SEPARATORS) {
-    cuts.push(bar);
+  while (bar !== -1 && bar + 1 < typed.length && separators.length < MAX_SEPARATORS) {
+    separators.push(bar);
     bar = typed.indexOf('|', bar + 1);
   }
-  return cuts;
+  return separators;
 }
 
-/** Splits the text at the first occurrence of `sign`. */
-const splitAt = (text: string, sign: string): readonly [string, string] => {
-  const at = text.indexOf(sign);
+/** Splits the text at the first occurrence of `delimiter`. */
+const splitAt = (text: string, delimiter: string): readonly [string, string] => {
+  const at = text.indexOf(delimiter);
   return at === -1 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];
 };
 
@@ -397,7 +413,7 @@ type MailRequest = Extract<ParsedCommand, { readonly kind: 'mail' }>;
 
 /**
  * Handles single sign-on, whose stored command kind is `vouch`. This node verifies the login ticket from the
- * provider's callback, which the rules cannot do.
+ * provider's callback, which the state machine cannot do.
  */
 export function* ssoLogin(
   { context, runner }: PipeService,
@@ -425,15 +441,15 @@ export function* handleMailRequest(
   const { account = null, app = '' } = context.views.connection(context.node, number) ?? {};
   // An app password must not set the address, because the address can reset the password.
   if (app !== '') return conversationReply(refused('only-logs-in', app));
-  const sent =
+  const outcome =
     account === null
       ? context.accountMail?.requestPasswordReset(typed, addressKey, listener.languages)
       : context.accountMail?.confirm(account, typed, listener.languages);
-  return REPLIES[sent ?? 'off'](typed, account !== null);
+  return MAIL_REPLIES[outcome ?? 'off'](typed, account !== null);
 }
 
 /** The replies to `mail`, by outcome. */
-const REPLIES = {
+const MAIL_REPLIES = {
   sent: (mail: string, isLoggedIn: boolean) =>
     oneLine(
       'ok',

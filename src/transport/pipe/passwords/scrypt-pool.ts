@@ -1,3 +1,8 @@
+/*
+ * A pool for scrypt, the slow password hash. Nodes lend each other idle threads, so that a burst of logins at
+ * one node uses the whole cluster.
+ */
+
 import { scrypt } from 'node:crypto';
 
 /** The memory limit for one hash. It is needed because the cost parameters come from the stored hash. */
@@ -24,15 +29,15 @@ export interface RemoteThreads {
   run(job: ScryptJob, done: OnKey): boolean;
 }
 
-interface Waiting {
+interface QueuedJob {
   readonly job: ScryptJob;
   readonly mayDelegate: boolean;
   readonly done: OnKey;
 }
 
 /**
- * Runs scrypt on a limited number of this node's threads, and on other nodes while those are busy. Never
- * calls back before it returns.
+ * Runs scrypt on a limited number of this node's threads, and delegates to other nodes while those are busy.
+ * Never calls back synchronously.
  */
 export class ScryptPool {
   /**
@@ -45,7 +50,7 @@ export class ScryptPool {
   remote: RemoteThreads | null = null;
   readonly #threads: number;
   readonly #running = { local: 0, peer: 0 };
-  #waiting: readonly Waiting[] = [];
+  #waiting: readonly QueuedJob[] = [];
 
   constructor(threads = Infinity) {
     this.#threads = threads;
@@ -77,16 +82,18 @@ export class ScryptPool {
   }
 
   #startWaiting(): void {
-    this.#waiting = this.#waiting.filter((it) => !this.#start(it));
+    this.#waiting = this.#waiting.filter((queued) => !this.#start(queued));
   }
 
-  #start({ job, mayDelegate, done }: Waiting): boolean {
+  /** Starts a job here or on another node. Returns false if it has to go on waiting. */
+  #start({ job, mayDelegate, done }: QueuedJob): boolean {
     if (this.#hasIdleThread) {
       this.#compute(job, 'local', done);
       return true;
     }
     if (!mayDelegate || this.remote === null) return false;
     return this.remote.run(job, (key) => {
+      // The other node failed. Retry here, before all other jobs.
       if (key === null) this.#waiting = [{ job, mayDelegate: false, done }, ...this.#waiting];
       this.#startWaiting();
       if (key !== null) done(key);

@@ -1,0 +1,123 @@
+/*
+ * The PROXY protocol, with which a load balancer passes on its client's address. The proxy sends a header
+ * before the client's first byte, as text (version 1) or in binary (version 2). Only the proxies that the
+ * configuration trusts may do so, and they must.
+ */
+
+import { isIP } from 'node:net';
+import { Networks } from '../../config/limits-schema.ts';
+import type { PipeListener, PipeOptions, SocketId } from './pipe-context.ts';
+import { rateLimitKey } from './rate-limits.ts';
+
+/** A proxy connection whose PROXY header is incomplete. */
+interface PendingHandshake {
+  readonly listener: PipeListener;
+  /** The proxy's own address. */
+  readonly address: string;
+  bytes: Buffer;
+}
+
+/** The client for which a proxy has opened a connection, and the bytes after the header. */
+interface ProxiedClient {
+  readonly listener: PipeListener;
+  readonly address: string;
+  readonly rest: Uint8Array;
+}
+
+/** Connections of trusted proxies whose header is not complete yet. */
+export class ProxyHandshakes {
+  readonly #proxies: Networks;
+  readonly #waiting = new Map<SocketId, PendingHandshake>();
+
+  constructor(options: Pick<PipeOptions, 'clientLimits'>) {
+    this.#proxies = new Networks(() => options.clientLimits.trustedProxies);
+  }
+
+  /** Returns whether the socket comes from a trusted proxy, and if so waits for its header. */
+  opened(socket: SocketId, listener: PipeListener, address: string): boolean {
+    // Strip the prefix of an IPv4-mapped IPv6 address.
+    const unmapped = address.replace(/^::ffff:(?=\d+\.)/i, '');
+    // Only plain TCP listeners (`guess` framing) use the PROXY protocol. WebSockets use an HTTP header
+    // instead.
+    if (listener.framing !== 'guess' || !this.#proxies.has(unmapped)) return false;
+    this.#waiting.set(socket, { listener, address: rateLimitKey(unmapped), bytes: Buffer.alloc(0) });
+    return true;
+  }
+
+  /**
+   * Returns the client of the connection; `none` if the header is invalid; null if it is incomplete, or if
+   * the socket was refused or has ended.
+   */
+  received(socket: SocketId, bytes: Uint8Array): ProxiedClient | 'none' | null {
+    const waiting = this.#waiting.get(socket);
+    if (waiting === undefined) return null;
+    waiting.bytes = Buffer.concat([waiting.bytes, bytes]);
+    const header = readProxyHeader(waiting.bytes);
+    if (header.kind === 'unfinished') return null;
+    this.#waiting.delete(socket);
+    if (header.kind === 'none') return 'none';
+    const { listener, address } = waiting;
+    return { listener, address: header.address ?? address, rest: waiting.bytes.subarray(header.length) };
+  }
+
+  /** Forgets a socket that has ended. Returns whether its header was still missing. */
+  forget(socket: SocketId): boolean {
+    return this.#waiting.delete(socket);
+  }
+}
+
+/** The maximum length of a version 1 header, such as `PROXY TCP4 192.0.2.7 192.0.2.1 50000 6666`. */
+const MAX_TEXT_BYTES = 107;
+const TEXT_HEADER = /^PROXY (?:UNKNOWN\b.*|TCP[46] (\S+) \S+ \d+ \d+)$/;
+const BINARY_SIGNATURE = Buffer.from('0d0a0d0a000d0a515549540a', 'hex');
+const BINARY_HEAD_BYTES = 16;
+
+type ProxyHeader =
+  /** More bytes are to come. */
+  | { readonly kind: 'unfinished' }
+  /**
+   * `address` is null if the connection is the proxy's own. `length` is the offset of the client's first
+   * byte.
+   */
+  | { readonly kind: 'header'; readonly address: string | null; readonly length: number }
+  /** The bytes are not a valid header. */
+  | { readonly kind: 'none' };
+
+/** Reads the PROXY protocol's header, version 1 or 2, from the first bytes of a connection. */
+function readProxyHeader(bytes: Buffer): ProxyHeader {
+  const looksBinary = BINARY_SIGNATURE.subarray(0, bytes.length).equals(
+    bytes.subarray(0, BINARY_SIGNATURE.length),
+  );
+  return looksBinary && bytes.length > 0 ? readBinaryHeader(bytes) : readTextHeader(bytes);
+}
+
+function readTextHeader(bytes: Buffer): ProxyHeader {
+  const end = bytes.indexOf('\r\n');
+  if (end === -1)
+    return bytes.length < MAX_TEXT_BYTES && 'PROXY '.startsWith(bytes.toString('latin1', 0, 6))
+      ? { kind: 'unfinished' }
+      : { kind: 'none' };
+  const match = end < MAX_TEXT_BYTES ? TEXT_HEADER.exec(bytes.toString('latin1', 0, end)) : null;
+  const address = match?.[1] ?? null;
+  if (match === null || (address !== null && isIP(address) === 0)) return { kind: 'none' };
+  return { kind: 'header', address, length: end + 2 };
+}
+
+function readBinaryHeader(bytes: Buffer): ProxyHeader {
+  if (bytes.length < BINARY_HEAD_BYTES) return { kind: 'unfinished' };
+  const version = bytes.readUInt8(12) >> 4;
+  const command = bytes.readUInt8(12) & 0x0f;
+  const family = bytes.readUInt8(13) >> 4;
+  const length = BINARY_HEAD_BYTES + bytes.readUInt16BE(14);
+  if (version !== 2) return { kind: 'none' };
+  if (bytes.length < length) return { kind: 'unfinished' };
+  const body = bytes.subarray(BINARY_HEAD_BYTES, length);
+  // Command 1 is a proxied connection. Family 1 is IPv4, and 2 is IPv6. The client's address comes first.
+  if (command === 1 && family === 1 && body.length >= 12)
+    return { kind: 'header', address: [...body.subarray(0, 4)].join('.'), length };
+  if (command === 1 && family === 2 && body.length >= 36) {
+    const groups = Array.from({ length: 8 }, (_, at) => body.readUInt16BE(2 * at).toString(16));
+    return { kind: 'header', address: groups.join(':'), length };
+  }
+  return { kind: 'header', address: null, length };
+}
