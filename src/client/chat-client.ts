@@ -1,3 +1,12 @@
+/*
+ * The public interface of the client library (`ChatClient`), its callbacks, and `ChatShell`, which implements
+ * the methods for accounts and plain messages on top of the connection logic in `ClientShell`.
+ *
+ * A client is either a "program", which receives only direct messages, or a "device", which receives every
+ * line (message or event) of all its account's conversations. An account's mailbox holds its undelivered
+ * direct messages, and its ID is its name followed by `123`.
+ */
+
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { AbortSignalLike } from '../base/arguments.ts';
 import type { ClientEvent, ClientReply, ClientStatus } from './client-types.ts';
@@ -51,12 +60,13 @@ export interface AccountClient {
   /**
    * Logs in, and logs out of the previous account. The cluster then sends the messages in the mailbox (see
    * `messages`).
-   * @param account its ID or its name. Pass the ID if the name itself ends in 123.
+   * @param account its name, or its ID, which is the name followed by 123. Pass the ID if the name itself
+   * ends in 123.
    */
   login(account: string, password?: string, options?: CommandOptions): Promise<Account>;
   /**
-   * Sends a message to a room, or to an account by its name or ID. Only a device can send several lines.
-   * Offline recipients find it in their mailbox.
+   * Sends a message to a room, or to an account by its name or ID. Only a device (`as: 'device'`) can send a
+   * text with line breaks. Offline recipients find it in their mailbox.
    */
   send(to: string, text: string, options?: CommandOptions): Promise<SentMessage>;
   /** Sends a raw command, as `command` does. */
@@ -182,7 +192,7 @@ export function runCallbacks(callbacks: ClientCallbacks, event: ClientEvent): vo
 export interface ChatShellOptions extends Omit<ShellOptions, 'acknowledge'> {
   /** Whether a device gets its own account's messages, from here and elsewhere. */
   readonly ownMessages?: boolean | undefined;
-  /** Whether a device gets notices. */
+  /** Whether a device gets messages of the kind `notice`, which bots must not reply to. */
   readonly notices?: boolean | undefined;
   /** Whether the account is marked as a bot when the client logs in. */
   readonly bot?: boolean | undefined;
@@ -320,6 +330,7 @@ export class ChatShell implements AccountClient {
     await this.close();
   }
 
+  /** Runs a command, and rejects with `ClientError` if it was refused. */
   async #run(line: string, options: CommandOptions): Promise<ClientReply> {
     return assertOk(await this.command(line, options), this.#shell.lastError);
   }
@@ -362,6 +373,10 @@ export class ChatShell implements AccountClient {
     return accountId(account.trim());
   }
 
+  /**
+   * The generator behind `messages`. If the caller leaves its loop, execution never gets past the `yield`, so
+   * only `finally` can record that the message was being handled.
+   */
   async *#messages({ signal, acknowledge = 'on-next' }: MessagesOptions): AsyncGenerator<PushedMessage> {
     for (;;) {
       this.#acknowledgeInterrupted();
@@ -385,6 +400,7 @@ export class ChatShell implements AccountClient {
     for (const message of interrupted) this.acknowledge(message);
   }
 
+  /** Updates the inbox and reports its size for flow control, then passes the event to the callbacks. */
   #onEvent(rawEvent: ClientEvent): void {
     const event =
       rawEvent.kind === 'message' && this.#requestedKind === 'device'
@@ -433,7 +449,7 @@ export class ChatShell implements AccountClient {
 
 /**
  * Whether the account itself caused this line. Such lines are filtered out, or a bot would reply to itself
- * forever. Being removed from a room by another user does not count.
+ * forever. A `left` line with a text means that another user removed the account, so it does not count.
  */
 const isOwnLine = (account: string | null, message: PushedMessage): boolean =>
   isConversationLine(message) &&

@@ -15,9 +15,13 @@ import type { SavedState } from './saved-state.ts';
 
 /**
  * The client side of the protocol's exactly-once delivery (docs/protocol.md, part 2), as a state machine
- * without I/O that turns inputs into effects. `ClientShell` runs it.
- * It keeps one connection, and fails over when its node dies. It then resends unanswered commands in order
- * under the same numbers, so every command takes effect once and every message is shown once.
+ * without I/O that turns inputs into effects. `ClientShell` runs it. It keeps one connection, and fails over
+ * when its node dies. It then resends unanswered commands in order under the same numbers, so every command
+ * takes effect once and every message is shown once.
+ *
+ * This class manages the connection (the "link"), which goes from `connecting` through `greeting` (the
+ * `hello` handshake) to `ready`. It is `waiting` during a backoff, and `resting` while no connection is
+ * needed. Commands and messages outlive a connection, and are managed by `ClientSession`.
  */
 export class ClientMachine {
   readonly #options: ClientMachineOptions;
@@ -30,7 +34,7 @@ export class ClientMachine {
   #link: Link = { kind: 'resting' };
   /** The number of connection attempts, which is also the ID of the latest. */
   #attempts = 0;
-  /** How often the connection was replaced by another one since the last stable connection. */
+  /** How often a node has sent `replaced` (see `#onReplaced`) since the last stable connection. */
   #replacedCount = 0;
   #nowMs = 0;
   #events: ClientEvent[] = [];
@@ -50,7 +54,7 @@ export class ClientMachine {
   handle(input: ClientInput, nowMs: number): readonly ClientEffect[] {
     this.#nowMs = nowMs;
     this.#resetFailuresIfStable();
-    this.#accept(input);
+    this.#dispatch(input);
     this.#applyAction(this.#session.giveUpDue(nowMs));
     this.#checkTimeouts();
     this.#send();
@@ -104,7 +108,7 @@ export class ClientMachine {
     };
   }
 
-  #accept(input: ClientInput): void {
+  #dispatch(input: ClientInput): void {
     switch (input.kind) {
       case 'start':
         if (this.#link.kind === 'resting') this.#connect();
@@ -144,7 +148,7 @@ export class ClientMachine {
       this.#events.push({ kind: 'refused', ticket: input.requestId, reason: 'closed', text });
       return;
     }
-    if (this.#session.enqueue(input) === 'taken' && input.answers !== undefined)
+    if (this.#session.enqueue(input) === 'accepted' && input.answers !== undefined)
       this.#session.shown.markRead(input.answers, this.#nowMs);
     if (this.#link.kind === 'resting' && this.#session.outbox.unanswered > 0) this.#connect();
   }
@@ -181,8 +185,8 @@ export class ClientMachine {
   }
 
   /**
-   * Whether the client uses flow control. A node of 0.5.1 or earlier rejects `credit` and `flags` with a line
-   * that the client ignores.
+   * Whether the client uses flow control (`credit`). A node of version 0.5.1 or earlier rejects `credit` and
+   * `flags` with a line that the client ignores.
    */
   get #usesCredit(): boolean {
     return this.#options.catchUp === 'all' && this.#options.as === 'device';
@@ -234,7 +238,6 @@ export class ClientMachine {
     }
   }
 
-  /** Restarts the reply timeout. */
   #resetReplyTimeout(): void {
     if (this.#link.kind === 'ready') this.#link.answeredAtMs = this.#nowMs;
   }
@@ -260,7 +263,8 @@ export class ClientMachine {
     const resent = this.#session.outbox.numbered.filter(({ purpose }) => purpose.kind === 'user').length;
     this.#failedNodes.clear();
     this.#emitStatus({ kind: 'connected', node, resent });
-    // An older node rejects `queue` with a line that the client ignores.
+    // Asks a busy node to queue password checks. An older node rejects this with a line that the client
+    // ignores.
     if (this.#options.passwords === 'in-queue')
       this.#networkEffects.push({ kind: 'write', attempt, text: 'queue|on\n' });
   }
@@ -279,8 +283,8 @@ export class ClientMachine {
       case 'replaced':
         return this.#applyAction({ kind: 'replaced' });
       case 'place':
-        // The node reports the position of a queued login. That takes longer than other commands, so restart
-        // the reply timeout.
+        // The node reports the position of a login in its queue of password checks. The reply is still to
+        // come, so keep waiting.
         return this.#resetReplyTimeout();
       default:
         return;
@@ -292,7 +296,7 @@ export class ClientMachine {
       case 'none':
         return;
       case 'reconnect':
-        return this.#reconnectHere();
+        return this.#reconnectToSameNode();
       case 'expired':
         this.#session.resetSession(this.#nowMs);
         this.#clientId = this.#options.newClientId();
@@ -329,7 +333,7 @@ export class ClientMachine {
     this.#failOver('another connection replaced this one', 'close');
   }
 
-  #reconnectHere(): void {
+  #reconnectToSameNode(): void {
     if (this.#link.kind !== 'ready') return;
     this.#disconnect();
     this.#connect();
@@ -344,17 +348,17 @@ export class ClientMachine {
   }
 
   /**
-   * Drops the connection and moves to the next node. `node` is `up` if the current one still responds, but
-   * cannot run commands.
+   * Drops the connection and moves to the next node. `nodeState` is `up` if the current one still responds,
+   * but cannot run commands.
    */
-  #failOver(why: string, socket: 'close' | 'closed-already', node: 'gone' | 'up' = 'gone'): void {
+  #failOver(why: string, socket: 'close' | 'closed-already', nodeState: 'gone' | 'up' = 'gone'): void {
     const link = this.#link;
     if (link.kind !== 'connecting' && link.kind !== 'greeting' && link.kind !== 'ready') return;
     if (socket === 'close') this.#disconnect();
     this.#session.connectionLost();
     if (link.kind === 'ready')
-      this.#emitStatus({ kind: 'lost', node: link.node, why, ...(node === 'up' ? { isUp: true } : {}) });
-    const isRefusal = link.kind === 'greeting' || node === 'up';
+      this.#emitStatus({ kind: 'lost', node: link.node, why, ...(nodeState === 'up' ? { isUp: true } : {}) });
+    const isRefusal = link.kind === 'greeting' || nodeState === 'up';
     this.#failedNodes.record(link.node, isRefusal ? 'refused' : 'not-reached', why);
     const delayMs = this.#rotation.advanceAfterFailure();
     if (delayMs === 0) return this.#connect();
@@ -370,6 +374,7 @@ export class ClientMachine {
     this.#emitStatus({ kind: 'stopped', why });
   }
 
+  /** Closes the connection, and drops the writes that were still queued for it. */
   #disconnect(): void {
     const attempt = attemptOf(this.#link);
     if (attempt === null) return;
@@ -406,7 +411,7 @@ export class ClientMachine {
     const link = this.#link;
     if (link.kind !== 'ready') return;
     if (!this.#awaitsReply(link)) {
-      // The reply timeout starts only when something is outstanding.
+      // Nothing is outstanding, so keep moving the start of the reply timeout forward.
       link.answeredAtMs = this.#nowMs;
       if (this.#nowMs >= link.lastContactMs + this.#options.pingMs) this.#sendHelloAgain(link);
     }
@@ -452,14 +457,14 @@ export class ClientMachine {
 
 type ClientKind = 'program' | 'device';
 
-/** A client stays the program or device that it was in an earlier run. */
+/** The kind of client to start as. A client that was a program in an earlier run stays one. */
 const initialKind = ({ as = 'program', saved }: ClientMachineOptions): ClientKind =>
   saved !== null && saved.device !== true ? 'program' : as;
 
 /**
- * The kind of client to try after this reply to hello; null to keep the current kind. A node without device
- * support replies `invalid`. That node may only be lagging. If the cluster knows this client as a device, it
- * replies `conflict` to a program's hello.
+ * The kind of client to try after this reply to `hello`; null to keep the current kind. A node without device
+ * support replies `invalid`, so the client falls back to `program`. If that node was only lagging, the
+ * cluster may already know the client as a device. It then replies `conflict`, and the client switches back.
  */
 function fallbackKind(code: string, current: ClientKind, wanted: ClientKind | undefined): ClientKind | null {
   if (wanted !== 'device') return null;

@@ -28,14 +28,20 @@ export type LinkAction =
   | { readonly kind: 'disconnect'; readonly why: string };
 
 const NO_ACTION: LinkAction = { kind: 'none' };
-const GAVE_UP_NOT_DONE = 'Gave up: the service is unavailable. The command did not run.';
+const GAVE_UP_NOT_RUN = 'Gave up: the service is unavailable. The command did not run.';
 const GAVE_UP_IN_DOUBT = 'Gave up waiting for the reply. The command may have run.';
 
 /**
- * The part of `ClientMachine` that outlives a connection. It decides when commands are sent and retried, and
- * which messages are shown and acknowledged.
- * Commands are numbered, and the cluster stores each reply, so that a resent command does not run twice. A
- * `hello` line confirms the replies received so far, and the cluster then discards them.
+ * The part of `ClientMachine` that outlives a connection. It decides when commands are sent and retried
+ * (`Outbox` holds them), and which messages are shown to the user (`ShownMessages` tracks them).
+ *
+ * The client reports two kinds of receipt to the cluster:
+ * - It *confirms replies* with a `hello` line. Commands are numbered, and the cluster stores each reply, so
+ *   that a resent command does not run twice. Once confirmed, the stored replies are discarded.
+ * - It *acknowledges pushed messages* with a command of its own, so that they are not delivered again.
+ *
+ * The login is "uncertain" while a command that may change it is unanswered. A command is "in doubt" if it
+ * may have run, although no reply says so.
  */
 export class ClientSession {
   readonly #options: ClientMachineOptions;
@@ -43,15 +49,18 @@ export class ClientSession {
   readonly #outbox: Outbox;
   readonly #shown: ShownMessages;
   /**
-   * Pushed conversation lines that arrived while the login was uncertain, that is, while a command that may
-   * change it was unanswered.
+   * Pushed messages and events of conversations, held back because they arrived while the login was
+   * uncertain.
    */
   #deferredLines: PushedMessage[] = [];
   /** The earliest deadline of a command; Infinity if none has one. */
   #firstDeadlineMs = Infinity;
-  /** The queued login change for which the preceding acknowledgement has already been sent. */
+  /**
+   * The queued login change for which messages have already been acknowledged, so that this happens only
+   * once.
+   */
   #acknowledgedBefore: WaitingCommand | null = null;
-  /** The replies that no `hello` has confirmed yet. It is set to the limit to force a `hello`. */
+  /** The number of replies that no `hello` has confirmed yet. See also `#forceHello`. */
   #repliesSinceHello = 0;
 
   constructor(options: ClientMachineOptions, emit: (event: ClientEvent) => void) {
@@ -90,8 +99,13 @@ export class ClientSession {
     this.#repliesSinceHello = 0;
   }
 
-  /** Validates a user's command and queues it, or emits `refused`. */
-  enqueue(command: CommandInput): 'taken' | 'refused' {
+  /** Makes a `hello` due at once, by raising the count of unconfirmed replies to its limit. */
+  #forceHello(): void {
+    this.#repliesSinceHello = this.#options.helloAfterReplies;
+  }
+
+  /** Validates a user's command and queues it, or emits `refused`. Events call the request ID `ticket`. */
+  enqueue(command: CommandInput): 'accepted' | 'refused' {
     const { requestId, line } = command;
     const problem = validateLine(line, this.#options.maxCommandBytes);
     if (problem !== undefined) {
@@ -104,13 +118,13 @@ export class ClientSession {
       return 'refused';
     }
     this.#firstDeadlineMs = Math.min(this.#firstDeadlineMs, command.deadlineMs ?? Infinity);
-    return 'taken';
+    return 'accepted';
   }
 
   /** Returns the lines that may be sent now, in order, and marks them as sent. */
   linesToSend(nowMs: number): readonly string[] {
     const lines: string[] = [];
-    for (let next = this.#next(nowMs); next !== undefined; next = this.#next(nowMs)) {
+    for (let next = this.#nextToSend(nowMs); next !== undefined; next = this.#nextToSend(nowMs)) {
       this.#outbox.markSent(next);
       if (changesLogin(next.line)) this.#shown.loginBecomesUncertain();
       lines.push(`#${next.number}|${next.line}`);
@@ -128,6 +142,10 @@ export class ClientSession {
     return NO_ACTION;
   }
 
+  /**
+   * Handles the last line of a reply. Its code is final, or asks for a retry at another node (`in-doubt`,
+   * `not-here`) or at this one (`not-now`).
+   */
   onReplyEnd(number: number, code: string, text: string, nowMs: number): LinkAction {
     const command = this.#outbox.get(number);
     if (command === undefined) return NO_ACTION;
@@ -176,11 +194,11 @@ export class ClientSession {
    */
   resetSession(nowMs: number): void {
     const wasLoggedInAs = this.#shown.login;
-    const uncertain = this.#outbox.resetSession();
+    const inDoubt = this.#outbox.resetSession();
     const text = "The client's session has expired. The command may have run, and will not be retried.";
-    for (const command of uncertain) this.#replyToUser(command, 'expired', text);
+    for (const command of inDoubt) this.#replyToUser(command, 'expired', text);
     this.#settleLogin({ kind: 'changed', login: null }, nowMs);
-    this.#emit({ kind: 'expired', uncertain: uncertain.map(({ line }) => line), wasLoggedInAs });
+    this.#emit({ kind: 'expired', uncertain: inDoubt.map(({ line }) => line), wasLoggedInAs });
   }
 
   /** Gives up commands that have reached their deadline. */
@@ -198,10 +216,10 @@ export class ClientSession {
 
   /** Reports the unanswered commands when the client closes. */
   close(): void {
-    if (this.#options.atClose === 'keep') return this.#emitKept();
+    if (this.#options.atClose === 'keep') return this.#reportSavedCommands();
     for (const command of this.#outbox.numbered) this.#replyToUser(command, ...giveUpReply(command));
     for (const command of this.#outbox.waiting)
-      this.#emitReply(command, null, 'unavailable', [], GAVE_UP_NOT_DONE);
+      this.#emitReply(command, null, 'unavailable', [], GAVE_UP_NOT_RUN);
     this.#outbox.resetSession();
     this.#outbox.dropWaiting(new Set(this.#outbox.waiting));
     this.#firstDeadlineMs = Infinity;
@@ -219,7 +237,7 @@ export class ClientSession {
   }
 
   /** Returns the next command that may be sent. Resends go before new commands. */
-  #next(nowMs: number): NumberedCommand | undefined {
+  #nextToSend(nowMs: number): NumberedCommand | undefined {
     const freeSlots = this.#options.maxInFlight - this.#outbox.inFlight;
     if (freeSlots <= 0 || (this.#outbox.inFlight > 0 && this.#loginChangeInFlight())) return undefined;
     const resend = this.#outbox.nextToResend(nowMs);
@@ -228,6 +246,10 @@ export class ClientSession {
     return this.#nextNew(nowMs);
   }
 
+  /**
+   * Numbers and returns the next new command, which is an acknowledgement if one is due, or else the user's
+   * first waiting command.
+   */
   #nextNew(nowMs: number): NumberedCommand | undefined {
     const first = this.#outbox.waiting[0];
     // Acknowledge shown messages before the login may change, because that is impossible afterwards.
@@ -279,7 +301,7 @@ export class ClientSession {
     const { retryMinMs: minMs, retryMaxMs: maxMs, random } = this.#options;
     this.#outbox.retryAt(command, nowMs + backoffMs({ minMs, maxMs, random }, command.refusedTries + 1));
     // `busy` may mean that the cluster stores too many replies. A hello lets it discard them.
-    this.#repliesSinceHello = this.#options.helloAfterReplies;
+    this.#forceHello();
     if (command.refusedTries === 1 && command.purpose.kind === 'user')
       this.#emit({ kind: 'status', status: { kind: 'held', code, text } });
   }
@@ -297,41 +319,47 @@ export class ClientSession {
     return changesLogin(command.line) ? this.#onLoginReply(command.line, code, text, nowMs) : NO_ACTION;
   }
 
+  /**
+   * Applies the reply to a command that may have changed the login: a login, the deletion of an account, or
+   * `bye`.
+   */
   #onLoginReply(line: string, code: string, text: string, nowMs: number): LinkAction {
     const effect = loginEffect(line);
     const previousLogin = this.#shown.login;
     const unchanged =
       code !== 'ok' ||
       effect.kind === 'none' ||
-      effect.kind === 'part' ||
+      effect.kind === 'bye' ||
       (effect.kind === 'delete' && effect.id.toLowerCase() !== previousLogin?.toLowerCase());
     const login = effect.kind === 'login' ? effect.id || idInReply(text) : null;
-    const ownership = this.#settleLogin(
+    const messageOwner = this.#settleLogin(
       unchanged ? { kind: 'unchanged' } : { kind: 'changed', login },
       nowMs,
     );
-    if (effect.kind === 'part' && code === 'ok') return { kind: 'said-bye' };
-    return ownership === 'unclear' ? { kind: 'reconnect' } : NO_ACTION;
+    if (effect.kind === 'bye' && code === 'ok') return { kind: 'said-bye' };
+    return messageOwner === 'unclear' ? { kind: 'reconnect' } : NO_ACTION;
   }
 
   /**
-   * Shows the lines that arrived while the login was uncertain. Returns `unclear` if they could belong to
-   * either account. The caller then reconnects, and the new connection delivers them again.
+   * Ends the uncertainty about the login, and shows the deferred lines. Returns `unclear` if they could
+   * belong to either the old or the new account. The caller then reconnects, and the new connection delivers
+   * them again.
    */
   #settleLogin(outcome: LoginOutcome, nowMs: number): 'clear' | 'unclear' {
     const previousLogin = this.#shown.login;
     const lines = this.#deferredLines;
     this.#deferredLines = [];
-    const ownership = this.#shown.loginSettled(outcome, nowMs);
-    if (lines.length === 0) return ownership;
+    const messageOwner = this.#shown.loginSettled(outcome, nowMs);
+    if (lines.length === 0) return messageOwner;
     // After a switch from one account to another, the lines could belong to either. After a logout, they are
     // dropped.
     if (outcome.kind === 'changed' && previousLogin !== null)
       return outcome.login === null ? 'clear' : 'unclear';
     for (const line of lines) this.onPush(line, nowMs);
-    return ownership;
+    return messageOwner;
   }
 
+  /** Gives up the user's commands that match. Reconnects if that leaves the login in doubt. */
   #giveUpMatching(matches: (command: WaitingCommand) => boolean, nowMs: number): LinkAction {
     let action = NO_ACTION;
     for (const command of this.#outbox.numbered) {
@@ -340,7 +368,7 @@ export class ClientSession {
     }
     const waiting = this.#outbox.waiting.filter(matches);
     this.#outbox.dropWaiting(new Set(waiting));
-    for (const command of waiting) this.#emitReply(command, null, 'unavailable', [], GAVE_UP_NOT_DONE);
+    for (const command of waiting) this.#emitReply(command, null, 'unavailable', [], GAVE_UP_NOT_RUN);
     return action;
   }
 
@@ -348,16 +376,16 @@ export class ClientSession {
     const [code, text] = giveUpReply(command);
     this.#outbox.settle(command);
     this.#replyToUser(command, code, text);
-    // Force a `hello` that confirms this command's number. The cluster will never execute the command after
-    // that.
-    this.#repliesSinceHello = this.#options.helloAfterReplies;
+    // The `hello` confirms this command's number, and the cluster will never execute the command after that.
+    this.#forceHello();
     if (!changesLogin(command.line)) return 'done';
     const inDoubt = code === 'unknown';
     this.#settleLogin(inDoubt ? { kind: 'changed', login: null } : { kind: 'unchanged' }, nowMs);
     return inDoubt ? 'login-in-doubt' : 'done';
   }
 
-  #emitKept(): void {
+  /** Reports each unanswered command with the code `kept`, which means that it is saved for the next run. */
+  #reportSavedCommands(): void {
     const text = 'No reply yet. The command is saved, and will be retried at the next start.';
     for (const command of this.#outbox.numbered) this.#replyToUser(command, 'kept', text);
     for (const command of this.#outbox.waiting) this.#emitReply(command, null, 'kept', [], text);
@@ -392,5 +420,5 @@ export class ClientSession {
 function giveUpReply({ doubt, sendState }: NumberedCommand): readonly [code: string, text: string] {
   return doubt === 'possible' || sendState.kind === 'sent'
     ? ['unknown', GAVE_UP_IN_DOUBT]
-    : ['unavailable', GAVE_UP_NOT_DONE];
+    : ['unavailable', GAVE_UP_NOT_RUN];
 }

@@ -1,3 +1,8 @@
+/*
+ * The I/O shell around `ClientMachine`, the client's pure state machine. The machine takes inputs and returns
+ * effects. The shell performs those effects through a `ClientPlatform` (Node.js or a browser).
+ */
+
 import {
   defaultLimits,
   type ClientEffect,
@@ -48,6 +53,7 @@ const DEFAULT_CLOSE_WAIT_MS = 5_000;
 /** The longest delay that `setTimeout` accepts. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
+/** The options of the same names in `ClientMachineOptions` are documented there. */
 export interface ShellOptions {
   readonly nodes: readonly ClientNode[];
   readonly giveUpAfterMs?: number | undefined;
@@ -91,8 +97,10 @@ export class ClientShell {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #lastRequestId = 0;
   #closing: Promise<CloseOutcome> | null = null;
+  /** The error of a failed save, which has stopped the client for good. */
   #failure: ClientError | null = null;
-  #whenAnswered: (() => void) | null = null;
+  /** Wakes `close` when no command is unanswered any more. */
+  #onAllAnswered: (() => void) | null = null;
   #lastError: string | null = null;
 
   /**
@@ -130,10 +138,15 @@ export class ClientShell {
     return this.#machine.unanswered;
   }
 
+  /**
+   * Whether the client is a `device`, which receives all its account's conversations, or a `program`, which
+   * receives only direct messages.
+   */
   get as(): 'program' | 'device' {
     return this.#machine.as;
   }
 
+  /** The ID of the account that the client is logged in as, if any. */
   get login(): string | null {
     return this.#machine.login;
   }
@@ -180,6 +193,7 @@ export class ClientShell {
     return this.#closing;
   }
 
+  /** Like `request`, but also works while the client is closing. */
   #request(line: string, { signal, answers }: RequestOptions = {}): Promise<ClientReply> {
     if (this.#failure !== null) return Promise.reject(this.#failure);
     const { giveUpAfterMs } = this.#options;
@@ -188,8 +202,9 @@ export class ClientShell {
     const requestId = this.#lastRequestId;
     return new Promise((resolve, reject) => {
       const stopListening = whenAborted(signal, () => {
-        // The `give-up` below causes a reply event, which shows whether the command ran. The real reply may
-        // also have just arrived.
+        // The `give-up` input below produces a reply that tells whether the command ran. Replace the
+        // callbacks, so that this reply rejects the promise, while a real reply that has just arrived still
+        // resolves it.
         this.#pendingRequests.set(requestId, {
           resolve: (reply) => {
             if (isGivenUp(reply)) reject(abortError(reply, signal?.reason, this.#lastError));
@@ -209,7 +224,7 @@ export class ClientShell {
     const timeout = AbortSignal.timeout(waitMs);
     await this.#allAnswered(timeout);
     if (this.#machine.isConnected && this.unanswered === 0 && !timeout.aborted) {
-      // This also acknowledges messages that were read. It does not matter if it fails.
+      // Sending `bye` also acknowledges the messages that were read. It does not matter if it fails.
       this.#request('bye').catch(() => undefined);
       await this.#allAnswered(timeout);
     }
@@ -220,7 +235,7 @@ export class ClientShell {
 
   #allAnswered(timeout: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
-      this.#whenAnswered = resolve;
+      this.#onAllAnswered = resolve;
       timeout.addEventListener('abort', () => resolve(), { once: true });
       this.#checkAnswered();
     });
@@ -339,10 +354,13 @@ export class ClientShell {
   }
 
   #checkAnswered(): void {
-    if (this.#machine.unanswered === 0 || this.#failure !== null) this.#whenAnswered?.();
+    if (this.#machine.unanswered === 0 || this.#failure !== null) this.#onAllAnswered?.();
   }
 }
 
+/**
+ * Whether the client gave the command up. With `unavailable` it did not run, and with `unknown` it may have.
+ */
 const isGivenUp = ({ code }: ClientReply): boolean => code === 'unavailable' || code === 'unknown';
 
 function abortError({ code }: ClientReply, cause: unknown, lastError: string | null): ClientError {

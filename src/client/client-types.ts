@@ -1,12 +1,15 @@
 /*
- * The options, inputs, effects and events of `ClientMachine`, the client's state machine. "Part 1" is the
- * basic line protocol of docs/protocol.md, as in `3|wayne|hello`.
+ * The options, inputs, effects and events of `ClientMachine`, the client's state machine.
+ *
+ * The client speaks the "pipe protocol" of docs/protocol.md, whose fields are separated by `|`. "Part 1"
+ * means its basic commands, as in `3|wayne|hello`. A message is "shown" when it is passed to the user of the
+ * client, and "acknowledged" when the client reports that to the cluster, which then stops delivering it.
  */
 
 import type { SavedState } from './saved-state.ts';
 import type { PushedMessage } from './server-line.ts';
 
-/** A node as a client sees it, with a display name and the address of its pipe service. */
+/** A node as a client sees it, with a display name and the address at which it accepts clients. */
 export interface ClientNode {
   /** Such as `n1`. Used only for display, and to match the name in `!leader|n2`. */
   readonly id: string;
@@ -27,9 +30,10 @@ export interface ClientMachineOptions extends ClientLimits {
   /** Returns a number in [0, 1). Used for jitter. */
   readonly random: () => number;
   /**
-   * A `device` receives all lines of its account, including rooms and what the account sends from other
-   * devices. The client falls back to `program` if the cluster does not support devices yet, or while an
-   * earlier run that was not a device has unanswered commands.
+   * A `program` receives only direct messages. A `device` receives every line (message or event) of its
+   * account's conversations, including rooms and what the account sends from other devices. The client falls
+   * back to `program` if the cluster does not support devices yet, or while an earlier run that was not a
+   * device has unanswered commands.
    */
   readonly as?: 'program' | 'device';
   /**
@@ -40,13 +44,15 @@ export interface ClientMachineOptions extends ClientLimits {
   /** `never`: ignore the addresses that nodes announce, because this client does not reach them by TCP. */
   readonly learnNodes?: 'from-notices' | 'never';
   /**
-   * With `in-queue`, a busy node queues password checks, and reports the client's position in the `place`
-   * notice. Otherwise the client retries until the node accepts.
+   * How to log in at a node that is busy checking passwords. With `in-queue`, the node queues the check, and
+   * reports the client's position in the `place` notice. With `again-and-again`, the client retries until the
+   * node accepts.
    */
   readonly passwords?: 'again-and-again' | 'in-queue';
   /**
-   * For a device that does not load history itself. With `all`, it receives every line that it missed,
-   * instead of a `gap` notice. The `backlog` input throttles those lines.
+   * What a device gets for the time that it was offline. With `all`, it receives every line that it missed,
+   * throttled by the `backlog` input. With `with-gap`, the node may skip lines and send a `gap` notice, and
+   * the device loads the history itself.
    */
   readonly catchUp?: 'all' | 'with-gap';
   /** Whether lines include `isComment` and `isContinued`. */
@@ -111,8 +117,8 @@ export interface ClientLimits {
    */
   readonly helloAfterReplies: number;
   /**
-   * After this many `!replaced|` with no stable connection in between, the client assumes that another
-   * program uses its identity.
+   * A node sends `!replaced|` when another connection uses this client's ID. After this many with no stable
+   * connection in between, the client assumes that another program uses its identity, and stops.
    */
   readonly maxReplaced: number;
 }
@@ -250,8 +256,8 @@ export interface ClientReply {
   /** The lines before the last. */
   readonly lines: readonly string[];
   /**
-   * The last line. For `ok` and refusals, lines and text together are the reply of part 1 (for `3`, the text
-   * alone is).
+   * The last line. For `ok` and refusals, `lines` and `text` together are the reply of protocol part 1. For a
+   * sent message (command `3`), `text` alone is.
    */
   readonly text: string;
 }

@@ -29,6 +29,7 @@ const UNREACHED: ReadonlyMap<string, string> = new Map([
   ['ENETUNREACH', 'host unreachable'],
 ]);
 
+/** Classifies an error as a TLS problem, a node that was never reached, or a connection that broke. */
 export function kindOfError({ code = '' }: NodeJS.ErrnoException): 'tls' | 'unreached' | 'broken' {
   if (TLS_ERRORS.has(code)) return 'tls';
   return UNREACHED.has(code) ? 'unreached' : 'broken';

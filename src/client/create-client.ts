@@ -1,6 +1,7 @@
 /*
- * Creates clients for Node.js. It connects the platform-independent client to TCP or TLS sockets and to a
- * state file.
+ * Creates clients for Node.js. `createClient` returns the full API, and `createCommandClient` only sends raw
+ * protocol lines. Both give the platform-independent client the two things that it needs, which follow below:
+ * TCP or TLS connections, and a state file.
  */
 
 import { connect, isIP, type Socket } from 'node:net';
@@ -43,11 +44,17 @@ export interface ChatClientOptions extends Omit<ClientOptions, 'nodes'> {
    * not reply to itself.
    */
   readonly ownMessages?: boolean;
-  /** With `as: 'device'`, whether the messages include notices, which programs must not reply to. */
+  /**
+   * With `as: 'device'`, whether the messages include those of the kind `notice`, which bots must not reply
+   * to.
+   */
   readonly notices?: boolean;
   /** Marks the account as a bot at each login. People see that, and `@all` does not include it. */
   readonly bot?: boolean;
-  /** Whether lines include `isComment` and `isContinued`. Needs version 6 of the rules. */
+  /**
+   * Whether received messages include `isComment` and `isContinued`. Needs a cluster that runs version 6 of
+   * the chat's rules.
+   */
   readonly flags?: boolean;
 }
 
@@ -67,7 +74,7 @@ export function createClient(options: ChatClientOptions): ChatClient {
   const { nodes, stateFile, giveUpAfterMs, limits, as, ownMessages, notices, bot, flags, ...callbacks } =
     options;
   const client = new ChatShell(
-    { nodes: readNodes(nodes), giveUpAfterMs, limits, as, ownMessages, notices, bot, flags },
+    { nodes: parseNodesOption(nodes), giveUpAfterMs, limits, as, ownMessages, notices, bot, flags },
     nodePlatform(stateFile),
     callbacks,
   );
@@ -81,7 +88,7 @@ export function createClient(options: ChatClientOptions): ChatClient {
   );
 }
 
-function readNodes(nodes: ChatClientOptions['nodes']): readonly ClientNode[] {
+function parseNodesOption(nodes: ChatClientOptions['nodes']): readonly ClientNode[] {
   if (!Array.isArray(nodes) || nodes.length === 0)
     throw new ClientError(
       'BAD_ARGUMENT',
@@ -100,6 +107,7 @@ function readNodes(nodes: ChatClientOptions['nodes']): readonly ClientNode[] {
   }
 }
 
+/** The options that both kinds of client share. */
 export interface ClientOptions extends ClientCallbacks {
   /** All nodes of the cluster; at least one. */
   readonly nodes: readonly ClientNode[];
@@ -135,7 +143,10 @@ export interface CommandClient {
   readonly unanswered: number;
   /** The last known ID of the account that the client is logged in as. */
   readonly login: string | null;
-  /** A device gets `ConversationLine`s as its messages. The value may change until the first connection. */
+  /**
+   * The kind of client; see `ClientOptions.as`. It may change until the first connection, because an old
+   * cluster does not support devices.
+   */
   readonly as: 'program' | 'device';
   /**
    * Stops accepting commands, waits up to `waitMs` (default 5,000) for outstanding replies, sends `bye` and
@@ -222,7 +233,7 @@ export class NodeConnection implements Connection {
     this.#socket.on('error', (error) => {
       this.#error = describeConnectionError(error);
     });
-    this.#socket.on('close', () => this.#listener?.ended(this.#error ?? explainEnd(this.#firstBytes)));
+    this.#socket.on('close', () => this.#listener?.ended(this.#error ?? explainClose(this.#firstBytes)));
   }
 
   write(text: string): void {
@@ -240,10 +251,10 @@ export class NodeConnection implements Connection {
  * Explains a closed connection from its first bytes. A node greets every client, so a missing greeting means
  * the wrong port.
  */
-function explainEnd(first: Uint8Array | null): string {
-  if (first === null)
+function explainClose(firstBytes: Uint8Array | null): string {
+  if (firstBytes === null)
     return 'it closed the connection without a greeting; check that this is its client port';
-  return Buffer.from(first.subarray(0, 5)).toString('latin1') === 'HTTP/'
+  return Buffer.from(firstBytes.subarray(0, 5)).toString('latin1') === 'HTTP/'
     ? 'this is an HTTP port; use the client port'
     : 'it closed the connection';
 }

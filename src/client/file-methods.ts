@@ -1,3 +1,9 @@
+/*
+ * The client library's methods for files. A file is first uploaded to a node over HTTP, which returns an
+ * upload ID. A protocol command then attaches that ID to a message. Failed transfers are retried, at the next
+ * node if this one dies.
+ */
+
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
@@ -39,11 +45,8 @@ interface UploadSource {
   readonly body: () => unknown;
 }
 
-/** The methods for files. Their bytes go over HTTP, to the node that the client is connected to. */
 export function fileMethods({ runCommand, escapeField }: CommandSender): FileClient {
-  /**
-   * Requests a URL on the connected node for an upload of this size. Downloads are addressed relative to it.
-   */
+  /** Requests an upload URL from the connected node, for a file of this size. */
   const requestUploadUrl = async (bytes: number, options: CommandOptions): Promise<URL> => {
     const { text } = await runCommand(`upload|${bytes}`, options);
     if (URL.canParse(text)) return new URL(text);
@@ -65,7 +68,7 @@ export function fileMethods({ runCommand, escapeField }: CommandSender): FileCli
         });
         return ((await response.json()) as { readonly id: string }).id;
       } catch (cause) {
-        if (hasBroken(cause)) brokenConnections += 1;
+        if (isBrokenConnection(cause)) brokenConnections += 1;
         if (brokenConnections < MAX_BROKEN_CONNECTIONS) throw cause;
         throw new ClientError('NOT_DONE', brokenUploadText(source.name), { cause });
       }
@@ -77,6 +80,7 @@ export function fileMethods({ runCommand, escapeField }: CommandSender): FileCli
       if (replyTo !== undefined) assertMessageRef(replyTo);
       const escapedCaption = caption === '' ? '' : escapeField(caption);
       const id = await upload(file, options);
+      // `answer` is the protocol's command for a reply with a file.
       const prefix = replyTo === undefined ? `file|${to}` : `answer|${messageIdOf(replyTo)}`;
       return readSent(await runCommand(`${prefix}|${id}|${escapedCaption}`, options));
     },
@@ -106,7 +110,7 @@ export function fileMethods({ runCommand, escapeField }: CommandSender): FileCli
 const connectionErrorOf = (error: unknown): NodeJS.ErrnoException | null =>
   error instanceof TypeError ? ((error.cause ?? error) as NodeJS.ErrnoException) : null;
 
-function hasBroken(error: unknown): boolean {
+function isBrokenConnection(error: unknown): boolean {
   const failure = connectionErrorOf(error);
   return failure !== null && kindOfError(failure) === 'broken';
 }
@@ -118,15 +122,18 @@ async function sourceOf(file: string | FileContent): Promise<UploadSource> {
   if (typeof file !== 'string')
     return { name: file.name, size: file.bytes.byteLength, body: () => file.bytes };
   try {
-    const found = await stat(file);
-    if (found.isFile()) return { name: basename(file), size: found.size, body: () => createReadStream(file) };
+    const stats = await stat(file);
+    if (stats.isFile()) return { name: basename(file), size: stats.size, body: () => createReadStream(file) };
   } catch (cause) {
     throw new ClientError('BAD_ARGUMENT', `${file} cannot be read: ${(cause as Error).message}`, { cause });
   }
   throw new ClientError('BAD_ARGUMENT', `${file} is not a file.`);
 }
 
-/** Sends a request to a node. Rejects with a `ClientError` if no other node would accept it either. */
+/**
+ * Sends an HTTP request to a node. Rejects with a `ClientError` if no other node would accept it either, and
+ * with another error if a retry may help.
+ */
 async function httpRequest(url: URL, { signal }: CommandOptions, init: object): Promise<Response> {
   const response = await fetch(url, { ...init, ...(signal && { signal: signal as AbortSignal }) }).catch(
     (cause: unknown) => {
@@ -148,7 +155,10 @@ async function httpRequest(url: URL, { signal }: CommandOptions, init: object): 
   throw new Error(message);
 }
 
-/** Retries a transfer, so that the next node takes over if one dies. */
+/**
+ * Retries a transfer, so that the next node takes over if one dies. A `ClientError` is final, and is not
+ * retried.
+ */
 async function withRetries<Value>({ signal }: CommandOptions, work: () => Promise<Value>): Promise<Value> {
   for (let tries = 1; ; tries++) {
     try {

@@ -1,6 +1,7 @@
 import { whenAborted, type AbortSignalLike } from '../base/arguments.ts';
 import type { PushedMessage } from './server-line.ts';
 
+/** A call of `next` that is waiting for a message. */
 interface Reader {
   readonly resolve: (message: PushedMessage | null) => void;
   readonly reject: (error: Error) => void;
@@ -12,9 +13,12 @@ type State =
   | { readonly kind: 'interrupted'; readonly error: Error }
   | { readonly kind: 'closed' };
 
-/** A queue of messages for one or more readers. Each message goes to one reader. */
+/**
+ * A queue of received messages for one or more readers (the loops over `client.messages()`). Each message
+ * goes to one reader. The cluster keeps its own copy of unread messages in the account's mailbox.
+ */
 export class Inbox {
-  readonly #waiting = new Map<number, PushedMessage>();
+  readonly #queued = new Map<number, PushedMessage>();
   /** Messages that a reader has taken but not finished. They are ignored if they arrive again. */
   readonly #inProgress = new Set<number>();
   readonly #readers = new Set<Reader>();
@@ -22,15 +26,15 @@ export class Inbox {
 
   /** The number of messages that no reader has taken yet. */
   get size(): number {
-    return this.#waiting.size;
+    return this.#queued.size;
   }
 
   add(message: PushedMessage): void {
-    if (this.#inProgress.has(message.id) || this.#waiting.has(message.id) || this.#state.kind === 'closed')
+    if (this.#inProgress.has(message.id) || this.#queued.has(message.id) || this.#state.kind === 'closed')
       return;
     const [reader] = this.#readers;
     if (reader === undefined) {
-      this.#waiting.set(message.id, message);
+      this.#queued.set(message.id, message);
       return;
     }
     this.#readers.delete(reader);
@@ -38,9 +42,12 @@ export class Inbox {
     reader.resolve(message);
   }
 
-  /** Drops messages that went back to the mailbox, except those that a reader is already handling. */
+  /**
+   * Drops messages that the cluster has taken back, to deliver them after the next login. Those that a reader
+   * is already handling are not affected.
+   */
   withdraw(ids: readonly number[]): void {
-    for (const id of ids) this.#waiting.delete(id);
+    for (const id of ids) this.#queued.delete(id);
   }
 
   /**
@@ -49,9 +56,9 @@ export class Inbox {
    */
   next(signal?: AbortSignalLike): Promise<PushedMessage | null> {
     if (signal?.aborted === true || this.#state.kind === 'closed') return Promise.resolve(null);
-    const [message] = this.#waiting.values();
+    const [message] = this.#queued.values();
     if (message !== undefined) {
-      this.#waiting.delete(message.id);
+      this.#queued.delete(message.id);
       this.#inProgress.add(message.id);
       return Promise.resolve(message);
     }
@@ -94,7 +101,7 @@ export class Inbox {
   /** Ends all reads. Queued messages are dropped here, but stay in the cluster's mailbox. */
   close(): void {
     this.#state = { kind: 'closed' };
-    this.#waiting.clear();
+    this.#queued.clear();
     for (const reader of this.#readers) reader.resolve(null);
     this.#readers.clear();
   }

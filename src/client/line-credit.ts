@@ -2,8 +2,9 @@
 const WINDOW = 1_000;
 
 /**
- * Credit-based flow control for the conversation lines that a node pushes (`credit` in docs/protocol.md). A
- * client cannot slow a node down by not reading the socket, because replies arrive on the same one.
+ * Credit-based flow control for the lines (messages and events of conversations) that a node pushes. The
+ * client grants credit with `credit|N`, and each line uses up one unit. A client cannot slow a node down by
+ * not reading the socket, because replies arrive on the same one.
  */
 export class LineCredit {
   /** The number of lines queued for the user. */
@@ -12,16 +13,17 @@ export class LineCredit {
   #granted = 0;
 
   /**
-   * Returns the `credit` request to send before the first `hello` of a connection.
-   * @param client `returning` asks for every missed line. `new` lets the node skip lines, because a new
-   *   device starts at its oldest undelivered direct message, and would otherwise get every room line since
-   *   then.
+   * Returns the `credit` request to send at the start of a connection, before the `hello` handshake.
+   * @param client a `returning` client asks for every line that it missed. A `new` one lets the node skip
+   * lines. Its stream starts at the account's oldest undelivered direct message, so it would otherwise get
+   * every room line since then.
    */
   open(client: 'new' | 'returning'): string {
     this.#granted = Math.max(0, WINDOW - this.backlog);
     return `credit|${this.#granted}${client === 'new' ? '' : '|all'}\n`;
   }
 
+  /** Counts one received line. */
   received(): void {
     this.#granted -= 1;
   }

@@ -2,12 +2,13 @@ import type { ClientLimits, ClientNode } from './client-types.ts';
 import type { LineDecoder } from './server-line.ts';
 
 /**
- * The state of the client's single connection to a node. `attempt` distinguishes it from earlier ones. Times
- * use the clock passed to `ClientMachine.handle`.
+ * The state of the client's single connection to a node. `attempt` distinguishes it from earlier ones, and
+ * `untilMs` is when the state times out. Times use the clock passed to `ClientMachine.handle`.
  */
 export type Link =
-  /** Not started, or after `bye`. Connects when there is something to send. */
+  /** Not started, or logged off with `bye`. Connects when there is something to send. */
   | { readonly kind: 'resting' }
+  /** Backing off before the next attempt. */
   | { readonly kind: 'waiting'; readonly untilMs: number }
   | {
       readonly kind: 'connecting';
@@ -34,7 +35,9 @@ export interface ReadyLink {
   readonly attempt: number;
   readonly node: ClientNode;
   readonly splitter: LineDecoder;
+  /** When the link became ready. */
   readonly sinceMs: number;
+  /** Whether a later `hello`, which also serves as a ping, is unanswered. */
   helloPending: 'yes' | 'no';
   /** When the node last sent anything. */
   lastContactMs: number;

@@ -1,6 +1,9 @@
 /*
  * The client library's API for single messages and for files. The methods for messages are implemented here,
  * and those for files in `file-methods.ts`.
+ *
+ * A "line" is one item of a conversation: a message or an event. "The rules" are the cluster's versioned chat
+ * logic, which an operator upgrades.
  */
 
 import {
@@ -28,7 +31,8 @@ export interface MessageClient {
   comment(message: MessageRef, text: string, options?: CommandOptions): Promise<SentMessage>;
   /**
    * Sends a text that bots do not reply to, to a room or a user. Use it for alerts, and where two bots could
-   * reply to each other forever. A direct notice reaches only devices, not `nc`.
+   * reply to each other forever. A direct notice reaches only clients made with `as: 'device'`, not raw
+   * connections such as `nc`.
    */
   notice(to: string, text: string, options?: CommandOptions): Promise<SentMessage>;
   /** Changes a message that this account wrote. */
@@ -50,8 +54,8 @@ export interface MessageClient {
   /** Mutes the thread that starts with this message, or unmutes it. Needs version 6 of the rules. */
   muteThread(message: MessageRef, isMuted: boolean, options?: CommandOptions): Promise<void>;
   /**
-   * Marks the account's Activity (its list of mentions and thread replies) as read on all devices: up to this
-   * message, or `only` this entry. Needs version 6 of the rules.
+   * Marks the account's Activity (its list of mentions and thread replies) as read on all devices, up to this
+   * message. With `only`, marks just this one entry. Needs version 6 of the rules.
    */
   markActivityRead(
     message: MessageRef,
@@ -79,8 +83,8 @@ export interface ThreadOptions extends CommandOptions {
 const THREAD_LIMIT = 100;
 
 /**
- * A message ID, or an object that has one, such as a line from `messages()` or the result of `send`. An
- * `edit` line refers to the edited message.
+ * A message ID, or an object that has one, such as a line from `messages()` or the result of `send`. A line
+ * of the kind `edit` stands for the edited message, whose ID is in `about`.
  */
 export type MessageRef =
   number | { readonly id: number; readonly kind?: string | undefined; readonly about?: number | undefined };
@@ -124,7 +128,10 @@ export interface FileClient {
    * with `NOT_DONE`.
    */
   sendFile(to: string, file: string | FileContent, options?: SendFileOptions): Promise<SentMessage>;
-  /** Sends up to ten files as one message. Resolves with its first line. Needs version 6 of the rules. */
+  /**
+   * Sends up to ten files as one message, which has a line for each file. Resolves with the first line. Needs
+   * version 6 of the rules.
+   */
   sendFiles(
     to: string,
     files: readonly (string | FileContent)[],
@@ -139,30 +146,31 @@ export interface FileClient {
   readFile(file: Pick<SentFile, 'id' | 'name'>, options?: CommandOptions): Promise<Uint8Array>;
 }
 
-/** An emoji below a message. */
+/** An emoji reaction to a message. */
 export interface Reaction {
   readonly emoji: string;
   /** How many people gave it. */
   readonly count: number;
-  /** Their names. A `Change` lists at most five, with the client's own account first. */
+  /** Their names. In an `onChange` event there are at most five, with the client's own account first. */
   readonly by: readonly string[];
 }
 
 /** Parses `👍 3 ann,bob,zoe|🎉 1 ann`. The text is empty if there are no reactions. */
 export const readReactions = (fields: string): readonly Reaction[] =>
-  fields.split('|').flatMap((one) => {
-    const [emoji = '', count = '', names = ''] = one.split(' ');
+  fields.split('|').flatMap((entry) => {
+    const [emoji = '', count = '', names = ''] = entry.split(' ');
     return emoji === ''
       ? []
-      : [{ emoji, count: Number(count), by: names.split(',').filter((it) => it !== '') }];
+      : [{ emoji, count: Number(count), by: names.split(',').filter((name) => name !== '') }];
   });
 
 export const conversationLinesOf = ({ lines }: ClientReply): readonly ConversationLine[] =>
   lines.flatMap((line) => parseConversationLine(line) ?? []);
 
 /**
- * Fetches pages until `limit` lines are collected or the last page is reached. A page may be empty.
- * `fetchPage` fetches the page at a cursor, which is empty for the first page unless `from` is given.
+ * Fetches pages until `limit` lines are collected or the last page is reached. A page may be empty. Each but
+ * the last ends with `more|CURSOR`. `fetchPage` gets that cursor; for the first page it gets `from`, or an
+ * empty string.
  */
 export async function fetchPages(
   fetchPage: (from: string) => Promise<ClientReply>,
@@ -170,13 +178,13 @@ export async function fetchPages(
   limit: number,
 ): Promise<readonly ConversationLine[]> {
   const found: ConversationLine[] = [];
-  let next = from === undefined ? '' : `${from}`;
+  let cursor = from === undefined ? '' : `${from}`;
   for (;;) {
-    const reply = await fetchPage(next);
+    const reply = await fetchPage(cursor);
     found.push(...conversationLinesOf(reply));
-    const [, more] = /^more\|(\d+)$/.exec(reply.text) ?? [];
-    if (more === undefined || found.length >= limit) return found.slice(0, limit);
-    next = more;
+    const [, nextCursor] = /^more\|(\d+)$/.exec(reply.text) ?? [];
+    if (nextCursor === undefined || found.length >= limit) return found.slice(0, limit);
+    cursor = nextCursor;
   }
 }
 
@@ -192,7 +200,7 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
     assertMessageRef(message);
     return runCommand(`${verb}|${messageIdOf(message)}${rest}`, options);
   };
-  const withText = async (
+  const sendWithText = async (
     verb: string,
     message: MessageRef,
     text: string,
@@ -201,7 +209,7 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
     assertText('text', text);
     return sendForMessage(verb, message, `|${escapeField(text)}`, options);
   };
-  const withEmoji = async (
+  const sendWithEmoji = async (
     verb: string,
     message: MessageRef,
     emoji: string,
@@ -225,7 +233,7 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
           'BAD_ARGUMENT',
           'Cannot reply to a notice, because two bots could then reply to each other forever.',
         );
-      return readSent(await withText(verb, message, text, options));
+      return readSent(await sendWithText(verb, message, text, options));
     };
 
   return {
@@ -237,13 +245,13 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
       return readSent(await runCommand(`notice|${to}|${escapeField(text)}`, options));
     },
     async edit(message, text, options = {}) {
-      await withText('edit', message, text, options);
+      await sendWithText('edit', message, text, options);
     },
     async delete(message, options = {}) {
       await sendForMessage('delete', message, '', options);
     },
-    react: (message, emoji, options = {}) => withEmoji('react', message, emoji, options),
-    unreact: (message, emoji, options = {}) => withEmoji('unreact', message, emoji, options),
+    react: (message, emoji, options = {}) => sendWithEmoji('react', message, emoji, options),
+    unreact: (message, emoji, options = {}) => sendWithEmoji('unreact', message, emoji, options),
     async reactions(message, options = {}) {
       assertMessageRef(message);
       const id = messageIdOf(message);

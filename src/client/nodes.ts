@@ -1,8 +1,12 @@
 import { addressRule, formatAddress } from '../config/address.ts';
 import type { ClientNode } from './client-types.ts';
 
-/* Parses node addresses, and chooses the next node after a failure. */
+/*
+ * The client's list of nodes: parsing their addresses, choosing the next one after a failure (`NodeRotation`,
+ * with backoff), and explaining why none is available (`FailedNodes`).
+ */
 
+/** Matches `[IPv6]:port` or `host:port`. */
 const ADDRESS = /^(?:\[([0-9A-Fa-f:.]+)\]|([^\s:[\]]+)):(\d{1,5})$/;
 
 const TLS = 'tls://';
@@ -34,16 +38,16 @@ export function assertUniformTls(nodes: readonly ClientNode[]): void {
 }
 
 /** More nodes than any cluster has. Further ones are ignored. */
-const MAX_LEARNED = 32;
+const MAX_ANNOUNCED_NODES = 32;
 
 /**
- * Reads the text of a `!nodes|` notice, `n1 127.0.0.1:6666,n4 [::1]:6671`. Skips invalid and unreachable
- * addresses.
+ * Parses the text of the notice in which a node announces the cluster's nodes, such as
+ * `n1 127.0.0.1:6666,n4 [::1]:6671`. Skips invalid entries.
  */
 export function parseNodesNotice(text: string): readonly ClientNode[] {
-  return text.split(',', MAX_LEARNED).flatMap((item) => {
-    const [id, address, ...more] = item.trim().split(' ');
-    if (id === undefined || id === '' || address === undefined || more.length > 0) return [];
+  return text.split(',', MAX_ANNOUNCED_NODES).flatMap((item) => {
+    const [id, address, ...extraFields] = item.trim().split(' ');
+    if (id === undefined || id === '' || address === undefined || extraFields.length > 0) return [];
     const [, bracketed, plain, digits = ''] = ADDRESS.exec(address) ?? [];
     const host = bracketed ?? plain;
     const port = Number(digits);
@@ -94,6 +98,7 @@ export class NodeRotation {
   #nodes: readonly ClientNode[];
   readonly #backoff: Backoff;
   #index: number;
+  /** Failed connections in a row, across all nodes. */
   #failures = 0;
   #preferred: string | null = null;
 
@@ -146,11 +151,11 @@ export class NodeRotation {
     const next = (this.#index + 1) % this.#nodes.length;
     this.#index = preferred === -1 || preferred === this.#index ? next : preferred;
     this.#preferred = null;
-    const rounds = Math.floor(this.#failures / this.#nodes.length);
-    return rounds === 0 ? 0 : backoffMs(this.#backoff, rounds);
+    const failedRounds = Math.floor(this.#failures / this.#nodes.length);
+    return failedRounds === 0 ? 0 : backoffMs(this.#backoff, failedRounds);
   }
 
-  /** Whether a node is left that has not failed since the last good connection. */
+  /** Whether another node is left that has not failed since the last stable connection. */
   get hasUntried(): boolean {
     return this.#failures < this.#nodes.length - 1;
   }

@@ -5,7 +5,8 @@ import { readReactions, type Reaction } from './messages.ts';
 
 /**
  * A change in the chat, with the new state. Later versions may add kinds, so ignore those that you do not
- * know.
+ * know. `upTo`, `after` and the like are IDs of lines, that is, of messages and events, which increase over
+ * time.
  */
 export type Change =
   /** All reactions that a message has now. */
@@ -23,9 +24,9 @@ export type Change =
   /** Everything that the account wrote in this conversation has been received, up to this message. */
   | { readonly kind: 'received'; readonly conversation: string; readonly upTo: number }
   /**
-   * Lines with IDs above `after` and up to `upTo` are skipped, except direct messages that no device has
-   * received. `history` has them. This happens only at the first login of a new client, or at a node of
-   * version 0.5.1 or earlier.
+   * The node skipped the lines with IDs above `after` and up to `upTo`, except direct messages that no device
+   * has received. Load them with `history`. This happens only at the first login of a new client, or at a
+   * node of version 0.5.1 or earlier.
    */
   | { readonly kind: 'gap'; readonly after: number; readonly upTo: number }
   /**
@@ -34,8 +35,9 @@ export type Change =
    */
   | { readonly kind: 'rules'; readonly version: number }
   /**
-   * The account's read marks in Activity (its list of mentions and thread replies), and the first messages of
-   * its muted threads. Sent from version 6 of the rules on.
+   * The state of the account's Activity, its list of mentions and thread replies. All entries up to
+   * `readUpTo` are read, and so are the single entries in `opened`. `muted` has the first messages of muted
+   * threads. Sent from version 6 of the rules on.
    */
   | {
       readonly kind: 'activity-marks';
@@ -43,9 +45,9 @@ export type Change =
       readonly opened: readonly number[];
       readonly muted: readonly number[];
     }
-  /** `chats` and `rooms` may have changed, so reload them. */
+  /** The results of `client.chats()` and `client.rooms()` may have changed, so reload them. */
   | { readonly kind: 'chats' }
-  /** This person came online, went offline, or changed their profile: see `profile`. */
+  /** This person came online, went offline, or changed their profile, which `client.profile()` loads. */
   | { readonly kind: 'online' | 'offline' | 'profile'; readonly name: string };
 
 const idsIn = (field: string): readonly number[] => (field === '' ? [] : field.split(',').map(Number));

@@ -1,7 +1,11 @@
 /*
- * The client's queue of unanswered commands, and the checks that decide when a command may be sent. Commands
- * are lines of the pipe protocol (docs/protocol.md), such as `3|wayne|hello`. `6|id` acknowledges received
- * messages.
+ * The client's queue of unanswered commands (`Outbox`), and the checks that decide whether and when a command
+ * may be sent.
+ *
+ * Commands are lines of the pipe protocol (docs/protocol.md), such as `3|wayne|hello`. A command is first
+ * *waiting*, then gets a *number* when it is sent, and is *in flight* until it is answered or the connection
+ * is lost. The client sends two kinds of line by itself: `6|id` acknowledges received messages, and `hello`
+ * confirms received replies, so that the cluster can discard its copies.
  */
 
 import type { Acknowledgement } from './shown-messages.ts';
@@ -21,10 +25,10 @@ export function validateLine(line: string, maxBytes: number): string | undefined
 
 /** How a command affects the login if it succeeds. */
 export type LoginEffect =
-  /** `id` is empty if only the reply identifies the account. */
+  /** Logs in as this account. `id` is empty if only the reply identifies the account. */
   | { readonly kind: 'login'; readonly id: string }
   /** `bye` ends the connection. The client is still logged in when it reconnects. */
-  | { readonly kind: 'part' }
+  | { readonly kind: 'bye' }
   /** `5|id` logs the client out if it deletes the client's own account. */
   | { readonly kind: 'delete'; readonly id: string }
   | { readonly kind: 'none' };
@@ -49,7 +53,7 @@ export function loginEffect(line: string): LoginEffect {
     case '5':
       return { kind: 'delete', id: account.trim() };
     case 'bye':
-      return { kind: 'part' };
+      return { kind: 'bye' };
     default:
       return { kind: 'none' };
   }
@@ -77,7 +81,7 @@ export const holdsPassword = (line: string): boolean =>
  */
 export function needsConfirmedReplies(line: string): boolean {
   const { kind } = loginEffect(line);
-  return kind === 'delete' || kind === 'part';
+  return kind === 'delete' || kind === 'bye';
 }
 
 /** A user command that was never sent, and so has no number yet. */
@@ -141,15 +145,18 @@ export class Outbox {
     this.#maxWaiting = maxWaiting;
   }
 
-  /** Restores the commands of an earlier run. The numbered ones are in doubt. */
+  /**
+   * Restores the commands of an earlier run. The numbered ones are in doubt, which means that they may have
+   * run.
+   */
   restore(saved: SavedState): void {
     this.#nextNumber = saved.nextNumber;
     for (const { number, line } of saved.unanswered) {
-      const acknowledged = /^6\|(\d+)$/.exec(line)?.[1];
+      const acknowledgedId = /^6\|(\d+)$/.exec(line)?.[1];
       const purpose: Purpose =
-        acknowledged === undefined
+        acknowledgedId === undefined
           ? { kind: 'user', command: { requestId: null, line, deadlineMs: null } }
-          : { kind: 'acknowledge', what: { id: Number(acknowledged), covers: [] } };
+          : { kind: 'acknowledge', what: { id: Number(acknowledgedId), covers: [] } };
       this.#numbered.set(number, { ...newCommand(number, line, purpose), doubt: 'possible' });
     }
     this.#waiting = saved.waiting.map((line) => ({ requestId: null, line, deadlineMs: null }));
@@ -187,33 +194,34 @@ export class Outbox {
     return count;
   }
 
+  /** Whether an acknowledgement of messages is unanswered. */
   get isAcknowledging(): boolean {
-    return this.#some((command) => command.purpose.kind === 'acknowledge');
+    return this.#someNumbered((command) => command.purpose.kind === 'acknowledge');
   }
 
   /** Whether a numbered command may change the login. */
   get isChangingLogin(): boolean {
-    return this.#some((command) => changesLogin(command.line));
+    return this.#someNumbered((command) => changesLogin(command.line));
   }
 
   get(number: number): NumberedCommand | undefined {
     return this.#numbered.get(number);
   }
 
-  add(command: WaitingCommand): 'taken' | 'full' {
+  add(command: WaitingCommand): 'added' | 'full' {
     if (this.#waiting.length >= this.#maxWaiting) return 'full';
     this.#waiting.push(command);
-    return 'taken';
+    return 'added';
   }
 
   /** Gives the first waiting command its number. */
   numberFirst(): NumberedCommand | undefined {
     const command = this.#waiting.shift();
-    return command === undefined ? undefined : this.#number(command.line, { kind: 'user', command });
+    return command === undefined ? undefined : this.#assignNumber(command.line, { kind: 'user', command });
   }
 
   numberAcknowledgement(what: Acknowledgement): NumberedCommand {
-    return this.#number(`6|${what.id}`, { kind: 'acknowledge', what });
+    return this.#assignNumber(`6|${what.id}`, { kind: 'acknowledge', what });
   }
 
   /** The lowest-numbered command to resend, unless it has to wait for its retry. */
@@ -284,16 +292,16 @@ export class Outbox {
   resetSession(): readonly NumberedCommand[] {
     this.connectionLost();
     const all = this.numbered;
-    const notDone = all.flatMap(({ doubt, purpose }) =>
+    const notRun = all.flatMap(({ doubt, purpose }) =>
       doubt === 'none' && purpose.kind === 'user' ? [purpose.command] : [],
     );
     this.#numbered.clear();
     this.#nextNumber = 1;
-    this.#waiting.unshift(...notDone);
+    this.#waiting.unshift(...notRun);
     return all.filter((command) => command.doubt === 'possible' && command.purpose.kind === 'user');
   }
 
-  #number(line: string, purpose: Purpose): NumberedCommand {
+  #assignNumber(line: string, purpose: Purpose): NumberedCommand {
     const command = newCommand(this.#nextNumber, line, purpose);
     this.#nextNumber += 1;
     this.#numbered.set(command.number, command);
@@ -304,7 +312,7 @@ export class Outbox {
     if (command.sendState.kind === 'sent' && this.#numbered.has(command.number)) this.#inFlight -= 1;
   }
 
-  #some(test: (command: NumberedCommand) => boolean): boolean {
+  #someNumbered(test: (command: NumberedCommand) => boolean): boolean {
     for (const command of this.#numbered.values()) if (test(command)) return true;
     return false;
   }

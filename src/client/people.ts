@@ -36,8 +36,8 @@ export interface PeopleClient {
    */
   setStatusEnd(until: string, options?: CommandOptions): Promise<void>;
   /**
-   * Pauses notifications every day, as in `22:00-07:00 Europe/Berlin`; empty: never. Needs version 6 of the
-   * rules.
+   * Pauses notifications every day during these hours, as in `22:00-07:00 Europe/Berlin`. An empty text turns
+   * that off. Needs version 6 of the rules.
    */
   setQuietHours(hours: string, options?: CommandOptions): Promise<void>;
   /** Sets the away message, up to 100 characters. An empty text clears it. */
@@ -126,7 +126,10 @@ export function readAppPassword(fields: string): AppPassword {
 
 const PEOPLE_LIMIT = 100;
 
-/** The methods for profiles. `account` returns the ID of the client's account, or null. */
+/**
+ * The methods for profiles. `account` returns the ID of the client's account (its name followed by `123`), or
+ * null if it is logged out.
+ */
 export function peopleMethods({ runCommand }: CommandSender, account: () => string | null): PeopleClient {
   const setField = async (field: string, text: string, options: CommandOptions): Promise<void> => {
     assertText(field, text);
@@ -146,12 +149,12 @@ export function peopleMethods({ runCommand }: CommandSender, account: () => stri
       assertWholeNumber('limit', limit, 1);
       const query = words.replaceAll(/[|\r\n]/g, ' ').trim();
       const found: Person[] = [];
-      for (let after = ''; ;) {
-        const { lines, text } = await runCommand(`people|${query}${after}`, options);
+      for (let cursorField = ''; ;) {
+        const { lines, text } = await runCommand(`people|${query}${cursorField}`, options);
         found.push(...lines.map(readPerson));
-        const [, next] = /^more\|(\d+)$/.exec(text) ?? [];
-        if (next === undefined || found.length >= limit) return found.slice(0, limit);
-        after = `|${next}`;
+        const [, nextCursor] = /^more\|(\d+)$/.exec(text) ?? [];
+        if (nextCursor === undefined || found.length >= limit) return found.slice(0, limit);
+        cursorField = `|${nextCursor}`;
       }
     },
     async profile(name, options = {}) {

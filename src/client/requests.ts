@@ -125,10 +125,10 @@ export function assertWholeNumber(argument: string, value: unknown, min: number)
     throw badArgument(`${argument} must be a whole number from ${min}, not ${describeValue(value)}.`);
 }
 
-export function assertOneOf(argument: string, value: unknown, choice: readonly string[]): void {
-  if (typeof value !== 'string' || !choice.includes(value))
+export function assertOneOf(argument: string, value: unknown, choices: readonly string[]): void {
+  if (typeof value !== 'string' || !choices.includes(value))
     throw badArgument(
-      `${argument} must be ${choice.map((it) => `'${it}'`).join(' or ')}, not ${describeValue(value)}.`,
+      `${argument} must be ${choices.map((choice) => `'${choice}'`).join(' or ')}, not ${describeValue(value)}.`,
     );
 }
 
@@ -137,6 +137,7 @@ export function assertText(argument: string, value: unknown): void {
     throw badArgument(`${argument} must be a string, not ${describeValue(value)}.`);
 }
 
+/** Checks that a value is an object with a message ID. Unless it is `needed`, it may be undefined. */
 export function assertMessage(value: unknown, use: 'needed' | 'optional' = 'optional'): void {
   if (value === undefined && use === 'optional') return;
   const id = typeof value === 'object' && value !== null && 'id' in value ? value.id : undefined;
@@ -144,7 +145,10 @@ export function assertMessage(value: unknown, use: 'needed' | 'optional' = 'opti
     throw badArgument(`a message must be an object with an id, not ${describeValue(value)}.`);
 }
 
-/** Checks that a message includes its conversation. The result of `send` does not. */
+/**
+ * Checks that a value is a line, that is, a message that also names its conversation. The result of `send`
+ * does not.
+ */
 export function assertLine(value: unknown): void {
   assertMessage(value, 'needed');
   if (typeof value === 'object' && value !== null && !('conversation' in value))
@@ -203,7 +207,8 @@ export interface KeptMessage {
   readonly text: string;
 }
 
-const CODES: Readonly<Record<string, ClientErrorCode>> = {
+/** The error code for each reply code of the protocol. */
+const ERROR_CODE_BY_REPLY: Readonly<Record<string, ClientErrorCode>> = {
   invalid: 'INVALID_COMMAND',
   taken: 'TAKEN',
   'not-found': 'NOT_FOUND',
@@ -226,11 +231,11 @@ export function assertOk(reply: ClientReply, lastError: string | null = null): C
   const isGivenUp = code === 'unavailable' || code === 'unknown';
   const replyText = withoutBrackets(reply.text);
   const text = isGivenUp && lastError !== null ? `${replyText} Last error: ${lastError}` : replyText;
-  const known = Object.hasOwn(CODES, code) ? CODES[code] : undefined;
+  const known = Object.hasOwn(ERROR_CODE_BY_REPLY, code) ? ERROR_CODE_BY_REPLY[code] : undefined;
   throw new ClientError(known ?? 'REFUSED', text === '' ? `The cluster answered ${code}.` : text);
 }
 
-/** The ID of an account, from its name or ID. */
+/** The ID of an account, which is its name followed by `123`. Accepts the name or the ID. */
 export const accountId = (account: string): string => (/.123$/.test(account) ? account : `${account}123`);
 
 /** Parses the reply to a successful login. The name has its original capitalization. */
@@ -254,17 +259,18 @@ export function readSent({ lines }: ClientReply): SentMessage {
   return {
     id: Number(fields.get('id')),
     time: fields.get('at') ?? '',
-    // A line in a room is available to all members at once.
+    // The state of a message to a room is `said`. That counts as `pushed`, because all members can read it at
+    // once.
     state: fields.get('state') === 'kept' ? 'kept' : 'pushed',
   };
 }
 
-/** Parses the reply to `2`, which lists accounts. */
+/** Parses the reply to command `2`, which lists accounts. */
 export const readNames = ({ text }: ClientReply): readonly string[] => namesInList(text);
 
 /**
- * Parses the reply to `4`, which reads a mailbox. It has a heading and a line for each message, or a single
- * line if there are none.
+ * Parses the reply to command `4`, which reads a mailbox. It has a heading and a line for each message, or a
+ * single line if there are none.
  */
 export const readMailbox = ({ lines, text }: ClientReply): readonly KeptMessage[] =>
   [...lines, text].slice(1).map(messageInMailboxLine);

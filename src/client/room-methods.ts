@@ -1,3 +1,11 @@
+/*
+ * The client library's methods for rooms and conversations: the public interface, its options, and the
+ * implementation, which builds protocol lines (docs/protocol.md) and parses the replies.
+ *
+ * A "line" of a conversation is a message or an event. "The rules" are the cluster's versioned chat logic,
+ * which an operator upgrades.
+ */
+
 import { messageIdOf, fetchPages, conversationLinesOf, type MessageRef } from './messages.ts';
 import {
   assertAccount,
@@ -36,8 +44,8 @@ export interface RoomClient {
   /** Creates a room, and joins it as its owner. Rejects with `TAKEN` if the name is in use. */
   createRoom(room: string, options?: CreateRoomOptions): Promise<void>;
   /**
-   * Opens the group conversation of these users and the account, up to 20 people in all. Resolves with the
-   * name of its room.
+   * Opens the group conversation of these users and the account, up to 20 people in all. Resolves with its
+   * generated room name, which the other methods accept.
    */
   talk(names: readonly string[], options?: CommandOptions): Promise<string>;
   /** Joins a room. Also resolves if the account is already a member. */
@@ -128,7 +136,8 @@ export interface RoomChanges extends CommandOptions {
   /** Who may join. */
   readonly entry?: Room['entry'] | undefined;
   /**
-   * `shown`: new members may read what is said from now on. `hidden`: only what is said after they joined.
+   * Whether new members may read earlier history. With `shown`, they may read everything that is written
+   * after this change. With `hidden`, they see only what is written after they joined.
    */
   readonly past?: Room['past'] | undefined;
   /** Who may write: everybody in it, its operators and speakers, or nobody, which archives the room. */
@@ -161,7 +170,7 @@ const PAGE_SIZE = 100;
 const HISTORY_LIMIT = 20;
 const SEARCH_LIMIT = 50;
 
-/** The methods for rooms and conversations. Each builds protocol lines and parses the replies. */
+/** Implements `RoomClient`. In the helpers, `rest` holds any further fields, each with its leading `|`. */
 export function roomMethods({ runCommand, escapeField }: CommandSender): RoomClient {
   const sendForRoom = async (
     verb: string,
@@ -183,8 +192,8 @@ export function roomMethods({ runCommand, escapeField }: CommandSender): RoomCli
       const { entry = 'open', past = 'hidden' } = options;
       assertOneOf('entry', entry, ['open', 'invited']);
       assertOneOf('past', past, ['shown', 'hidden']);
-      const kind = `${entry === 'invited' ? '|invited' : ''}${past === 'shown' ? '|all' : ''}`;
-      await runCommand(`create|${room}${kind}`, options);
+      const settings = `${entry === 'invited' ? '|invited' : ''}${past === 'shown' ? '|all' : ''}`;
+      await runCommand(`create|${room}${settings}`, options);
     },
     async talk(names, options = {}) {
       for (const name of names) assertAccount('names', name);
@@ -280,9 +289,9 @@ export function roomMethods({ runCommand, escapeField }: CommandSender): RoomCli
       if (before !== undefined) assertWholeNumber('before', before, 1);
       assertWholeNumber('limit', limit, 1);
       // A `|` would end the field.
-      const wanted = words.replaceAll(/[|\r\n]/g, ' ');
-      const fetchPage = (below: string) =>
-        runCommand(`search|${wanted}|${conversation ?? ''}|${below}`, options);
+      const query = words.replaceAll(/[|\r\n]/g, ' ');
+      const fetchPage = (cursor: string) =>
+        runCommand(`search|${query}|${conversation ?? ''}|${cursor}`, options);
       return fetchPages(fetchPage, before, limit);
     },
     async chats(options = {}) {
@@ -310,6 +319,9 @@ export function roomMethods({ runCommand, escapeField }: CommandSender): RoomCli
   };
 }
 
+/**
+ * Pages backwards through the history. Returns the newest `limit` lines before the ID `before`, oldest first.
+ */
 async function linesBefore(
   runCommand: CommandSender['runCommand'],
   conversation: string,
@@ -322,8 +334,8 @@ async function linesBefore(
   let remaining = limit;
   for (;;) {
     const count = Math.min(remaining, PAGE_SIZE);
-    const where = from === undefined ? `${count}` : `before|${from}|${count}`;
-    const reply = await runCommand(`history|${conversation}|${where}`, options);
+    const range = from === undefined ? `${count}` : `before|${from}|${count}`;
+    const reply = await runCommand(`history|${conversation}|${range}`, options);
     const page = conversationLinesOf(reply);
     pages.unshift(page);
     remaining -= page.length;
@@ -332,6 +344,9 @@ async function linesBefore(
   }
 }
 
+/**
+ * Pages forwards through the history. Returns the oldest `limit` lines between the IDs `after` and `before`.
+ */
 async function linesAfter(
   runCommand: CommandSender['runCommand'],
   conversation: string,
@@ -346,10 +361,10 @@ async function linesAfter(
     const count = Math.min(limit - lines.length, PAGE_SIZE);
     const reply = await runCommand(`history|${conversation}|after|${from}|${count}`, options);
     const page = conversationLinesOf(reply);
-    const wanted = page.filter(({ id }) => id < before);
-    lines.push(...wanted);
+    const inRange = page.filter(({ id }) => id < before);
+    lines.push(...inRange);
     from = page.at(-1)?.id;
-    const isLastPage = reply.text !== 'more' || from === undefined || wanted.length < page.length;
+    const isLastPage = reply.text !== 'more' || from === undefined || inRange.length < page.length;
     if (isLastPage || lines.length >= limit) return lines;
   }
 }

@@ -1,14 +1,16 @@
 import { decodeDeviceText } from '../chat/text/visible-text.ts';
 
 /*
- * Parsers for the cluster's replies about rooms and conversations (docs/protocol.md, "Fields for programs").
+ * The types and parsers of the cluster's replies about rooms and conversations. Each reply line has the form
+ * `name|key=value;key=value|text` (docs/protocol.md, "Fields for programs"). "The rules" are the cluster's
+ * versioned chat logic, so older clusters omit some fields.
  */
 
 /** A room, as the account sees it. */
 export interface Room {
   /** With its `#`. */
   readonly name: string;
-  /** Without `#`, if the room has one. From version 6 of the rules on. */
+  /** A name for display, without `#`. Optional, and sent from version 6 of the rules on. */
   readonly displayName?: string;
   /** The user who sent the account's pending invitation. From version 6 of the rules on. */
   readonly invitedBy?: string;
@@ -16,15 +18,21 @@ export interface Room {
   readonly entry: 'open' | 'invited';
   /** How many people are in it. */
   readonly members: number;
-  /** The account's role in the room. It is `member` for an operator, and `none` for a banned account. */
+  /**
+   * The account's basic role in the room. It is `member` for a room operator, and `none` for a banned
+   * account. See also `rank`.
+   */
   readonly role: 'owner' | 'member' | 'invited' | 'none';
-  /** Like `role`, but with separate values for operators and banned accounts. */
+  /** The detailed form of `role`, with separate values for room operators and banned accounts. */
   readonly rank: Room['role'] | 'operator' | 'banned';
   /** Whether new members may read what was said before they joined. */
   readonly past: 'shown' | 'hidden';
   /** Empty if there is none. */
   readonly topic: string;
-  /** Who may write: all members, only operators and speakers, or nobody (the room is archived). */
+  /**
+   * Who may write: all members, only operators and speakers (members who were given that right), or nobody
+   * (the room is archived).
+   */
   readonly writes: RoomWriters;
   /** Whether the account may write there now. */
   readonly mayWrite: boolean;
@@ -41,7 +49,7 @@ export interface Member {
   readonly name: string;
   /** The name shown to people, in any script. Empty if there is none. */
   readonly displayName: string;
-  /** An operator's role is `member`. */
+  /** The basic role, which is `member` for a room operator. `rank` tells the two apart. */
   readonly role: 'owner' | 'member';
   readonly rank: 'owner' | 'operator' | 'member';
   /** A member who may write where only operators may. */
@@ -80,7 +88,7 @@ export interface Chat {
   readonly name: string;
   /** The room's display name, if it has one, without `#`. From version 6 of the rules on. */
   readonly displayName?: string;
-  /** The newest message. */
+  /** The ID of the newest message. */
   readonly last: number;
   /** When that was sent, as an ISO-8601 time. */
   readonly time: string;
@@ -181,7 +189,7 @@ export function readChat(fields: string): Chat {
     time: attribute('at'),
     unread: Number(attribute('unread')),
     mentions: Number(attribute('mentions')),
-    notify: levelOf(attribute('notify'), name),
+    notify: notifyLevelOf(attribute('notify'), name),
     readUpTo: Number(attribute('read')),
     unreadFrom: Number(attribute('marked')),
     isStarred: attribute('star') === 'yes',
@@ -197,23 +205,27 @@ export function readChat(fields: string): Chat {
  */
 function participantsIn(attributes: string): readonly string[] | null {
   const value = parseFields(attributes).get('talk');
-  return value === undefined ? null : value.split(',').filter((it) => it !== '');
+  return value === undefined ? null : value.split(',').filter((name) => name !== '');
 }
 
 /** Defaults to `all` if the field is missing. */
 const writersOf = (value: string): RoomWriters =>
   value === 'operators' || value === 'nobody' ? value : 'all';
 
-/** Older clusters do not send the level, so the default applies. */
-function levelOf(value: string, conversation: string): NotifyLevel {
+/**
+ * Parses a notification level. Older clusters do not send it, so the default for the kind of conversation
+ * applies.
+ */
+function notifyLevelOf(value: string, conversation: string): NotifyLevel {
   if (value === 'all' || value === 'mentions' || value === 'none') return value;
   return conversation.startsWith('#') ? 'mentions' : 'all';
 }
 
-/** A property that is left out if its value is empty. */
+/** Returns `{ [key]: value }` for spreading into an object, or nothing if the value is empty. */
 export const optional = <Key extends string>(key: Key, value: string): Partial<Record<Key, string>> =>
   value === '' ? {} : ({ [key]: value } as Record<Key, string>);
 
+/** Parses `key=value;key=value`, and returns a getter. A missing key gives an empty string. */
 export function fieldReader(text: string): (name: string) => string {
   const attributes = parseFields(text);
   return (name) => attributes.get(name) ?? '';

@@ -1,3 +1,8 @@
+/*
+ * The format of the client's saved state, with its validation, and the generator of the random client ID in
+ * it.
+ */
+
 /**
  * The state that lets a restarted client resume without sending or showing anything twice. `clientId` is a
  * secret, and lines may hold passwords.
@@ -5,16 +10,17 @@
 export interface SavedState {
   readonly version: 1;
   readonly clientId: string;
+  /** The number for the next command. The cluster uses these numbers to detect a resent command. */
   readonly nextNumber: number;
   /** Commands that have a number and no final reply yet, lowest first. The cluster may have run them. */
   readonly unanswered: readonly { readonly number: number; readonly line: string }[];
   /** Commands that were never sent. */
   readonly waiting: readonly string[];
-  /** Messages that were shown and whose acknowledgement is not confirmed. */
+  /** The IDs of messages that the user has seen, and that the cluster may still deliver again. */
   readonly shown: readonly number[];
   /** The last known ID of the account that the client is logged in as. */
   readonly login: string | null;
-  /** Set if the client connected as a device. */
+  /** Set if the client connected as a device, which receives all conversations of its account. */
   readonly device?: true;
 }
 
@@ -31,7 +37,7 @@ export function parseSavedState(text: string): SavedState | undefined {
   }
   if (!isSavedState(json)) return undefined;
   const { unanswered, nextNumber } = json;
-  const ascending = unanswered.every((one, at) => one.number > (unanswered[at - 1]?.number ?? 0));
+  const ascending = unanswered.every((item, at) => item.number > (unanswered[at - 1]?.number ?? 0));
   return ascending && (unanswered.at(-1)?.number ?? 0) < nextNumber ? json : undefined;
 }
 
@@ -47,23 +53,23 @@ function isSavedState(value: unknown): value is SavedState {
     version === 1 &&
     typeof clientId === 'string' &&
     CLIENT_ID.test(clientId) &&
-    isNumber(nextNumber) &&
+    isPositiveInteger(nextNumber) &&
     isListOf(isUnanswered, unanswered) &&
     isListOf(isLine, waiting) &&
-    isListOf(isNumber, shown) &&
+    isListOf(isPositiveInteger, shown) &&
     (login === null || typeof login === 'string')
   );
 }
 
 const isUnanswered = (value: unknown): boolean =>
-  hasExactKeys(['number', 'line'], value) && isNumber(value['number']) && isLine(value['line']);
+  hasExactKeys(['number', 'line'], value) && isPositiveInteger(value['number']) && isLine(value['line']);
 
 const isLine = (value: unknown): boolean => typeof value === 'string' && value !== '';
 
-const isNumber = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) > 0;
+const isPositiveInteger = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) > 0;
 
-const isListOf = (isOne: (value: unknown) => boolean, value: unknown): boolean =>
-  Array.isArray(value) && value.every(isOne);
+const isListOf = (isItem: (value: unknown) => boolean, value: unknown): boolean =>
+  Array.isArray(value) && value.every(isItem);
 
 /** Whether a value is an object with exactly these keys. */
 function hasExactKeys(keys: readonly string[], value: unknown): value is Readonly<Record<string, unknown>> {

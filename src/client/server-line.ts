@@ -2,6 +2,10 @@
  * Parses the lines that a node sends to a client: replies, pushed messages and notices. docs/protocol.md
  * describes them. Its part 2 adds numbered commands, and its part 3 adds devices, which are clients that
  * receive all conversations of an account.
+ *
+ * "Line" has two meanings here. A `ServerLine` is a line of text on the connection. A `ConversationLine` is
+ * one item of a conversation's history, a message or an event. The file ends with `verdictOf`, which decides
+ * from a reply's code whether to retry.
  */
 
 import { LineSplitter } from '../base/line-splitter.ts';
@@ -71,8 +75,8 @@ export interface ConversationLine extends PushedMessage {
 }
 
 /**
- * A purge by an operator of the cluster. It removes this user's messages in the conversation, from `first` to
- * `last`.
+ * A purge by an operator of the cluster. It removes the messages of the user `name` in the conversation, with
+ * IDs from `first` to `last`.
  */
 export interface Clearing {
   readonly name: string;
@@ -118,8 +122,12 @@ export type ServerLine =
 
 const REPLY = /^#(\d{1,16})\|(\+|[a-z][a-z0-9-]{0,63})\|(.*)$/s;
 const MESSAGE = /^@(\d{1,16})\|([^|]*)\|([^|]*)\|(.*)$/s;
-/** The fields of a line of a conversation, as they are pushed and as history has them. */
-const LINE = /^(\d{1,16})\|([^|]*)\|([^|]*)\|([^|]*)\|([a-z-]{1,32})(\+[a-z+-]{1,200})?\|(\d{1,16})\|(.*)$/s;
+/**
+ * Matches a conversation line, as pushed or loaded from history:
+ * `id|conversation|from|time|kind+flags|about|text`.
+ */
+const CONVERSATION_LINE =
+  /^(\d{1,16})\|([^|]*)\|([^|]*)\|([^|]*)\|([a-z-]{1,32})(\+[a-z+-]{1,200})?\|(\d{1,16})\|(.*)$/s;
 /** Matches a notice after its `!`, and also the code and text of the reply to hello. */
 const WORD_AND_TEXT = /^([a-z][a-z0-9-]{0,63})(?:\|(.*))?$/s;
 
@@ -135,7 +143,7 @@ export function parseServerLine(line: string, as: 'program' | 'device' = 'progra
 /** Parses a line of a conversation; undefined if the format does not match. */
 export function parseConversationLine(fields: string): ConversationLine | undefined {
   const [, digits = '', conversation = '', from = '', time = '', kind = '', flagText, about = '', text = ''] =
-    LINE.exec(fields) ?? [];
+    CONVERSATION_LINE.exec(fields) ?? [];
   const id = parsePositive(digits);
   if (id === undefined) return undefined;
   const flags = flagText?.split('+') ?? [];
@@ -183,6 +191,7 @@ function parsePositive(digits: string): number | undefined {
   return Number.isSafeInteger(value) && value > 0 ? value : undefined;
 }
 
+/** Adds `file` to a message whose text refers to an attached file. */
 function withFile<Message extends PushedMessage>(message: Message): Message {
   const found = parseFileText(message.text);
   return found === null ? message : { ...message, file: { ...found.file, caption: found.caption } };

@@ -11,7 +11,8 @@ export type LoginOutcome =
   | { readonly kind: 'changed'; readonly login: string | null };
 
 /**
- * The content of the command `6|id`, which confirms that this message and those before it have been shown.
+ * The content of the protocol command `6|id`, which acknowledges this message and those before it, so that
+ * the cluster does not push them again.
  */
 export interface Acknowledgement {
   readonly id: number;
@@ -20,15 +21,18 @@ export interface Acknowledgement {
 }
 
 /**
- * Tracks which pushed messages were shown, and which may be acknowledged. Messages that are pushed again
- * after a reconnect or a later login are deduplicated by ID.
+ * Tracks which pushed messages were shown to the user, and which may be acknowledged to the cluster. Until it
+ * is acknowledged, a message is pushed again after a reconnect or a later login, and is deduplicated here by
+ * ID.
  *
- * `6|id` acknowledges what was pushed up to that message *for the current login*. So a message is
+ * An acknowledgement covers what was pushed up to that message *for the current login*. So a message is
  * acknowledged only if it was certainly pushed for that login, on this connection. That excludes messages
- * that arrive while a login change is unanswered.
+ * that arrive while the login is "uncertain", because a command that may change it is unanswered.
  *
- * A message counts as read as soon as it was shown, unless the user confirms each with `read`. Until then it
- * is neither acknowledged nor saved, so that it is delivered again if the program dies.
+ * By default, a message counts as read as soon as it was shown. With explicit reads, the user calls
+ * `markRead` for each. An unread message is neither acknowledged nor saved, so that it is delivered again if
+ * the program dies. If the login ends first, it is "withdrawn", and returns to the account's mailbox in the
+ * cluster.
  */
 export class ShownMessages {
   /** The IDs of messages that were shown, and are not known to be acknowledged, in the order of showing. */
@@ -49,8 +53,9 @@ export class ShownMessages {
   readonly #onWithdrawn: ((ids: readonly number[]) => void) | null;
 
   /**
-   * @param onWithdrawn called with the messages that went back to the mailbox unread. They are delivered
-   *   again after the next login. Pass null if a message counts as read once it was shown.
+   * @param shown the IDs that an earlier run saved.
+   * @param onWithdrawn turns on explicit reads, and is called with the messages that are withdrawn. Pass null
+   * if a message counts as read once it was shown.
    */
   constructor(
     shown: readonly number[],
@@ -70,6 +75,7 @@ export class ShownMessages {
     return this.#login;
   }
 
+  /** Whether the client has ever been logged in, even if it is logged out now. */
   get hasLoggedIn(): boolean {
     return this.#cursor.login !== null;
   }
@@ -85,8 +91,8 @@ export class ShownMessages {
   }
 
   /**
-   * Records a line pushed to a device, and returns whether it is new. Lines arrive in order, so an older one
-   * after a reconnect was left out on purpose, and is skipped.
+   * Records a message or event pushed to a device, and returns whether it is new. These arrive in order of
+   * ID, so one at or below the cursor was already shown or was left out on purpose.
    */
   recordDevicePush(id: number, nowMs: number): 'new' | 'shown-before' {
     if (id <= this.#cursor.last) this.#shown.add(id);
@@ -96,13 +102,13 @@ export class ShownMessages {
 
   /** Records a pushed message, and returns whether it is new. */
   recordPush(id: number, nowMs: number): 'new' | 'shown-before' {
-    const known = this.#shown.has(id);
+    const wasShown = this.#shown.has(id);
     this.#shown.add(id);
-    if (!known && this.#onWithdrawn !== null) this.#unread.add(id);
+    if (!wasShown && this.#onWithdrawn !== null) this.#unread.add(id);
     this.#forgetOldest();
     if (this.#arrivedWhileUncertain === null) this.#markAcknowledgeable([id], nowMs);
     else this.#arrivedWhileUncertain.push(id);
-    return known ? 'shown-before' : 'new';
+    return wasShown ? 'shown-before' : 'new';
   }
 
   /** The user has handled a message. */
@@ -170,16 +176,16 @@ export class ShownMessages {
 
   /** Returns an acknowledgement of all messages that allow one now; null if there are none. */
   acknowledgement(): Acknowledgement | null {
-    const read = this.#readWithoutGap();
+    const read = this.#readPrefix();
     const id = read.at(-1);
     if (id === undefined) {
       // Wait until the user has read further.
       this.#waitingSinceMs = null;
       return null;
     }
-    // A message that returned to the mailbox may be pushed after newer ones. Those get a separate
-    // acknowledgement.
-    return { id, covers: read.filter((one) => one <= id) };
+    // IDs are not always in push order, because a withdrawn message may be pushed again after newer ones.
+    // Higher IDs get a separate acknowledgement.
+    return { id, covers: read.filter((readId) => readId <= id) };
   }
 
   /** Called when the cluster accepts the acknowledgement. It will not push these messages again. */
@@ -194,7 +200,7 @@ export class ShownMessages {
   }
 
   /** The messages before the first unread one. An acknowledgement is cumulative, so it must stop there. */
-  #readWithoutGap(): readonly number[] {
+  #readPrefix(): readonly number[] {
     const pushed = [...this.#acknowledgeable];
     if (this.#unread.size === 0) return pushed;
     const unread = pushed.filter((id) => this.#unread.has(id));
@@ -204,12 +210,13 @@ export class ShownMessages {
     return pushed.slice(0, pushed.indexOf(firstUnread)).filter((id) => id < lowestUnread);
   }
 
+  /** Forgets the unread messages and reports them as withdrawn. Returns whether there were any. */
   #withdrawUnread(): 'some' | 'none' {
     if (this.#unread.size === 0) return 'none';
     const ids = [...this.#unread];
     this.#unread.clear();
     for (const id of ids) this.#shown.delete(id);
-    // They will be pushed again, and must not be skipped then.
+    // Move the cursor back, so that they are not skipped when they are pushed again.
     const last = ids.reduce((lowest, id) => Math.min(lowest, id - 1), this.#cursor.last);
     this.#cursor = { ...this.#cursor, last };
     this.#onWithdrawn?.(ids);
@@ -227,6 +234,7 @@ export class ShownMessages {
     this.#waitingSinceMs = null;
   }
 
+  /** Appends the IDs in push order. An ID that was pushed before moves to the end. */
   #markAcknowledgeable(ids: readonly number[], nowMs: number): void {
     if (ids.length === 0) return;
     for (const id of ids) {

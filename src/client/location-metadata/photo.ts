@@ -1,13 +1,14 @@
 import { cleanXmp } from './xmp.ts';
 
 /*
- * Cameras store a photo's location in Exif (which uses the TIFF layout), in IPTC, and in XMP (which is text).
- * JPEG, PNG, WebP and HEIC each embed these differently, so the whole file is searched for their signatures.
- * Locations are overwritten in place, so no offset changes and the image stays intact.
+ * Removes the location from a photo before it is sent. Cameras store it in Exif (which uses the TIFF layout),
+ * in IPTC, and in XMP (which is text). JPEG, PNG, WebP and HEIC each embed these differently, so the whole
+ * file is searched for their signatures. Locations are overwritten in place, so no offset changes and the
+ * image stays intact. Each `clean…` function returns whether it found a location.
  */
 
 /** The Exif tag that points to the GPS table. */
-const GPS_TABLE = 0x8825;
+const GPS_TABLE_TAG = 0x8825;
 const ENTRY_BYTES = 12;
 /** The size of each TIFF value type, indexed by type number. */
 const BYTES_OF_TYPE = [0, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8];
@@ -26,8 +27,8 @@ const IPTC = [0x38, 0x42, 0x49, 0x4d, 4, 4];
 const IPTC_LOCATION_FIELDS = new Set([90, 92, 95, 100, 101, 26, 27]);
 const PNG = [0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a];
 /**
- * Keywords of PNG text chunks in which programs encode Exif, IPTC and XMP. The XMP keyword is followed by a
- * compression flag.
+ * The keywords that start a PNG text chunk. Programs store encoded Exif, IPTC or XMP data as a "raw profile".
+ * The XMP keyword is followed by a flag, which is 1 if the text is compressed.
  */
 const RAW_PROFILE = 'Raw profile type ';
 const XMP = 'XML:com.adobe.xmp\0';
@@ -54,7 +55,7 @@ export function removePhotoLocation(bytes: Uint8Array): boolean {
     found = cleanExif(bytes.subarray(at), false, budget) || found;
   for (const at of offsetsOf(bytes, IPTC)) found = cleanIptc(bytes, at + IPTC.length) || found;
   found = cleanXmp(bytes) || found;
-  if (found && isPng) renewChecksums(bytes);
+  if (found && isPng) updateChecksums(bytes);
   return found;
 }
 
@@ -73,13 +74,14 @@ function cleanExif(tiff: Uint8Array, isLittle: boolean, budget: { left: number }
   for (let entry = 0; entry < entries; entry++) {
     budget.left -= 1;
     const at = firstTable + 2 + entry * ENTRY_BYTES;
-    if (uint16(at) !== GPS_TABLE) continue;
+    if (uint16(at) !== GPS_TABLE_TAG) continue;
     const gpsTable = uint32(at + 8);
     const count = Math.min(uint16(gpsTable), MAX_ENTRIES);
     for (let index = 0; index < count; index++) {
       const gpsEntry = gpsTable + 2 + index * ENTRY_BYTES;
       const size = uint32(gpsEntry + 4) * (BYTES_OF_TYPE[uint16(gpsEntry + 2)] ?? 0);
-      // A value of more than four bytes is stored outside the table, and the entry holds its offset.
+      // A value of more than four bytes is stored outside the table, and the entry holds its offset. A huge
+      // size means a damaged entry.
       if (size > 4 && size < 1_000) tiff.fill(0, uint32(gpsEntry + 8), uint32(gpsEntry + 8) + size);
     }
     // Zeroing the count and the entries leaves a valid, empty table.
@@ -90,8 +92,9 @@ function cleanExif(tiff: Uint8Array, isLittle: boolean, budget: { left: number }
 }
 
 /**
- * Blanks the IPTC location fields. The resource has a name padded to an even length, a data length, and then
- * fields (0x1c, 2, field number, length, value).
+ * Overwrites the IPTC location fields with spaces. The resource has a name (a length byte and text, padded to
+ * an even length), a data length (4 bytes), and then fields. A field has the marker 0x1c, a record number (2
+ * for descriptions), a field number, a length (2 bytes) and the value.
  */
 function cleanIptc(bytes: Uint8Array, nameOffset: number): boolean {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -100,24 +103,28 @@ function cleanIptc(bytes: Uint8Array, nameOffset: number): boolean {
   const end = Math.min(bytes.length, start + 4 + view.getUint32(start));
   let found = false;
   for (let at = start + 4; at + 5 <= end && bytes[at] === 0x1c;) {
-    const value = at + 5;
-    const next = value + view.getUint16(at + 3);
-    if (bytes[at + 1] === 2 && IPTC_LOCATION_FIELDS.has(bytes[at + 2] ?? 0) && next <= end) {
-      found = bytes.subarray(value, next).some((byte) => byte !== 0x20) || found;
-      bytes.fill(0x20, value, next);
+    const valueStart = at + 5;
+    const valueEnd = valueStart + view.getUint16(at + 3);
+    if (bytes[at + 1] === 2 && IPTC_LOCATION_FIELDS.has(bytes[at + 2] ?? 0) && valueEnd <= end) {
+      found = bytes.subarray(valueStart, valueEnd).some((byte) => byte !== 0x20) || found;
+      bytes.fill(0x20, valueStart, valueEnd);
     }
-    at = next;
+    at = valueEnd;
   }
   return found;
 }
 
+/** A PNG chunk. `start` and `end` are the offsets of its content. */
 interface Chunk {
   readonly type: string;
   readonly start: number;
   readonly end: number;
 }
 
-/** Yields the chunks of a PNG. Each consists of a length, a type, the content and a checksum. */
+/**
+ * Yields the chunks of a PNG. Each consists of a length (4 bytes), a type (4), the content and a checksum
+ * (4).
+ */
 function* chunksOf(png: Uint8Array): Generator<Chunk, void> {
   const view = new DataView(png.buffer, png.byteOffset, png.byteLength);
   for (let at = PNG.length; at + 12 <= png.length;) {
@@ -134,8 +141,8 @@ function blankEncodedTexts(png: Uint8Array): boolean {
   let found = false;
   for (const { type, start, end } of chunksOf(png)) {
     if (!['zTXt', 'tEXt', 'iTXt'].includes(type)) continue;
-    const name = String.fromCharCode(...png.subarray(start, Math.min(end, start + XMP.length)));
-    if (!name.startsWith(RAW_PROFILE) && (name !== XMP || png[start + XMP.length] !== 1)) continue;
+    const keyword = String.fromCharCode(...png.subarray(start, Math.min(end, start + XMP.length)));
+    if (!keyword.startsWith(RAW_PROFILE) && (keyword !== XMP || png[start + XMP.length] !== 1)) continue;
     png.fill(0x20, start, end);
     png.set(new TextEncoder().encode(`tEXt${COMMENT}`), start - 4);
     found = true;
@@ -143,20 +150,21 @@ function blankEncodedTexts(png: Uint8Array): boolean {
   return found;
 }
 
-function renewChecksums(png: Uint8Array): void {
+function updateChecksums(png: Uint8Array): void {
   const view = new DataView(png.buffer, png.byteOffset, png.byteLength);
   for (const { type, start, end } of chunksOf(png))
-    if (['eXIf', 'iTXt', 'tEXt'].includes(type)) view.setUint32(end, crc(png.subarray(start - 4, end)));
+    if (['eXIf', 'iTXt', 'tEXt'].includes(type)) view.setUint32(end, crc32(png.subarray(start - 4, end)));
 }
 
-const CRC = Uint32Array.from({ length: 256 }, (_, byte) => {
+/** The lookup table of CRC-32, the checksum of PNG chunks. */
+const CRC_TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
   let value = byte;
   for (let bit = 0; bit < 8; bit++) value = (value >>> 1) ^ (value & 1 ? 0xedb88320 : 0);
   return value;
 });
 
-function crc(bytes: Uint8Array): number {
+function crc32(bytes: Uint8Array): number {
   let value = 0xffffffff;
-  for (const byte of bytes) value = (value >>> 8) ^ (CRC[(value ^ byte) & 0xff] ?? 0);
+  for (const byte of bytes) value = (value >>> 8) ^ (CRC_TABLE[(value ^ byte) & 0xff] ?? 0);
   return ~value >>> 0;
 }

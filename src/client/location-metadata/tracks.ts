@@ -2,6 +2,10 @@
  * Removes the tracks of an MP4 video that can reveal a location. Action cameras and drones record their
  * position in a separate track beside video and audio: GoPro (`gpmd`), DJI (`djmd`, or subtitles), Sony
  * (`rtmd`), phones (`camm`, `mebx`).
+ *
+ * An MP4 file is a tree of boxes with four-letter types. `moov` has a `trak` for each track, whose `mdia`
+ * (media) box holds `hdlr` (the track's type) and `minf` > `stbl` (its sample tables). The samples themselves
+ * are elsewhere in the file, in runs called chunks. Players ignore a box of the type `free`.
  */
 
 /** A byte range of the video file. */
@@ -42,11 +46,11 @@ export async function dropTracks(
   for (const track of boxes.children({ start: 0, content: BOX_HEADER_BYTES, end: moov.length }, 'trak')) {
     const [media] = boxes.children(track, 'mdia');
     const [handler] = media === undefined ? [] : boxes.children(media, 'hdlr');
-    const kind = handler === undefined ? 'vide' : boxes.fourCc(handler.content + 8);
-    if (media === undefined || KEPT_TRACKS.has(kind)) continue;
+    const trackType = handler === undefined ? 'vide' : boxes.fourCc(handler.content + 8);
+    if (media === undefined || KEPT_TRACKS.has(trackType)) continue;
     const ranges = boxes.chunks(media);
     const [first] = ranges;
-    if (SUBTITLE_TRACKS.has(kind)) {
+    if (SUBTITLE_TRACKS.has(trackType)) {
       if (first === undefined) continue;
       const end = Math.min(first.end, first.start + SUBTITLE_PEEK_BYTES);
       if (!GPS.test(await read({ start: first.start, end }))) continue;
@@ -90,17 +94,17 @@ class Boxes {
    * sample's size.
    */
   chunks(media: Box): readonly Range[] {
-    const [information] = this.children(media, 'minf');
-    const [samples] = information === undefined ? [] : this.children(information, 'stbl');
-    if (samples === undefined) return [];
+    const [mediaInfo] = this.children(media, 'minf');
+    const [sampleTables] = mediaInfo === undefined ? [] : this.children(mediaInfo, 'stbl');
+    if (sampleTables === undefined) return [];
     // `stsz` has the sample sizes, `stsc` the samples per chunk, and `stco` or `co64` the 32-bit or 64-bit
     // chunk offsets.
-    const sizes = this.#table(samples, 'stsz', 8);
-    const counts = this.#table(samples, 'stsc', 4);
-    const [co64] = this.children(samples, 'co64');
-    const offsets = this.#table(samples, co64 === undefined ? 'stco' : 'co64', 4);
+    const sizes = this.#table(sampleTables, 'stsz', 8);
+    const counts = this.#table(sampleTables, 'stsc', 4);
+    const [co64] = this.children(sampleTables, 'co64');
+    const offsets = this.#table(sampleTables, co64 === undefined ? 'stco' : 'co64', 4);
     if (sizes === null || counts === null || offsets === null) return [];
-    const width = co64 === undefined ? 4 : 8;
+    const offsetBytes = co64 === undefined ? 4 : 8;
     // If all samples have the same size, `stsz` states it once. Otherwise it has 0 here, followed by a list
     // of sizes.
     const uniformSize = this.#uint32(sizes.content + 4);
@@ -108,13 +112,13 @@ class Boxes {
     let sample = 0;
     let row = 0;
     for (let chunk = 0; chunk < this.#uint32(offsets.content + 4); chunk++) {
-      const at = offsets.content + 8 + chunk * width;
-      if (at + width > offsets.end) break;
+      const at = offsets.content + 8 + chunk * offsetBytes;
+      if (at + offsetBytes > offsets.end) break;
       // A row of `stsc` has 12 bytes, and starts with its first chunk (counted from 1) and the samples per
       // chunk. It applies up to the next row's first chunk.
       while (this.#uint32(counts.content + 8 + (row + 1) * 12, counts.end) - 1 === chunk) row += 1;
       const count = this.#uint32(counts.content + 8 + row * 12 + 4, counts.end);
-      const start = width === 4 ? this.#uint32(at) : Number(this.#view.getBigUint64(at));
+      const start = offsetBytes === 4 ? this.#uint32(at) : Number(this.#view.getBigUint64(at));
       const listedSizes = uniformSize === 0 ? count : 0;
       let end = start + count * uniformSize;
       for (let index = 0; index < listedSizes; index++, sample++) {
@@ -133,6 +137,7 @@ class Boxes {
     return table === undefined || table.content + 4 + minBytes > table.end ? null : table;
   }
 
+  /** Reads a number; 0 if it would extend past `end`. */
   #uint32(at: number, end = this.#bytes.length): number {
     return at + 4 <= end ? this.#view.getUint32(at) : 0;
   }

@@ -2,18 +2,26 @@ import { cleanXmp } from './xmp.ts';
 import { type Range, dropTracks } from './tracks.ts';
 
 /*
- * Removes the location from a video before it is sent. Phones store it mostly as text like
- * `+52.5200+013.4050/` (ISO 6709). In MP4 and QuickTime files it is in the small `moov` box, so the video
- * data itself is not read.
+ * Removes the location from an MP4 or QuickTime video before it is sent. Such a file consists of boxes, each
+ * starting with its length (4 bytes) and its type (4 letters). The metadata is in the small `moov` box, so
+ * the video data itself is not read. Players ignore a box of the type `free`.
  */
 
+/**
+ * Matches a location such as `+52.5200+013.4050/` (latitude, longitude, optional altitude), which is how most
+ * phones store it.
+ */
 const ISO_6709 =
   /[+-]\d{2}(?:\d{2}){0,2}(?:\.\d+)?[+-]\d{3}(?:\d{2}){0,2}(?:\.\d+)?(?:[+-]\d+(?:\.\d+)?)?(?:CRS[\w]*)?\//g;
-/** 3GPP stores the location in binary, in a `loci` box. That box is turned into a `free` box. */
+/**
+ * Matches the type of a `loci` box, in which 3GPP stores the location in binary. The box's length precedes
+ * it, and zeroed flags follow.
+ */
 const LOCI = /(?<=[^]{4})loci(?=\0{4})/g;
 const FREE = new TextEncoder().encode('free');
-/** `moov` as a number. */
+/** The four letters `moov` as a number. */
 const MOOV = 0x6d6f6f76;
+/** The longest box header: length, type and 64-bit length. */
 const HEADER_BYTES = 16;
 /** The size limit for the `moov` box. An hour of video needs a few megabytes. */
 const MAX_MOOV_BYTES = 64 * 2 ** 20;
@@ -44,14 +52,14 @@ function* cleanedParts(
   const changes = [...dropped.map((range) => ({ ...range, isMoov: false })), { ...moov, isMoov: true }];
   let at = 0;
   for (const { start, end, isMoov } of changes.toSorted((one, other) => one.start - other.start)) {
-    const last = Math.min(end, video.size);
+    const stop = Math.min(end, video.size);
     // The tables of a damaged file may point anywhere.
-    if (start < at || last <= start) continue;
+    if (start < at || stop <= start) continue;
     yield video.slice(at, start);
     if (isMoov) yield cleanedMoov;
     // Reusing one buffer of zeros takes no extra memory.
-    else for (let left = last - start; left > 0; left -= ZEROS.length) yield ZEROS.subarray(0, left);
-    at = last;
+    else for (let left = stop - start; left > 0; left -= ZEROS.length) yield ZEROS.subarray(0, left);
+    at = stop;
   }
   yield video.slice(at);
 }
@@ -60,7 +68,7 @@ function* cleanedParts(
 async function findMoov(video: Blob): Promise<Range | null> {
   for (let start = 0; start + 8 <= video.size;) {
     const header = new DataView(await video.slice(start, start + HEADER_BYTES).arrayBuffer());
-    const name = header.getUint32(4);
+    const type = header.getUint32(4);
     const length32 = header.getUint32(0);
     // A length of 1 means that a 64-bit length follows. A length of 0 means that the box extends to the end
     // of the file.
@@ -69,12 +77,13 @@ async function findMoov(video: Blob): Promise<Range | null> {
     const length = isLong ? Number(header.getBigUint64(8)) : shortLength;
     const end = start + length;
     if (length < 8 || end > video.size) return null;
-    if (name === MOOV) return length > MAX_MOOV_BYTES ? null : { start, end };
+    if (type === MOOV) return length > MAX_MOOV_BYTES ? null : { start, end };
     start = end;
   }
   return null;
 }
 
+/** Erases locations in place, and turns `loci` boxes into `free` boxes. Returns whether there were any. */
 function cleanMoov(moov: Uint8Array): boolean {
   const text = new TextDecoder('latin1').decode(moov);
   let isFound = false;

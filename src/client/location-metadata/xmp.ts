@@ -8,6 +8,7 @@ const START = '<x:xmpmeta';
 const END = '</x:xmpmeta>';
 /** A tag, and the text after it. */
 const TAG = /<([^<>]*)>([^<]*)/g;
+/** An attribute's name, and its value in double or single quotes. */
 const ATTRIBUTE = /(?:^|\s)([^\s=]+)=(?:"([^"]*)"|'([^']*)')/g;
 /** The names of location fields, without their namespace prefixes (Exif, IPTC, Photoshop, drone makers). */
 const LOCATION_FIELDS =
@@ -22,16 +23,21 @@ export function cleanXmp(bytes: Uint8Array): boolean {
   for (let start = indexOfText(bytes, START, 0); start !== -1;) {
     const end = indexOfText(bytes, END, start);
     const stop = end === -1 ? bytes.length : end;
-    found = cleanText(bytes.subarray(start, stop)) || found;
+    found = cleanDocument(bytes.subarray(start, stop)) || found;
     start = indexOfText(bytes, START, stop);
   }
   return found;
 }
 
-function cleanText(xmp: Uint8Array): boolean {
+/**
+ * Blanks one XMP document in place, and returns whether it had a location. It scans the tags in order, and
+ * blanks location attributes and everything inside a location element. Latin-1 has one character per byte, so
+ * offsets in the text are also offsets in the bytes.
+ */
+function cleanDocument(xmp: Uint8Array): boolean {
   const text = new TextDecoder('latin1').decode(xmp);
   let found = false;
-  const clean = (at: number, value: string): void => {
+  const blank = (at: number, value: string): void => {
     if (value.trim() === '') return;
     xmp.fill(0x20, at, at + value.length);
     found = true;
@@ -53,13 +59,14 @@ function cleanText(xmp: Uint8Array): boolean {
         !/^(?:xml|rdf)/.test(attribute) &&
         (depth > 0 || isLocationField(name) || isLocationField(attribute))
       )
-        clean(end - value.length, value);
+        blank(end - value.length, value);
     }
-    if (depth > 0) clean(index + tagAndContent.length - content.length, content);
+    if (depth > 0) blank(index + tagAndContent.length - content.length, content);
   }
   return found;
 }
 
+/** Like `indexOf`, for an ASCII text in bytes. */
 function indexOfText(bytes: Uint8Array, text: string, from: number): number {
   const codes = Array.from(text, (char) => char.charCodeAt(0));
   const [first = 0] = codes;

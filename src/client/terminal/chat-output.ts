@@ -14,6 +14,9 @@ export interface ChatOutput {
   printError(text: string): void;
   /** Asks for a password without echo; null if the user cancels. */
   askPassword(prompt: string): Promise<string | null>;
-  /** Returns the style for lines by these authors. Without this method, lines are shown plain. */
+  /**
+   * Returns the style (colours and display names) for messages by these authors. Without this method,
+   * messages are shown plain.
+   */
   styleFor?(authors: readonly string[]): Promise<LineStyle>;
 }

@@ -1,6 +1,7 @@
 /**
  * Runs one job per key at a time, and merges all requests that arrive meanwhile into one more run. A burst of
- * lines then causes two commands instead of one per line, which would overflow the outbox.
+ * incoming messages then causes two commands instead of one each, which would overflow the client's command
+ * queue.
  */
 export class Coalescer {
   /** The keys of running jobs, and whether each must run again. */

@@ -1,6 +1,10 @@
 /*
- * The state that the terminal chat keeps about conversations, and the formatting of replies that depends on
- * it. A line is one message or event of a conversation.
+ * What the terminal chat remembers about conversations (`Conversations`), followed by the functions that use
+ * this memory to format replies and pages of history.
+ *
+ * A "line" is one message or event of a conversation, and IDs of lines increase over time. A line's `about`
+ * is the ID of the message that it replies to or edits, or 0. The parameter `me` is the user's account name,
+ * or null if they are logged out.
  */
 
 import { mentions } from '../../chat/text/mentions.ts';
@@ -33,7 +37,7 @@ export class Conversations {
   /** The open conversation, a room or a user name, to which typed text is sent. */
   currentName: string | null = null;
   /** For each conversation, the number of unread messages and the ID of the last one. */
-  readonly #unread = new Map<string, { readonly count: number; readonly lastSent: number }>();
+  readonly #unread = new Map<string, { readonly count: number; readonly lastId: number }>();
   /** For each conversation (in lowercase), the range of line IDs that was displayed without gaps. */
   readonly #shownRanges = new Map<string, { readonly oldest: number; readonly newest: number }>();
   /** For each conversation (in lowercase), the first line that was unread when the user opened it. */
@@ -72,11 +76,11 @@ export class Conversations {
     const countsAsUnread =
       ['text', 'notice'].includes(kind) && !isSameName(from, me) && !this.isMuted(conversation);
     const { count = 0 } = this.#unread.get(conversation) ?? {};
-    if (countsAsUnread) this.#unread.set(conversation, { count: count + 1, lastSent: id });
+    if (countsAsUnread) this.#unread.set(conversation, { count: count + 1, lastId: id });
     return 'elsewhere';
   }
 
-  /** Records the ID of a line that was sent from this terminal. 0 is ignored. */
+  /** Records the ID of a line that was sent from this terminal. 0 means that nothing was sent. */
   recordSent(id: number): void {
     if (id === 0) return;
     this.#sentIds.add(id);
@@ -87,7 +91,10 @@ export class Conversations {
     return this.#sentIds.has(id);
   }
 
-  /** Records that a line was displayed. */
+  /**
+   * Caches a displayed line. An edit updates the cached message, and a purge (`clearing`) removes the
+   * messages that it covers.
+   */
   recordShown(line: ConversationLine): void {
     const { id, kind, about, text } = line;
     this.#shown.set(id, line);
@@ -96,8 +103,8 @@ export class Conversations {
       for (const shown of this.#shown.values())
         if (isSameName(shown.conversation, line.conversation) && isCleared(clearing, shown))
           this.#shown.delete(shown.id);
-    const changed = kind === 'edit' ? this.#shown.get(about) : undefined;
-    if (changed !== undefined) this.#shown.set(about, { ...changed, text });
+    const edited = kind === 'edit' ? this.#shown.get(about) : undefined;
+    if (edited !== undefined) this.#shown.set(about, { ...edited, text });
     forgetOldest(this.#shown);
   }
 
@@ -120,13 +127,13 @@ export class Conversations {
   }
 
   /**
-   * Finds the ID of a displayed message. `word` is a message ID, or a time or an author in the current
-   * conversation. If it is null, that conversation's last message is selected. With `others`, the last
-   * message by another user is preferred.
+   * Finds the ID of the displayed message that the user refers to. `selector` is a message ID, or a time
+   * (`14:05`) or an author in the current conversation. The newest match wins. If `selector` is null, that
+   * conversation's last message is selected, and with `others` the last one by another user is preferred.
    */
-  find(verb: string | null, by: 'anybody' | 'others', me: string | null): number | undefined {
-    if (verb !== null && this.#shown.has(Number(verb))) return Number(verb);
-    const authorOrTime = verb === null ? null : (bareName(verb) ?? '');
+  find(selector: string | null, prefer: 'anybody' | 'others', me: string | null): number | undefined {
+    if (selector !== null && this.#shown.has(Number(selector))) return Number(selector);
+    const authorOrTime = selector === null ? null : (bareName(selector) ?? '');
     const messages = [...this.#shown.values()].filter(
       ({ kind, conversation }) => MESSAGE_KINDS.has(kind) && isSameName(conversation, this.currentName),
     );
@@ -137,7 +144,9 @@ export class Conversations {
         : authorOrTime === null || isSameName(from, authorOrTime),
     );
     const others =
-      by === 'others' && authorOrTime === null ? matching.filter(({ from }) => !isSameName(from, me)) : [];
+      prefer === 'others' && authorOrTime === null
+        ? matching.filter(({ from }) => !isSameName(from, me))
+        : [];
     const ids = (others.length > 0 ? others : matching).map(({ id }) => id);
     return ids.length === 0 ? undefined : Math.max(...ids);
   }
@@ -146,16 +155,16 @@ export class Conversations {
   updateReactions(message: number, reactions: readonly Reaction[], me: string | null): readonly string[] {
     const all = reactions.flatMap(({ emoji, by }) => by.map((name) => [name, emoji] as const));
     const before = this.#shownReactions.get(message);
-    this.#shownReactions.set(message, new Set(all.map((it) => it.join(' '))));
+    this.#shownReactions.set(message, new Set(all.map((reaction) => reaction.join(' '))));
     forgetOldest(this.#shownReactions);
     return all
       .filter(([name]) => !isSameName(name, me))
-      .map((it) => it.join(' '))
-      .filter((it) => before?.has(it) !== true);
+      .map((reaction) => reaction.join(' '))
+      .filter((reaction) => before?.has(reaction) !== true);
   }
 
   setMuted(conversations: readonly string[]): void {
-    this.#muted = new Set(conversations.map((it) => it.toLowerCase()));
+    this.#muted = new Set(conversations.map((name) => name.toLowerCase()));
     for (const name of conversations) this.clearUnread(name);
   }
 
@@ -168,8 +177,8 @@ export class Conversations {
    * device.
    */
   clearUnread(conversation: string, upTo = Infinity): void {
-    for (const [name, { lastSent }] of this.#unread)
-      if (isSameName(name, conversation) && lastSent <= upTo) this.#unread.delete(name);
+    for (const [name, { lastId }] of this.#unread)
+      if (isSameName(name, conversation) && lastId <= upTo) this.#unread.delete(name);
   }
 
   /** Records that the user opened a conversation. `firstUnread` is 0 if all of it is read. */
@@ -178,8 +187,8 @@ export class Conversations {
   }
 
   /**
-   * The line up to which a conversation may be marked as read; 0 while an unread line has not been on the
-   * screen.
+   * The line up to which a conversation may be marked as read. It is the newest displayed line, or 0 if the
+   * displayed range does not reach back to the first unread line.
    */
   seenUpTo(conversation: string): number {
     const { oldest = 0, newest = 0 } = this.#shownRanges.get(conversation.toLowerCase()) ?? {};
@@ -214,14 +223,14 @@ export class Conversations {
   prompt(me: string | null, columns: number): string {
     const who = me === null ? '' : `${me}${this.currentName === null ? '' : ' → '}`;
     const names = this.unread.map(([name]) => name);
-    const withSuffix = (shown: string): string => `${who}${this.currentName ?? ''}${shown}> `;
+    const withSuffix = (suffix: string): string => `${who}${this.currentName ?? ''}${suffix}> `;
     const candidates = [
       names.length === 0 ? '' : ` (unread: ${names.join(', ')})`,
       names.length < 2 ? '' : ` (unread: ${names[0]} +${names.length - 1})`,
       names.length === 0 ? '' : ` (${names.length})`,
     ].map(withSuffix);
     // Choose the longest form that leaves half of the terminal's width for typing.
-    return candidates.find((it) => it.length * 2 <= columns) ?? withSuffix('');
+    return candidates.find((prompt) => prompt.length * 2 <= columns) ?? withSuffix('');
   }
 }
 
@@ -233,7 +242,8 @@ function forgetOldest(map: Map<number, unknown>): void {
 }
 
 /**
- * Formats the delivery status of a sent message. For a thread reply, quotes the message that it replies to.
+ * Formats the delivery status of a sent message. `reply` is the cluster's response. If the command was
+ * `reply|ID|text`, the message with that ID is quoted.
  */
 export function formatDelivery(reply: ClientReply, conversations: Conversations): string {
   const [verb, to = ''] = reply.line.split('|');
@@ -243,14 +253,17 @@ export function formatDelivery(reply: ClientReply, conversations: Conversations)
   return `${formatDeliveryStatus(reply, where)}${text === undefined ? '' : `, on ${quoted(text)}`}`;
 }
 
-/** Formats a reply for a person. Message IDs are replaced by quotes of their text. */
+/**
+ * Formats the cluster's response to a command for a person. Message IDs are replaced by quotes of their text.
+ */
 export function formatReply(reply: ClientReply, conversations: Conversations): string {
   const text = formatPlainReply(reply);
   const [verb = '', first = '', second = '', third = ''] = reply.line.split('|');
   if (reply.code === 'invalid' && refusalIn(reply.text)?.reason === 'no-command')
     return `This cluster does not know "${verb}" yet. Ask an operator to upgrade it.`;
   if (reply.code !== 'ok') return text;
-  // The reply does not contain the secret that this client generated, so take it from the command.
+  // For a new webhook or app password, the response lacks the secret, which this client generated. Take it
+  // from the command.
   if (verb === 'hook')
     return safeLine(
       `To post to ${first} as ${second}, send a request to /hooks/${third} at a node's http address`,
@@ -265,6 +278,7 @@ export function formatReply(reply: ClientReply, conversations: Conversations): s
 /** The maximum number of replied-to messages that are fetched for one page. */
 const MAX_FETCHED = 10;
 
+/** Sends a read-only protocol command; null if that failed. */
 type Query = (line: string) => Promise<ClientReply | null>;
 
 export const parseLines = (reply: ClientReply): readonly ConversationLine[] =>
@@ -278,7 +292,10 @@ export const withoutChanges = (reply: ClientReply): ClientReply => ({
   ),
 });
 
-/** Fetches what is needed to show a page of lines: the messages that they reply to, and reactions. */
+/**
+ * Fetches what is needed to show a page of lines: the messages that they reply to, and reactions. `numbers`
+ * says whether message IDs are printed.
+ */
 export async function fetchLineContext(
   reply: ClientReply,
   numbers: LineContext['numbers'],
@@ -293,12 +310,12 @@ export async function fetchLineContext(
     const found = await query(`show|${id}`);
     if (found?.code === 'ok') for (const line of parseLines(found)) conversations.recordShown(line);
   }
-  const reactions = await reactionsOn(lines, query);
+  const reactions = await fetchReactions(lines, query);
   return { textOf: (id) => conversations.textOf(id), reactionsTo: (id) => reactions.get(id) ?? '', numbers };
 }
 
 /** Fetches reaction summaries such as `  👍 3  🎉 1`, by message ID. */
-async function reactionsOn(
+async function fetchReactions(
   lines: readonly ConversationLine[],
   query: Query,
 ): Promise<ReadonlyMap<number, string>> {

@@ -5,10 +5,11 @@ import { readPerson } from '../people.ts';
  * How long a message waits for its author's display name. After that, it appears with the account name alone.
  */
 const WAIT_MS = 1_000;
-/** The limit for cached names, and for waiting lines. */
+/** The limit for cached names, and for output that is held back. */
 const MAX_ENTRIES = 10_000;
 
-interface Waiting {
+/** Output that is held back until the display names of these accounts are known. */
+interface PendingOutput {
   readonly names: readonly string[];
   readonly show: () => void;
 }
@@ -21,8 +22,10 @@ export class DisplayNames {
   readonly #request: (line: string) => Promise<ClientReply>;
   /** Display names by account name. An empty string means that the account has none. */
   readonly #cache = new Map<string, string>();
-  readonly #waiting: Waiting[] = [];
-  /** `overdue` means that a lookup has taken longer than `WAIT_MS`. Lines do not wait until it ends. */
+  readonly #waiting: PendingOutput[] = [];
+  /**
+   * `overdue` means that a lookup has taken longer than `WAIT_MS`. Until it ends, output is not held back.
+   */
   #state: 'idle' | 'looking-up' | 'overdue' = 'idle';
   #isSubscribed = false;
 
@@ -51,7 +54,7 @@ export class DisplayNames {
     this.#isSubscribed = false;
   }
 
-  /** Shows all waiting lines now. */
+  /** Shows all held-back output now. */
   flush(): void {
     for (const { show } of this.#waiting.splice(0)) show();
   }
@@ -59,9 +62,9 @@ export class DisplayNames {
   #drain(): void {
     if (this.#state === 'overdue' || this.#waiting.length > MAX_ENTRIES) return this.flush();
     while (this.#state === 'idle' && this.#waiting.length > 0) {
-      const unknown = this.#waiting[0]?.names.find((name) => !this.#cache.has(name));
-      if (unknown === undefined) this.#waiting.shift()?.show();
-      else void this.#lookUp(unknown);
+      const uncachedName = this.#waiting[0]?.names.find((name) => !this.#cache.has(name));
+      if (uncachedName === undefined) this.#waiting.shift()?.show();
+      else void this.#lookUp(uncachedName);
     }
   }
 
@@ -77,7 +80,7 @@ export class DisplayNames {
       // Subscribes to notices of presence and profile changes.
       await request('who|on');
     }
-    // An older cluster rejects this request.
+    // Loads the account's profile. An older cluster rejects this request.
     const reply = await request(`people|@${name}`);
     clearTimeout(timer);
     if (this.#cache.size >= MAX_ENTRIES) this.#cache.clear();

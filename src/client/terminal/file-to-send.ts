@@ -32,8 +32,9 @@ export async function resolveTypedPaths(typed: string): Promise<readonly string[
     const found = await fileAt(interpretation);
     if (found !== null) return [found];
   }
-  const several = await Promise.all(words.map(fileAt));
-  const found = several.filter((path) => path !== null);
+  // Several dropped files arrive as one word each.
+  const pathsOfWords = await Promise.all(words.map(fileAt));
+  const found = pathsOfWords.filter((path) => path !== null);
   if (found.length > 0 && found.length === words.length) return found;
   return [expandHome(words.length === 1 ? (words[0] ?? typed) : typed)];
 }
@@ -44,8 +45,8 @@ const expandHome = (path: string): string => (path.startsWith('~/') ? join(homed
 async function fileAt(typed: string): Promise<string | null> {
   const path = typed.startsWith('file://') && URL.canParse(typed) ? pathOfFileUrl(typed) : expandHome(typed);
   for (const candidate of new Set([path, path.normalize('NFC'), path.normalize('NFD')])) {
-    const found = await stat(candidate).catch(() => null);
-    if (found?.isFile() === true) return candidate;
+    const stats = await stat(candidate).catch(() => null);
+    if (stats?.isFile() === true) return candidate;
   }
   return null;
 }
@@ -61,6 +62,7 @@ function pathOfFileUrl(address: string): string {
 /** Splits text into words as a shell does. An unclosed quotation mark is part of a name. */
 function shellWords(typed: string): readonly string[] {
   const words: string[] = [];
+  // One of: a single-quoted text, a double-quoted text, an escaped character, spaces, any other character.
   const piece = /'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])|(\s+)|([^])/gy;
   let word = '';
   for (const [, single, double, escaped, space, other] of typed.matchAll(piece)) {

@@ -15,17 +15,22 @@ import { readChat, readHook, readMember, readOutsider, readRoom, type Room } fro
 import { styledText, type Paint } from './styled-text.ts';
 
 /*
- * Formats the cluster's replies and the lines of conversations (messages and events) as text for the terminal
- * chat.
+ * Formats text for the terminal chat: first the cluster's replies to commands, then the lines of
+ * conversations.
+ *
+ * A `ClientReply` has the command that was sent (`line`) and the reply (`lines` and `text`). A
+ * `ConversationLine` is a message or an event, and its `about` is the ID of the message that it refers to, or
+ * 0. `safeLine` escapes control characters, so that other users' text cannot control the terminal.
  */
 
 /**
- * Matches the machine-readable line in the reply to a sent message (command `3`), such as
- * `id=12;at=2026-01-01T12:00:00.000Z;state=pushed`.
+ * Matches the machine-readable line in the reply to a sent message, such as
+ * `id=12;at=2026-01-01T12:00:00.000Z;state=pushed`. The state is `pushed` (the recipient is online), `kept`
+ * (stored in their mailbox) or `said` (sent to a room).
  */
 const DELIVERY_STATUS = /^id=(\d+);at=[^;|]*;state=(pushed|kept|said)$/;
 
-/** Formats a reply in the original protocol's wording. Safe to print. */
+/** Formats a reply as the node worded it, without its machine-readable parts. Safe to print. */
 export function formatPlainReply(reply: ClientReply): string {
   const lines = reply.lines.filter((line) => !isDeliveryStatus(reply, line));
   const text = withoutBrackets(reply.text);
@@ -33,13 +38,13 @@ export function formatPlainReply(reply: ClientReply): string {
 }
 
 /** Formats a short delivery status for a sent message. A refusal is shown in full. */
-export function formatDeliveryStatus(reply: ClientReply, partner: string): string {
+export function formatDeliveryStatus(reply: ClientReply, recipient: string): string {
   const state = reply.lines
     .map((line) => DELIVERY_STATUS.exec(line)?.[2])
     .find((found) => found !== undefined);
   if (reply.code !== 'ok' || state === undefined) return formatPlainReply(reply);
   // `pushed` only means that the recipient is online, not that the message has arrived.
-  return state === 'kept' ? `${partner} is offline: saved in their mailbox` : `sent to ${partner}`;
+  return state === 'kept' ? `${recipient} is offline: saved in their mailbox` : `sent to ${recipient}`;
 }
 
 /** Whether a text went to a mailbox, because its recipient is offline. */
@@ -52,7 +57,7 @@ export const sentId = (reply: ClientReply): number =>
     reply.lines.map((line) => DELIVERY_STATUS.exec(line)?.[1]).find((found) => found !== undefined) ?? 0,
   );
 
-/** Formats a message as the original protocol pushes it. */
+/** Formats a message as `name: text`. */
 export function formatMessage({ from, text }: PushedMessage): string {
   return safeLine(`${from}: ${plainFileText(text)}`);
 }
@@ -110,6 +115,7 @@ export interface LineContext {
   readonly textOf: (id: number) => string | undefined;
   /** Returns the formatted reactions to a message. */
   readonly reactionsTo: (id: number) => string;
+  /** Whether message IDs are printed. */
   readonly numbers: 'shown' | 'hidden';
   readonly style?: LineStyle | undefined;
 }
@@ -125,9 +131,9 @@ export function formatReplyFields(reply: ClientReply, context: LineContext = NO_
   const format = FORMATTERS[command];
   if (reply.code !== 'ok' || format === undefined) return null;
   if (reply.lines.length === 0) return emptyResultText(reply);
-  // The reply's text states how long conversations are kept.
-  const end = command === 'chats' ? [reply.text] : [];
-  return [...reply.lines.map((fields) => format(fields, context)), ...end].join('\n');
+  // For `chats`, also show the reply's last line, which states how long conversations are kept.
+  const footer = command === 'chats' ? [reply.text] : [];
+  return [...reply.lines.map((fields) => format(fields, context)), ...footer].join('\n');
 }
 
 const RANK_SUFFIXES: Readonly<Record<Room['rank'], string>> = {
@@ -143,8 +149,9 @@ const RANK_SUFFIXES: Readonly<Record<Room['rank'], string>> = {
 const FORMATTERS: Readonly<Record<string, (fields: string, context: LineContext) => string>> = {
   rooms: (fields) => {
     const { name, displayName = '', members, entry, rank, topic } = readRoom(fields);
-    const topicSuffix = topic === '' ? '' : `: ${safeLine(topic)}`;
-    return `${withDisplayName(name, displayName)}  ${members} ${members === 1 ? 'member' : 'members'}${entry === 'open' ? '' : ', private'}${RANK_SUFFIXES[rank]}${topicSuffix}`;
+    const topicPart = topic === '' ? '' : `: ${safeLine(topic)}`;
+    const memberCount = `${members} ${members === 1 ? 'member' : 'members'}`;
+    return `${withDisplayName(name, displayName)}  ${memberCount}${entry === 'open' ? '' : ', private'}${RANK_SUFFIXES[rank]}${topicPart}`;
   },
   members: (fields) => {
     const { name, displayName, rank, isOnline } = readMember(fields);
@@ -171,7 +178,7 @@ const FORMATTERS: Readonly<Record<string, (fields: string, context: LineContext)
   people: (fields) => {
     const { name, displayName, status, away, isOnline, isBot } = readPerson(fields);
     const facts = [isBot ? 'bot' : '', isOnline ? 'online' : '', away === '' ? '' : `away: ${away}`, status];
-    const words = facts.filter((it) => it !== '').map(safeLine);
+    const words = facts.filter((fact) => fact !== '').map(safeLine);
     return [withDisplayName(name, displayName), ...words].join(', ');
   },
   who: (name) => name,
@@ -218,6 +225,7 @@ const EMPTY_RESULT_TEXTS: Readonly<Record<string, string>> = {
 const emptyResultText = ({ line }: ClientReply): string =>
   EMPTY_RESULT_TEXTS[line.split('|', 1)[0] ?? ''] ?? '';
 
+/** Parses and formats one line of a history, search or pins reply, with its ID and reactions. */
 function formatLine(
   fields: string,
   where: 'here' | 'anywhere',
@@ -225,13 +233,14 @@ function formatLine(
 ): string {
   const line = parseConversationLine(fields);
   if (line === undefined) return safeLine(fields);
-  const { id, about: topicSuffix } = line;
-  return `${numbers === 'shown' ? `${id}  ` : ''}${formatConversationLine(line, where, textOf(topicSuffix), style)}${reactionsTo(id)}`;
+  const { id, about: targetId } = line;
+  return `${numbers === 'shown' ? `${id}  ` : ''}${formatConversationLine(line, where, textOf(targetId), style)}${reactionsTo(id)}`;
 }
 
 /**
- * Formats a conversation line, such as `14:05 ann: hello`. `anywhere` adds the conversation's name.
- * `referencedText` is the text of the message that the line refers to.
+ * Formats a conversation line, such as `14:05 ann: hello`. `where` is `here` if the line's conversation is
+ * the open one; `anywhere` adds the conversation's name. `referencedText` is the text of the message that the
+ * line refers to.
  */
 export function formatConversationLine(
   line: ConversationLine,
@@ -245,10 +254,11 @@ export function formatConversationLine(
   const description = describeLine(line, referencedText, style);
   if (where === 'here') return `${when} ${description}`;
   if (conversation.startsWith('#') || kind === 'clearing') return `${when} ${conversation} ${description}`;
-  // A direct message must not look like a room message.
+  // A direct conversation is named after the other person, so they wrote this line. It must not look like a
+  // room message.
   if (conversation === from)
     return `${when} ${isText ? `${style.author(from)}, to you${replyMarker(line, referencedText)}: ${shownText(text, style)}` : description}`;
-  // The person's own message, sent from another device.
+  // The user's own direct message, sent from another device.
   return `${when} to ${conversation}, ${description}`;
 }
 
@@ -256,8 +266,8 @@ export function formatConversationLine(
  * Returns the part after the author that marks a reply, as in `ann on "lunch at 12?": yes`. Empty if the line
  * is not a reply.
  */
-const replyMarker = ({ about: topicSuffix }: ConversationLine, referencedText: string | undefined): string =>
-  topicSuffix === 0 ? '' : referencedText === undefined ? ' in reply' : ` on ${quoted(referencedText)}`;
+const replyMarker = ({ about: targetId }: ConversationLine, referencedText: string | undefined): string =>
+  targetId === 0 ? '' : referencedText === undefined ? ' in reply' : ` on ${quoted(referencedText)}`;
 
 /**
  * Formats a message's text. Continuation lines are indented, so that none can pass for a separate message.
@@ -275,6 +285,7 @@ export function quoted(message: string): string {
 
 const HAS_MARKUP: ReadonlySet<string> = new Set(['text', 'edited', 'notice', 'edit']);
 
+/** Formats a line without its time. The meaning of `text` depends on the kind; see `LineKind`. */
 function describeLine(line: ConversationLine, referencedText: string | undefined, style: LineStyle): string {
   const { kind, conversation, text } = line;
   const from = style.author(line.from);

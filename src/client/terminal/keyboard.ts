@@ -1,6 +1,7 @@
 /*
- * Line editing for the terminal chat, on top of readline. It adds output above the input line, hidden
- * password entry and bracketed paste.
+ * Line editing for the terminal chat, on top of readline. `Keyboard` adds three things, whose helpers come
+ * first: output above the input line, hidden password entry, and bracketed paste, in which the terminal wraps
+ * pasted text in start and end markers.
  */
 
 import { PassThrough } from 'node:stream';
@@ -30,8 +31,9 @@ type HiddenInput =
 export const emptyHiddenInput: HiddenInput = { kind: 'typing', typed: '' };
 
 /**
- * Applies one chunk of keyboard input. Handles characters, Enter, Backspace and Ctrl-U. Ctrl-C, Ctrl-D and
- * Escape cancel. Other keys are ignored.
+ * Applies one chunk of keyboard input. Handles characters, Enter, Backspace (U+007F) and Ctrl-U (U+0015).
+ * Ctrl-C (U+0003), Ctrl-D (U+0004) and Escape (U+001B) cancel. Other keys, including escape sequences, are
+ * ignored.
  */
 export function typeHidden(input: HiddenInput, keys: string): HiddenInput {
   if (input.kind !== 'typing') return input;
@@ -66,22 +68,26 @@ export class PasteSplitter {
   /** The text pasted so far; null outside a paste. */
   #paste: string | null = null;
 
+  /**
+   * Splits the next chunk into inputs. Outside a paste it searches for the start marker, and inside one for
+   * the end marker.
+   */
   take(chunk: string): readonly Input[] {
     const inputs: Input[] = [];
     let rest = this.#partialMarker + chunk;
     this.#partialMarker = '';
     while (rest !== '') {
-      const mark = this.#paste === null ? PASTE_START : PASTE_END;
-      const at = rest.indexOf(mark);
-      const cut = at === -1 ? rest.length - partialMarkLength(rest, mark) : at;
-      const part = rest.slice(0, cut);
+      const marker = this.#paste === null ? PASTE_START : PASTE_END;
+      const markerAt = rest.indexOf(marker);
+      const partEnd = markerAt === -1 ? rest.length - partialMarkLength(rest, marker) : markerAt;
+      const part = rest.slice(0, partEnd);
       if (this.#paste !== null) this.#paste += part;
       else if (part !== '') inputs.push({ kind: 'keys', keys: part });
-      if (at === -1) {
-        this.#partialMarker = rest.slice(cut);
+      if (markerAt === -1) {
+        this.#partialMarker = rest.slice(partEnd);
         return inputs;
       }
-      rest = rest.slice(at + mark.length);
+      rest = rest.slice(markerAt + marker.length);
       if (this.#paste === null) this.#paste = '';
       else {
         inputs.push({ kind: 'paste', text: this.#paste.replaceAll(/\r\n?/g, '\n') });
@@ -133,7 +139,7 @@ export class Keyboard {
     this.#input = input;
     this.#output = output;
     this.#listener = listener;
-    this.#open();
+    this.#openReadline();
   }
 
   get columns(): number {
@@ -163,7 +169,7 @@ export class Keyboard {
    * resolves later.
    */
   async askHidden(prompt: string | Promise<string>): Promise<string | null> {
-    this.#pause();
+    this.#closeReadline();
     let isAnswered = false;
     void Promise.resolve(prompt).then((text) => {
       if (isAnswered) return;
@@ -174,17 +180,17 @@ export class Keyboard {
     isAnswered = true;
     this.#passwordPrompt = null;
     this.#output.write('\n');
-    this.#open();
+    this.#openReadline();
     return answer;
   }
 
   /** Restores the terminal's mode and stops reading. */
   close(): void {
-    this.#pause();
+    this.#closeReadline();
     this.#input.pause();
   }
 
-  #open(): void {
+  #openReadline(): void {
     this.#keys = new PassThrough();
     const readline = createInterface({
       input: this.#keys,
@@ -219,7 +225,7 @@ export class Keyboard {
     readline.prompt();
   }
 
-  #pause(): void {
+  #closeReadline(): void {
     const readline = this.#readline;
     this.#readline = null;
     this.#pendingPaste = null;
@@ -232,7 +238,8 @@ export class Keyboard {
   #handleInput(chunk: string): void {
     for (const input of this.#pastes.take(chunk)) {
       if (input.kind === 'keys') this.#keys.write(input.keys);
-      // A single pasted line can be edited like a typed one.
+      // A paste with newlines or tabs needs confirmation. A single pasted line can be edited like a typed
+      // one.
       else if (/[\n\t]/.test(input.text.trimEnd())) this.#confirmPaste(input.text.trimEnd());
       else this.#readline?.write(input.text.trimEnd());
     }
@@ -250,6 +257,7 @@ export class Keyboard {
     readline.setPrompt(
       `${count === 1 ? 'Enter sends it' : `Enter sends these ${count} lines as one message`}, Ctrl-C cancels> `,
     );
+    // Show control characters, other than newline and tab, as `?`.
     this.print(this.#pendingPaste.replaceAll(/[^\P{Cc}\n\t]/gu, '?'));
   }
 
@@ -280,7 +288,7 @@ export class Keyboard {
   async #complete(line: string): Promise<[string[], string]> {
     const word = lastWord(line);
     const found = word === '' ? [] : await this.#listener.complete(line);
-    return [found.map((it) => `${it} `), word];
+    return [found.map((completion) => `${completion} `), word];
   }
 
   #readHidden(): Promise<string | null> {

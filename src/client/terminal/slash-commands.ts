@@ -1,6 +1,9 @@
 /*
- * The slash commands of the terminal chat: their lookup, help pages and tab completion. A form is one way to
- * type a command, such as `/invite NAME`, with the template of the protocol line that it sends.
+ * The slash commands of the terminal chat: their lookup, help pages and tab completion, and two helpers for
+ * the protocol lines that they produce.
+ *
+ * A "form" is one way to type a command. It has a `usage`, such as `/invite NAME`, and in `line` the template
+ * of the protocol line that it sends. `talk` is the name of the main help page.
  */
 
 import { COMMANDS, PROTOCOL_REQUESTS } from '../../chat/commands/index.ts';
@@ -48,7 +51,10 @@ const LOCAL_COMMANDS: readonly SlashCommand<LocalAction>[] = [
 const ALIASES: Readonly<Record<string, string>> = { '/exit': '/quit', '/bye': '/quit' };
 
 export interface KnownForm extends SlashCommand<TerminalAction | LocalAction> {
-  /** The version of the rules that introduced the command. */
+  /**
+   * The version of the cluster's chat rules that introduced the command. Version 1 has no rooms and no
+   * history.
+   */
   readonly sinceVersion: number;
 }
 
@@ -70,11 +76,11 @@ const verbOf = ({ usage }: Pick<SlashCommand, 'usage'>): string => usage.split('
 export const SLASH_WORDS: readonly string[] = [...new Set(FORMS.map(verbOf))].toSorted();
 
 /**
- * Looks up a command such as `/create`; undefined if it is unknown. `rest` distinguishes `/create ann` from
- * `/create #den`.
+ * Looks up a command such as `/create`; undefined if it is unknown. The typed arguments (`rest`) choose
+ * between forms, as in `/create ann` and `/create #den`.
  */
 export function findForm(verb: string, rest: string): KnownForm | undefined {
-  const forms = FORMS.filter((it) => verbOf(it) === (ALIASES[verb] ?? verb));
+  const forms = FORMS.filter((form) => verbOf(form) === (ALIASES[verb] ?? verb));
   return forms.find(({ usage }) => usage.includes(' #') === rest.startsWith('#')) ?? forms[0];
 }
 
@@ -84,10 +90,10 @@ const CONVERSATION_COMMANDS: ReadonlySet<string> = new Set(
   ).map(({ protocol }) => commandWordOf(protocol.syntax)),
 );
 
-/** Whether this line needs a cluster with rooms and history. */
+/** Whether this protocol line needs a cluster with rooms and history. */
 export const isAboutConversations = (line: string): boolean => CONVERSATION_COMMANDS.has(commandWordOf(line));
 
-/** The number of `|` before the text of a line, by the line's first word. */
+/** For each protocol command that ends in free text, the index of that field. */
 const TEXT_FIELD_INDEX: ReadonlyMap<string, number> = new Map(
   COMMANDS.filter(({ protocol }) => protocol.textField !== null).map(({ protocol }) => [
     commandWordOf(protocol.syntax),
@@ -95,7 +101,10 @@ const TEXT_FIELD_INDEX: ReadonlyMap<string, number> = new Map(
   ]),
 );
 
-/** Escapes the newlines and tabs in a line's text field, as the protocol requires of devices. */
+/**
+ * Escapes the newlines and tabs in the text field of a protocol line. Only a device (a client that receives
+ * all conversations) may send these escapes.
+ */
 export function escapeTextField(line: string): string {
   const parts = line.split('|');
   const textIndex = TEXT_FIELD_INDEX.get(parts[0] ?? '');
@@ -113,15 +122,16 @@ const MAX_COLUMNS = 78;
 const HELP_FOOTER = 'Tab completes names. Pasted text is sent as one message. // escapes a /.';
 
 /**
- * Builds the help from the command declarations, in lines of up to 78 columns.
- * @param as `program` if the cluster supports neither rooms nor history.
+ * Builds a help page from the command declarations, in lines of up to 78 columns. It ends with a summary of
+ * the other pages.
+ * @param as the kind of client, which is `program` if the cluster supports neither rooms nor history.
  */
-export function helpFor(as: 'program' | 'device', wanted = ''): string {
+export function helpFor(as: 'program' | 'device', requestedPage = ''): string {
   if (as === 'program')
     return [...FORMS.filter(({ sinceVersion }) => sinceVersion === 1).map(helpLine), '', HELP_FOOTER].join(
       '\n',
     );
-  const page = HELP_PAGES.find((it) => it === wanted.toLowerCase()) ?? 'talk';
+  const page = HELP_PAGES.find((it) => it === requestedPage.toLowerCase()) ?? 'talk';
   const others = HELP_PAGES.filter((it) => it !== page).flatMap((it) => ['', ...pageSummary(it)]);
   return [...FORMS.filter((it) => it.helpPage === page).map(helpLine), ...others, '', HELP_FOOTER].join('\n');
 }
@@ -132,7 +142,7 @@ const helpLine = ({ usage, help }: (typeof FORMS)[number]): string =>
 /** Lists the commands of another help page, as in `/help rooms        /rooms /join`. */
 function pageSummary(page: HelpPage): readonly string[] {
   const lines = [''];
-  for (const verb of new Set(FORMS.filter((it) => it.helpPage === page).map(verbOf))) {
+  for (const verb of new Set(FORMS.filter((form) => form.helpPage === page).map(verbOf))) {
     const last = lines.pop() ?? '';
     if (COMMAND_COLUMN_WIDTH + last.length + verb.length >= MAX_COLUMNS) lines.push(last, verb);
     else lines.push(last === '' ? verb : `${last} ${verb}`);
@@ -151,17 +161,18 @@ export const lastWord = (line: string): string => line.split(/\s/).at(-1) ?? '';
  */
 export async function completions(
   line: string,
-  partner: string | null,
+  conversation: string | null,
   query: (command: string) => Promise<ClientReply>,
 ): Promise<readonly string[]> {
   const word = lastWord(line);
   if (line === word && word.startsWith('/'))
-    return SLASH_WORDS.filter((it) => it.startsWith(word.toLowerCase()));
+    return SLASH_WORDS.filter((command) => command.startsWith(word.toLowerCase()));
   try {
     if (word.startsWith('#')) return await completeRoom(word, query);
     if (!word.startsWith('@')) return await completeName(word, query);
     const prefix = word.slice(1);
-    const members = partner?.startsWith('#') === true ? await completeMember(partner, prefix, query) : [];
+    const members =
+      conversation?.startsWith('#') === true ? await completeMember(conversation, prefix, query) : [];
     const found = members.length > 0 ? members : await completeName(prefix, query);
     return found.map((name) => `@${name}`);
   } catch {
@@ -180,7 +191,9 @@ async function completeRoom(
     .filter((name) => name.toLowerCase().startsWith(word.toLowerCase()));
 }
 
-/** Completes a mention from the members of a room, because people mostly mention those. */
+/**
+ * Completes a mention from the members of a room, because people mostly mention those. `@all` is offered too.
+ */
 async function completeMember(
   room: string,
   word: string,
@@ -196,6 +209,7 @@ async function completeName(
   query: (command: string) => Promise<ClientReply>,
 ): Promise<readonly string[]> {
   if (!/^[\w.-]{1,32}$/.test(word)) return [];
+  // Command `2` lists the accounts that match a regular expression.
   const { code, text } = await query(`2|(?i)${word.replaceAll('.', '\\.')}.*`);
   return code === 'ok' ? namesInList(text).slice(0, MAX_NAMES) : [];
 }

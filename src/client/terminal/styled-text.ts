@@ -1,3 +1,8 @@
+/*
+ * Renders the Markdown-like markup of a message for a terminal. `markup` parses the text into a tree of
+ * parts, and `render` turns that into styled text. `safeLines` escapes control characters.
+ */
+
 import { parseFileText, plainFileText } from '../../chat/text/file-address.ts';
 import type { Markup } from '../../chat/text/inline-markup.ts';
 import { markup } from '../../chat/text/markup.ts';
@@ -12,7 +17,7 @@ export type Paint = (style: TextStyle, text: string) => string;
  * The maximum width of a table column. Longer cells are not aligned, so that one of them cannot multiply the
  * size of the output.
  */
-const MAX_COLUMN = 30;
+const MAX_COLUMN_WIDTH = 30;
 
 const STYLES = { bold: 'bold', italic: 'italic', struck: 'strikethrough' } as const;
 
@@ -20,12 +25,12 @@ const STYLES = { bold: 'bold', italic: 'italic', struck: 'strikethrough' } as co
  * A message with its markup rendered for a terminal. The only escape sequences in it are those of `paint`.
  */
 export function styledText(text: string, paint: Paint): string {
-  // The name and address of a file are not markup.
+  // If the message has a file, only its caption is markup. The file's name and address follow unstyled.
   const { caption = text } = parseFileText(text) ?? {};
   const parts = markup(safeLines(caption));
   const [first] = parts;
-  const start = first !== undefined && isBlock(first) ? '\n' : '';
-  return start + render(parts, [], paint) + safeLines(plainFileText(text).slice(caption.length));
+  const leadingBreak = first !== undefined && isBlock(first) ? '\n' : '';
+  return leadingBreak + render(parts, [], paint) + safeLines(plainFileText(text).slice(caption.length));
 }
 
 const isBlock = ({ type }: Markup): boolean => ['block', 'quote', 'list', 'heading', 'table'].includes(type);
@@ -34,10 +39,12 @@ const unstyled = (parts: readonly Markup[]): string => render(parts, [], (_style
 
 /** Applies all active styles to each run of text separately, because terminals cannot nest styles. */
 function render(parts: readonly Markup[], styles: readonly TextStyle[], paint: Paint): string {
-  const paintText = (text: string, ...more: readonly TextStyle[]): string =>
-    text.replace(/.+/g, (line) => [...styles, ...more].reduce((it, style) => paint(style, it), line));
-  const renderNested = (content: readonly Markup[], ...more: readonly TextStyle[]): string =>
-    render(content, [...new Set([...styles, ...more])], paint);
+  const paintText = (text: string, ...extra: readonly TextStyle[]): string =>
+    text.replace(/.+/g, (line) =>
+      [...styles, ...extra].reduce((styled, style) => paint(style, styled), line),
+    );
+  const renderNested = (content: readonly Markup[], ...extra: readonly TextStyle[]): string =>
+    render(content, [...new Set([...styles, ...extra])], paint);
   const renderPart = (part: Markup): string => {
     switch (part.type) {
       case 'words':
@@ -67,7 +74,7 @@ function render(parts: readonly Markup[], styles: readonly TextStyle[], paint: P
         const widths: number[] = [];
         for (const row of part.rows)
           for (const [at, cell] of row.entries())
-            widths[at] = Math.min(MAX_COLUMN, Math.max(widths[at] ?? 0, unstyled(cell).length));
+            widths[at] = Math.min(MAX_COLUMN_WIDTH, Math.max(widths[at] ?? 0, unstyled(cell).length));
         const aligned = (cell: readonly Markup[], at: number, isHeader: boolean): string => {
           const text = isHeader ? renderNested(cell, 'bold') : renderNested(cell);
           const gap = ' '.repeat(Math.max(0, (widths[at] ?? 0) - unstyled(cell).length));
@@ -83,7 +90,8 @@ function render(parts: readonly Markup[], styles: readonly TextStyle[], paint: P
           .join('\n');
       }
       case 'link': {
-        // A label must not hide where a link leads.
+        // Show the URL after the label, unless they are the same, so that a label cannot hide where a link
+        // leads.
         const label = unstyled(part.content);
         const isBare = [label, `http://${label}`].includes(part.url) || !part.url.startsWith('http');
         return isBare

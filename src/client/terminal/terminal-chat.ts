@@ -1,4 +1,10 @@
-/* `conclave chat`, for a person at a terminal and for a script. `typed-chat.ts` runs the typed lines. */
+/*
+ * `conclave chat`, in two modes: `interactiveChat` for a person at a terminal, and `pipedChat` for a script.
+ * Both connect a client to the input and output, and leave running each typed line to `TypedChat`. The
+ * printing of connection status, which they share, is at the end.
+ *
+ * A `ConversationLine` is a received message or event. An account's ID is its name followed by `123`.
+ */
 
 import type { ReadStream, WriteStream } from 'node:tty';
 import { createInterface } from 'node:readline';
@@ -50,8 +56,9 @@ export async function interactiveChat(
   const quit = new AbortController();
   const conversations = new Conversations();
   /**
-   * The account's own lines that arrive while a command is pending. They are held until the reply shows
-   * whether they were typed here.
+   * Callbacks that print the account's own messages. The cluster echoes these to all its devices. While a
+   * typed line is pending, they are held until its reply shows whether they were typed here, and so are
+   * already on the screen.
    */
   const heldOwnLines: (() => void)[] = [];
   let pendingTypedLines = 0;
@@ -62,8 +69,8 @@ export async function interactiveChat(
    */
   let password: string | null = null;
   let previousLine = '';
-  const names = new DisplayNames((line) => client.send(line));
-  const style: LineStyle = { paint, dim, author: (name) => withDisplayName(name, names.get(name)) };
+  const displayNames = new DisplayNames((line) => client.send(line));
+  const style: LineStyle = { paint, dim, author: (name) => withDisplayName(name, displayNames.get(name)) };
   /** The style of a line that mentions the user or replies to them. */
   const highlighted: LineStyle = {
     ...style,
@@ -87,7 +94,7 @@ export async function interactiveChat(
     printHint: (text) => keyboard.print(dim(text)),
     printError: (text) => keyboard.print(text),
     askPassword: () => Promise.resolve(password),
-    styleFor: (authors) => new Promise((resolve) => names.whenKnown(authors, () => resolve(style))),
+    styleFor: (authors) => new Promise((resolve) => displayNames.whenKnown(authors, () => resolve(style))),
   };
   const statusHandlers = statusPrinters(chatOutput);
   const client = createCommandClient({
@@ -98,14 +105,14 @@ export async function interactiveChat(
     onNotice(name, text) {
       statusHandlers.onNotice?.(name, text);
       const change = readChange(name, text);
-      if (change?.kind === 'profile') names.forget(change.name);
+      if (change?.kind === 'profile') displayNames.forget(change.name);
       if (change !== null) chat.onChange(change);
       showPrompt();
     },
     onStatus(status) {
       statusHandlers.onStatus?.(status);
-      // Nodes do not repeat the notices that a client missed.
-      if (status.kind === 'connected') names.reset();
+      // Nodes do not repeat the notices that a client missed, so reload the display names and conversations.
+      if (status.kind === 'connected') displayNames.reset();
       if (status.kind === 'connected' && client.login !== null) chat.onChange({ kind: 'chats' });
     },
     onExpired(expiry) {
@@ -113,11 +120,11 @@ export async function interactiveChat(
       showPrompt();
     },
     onMessage: (message) =>
-      names.whenKnown(isConversationLine(message) ? [message.from] : [], () => showMessage(message)),
+      displayNames.whenKnown(isConversationLine(message) ? [message.from] : [], () => showMessage(message)),
   });
   const chat = new TypedChat(client, chatOutput, conversations);
 
-  const me = (): string | null => {
+  const ownName = (): string | null => {
     const login = client.login?.replace(/123$/, '') ?? null;
     return login !== null && isSameName(login, conversations.accountName) ? conversations.accountName : login;
   };
@@ -155,15 +162,15 @@ export async function interactiveChat(
   /** Logs in, or creates the account if there is none. */
   async function onName(name: string): Promise<LineOutcome> {
     if (/^(help|quit|exit|bye)$/i.test(name)) return chat.enter(`/${name}`);
-    const fault = nameFault(name);
-    if (fault !== null) {
+    const nameError = nameFault(name);
+    if (nameError !== null) {
       keyboard.print(
-        `${fault}\nTry ${accountName([name, 'user'], () => false)}. /name sets a display name later.`,
+        `${nameError}\nTry ${accountName([name, 'user'], () => false)}. /name sets a display name later.`,
       );
       return 'not-sent';
     }
-    // Resolves with null if there is no such account, and with undefined if the lookup fails. An ID is the
-    // name followed by `123`.
+    // Resolves with the account's ID, with null if there is no such account, and with undefined if the lookup
+    // fails.
     const idLookup = chat.accountId(name);
     const answer = await keyboard.askHidden(
       idLookup.then((id) =>
@@ -184,7 +191,7 @@ export async function interactiveChat(
 
   function showPrompt(): void {
     if (quit.signal.aborted) return;
-    keyboard.setPrompt(me() === null ? NAME_PROMPT : conversations.prompt(me(), keyboard.columns));
+    keyboard.setPrompt(ownName() === null ? NAME_PROMPT : conversations.prompt(ownName(), keyboard.columns));
   }
 
   async function afterLine(outcome: Promise<LineOutcome>): Promise<void> {
@@ -199,27 +206,29 @@ export async function interactiveChat(
   }
 
   function receiveLine(line: ConversationLine): void {
-    const isOwn = isSameName(line.from, me());
+    const isOwn = isSameName(line.from, ownName());
+    // The text of a `removal` names the room from which the user was removed.
     if (line.kind === 'removal' && !isOwn && isSameName(line.text, conversations.currentName))
       conversations.currentName = null;
-    const where = conversations.recordIncoming(line, me());
+    const where = conversations.recordIncoming(line, ownName());
     if (isOwn && pendingTypedLines > 0) heldOwnLines.push(() => showLine(line, where));
     else showLine(line, where);
     if (where === 'here' && !isOwn) chat.markRead(line.conversation);
+    // A `room` event may be a rename.
     if (line.kind === 'room') void chat.followRoom().then(showPrompt);
     showPrompt();
   }
 
   /** Prints a line, unless it was typed here and so is on the screen already. */
   function showLine(line: ConversationLine, where: 'here' | 'elsewhere'): void {
-    // Skip the user's own removals and joins. A removal also appears in the room, and the reply to a join has
-    // confirmed it.
-    const isAlreadyReported = ['removal', 'joined'].includes(line.kind) && isSameName(line.from, me());
-    const isKnown = conversations.wasSentHere(line.id) || isAlreadyReported;
-    const isUnwanted = where === 'elsewhere' && conversations.isMuted(line.conversation);
-    if (isUnwanted) return conversations.resetShownRange(line.conversation);
-    if (!isKnown) {
-      const lineStyle = conversations.addressesUser(line, me()) ? highlighted : style;
+    // Skip the events for the user's own joins and for their removals of others. The reply to a join has
+    // confirmed it, and a removal also appears in the room.
+    const isAlreadyReported = ['removal', 'joined'].includes(line.kind) && isSameName(line.from, ownName());
+    const isOnScreen = conversations.wasSentHere(line.id) || isAlreadyReported;
+    const isMuted = where === 'elsewhere' && conversations.isMuted(line.conversation);
+    if (isMuted) return conversations.resetShownRange(line.conversation);
+    if (!isOnScreen) {
+      const lineStyle = conversations.addressesUser(line, ownName()) ? highlighted : style;
       keyboard.print(
         formatConversationLine(
           line,
@@ -242,7 +251,7 @@ export async function interactiveChat(
   );
   const unanswered = client.unanswered;
   const outcome = await client.close(CLOSE_WAIT_MS);
-  names.flush();
+  displayNames.flush();
   keyboard.close();
   output.write(
     outcome === 'all-answered' ? '\nGoodbye\n' : `\nGoodbye; ${unanswered} of your commands got no reply.\n`,
@@ -332,18 +341,19 @@ export async function pipedChat(
 
 type ReadOutcome = Exclude<LineOutcome, 'quit'>;
 
+/** Runs the lines until one quits or gets no reply. Returns `answered` only if all succeeded. */
 async function readAll(
   lines: AsyncIterable<string>,
   enter: (line: string) => Promise<LineOutcome>,
 ): Promise<ReadOutcome> {
-  let worst: ReadOutcome = 'answered';
+  let lastFailure: ReadOutcome = 'answered';
   for await (const line of lines) {
     const outcome = await enter(line);
     if (outcome === 'quit') break;
     if (outcome === 'unanswered') return outcome;
-    if (outcome !== 'answered') worst = outcome;
+    if (outcome !== 'answered') lastFailure = outcome;
   }
-  return worst;
+  return lastFailure;
 }
 
 /** The delay before a lost node is reported. Most failovers end before a user notices. */
@@ -370,12 +380,12 @@ function statusPrinters(
       if (name === 'logged-out') chatOutput.printHint(`you have been logged out: ${logoutReasonText(why)}`);
     },
     onExpired({ uncertain, wasLoggedInAs }) {
-      const lost =
+      const pendingText =
         uncertain.length === 0
           ? 'no command was pending'
           : `${uncertain.length} commands may or may not have run`;
-      const again = wasLoggedInAs === null ? '' : `; log in again: /login ${wasLoggedInAs}`;
-      chatOutput.printHint(`the session has expired; ${lost}${again}`);
+      const loginHint = wasLoggedInAs === null ? '' : `; log in again: /login ${wasLoggedInAs}`;
+      chatOutput.printHint(`the session has expired; ${pendingText}${loginHint}`);
     },
     onLateReply(reply) {
       chatOutput.print(formatPlainReply(reply));

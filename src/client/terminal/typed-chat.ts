@@ -1,3 +1,12 @@
+/*
+ * Executes what is typed in the terminal chat. `readTypedLine` parses the input, and `TypedChat` sends the
+ * resulting protocol commands and prints their replies.
+ *
+ * The input comes from a person or a script (`output.mode`). The client is a `device` if the cluster supports
+ * rooms and history, and else a `program`. A conversation's "lines" are its messages and events, and its
+ * "read mark" is the last line that the account has read.
+ */
+
 import { basename } from 'node:path';
 import { nameInLogin, namesInList } from '../../chat/text/read-replies.ts';
 import { escapeText, safeLine } from '../../chat/text/visible-text.ts';
@@ -53,14 +62,13 @@ export type LineSender = Pick<CommandClient, 'send' | 'login'> & { readonly as?:
 const CONTEXT_LINES = 10;
 /** How many lines to fetch when the opened conversation has unread messages. */
 const UNREAD_LINES = 100;
-const NAME = /^[\w.-]{1,35}$/;
+const ACCOUNT_NAME = /^[\w.-]{1,35}$/;
 /** Requests whose replies contain conversation lines or their IDs. */
 const SHOWS_LINES = /^(?:search|pins|reactions)\|/;
 
 /**
- * Runs the lines that are typed in the terminal chat. It sends them to the cluster, and prints the results.
- * The protocol's numbered commands are `0` (log in), `1` (create an account), `2` (list accounts), `3` (send
- * a message) and `5` (delete an account). An account's ID is its name followed by `123`.
+ * Runs typed lines. The protocol's numbered commands are `0` (log in), `1` (create an account), `2` (list
+ * accounts), `3` (send a message) and `5` (delete an account). An account's ID is its name followed by `123`.
  */
 export class TypedChat {
   readonly conversations: Conversations;
@@ -68,7 +76,7 @@ export class TypedChat {
   readonly #output: ChatOutput;
   readonly #background = new Coalescer();
   /** The account whose deletion the next line can confirm. */
-  #toDelete: string | null = null;
+  #deletionToConfirm: string | null = null;
   #previousLine = '';
   /** The recipient of the last message, if they were offline. */
   #offlineRecipient: string | null = null;
@@ -98,9 +106,9 @@ export class TypedChat {
       // A script may refer to messages that were never displayed here.
       ...(mode === 'script' ? {} : { find: (word, by) => this.conversations.find(word, by, this.#ownName) }),
     });
-    const toDelete = this.#toDelete;
-    this.#toDelete = null;
-    return this.#execute(parsed, toDelete);
+    const deletionToConfirm = this.#deletionToConfirm;
+    this.#deletionToConfirm = null;
+    return this.#execute(parsed, deletionToConfirm);
   }
 
   /** Sends a text of several lines to the current conversation, as one message. */
@@ -113,7 +121,7 @@ export class TypedChat {
     return Promise.resolve('not-sent');
   }
 
-  async #execute(parsed: TypedLine, toDelete: string | null): Promise<LineOutcome> {
+  async #execute(parsed: TypedLine, deletionToConfirm: string | null): Promise<LineOutcome> {
     switch (parsed.kind) {
       case 'nothing':
         return 'answered';
@@ -134,7 +142,7 @@ export class TypedChat {
       case 'login':
         return this.#login(parsed.id, parsed.password);
       case 'delete':
-        return this.#delete(parsed.id, toDelete);
+        return this.#delete(parsed.id, deletionToConfirm);
       case 'history':
         return this.#history(parsed.conversation, parsed.count);
       case 'rewrite':
@@ -150,6 +158,10 @@ export class TypedChat {
     }
   }
 
+  /**
+   * Opens a conversation, after an optional command such as joining the room. Shows its recent lines, and
+   * sends `text` if there is one.
+   */
   async #openConversation({
     name,
     text,
@@ -166,7 +178,7 @@ export class TypedChat {
       return 'not-sent';
     }
     if (this.#client.as === 'device') {
-      const refusal = await this.#showContext(name);
+      const refusal = await this.#showRecentLines(name);
       if (refusal !== null) return this.#printReply(refusal, 'reply');
       this.conversations.clearUnread(name);
     }
@@ -211,7 +223,7 @@ export class TypedChat {
   async #exists(name: string): Promise<boolean> {
     // Rooms are checked later, and deleted accounts are called name~number.
     if (this.#output.mode === 'script' || /^#|~\d+$/.test(name)) return true;
-    if (!NAME.test(name)) return false;
+    if (!ACCOUNT_NAME.test(name)) return false;
     return (await this.#lookUpName(name))?.code !== 'not-found';
   }
 
@@ -225,6 +237,7 @@ export class TypedChat {
     return ids.find((id) => isSameName(id, `${name}123`)) ?? ids.find((id) => isSameName(id, name)) ?? null;
   }
 
+  /** Lists the accounts that have this name or ID, ignoring case. */
   #lookUpName(name: string): Promise<ClientReply | null> {
     return this.#request(`2|(?i)${name.replace(/123$/, '').replaceAll('.', '\\.')}(123)?`);
   }
@@ -233,8 +246,8 @@ export class TypedChat {
    * Shows the latest lines and the unread ones, unless they are on the screen. Returns the refusal if the
    * user is not in the room.
    */
-  async #showContext(name: string): Promise<ClientReply | null> {
-    const firstUnread = await this.#firstUnread(name);
+  async #showRecentLines(name: string): Promise<ClientReply | null> {
+    const firstUnread = await this.#firstUnreadId(name);
     const reply = await this.#request(`history|${name}|${firstUnread === 0 ? CONTEXT_LINES : UNREAD_LINES}`);
     if (reply !== null && reply.code !== 'ok' && name.startsWith('#')) return reply;
     if (reply?.code !== 'ok') return null;
@@ -261,9 +274,12 @@ export class TypedChat {
     return null;
   }
 
-  /** The first line after the account's read mark; 0 if no message is unread. */
-  async #firstUnread(name: string): Promise<number> {
-    const chat = (await this.#chats()).find(
+  /**
+   * The ID of the first unread line; 0 if no message is unread. A message that the user marked as unread
+   * (`unreadFrom`) comes before the read mark.
+   */
+  async #firstUnreadId(name: string): Promise<number> {
+    const chat = (await this.#fetchChats()).find(
       (it) => isSameName(it.name, name) || isSameName(`${it.name}123`, name),
     );
     if (chat === undefined || chat.unread === 0) return 0;
@@ -283,6 +299,10 @@ export class TypedChat {
     });
   }
 
+  /**
+   * Shows the next page of older lines. Moves the read mark if that brings the first unread line to the
+   * screen.
+   */
   async #history(name: string, count: number): Promise<LineOutcome> {
     const oldest = this.conversations.oldestShownId(name);
     const from = oldest === 0 ? '' : `before|${oldest}|`;
@@ -290,6 +310,7 @@ export class TypedChat {
     const context = await this.#loadContext(reply, 'shown');
     const shown = context === undefined || reply === null ? reply : withoutChanges(reply);
     const outcome = this.#printReply(shown, 'reply', context);
+    // `seenUpTo` is 0 while an unread line has not been shown.
     const hadUnread = oldest !== 0 && this.conversations.seenUpTo(name) === 0;
     if (reply !== null) this.#recordPage(name, reply);
     if (hadUnread) this.markRead(name, 'opened');
@@ -320,7 +341,7 @@ export class TypedChat {
   /** Handles a change of reactions, read marks or notification levels. */
   onChange(change: Change): void {
     if (change.kind === 'read') this.conversations.clearUnread(change.conversation, change.upTo);
-    if (change.kind === 'chats') void this.#background.run('chats', () => this.#chats());
+    if (change.kind === 'chats') void this.#background.run('chats', () => this.#fetchChats());
     if (change.kind === 'gap') {
       this.conversations.resetShownRange(null);
       this.#output.printHint(
@@ -335,12 +356,15 @@ export class TypedChat {
       this.#output.printHint(`${newReactions.join(', ')} on ${quoted(text)}`);
   }
 
-  /** Updates the name of the current room after it was renamed. */
+  /**
+   * Updates the name of the current room after it was renamed. The old name still finds the room, and its
+   * lines carry the new one.
+   */
   followRoom(): Promise<void> {
-    return this.#background.run('room', () => this.#followRoom());
+    return this.#background.run('room', () => this.#refreshRoomName());
   }
 
-  async #followRoom(): Promise<void> {
+  async #refreshRoomName(): Promise<void> {
     const name = this.currentConversation;
     if (name?.startsWith('#') !== true) return;
     const reply = await this.#request(`history|${name}|1`);
@@ -414,14 +438,14 @@ export class TypedChat {
    * read.
    */
   async #printUnread(): Promise<void> {
-    const unread = (await this.#chats())
+    const unread = (await this.#fetchChats())
       .filter((it) => it.unread > 0 && it.notify !== 'none')
       .map(({ name, unread }) => `${name} ${unread}`);
     if (unread.length > 0) this.#output.printHint(`unread: ${unread.join(', ')}`);
   }
 
   /** Fetches the account's conversations, and records which are muted. */
-  async #chats(): Promise<readonly Chat[]> {
+  async #fetchChats(): Promise<readonly Chat[]> {
     const reply = await this.#request('chats');
     if (reply?.code !== 'ok') return [];
     const chats = reply.lines.map(readChat);
@@ -429,13 +453,18 @@ export class TypedChat {
     return chats;
   }
 
+  /** Deletes an account. A person must type the command twice in a row. */
   async #delete(id: string, awaitingConfirmation: string | null): Promise<LineOutcome> {
     if (this.#output.mode === 'script' || id === awaitingConfirmation) return this.#send(`5|${id}`, 'reply');
-    this.#toDelete = id;
+    this.#deletionToConfirm = id;
     this.#output.printError(`This permanently deletes the account ${id}. To confirm, repeat /delete ${id}`);
     return 'not-sent';
   }
 
+  /**
+   * Sends a protocol line and prints its reply, or only the delivery status. Then updates what depends on the
+   * command: the user's last message, and the open conversation.
+   */
   async #send(line: string, show: 'reply' | 'delivery'): Promise<LineOutcome> {
     if (this.#output.mode === 'person' && this.#client.as === 'program' && isAboutConversations(line)) {
       this.#output.printError('This cluster has no rooms and no history.');
@@ -478,6 +507,7 @@ export class TypedChat {
     return this.#request(this.#client.as === 'device' ? escapeTextField(line) : line);
   }
 
+  /** Sends a protocol line. If the client rejects it, prints why and returns null. */
   async #request(line: string): Promise<ClientReply | null> {
     try {
       return await this.#client.send(line);
@@ -490,7 +520,7 @@ export class TypedChat {
 
   #printReply(reply: ClientReply | null, show: 'reply' | 'delivery', context?: LineContext): LineOutcome {
     if (reply === null) return 'not-sent';
-    // A delivery status counts as output too, because a script may need it.
+    // A successful message gets only a short delivery status, or none.
     if (show !== 'delivery' || reply.code !== 'ok')
       this.#output.print(formatReplyFields(reply, context) ?? this.#formatText(reply));
     else if (this.#shouldShowDelivery(reply)) this.#printDelivery(formatDelivery(reply, this.conversations));
@@ -505,9 +535,9 @@ export class TypedChat {
   #shouldShowDelivery(delivery: ClientReply): boolean {
     const [word, to = ''] = delivery.line.split('|', 2);
     if (this.#output.mode === 'script' || word === 'reply') return true;
-    const before = this.#offlineRecipient;
+    const previousOfflineRecipient = this.#offlineRecipient;
     this.#offlineRecipient = wentToMailbox(delivery) ? to : null;
-    return this.#offlineRecipient !== null && !isSameName(to, before);
+    return this.#offlineRecipient !== null && !isSameName(to, previousOfflineRecipient);
   }
 
   #formatText(reply: ClientReply): string {

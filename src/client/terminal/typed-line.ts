@@ -3,9 +3,12 @@ import type { SlashCommand } from '../../chat/rules/command.ts';
 import { newSecretCode } from '../saved-state.ts';
 
 /*
- * Parses the lines that are typed in the terminal chat. Each slash command has a template for its protocol
- * line, such as `invite|ROOM|NAME`. The words in capitals are placeholders, which are filled from the typed
- * arguments or from the context.
+ * Parses the lines that are typed in the terminal chat, in two steps. `readForm` fills in the template that
+ * each slash command has for its protocol line, such as `invite|ROOM|NAME`. The words in capitals are
+ * placeholders, which are filled from the typed arguments or from the context. `readAction` then turns the
+ * fields into a `TypedLine`, which says what to do.
+ *
+ * An account's ID is its name followed by `123`.
  */
 
 /** The parsed form of a line that a person or a script typed. */
@@ -20,8 +23,8 @@ export type TypedLine =
   /** Permanently delete the account with this ID. */
   | { readonly kind: 'delete'; readonly id: string }
   /**
-   * Open this conversation, and send `text` unless it is empty. `first` is a command to run beforehand, such
-   * as joining the room.
+   * Open the conversation with this user or room, and send `text` unless it is empty. `first` is a command to
+   * run beforehand, such as joining the room.
    */
   | {
       readonly kind: 'partner';
@@ -84,7 +87,8 @@ export function readTypedLine(typed: string, context: ParseContext): TypedLine {
   if (mode === 'script' && PROTOCOL_LINE.test(typed)) return commandLine(typed);
   if (currentConversation !== null) return readText(typed, currentConversation);
   if (typed.trim() === 'bye') return { kind: 'quit' };
-  // Lines that look like protocol lines are left to the cluster to validate.
+  // A script's line that looks like a protocol line is left to the cluster to validate. A bare `2` lists the
+  // accounts.
   if (mode === 'script' && (typed === '2' || /^[^\s|]*\|/.test(typed))) return commandLine(typed);
   if (PROTOCOL_LINE.test(typed))
     return invalidLine(
@@ -104,7 +108,11 @@ function readSlash(typed: string, context: ParseContext): TypedLine {
   return 'explain' in result ? invalidLine(result.explain) : readAction(form.action, result.parts, context);
 }
 
-/** Maps a slash command's action and arguments to a `TypedLine`. */
+/**
+ * Maps a slash command's action and protocol fields to a `TypedLine`. Without an action, the line is just
+ * sent. `talk` opens a conversation, `enter` joins or creates a room and then opens it, and `rewrite` edits
+ * or deletes the last message.
+ */
 function readAction(action: KnownForm['action'], parts: readonly string[], context: ParseContext): TypedLine {
   const [, first = '', second = ''] = parts;
   const line = parts.join('|');
@@ -146,9 +154,9 @@ function readAction(action: KnownForm['action'], parts: readonly string[], conte
 const findById: ArgumentContext['find'] = (word) =>
   /^[1-9][0-9]{0,15}$/.test(word ?? '') ? Number(word) : undefined;
 
-function readText(text: string, partner: string | null): TypedLine {
-  if (partner === null) return invalidLine('No conversation is open. Type /to NAME first, or /help.');
-  return { kind: 'send', line: `3|${partner}|${text}`, show: 'delivery' };
+function readText(text: string, conversation: string | null): TypedLine {
+  if (conversation === null) return invalidLine('No conversation is open. Type /to NAME first, or /help.');
+  return { kind: 'send', line: `3|${conversation}|${text}`, show: 'delivery' };
 }
 
 function commandLine(line: string): TypedLine {
@@ -196,7 +204,7 @@ type ReadPlaceholder = (
   nextPlaceholders: readonly string[],
 ) => string | MissingArgument | undefined;
 
-/** The placeholders that take one typed word, each with the prompt to show if it is missing. */
+/** The placeholders that take one typed word, each with the question to show if it is missing. */
 const ONE_WORD_PROMPTS: Readonly<Record<string, string>> = {
   NAME: 'Who',
   TO: 'To whom',
@@ -221,17 +229,20 @@ const TEXT_PLACEHOLDERS = new Set(['TEXT', 'WORDS']);
 
 /** The placeholders that need no typed argument. */
 const IMPLICIT_PLACEHOLDERS: Readonly<Record<string, ReadPlaceholder>> = {
+  /** The open conversation. */
   WITH: (_, { currentConversation }) =>
     currentConversation ?? { missing: 'No conversation is open. Type /to NAME first, then' },
   /**
-   * The default notification level is `mentions` in rooms, and otherwise `all`. Only group conversations have
-   * a `~` in their names.
+   * The default notification level, which is `mentions` in rooms and otherwise `all`. A name with `#` and `~`
+   * is a group conversation, not a room.
    */
   USUAL: (_, { currentConversation }) => (/^#[^~]*$/.test(currentConversation ?? '') ? 'mentions' : 'all'),
+  /** The typed account ID, or else the user's own. */
   ID: (args, { login }) =>
     args.take() ?? login ?? { missing: 'You are not logged in. Type /login NAME, or name the account:' },
+  /** A new secret, for a webhook or an app password. */
   CODE: () => newSecretCode(),
-  /** The last message that was typed here. */
+  /** The ID of the last message that was typed here. */
   MINE: (_, { last }) => {
     if (last === null || last === undefined) return { explain: 'You have not sent a message yet.' };
     return last.id === 0
@@ -269,10 +280,12 @@ const PLACEHOLDERS: Readonly<Record<string, ReadPlaceholder>> = {
   ACCOUNT: (args) => accountId(args.take()),
   '#ROOM': (args) =>
     args.count === 0 ? { missing: 'Which room? /rooms shows them:' } : roomName(args.take()),
+  /** A message that must be named. */
   NUMBER(args, { find }) {
     const found = args.count === 0 ? undefined : find(args.take() ?? null, 'anybody');
     return found === undefined ? { missing: 'Which message? /pins shows their numbers:' } : `${found}`;
   },
+  // An optional message. The default is the last one by another user, or for LATEST by anyone.
   MESSAGE: (args, context, nextPlaceholders) => readMessage(args, context, nextPlaceholders, 'others'),
   LATEST: (args, context, nextPlaceholders) => readMessage(args, context, nextPlaceholders, 'anybody'),
 };
@@ -311,27 +324,31 @@ function readForm(
     if (room?.startsWith('#') !== true)
       return { explain: `No room is open. Type /to #ROOM first, then ${usage}` };
   }
-  for (const [at, token] of placeholders.entries()) {
+  for (const [at, field] of placeholders.entries()) {
     const value =
-      room !== null && token === 'ROOM'
+      room !== null && field === 'ROOM'
         ? room
-        : readPlaceholder(token, args, context, placeholders.slice(at + 1));
+        : readPlaceholder(field, args, context, placeholders.slice(at + 1));
     if (typeof value === 'object')
       return 'explain' in value ? value : { explain: `${value.missing} ${usage}` };
-    // An omitted optional argument ends the line.
+    // An omitted optional argument ends the line. Passwords and option lists (`a/b`) are always optional.
     if (value === undefined) {
-      if (token === 'PASSWORD' || token.includes('/') || usage.includes(`[${token}]`)) break;
-      return { explain: `${ONE_WORD_PROMPTS[token] ?? 'What'}? ${usage}` };
+      if (field === 'PASSWORD' || field.includes('/') || usage.includes(`[${field}]`)) break;
+      return { explain: `${ONE_WORD_PROMPTS[field] ?? 'What'}? ${usage}` };
     }
-    const isMissing = value === '' && !args.wasCleared && !usage.includes(`[${token}]`);
-    if (isMissing && token === 'TEXT') return { explain: `The text is missing: ${usage}` };
-    if (isMissing && token === 'WORDS')
+    const isMissing = value === '' && !args.wasCleared && !usage.includes(`[${field}]`);
+    if (isMissing && field === 'TEXT') return { explain: `The text is missing: ${usage}` };
+    if (isMissing && field === 'WORDS')
       return { explain: `The text is missing: ${usage}. Use - to clear it.` };
     parts.push(value);
   }
   return args.count > 0 ? { explain: `Too many arguments: ${usage}` } : { parts };
 }
 
+/**
+ * Reads the value for one field of a template, which is a placeholder, a list of options such as `a/b`, or a
+ * literal.
+ */
 function readPlaceholder(
   placeholder: string,
   args: TypedArguments,
@@ -354,6 +371,7 @@ function readOptions(known: readonly string[], args: TypedArguments): string | M
     : { missing: `The options are ${known.join(', ')}:` };
 }
 
+/** Reads an optional reference to a message, and returns its ID. The default is the last message shown. */
 function readMessage(
   args: TypedArguments,
   { find }: ArgumentContext,
