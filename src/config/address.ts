@@ -40,7 +40,8 @@ export function dialAddress(address: Address): Address {
 }
 
 /**
- * Common mistakes in an address, each with a description of the correction and a function that applies it.
+ * Common mistakes in an address. Each has a phrase that describes the corrected form in the error message,
+ * and a function that applies the correction.
  */
 const CORRECTIONS: readonly (readonly [description: string, correct: (text: string) => string])[] = [
   ['without the space', (text) => text.trim().replace(/\s*:\s*(\d+)$/, ':$1')],
@@ -63,7 +64,7 @@ export function addressRule(input: unknown, example = 'such as "127.0.0.1:6666" 
   if (typeof input !== 'string') return `${rule}, ${example}`;
   const { text, how } = correctedAddress(input);
   if (parseAddress(text) !== undefined && text !== input) return `${rule}: "${text}", ${how.join(' and ')}`;
-  // The pattern matches a port that is too large.
+  // The pattern recognizes a port that is too large.
   return /.:\d*[6-9]\d{4,}$|.:\d{6,}$/.test(text)
     ? `${rule} with a port of at most 65535`
     : `${rule}, ${example}`;

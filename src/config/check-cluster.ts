@@ -1,4 +1,8 @@
-/* Checks the constraints between the keys of a configuration file, and turns schema errors into messages. */
+/*
+ * Explains what is wrong with a configuration file, in two parts. `findContradiction` checks the constraints
+ * between keys, which the schema cannot express. `explainIssues` turns the schema's own errors into one
+ * sentence, and suggests the right spelling for an unknown key.
+ */
 
 import { z } from 'zod';
 import { formatAddress, isWildcardHost, parseAddress, type Address } from './address.ts';
@@ -6,12 +10,16 @@ import { ClusterFileSchema, type ClusterFile } from './cluster-schema.ts';
 import { formatKeyPath, valueAt, type KeyPath } from './config-error.ts';
 import { quoteInput } from '../chat/text/visible-text.ts';
 
-/** `what` is the error message without the key. */
+/**
+ * A violated constraint. `path` is the key to blame, and `what` the error message that follows the key's
+ * name.
+ */
 interface Contradiction {
   readonly path: KeyPath;
   readonly what: string;
 }
 
+/** The keys of a node that hold an address to listen on. */
 export const ENDPOINTS = ['peer', 'client', 'http', 'clientTls', 'https', 'irc', 'ircTls'] as const;
 
 /** Finds the first contradiction between the keys of a file that matches the schema. */
@@ -30,11 +38,11 @@ export function findContradiction(file: ClusterFile): Contradiction | undefined 
 function checkIds(file: ClusterFile): Contradiction | undefined {
   const seen = new Map<string, number>();
   for (const [index, node] of file.nodes.entries()) {
-    const earlier = seen.get(node.id);
-    if (earlier !== undefined) {
+    const firstIndex = seen.get(node.id);
+    if (firstIndex !== undefined) {
       return {
         path: ['nodes', index, 'id'],
-        what: `"${node.id}" is already the id of nodes[${earlier}]. Every node needs its own.`,
+        what: `"${node.id}" is already the id of nodes[${firstIndex}]. Every node needs its own.`,
       };
     }
     seen.set(node.id, index);
@@ -61,20 +69,21 @@ function checkPeerAddresses(file: ClusterFile): Contradiction | undefined {
   return undefined;
 }
 
+/** Finds two listeners with the same address. The host of a node's `peer` address identifies its machine. */
 function checkPorts(file: ClusterFile): Contradiction | undefined {
-  const taken: { readonly path: KeyPath; readonly address: Address; readonly machine: string }[] = [];
+  const listeners: { readonly path: KeyPath; readonly address: Address; readonly machine: string }[] = [];
   for (const [index, node] of file.nodes.entries()) {
     const machine = parseAddress(node.peer)?.host ?? '';
     for (const endpoint of ENDPOINTS) {
       const address = parseAddress(node[endpoint] ?? '');
       if (address === undefined || address.port === 0) continue;
       const path = ['nodes', index, endpoint];
-      const clash = taken.find(
+      const clash = listeners.find(
         (other) =>
           other.address.port === address.port &&
-          sameHost(other.address.host, address.host) &&
+          hostsOverlap(other.address.host, address.host) &&
           // Loopback addresses conflict only on the same machine.
-          (!isLoopbackHost(address.host) || sameHost(other.machine, machine)),
+          (!isLoopbackHost(address.host) || hostsOverlap(other.machine, machine)),
       );
       if (clash !== undefined) {
         return {
@@ -82,14 +91,14 @@ function checkPorts(file: ClusterFile): Contradiction | undefined {
           what: `${formatAddress(address)} is already used by ${formatKeyPath(clash.path)}. Choose another port.`,
         };
       }
-      taken.push({ path, address, machine });
+      listeners.push({ path, address, machine });
     }
   }
   return undefined;
 }
 
 /** Whether listeners on these hosts would conflict on the same port. */
-function sameHost(one: string, other: string): boolean {
+function hostsOverlap(one: string, other: string): boolean {
   const canonical = (host: string): string =>
     host.toLowerCase() === 'localhost' ? '127.0.0.1' : host.toLowerCase();
   return isWildcardHost(one) || isWildcardHost(other) || canonical(one) === canonical(other);
@@ -149,10 +158,13 @@ function checkTimings(file: ClusterFile): Contradiction | undefined {
   return undefined;
 }
 
-/** The overhead around the largest entry in a frame, and around the largest line in an entry. */
+/** The space reserved for headers in a frame, which is one message between nodes. */
 const FRAME_OVERHEAD_BYTES = 64 * 1_024;
 
-/** The size of the longest frame that a node sends to a peer under these limits. */
+/**
+ * The size of the longest frame that a node sends to a peer. It holds a batch of log entries (`appendBytes`),
+ * or one entry with the longest command line (`lineBytes`).
+ */
 export const longestFrame = ({ appendBytes, lineBytes }: Readonly<ClusterFile['limits']>): number =>
   Math.max(appendBytes, lineBytes) + FRAME_OVERHEAD_BYTES;
 
@@ -167,6 +179,7 @@ function checkLimits(file: ClusterFile): Contradiction | undefined {
   };
 }
 
+/** An error message in two parts: the key (null for the whole file), and the text that follows it. */
 export interface Explanation {
   readonly key: string | null;
   readonly what: string;
@@ -191,9 +204,9 @@ export function explainIssues(issues: readonly z.core.$ZodIssue[], root: unknown
 
 function explainUnknownKey(path: KeyPath, key: string): Explanation {
   const known = keysAt(path);
-  const near = nearestKey(key, known);
-  const elsewhere = allKeyPaths().find((candidate) => candidate.at(-1) === key);
-  const suggestion = near ?? elsewhere?.join('.');
+  const similarKey = nearestKey(key, known);
+  const pathInOtherGroup = allKeyPaths().find((candidate) => candidate.at(-1) === key);
+  const suggestion = similarKey ?? pathInOtherGroup?.join('.');
   const hint =
     suggestion === undefined ? `valid keys here: ${known.join(', ')}.` : `did you mean "${suggestion}"?`;
   return { key: formatKeyPath([...path, quoteInput(key)]), what: `is not a known key; ${hint}` };

@@ -9,11 +9,15 @@ export interface ClusterConfig {
   readonly file: string;
   /** Absolute path. */
   readonly dataDir: string;
-  /** The source of `dataDir`: the configuration, the option `--data`, or the working directory. */
+  /**
+   * Where `dataDir` came from. `file` is the configuration file, `option` is `--data`, and `folder` is the
+   * default below the working directory.
+   */
   readonly dataDirSource: 'file' | 'option' | 'folder';
   /** Notices for the operator about how the file was interpreted, one sentence each. */
   readonly notices?: readonly string[];
   readonly nodes: readonly NodeConfig[];
+  /** Where accounts may be created without a password. */
   readonly openAccounts: ClusterFile['openAccounts'];
   readonly timings: Readonly<ClusterFile['timings']>;
   readonly limits: Readonly<ClusterFile['limits']>;
@@ -26,16 +30,20 @@ export interface ClusterConfig {
   /** Absolute paths of this machine's certificate and its key; null if it has none. */
   readonly tls?: CertificateFiles | null;
   /**
-   * `file`: written by an operator, to create or locate a cluster. `joined`: saved by a node that joined an
-   * existing cluster.
+   * The kind of file. `file` is a `cluster.config.json`, which an operator wrote. `joined` is the
+   * `joined.json` that a node saved when it joined an existing cluster.
    */
   readonly origin: 'file' | 'joined';
   /** The text of the configuration file. */
   readonly text?: string;
-  /** The shared settings from the Raft log, if they have replaced those of the file. */
+  /**
+   * The settings that the cluster stores in its Raft log for all nodes, by name. Set if they have replaced
+   * those of the file.
+   */
   readonly shared?: Readonly<Record<string, unknown>> | undefined;
   /**
-   * The error in the file. It is set only if these are the last valid settings, used instead of the file's.
+   * Set if the file has an error, which this describes. The other fields then hold the node's last valid
+   * settings.
    */
   readonly fault?: string;
 }
@@ -45,6 +53,10 @@ export interface CertificateFiles {
   readonly keyFile: string;
 }
 
+/**
+ * A node's ID and addresses. `peer` is for the other nodes, `client` for the chat's line protocol, and `http`
+ * for the web pages and the HTTP API.
+ */
 export interface NodeConfig {
   readonly id: NodeId;
   readonly peer: Address;
@@ -55,7 +67,7 @@ export interface NodeConfig {
   /** `clientTls` and `https` are TLS ports in addition to `client` and `http`. */
   readonly clientTls?: Address;
   readonly https?: Address;
-  /** `irc` is for local IRC clients, and `ircTls` for IRC over TLS. */
+  /** `irc` is plain IRC, which is allowed only on loopback. `ircTls` is IRC over TLS. */
   readonly irc?: Address;
   readonly ircTls?: Address;
 }

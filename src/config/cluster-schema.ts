@@ -1,4 +1,7 @@
-/* The schema of `cluster.config.json`. Its descriptions are published in `cluster.schema.json`. */
+/*
+ * The schema of `cluster.config.json`. Its descriptions are published in `cluster.schema.json`. The "pipe
+ * protocol" is the chat's line protocol, whose fields are separated by `|`.
+ */
 
 import { z } from 'zod';
 import {
@@ -44,6 +47,7 @@ export const NODE_ID_PATTERN = /^[a-z0-9-]{1,16}$/;
 const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'] as const;
 const OPEN_ACCOUNTS = ['loopback', 'everywhere', 'nowhere'] as const;
 
+/** An "open" account is one without a password. */
 export const OpenAccountsSchema = z
   .enum(OPEN_ACCOUNTS, oneOf(OPEN_ACCOUNTS))
   .default('loopback')
@@ -141,7 +145,7 @@ export const ClusterFileSchema = z
     openAccounts: OpenAccountsSchema,
     timings: TimingsSchema.prefault({}),
     limits: LimitsSchema.prefault({}),
-    // The abuse limits.
+    // The abuse limits, which apply per client address.
     strangers: AbuseLimitsSchema.prefault({}),
     log: LogSchema.prefault({}),
     storage: StorageSchema.prefault({}),

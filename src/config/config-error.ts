@@ -1,6 +1,6 @@
 /*
- * The error for an unusable configuration, and the functions that read and parse the file with helpful
- * messages.
+ * The error for an unusable configuration (`ConfigError`), helpers for the paths of keys, and the functions
+ * that read and parse the file with helpful messages.
  */
 
 import { readFileSync } from 'node:fs';
@@ -30,7 +30,7 @@ export class ConfigError extends Error {
 /** A key appears twice in one object. JSON parsers silently drop the first value. */
 export class RepeatedKeyError extends ConfigError {}
 
-/** The file of a node that has run before no longer lists that node. */
+/** The error for a node that has run before, but is no longer listed in its configuration file. */
 export const missingNodeError = (file: string, node: string): ConfigError =>
   new ConfigError({ file, key: 'nodes', what: `does not list ${node} any more.` });
 
@@ -111,7 +111,7 @@ const PARSE_ERROR_TEXTS: Readonly<Record<string, string>> = {
 
 /**
  * Parses JSON that may have comments and trailing commas.
- * @param advice advice that is appended to the error message.
+ * @param advice a sentence that is appended to the error message.
  * @throws {ConfigError} with the line and column.
  */
 export function parseJson(source: string, file: string, advice = ''): unknown {
@@ -128,6 +128,10 @@ export function parseJson(source: string, file: string, advice = ''): unknown {
   }
 }
 
+/**
+ * Throws if an object has the same key twice. Keeps a stack of the open objects, each with the lines of its
+ * keys.
+ */
 function rejectRepeatedKeys(text: string, file: string): void {
   const linesOfKeys: Map<string, number>[] = [];
   visit(text, {
@@ -165,17 +169,21 @@ function explain(problem: ParseError | null, text: string): string {
   if (problem === null) return 'is not valid JSON: it is nested too deeply.';
   const { error, offset, length } = problem;
   if (text.trim() === '') return 'is empty; it must be a JSON object.';
-  const before = text.slice(0, offset).split(/\r\n|\r|\n/);
-  const column = (before.at(-1)?.length ?? 0) + 1;
+  const linesUpToError = text.slice(0, offset).split(/\r\n|\r|\n/);
+  const column = (linesUpToError.at(-1)?.length ?? 0) + 1;
   const code = printParseErrorCode(error);
   const what =
     code === 'InvalidSymbol' ? explainSymbol(text.slice(offset, offset + length)) : PARSE_ERROR_TEXTS[code];
-  return `is not valid JSON at line ${before.length}, column ${column}: ${what ?? code}.`;
+  return `is not valid JSON at line ${linesUpToError.length}, column ${column}: ${what ?? code}.`;
 }
 
+/**
+ * Explains text that is not a JSON token. If it looks like a space, it is an unusual one, such as a no-break
+ * space.
+ */
 function explainSymbol(symbol: string): string {
-  const blank = /^\s/.test(symbol) ? symbol.codePointAt(0) : undefined;
-  return blank === undefined
+  const spaceCodePoint = /^\s/.test(symbol) ? symbol.codePointAt(0) : undefined;
+  return spaceCodePoint === undefined
     ? `${quoteInput(symbol)} is not valid here; keys and strings need double quotes (")`
-    : `this is the character U+${blank.toString(16).toUpperCase().padStart(4, '0')}, not a plain space; retype it`;
+    : `this is the character U+${spaceCodePoint.toString(16).toUpperCase().padStart(4, '0')}, not a plain space; retype it`;
 }

@@ -44,8 +44,8 @@ function findPackageRoot(folder: string): string {
 }
 
 /**
- * A resolved data folder, or why the path is ambiguous. `why` completes a sentence that begins with the
- * setting's key.
+ * A resolved data folder, or why the path cannot be resolved safely. `why` is an error message, to be printed
+ * after the setting's key.
  */
 type DataFolder =
   | {
@@ -56,9 +56,9 @@ type DataFolder =
     }
   | { readonly kind: 'unclear'; readonly why: string };
 
-const HOME = /^(~|\$HOME|\$\{HOME\})(?=\/|$)/;
+const HOME_PREFIX = /^(~|\$HOME|\$\{HOME\})(?=\/|$)/;
 /** Text that a shell would expand, such as another user's home or a variable. */
-const SHELL_WORD = /^~[^/]*|\$\w+|\$\{[^}]*\}/;
+const SHELL_EXPANSION = /^~[^/]*|\$\w+|\$\{[^}]*\}/;
 
 /**
  * Resolves a data path. A leading `~`, `$HOME` or `${HOME}` means the home folder. If a folder with that
@@ -67,8 +67,8 @@ const SHELL_WORD = /^~[^/]*|\$\w+|\$\{[^}]*\}/;
  */
 export function findDataFolder(configuredPath: string, baseFolder: string): DataFolder {
   const literal = resolve(baseFolder, configuredPath);
-  if (HOME.test(configuredPath)) return resolveInHome(configuredPath, literal);
-  const [word] = SHELL_WORD.exec(configuredPath) ?? [];
+  if (HOME_PREFIX.test(configuredPath)) return resolveInHome(configuredPath, literal);
+  const [word] = SHELL_EXPANSION.exec(configuredPath) ?? [];
   if (word !== undefined && !existsSync(literal))
     return {
       kind: 'unclear',
@@ -82,9 +82,10 @@ export function findDataFolder(configuredPath: string, baseFolder: string): Data
   return { kind: 'folder', path: literal, notice: null };
 }
 
+/** Resolves a path that starts with the home folder. `literal` is the same path without expansion. */
 function resolveInHome(configuredPath: string, literal: string): DataFolder {
   const home = homeFolder();
-  const path = home === null ? null : join(home, configuredPath.replace(HOME, ''));
+  const path = home === null ? null : join(home, configuredPath.replace(HOME_PREFIX, ''));
   if (hasNodeData(literal)) {
     const advice =
       path === null ? '' : ` To use the home folder, stop all nodes and move the data to ${path}.`;

@@ -1,6 +1,9 @@
 /*
- * A node saves its last valid settings in its data folder, so that a typo in the configuration cannot keep it
- * from starting.
+ * A node saves its last valid settings in its data folder, so that a typo in the configuration file cannot
+ * keep it from starting. This file saves those settings, and finds them again. Finding them is the hard part,
+ * because the path of the data folder is in the broken file, and must be guessed from its text.
+ *
+ * A node that was added with `--join` has its configuration in `joined.json`, inside its data folder.
  */
 
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, utimesSync } from 'node:fs';
@@ -28,7 +31,10 @@ const SavedSchema = z.object({
   file: z.string(),
   folder: z.string(),
   text: z.string(),
-  /** The warnings about edits of shared settings, which must outlast a restart. */
+  /**
+   * Pending warnings that the operator edited a setting in the file that the cluster now stores in its log.
+   * They must outlast a restart.
+   */
   edits: z.array(z.string()).optional(),
 });
 
@@ -65,19 +71,19 @@ interface SearchOptions {
 }
 
 /**
- * The last valid settings of a node that ran with this configuration file. Their `fault` is the file's error.
- * Null if none are found.
+ * Returns the last valid settings of a node that ran with this configuration file, with the file's error in
+ * `fault`. Null if none are found.
  */
 export function lastValidConfig(fault: ConfigError, search: SearchOptions = {}): ClusterConfig | null {
   const text = readOrEmpty(fault.file);
   const dataDirs = search.dataDir === undefined ? possibleDataDirs(text, fault.file) : [search.dataDir];
   const config =
     newestSaved(fault.file, dataDirs, search.node) ??
-    (fault instanceof RepeatedKeyError ? withLastOfRepeated(text, fault.file, search) : null);
+    (fault instanceof RepeatedKeyError ? resolveWithRepeatedKeys(text, fault.file, search) : null);
   if (config === null) return null;
   const dataDirSource = search.dataDir === undefined ? 'file' : 'option';
-  // A node that joined has its own `joined.json`, and needs the broken file only to find its folder. It gets
-  // no `fault`.
+  // Settings from `joined.json` get no `fault`, because such a node needs the broken file only to find its
+  // folder.
   return { ...config, dataDirSource, ...(config.file === fault.file && { fault: fault.message }) };
 }
 
@@ -96,12 +102,13 @@ export function abandonedFolder({ file, dataDir }: ClusterConfig, node: string):
   return last === null ? null : join(last.dataDir, node);
 }
 
+/** The most recently used settings that were saved for this file in any of these data folders. */
 function newestSaved(file: string, dataDirs: readonly string[], node?: string): ClusterConfig | null {
   const found = [...new Set(dataDirs)].flatMap((dataDir) =>
     (node === undefined ? listFolder(dataDir) : [node]).flatMap((id) => readSaved(file, dataDir, id) ?? []),
   );
-  // Without a node ID, the caller needs the list of nodes that `up` starts. Only a configuration file has
-  // that list, not `joined.json`.
+  // Without a node ID, the caller needs the list of nodes that `conclave up` starts. Only a configuration
+  // file has that list, not `joined.json`.
   const usable = found.filter(({ config }) => node !== undefined || config.origin === 'file');
   return usable.toSorted((a, b) => b.usedAtMs - a.usedAtMs)[0]?.config ?? null;
 }
@@ -131,7 +138,7 @@ export function readSaved(
  * Resolves a file with a repeated key by using the key's last value, if the node has run before. Releases up
  * to 0.5.1 did that and saved no settings, and their nodes must start after an upgrade.
  */
-function withLastOfRepeated(text: string, file: string, search: SearchOptions): ClusterConfig | null {
+function resolveWithRepeatedKeys(text: string, file: string, search: SearchOptions): ClusterConfig | null {
   try {
     const lastValues = JSON.stringify(parse(text));
     const isJoined = search.dataDir !== undefined && dirname(dirname(file)) === search.dataDir;
@@ -146,13 +153,13 @@ function withLastOfRepeated(text: string, file: string, search: SearchOptions): 
   }
 }
 
-/** Limits the search in a file that is not a configuration at all. */
+/** Limits how many words and folder entries are tried, in case the file is not a configuration at all. */
 const MAX_WORDS = 2_000;
 
 /**
  * Guesses the data folders from a text that may not be valid JSON. Every word is tried as a path, because the
- * typo may be in the key `dataDir` itself. If the text still names a folder, the default folders are not
- * tried. They could hold an abandoned copy, and a node must never start from one.
+ * typo may be in the key `dataDir` itself. If a word that resembles `dataDir` is followed by a path, the
+ * default folders are not tried. They could hold an abandoned copy, and a node must never start from one.
  */
 function possibleDataDirs(text: string, file: string): readonly string[] {
   const code = stripComments(text);
@@ -165,12 +172,16 @@ function possibleDataDirs(text: string, file: string): readonly string[] {
     const found = findDataFolder(word, dirname(file));
     return found.kind === 'folder' ? [found.path] : [];
   });
-  const namesFolder = words.some(
+  const hasDataDirKey = words.some(
     (word, at) => nearestKey(word.slice(0, 20), ['dataDir']) !== undefined && isPath(words[at + 1] ?? ''),
   );
-  return namesFolder ? candidates : [...candidates, ...defaultDataDirs(file)];
+  return hasDataDirKey ? candidates : [...candidates, ...defaultDataDirs(file)];
 }
 
+/**
+ * Whether a word could be a path, because it is neither a number, a JSON literal nor a key of the
+ * configuration.
+ */
 const isPath = (word: string): boolean =>
   !/^(\d*|null|true|false)$/.test(word) && !Object.hasOwn(ClusterFileSchema.shape, word);
 
@@ -203,9 +214,9 @@ export function loadLeniently(path: string, onFault: (fault: ConfigError) => voi
 function salvageConfig(file: string): ClusterConfig | null {
   try {
     // This parser skips what it cannot read.
-    const { nodes, ...paths } = pick(parse(readText(file)), ['nodes', 'secretFile', 'dataDir']);
+    const { nodes, ...paths } = pickFuzzy(parse(readText(file)), ['nodes', 'secretFile', 'dataDir']);
     const validNodes = (nodes as readonly unknown[])
-      .map((node) => pick(node, ['id', 'peer', 'client', 'http']))
+      .map((node) => pickFuzzy(node, ['id', 'peer', 'client', 'http']))
       .filter((node) => NodeSchema.safeParse(node).success);
     const validPaths = Object.entries(paths).filter(([, path]) => typeof path === 'string');
     return resolveConfig(JSON.stringify({ nodes: validNodes, ...Object.fromEntries(validPaths) }), file);
@@ -215,7 +226,7 @@ function salvageConfig(file: string): ClusterConfig | null {
 }
 
 /** Returns the values of these keys, even if the keys are misspelled in the object. */
-function pick(from: unknown, keys: readonly string[]): Readonly<Record<string, unknown>> {
+function pickFuzzy(from: unknown, keys: readonly string[]): Readonly<Record<string, unknown>> {
   const entries = Object.entries(from ?? {});
   const valueOf = (key: string): unknown =>
     (entries.find(([name]) => name === key) ?? entries.find(([name]) => nearestKey(name, [key])))?.[1];

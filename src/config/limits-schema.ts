@@ -1,16 +1,19 @@
 /*
- * The schemas of the configuration's limits, timings and abuse limits (the key `strangers`).
+ * The schemas of the configuration's `limits`, `timings` and abuse limits (whose key is `strangers`), with
+ * the helpers that declare such fields, and `Networks`, which matches the lists of proxies. The "pipe
+ * protocol" is the chat's line protocol.
  *
- * To add a setting, follow `strangers.httpProxies`. (Keys of `strangers` are shared through the log: see
- * `shared-settings.ts`.
- * What `apply` reads belongs in the chat's state instead, like `historyDays`.)
- * 1. Declare it with a description and `.optional()`, not `.default()`: joining nodes copy the settings, and
- *    0.3.0 rejects unknown keys.
- * 2. Apply the default where you read it, and don't cache the value, because the file is reloaded. The pipe
- *    service has `options` (`pipeOptions` in `node/settings/settings.ts`); other code has `inForce`
+ * To add a setting, copy how `strangers.httpProxies` is done:
+ * 1. Declare it with a description and `.optional()`, not `.default()`. Joining nodes copy the settings, and
+ *    version 0.3.0 rejects unknown keys.
+ * 2. Apply the default where you read it, and don't cache the value, because the file is reloaded. Read it
+ *    from `pipeOptions` (`node/settings/settings.ts`) in the pipe service, and elsewhere from `inForce`
  *    (`node/settings/settings-file.ts`). `timings`, `storage` and `PEER_LIMITS` need a restart.
  * 3. Run `node bin/conclave.js schema > cluster.schema.json`, format that file, and mention the setting in
  *    docs/running.md.
+ *
+ * The abuse limits are shared through the Raft log (see `shared-settings.ts`). A value that affects the
+ * outcome of commands, such as `historyDays`, belongs in the replicated chat state instead.
  */
 import { z } from 'zod';
 import { BlockList, isIP } from 'node:net';
@@ -68,8 +71,8 @@ const MIB = 1_024 * KIB;
 export const CONNECTIONS_PER_ADDRESS = 1_000;
 
 /**
- * The defaults of a new cluster, under which only memory limits the history in practice. Nodes of 0.5 reject
- * higher values when they join.
+ * The default history limits of a new cluster. They are so high that in practice only memory limits the
+ * history. Nodes of version 0.5 reject higher values when they join.
  */
 export const KEEP_HISTORY = {
   historyDays: 36_500,
@@ -77,7 +80,7 @@ export const KEEP_HISTORY = {
   storedMessages: 50_000_000,
 } as const;
 
-/** The limits of the chat state, which go into the first entry of a new cluster. */
+/** The limits of the replicated chat state. A new cluster copies them into its first log entry. */
 const stateLimits = {
   mailboxMessages: wholeNumber({
     min: 1,
@@ -304,7 +307,7 @@ export class Networks {
   }
 }
 
-const proxies = z.array(
+const ProxyListSchema = z.array(
   z.string({ error: proxyError }).refine((text) => addNetwork(new BlockList(), text), { error: proxyError }),
   { error: 'must be a list of IP addresses and networks' },
 );
@@ -315,17 +318,13 @@ const proxies = z.array(
  */
 export const AbuseLimitsSchema = z
   .strictObject({
-    trustedProxies: proxies
-      .default([])
-      .describe(
-        'Your proxies in front of the pipe ports, such as HAProxy for TLS. Each must use the PROXY protocol (send-proxy), so that limits and logs see client addresses.',
-      ),
+    trustedProxies: ProxyListSchema.default([]).describe(
+      'Your proxies in front of the pipe ports, such as HAProxy for TLS. Each must use the PROXY protocol (send-proxy), so that limits and logs see client addresses.',
+    ),
     // No default, because joining nodes of 0.3.0 copy the cluster's settings and reject unknown keys.
-    httpProxies: proxies
-      .optional()
-      .describe(
-        "Your reverse proxies in front of the http ports, such as Caddy or nginx. Each must set X-Forwarded-For, so that limits and logs see client addresses. A proxy on the node's own machine is trusted automatically.",
-      ),
+    httpProxies: ProxyListSchema.optional().describe(
+      "Your reverse proxies in front of the http ports, such as Caddy or nginx. Each must set X-Forwarded-For, so that limits and logs see client addresses. A proxy on the node's own machine is trusted automatically.",
+    ),
     commandsPerSecond: wholeNumber({
       min: 1,
       max: 10_000_000,

@@ -1,6 +1,7 @@
 /*
- * Reads `cluster.config.json`, and reads and writes `joined.json`, which replaces it on a node that joined
- * with `--join`. The schema is in `cluster-schema.ts` and `limits-schema.ts`.
+ * Reads and resolves a node's configuration. That is `cluster.config.json`, or on a node that was added with
+ * `--join`, the `joined.json` that is written here. The end of the file extracts the settings that nodes copy
+ * from each other or compare. The schema is in `cluster-schema.ts` and `limits-schema.ts`.
  */
 
 import { existsSync } from 'node:fs';
@@ -36,12 +37,12 @@ const BUNDLED_FILE = programFile(FILE_NAME);
  * Conclave.
  */
 export function configFilePath(
-  given: string | undefined,
+  configOption: string | undefined,
   folder: string,
   environment: NodeJS.ProcessEnv = process.env,
 ): string {
   // An empty variable counts as unset.
-  const explicit = given ?? (environment['CONCLAVE_CONFIG'] || undefined);
+  const explicit = configOption ?? (environment['CONCLAVE_CONFIG'] || undefined);
   if (explicit !== undefined) return resolve(folder, explicit);
   const local = resolve(folder, FILE_NAME);
   return existsSync(local) ? local : BUNDLED_FILE;
@@ -68,10 +69,10 @@ export function resolveConfig(text: string, file: string): ClusterConfig {
   if (contradiction !== undefined) {
     throw new ConfigError({ file, key: formatKeyPath(contradiction.path), what: contradiction.what });
   }
-  return { ...resolved(checked.data, file), text };
+  return { ...toClusterConfig(checked.data, file), text };
 }
 
-function resolved(data: ClusterFile, file: string): ClusterConfig {
+function toClusterConfig(data: ClusterFile, file: string): ClusterConfig {
   const folder = findDataFolder(data.dataDir, dirname(file));
   if (folder.kind === 'unclear') throw new ConfigError({ file, key: 'dataDir', what: `${folder.why}.` });
   return {
@@ -180,7 +181,7 @@ interface JoinDetails {
 /** Writes `joined.json` durably. @returns the configuration that `loadJoined` will return. */
 export function saveJoined({ dataDir, self, nodes, settings, keys = {} }: JoinDetails): ClusterConfig {
   const file = joinedFilePath(dataDir, self);
-  const written = nodes.map(({ id, peer, client, http, publicUrl, clientTls, https, irc, ircTls }) => ({
+  const nodeEntries = nodes.map(({ id, peer, client, http, publicUrl, clientTls, https, irc, ircTls }) => ({
     id,
     peer: formatAddress(peer),
     client: formatAddress(client),
@@ -194,7 +195,7 @@ export function saveJoined({ dataDir, self, nodes, settings, keys = {} }: JoinDe
   const { secretFile = null, tls = null } = keys;
   const ownFiles = { secretFile, tls: tls ?? {} };
   makeFolder(dirname(file));
-  const text = `${JSON.stringify({ about: JOINED_FILE_NOTE, nodes: written, ...ownFiles, ...settings }, null, 2)}\n`;
+  const text = `${JSON.stringify({ about: JOINED_FILE_NOTE, nodes: nodeEntries, ...ownFiles, ...settings }, null, 2)}\n`;
   replaceFile(file, text);
   return {
     file,
@@ -235,13 +236,13 @@ export function resolveJoined(text: string, file: string, dataDir: string): Clus
   const checked = JoinedSchema.safeParse(parsed);
   if (!checked.success) throw new ConfigError({ file, ...explainIssues(checked.error.issues, parsed) });
   const { about: _, nodes, secretFile, tls, ...settings } = checked.data;
-  const resolved = nodes.map((entry, index) => resolveNode(entry, `nodes[${index}]`, file));
+  const nodeConfigs = nodes.map((entry, index) => resolveNode(entry, `nodes[${index}]`, file));
   const keys = keyFiles({ secretFile, tls }, file);
   return {
     file,
     dataDir,
     dataDirSource: 'file',
-    nodes: resolved,
+    nodes: nodeConfigs,
     ...settings,
     ...keys,
     origin: 'joined',
@@ -276,17 +277,19 @@ export function settingsOf({
   return { openAccounts, timings, limits, strangers, log, storage };
 }
 
-/** The node keys that exist only in configuration files, and that other nodes pass on to clients. */
+/**
+ * The keys of a node's public addresses, which other nodes pass on to clients. Configuration files hold them.
+ */
 export const ADVERTISED = ['publicUrl', 'https', 'clientTls'] as const;
 
 /**
- * Returns the settings that `doctor` compares between nodes. Each key in `ADVERTISED` maps node IDs to
- * values. Joining nodes ignore those keys.
+ * Returns the settings that `conclave doctor` compares between nodes. Each key in `ADVERTISED` maps node IDs
+ * to values. Joining nodes ignore those keys.
  */
 export function comparedSettings(
   config: ClusterConfig,
 ): NodeSettings & Readonly<Record<(typeof ADVERTISED)[number], object>> {
-  const ofNodes = (key: (typeof ADVERTISED)[number]): object =>
+  const valuesByNode = (key: (typeof ADVERTISED)[number]): object =>
     Object.fromEntries(
       config.nodes.map(({ id, [key]: address = null }) => [
         id,
@@ -295,8 +298,8 @@ export function comparedSettings(
     );
   return {
     ...settingsOf(config),
-    publicUrl: ofNodes('publicUrl'),
-    https: ofNodes('https'),
-    clientTls: ofNodes('clientTls'),
+    publicUrl: valuesByNode('publicUrl'),
+    https: valuesByNode('https'),
+    clientTls: valuesByNode('clientTls'),
   };
 }

@@ -1,7 +1,11 @@
 /*
- * Shared settings are those that all nodes must agree on: public URLs, limits for clients, and the abuse
- * limits (the key `strangers`). From version 6 of the chat rules, they are stored in the Raft log, and their
- * keys in the files matter only to a new or restored cluster.
+ * Shared settings are those that all nodes must agree on: public URLs, where accounts need no password
+ * (`openAccounts`), limits for clients, and the abuse limits (the key `strangers`). Once the cluster runs
+ * version 6 of the chat's rules, it stores them in the Raft log, and their keys in the configuration files
+ * matter only to a new or restored cluster.
+ *
+ * This file names, parses and validates them for `conclave settings`, applies them over a file's
+ * configuration, and reports the keys of a file that no longer have an effect.
  */
 
 import { parse } from 'jsonc-parser';
@@ -28,13 +32,14 @@ const ClientLimitsSchema = LimitsSchema.pick({
 /** The setting `publicUrl` applies to all nodes. A name such as `n1.publicUrl` overrides it for one node. */
 const PUBLIC_URL = 'publicUrl';
 
+/** Returns the entries of `values`, with each key prefixed by `group.`. */
 const inGroup = <Value>(group: string, values: Readonly<Record<string, Value>>): [string, Value][] =>
   Object.entries(values).map(([key, value]) => [`${group}.${key}`, value]);
 
 const SCHEMAS: ReadonlyMap<string, z.ZodType> = new Map<string, z.ZodType>([
   [PUBLIC_URL, NodeSchema.shape.publicUrl],
   ['openAccounts', OpenAccountsSchema],
-  // Only the chat's rules read this setting, so it has no key in the file.
+  // Only the replicated chat logic reads this setting, so it has no key in the file.
   ['invitationsPerUser', z.number().int().min(0).max(100).default(0)],
   ...inGroup<z.ZodType>('strangers', AbuseLimitsSchema.shape),
   ...inGroup<z.ZodType>('limits', ClientLimitsSchema.shape),
@@ -61,7 +66,7 @@ export const valueText = (value: unknown): string =>
 export function valueOfText(name: string, text: string): unknown {
   if (text === '') return null;
   const isList = schemaOf(name)?.safeParse([]).success === true;
-  if (isList) return text.split(',').map((it) => it.trim());
+  if (isList) return text.split(',').map((item) => item.trim());
   return /^-?\d{1,15}$/.test(text) ? Number(text) : text;
 }
 
@@ -80,14 +85,15 @@ export const validOnly = (values: SharedValues): SharedValues =>
 export const publicUrlIn = (shared: SharedValues, node: string): string | undefined =>
   (shared[`${node}.${PUBLIC_URL}`] ?? shared[PUBLIC_URL]) as string | undefined;
 
-/** Overrides a configuration with the shared settings. `shared` is null while the cluster has none. Pure. */
+/** Overrides a configuration with the shared settings. `shared` is null while the cluster has none. */
 export function withShared(config: ClusterConfig, shared: SharedValues | null): ClusterConfig {
   if (shared === null) return config;
   const all = withDefaults(shared);
   const groupOf = (group: string, { shape }: z.ZodObject): object =>
     Object.fromEntries(Object.keys(shape).map((key) => [key, all[`${group}.${key}`]]));
   const limits = { ...config.limits, ...groupOf('limits', ClientLimitsSchema) };
-  // Keep the file's line limit if the shared one would produce frames above `peerFrameBytes`.
+  // Keep the file's limit on line length if the shared one would make messages between nodes exceed
+  // `peerFrameBytes`.
   if (longestFrame(limits) > limits.peerFrameBytes) limits.lineBytes = config.limits.lineBytes;
   return {
     ...config,
@@ -131,8 +137,8 @@ export const nonDefaultSharedValues = (config: ClusterConfig): SharedValues =>
   Object.fromEntries(allSharedValues(config).filter(([name, value]) => !isDefault(name, value)));
 
 /**
- * The changes that make a file's settings win over those of a backup. Null resets a setting. A file with any
- * URL replaces all of them.
+ * Returns the changes to apply when a backup is restored, so that the file's settings win over the `stored`
+ * ones. Null resets a setting. A file with any public URL replaces all stored URLs.
  */
 export function overridesOf(config: ClusterConfig, stored: SharedValues): SharedValues {
   const inFile = nonDefaultSharedValues(config);
@@ -154,7 +160,7 @@ export const changedByOverrides = (
     return before === after ? [] : { name, before, after };
   });
 
-/** A shared setting that a file still has. */
+/** A shared setting that is still written in a configuration file, where it has no effect. */
 export interface IgnoredSetting {
   readonly name: string;
   /** The value in the file, and the value in effect, both formatted by `valueText`. */
@@ -163,8 +169,8 @@ export interface IgnoredSetting {
 }
 
 /**
- * Returns the settings in a file that have no effect, because the cluster stores them. `joined.json` lists
- * every default, so only its non-default values count. Pure.
+ * Returns the settings in a file that have no effect, because the cluster stores them. `joined.json`, which a
+ * joining node generates, lists every default, so only its non-default values count.
  */
 export function ignoredSettings(config: ClusterConfig, shared: SharedValues): readonly IgnoredSetting[] {
   const fileJson: unknown = config.origin === 'file' ? parse(config.text ?? '{}') : {};
@@ -199,7 +205,7 @@ export const settingsArguments = (values: readonly (readonly [name: string, text
 
 /**
  * Builds the response of `/settings` once the log holds the shared settings. They are removed from the node's
- * own, so that a joining node does not copy them into its file.
+ * own `settings`, so that a joining node does not copy them into its file.
  */
 export function reportWithShared(settings: object, fileConfig: ClusterConfig, shared: SharedValues): object {
   const own = Object.entries(settings)
@@ -217,15 +223,19 @@ export function settingError(name: string, value: unknown): string | null {
   if (schema === undefined) return unknownSetting(name);
   const [issue] = value === null ? [] : (schema.safeParse(value).error?.issues ?? []);
   if (issue !== undefined) {
-    const [at] = issue.path;
-    const which = Array.isArray(value) && typeof at === 'number' ? `: ${JSON.stringify(value[at])}` : '';
-    return `${name}${which} ${issue.message}.`;
+    const [index] = issue.path;
+    const item = Array.isArray(value) && typeof index === 'number' ? `: ${JSON.stringify(value[index])}` : '';
+    return `${name}${item} ${issue.message}.`;
   }
   return (name + JSON.stringify(value)).length > MAX_SHARED_CHARACTERS
     ? `${name} is longer than ${MAX_SHARED_CHARACTERS} characters. Name networks instead of single addresses.`
     : null;
 }
 
+/**
+ * The error for a name that is not a shared setting. It says where such a setting is changed, or suggests a
+ * spelling.
+ */
 function unknownSetting(name: string): string {
   const [group = '', key = group] = name.split('.');
   if (Object.hasOwn(LimitsSchema.shape, key) && group !== 'strangers' && !SCHEMAS.has(`limits.${key}`))
@@ -233,9 +243,9 @@ function unknownSetting(name: string): string {
   if (!['limits', 'strangers'].includes(group) && Object.hasOwn(ClusterFileSchema.shape, group))
     return `${name} is not a shared setting. Change it in the configuration file of each node.`;
   const names = [...SCHEMAS.keys()];
-  const lastSegment = (it: string): string => it.split('.').at(-1) ?? '';
+  const lastSegment = (setting: string): string => setting.split('.').at(-1) ?? '';
   const near = nearestKey(lastSegment(name).slice(0, 100), names.map(lastSegment));
-  const suggestions = names.filter((it) => lastSegment(it) === near);
+  const suggestions = names.filter((setting) => lastSegment(setting) === near);
   return suggestions.length > 0
     ? `Unknown setting ${name}. Did you mean ${suggestions.join(' or ')}?`
     : `Unknown setting ${name}. The settings are ${names.join(', ')}.`;
