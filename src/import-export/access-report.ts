@@ -11,6 +11,10 @@ import { countWithNoun, dayOf, section, truncatedList, type CommandFormatter } f
  * The sections of the report of `conclave import` that compare an export (`Archive`) with the cluster: who
  * gets access, and which messages cannot be added to an earlier import. They are printed in a dry run and
  * after an import.
+ *
+ * In the texts, "here" means in this cluster. An "exposure" is a room that grants more access here than in
+ * the export. A "gap" is a run of messages that cannot be added in their original order. A room's "origin" is
+ * the key that links it to the export.
  */
 
 /** How the cluster differs from the export. */
@@ -58,7 +62,7 @@ function peopleWithoutAccount({ people }: Archive, plan: Plan): readonly string[
   const planned = new Set(plan.people.map(({ source }) => source.id));
   const listPeople = (category: ArchivePerson['category'], title: string): readonly string[] => {
     const names = people
-      .filter((it) => it.category === category && !planned.has(it.id))
+      .filter((person) => person.category === category && !planned.has(person.id))
       .map(({ name }) => name);
     // The operator chooses among them, so the list is complete.
     return names.length === 0 ? [] : [`${title}: ${visibleText(names.join(', '))}`];
@@ -79,24 +83,24 @@ function roomAccess(plan: Plan): readonly string[] {
   const rooms = plan.rooms.filter(({ form, status }) => form === 'room' && status === 'new');
   const open = rooms.filter(({ entry }) => entry === 'open');
   const importedRooms = rooms.filter(({ entry, members }) => entry === 'open' || members.length > 0);
-  const list = (title: string, names: readonly string[]): readonly string[] =>
+  const listLine = (title: string, names: readonly string[]): readonly string[] =>
     names.length === 0 ? [] : [`${title}: ${truncatedList(names)}`];
   return [
-    ...list(
+    ...listLine(
       'Open to every account here',
       open.map(({ name }) => name),
     ),
-    ...list(
+    ...listLine(
       'By invitation, because not everybody is in their team or workspace',
       importedRooms
         .filter(({ source, entry }) => source.kind === 'open' && entry !== 'open')
         .map(({ name }) => name),
     ),
-    ...list(
+    ...listLine(
       'Not imported, because they are private and no member gets an account',
       rooms.filter(({ entry, members }) => entry !== 'open' && members.length === 0).map(({ name }) => name),
     ),
-    ...list(
+    ...listLine(
       'Owned by an ordinary member, because no creator or admin can own them',
       importedRooms
         .filter(
@@ -108,6 +112,7 @@ function roomAccess(plan: Plan): readonly string[] {
   ];
 }
 
+/** Reports the new accounts whose email address is not stored, because another account has the same. */
 function sharedMail({ people }: Plan, { cluster }: CommandFormatter): readonly string[] {
   const shared = people.filter(({ status, hasSharedMail }) => status !== 'known' && hasSharedMail === true);
   if (shared.length === 0) return [];
@@ -118,6 +123,10 @@ function sharedMail({ people }: Plan, { cluster }: CommandFormatter): readonly s
   ];
 }
 
+/**
+ * Reports members of a room in the export who are not members in the cluster, and whether the import adds
+ * them.
+ */
 function memberLines(newMembers: readonly NewMembers[], { format }: Archive): readonly string[] {
   const lines = newMembers.map(({ room, people, isAdded }) => {
     const title = isAdded ? `Add to ${room.name}` : `Members of ${room.name} in ${format}, but not here`;
@@ -129,8 +138,8 @@ function memberLines(newMembers: readonly NewMembers[], { format }: Archive): re
 }
 
 /**
- * Why an account should not exist, by the person's category in the export. A regular member (`here`) is never
- * reported.
+ * Why an account should not exist, by the person's category in the export. The category `here` is an active
+ * member, who is never reported.
  */
 const STALE_ACCOUNT_TEXT: Readonly<Record<StaleAccount['category'], string>> = {
   left: 'is deactivated in the export, but can log in here',
@@ -159,7 +168,7 @@ function accessFixes(
       ),
   );
   const exposures = review.exposures.filter((it) => !withExtraMembers.includes(it));
-  const restrict = (rooms: readonly Exposure[]): string =>
+  const restrictCommand = (rooms: readonly Exposure[]): string =>
     indented(commands.importAgain(`--restrict=${rooms.map(({ room }) => room.name.slice(1)).join(',')}`));
   return [
     ...(isIncomplete
@@ -175,7 +184,7 @@ function accessFixes(
     ...exposures.flatMap((it) => describeExposure(it, format, joined.get(it.room.origin) ?? [])),
     ...(exposures.length === 0
       ? []
-      : ['To apply the access of the export to these rooms:', restrict(exposures)]),
+      : ['To apply the access of the export to these rooms:', restrictCommand(exposures)]),
     ...withExtraMembers.map(
       ({ room, outsiders }) =>
         `${room.name} has members who were invited here or joined while it was open: ${outsiders.map(({ name }) => name).join(', ')}`,
@@ -184,13 +193,13 @@ function accessFixes(
       ? []
       : [
           `They have no access in ${format}. If they should have none here either:`,
-          restrict(withExtraMembers),
+          restrictCommand(withExtraMembers),
         ]),
     ...(vanished.length === 0
       ? []
       : [
           `Open here, but not in this export: ${truncatedList(vanished.map(({ room }) => room.name))}. If they were made private:`,
-          restrict(vanished),
+          restrictCommand(vanished),
         ]),
     ...owners.map(
       ({ room, owner, rightful }) =>
@@ -232,10 +241,11 @@ function gapLines(gaps: readonly Gap[], adjective: string): readonly string[] {
     const last = dayOf(selected.reduce((ms, gap) => Math.max(ms, gap.lastMs), 0));
     return `${where}: ${countWithNoun(count, `${adjective} message`)} (${first === last ? first : `${first} to ${last}`})`;
   };
-  const isNamed = ({ room }: Gap): boolean => room !== '' && !room.includes('~');
-  const others = gaps.filter((gap) => !isNamed(gap));
+  // A direct conversation has no name, and the name of a group conversation contains `~`.
+  const isNamedRoom = ({ room }: Gap): boolean => room !== '' && !room.includes('~');
+  const others = gaps.filter((gap) => !isNamedRoom(gap));
   return [
-    ...gaps.filter(isNamed).map((gap) => line(gap.room, [gap])),
+    ...gaps.filter(isNamedRoom).map((gap) => line(gap.room, [gap])),
     ...(others.length > 0 ? [line(countWithNoun(others.length, 'private conversation'), others)] : []),
   ];
 }

@@ -5,8 +5,11 @@ import { originOf, type Plan, type PlannedRoom } from './plan.ts';
 /*
  * Compares the access that an earlier import granted with the access that an export (`Archive`) grants.
  * `lost-rights.ts` chooses what an import revokes automatically.
- * People and rooms are matched by origin: the workspace and their ID in the export. A room's `entry` says who
- * may join it, and `writes` who may post. `writes: 'nobody'` means that it is archived.
+ *
+ * People and rooms are matched by "origin", a key made of the workspace and their ID in the export. `Known…`
+ * types describe the cluster, and `Planned…` types what this import would create. `plan.admitted` has the
+ * people who get an account. A room's `entry` says who may join it, and `writes` who may post.
+ * `writes: 'nobody'` means that it is archived.
  */
 
 /** An imported room that allows more in the cluster than in the export. */
@@ -29,7 +32,7 @@ export interface Exposure {
 /** An imported account whose user would not get an account from this export. */
 export interface StaleAccount {
   readonly name: string;
-  /** `missing`: the export does not list them. */
+  /** Their category in the export, or `missing` if it does not list them. */
   readonly category: ArchivePerson['category'] | 'missing';
 }
 
@@ -46,7 +49,9 @@ export interface AccessReview {
    * own the room.
    */
   readonly owners: readonly { readonly room: string; readonly owner: string; readonly rightful: string }[];
-  /** The node that responded is too old to report access. */
+  /**
+   * The node that responded is too old to report access. That shows in its accounts, which lack `isBanned`.
+   */
   readonly isIncomplete: boolean;
 }
 
@@ -87,6 +92,7 @@ export function reviewAccess(
     { members, invited, invitedBy = [], entry: clusterEntry }: RoomAccess,
     { source, entry }: PlannedRoom,
   ): readonly KnownPerson[] {
+    // Nobody is an outsider in an open room, or if the export lists no members or no people at all.
     if (entry === 'open' || !listsMembers(source) || peopleByOrigin.size === 0) return [];
     const memberIds = new Set(source.members);
     const personHasAccess = (person: ArchivePerson | undefined): boolean =>
@@ -142,11 +148,11 @@ export function reviewAccess(
         return [];
       // Report only an owner whom the import picked by default, which is the first admitted member. Any other
       // owner got the room by a transfer in the cluster.
-      const isArbitrary =
+      const isDefault =
         plannedRoom.source.owners?.includes(id) === false &&
-        plannedRoom.source.members.find((it) => plan.admitted.has(it)) === id;
+        plannedRoom.source.members.find((memberId) => plan.admitted.has(memberId)) === id;
       const rightful = plan.person(plannedRoom.members[0] ?? '');
-      return isArbitrary && rightful !== undefined ? [{ room: room.name, owner: owner.name, rightful }] : [];
+      return isDefault && rightful !== undefined ? [{ room: room.name, owner: owner.name, rightful }] : [];
     }),
     isIncomplete: facts.people.some((person) => isFromThisExport(person) && person.isBanned === undefined),
   };

@@ -1,4 +1,8 @@
-/* Reads the files of a chat export, from a zip, a folder or a single file. */
+/*
+ * Reads the files of a chat export. `openFiles` gives a zip, a folder or a single file the same interface.
+ * The functions at the end read one file from it, as text, as a JSON list or line by line, within a size
+ * limit.
+ */
 
 import { createReadStream } from 'node:fs';
 import { opendir, stat } from 'node:fs/promises';
@@ -40,6 +44,7 @@ export async function openFiles(path: string): Promise<ArchiveFiles> {
     );
   });
   if (stats.isDirectory()) return folderFiles(path);
+  // The parts of a split zip end in `.z01` or `.001`.
   if (/\.(?:z\d\d|zip\.\d{3}|\d{3})$/i.test(path)) throw splitZipError(path);
   if (/\.(?:jsonl?|txt)$/i.test(path)) return singleFile(path, stats.size);
   if (/\.(?:sqlite|db)$/i.test(path)) throw slackdumpFormatError(path);
@@ -53,18 +58,19 @@ export async function openFiles(path: string): Promise<ArchiveFiles> {
 export const OTHER_CHATS_ADVICE =
   "Exports of Zulip, Rocket.Chat and other chats must be converted to Mattermost's bulk format first.";
 
+/** slackdump is a third-party tool that downloads a Slack workspace. */
 export const slackdumpFormatError = (path: string): ArchiveError =>
   new ArchiveError(
     `${path} is in one of slackdump's own formats. Convert it with "slackdump convert -f export -o slack.zip", followed by its path, and import slack.zip.`,
   );
 
 const splitZipError = (path: string): ArchiveError => {
-  const whole = path.replace(/\.(?:z\d\d|\d{3})$/i, '').replace(/\.zip$/i, '');
+  const baseName = path.replace(/\.(?:z\d\d|\d{3})$/i, '').replace(/\.zip$/i, '');
   return new ArchiveError(
     `${path} is one part of an archive that was split. Join the parts first: ${
       /\.\d{3}$/.test(path)
-        ? `cat ${whole}.zip.* > whole.zip`
-        : `zip -s 0 ${whole}.zip --out whole.zip, with all parts in one folder`
+        ? `cat ${baseName}.zip.* > whole.zip`
+        : `zip -s 0 ${baseName}.zip --out whole.zip, with all parts in one folder`
     }. Then import whole.zip.`,
   );
 };
@@ -234,10 +240,13 @@ const ENCODINGS = [
   'windows-1252',
 ];
 
-/** The possible originals of a file name that was decoded with the wrong code page. */
+/**
+ * Guesses the possible originals of a file name that was decoded with the wrong code page. It recovers the
+ * bytes, assuming code page 437 or Latin-1, and decodes them in each likely encoding.
+ */
 export function otherSpellings(name: string): readonly string[] {
-  const readings = [Array.from(name, (it) => CP437.indexOf(it)), Array.from(name, (it) => it.charCodeAt(0))];
-  return readings
+  const guesses = [Array.from(name, (it) => CP437.indexOf(it)), Array.from(name, (it) => it.charCodeAt(0))];
+  return guesses
     .filter((bytes) => bytes.every((byte) => byte >= 0 && byte < 256))
     .flatMap((bytes) =>
       ENCODINGS.map((it) => new TextDecoder(it).decode(Uint8Array.from(bytes)).normalize('NFC')),
@@ -270,7 +279,7 @@ export async function readList(
 ): Promise<readonly unknown[]> {
   try {
     const text = await readText(files, name, maxBytes);
-    // Programs in Go write an empty list as null.
+    // Programs in Go write an empty list as null. An empty file is kept as `''`, for the message below.
     const list: unknown = text.trim() === '' ? '' : (JSON.parse(text) ?? []);
     if (Array.isArray(list)) return list;
     notes.addMalformed(name, list === '' ? 'is empty' : 'is not a JSON list');

@@ -2,6 +2,9 @@
  * The common model of all export formats. Each format has a reader, which provides the people and rooms, and
  * then streams the lines. A line is one item of a conversation's history, with one text and at most one file.
  * In names, an export is called `Archive`, because `export` is a reserved word.
+ *
+ * The types come first. After them are the helpers that all readers share, which split a message into lines,
+ * collect notes for the report, and read untrusted JSON.
  */
 
 /** A file or folder that cannot be imported at all. The message is a sentence that says what to do. */
@@ -17,7 +20,7 @@ export interface ArchivePerson {
   readonly name: string;
   /** Empty if there is none. */
   readonly displayName: string;
-  /** Empty if there is none. */
+  /** The email address; empty if there is none. */
   readonly mail: string;
   /**
    * `here` is an active, regular member, who gets an account. A `guest` or `external` person gets one only if
@@ -73,7 +76,7 @@ export interface ArchiveFile {
   readonly name: string;
   /** The size, or 0 if it is unknown. */
   readonly bytes: number;
-  /** Whether `at` is a path inside the export, or a URL. */
+  /** Where the file is. `at` is a path inside the export (`archive`), or a URL (`web`). */
   readonly from: 'archive' | 'web';
   readonly at: string;
 }
@@ -90,6 +93,7 @@ export interface ArchiveLine {
   readonly by: string;
   /** The author's name, which is shown if the author gets no account. */
   readonly from: string;
+  /** `edited` is a message that was edited, and `notice` one that bots must not reply to. */
   readonly kind: 'text' | 'edited' | 'notice';
   readonly text: string;
   readonly reactions: readonly ArchiveReaction[];
@@ -97,16 +101,20 @@ export interface ArchiveLine {
   readonly isPinned: boolean;
   /** Set for a reply that stays in its thread. */
   readonly isComment?: true;
-  /** The time of its thread's first message, if the export lacks that. An earlier import may have had it. */
+  /**
+   * For a reply whose thread's first message is not in this export, the time of that message. An earlier
+   * import may have had it.
+   */
   readonly missingRootMs?: number;
 }
 
 /** Receives the lines of an export, in any order. */
 export interface LineSink {
   /**
-   * @param room the index of the room.
+   * Adds a line, and numbers it.
+   * @param room the room's index in `Archive.rooms`.
    * @param replyTo the number of the line that this one replies to; -1 for none.
-   * @returns the number of the line.
+   * @returns the number of the new line.
    */
   add(room: number, line: ArchiveLine, replyTo: number): number;
 }
@@ -120,7 +128,10 @@ export interface NameLookup {
 /** An opened export, in a form that does not depend on its format. */
 export interface Archive {
   readonly format: 'Slack' | 'Mattermost' | 'Conclave';
-  /** Identifies the workspace. It stays the same in later exports. */
+  /**
+   * Identifies the workspace, such as `slack T0001`. It stays the same in later exports, and links them to
+   * earlier imports.
+   */
   readonly origin: string;
   /** Whether an earlier import of the same workspace can have used this origin. */
   couldHaveOrigin(origin: string): boolean;
@@ -133,7 +144,7 @@ export interface Archive {
   /** The malformed and unsupported content found so far. */
   readonly notes: ArchiveNotes;
   /** Reads all lines, a day or a file at a time. */
-  readLines(into: LineSink, names: NameLookup): Promise<void>;
+  readLines(sink: LineSink, names: NameLookup): Promise<void>;
   /** Opens an attachment that is stored inside the export. */
   openFile(file: ArchiveFile): Promise<NodeJS.ReadableStream>;
   close(): Promise<void>;
@@ -147,7 +158,7 @@ interface ArchiveMessage extends Omit<ArchiveLine, 'text' | 'file'> {
   readonly fileKind: ArchiveLine['kind'];
 }
 
-/** Leaves space in the line for the address of the file. */
+/** The longest text that shares a line with a file. It leaves space for the file's address. */
 const MAX_CAPTION_BYTES = 6_500;
 
 /**
@@ -170,17 +181,20 @@ export function linesOfMessage({
   return lines.map((line, at) => (at === 0 ? line : { ...line, reactions: [], isPinned: false }));
 }
 
-/** Adds a message's lines as replies to line `replyTo`. @returns the number of the first; -1 if none. */
+/**
+ * Adds a message's lines, as replies to line `replyTo` unless that is -1. @returns the number of the first;
+ * -1 if there are no lines.
+ */
 export function addMessage(
-  into: LineSink,
+  sink: LineSink,
   room: number,
   lines: readonly ArchiveLine[],
   replyTo: number,
 ): number {
   const [first, ...others] = lines;
   if (first === undefined) return -1;
-  const number = into.add(room, first, replyTo);
-  for (const line of others) into.add(room, line, replyTo);
+  const number = sink.add(room, first, replyTo);
+  for (const line of others) sink.add(room, line, replyTo);
   return number;
 }
 
@@ -243,7 +257,7 @@ export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(val
 export const textsOf = (value: unknown): readonly string[] =>
   listOf(value).filter((it): it is string => typeof it === 'string');
 
-/** The limit for a message's text. More would fill dozens of lines. */
+/** The limit for a message's text. A longer one would be split into dozens of lines. */
 export const MAX_CHARACTERS = 100_000;
 
 /** The maximum text of a line, in bytes. It leaves space for the other fields. */
@@ -252,15 +266,16 @@ const MAX_TEXT_BYTES = 8_000;
 const FENCE = '```';
 
 /**
- * Splits a text that is too long for one line, at a line or word boundary in the last quarter if there is
- * one. A code block continues in the next part.
+ * Removes control characters, and splits a text that is too long for one line. It cuts at a line or word
+ * boundary in the last quarter, if there is one. A code block that is cut is closed, and reopened in the next
+ * part.
  */
 export function* splitText(text: string): Generator<string> {
   let rest = text.replaceAll(CONTROL_CHARACTERS, '');
   let maxLength = charactersInLine(rest);
   while (maxLength < rest.length) {
-    const gaps = [rest.lastIndexOf('\n', maxLength), rest.lastIndexOf(' ', maxLength)];
-    const end = gaps.find((gap) => gap > (maxLength * 3) / 4) ?? maxLength;
+    const boundaries = [rest.lastIndexOf('\n', maxLength), rest.lastIndexOf(' ', maxLength)];
+    const end = boundaries.find((boundary) => boundary > (maxLength * 3) / 4) ?? maxLength;
     const part = rest.slice(0, end);
     rest = rest.slice(/[ \n]/.test(rest.charAt(end)) ? end + 1 : end);
     const isInCode = part.split(FENCE).length % 2 === 0 && rest.includes(FENCE);

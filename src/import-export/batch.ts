@@ -3,8 +3,9 @@ import type { ArchiveFile, ArchiveRoom } from './archive.ts';
 import type { SortedLine } from './survey.ts';
 
 /*
- * The body of `POST /import`, which carries a batch of lines (messages) of one conversation. The field names
- * are part of the HTTP API.
+ * The body of `POST /import`, which carries a batch of lines (messages) of one conversation, and
+ * `BatchBuilder`, which fills it. The field names are part of the HTTP API, and cannot change. Times are sent
+ * as differences.
  */
 
 /** A file that is stored on the nodes, in the form in which messages refer to it. */
@@ -24,7 +25,7 @@ export interface BatchLine {
   readonly by: number;
   /** The time since the previous line. For the first line, the time since `Batch.after`. */
   readonly laterMs: number;
-  /** For a reply, how much older the line is that it replies to. 0 if this is not a reply. */
+  /** For a reply, how many milliseconds older the line is that it replies to. 0 if this is not a reply. */
   readonly answersBeforeMs: number;
   readonly kind: 'text' | 'edited' | 'notice';
   readonly text: string;
@@ -35,7 +36,8 @@ export interface BatchLine {
 
 /**
  * What to create if the conversation does not exist yet: a room, a direct conversation (`pair`) or a group
- * conversation (`talk`). `aside` is the new name for an existing room that has `name`, or empty.
+ * conversation (`talk`). Numbers are account IDs. If another room already has `name`, it is renamed to
+ * `aside`, unless that is empty.
  */
 export type ConversationSpec =
   | { readonly kind: 'room'; readonly name: string; readonly topic: string; readonly aside: string }
@@ -50,11 +52,14 @@ export interface RoomSetup extends Pick<ArchiveRoom, 'shows' | 'writes' | 'topic
 
 /** A batch of lines of one conversation. */
 export interface Batch {
-  /** The key that links the conversation to the export (see `originOf`). */
+  /** The key that links the conversation to the export, such as `slack T0001 C0042`. */
   readonly origin: string;
   /** What the cluster creates if the conversation does not exist yet. */
   readonly beginning: ConversationSpec;
-  /** The expected time of the conversation's last line. If it differs, the batch is not applied. */
+  /**
+   * The expected time of the conversation's last line. If it differs, the batch is not applied, so a repeated
+   * batch has no effect.
+   */
   readonly after: number;
   readonly authors: { account: number; name: string }[];
   readonly lines: BatchLine[];
@@ -62,7 +67,9 @@ export interface Batch {
    * The members and settings with which the room opens after these lines. Null while more history follows.
    */
   readonly opening: RoomSetup | null;
-  /** Set if the lines are appended after posts made in the cluster. */
+  /**
+   * Set if the lines are appended after posts that users made in the cluster. They then get the current time.
+   */
   readonly isLate?: true;
   readonly displayName?: string;
   /** The positions in `lines` of the replies that stay in their thread. */
@@ -81,7 +88,10 @@ interface Destination {
   /** Whether the lines are appended after posts made in the cluster. They then get the current time. */
   readonly isLate?: boolean;
   readonly displayName?: string;
-  /** Whether the cluster supports comments. If not, they become ordinary replies. */
+  /**
+   * Whether the cluster supports comments, which are replies that stay in their thread. If not, they become
+   * ordinary replies.
+   */
   readonly hasComments?: boolean;
 }
 
@@ -108,6 +118,10 @@ export class BatchBuilder {
     return this.size >= MAX_LINES || this.#characters >= MAX_CHARACTERS;
   }
 
+  /**
+   * Adds a line. `file` is an `UploadedFile` if its upload succeeded. Otherwise it is the export's file,
+   * which is only named in the text.
+   */
   add(
     line: SortedLine,
     author: { readonly account: number; readonly name: string },
@@ -157,8 +171,8 @@ export class BatchBuilder {
 }
 
 /**
- * Prefixes a text with its original time. A line break follows where needed, because a code block, quote or
- * list must begin its line.
+ * Prefixes a text with its original time. A space follows if the text starts with a letter, a mention or a
+ * file's address. Otherwise a line break follows, because a code block, quote or list must begin its line.
  */
 const withTime = (text: string, atMs: number): string =>
   `[${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC]${/^(?:[\p{L}@]|\/files\/)/u.test(text) ? ' ' : '\n'}${text}`;
@@ -174,8 +188,8 @@ const storedFileOf = ({ id, name, type, bytes, checksum }: UploadedFile): BatchL
 /** Appends a line that names the file which could not be imported, if there is one. */
 function withMissingFile(text: string, file: Pick<ArchiveFile, 'name' | 'bytes'> | null): string {
   if (file === null) return text;
-  return text === '' ? missingFile(file) : `${text}\n${missingFile(file)}`;
+  return text === '' ? missingFileText(file) : `${text}\n${missingFileText(file)}`;
 }
 
-const missingFile = ({ name, bytes }: Pick<ArchiveFile, 'name' | 'bytes'>): string =>
+const missingFileText = ({ name, bytes }: Pick<ArchiveFile, 'name' | 'bytes'>): string =>
   `(file not imported: ${sanitizeFileName(name)}${bytes > 0 ? `, ${fileSizeText(bytes)}` : ''})`;

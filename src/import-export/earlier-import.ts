@@ -15,7 +15,8 @@ import type { Survey } from './survey.ts';
 
 /*
  * Compares an export (`Archive`) with what an earlier import of the same workspace left in the cluster
- * (`ImportFacts`).
+ * (`ImportFacts`). It recognizes the workspace and its people, and finds the "gaps", which are messages that
+ * can no longer be added in order.
  *
  * The two are linked by origins. The cluster stores one for each imported person and room. It consists of the
  * workspace and the ID in the export, such as `slack T0001 C0042`.
@@ -31,8 +32,8 @@ export const workspaceOf = (origin: string): string => origin.split(' ', 2).join
 const ROOM_NAME = /^#[^~]+$/;
 
 /**
- * Gives the export the workspace that an earlier import used for it. Exports have no reliable ID, so the
- * workspace is recognized by its rooms.
+ * Returns the export with the workspace ID (`archive.origin`) that an earlier import used for it. Exports
+ * have no reliable ID, so the workspace is recognized by its rooms.
  */
 export function withEarlierOrigin(archive: Archive, facts: Pick<ImportFacts, 'people' | 'rooms'>): Archive {
   const knownOrigins = new Set([...facts.rooms, ...facts.people].map(({ origin }) => origin));
@@ -47,7 +48,7 @@ export function withEarlierOrigin(archive: Archive, facts: Pick<ImportFacts, 'pe
     const common = exportRooms.filter((room) => knownOrigins.has(originOf({ origin: workspace }, room)));
     return common.length > Math.min(clusterRooms.length, exportRooms.length) / 2;
   };
-  const origin = [...workspaces].find((it) => archive.couldHaveOrigin(it) && hasSameRooms(it));
+  const origin = [...workspaces].find((id) => archive.couldHaveOrigin(id) && hasSameRooms(id));
   return origin === undefined ? archive : { ...archive, origin };
 }
 
@@ -129,8 +130,8 @@ export async function findGaps(
 ): Promise<readonly Gap[]> {
   const roomsByOrigin = new Map(facts.rooms.map((room) => [room.origin, room]));
   const exposedOrigins = new Set(review.exposures.filter(isLeaking).map(({ room }) => room.origin));
-  // Both arrays are indexed like `archive.rooms`. A room that was not imported before is undefined, and has
-  // no times.
+  // Collect the times of the export's messages for each room. Both arrays are indexed like `archive.rooms`. A
+  // room that was not imported before is undefined, and gets no times.
   const clusterRooms = archive.rooms.map((room) => roomsByOrigin.get(originOf(archive, room)));
   const exportTimes = clusterRooms.map((): number[] => []);
   for (const { room, start, end } of lines.ranges())
@@ -165,6 +166,7 @@ async function missingOlderTimes(
 ): Promise<readonly number[]> {
   const older = exportTimes.filter((ms) => ms <= importedInOrderUpToMs(room));
   const clusterLines = older.length === 0 ? null : await readClusterLines(room.origin);
+  // If the cluster's lines cannot be read, nothing counts as missing.
   const present = new Set(clusterLines?.times ?? older);
   return older.filter((ms) => !present.has(ms));
 }

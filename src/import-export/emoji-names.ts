@@ -2,21 +2,26 @@ import github from 'emojibase-data/en/shortcodes/github.json' with { type: 'json
 import iamcal from 'emojibase-data/en/shortcodes/iamcal.json' with { type: 'json' };
 
 /*
- * Converts between emoji and their shortcodes. Slack and Mattermost both use the `iamcal` set, and Mattermost
- * also accepts GitHub's.
+ * Converts between emoji and their shortcodes, such as `tada`. Slack and Mattermost both use the names of the
+ * `iamcal` emoji data, and Mattermost also accepts GitHub's. The tables are built when the module loads.
  */
 
 /** Mattermost's skin tones, in the order of their code points. Slack numbers them from 2. */
 const TONE_NAMES = ['light', 'medium_light', 'medium', 'medium_dark', 'dark'];
+/**
+ * Matches up to two skin tones at the end of a name, in Slack's form (`::skin-tone-2-5`) or Mattermost's
+ * (`_dark_skin_tone`).
+ */
 const TONE_SUFFIX =
   /::skin-tone-([2-6])(?:-([2-6]))?$|(?:_(?:medium_)?(?:light|medium|dark)_skin_tone){1,2}$/;
 /** Mattermost aborts an import if an emoji name is longer than this. */
 const MAX_NAME_LENGTH = 64;
+/** The code point of the lightest of the five skin tone modifiers. */
 const FIRST_TONE = 0x1f3fb;
 const TONES = /[\u{1f3fb}-\u{1f3ff}]/gu;
 /** Selects the emoji form of a character that is text by default, such as ☀. */
 const EMOJI_FORM = '\ufe0f';
-/** A person or hand in a sequence. The 🤝 between two people takes no tone. */
+/** Matches each person or hand in an emoji that can take a skin tone. The 🤝 between two people takes none. */
 const TONE_BASE = /(?!(?<=\u200d)\u{1f91d})(\p{Emoji_Modifier_Base})\ufe0f?/gu;
 
 const withoutModifiers = (emoji: string): string => emoji.replaceAll(EMOJI_FORM, '').replace(TONES, '');
@@ -24,11 +29,12 @@ const withoutModifiers = (emoji: string): string => emoji.replaceAll(EMOJI_FORM,
 const emojisByName = new Map<string, string>();
 const namesByEmoji = new Map<string, string>();
 
+// Each set maps hexadecimal code points to names. `iamcal` comes last, so that its names win.
 for (const shortcodes of [github, iamcal])
   for (const [codes, aliases] of Object.entries(shortcodes)) {
     const characters = String.fromCodePoint(...codes.split('-').map((code) => Number.parseInt(code, 16)));
-    const isText = !/\p{Emoji_Presentation}/u.test(characters) && !codes.includes('-');
-    const emoji = isText ? `${characters}${EMOJI_FORM}` : characters;
+    const isTextByDefault = !/\p{Emoji_Presentation}/u.test(characters) && !codes.includes('-');
+    const emoji = isTextByDefault ? `${characters}${EMOJI_FORM}` : characters;
     const [first = '', ...others] = [aliases].flat();
     if (shortcodes === iamcal) namesByEmoji.set(withoutModifiers(emoji), first);
     for (const name of [first, ...others]) emojisByName.set(name, emoji);
@@ -38,7 +44,8 @@ for (const shortcodes of [github, iamcal])
 export function emojiByName(name: string): string | undefined {
   const suffix = TONE_SUFFIX.exec(name);
   if (suffix === null) return emojisByName.get(name);
-  // Slack writes tones as numbers, and Mattermost as words. An emoji with two people can have two tones.
+  // Convert the tones to indexes in `TONE_NAMES`. Slack writes them as numbers, and Mattermost as words. An
+  // emoji with two people can have two tones.
   const [text, first, second = first] = suffix;
   const tones =
     first === undefined

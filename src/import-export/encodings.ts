@@ -4,7 +4,10 @@ import { ArchiveError } from './archive.ts';
 
 /* Decodes the JSON files of an export. Nothing is guessed, because garbled text cannot be corrected later. */
 
-/** The first four bytes of UTF-32 in hexadecimal, which are a byte order mark or an ASCII character. */
+/**
+ * Matches the first four bytes of a UTF-32 file, in hexadecimal. They are a byte order mark or an ASCII
+ * character. The group `little` matches if they are little-endian.
+ */
 const UTF_32 = /^(?:(?<little>fffe|(?!00)..00)0000|0000(?:feff|00(?!00)..))/;
 
 /** Yields the chunks of a file, with UTF-16 converted to UTF-8. @throws {ArchiveError} for UTF-32. */
@@ -28,7 +31,8 @@ export async function* utf8Chunks(chunks: AsyncIterable<Buffer>, name: string): 
  */
 export function decodeUtf8(bytes: Buffer, where: string): string {
   const text = bytes.toString();
-  // Invalid bytes become U+FFFD, but a valid text can contain that character too.
+  // Invalid bytes become U+FFFD. A valid text can contain that character too, so if it occurs, decode again
+  // strictly.
   if (!text.includes('\ufffd')) return text.startsWith('\ufeff') ? text.slice(1) : text;
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes, { stream: true });

@@ -1,3 +1,13 @@
+/*
+ * Carries out an import. The export (`Archive`) has already been read into a `Survey`, which has its lines
+ * (messages) sorted by room and time, and a `Plan`, which has the accounts and rooms to create. `ImportFacts`
+ * is the cluster's current state.
+ *
+ * History can only be appended to. So a repeated import continues after each room's last imported line, and
+ * has to stop, or append "late", where users have posted since. Account 0 stands for a person without an
+ * account.
+ */
+
 import { accountName } from '../chat/text/visible-text.ts';
 import type { ImportFacts, KnownRoom } from '../chat/views/export-views.ts';
 import { ArchiveError, type Archive, type ArchiveFile, type ArchiveRoom } from './archive.ts';
@@ -92,12 +102,12 @@ interface RoomProgress {
   /**
    * - `appendable`: lines can be appended.
    * - `blocked-by-posts`: a user has posted after the last imported line, so nothing can be appended.
-   * - `skipped-for-posts`: lines of the export were skipped because of such a post.
+   * - `skipped-for-posts`: it is blocked, and newer lines of the export were skipped as a result.
    * - `deserted`: it is private, and no member has an account.
    * - `exposed`: people without access in the export can read it.
    */
   state: 'appendable' | 'blocked-by-posts' | 'skipped-for-posts' | 'deserted' | 'exposed';
-  /** How many of its oldest lines exceed the history limit. */
+  /** How many of its oldest lines exceed the history limit. It counts down as lines are processed. */
   linesOverRoomLimit: number;
   /** Whether it still needs its members and settings, which are sent after all lines. */
   needsSetup: boolean;
@@ -106,10 +116,14 @@ interface RoomProgress {
   /** Whether its lines are appended after posts made in the cluster. */
   readonly isLate: boolean;
   readonly displayName: string;
+  /** Whether the cluster supports replies that stay in their thread. */
   readonly hasComments: boolean;
   /** The accounts that this run tried to make members. */
   addedAccounts: readonly number[];
-  /** The times of the lines of earlier imports. They are fetched only if a reply lacks its root. */
+  /**
+   * The times of the lines of earlier imports. They are fetched only if this export lacks the first message
+   * of a thread.
+   */
   earlierTimes?: ReadonlySet<number>;
 }
 
@@ -127,9 +141,12 @@ export class ImportRun {
   readonly #accountsByPersonId = new Map<string, number>();
   #authorNames: ReadonlyMap<string, string> = new Map();
   #rooms: readonly RoomProgress[] = [];
-  /** Whether the cluster supports repeated imports, display names and reactions without an account. */
+  /**
+   * Whether the cluster is new enough (`facts.takesUpdates`) for repeated imports, display names and
+   * reactions without an account.
+   */
   #supportsUpdates = false;
-  #lines = 0;
+  #importedLines = 0;
   #alreadyImported = 0;
   #skippedForSpace = 0;
   #missingFiles = 0;
@@ -175,10 +192,10 @@ export class ImportRun {
       findNewMembers(this.#archive, this.#survey, this.#plan, facts, review),
     );
     // Without an account, a person's messages would have no author, and that cannot be corrected.
-    const [refused] = newcomers.filter(({ source }) => !this.#accountsByPersonId.has(source.id));
-    if (refused !== undefined)
+    const [withoutAccount] = newcomers.filter(({ source }) => !this.#accountsByPersonId.has(source.id));
+    if (withoutAccount !== undefined)
       throw new ArchiveError(
-        `no messages were imported, because no account could be created for ${refused.name}. Raise the limit "accounts" as a dry run shows, or if the name was just taken, run the command again.`,
+        `no messages were imported, because no account could be created for ${withoutAccount.name}. Raise the limit "accounts" as a dry run shows, or if the name was just taken, run the command again.`,
       );
     await this.#importAll(excessLines(this.#survey.lines.size, this.#archive.origin, facts));
     // Add members only after all rooms are complete.
@@ -189,7 +206,7 @@ export class ImportRun {
         await this.#send(progress, new BatchBuilder(progress).build(setup));
       }
     return {
-      lines: this.#lines,
+      lines: this.#importedLines,
       alreadyImported: this.#alreadyImported,
       skippedForSpace: this.#skippedForSpace,
       changedRooms: this.#rooms.flatMap(({ state, beginning }) =>
@@ -203,6 +220,10 @@ export class ImportRun {
     };
   }
 
+  /**
+   * Builds a conversation's initial state. `at` is its index in the plan. The form `pair` is a direct
+   * conversation, and `talk` a group conversation.
+   */
   #progressOf(
     planned: PlannedRoom,
     at: number,
@@ -253,7 +274,7 @@ export class ImportRun {
 
   /**
    * Describes a group conversation (`talk` in the HTTP API). A direct conversation with a person who has no
-   * account also becomes one. The topic names the missing participants.
+   * account also becomes one. The topic names those participants, marked with `~`.
    */
   #groupSpecOf(room: ArchiveRoom, members: RoomProgress['members']): ConversationSpec {
     const withAccount = new Set(members.values());
@@ -263,12 +284,12 @@ export class ImportRun {
       .filter((id) => !withAccount.has(id))
       .map((id) => `${participantName(id)}~`);
     const { format } = this.#archive;
-    const from = `from ${format}${withoutAccount.length === 0 ? '' : `, with ${withoutAccount.join(', ')}`}`;
+    const topic = `from ${format}${withoutAccount.length === 0 ? '' : `, with ${withoutAccount.join(', ')}`}`;
     return {
       kind: 'talk',
       people: [...members.keys()],
       names: room.members.map(participantName),
-      topic: format === 'Conclave' ? room.topic : from,
+      topic: format === 'Conclave' ? room.topic : topic,
     };
   }
 
@@ -294,8 +315,9 @@ export class ImportRun {
   }
 
   /**
-   * Imports all lines, period by period and several rooms at a time. @param firstFitting the position of the
-   * oldest line that fits into the cluster.
+   * Imports all lines, a period at a time. Several rooms run concurrently, but each room's ranges run in
+   * order. The first failure stops the import.
+   * @param firstFitting the position of the oldest line that fits into the cluster.
    */
   async #importAll(firstFitting: number): Promise<void> {
     const running = new Set<Promise<void>>();
@@ -316,6 +338,7 @@ export class ImportRun {
     if (failure !== null) throw failure;
   }
 
+  /** Sends one room's lines of one period in batches, and counts those that it skips. */
   async #importRange({ room, start, end }: LineRange, firstFitting: number): Promise<void> {
     const progress = this.#rooms[room];
     if (progress === undefined || progress.state === 'deserted') return;
@@ -323,21 +346,21 @@ export class ImportRun {
     let batch = new BatchBuilder(progress);
     const send = async (): Promise<void> => {
       await this.#send(progress, batch.build(null));
-      if (progress.state !== 'skipped-for-posts') this.#lines += batch.size;
-      this.#onProgress({ lines: this.#lines + this.#alreadyImported + this.#skippedForSpace });
+      if (progress.state !== 'skipped-for-posts') this.#importedLines += batch.size;
+      this.#onProgress({ lines: this.#importedLines + this.#alreadyImported + this.#skippedForSpace });
       batch = new BatchBuilder(progress);
     };
     for (let at = start; at < end; at += 1) {
       const atMs = lines.timeAt(at);
       progress.linesOverRoomLimit -= 1;
-      // Once a post has stopped the import, `lastMs` is the time of that post.
+      // Check this first, because once a post has stopped the import, `lastMs` is the time of that post.
       if (progress.state === 'skipped-for-posts') continue;
       if (atMs <= progress.lastMs) this.#alreadyImported += 1;
       else if (progress.state === 'exposed') continue;
       else if (progress.state !== 'appendable') progress.state = 'skipped-for-posts';
       else if (progress.linesOverRoomLimit >= 0 || at < firstFitting) this.#skippedForSpace += 1;
       else {
-        const line = await this.#withEarlierRoot(lines.lineAt(at), progress);
+        const line = await this.#linkToEarlierThread(lines.lineAt(at), progress);
         const author = this.#authorOf(line);
         if (author.account !== 0 && this.#plan.admitted.has(line.by)) progress.authors.add(author.account);
         batch.add(line, author, await this.#fileOf(line, progress.planned.source), this.#reactionsTo(line));
@@ -348,26 +371,28 @@ export class ImportRun {
   }
 
   /** Links a reply to its thread's first message, if only an earlier import had that. */
-  async #withEarlierRoot(line: SortedLine, progress: RoomProgress): Promise<SortedLine> {
+  async #linkToEarlierThread(line: SortedLine, progress: RoomProgress): Promise<SortedLine> {
     const { missingRootMs: rootMs = Infinity } = line;
     if (rootMs > progress.lastMs) return line;
     progress.earlierTimes ??= new Set((await this.#target.linesOf(progress.origin))?.times);
     return progress.earlierTimes.has(rootMs) ? { ...line, replyToMs: rootMs } : line;
   }
 
+  /** Sends a batch, and updates the conversation's state from the response. */
   async #send(progress: RoomProgress, batch: Batch): Promise<void> {
     const response = await this.#target.importBatch(batch);
     switch (response.kind) {
       case 'done': {
         progress.lastMs = response.lastMs;
-        const lastMs = batch.lines.reduce((ms, { laterMs }) => ms + laterMs, batch.after);
-        // A different end means that a user posted first, and the batch was not applied.
-        if (response.lastMs !== lastMs) progress.state = 'skipped-for-posts';
+        const expectedLastMs = batch.lines.reduce((ms, { laterMs }) => ms + laterMs, batch.after);
+        // If the conversation ends at another time than the batch, a user posted first, and the batch was not
+        // applied.
+        if (response.lastMs !== expectedLastMs) progress.state = 'skipped-for-posts';
         return;
       }
       case 'taken':
-        // It was created meanwhile. A room gets another name, and a direct conversation becomes a group
-        // conversation.
+        // The conversation was created by a user meanwhile. A room gets another name, and a direct
+        // conversation becomes a group conversation.
         progress.beginning =
           progress.beginning.kind === 'pair'
             ? this.#groupSpecOf(progress.planned.source, progress.members)
@@ -394,7 +419,7 @@ export class ImportRun {
       accounts.add([...this.#plan.admitted].flatMap((id) => this.#accountsByPersonId.get(id) ?? [])[0] ?? 0);
     const { shows, writes, topics } = source;
     return {
-      members: [...accounts].slice(0, MAX_MEMBERS).map((it) => withRank(progress, it)),
+      members: [...accounts].slice(0, MAX_MEMBERS).map((account) => withRank(progress, account)),
       entry,
       shows,
       writes,
@@ -414,8 +439,8 @@ export class ImportRun {
     return reactions.slice(0, MAX_EMOJI).flatMap(({ emoji, by }) => {
       const reactors = [...new Set(by)].map((id) => this.#accountsByPersonId.get(id) ?? 0);
       // Each 0 is a person without an account. They come last, so that the limit drops them first.
-      const withoutAccount = this.#supportsUpdates ? reactors.filter((it) => it === 0) : [];
-      const accounts = [...new Set(reactors.filter((it) => it !== 0)), ...withoutAccount];
+      const withoutAccount = this.#supportsUpdates ? reactors.filter((account) => account === 0) : [];
+      const accounts = [...new Set(reactors.filter((account) => account !== 0)), ...withoutAccount];
       return accounts.length === 0 ? [] : [{ emoji, by: accounts.slice(0, MAX_REACTIONS) }];
     });
   }
@@ -453,7 +478,7 @@ function unaddedMembers(rooms: readonly RoomProgress[], facts: ImportFacts): Imp
     const room = known.get(origin);
     if (room?.access === undefined) return [];
     const members = new Set(room.access.members);
-    const names = addedAccounts.flatMap((it) => (members.has(it) ? [] : (accountNames.get(it) ?? [])));
+    const names = addedAccounts.flatMap((id) => (members.has(id) ? [] : (accountNames.get(id) ?? [])));
     return names.length === 0 ? [] : [{ room: room.name, names }];
   });
 }
@@ -490,6 +515,7 @@ const MAX_ATTEMPTS = 10;
 const MAX_EMOJI = 20;
 const MAX_REACTIONS = 50;
 
+/** Describes the room under another name, because its planned one was taken. */
 function renamedRoomSpec({ beginning, planned }: RoomProgress, plan: Plan): ConversationSpec {
   const takenName = beginning.kind === 'room' ? beginning.name.slice(1) : '';
   const people = planned.source.members.map((id) => plan.person(id) ?? '').join('-');

@@ -1,10 +1,12 @@
 import type { KnownRoom } from '../chat/views/export-views.ts';
 
 /*
- * How far an earlier import got in a room, and whether a repeated import can continue there.
+ * How far an earlier import got in a room (`KnownRoom`, as the cluster reports it), and whether a repeated
+ * import can continue there.
  *
- * History can only be appended to. An import gives each line its original time, as long as no user has posted
- * in the room. After such a post, it can only append lines "late": behind the post, with the current time.
+ * History can only be appended to. An import gives each line (message) its original time, as long as no user
+ * has posted in the room. After such a post, it can only append lines "late": after the post, with the
+ * current time.
  */
 
 /**

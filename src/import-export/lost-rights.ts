@@ -10,9 +10,13 @@ import { countWithNoun, truncatedList } from './report.ts';
 import type { Survey } from './survey.ts';
 
 /*
- * Revokes the rights that an earlier import granted and a newer export (`Archive`) does not. Changes that
- * people made in the cluster are kept, and `access.ts` reports them. People and rooms are matched by origin:
- * the workspace and their ID in the export.
+ * Revokes the rights that an earlier import granted and a newer export (`Archive`) does not. `findLostRights`
+ * decides, `revokeLostRights` acts, and the rest serves the dry run and the report. Changes that people made
+ * in the cluster are kept, and `access.ts` reports them.
+ *
+ * People and rooms are matched by origin: the workspace and their ID in the export. `facts` is the cluster's
+ * current state. A room's "outsiders" are members who have no access in the export. An operator manages a
+ * room, and a speaker may post where otherwise only operators may.
  */
 
 /** A member who is removed from a room or demoted. */
@@ -85,8 +89,8 @@ export async function findLostRights(
     const { joined = [], events = [] } = (await readClusterLines(room.origin)) ?? {};
     // A room that its members opened in the cluster stays open.
     const closes = isOpen && !events.some(({ kind }) => kind === 'opened');
-    // Releases before version 6 did not store who was invited in the cluster. In a private room, everybody
-    // who joined was invited.
+    // Clusters before version 6 of the rules did not store who was invited in the cluster. In a private room,
+    // everybody who joined was invited, so only the others came from the import.
     const wasAddedByImport = (it: KnownPerson): boolean =>
       isFromThisExport(it) && !joined.includes(it.name) && !access.invited.includes(it.account);
     const removed = isOpen && !closes ? [] : outsiders.filter((it) => closes || wasAddedByImport(it));
@@ -118,10 +122,14 @@ export async function findLostRights(
 
 const isUnarchiving = ({ kind }: RoomEvent): boolean => kind === 'writes-all' || kind === 'writes-operators';
 
+/** Whether the member was made an operator or a speaker (`voiced`) in the cluster. */
 const isPromoted = (name: string, events: readonly RoomEvent[]): boolean =>
-  events.some((it) => (it.kind === 'made-operator' || it.kind === 'voiced') && it.name === name);
+  events.some((event) => (event.kind === 'made-operator' || event.kind === 'voiced') && event.name === name);
 
-/** Members with a higher rank here than in the export. Slack's export has no operators. */
+/**
+ * Finds the members who have a higher rank in the cluster than in the export, except the owner and those
+ * invited in the cluster. Slack's export lists no operators, so they are kept.
+ */
 function demotedIn(
   { owner, operators = [], speakers = [], invitedBy = [] }: RoomAccess,
   { source }: PlannedRoom,
@@ -174,27 +182,27 @@ export async function revokeLostRights(
 
 /** Returns the cluster's state as it would be after revoking, for a dry run. It has no side effects. */
 export function afterRevoking(facts: ImportFacts, { rooms, banned }: LostRights): ImportFacts {
-  const losses = new Map(rooms.map((it) => [it.room.origin, it]));
+  const revocations = new Map(rooms.map((it) => [it.room.origin, it]));
   const bannedNames = new Set(banned);
   return {
     ...facts,
     people: facts.people.map((it) => (bannedNames.has(it.name) ? { ...it, isBanned: true } : it)),
     rooms: facts.rooms.map((room) => {
       const { access } = room;
-      const loss = losses.get(room.origin);
-      if (access === undefined || loss === undefined) return room;
+      const revocation = revocations.get(room.origin);
+      if (access === undefined || revocation === undefined) return room;
       const removed = new Set(
-        loss.members.filter(({ rank }) => rank === 'none').map(({ account }) => account),
+        revocation.members.filter(({ rank }) => rank === 'none').map(({ account }) => account),
       );
       const staying = access.members.filter((it) => !removed.has(it));
-      const after: RoomAccess = {
+      const newAccess: RoomAccess = {
         ...access,
-        entry: loss.closes ? 'invited' : access.entry,
-        writes: loss.archives ? 'nobody' : access.writes,
+        entry: revocation.closes ? 'invited' : access.entry,
+        writes: revocation.archives ? 'nobody' : access.writes,
         members: staying.length > 0 ? staying : [access.owner],
         invited: access.invited.filter((it) => !removed.has(it)),
       };
-      return { ...room, access: after };
+      return { ...room, access: newAccess };
     }),
   };
 }
@@ -206,7 +214,7 @@ export function lostRightsReport(
 ): readonly string[] {
   const list = (title: string, names: readonly string[]): readonly string[] =>
     names.length === 0 ? [] : [`${title}: ${names.join(', ')}`];
-  const roomNames = (test: (loss: RoomRevocation) => boolean): readonly string[] =>
+  const roomNames = (test: (revocation: RoomRevocation) => boolean): readonly string[] =>
     rooms.filter(test).map(({ room }) => room.name);
   const closed = roomNames((it) => it.closes);
   const archived = roomNames((it) => it.archives);

@@ -1,20 +1,27 @@
 import { codeIn } from '../chat/text/code-spans.ts';
 
 /*
- * Distinguishes prose from code and URLs in a Markdown text. It recognizes more forms than Conclave's own
- * markup. In doubt it chooses code, because an unconverted `:tada:` does less harm than a rewritten command.
+ * Distinguishes prose from code and URLs in a Markdown text, so that an import rewrites mentions and emoji
+ * names only in prose. It recognizes more forms than Conclave's own markup. In doubt it chooses code, because
+ * an unconverted `:tada:` does less harm than a rewritten command.
  */
 
-/** Quote markers, indentation and a list marker, then a fence. Backticks closed on their line are a span. */
+/**
+ * Matches a line that opens a code block. Group 1 has any quote markers, indentation and list marker, and
+ * group 2 the fence. Backticks that close on the same line are a code span instead.
+ */
 const OPENING_FENCE = /^([\s>]*(?:(?:[-*+]|\d+[.)]) +)?)(`{3,}(?![^`]*`)|~{3,})/;
 const CLOSING_TILDES = /^([\s>]*)(~+)\s*$/;
 const MAX_FENCE_INDENT = 3;
 const QUOTE_MARKERS = /^(?: {0,3}> ?)+/;
 const INDENTED = /^(?: {4}| {0,3}\t)/;
 const LIST_ITEM = /^\s*(?:[-*+]|\d+[.)])\s/;
-/** A code span. It can continue on the next line, but not in the next paragraph. */
+/** Matches an inline code span. It can continue on the next line, but not in the next paragraph. */
 const SPAN = /(?<!`)(`{1,2})(?!`)(?:[^\n]|\n(?!\n))*?(?<!`)\1(?!`)/g;
-/** A URL with any scheme or none, or the target of a link, from its first unmistakable characters. */
+/**
+ * Matches a URL or a link target to its end, starting at what identifies it: `://`, `www.`, `mailto:`, `](`
+ * or `x.com/`.
+ */
 const URL_REST = /(?::\/\/|\bwww\.|\bmailto:|\]\(|\w\.[a-z]{2,24}\/)[^\s`]*/gi;
 
 /** Returns a test for whether the character at an index of the text is outside code and URLs. */
@@ -27,26 +34,32 @@ export function proseTest(text: string): (index: number) => boolean {
   return (index) => withoutBlocks[index] !== '\n' && isVerbatim[index] === 0;
 }
 
-/** Replaces each character of fenced and indented code by a line break. An unclosed fence runs to the end. */
+/**
+ * Replaces each character of fenced and indented code by a line break, so that offsets stay the same. An
+ * unclosed fence runs to the end. An indented list item within a list is not code.
+ */
 function blankCodeBlocks(text: string): string {
-  let opening: RegExpExecArray | null = null;
+  let openFence: RegExpExecArray | null = null;
   let isInList = false;
   const isCode = (line: string): boolean => {
-    if (opening !== null) {
-      if (closesFence(line, opening)) opening = null;
+    if (openFence !== null) {
+      if (closesFence(line, openFence)) openFence = null;
       return true;
     }
     const content = line.replace(QUOTE_MARKERS, '');
     const isIndented = INDENTED.test(content);
     const isItem = LIST_ITEM.test(content);
     if (!isIndented && content.trim() !== '') isInList = isItem;
-    opening = isIndented && !isInList ? null : OPENING_FENCE.exec(line);
-    return opening !== null || (isIndented && !(isInList && isItem));
+    openFence = isIndented && !isInList ? null : OPENING_FENCE.exec(line);
+    return openFence !== null || (isIndented && !(isInList && isItem));
   };
   return text.replaceAll(/[^\n]+/g, (line) => (isCode(line) ? '\n'.repeat(line.length) : line));
 }
 
-/** Backticks may end a line of code. Tildes need their own line, because compilers underline with them. */
+/**
+ * Whether this line closes the fence. Backticks may close it at the end of a line of code. Tildes need their
+ * own line, because compilers underline with them.
+ */
 function closesFence(line: string, [, prefix = '', fence = '']: RegExpExecArray): boolean {
   if (fence.startsWith('`')) return line.trimEnd().endsWith(fence);
   const [, indent = '', tildes = ''] = CLOSING_TILDES.exec(line) ?? [];

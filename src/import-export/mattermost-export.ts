@@ -20,6 +20,10 @@ import { PostReader } from './mattermost-posts.ts';
 /*
  * Reads Mattermost's bulk export, which has one JSON record per line. Converters from other chats write this
  * format too. So does `conclave export`, which adds what the format lacks in properties named `conclave`.
+ *
+ * The result is an `Archive`, the importer's model of any export. The file is read twice. The first pass
+ * builds the "directory" of people and rooms, and the second reads the posts, which `mattermost-posts.ts`
+ * converts.
  */
 
 /** The name of the file with the records; null if this is not a Mattermost export. */
@@ -64,13 +68,14 @@ export async function openMattermost(files: ArchiveFiles, name: string, maxBytes
   return {
     format: isConclaveExport ? 'Conclave' : 'Mattermost',
     origin: `${isConclaveExport ? 'conclave' : 'mattermost'} ${firstTeam}`,
-    // The export does not identify its server, and any team can come first.
+    // An origin identifies the source of an import. The export does not identify its server, and any team can
+    // come first, so every earlier Mattermost import may have the same source.
     couldHaveOrigin: (origin) => !isConclaveExport && origin.startsWith('mattermost '),
     people: [...people.values()],
     rooms,
     notes,
-    async readLines(into, names) {
-      const reader = new PostReader(files, { people, isConclaveExport, folder }, notes, into, names);
+    async readLines(sink, names) {
+      const reader = new PostReader(files, { people, isConclaveExport, folder }, notes, sink, names);
       await records.each((kind, record, lineNumber) => {
         if (kind !== 'post' && kind !== 'direct_post') return;
         const room = roomIndexes.get(kind === 'post' ? roomKey(record) : directKey(membersIn(record)));
@@ -84,10 +89,7 @@ export async function openMattermost(files: ArchiveFiles, name: string, maxBytes
   };
 }
 
-/**
- * Streams the records of the JSON lines file. It is read twice: first for people and rooms (the `directory`
- * pass), then for posts.
- */
+/** Streams the records of the JSON lines file, once for each pass. */
 class Records {
   readonly #files: ArchiveFiles;
   readonly #name: string;
@@ -131,15 +133,17 @@ function parseRecord(line: string): Fields | null {
   }
 }
 
+/** The room ID of a channel, `team/channel`. */
 const roomKey = (post: Fields): string => `${textOf(post['team'])}/${textOf(post['channel'])}`.toLowerCase();
 
+/** The room ID of a direct or group conversation, which is the sorted list of its members. */
 const directKey = (members: readonly string[]): string =>
   [...new Set(members.map((name) => name.toLowerCase()))].sort().join(' ');
 
 /** The participants of a direct conversation. Older exports list names, and newer ones list objects. */
 const membersIn = (record: Fields): readonly string[] => [
   ...textsOf(record['channel_members'] ?? record['members']),
-  ...listOf(record['participants']).map((it) => textOf(fieldsOf(it)['username'])),
+  ...listOf(record['participants']).map((participant) => textOf(fieldsOf(participant)['username'])),
 ];
 
 const hasRole = ({ roles }: Fields, role: string): boolean => textOf(roles).split(/\s+/).includes(role);
@@ -152,7 +156,10 @@ interface Team {
   readonly admins: string[];
 }
 
-/** The members of a channel, by role. */
+/**
+ * The members of a channel, by role. `ranks` has their extra rights in Conclave, where an operator manages
+ * the room, and a speaker may post even if it is restricted.
+ */
 interface Roster {
   readonly owners: string[];
   readonly admins: string[];
@@ -191,7 +198,8 @@ class DirectoryBuilder {
       }
       case 'team':
         this.firstTeam ||= textOf(record['name']);
-        // A team that is created in Mattermost's UI has the type O even if it is private.
+        // The type alone is not enough, because a team that is created in Mattermost's UI has the type O even
+        // if it is private.
         this.#getOrAddTeam(record['name']).isOpen =
           record['type'] === OPEN_TYPE && (record['allow_open_invite'] ?? true) === true;
         return;
@@ -212,14 +220,15 @@ class DirectoryBuilder {
   }
 
   /**
-   * Returns the people by ID. A regular user (`here`) who is in no team and can join none cannot read any
-   * channel, and so counts as external.
+   * Returns the people by ID. A regular user (category `here`) who is in no team and can join none cannot
+   * read any channel, and so counts as external.
    */
   people(): ReadonlyMap<string, ArchivePerson> {
     const teams = [...this.#teams.values()];
-    const isAnyOpen = teams.some(({ isOpen }) => isOpen) || teams.every(({ members }) => members.size === 0);
+    const isOpenToAll =
+      teams.some(({ isOpen }) => isOpen) || teams.every(({ members }) => members.size === 0);
     const hasAccess = (id: string): boolean =>
-      isAnyOpen || this.#systemAdmins.includes(id) || teams.some(({ members }) => members.has(id));
+      isOpenToAll || this.#systemAdmins.includes(id) || teams.some(({ members }) => members.has(id));
     return new Map(
       Array.from(this.#people, ([id, person]) => [
         id,
@@ -236,7 +245,7 @@ class DirectoryBuilder {
     const hasMembers = [...this.#teams.values()].some(({ members }) => members.size > 0);
     const teams = new Map<Team, ArchiveTeam>();
     for (const team of this.#teams.values()) {
-      // System admins can join every team.
+      // Null means that everybody can join. System admins can join every team.
       const members = team.isOpen || !hasMembers ? null : new Set([...team.members, ...this.#systemAdmins]);
       teams.set(team, { name: team.name, members });
     }
@@ -277,7 +286,8 @@ class DirectoryBuilder {
     // `conclave export` writes a group conversation as a channel with the property `talk`.
     const isGroup = conclaveProps['talk'] === true;
     const isArchived = Number(record['deleted_at'] ?? record['delete_at'] ?? 0) > 0;
-    // The name is part of a URL. Mattermost generates one if the display name has no Latin letters.
+    // A channel's name is part of a URL. If the display name has no Latin letters, Mattermost generates 26
+    // random characters instead, and the display name makes the better room name.
     const usesTitle = title !== '' && (this.isConclaveExport || /^[a-z0-9]{26}$/.test(channelName));
     const conclaveName = this.isConclaveExport ? truncatedName(conclaveProps['name']) : '';
     const name = conclaveName || (usesTitle ? title : channelName);
@@ -339,9 +349,9 @@ class DirectoryBuilder {
   #addDirect(members: readonly string[]): void {
     const id = directKey(members);
     if (id === '' || this.#rooms.has(id)) return;
-    const all = id.split(' ');
-    const kind = all.length > 2 ? 'group' : 'direct';
-    this.#rooms.set(id, { id, kind, name: '', topic: '', members: all, ...ROOM_DEFAULTS });
+    const memberIds = id.split(' ');
+    const kind = memberIds.length > 2 ? 'group' : 'direct';
+    this.#rooms.set(id, { id, kind, name: '', topic: '', members: memberIds, ...ROOM_DEFAULTS });
   }
 }
 

@@ -24,8 +24,10 @@ import { emojiByName } from './emoji-names.ts';
 import { proseTest } from './markdown-prose.ts';
 
 /*
- * Converts the posts of a Mattermost bulk export to lines of chat history. A post becomes several lines if it
- * is very long or has several files.
+ * Converts the posts of a Mattermost bulk export to lines of chat history, rewriting mentions and emoji
+ * names. A line has one text and at most one file, so a long post, or one with several files, becomes
+ * several. The `LineSink` numbers the lines, and -1 stands for no line. `where` is always the position in the
+ * export, for error messages.
  */
 
 /** The context that is needed to read posts. */
@@ -46,27 +48,29 @@ function convertMattermostText(text: string, names: NameLookup, team: string): s
   let isProse: ((index: number) => boolean) | undefined;
   return text.replace(
     MENTION_OR_EMOJI,
-    (all: string, person = '', room: string | undefined, emoji: string | undefined, index: number) => {
+    (match: string, person = '', room: string | undefined, emoji: string | undefined, index: number) => {
       isProse ??= proseTest(text);
-      if (!isProse(index)) return all;
-      if (emoji !== undefined) return emojiByName(emoji) ?? all;
+      if (!isProse(index)) return match;
+      if (emoji !== undefined) return emojiByName(emoji) ?? match;
       if (room !== undefined) {
         const newName = names.room(`${team}/${room}`.toLowerCase());
-        return newName === undefined ? all : `#${newName}`;
+        return newName === undefined ? match : `#${newName}`;
       }
-      const [name, end] = splitMention(person);
+      const [name, tail] = splitMention(person);
       const mentioned = /^(?:channel|here|all)$/i.test(name) ? 'all' : names.person(name.toLowerCase());
-      return mentioned === undefined ? all : `@${mentioned}${end}`;
+      return mentioned === undefined ? match : `@${mentioned}${tail}`;
     },
   );
 }
 
 /** Converts a text from `conclave export`. Only mentions of people who get another name are changed. */
 function convertConclaveText(text: string, names: NameLookup): string {
-  const rename = (all: string, person = ''): string => {
-    const [name, end] = splitMention(person);
+  const rename = (match: string, person = ''): string => {
+    const [name, tail] = splitMention(person);
     const newName = name === '' ? undefined : names.person(name.toLowerCase());
-    return newName === undefined || newName.toLowerCase() === name.toLowerCase() ? all : `@${newName}${end}`;
+    return newName === undefined || newName.toLowerCase() === name.toLowerCase()
+      ? match
+      : `@${newName}${tail}`;
   };
   // The parts alternate between prose and code or URLs.
   return splitProse(text)
@@ -76,7 +80,10 @@ function convertConclaveText(text: string, names: NameLookup): string {
 
 const MAY_HAVE_CODE = /`|~~~|^(?: {4}|\t)/m;
 
-/** Converters leave Slack's markup in attachments. It is converted unless the text has code. */
+/**
+ * Converts the text of a message attachment, in which converters leave Slack's markup. A text with code is
+ * left as it is.
+ */
 const convertAttachedText = (text: string): string =>
   MAY_HAVE_CODE.test(text) ? text : slackText({ text }, MAX_CHARACTERS);
 
@@ -105,20 +112,21 @@ export class PostReader {
     files: ArchiveFiles,
     source: PostSource,
     notes: ArchiveNotes,
-    into: LineSink,
+    sink: LineSink,
     names: NameLookup,
   ) {
     this.#files = files;
     this.#source = source;
     this.#notes = notes;
-    this.#sink = into;
+    this.#sink = sink;
     this.#names = names;
   }
 
   /** Adds a post and its replies. If the post is skipped, its oldest reply starts the thread. */
   addPost(room: number, post: Fields, where: string): void {
     /**
-     * Maps message numbers in the source chat to line numbers, because a reply may refer to another reply.
+     * Maps the message IDs that `conclave export` stores (`number`) to line numbers, because there a reply
+     * may refer to another reply (`answers`).
      */
     const lineByNumber = new Map<unknown, number>();
     const team = textOf(post['team']);
@@ -139,7 +147,10 @@ export class PostReader {
     }
   }
 
-  /** @returns the number of the post's first line; -1 if it has none. */
+  /**
+   * Adds one post or reply, unless it is malformed, deleted or a system message. @returns the number of its
+   * first line; -1 if it has none.
+   */
   #add(room: number, post: Fields, team: string, where: string, replyTo: number): number {
     const atMs = timeOf(post);
     if (!(atMs > 0 && atMs < MAX_TIME_MS)) {
@@ -189,6 +200,10 @@ export class PostReader {
     });
   }
 
+  /**
+   * The converted text of a post, followed by its attachments. An action (type `me`) loses Mattermost's
+   * italics.
+   */
   #textOf(post: Fields, props: Fields, team: string): string {
     const message = textOf(post['message']).slice(0, MAX_CHARACTERS);
     if (message !== textOf(post['message']))
@@ -196,8 +211,8 @@ export class PostReader {
     if (this.#source.isConclaveExport) return convertConclaveText(message, this.#names);
     const context = { convert: convertAttachedText };
     const attached = slackText({ attachments: props['attachments'] }, MAX_CHARACTERS, context);
-    const both = [message, attached].filter((it) => it !== '').join('\n');
-    const text = convertMattermostText(both, this.#names, team);
+    const fullText = [message, attached].filter((it) => it !== '').join('\n');
+    const text = convertMattermostText(fullText, this.#names, team);
     return post['type'] === 'me' ? `/me ${text.replace(/^\*([^]*)\*$/, '$1')}` : text;
   }
 
@@ -209,22 +224,27 @@ export class PostReader {
     return this.#source.isConclaveExport ? fieldsOf(fieldsOf(post['props'])['conclave']) : {};
   }
 
+  /** Finds an attached file, below `data/` or next to the records. Returns a list of at most one file. */
   #fileAt(path: string): readonly ArchiveFile[] {
-    const plain = path.replace(/^(?:\.?\/)+/, '').normalize('NFC');
-    const at = [`data/${plain}`, plain]
+    const relativePath = path.replace(/^(?:\.?\/)+/, '').normalize('NFC');
+    const at = [`data/${relativePath}`, relativePath]
       .map((name) => this.#source.folder + name)
       .find((name) => this.#files.sizeOf(name) !== undefined);
-    const name = plain.split('/').at(-1) ?? '';
+    const name = relativePath.split('/').at(-1) ?? '';
     if (name === '') return [];
     if (at === undefined) {
       this.#notes.addUnsupported('files that are not in the export');
-      // Keep a placeholder, so that the message still names the file.
-      return [{ id: plain, name, bytes: 0, from: 'web', at: '' }];
+      // Keep a placeholder without a location, so that the message still names the file.
+      return [{ id: relativePath, name, bytes: 0, from: 'web', at: '' }];
     }
-    return [{ id: plain, name, bytes: this.#files.sizeOf(at) ?? 0, from: 'archive', at }];
+    return [{ id: relativePath, name, bytes: this.#files.sizeOf(at) ?? 0, from: 'archive', at }];
   }
 }
 
+/**
+ * The reactions to a post. Those that `conclave export` stored are preferred, because they include emoji that
+ * Mattermost cannot name.
+ */
 function reactionsIn(post: Fields, conclaveProps: Fields, notes: ArchiveNotes): readonly ArchiveReaction[] {
   const conclaveReactions = listOf(conclaveProps['reactions']).flatMap((it) => {
     const { emoji, by } = fieldsOf(it);

@@ -1,4 +1,12 @@
-/* `conclave export`: writes the whole chat as a zip in Mattermost's bulk import format. */
+/*
+ * `conclave export`: writes the whole chat as a zip in Mattermost's bulk import format. The zip has the
+ * attached files, and one JSON record per line for the team, channels, users and posts, which `RecordWriter`
+ * produces.
+ *
+ * In Conclave's model, a "line" is a stored message, a "pair" is a direct conversation, and a room with
+ * `groupAccounts` is a group conversation. A room's `entry` says who may join, `writes` who may post
+ * (`nobody` if it is archived), and `shows` how much history new members see.
+ */
 
 import { createWriteStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -17,7 +25,7 @@ import { ArchiveError, splitText } from './archive.ts';
 import { emojiByName, nameOfEmoji } from './emoji-names.ts';
 import { GENERATOR, PLACEHOLDER_DOMAIN } from './mattermost-export.ts';
 
-/** A summary of a finished export: what it contains, and what the format could not express. */
+/** A summary of a finished export, with what it contains and what the format could not express. */
 export interface ExportSummary {
   readonly people: number;
   readonly rooms: number;
@@ -50,7 +58,7 @@ export interface ExportSource {
  * Writes the whole chat as a Mattermost bulk import. The file gets its final name only when it is complete.
  */
 export async function writeMattermost(source: ExportSource, path: string): Promise<ExportSummary> {
-  const part = `${path}.part`;
+  const partialPath = `${path}.part`;
   const zip = new yazl.ZipFile();
   const writer = new RecordWriter(source);
   const out = zip.outputStream as Readable;
@@ -60,7 +68,7 @@ export async function writeMattermost(source: ExportSource, path: string): Promi
     ),
   );
   try {
-    const into = createWriteStream(part, { mode: 0o600 });
+    const fileStream = createWriteStream(partialPath, { mode: 0o600 });
     const records = Readable.from(toChunks(writer.records()), { objectMode: false });
     records.on('error', (error) => out.destroy(error));
     zip.addReadStream(records, 'import.jsonl');
@@ -68,11 +76,11 @@ export async function writeMattermost(source: ExportSource, path: string): Promi
     for (const { id, at } of writer.files())
       zip.addFile(join(source.files, id), `data/${at}`, { compress: false });
     zip.end();
-    await pipeline(out, into);
-    publishFile(part, path);
+    await pipeline(out, fileStream);
+    publishFile(partialPath, path);
     return writer.summary;
   } finally {
-    await rm(part, { force: true });
+    await rm(partialPath, { force: true });
   }
 }
 
@@ -169,13 +177,14 @@ class RecordWriter {
     this.#rooms = this.#chat.rooms();
     const taken = new Set(RESERVED_CHANNELS);
     for (const { index, name } of this.#rooms) {
-      const plain = name
+      const safeName = name
         .slice(1)
         .toLowerCase()
         .replaceAll(/[^a-z0-9_-]+/g, '-')
         .replaceAll(/^[-_]+|[-_]+$/g, '');
-      // A channel name has at least two characters. The index keeps it the same in later exports.
-      const wanted = plain.length < 2 || taken.has(plain) ? `${plain || 'room'}-${index}` : plain;
+      // A channel name has at least two characters. A suffix made from the room's index stays the same in
+      // later exports.
+      const wanted = safeName.length < 2 || taken.has(safeName) ? `${safeName || 'room'}-${index}` : safeName;
       this.#channels.set(index, reserveName(wanted, taken));
     }
     for (const person of this.#chat.people()) this.#addUser(person.account, person.name, person);
@@ -201,10 +210,10 @@ class RecordWriter {
   #addUser(account: AccountIndex, name: string, person: PersonForExport | null = null): void {
     const key = userKey(account, name);
     if (this.#users.has(key)) return;
-    const plain = name.replaceAll(/[^A-Za-z0-9_.-]/g, '') || `account-${account}`;
+    const safeName = name.replaceAll(/[^A-Za-z0-9_.-]/g, '') || `account-${account}`;
     this.#users.set(key, {
-      username: reserveName(plain.toLowerCase(), this.#usernames),
-      name: plain,
+      username: reserveName(safeName.toLowerCase(), this.#usernames),
+      name: safeName,
       person,
     });
   }
@@ -222,7 +231,7 @@ class RecordWriter {
         this.#addUser(sender, from);
         for (const account of metadata?.reactions.flatMap(({ by }) => by) ?? []) reacting.add(account);
       }
-    // Account 0 stands for people who had left before an import.
+    // This includes account 0, which stands for imported reactions by people without an account.
     for (const account of reacting) this.#addUser(account, '');
   }
 
@@ -230,11 +239,11 @@ class RecordWriter {
     return this.#users.get(userKey(account, name))?.username ?? '';
   }
 
-  /** Whether every active user may join the room. A user whose membership is `banned` or `barred` may not. */
+  /** Whether every active user may join the room. A user who was banned or removed (`barred`) may not. */
   #isPublic({ entry, memberships }: Readonly<Room>): boolean {
     const isActive = (account: AccountIndex): boolean => this.#users.get(account)?.person?.isBanned === false;
     const excludesSomeone = [...memberships].some(
-      ([it, { kind }]) => (kind === 'banned' || kind === 'barred') && isActive(it),
+      ([account, { kind }]) => (kind === 'banned' || kind === 'barred') && isActive(account),
     );
     return entry === 'open' && !excludesSomeone;
   }
@@ -244,6 +253,7 @@ class RecordWriter {
     const { version } = this.#source;
     const created = new Date().toISOString();
     yield { type: 'version', version: 1, info: { generator: GENERATOR, version, created } };
+    // The type `I` makes the team invitation-only.
     yield { type: 'team', team: { name: this.#team, display_name: 'Conclave', type: 'I' } };
     for (const room of this.#rooms) yield this.#channel(room);
     yield* this.#userRecords();
@@ -265,7 +275,7 @@ class RecordWriter {
   #channel(room: Readonly<Room>): object {
     const { index, name, displayName, topic, writes, topics, shows, groupAccounts } = room;
     const conclaveProps = {
-      // An import otherwise derives the name from the display name.
+      // Store the room's own name, because an import otherwise derives it from the display name.
       ...(displayName !== '' && nameKey(`#${displayName}`) !== nameKey(name) && { name: name.slice(1) }),
       // Marks a group conversation.
       ...(groupAccounts !== null && { talk: true }),
@@ -277,6 +287,7 @@ class RecordWriter {
       team: this.#team,
       name: this.#channels.get(index),
       display_name: displayName || name.slice(1),
+      // `O` is a public channel, and `P` a private one.
       type: this.#isPublic(room) ? 'O' : 'P',
       header: truncate(topic, MAX_HEADER),
       purpose: '',
@@ -286,6 +297,10 @@ class RecordWriter {
     return { type: 'channel', channel };
   }
 
+  /**
+   * Yields the users with their channel memberships. Mattermost needs a valid and unique email address for
+   * each, so the others get a placeholder. Former users, banned users and webhooks are marked as deactivated.
+   */
   *#userRecords(): Generator<object> {
     const channels = new Map<number | string, object[]>();
     for (const room of this.#rooms)
@@ -302,7 +317,8 @@ class RecordWriter {
     const mails = new Set<string>();
     for (const [key, { username, name, person }] of this.#users) {
       const mail = person?.givenMail.toLowerCase() ?? '';
-      const isUsable = mail !== '' && mail.length <= MAX_MAIL && !STRAY_DOT.test(mail) && !mails.has(mail);
+      const isMailUsable =
+        mail !== '' && mail.length <= MAX_MAIL && !STRAY_DOT.test(mail) && !mails.has(mail);
       mails.add(mail);
       const hasStrayDot = STRAY_DOT.test(`${username}${PLACEHOLDER_DOMAIN}`);
       const placeholder = `${hasStrayDot ? username.replaceAll('.', '+') : username}${PLACEHOLDER_DOMAIN}`;
@@ -313,7 +329,7 @@ class RecordWriter {
       const memberships = [{ name: DEFAULT_CHANNEL, roles: 'channel_user' }, ...(channels.get(key) ?? [])];
       const user = {
         username,
-        email: isUsable ? mail : placeholder,
+        email: isMailUsable ? mail : placeholder,
         auth_service: null,
         nickname: truncate(person?.displayName ?? '', MAX_NICKNAME),
         first_name: '',
@@ -348,7 +364,7 @@ class RecordWriter {
       });
       let bytes = 0;
       const fitting = replies.filter(
-        (it) => (bytes += Buffer.byteLength(JSON.stringify(it))) < MAX_THREAD_BYTES,
+        (reply) => (bytes += Buffer.byteLength(JSON.stringify(reply))) < MAX_THREAD_BYTES,
       );
       yield { ...first, replies: fitting };
       for (const post of [...others, ...replies.slice(fitting.length)]) yield { ...post, replies: [] };
@@ -385,6 +401,7 @@ class RecordWriter {
     );
   }
 
+  /** Converts one line to a post. `about` is the ID of the message that it replies to, or 0. */
   #post({
     id,
     kind,
@@ -404,7 +421,7 @@ class RecordWriter {
       return { emoji, by: by.map((account) => this.#usernameOf(account)) };
     });
     // If an emoji has no Mattermost name, all reactions are also stored in `props.conclave`.
-    const isNamed = reactions.every(({ emoji }) => emojiByName(nameOfEmoji(emoji) ?? '') === emoji);
+    const allEmojiHaveNames = reactions.every(({ emoji }) => emojiByName(nameOfEmoji(emoji) ?? '') === emoji);
     return {
       user: name,
       type: '',
@@ -417,7 +434,7 @@ class RecordWriter {
           ...((flags & FLAG.thread) !== 0 && { comment: true }),
           ...(from !== name && { from }),
           ...(isPinned && { pinned: true }),
-          ...(!isNamed && { reactions }),
+          ...(!allEmojiHaveNames && { reactions }),
         },
       },
       create_at: wallTimeMs,

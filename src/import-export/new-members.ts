@@ -23,7 +23,8 @@ export interface NewMembers {
 
 /**
  * Finds the members that private rooms of an earlier import lack. Open rooms are skipped, because users can
- * join them by themselves. `facts` is the cluster's current state.
+ * join them by themselves. `archive` is the export, and `facts` the cluster's current state. They are matched
+ * by "origin", a key made from the ID in the export. An export that is older than an earlier one is ignored.
  */
 export function findNewMembers(
   archive: Archive,

@@ -1,6 +1,11 @@
 /*
  * Plans an import: which people of an export (`Archive`) get an account, which rooms are created, and under
  * which names. It changes nothing.
+ *
+ * `Known…` types describe what is already in the cluster. An "origin" is the key that links an imported
+ * account or room to the export. "Admitted" people are those who get an account: the regular members, and the
+ * guests whom the operator chose. `accountName(candidates, isTaken)` makes a valid name from the first usable
+ * candidate, and numbers it while it is taken.
  */
 
 import { accountName, displayNameFault } from '../chat/text/visible-text.ts';
@@ -53,7 +58,7 @@ interface RoomMembers {
   readonly entry: 'open' | 'invited';
   /** The IDs of admitted people, the owner first. */
   readonly members: readonly string[];
-  /** Neither its creator nor an admin can own it. */
+  /** Whether an ordinary member owns it, because neither its creator nor an admin can. */
   readonly hasFallbackOwner: boolean;
 }
 
@@ -94,8 +99,8 @@ export interface Plan extends NameLookup {
 }
 
 /**
- * Returns the origin of a person or room, which is the key that links it to the export. In Mattermost, the ID
- * of a direct conversation is a list of its members' IDs.
+ * Returns the origin of a person or room, such as `slack T0001 C0042`. In Mattermost, the ID of a direct
+ * conversation is a list of its members' IDs, so each word may need replacing.
  */
 export const originOf = (
   { origin, replacementIds }: Pick<Archive, 'origin' | 'replacementIds'>,
@@ -112,14 +117,14 @@ export function planFor(
   choices: Choices,
 ): Plan {
   const guests = new Set(choices.guests?.map((name) => name.toLowerCase()));
-  const isInvited = ({ name, category }: ArchivePerson): boolean =>
+  const isChosenGuest = ({ name, category }: ArchivePerson): boolean =>
     (category === 'guest' || category === 'external') &&
     (guests.has('all') || guests.has(name.toLowerCase()));
   // `here` marks the active, regular members of the workspace.
   const regulars = archive.people.filter(({ category }) => category === 'here').map(({ id }) => id);
-  const admitted = new Set([...regulars, ...archive.people.filter(isInvited).map(({ id }) => id)]);
+  const admitted = new Set([...regulars, ...archive.people.filter(isChosenGuest).map(({ id }) => id)]);
   const banned = new Set(facts.people.filter(({ isBanned }) => isBanned).map(({ origin }) => origin));
-  const trusted = new Set(regulars.filter((id) => !banned.has(originOf(archive, { id }))));
+  const eligibleOwners = new Set(regulars.filter((id) => !banned.has(originOf(archive, { id }))));
   const { people, ambiguousNames, mailChanges } = planPeople(
     archive,
     facts.people,
@@ -128,7 +133,8 @@ export function planFor(
   );
   const accounts = new Map(people.map(({ source, name }) => [source.id, name]));
   const taken = new Set([...facts.people, ...people].map(({ name }) => name.toLowerCase()));
-  // People without an account are mentioned too, and must not be mistaken for an account with their name.
+  // People without an account are mentioned too. They get a `~` if their name could be mistaken for an
+  // account's.
   const personNames = new Map([
     ...namedPeople(archive).map(({ id, name }): [string, string] => [
       id,
@@ -140,7 +146,7 @@ export function planFor(
     archive,
     facts.rooms,
     choices.takeNames,
-    (room) => ({ form: formOf(room, admitted), ...chooseMembers(room, regulars, admitted, trusted) }),
+    (room) => ({ form: formOf(room, admitted), ...chooseMembers(room, regulars, admitted, eligibleOwners) }),
     ({ members }) => members.map((id) => personNames.get(id) ?? '').join('-'),
   );
   const roomNames = new Map(rooms.map(({ source, name }) => [source.id, name.slice(1)]));
@@ -161,24 +167,23 @@ export function planFor(
 /**
  * Chooses a room's members and owner, and whether it is open. A public channel stays open only if every
  * regular member could join it in the source chat. No user is added to a private room just to own it.
- * @param trusted the people who may own a room.
  */
 function chooseMembers(
   { kind, team, members, owners = [] }: ArchiveRoom,
   regulars: readonly string[],
   admitted: ReadonlySet<string>,
-  trusted: ReadonlySet<string>,
+  eligibleOwners: ReadonlySet<string>,
 ): RoomMembers {
   const couldJoin = (id: string): boolean => kind === 'open' && team?.members?.has(id) !== false;
   const present = new Set(members.filter((id) => admitted.has(id)));
-  const candidates = owners.filter((id) => trusted.has(id));
+  const candidates = owners.filter((id) => eligibleOwners.has(id));
   // Prefer a creator or admin who is a member, then one who could have joined.
-  const rightful = candidates.find((id) => present.has(id)) ?? candidates.find(couldJoin);
-  const owner = rightful ?? [...present].find((id) => trusted.has(id));
+  const preferredOwner = candidates.find((id) => present.has(id)) ?? candidates.find(couldJoin);
+  const owner = preferredOwner ?? [...present].find((id) => eligibleOwners.has(id));
   return {
     entry: kind === 'open' && regulars.every(couldJoin) ? 'open' : 'invited',
     members: [...new Set([...(owner === undefined ? [] : [owner]), ...present])],
-    hasFallbackOwner: rightful === undefined,
+    hasFallbackOwner: preferredOwner === undefined,
   };
 }
 
@@ -187,13 +192,14 @@ function withSharedMail(
   people: readonly Planned<ArchivePerson>[],
   known: readonly KnownPerson[],
 ): readonly PlannedPerson[] {
-  const holders = new Map<string, Set<string>>();
+  const namesByMail = new Map<string, Set<string>>();
   const newcomers = people
     .filter(({ status }) => status !== 'known')
     .map(({ name, source }) => ({ name, mail: source.mail }));
   for (const { name, mail = '' } of [...known, ...newcomers])
-    if (mail !== '') holders.set(mailKey(mail), (holders.get(mailKey(mail)) ?? new Set<string>()).add(name));
-  const isShared = ({ mail }: ArchivePerson): boolean => (holders.get(mailKey(mail))?.size ?? 0) > 1;
+    if (mail !== '')
+      namesByMail.set(mailKey(mail), (namesByMail.get(mailKey(mail)) ?? new Set<string>()).add(name));
+  const isShared = ({ mail }: ArchivePerson): boolean => (namesByMail.get(mailKey(mail))?.size ?? 0) > 1;
   return people.map((it) => (isShared(it.source) ? { ...it, hasSharedMail: true } : it));
 }
 
@@ -242,22 +248,24 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
     return this.#byOrigin.get(origin);
   }
 
-  /** The current holder of the wanted name, unless it was imported from the same workspace. */
-  findByName(wanted: readonly string[]): Known | undefined {
-    const known = this.#byName.get(`${this.#prefix}${accountName(wanted, () => false)}`.toLowerCase());
+  /**
+   * The existing account or room that has the wanted name, unless it was imported from the same workspace.
+   */
+  findByName(candidates: readonly string[]): Known | undefined {
+    const known = this.#byName.get(`${this.#prefix}${accountName(candidates, () => false)}`.toLowerCase());
     return known?.origin.startsWith(this.#originPrefix) === true ? undefined : known;
   }
 
-  /** Reserves and returns a free name, derived from the candidates in `wanted`. */
-  reserve(wanted: readonly string[]): string {
-    const key = accountName(wanted, () => false).toLowerCase();
+  /** Reserves and returns a free name, derived from the candidates. */
+  reserve(candidates: readonly string[]): string {
+    const key = accountName(candidates, () => false).toLowerCase();
     const firstSuffix = this.#nextSuffixes.get(key) ?? 2;
     let tries = 0;
     const isTaken = (it: string): boolean => {
       tries += 1;
       return this.#keysOf(`${this.#prefix}${it}`).some((one) => this.#taken.has(one));
     };
-    const name = accountName(wanted, isTaken, firstSuffix);
+    const name = accountName(candidates, isTaken, firstSuffix);
     if (tries > 1) this.#nextSuffixes.set(key, firstSuffix + tries - 1);
     for (const it of this.#keysOf(`${this.#prefix}${name}`)) this.#taken.add(it);
     return `${this.#prefix}${name}`;
@@ -269,6 +277,10 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
   }
 }
 
+/**
+ * Gives each admitted person a name. They keep the account of an earlier import, get an existing account that
+ * the operator confirmed as theirs, or get a new one.
+ */
 function planPeople(
   archive: Pick<Archive, 'origin' | 'replacementIds' | 'people'>,
   known: readonly KnownPerson[],
@@ -277,8 +289,8 @@ function planPeople(
 ): Pick<Plan, 'people' | 'ambiguousNames' | 'mailChanges'> {
   const namesInUse = new NamesInUse(known, '', archive.origin);
   const confirmedNames = new Set(samePersonNames.map((name) => name.toLowerCase()));
-  // People whose ID has an account from an earlier import, but who got a replacement ID because their address
-  // differs.
+  // People who were imported before with another email address. They count as other people until the operator
+  // confirms them.
   const mailChanges = archive.people.flatMap((source) => {
     const earlier = namesInUse.findByOrigin(originOf({ origin: archive.origin }, source));
     return earlier === undefined || namesInUse.findByOrigin(originOf(archive, source)) !== undefined
@@ -291,26 +303,27 @@ function planPeople(
     // A person who was imported before keeps the account, even if they have since left the source chat.
     if (imported !== undefined) return [{ source, name: imported.name, status: 'known' }];
     if (!admitted.has(source.id)) return [];
-    const wanted = [source.name, source.mail.split('@')[0] ?? '', source.displayName, 'person'];
-    const nameHolder = namesInUse.findByName(wanted);
-    if (nameHolder !== undefined && confirmedNames.has(nameHolder.name.toLowerCase()))
-      return [{ source, name: nameHolder.name, status: 'same' }];
-    if (nameHolder !== undefined) ambiguousNames.push(nameHolder.name);
-    return [{ source, name: namesInUse.reserve(wanted), status: 'new' }];
+    const candidates = [source.name, source.mail.split('@')[0] ?? '', source.displayName, 'person'];
+    const existing = namesInUse.findByName(candidates);
+    if (existing !== undefined && confirmedNames.has(existing.name.toLowerCase()))
+      return [{ source, name: existing.name, status: 'same' }];
+    if (existing !== undefined) ambiguousNames.push(existing.name);
+    return [{ source, name: namesInUse.reserve(candidates), status: 'new' }];
   });
   return { people, ambiguousNames, mailChanges };
 }
 
 /**
- * Chooses the name and form of every room. @param membersOf builds a name from the members, for a room that
- * has none.
+ * Chooses the name and form of every room.
+ * @param takeNames whether an existing room with the same name is renamed to `NAME.old`.
+ * @param nameFromMembers builds a name for a room that has none.
  */
 function planRooms(
   archive: Pick<Archive, 'origin' | 'replacementIds' | 'rooms'>,
   known: readonly KnownRoom[],
   takeNames: boolean,
   shapeOf: (room: ArchiveRoom) => RoomMembers & { readonly form: RoomForm },
-  membersOf: (room: ArchiveRoom) => string,
+  nameFromMembers: (room: ArchiveRoom) => string,
 ): Pick<Plan, 'rooms' | 'conflictingRooms' | 'roomRenames'> {
   const namesInUse = new NamesInUse(known, '#', archive.origin);
   const conflictingRooms: KnownRoom[] = [];
@@ -328,21 +341,22 @@ function planRooms(
       return { ...shape, form, name: imported.name, status: 'known' };
     }
     if (shape.form !== 'room') return { ...shape, name: '', status: 'new' };
-    const members = source.name === '' ? membersOf(source) : '';
-    if (members !== '') return { ...shape, name: namesInUse.reserve([members, 'room']), status: 'new' };
+    const generatedName = source.name === '' ? nameFromMembers(source) : '';
+    if (generatedName !== '')
+      return { ...shape, name: namesInUse.reserve([generatedName, 'room']), status: 'new' };
     // Rooms that share a name in the export get their team's name as a suffix.
     const team = (nameCounts.get(source.name) ?? 0) > 1 ? (source.team?.name ?? '') : '';
-    const wanted = [team === '' ? source.name : `${source.name}-${team}`, 'room'];
-    const nameHolder = namesInUse.findByName(wanted);
-    if (nameHolder !== undefined) conflictingRooms.push(nameHolder);
-    if (nameHolder !== undefined && takeNames) {
+    const candidates = [team === '' ? source.name : `${source.name}-${team}`, 'room'];
+    const existing = namesInUse.findByName(candidates);
+    if (existing !== undefined) conflictingRooms.push(existing);
+    if (existing !== undefined && takeNames) {
       roomRenames.set(
-        nameHolder.name,
-        namesInUse.reserve([`${nameHolder.name.slice(1, MAX_LENGTH_BEFORE_SUFFIX)}.old`]),
+        existing.name,
+        namesInUse.reserve([`${existing.name.slice(1, MAX_LENGTH_BEFORE_SUFFIX)}.old`]),
       );
-      namesInUse.release(nameHolder);
+      namesInUse.release(existing);
     }
-    return { ...shape, name: namesInUse.reserve(wanted), status: 'new' };
+    return { ...shape, name: namesInUse.reserve(candidates), status: 'new' };
   });
   return { rooms, conflictingRooms, roomRenames };
 }
@@ -397,8 +411,8 @@ const MAX_AUTHOR = 31;
 /**
  * The name under which an author without an account appears. It ends in `~`, which no registered name can.
  */
-export const authorName = (...wanted: readonly string[]): string =>
-  `${accountName([...wanted, 'somebody'], () => false).slice(0, MAX_AUTHOR)}~`;
+export const authorName = (...candidates: readonly string[]): string =>
+  `${accountName([...candidates, 'somebody'], () => false).slice(0, MAX_AUTHOR)}~`;
 
 type NamedPerson = Pick<ArchivePerson, 'id' | 'name'> & Partial<ArchivePerson>;
 
@@ -413,11 +427,11 @@ export function authorNames(people: readonly NamedPerson[]): ReadonlyMap<string,
   const names = new NamesInUse([], '', '');
   return new Map(
     people.map(({ id, name, mail = '', displayName = '' }) => {
-      // Leaves space for a number.
-      const wanted = authorName(name, mail.split('@')[0] ?? '', displayName)
+      // Drop the `~`, and leave space for a number.
+      const candidates = authorName(name, mail.split('@')[0] ?? '', displayName)
         .slice(0, -1)
         .slice(0, MAX_AUTHOR - 5);
-      return [id, `${names.reserve([wanted, 'somebody'])}~`];
+      return [id, `${names.reserve([candidates, 'somebody'])}~`];
     }),
   );
 }

@@ -10,7 +10,7 @@ import type { Survey } from './survey.ts';
 /*
  * The report that a dry run of `conclave import` prints: the contents of an export (`Archive`), name
  * conflicts, and the cluster limits that it exceeds. A `Survey` holds the export's statistics, and a `Plan`
- * the accounts and rooms to create.
+ * the accounts and rooms to create. In the estimates, a "line" is one stored message.
  */
 
 /** Formats commands with the options that the operator passed, so that they work as printed. */
@@ -32,13 +32,11 @@ const DAY_MS = 86_400_000;
 const MEGABYTE = 2 ** 20;
 /** The approximate memory that a line needs besides its text. */
 const LINE_BYTES = 120;
-/** The total memory that a line needs if text is exempt from the memory limit. */
+/** The total memory that a line needs if the cluster keeps its text on disk. */
 const INDEX_BYTES = 24;
-/**
- * A line's overhead in a snapshot. Snapshots, the log and the history file together need up to seven times a
- * line's stored size.
- */
+/** The bytes that a line adds to a snapshot, besides its text. */
 const STORED_BYTES = 40;
+/** Snapshots, the log and the history file together need up to this many times a line's stored size. */
 const DISK_FACTOR = 7;
 /** Smaller disk requirements are not reported. */
 const NOTABLE_BYTES = 100 * MEGABYTE;
@@ -90,8 +88,8 @@ export function section(title: string, sentences: readonly string[]): readonly s
   return sentences.map((sentence, at) => `  ${(at === 0 ? title : '').padEnd(TITLE_WIDTH)}${sentence}`);
 }
 
-export const countWithNoun = (count: number, one: string, many = `${one}s`): string =>
-  `${count.toLocaleString('en')} ${count === 1 ? one : many}`;
+export const countWithNoun = (count: number, singular: string, plural = `${singular}s`): string =>
+  `${count.toLocaleString('en')} ${count === 1 ? singular : plural}`;
 
 export const dayOf = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
 
@@ -179,10 +177,10 @@ function unsupportedContent(
   { people, supportsUpdates }: Plan,
 ): readonly string[] {
   const accounts = new Set(people.map(({ source }) => source.id));
-  const orphans = [...reactions].reduce((sum, [id, count]) => sum + (accounts.has(id) ? 0 : count), 0);
+  const dropped = [...reactions].reduce((sum, [id, count]) => sum + (accounts.has(id) ? 0 : count), 0);
   return [
     ...notes.unsupported,
-    ['reactions by people without an account', supportsUpdates === true ? 0 : orphans] as const,
+    ['reactions by people without an account', supportsUpdates === true ? 0 : dropped] as const,
   ]
     .filter(([, count]) => count > 0)
     .map(([label, count]) => `${label}: ${count.toLocaleString('en')}`);
@@ -197,10 +195,10 @@ function emptyRooms({ linesPerRoom }: Survey, { rooms }: Plan): readonly string[
 function malformedRecords({ notes }: Archive): readonly string[] {
   const { malformedCount, malformedSamples } = notes;
   if (malformedCount === 0) return [];
-  const first = malformedCount > malformedSamples.length ? ` The first ${malformedSamples.length}:` : '';
+  const intro = malformedCount > malformedSamples.length ? ` The first ${malformedSamples.length}:` : '';
   return [
-    `${countWithNoun(malformedCount, 'record is', 'records are')} skipped.${first}`,
-    ...malformedSamples.map((it) => `- ${visibleText(it)}`),
+    `${countWithNoun(malformedCount, 'record is', 'records are')} skipped.${intro}`,
+    ...malformedSamples.map((sample) => `- ${visibleText(sample)}`),
   ];
 }
 
@@ -218,6 +216,10 @@ const excess = (problem: string, limit: string, needed: number, canRaise = true)
 
 const formatCount = (count: number): string => Math.max(0, Math.floor(count)).toLocaleString('en');
 
+/**
+ * Checks the limits on messages per conversation, on all messages, and on memory. History may use only a
+ * share of the last two.
+ */
 function* historyExcesses(
   archive: Archive,
   survey: Survey,
@@ -241,7 +243,9 @@ function* historyExcesses(
     const problem = `The export has ${countWithNoun(lines.size, 'message')}, and the cluster has space for ${formatCount(capacity - existingLines)}. ${effect}`;
     yield excess(problem, 'storedMessages', (HEADROOM * totalLines) / HISTORY_SHARE, supportsImports);
   }
-  // Newer clusters keep old texts on disk. They are exempt from the memory limit, up to a multiple of it.
+  // Newer clusters keep old texts on disk (`isTextExempt`). The memory limit must then cover an index entry
+  // for each line, and be large enough for the texts, which may total only `MAX_EXEMPT_FACTOR` times the
+  // limit.
   const storedBytes = textBytes + lines.size * LINE_BYTES;
   const neededBytes = facts.isTextExempt
     ? Math.max(lines.size * INDEX_BYTES, (storedBytes * IMPORT_SHARE) / MAX_EXEMPT_FACTOR)
@@ -283,7 +287,7 @@ function* fileExcesses(archive: Archive, survey: Survey, facts: ImportFacts): Ge
     const problem = `The largest file has ${fileSizeText(largestFile)}, but the limit is ${fileSizeText(limits.file)}.`;
     yield excess(problem, 'fileMB', largestFile / MEGABYTE);
   }
-  // After an earlier import, the cluster's files include those of the export.
+  // After an earlier import, the cluster's files include those of the export, so they are not added again.
   const isFirstImport = rooms.every(({ origin }) => !origin.startsWith(`${archive.origin} `));
   const otherFileBytes = isFirstImport ? facts.fileBytes : 0;
   if (fileBytes + otherFileBytes > limits.files) {

@@ -18,8 +18,12 @@ import { HIDDEN_USER_ID, SlackMessages, convertSlackText, type RoomDays } from '
 import { UserClassifier, adminsAmong, hasFlag, isGuest, teamOf } from './slack-people.ts';
 
 /*
- * Reads the people and rooms of an export of Slack or slackdump. Enterprise Grid adds a folder below `teams/`
- * for each workspace, with lists of its own.
+ * Reads the people and rooms of a Slack export into an `Archive`, the importer's model of any export. The
+ * third-party tool slackdump writes the same format.
+ *
+ * The export has JSON lists of users and rooms, and a folder for each room with a file of messages for each
+ * day. Slack's Enterprise Grid, an organization of several workspaces, adds a folder below `teams/` for each
+ * workspace, with lists of its own.
  */
 
 /** The files that list rooms, and the kind of room in each. A standard export has only the first. */
@@ -29,10 +33,11 @@ const ROOM_LISTS: Readonly<Record<string, ArchiveRoom['kind']>> = {
   'mpims.json': 'group',
   'dms.json': 'direct',
 };
+/** Matches the folder of an Enterprise Grid workspace, and captures its name. */
 const WORKSPACE = /(?<=^|\/)teams\/([^/]+)\/$/;
 
 /** The folders that hold a list of rooms, shortest first. */
-function listFolders(files: ArchiveFiles): readonly string[] {
+function foldersWithRoomLists(files: ArchiveFiles): readonly string[] {
   const found = new Set<string>();
   for (const name of files.names) {
     const start = name.lastIndexOf('/') + 1;
@@ -43,7 +48,7 @@ function listFolders(files: ArchiveFiles): readonly string[] {
 
 /** The top folder of the export. Null if this is not a Slack export. */
 export const slackFolder = (files: ArchiveFiles): string | null =>
-  listFolders(files)[0]?.replace(WORKSPACE, '') ?? null;
+  foldersWithRoomLists(files)[0]?.replace(WORKSPACE, '') ?? null;
 
 /** A folder with lists: the top folder, or a workspace of Enterprise Grid. */
 interface Workspace {
@@ -56,8 +61,8 @@ interface Workspace {
 
 interface SlackRoom extends ArchiveRoom, Pick<RoomDays, 'pinned'> {
   /**
-   * The folders that can hold its messages. Direct conversations, and all rooms of some tools, are filed by
-   * ID.
+   * The folders that can hold its messages. Usually that is the room's name, but direct conversations, and
+   * all rooms of some tools, use the ID.
    */
   readonly folders: readonly string[];
 }
@@ -75,29 +80,29 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
   const topUsers = await readRecords(`${root}users.json`);
   const orgUsers = await readRecords(`${root}org_users.json`);
   const admins = adminsAmong([...topUsers, ...orgUsers]);
-  const grid: Workspace[] = [];
-  for (const folder of listFolders(files)) {
+  const gridWorkspaces: Workspace[] = [];
+  for (const folder of foldersWithRoomLists(files)) {
     const [, name] = WORKSPACE.exec(folder) ?? [];
     if (name !== undefined && folder === `${root}teams/${name}/`) {
       const users = await readRecords(`${folder}users.json`);
       const members = users.filter((user) => !isGuest(user) && !hasFlag(user, 'deleted'));
       const team = { name, members: new Set(members.map((user) => textOf(user['id']))) };
-      grid.push({ folder, users, admins: [...adminsAmong(users), ...admins], team });
+      gridWorkspaces.push({ folder, users, admins: [...adminsAmong(users), ...admins], team });
     } else if (folder !== root && !/(?:^|\/)(?:__uploads|attachments)\//.test(folder))
       notes.addMalformed(`the folder ${folder}`, 'holds another export: import it separately');
   }
 
-  const isOrganization = grid.length > 0 || topUsers.length === 0;
-  const users = [...topUsers, ...orgUsers, ...grid.flatMap((it) => it.users)];
-  const gridUsers = grid.map((it) => it.users);
+  const isOrganization = gridWorkspaces.length > 0 || topUsers.length === 0;
+  const users = [...topUsers, ...orgUsers, ...gridWorkspaces.flatMap((it) => it.users)];
+  const gridUsers = gridWorkspaces.map((it) => it.users);
   const classifier = new UserClassifier(isOrganization ? users : topUsers, gridUsers, isOrganization);
   const people = new Map<string, ArchivePerson>();
   for (const [at, user] of users.entries()) {
     const person = classifier.personOf(user);
     if (person === null) notes.addMalformed(`users.json, person ${at + 1}`, 'has no ID or no name');
     else if (person.id !== HIDDEN_USER_ID && !people.has(person.id)) {
-      // The export of one workspace also lists the rest of its organization. Those people are not regular
-      // members (`here`).
+      // The export of one workspace also lists the rest of its organization, after its own users. Those
+      // people count as external, not as regular members (category `here`).
       const isInOtherWorkspace = !isOrganization && at >= topUsers.length && person.category === 'here';
       people.set(person.id, isInOtherWorkspace ? { ...person, category: 'external' } : person);
     }
@@ -105,10 +110,10 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
 
   // Read the rooms. A room that several workspaces list is merged into one.
   const rooms = new Map<string, SlackRoom>();
-  for (const workspace of [{ folder: root, users, admins, team: null }, ...grid])
+  for (const workspace of [{ folder: root, users, admins, team: null }, ...gridWorkspaces])
     for (const [name, kind] of Object.entries(ROOM_LISTS))
       for (const [at, channel] of (await readRecords(workspace.folder + name)).entries()) {
-        const team = workspace.team ?? (kind === 'open' ? sharedTeam(channel, grid) : null);
+        const team = workspace.team ?? (kind === 'open' ? sharedTeam(channel, gridWorkspaces) : null);
         const room = parseRoom(channel, kind, workspace, team);
         if (room === null) notes.addMalformed(`${name}, room ${at + 1}`, 'has no ID');
         else rooms.set(room.id, mergeRooms(rooms.get(room.id), room));
@@ -130,9 +135,9 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
     unlistedNames: await messages.findUnlistedNames([...days.values()].flat()),
     rooms: [...rooms.values()],
     notes,
-    async readLines(into, names) {
+    async readLines(sink, names) {
       for (const [at, room] of [...rooms.values()].entries())
-        await messages.readRoom(at, { days: days.get(room.id) ?? [], pinned: room.pinned }, into, {
+        await messages.readRoom(at, { days: days.get(room.id) ?? [], pinned: room.pinned }, sink, {
           person: (id) => names.person(id),
           room: (id) => (isHiddenIn(room, rooms.get(id)) ? 'private-channel' : names.room(id)),
         });
@@ -207,13 +212,13 @@ function writersOf(channel: Fields, admins: readonly string[]): readonly string[
  * Infers who can join a channel that several workspaces share, because the export does not list them. A
  * workspace is included only if some channel member belongs to it and to no other.
  */
-function sharedTeam(channel: Fields, grid: readonly Workspace[]): ArchiveTeam | null {
-  if (grid.length === 0 || channel['is_global_shared'] === true) return null;
+function sharedTeam(channel: Fields, gridWorkspaces: readonly Workspace[]): ArchiveTeam | null {
+  if (gridWorkspaces.length === 0 || channel['is_global_shared'] === true) return null;
   const members = textsOf(channel['members']);
   const sharing = new Set(
     members.flatMap((id) => {
-      const homes = grid.filter(({ team }) => team?.members?.has(id));
-      return homes.length === 1 ? homes : [];
+      const workspacesOfMember = gridWorkspaces.filter(({ team }) => team?.members?.has(id));
+      return workspacesOfMember.length === 1 ? workspacesOfMember : [];
     }),
   );
   const others = [...sharing].flatMap(({ team }) => [...(team?.members ?? [])]);
@@ -245,37 +250,41 @@ function daysByFolder(files: ArchiveFiles, root: string): ReadonlyMap<string, re
   return days;
 }
 
-/** The day files of each room by its ID, oldest first. */
+/**
+ * Assigns the day files to rooms, by room ID and oldest first. A folder whose name matches no room is also
+ * tried in other encodings.
+ */
 function daysOfRooms(
   rooms: readonly SlackRoom[],
   days: ReadonlyMap<string, readonly string[]>,
   root: string,
   notes: ArchiveNotes,
 ): ReadonlyMap<string, readonly string[]> {
-  const claims = new Map<string, readonly SlackRoom[]>();
+  const roomsByFolder = new Map<string, readonly SlackRoom[]>();
   for (const room of rooms)
-    for (const folder of room.folders) claims.set(folder, [...(claims.get(folder) ?? []), room]);
-  const found = new Map<string, readonly string[]>();
+    for (const folder of room.folders)
+      roomsByFolder.set(folder, [...(roomsByFolder.get(folder) ?? []), room]);
+  const daysByRoom = new Map<string, readonly string[]>();
   for (const [folder, names] of days) {
     const start = folder.lastIndexOf('/') + 1;
-    const spellings = claims.has(folder) ? [] : otherSpellings(folder.slice(start));
+    const spellings = roomsByFolder.has(folder) ? [] : otherSpellings(folder.slice(start));
     const paths = new Set([folder, ...spellings.map((name) => folder.slice(0, start) + name)]);
-    const claimants = [...paths].flatMap((path) => claims.get(path) ?? []);
+    const matchingRooms = [...paths].flatMap((path) => roomsByFolder.get(path) ?? []);
     // Two rooms with the same name share a folder. Its messages go to the private room, so that they cannot
     // leak.
-    const restricted = claimants.filter(({ kind }) => kind !== 'open');
-    const room = restricted.length > 1 ? undefined : (restricted[0] ?? claimants[0]);
+    const restricted = matchingRooms.filter(({ kind }) => kind !== 'open');
+    const room = restricted.length > 1 ? undefined : (restricted[0] ?? matchingRooms[0]);
     const where = `the folder ${folder.slice(root.length)}`;
-    if (room !== undefined) found.set(room.id, [...(found.get(room.id) ?? []), ...names]);
+    if (room !== undefined) daysByRoom.set(room.id, [...(daysByRoom.get(room.id) ?? []), ...names]);
     else {
       notes.addMalformed(
         where,
-        `belongs to ${claimants.length > 0 ? 'several private rooms' : 'no room'} of the export`,
+        `belongs to ${matchingRooms.length > 0 ? 'several private rooms' : 'no room'} of the export`,
       );
       notes.addUnsupported('days of messages in folders without a room', names.length);
     }
   }
   const dateOf = (name: string): string => name.slice(name.lastIndexOf('/'));
   const byDate = (a: string, b: string): number => (dateOf(a) < dateOf(b) ? -1 : 1);
-  return new Map(Array.from(found, ([id, names]) => [id, names.toSorted(byDate)]));
+  return new Map(Array.from(daysByRoom, ([id, names]) => [id, names.toSorted(byDate)]));
 }

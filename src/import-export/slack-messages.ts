@@ -24,8 +24,11 @@ import { emojiByName } from './emoji-names.ts';
 import { SLACKBOT } from './slack-people.ts';
 
 /*
- * Converts the messages of a Slack export to lines of chat history. The export has a folder for each room,
- * with a JSON file for each day. Slack identifies a message by its timestamp (`ts`).
+ * Converts the messages of a Slack export to lines of chat history. A line has one text and at most one file.
+ * The first part converts Slack's markup, and `SlackMessages` then reads the messages.
+ *
+ * The export has a folder for each room, with a JSON file for each day. Slack identifies a message by its
+ * timestamp (`ts`), and a thread by the timestamp of its first message, the root.
  */
 
 const LINK = /<([^<>\n]{1,8000})>/g;
@@ -39,14 +42,15 @@ const STRIKETHROUGH = /(?<![\w~])~(?=[^\s~])([^~\n]{1,2000})(?<=\S)~(?![\w~])/g;
 const EMOJI = /:([a-z0-9_+'-]{1,100}(?:::skin-tone-[2-6](?:-[2-6])?)?):/g;
 
 /**
- * Converts Slack's markup: `*bold*` becomes `**bold**`, `<https://…|words>` becomes `[words](https://…)`, and
- * IDs become names. NUL stands in for code and links meanwhile, because they may contain markup characters.
+ * Converts Slack's markup. `*bold*` becomes `**bold**`, `<https://…|words>` becomes `[words](https://…)`, and
+ * IDs become names. Code and links may contain markup characters, so each is first replaced by a NUL, and put
+ * back at the end.
  */
 export function convertSlackText(text: string, names: NameLookup): string {
-  const parts: string[] = [];
+  const verbatimParts: string[] = [];
   const masked = text.replaceAll('\0', '').replace(VERBATIM, (all, code?: string, link?: string) => {
     // Slack encodes links and a few characters even inside code.
-    parts.push(
+    verbatimParts.push(
       link === undefined ? unescaped(code?.replace(LINK, linkInCode) ?? all) : convertLink(link, names),
     );
     return '\0';
@@ -58,7 +62,7 @@ export function convertSlackText(text: string, names: NameLookup): string {
       .replace(EMOJI, (all, name: string) => emojiByName(name) ?? all),
   );
   let nextIndex = 0;
-  return breakAfterFences(plain.replaceAll('\0', () => parts[nextIndex++] ?? ''));
+  return breakAfterFences(plain.replaceAll('\0', () => verbatimParts[nextIndex++] ?? ''));
 }
 
 const linkInCode = (_: string, inside: string): string => inside.split('|').at(-1) ?? '';
@@ -69,8 +73,8 @@ function convertLink(inside: string, names: NameLookup): string {
   if (kind === 'room') return `#${names.room(target) ?? words.replace(/^#/, '')}`;
   if (kind === 'text') return words;
   // Brackets in the words, or parentheses in the address, would end a Markdown link early.
-  const isNamed = /^https?:/i.test(target) && !/[[\]\n]/.test(words) && !/[()\s]/.test(target);
-  return isNamed ? `[${words}](${target})` : `${words} ${target}`;
+  const fitsMarkdownLink = /^https?:/i.test(target) && !/[[\]\n]/.test(words) && !/[()\s]/.test(target);
+  return fitsMarkdownLink ? `[${words}](${target})` : `${words} ${target}`;
 }
 
 /** Where the messages of a room are. */
@@ -123,20 +127,25 @@ export class SlackMessages {
 
   /** Reads all day files for the names of users whom the export does not list. Returns them by ID. */
   async findUnlistedNames(days: readonly string[]): Promise<ReadonlyMap<string, string>> {
-    const learn = (id: string, name: string): void => {
+    const addName = (id: string, name: string): void => {
       const isKnown = id === '' || this.#people.has(id) || this.#unlistedNames.has(id);
       if (!isKnown && name !== '') this.#unlistedNames.set(id, name);
     };
-    // `readRoom` reports the malformed files.
+    // Discard the notes on malformed files, because `readRoom` reports them.
     for await (const { content } of this.#readDays(days, new ArchiveNotes()))
       for (const message of content.map(fieldsOf)) {
-        learn(textOf(message['user']), profileName(message));
-        for (const [, id = '', name = ''] of textOf(message['text']).matchAll(NAMED_MENTION)) learn(id, name);
+        addName(textOf(message['user']), profileName(message));
+        for (const [, id = '', name = ''] of textOf(message['text']).matchAll(NAMED_MENTION))
+          addName(id, name);
       }
     return this.#unlistedNames;
   }
 
-  async readRoom(roomIndex: number, room: RoomDays, into: LineSink, names: NameLookup): Promise<void> {
+  /**
+   * Adds a room's messages to the sink in order of time. It skips duplicates, and links each reply to the
+   * line number of its thread's root, or -1 for none.
+   */
+  async readRoom(roomIndex: number, room: RoomDays, sink: LineSink, names: NameLookup): Promise<void> {
     /** The line number of each thread's root, by the thread's timestamp. */
     const threadRoots = new Map<string, number>();
     /** The number of the line that shared each file, by file ID. */
@@ -149,7 +158,8 @@ export class SlackMessages {
       seenToday = new Set();
       for (const { message, time, position } of this.#sortedByTime(content, day)) {
         const fileId = textOf(fieldsOf(message['file'] ?? listOf(message['files'])[0])['id']);
-        // Some exports repeat messages, and some have timestamps in whole seconds.
+        // Some exports repeat messages. The timestamp alone cannot detect that, because some exports have
+        // whole seconds.
         const key = `${time} ${textOf(message['user'])} ${fileId} ${textOf(message['text'])}`;
         const isRepeated = seenToday.has(key) || seenOnPreviousDay.has(key);
         seenToday.add(key);
@@ -169,7 +179,7 @@ export class SlackMessages {
         };
         const replyTo = commentedLine ?? rootLine ?? -1;
         const firstLine = addMessage(
-          into,
+          sink,
           roomIndex,
           lines.map((line) => ({ ...line, ...inThread })),
           replyTo,
@@ -230,7 +240,7 @@ export class SlackMessages {
     where: string,
   ): readonly ArchiveLine[] {
     const { type, subtype, hidden } = message;
-    // Until 2018, a message about a file was stored as a comment.
+    // Until 2018, a comment on a file had its author in `comment`.
     const user = message['user'] ?? fieldsOf(message['comment'])['user'];
     if (SYSTEM_SUBTYPES.test(textOf(subtype)) || hidden === true || user === HIDDEN_USER_ID) return [];
     if (type !== undefined && type !== 'message') {
@@ -254,7 +264,8 @@ export class SlackMessages {
       return [];
     }
     const person = this.#people.get(textOf(user));
-    // An app that posts for a person adds its `bot_id` to that person's message.
+    // An app that posts for a person adds its `bot_id` to that person's message, so the ID alone does not
+    // make it a bot's.
     const isApp = textOf(message['bot_id']) !== '' && person === undefined;
     const isBot = subtype === 'bot_message' || user === SLACKBOT || person?.category === 'bot' || isApp;
     const userKind = isObject(message['edited']) ? 'edited' : 'text';

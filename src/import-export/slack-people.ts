@@ -1,10 +1,16 @@
+/*
+ * Interprets the user records of a Slack export. The export also lists people from other workspaces, and does
+ * not say which workspace it is of, so that is inferred from the users. Slack's records call a workspace a
+ * "team". Enterprise Grid is an organization of several workspaces.
+ */
+
 import { fieldsOf, truncatedName, textOf, textsOf, type ArchivePerson, type Fields } from './archive.ts';
 
 export const SLACKBOT = 'USLACKBOT';
 
 /**
- * Classifies the users of a Slack export. A regular member of the exported workspace or organization is
- * `here`. The others are bots, deactivated (`left`), guests or external.
+ * Sorts users into the importer's categories: `here` for an active, regular member of the exported workspace
+ * or organization, `left` for a deactivated one, and `guest`, `external` or `bot`.
  */
 export class UserClassifier {
   /** The ID of the exported workspace. Empty if no user has one. */
@@ -13,7 +19,10 @@ export class UserClassifier {
   /** The ID of the Enterprise Grid organization, if the export covers all of it. */
   readonly #organization: string;
 
-  /** @param workspaces the users of each workspace in an Enterprise Grid export. */
+  /**
+   * @param workspaces the users of each workspace in an Enterprise Grid export.
+   * @param isOrganization whether the export covers a whole organization.
+   */
   constructor(users: readonly Fields[], workspaces: readonly (readonly Fields[])[], isOrganization: boolean) {
     const typical = typicalMember(users);
     this.team = teamOf(typical);
@@ -21,7 +30,7 @@ export class UserClassifier {
     this.#organization = isOrganization ? textOf(enterpriseOf(typical)['enterprise_id']) : '';
   }
 
-  /** Null if the record has no ID or no name. */
+  /** Converts a user record; null if it has no ID or no name. */
   personOf(user: Fields): ArchivePerson | null {
     const id = textOf(user['id']);
     const profile = fieldsOf(user['profile']);
@@ -63,16 +72,17 @@ export const teamOf = (user: Fields): string =>
 const enterpriseOf = (user: Fields): Fields => fieldsOf(user['enterprise_user']);
 
 /**
- * Returns a representative user of the exported workspace, taken from the largest team. If some teams have an
- * admin, the others are ignored.
+ * Returns a representative user of the exported workspace, which is taken to be the largest team. If some
+ * teams have an admin, only those are considered. A user whose record names the organization is preferred.
  */
 function typicalMember(users: readonly Fields[]): Fields {
   const candidates = users.filter((user) => teamOf(user) !== '' && !isExternal(user));
-  const withAdmins = new Set(candidates.filter((user) => adminRank(user) > 0).map(teamOf));
-  const counts = new Map<string, number>();
+  const teamsWithAdmins = new Set(candidates.filter((user) => adminRank(user) > 0).map(teamOf));
+  const sizeByTeam = new Map<string, number>();
   for (const team of candidates.map(teamOf))
-    if (withAdmins.size === 0 || withAdmins.has(team)) counts.set(team, (counts.get(team) ?? 0) + 1);
-  const [[team] = []] = [...counts].sort(([, a], [, b]) => b - a);
+    if (teamsWithAdmins.size === 0 || teamsWithAdmins.has(team))
+      sizeByTeam.set(team, (sizeByTeam.get(team) ?? 0) + 1);
+  const [[team] = []] = [...sizeByTeam].sort(([, a], [, b]) => b - a);
   const members = candidates.filter((user) => teamOf(user) === team);
   return members.find((user) => textOf(enterpriseOf(user)['enterprise_id']) !== '') ?? members[0] ?? {};
 }

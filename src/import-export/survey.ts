@@ -9,8 +9,9 @@ import { copyIntoLarger } from '../base/memory.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 
 /*
- * Opens an export (`Archive`), and reads all its lines (messages) once. The result is a `Survey`: the lines
- * sorted by time, and statistics for the report.
+ * The first phase of an import, in three parts. `openArchive` detects the format of an export (`Archive`) and
+ * opens it. `LineStore` sorts its lines (messages) by time. `survey` reads all lines into such a store, and
+ * collects statistics for the report.
  */
 
 /**
@@ -22,8 +23,8 @@ export async function openArchive(path: string, maxBytes: number): Promise<Archi
   const files = await openFiles(path);
   try {
     const names = [...files.names];
-    const hasDays = names.some((name) => /\d{4}-\d\d-\d\d\.json$|\.jsonl$/.test(name));
-    if (!hasDays && names.some((name) => SLACKDUMP.test(name))) throw slackdumpFormatError(path);
+    const hasMessageFiles = names.some((name) => /\d{4}-\d\d-\d\d\.json$|\.jsonl$/.test(name));
+    if (!hasMessageFiles && names.some((name) => SLACKDUMP.test(name))) throw slackdumpFormatError(path);
     const folder = slackFolder(files);
     const file = mattermostFile(files);
     // The shallower match wins. Deeper files are attachments, which may be named like a file of the other
@@ -31,11 +32,11 @@ export async function openArchive(path: string, maxBytes: number): Promise<Archi
     if (folder !== null && (file === null || pathDepth(folder) <= pathDepth(file)))
       return await openSlack(files, folder, maxBytes);
     if (file !== null) return await openMattermost(files, file, maxBytes);
-    const [inner] = names.filter((name) => /\.(?:zip|tar|t?gz)$/i.test(name));
+    const [nestedArchive] = names.filter((name) => /\.(?:zip|tar|t?gz)$/i.test(name));
     throw new ArchiveError(
-      inner === undefined
+      nestedArchive === undefined
         ? `${path} is not a Slack or Mattermost export: it has neither channels.json nor a file that ends with .jsonl. ${OTHER_CHATS_ADVICE}`
-        : `${path} contains another archive. Unpack ${path}, and import ${visibleText(inner)}.`,
+        : `${path} contains another archive. Unpack ${path}, and import ${visibleText(nestedArchive)}.`,
     );
   } catch (error) {
     files.close();
@@ -53,7 +54,10 @@ const WRITE_BYTES = 1_048_576;
 /** The size of the read buffer. Consecutive lines are often adjacent in the file. */
 const READ_BYTES = 16_384;
 const INITIAL_CAPACITY = 16_384;
-/** The target average size of a `LineRange`, because each one costs at least one command. */
+/**
+ * The target average size of a `LineRange`. Small ranges are wasteful, because each costs at least one
+ * command in the cluster's log.
+ */
 const TARGET_RANGE_LINES = 250;
 /** A safety limit, far above the text that any cluster can hold. */
 const MAX_BYTES = 64 * 2 ** 30;
@@ -85,7 +89,8 @@ export class LineStore implements LineSink {
   readonly #unwritten: Uint8Array[] = [];
   #unwrittenBytes = 0;
 
-  // The arrays below are indexed by line number. `#starts` and `#sizes` locate a line in the temporary file.
+  // The arrays below are indexed by line number, which is the order of `add`. `#starts` and `#sizes` locate a
+  // line in the temporary file.
   #count = 0;
   #rooms = new Uint32Array(INITIAL_CAPACITY);
   #times = new Float64Array(INITIAL_CAPACITY);
@@ -146,36 +151,39 @@ export class LineStore implements LineSink {
     return number;
   }
 
-  /** Sorts the lines. No line may be added afterwards. */
+  /**
+   * Sorts the lines. No line may be added afterwards. A first sort, by room and time, serves to make times
+   * unique and to choose the length of a period. The final sort is by period, room and time.
+   */
   finish(): void {
     this.#flush();
     const count = this.#count;
     const rooms = this.#rooms;
     const times = this.#times;
-    const byTime = Uint32Array.from({ length: count }, (_, number) => number).sort(
+    const byRoomAndTime = Uint32Array.from({ length: count }, (_, number) => number).sort(
       (a, b) => (rooms[a] ?? 0) - (rooms[b] ?? 0) || (times[a] ?? 0) - (times[b] ?? 0) || a - b,
     );
     let room = -1;
-    let latest = 0;
+    let previousMs = 0;
     let month = 0;
     let rangeCount = 0;
-    for (const number of byTime) {
+    for (const number of byRoomAndTime) {
       const isNewRoom = rooms[number] !== room;
       room = rooms[number] ?? 0;
-      if (isNewRoom) latest = 0;
-      // Make times strictly increasing within a conversation.
-      latest = Math.max(latest + 1, times[number] ?? 0);
-      times[number] = latest;
-      const itsMonth = monthOf(latest);
-      if (isNewRoom || itsMonth !== month) rangeCount += 1;
-      month = itsMonth;
+      if (isNewRoom) previousMs = 0;
+      // Make times strictly increasing within a room.
+      previousMs = Math.max(previousMs + 1, times[number] ?? 0);
+      times[number] = previousMs;
+      const lineMonth = monthOf(previousMs);
+      if (isNewRoom || lineMonth !== month) rangeCount += 1;
+      month = lineMonth;
     }
     // `rangeCount` is the number of ranges with one-month periods. Lengthen the period until the average
     // range reaches the target size.
     this.#months = Math.max(1, Math.ceil((this.#targetRangeLines * rangeCount) / Math.max(1, count)));
     const periods = new Uint32Array(count);
-    for (const number of byTime) periods[number] = this.#periodOf(times[number] ?? 0);
-    this.#sorted = byTime.sort(
+    for (const number of byRoomAndTime) periods[number] = this.#periodOf(times[number] ?? 0);
+    this.#sorted = byRoomAndTime.sort(
       (a, b) =>
         (periods[a] ?? 0) - (periods[b] ?? 0) ||
         (rooms[a] ?? 0) - (rooms[b] ?? 0) ||
@@ -192,11 +200,11 @@ export class LineStore implements LineSink {
     let start = 0;
     for (let at = 1; at <= this.#count; at += 1) {
       const room = this.#roomAt(start);
-      const isSame =
+      const isSameRange =
         at < this.#count &&
         this.#roomAt(at) === room &&
         this.#periodOf(this.timeAt(at)) === this.#periodOf(this.timeAt(start));
-      if (isSame) continue;
+      if (isSameRange) continue;
       yield { room, start, end: at };
       start = at;
     }
@@ -241,7 +249,7 @@ export class LineStore implements LineSink {
       isPinned: isPinned === 1,
       ...(isComment === 1 && { isComment: true }),
       ...(missingRootMs > 0 && { missingRootMs }),
-      // With skewed clocks, a reply can be older than its parent.
+      // With skewed clocks, a reply can be older than its parent. It then counts as an ordinary message.
       replyToMs: replyToMs < atMs ? replyToMs : 0,
     };
   }
@@ -251,6 +259,10 @@ export class LineStore implements LineSink {
     this.#removeFolder();
   }
 
+  /**
+   * Reads from the temporary file, through a buffer that holds `#readBytes` bytes from the offset
+   * `#readFrom`.
+   */
   #bytesAt(start: number, size: number): Buffer {
     if (size > READ_BYTES) {
       const whole = Buffer.alloc(size);
