@@ -1,9 +1,11 @@
 /*
- * The cluster page. Pure functions in `model` compute what it shows from each node's `GET /events`
- * (`status/cluster-events.ts`). `node/monitoring/event-stream.ts` produces that stream. It reports elections
- * immediately and everything else in periodic samples, but only while it has a reader.
- * `conclave up` serves a variant of this page (`cli/local/buttons-server.ts`), which merges all streams and
- * has buttons that stop and restart nodes.
+ * The cluster page, which shows Raft at work. This file lays it out, and at the end reads the nodes' event
+ * streams. Pure functions in `model` compute what it shows.
+ *
+ * Each node serves a stream at `GET /events` (see `status/cluster-events.ts` and
+ * `node/monitoring/event-stream.ts`), with elections at once and everything else in periodic samples.
+ * `conclave up`, which runs a local cluster, serves a variant of this page (`cli/local/buttons-server.ts`).
+ * That merges all streams, and has buttons that stop and restart nodes.
  */
 import { render, type JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -26,6 +28,10 @@ import { Legend, Diagram } from './parts/diagram.tsx';
 import { Store, usePageState } from './store.ts';
 import { refreshNodes, openEvents, openSocket, siteNodes } from '../shared/connections/open-connection.ts';
 
+/**
+ * The buttons; null on a page without them; `link-was-used` if the one-time link that grants them has been
+ * used before.
+ */
 type ButtonsState = Awaited<ReturnType<typeof openButtons>>;
 
 function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
@@ -36,7 +42,7 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
   const live = liveScene(view, nowMs);
   const ids = view.nodes.map(({ id }) => id);
   const hasButtons = buttons !== null && buttons !== 'link-was-used';
-  const advice = hasButtons ? guideText(guide, view, verdict) : null;
+  const tutorialText = hasButtons ? guideText(guide, view, verdict) : null;
   const outageMs = isOutage(verdict) && lastLeaderAtMs !== null ? nowMs - lastLeaderAtMs : 0;
   return (
     <main>
@@ -47,7 +53,7 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
           conclave up.
         </p>
       )}
-      {advice !== null && <p class="guide">{advice}</p>}
+      {tutorialText !== null && <p class="guide">{tutorialText}</p>}
       <div class="top">
         <section class="card picture" aria-label="The nodes">
           <Diagram
@@ -178,35 +184,34 @@ const RETRY_AFTER_MS = 500;
 type MessageHandler = (message: PageMessage) => void;
 
 /**
- * Reads the event streams of all nodes while the page is open. It starts with the node that served the page,
- * whose stream lists the others. `conclave up` merges the streams of all nodes into one.
+ * Reads the event streams of all nodes while the page is open. It starts with the server of the page. If that
+ * is a node, the other nodes' streams are opened once it has introduced itself (`about`) or has failed. If it
+ * is `conclave up`, which sends `controls`, its stream already includes all nodes.
  */
 function readAllStreams(onMessage: MessageHandler): void {
-  // The streams of the other nodes are `unknown` at first. Then they are `read` directly, or `passed on` in
-  // the merged stream of `conclave up`.
-  let otherStreams: 'unknown' | 'read' | 'passed on' = 'unknown';
-  const followed = new Set<string>();
-  const readOthers = (): void => {
-    otherStreams = 'read';
+  let otherStreams: 'unknown' | 'direct' | 'merged' = 'unknown';
+  const streamedNodes = new Set<string>();
+  const openOtherStreams = (): void => {
+    otherStreams = 'direct';
     for (const { id, url } of siteNodes()) {
-      if (followed.has(id) || url === location.origin) continue;
-      followed.add(id);
-      readStream(`${url}/events`, [id], onOtherMessage, () => undefined);
+      if (streamedNodes.has(id) || url === location.origin) continue;
+      streamedNodes.add(id);
+      readStream(`${url}/events`, [id], onNodeMessage, () => undefined);
     }
   };
-  const onOtherMessage = (message: PageMessage): void => {
-    const hasNewMember = message.kind === 'about' && message.members.some(({ id }) => !followed.has(id));
-    if (hasNewMember && otherStreams === 'read') void refreshNodes().then(readOthers);
+  const onNodeMessage = (message: PageMessage): void => {
+    const hasNewMember = message.kind === 'about' && message.members.some(({ id }) => !streamedNodes.has(id));
+    if (hasNewMember && otherStreams === 'direct') void refreshNodes().then(openOtherStreams);
     onMessage(message);
   };
-  const onFirstMessage = (message: PageMessage): void => {
-    if (message.kind === 'controls') otherStreams = 'passed on';
-    if (message.kind === 'about' && otherStreams !== 'passed on') followed.add(message.node);
-    if (message.kind === 'about' && otherStreams === 'unknown') readOthers();
-    onOtherMessage(message);
+  const onPageServerMessage = (message: PageMessage): void => {
+    if (message.kind === 'controls') otherStreams = 'merged';
+    if (message.kind === 'about' && otherStreams !== 'merged') streamedNodes.add(message.node);
+    if (message.kind === 'about' && otherStreams === 'unknown') openOtherStreams();
+    onNodeMessage(message);
   };
-  readStream(`${location.origin}/events`, [], onFirstMessage, () => {
-    if (otherStreams === 'unknown') readOthers();
+  readStream(`${location.origin}/events`, [], onPageServerMessage, () => {
+    if (otherStreams === 'unknown') openOtherStreams();
   });
 }
 

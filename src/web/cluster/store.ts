@@ -1,3 +1,9 @@
+/*
+ * The cluster page's mutable state. `Store` holds the current view of the cluster, and `History` the data of
+ * the charts. Both are fed by the nodes' event streams, whose periodic reports are called samples. The
+ * "verdict" sums up the cluster's health, and is `led` while a leader has a majority.
+ */
+
 import { useEffect, useState } from 'preact/hooks';
 import {
   EMPTY_VIEW,
@@ -22,7 +28,7 @@ export interface PageState {
 }
 
 const RENDER_EVERY_MS = 100;
-/** If a frame is late by this much, the browser was busy, or had suspended a hidden page. */
+/** If this much time passes between two renders, the browser was busy, or had suspended a hidden page. */
 const BUSY_MS = 400;
 
 /**
@@ -59,12 +65,12 @@ export class Store {
 export const pageNowMs = (): number => performance.timeOrigin + performance.now();
 
 export function usePageState(store: Store): PageState {
-  const [shown, setShown] = useState(() => store.update());
+  const [state, setState] = useState(() => store.update());
   useEffect(() => {
-    const timer = setInterval(() => setShown(store.update()), RENDER_EVERY_MS);
+    const timer = setInterval(() => setState(store.update()), RENDER_EVERY_MS);
     return () => clearInterval(timer);
   }, [store]);
-  return shown;
+  return state;
 }
 
 /** The time span of one point in a chart. Short enough to show a failover, which takes less than a second. */
@@ -77,10 +83,12 @@ export interface Columns {
   readonly seconds: readonly number[];
   /** Commands per second that the leader accepted. */
   readonly rate: readonly (number | null)[];
+  /** The median time to commit a command. */
   readonly commitMs: readonly (number | null)[];
   readonly slowestCommitMs: readonly (number | null)[];
   /** The number of log entries by which each node is behind the leader. */
   readonly lag: ReadonlyMap<string, readonly (number | null)[]>;
+  /** The slowest write to disk of each node. */
   readonly syncMs: ReadonlyMap<string, readonly (number | null)[]>;
 }
 
@@ -107,6 +115,7 @@ export class History {
     this.#lastIndexes.set(node, lastIndex);
     const point = this.#pointAt(Math.floor(atMs / STEP_MS));
     if (point === undefined) return;
+    // In a sample's meters, `most` is the maximum.
     if (meters.syncMs !== null) keepMax(point.syncMs, node, meters.syncMs.most);
     if (role !== 'leader') return;
     point.commands += meters.commands;
@@ -118,8 +127,8 @@ export class History {
     keepMax(point.lag, node, 0);
     for (const { id, matchIndex } of peers) {
       // A new leader has no match index for a follower until that follower responds.
-      const end = matchIndex === null || matchIndex === 0 ? this.#lastIndexes.get(id) : matchIndex;
-      if (end !== undefined) keepMax(point.lag, id, Math.max(0, lastIndex - end));
+      const followerIndex = matchIndex === null || matchIndex === 0 ? this.#lastIndexes.get(id) : matchIndex;
+      if (followerIndex !== undefined) keepMax(point.lag, id, Math.max(0, lastIndex - followerIndex));
     }
   }
 

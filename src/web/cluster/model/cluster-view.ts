@@ -1,6 +1,9 @@
 /*
- * The cluster page's model. It folds the nodes' event streams into one view, and derives from it the state of
- * each node and the animated messages of the diagram.
+ * The model of the cluster page, which shows Raft at work. It has four parts:
+ * - `applyMessage` folds the nodes' event streams into one `ClusterView`, correcting for their clocks.
+ * - `presenceOf` and `liveScene` derive the state of each node.
+ * - `Flights` selects the Raft messages that the diagram animates.
+ * - The page's formats for durations and counts.
  */
 
 import type {
@@ -22,7 +25,10 @@ export interface ClusterView {
   readonly nodes: readonly NodeView[];
   /** The events of all nodes, oldest first. */
   readonly events: readonly ClusterEvent[];
-  /** The process state of each node, for the buttons; null on a page without buttons. */
+  /**
+   * The process state of each node. Only the page of `conclave up`, which runs a local cluster and has
+   * buttons to stop its nodes, gets this; elsewhere it is null.
+   */
   readonly controls: readonly ControlledNode[] | null;
   /**
    * The time since which the page has been running without a stall. Nodes are not blamed for silence before
@@ -49,7 +55,7 @@ export interface ClusterEvent {
   readonly node: string;
   readonly atMs: number;
   readonly what: NodeEventDetails;
-  /** The process that reported the event. A restarted process has not followed a leader yet. */
+  /** The process that reported the event, which reveals a restart of the node. */
   readonly pid: number;
   /** Unique per event. */
   readonly key: string;
@@ -62,7 +68,10 @@ export const EMPTY_VIEW: ClusterView = { nodes: [], events: [], controls: null, 
 /** Beyond this limit, the oldest events are dropped. */
 const MAX_EVENTS = 2_000;
 
-/** Returns the view updated with one message. Pure. */
+/**
+ * Returns the view updated with one message. `about` describes a node and lists the members, `sample` is a
+ * periodic report, `happened` is a Raft event, and `link` is a change of the stream's own state.
+ */
 export function applyMessage(view: ClusterView, message: PageMessage, nowMs: number): ClusterView {
   switch (message.kind) {
     case 'about':
@@ -168,9 +177,9 @@ const MIN_CLOCK_OFFSET_MS = 500;
  * Updates the estimate of a node's clock offset. It keeps the smallest difference seen, which includes the
  * least network delay.
  */
-function updateClock(before: Clock, sentAtMs: number, heardAtMs: number): Clock {
+function updateClock(previous: Clock, sentAtMs: number, heardAtMs: number): Clock {
   const behindMs = heardAtMs - sentAtMs;
-  return { behindMs: before === null ? behindMs : Math.min(before.behindMs, behindMs) };
+  return { behindMs: previous === null ? behindMs : Math.min(previous.behindMs, behindMs) };
 }
 
 /** Converts a node's timestamp to the page's clock. */
@@ -178,7 +187,10 @@ function pageTimeOf(clock: Clock, atMs: number): number {
   return clock === null || Math.abs(clock.behindMs) < MIN_CLOCK_OFFSET_MS ? atMs : atMs + clock.behindMs;
 }
 
-/** The state of a node, as the page sees it. `silent`: the stream is open, but no messages arrive. */
+/**
+ * The state of a node, as the page sees it. `opening`: nothing has been received yet. `silent`: the stream is
+ * open, but no messages arrive. `cut-off` and `paused`: a button has disconnected or frozen it.
+ */
 type Presence = 'opening' | 'starting' | 'up' | 'silent' | 'cut-off' | 'paused' | 'down';
 
 /** Samples come every 100 ms, later on a busy machine. */
@@ -186,11 +198,11 @@ const SILENT_AFTER_MS = 900;
 
 /** Derives a node's presence from its event stream and, under `conclave up`, from its process state. */
 export function presenceOf(view: ClusterView, node: NodeView, nowMs: number): Presence {
-  const newest = view.controls?.find(({ id }) => id === node.id);
+  const latest = view.controls?.find(({ id }) => id === node.id);
   // The process state applies only if the node's last messages came from the same process, and not from one
   // before a restart.
-  const control = newest?.pid === node.info?.pid ? newest : undefined;
-  if (newest?.state === 'running' && control === undefined && node.link === 'closed') return 'starting';
+  const control = latest?.pid === node.info?.pid ? latest : undefined;
+  if (latest?.state === 'running' && control === undefined && node.link === 'closed') return 'starting';
   if (control?.state === 'ended' || node.link === 'closed') return 'down';
   if (control?.state === 'paused' || control?.state === 'cut-off') return control.state;
   if (node.heardAtMs === null || node.sample === null) return 'opening';
@@ -212,7 +224,7 @@ export interface DiagramNode {
   readonly timer: number | null;
 }
 
-/** Returns the current state of each node for the diagram. Pure. */
+/** Returns the current state of each node for the diagram. */
 export function liveScene(view: ClusterView, nowMs: number): readonly DiagramNode[] {
   return view.nodes.map((node) => {
     const { id, sample } = node;
@@ -323,9 +335,9 @@ export class Flights {
   }
 
   #start(flight: Pick<Flight, 'from' | 'to' | 'shape' | 'count'>, nowMs: number, durationMs: number): void {
-    const kind = `${flight.from} ${flight.to} ${flight.shape}`;
-    if (nowMs - (this.#lastStartMs.get(kind) ?? 0) < MIN_INTERVAL_MS[flight.shape]) return;
-    this.#lastStartMs.set(kind, nowMs);
+    const route = `${flight.from} ${flight.to} ${flight.shape}`;
+    if (nowMs - (this.#lastStartMs.get(route) ?? 0) < MIN_INTERVAL_MS[flight.shape]) return;
+    this.#lastStartMs.set(route, nowMs);
     this.#count += 1;
     const added = { ...flight, key: `${this.#count}`, startMs: nowMs, endMs: nowMs + durationMs };
     this.#flights = [...this.#flights, added];

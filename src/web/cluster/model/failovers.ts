@@ -1,6 +1,6 @@
 /*
- * Reconstructs leader changes from the nodes' events, for the cluster page's failover cards, timeline and
- * slow-motion replay.
+ * Reconstructs leader changes from the nodes' Raft events, for the cluster page. It finds each `Failover`,
+ * explains it as a list of steps, and computes its slow-motion replay. An event's details are in `what`.
  */
 
 import { VOTE_SHAPE, type DiagramNode, type Flight, type ClusterEvent } from './cluster-view.ts';
@@ -22,8 +22,9 @@ export interface Failover {
   /** The last time at which the old leader could acknowledge commands. */
   readonly lastHeardMs: number;
   /**
-   * The kind of event that `lastHeardMs` is taken from. `first-doubt` is the first node's loss of the leader.
-   * Events may be missing if no page was reading a node's stream.
+   * The kind of event that `lastHeardMs` is taken from, best first: the old leader's last message, the first
+   * broken connection to it, or the first node's loss of the leader (`first-doubt`). The better ones may be
+   * missing if no page was reading a node's stream.
    */
   readonly startsWith: 'last-message' | 'broken-connection' | 'first-doubt';
   /**
@@ -51,7 +52,7 @@ const AFTERMATH_MS = 100;
 type RoleChange = ClusterEvent & { readonly what: Extract<ClusterEvent['what'], { kind: 'role' }> };
 const isRoleChange = (event: ClusterEvent): event is RoleChange => event.what.kind === 'role';
 
-/** Every election that was won, the oldest first. Pure. */
+/** Every election that was won, once per term and oldest first. */
 function electionsWon(events: readonly ClusterEvent[]): readonly RoleChange[] {
   const won = events.filter(isRoleChange).filter(({ what }) => what.role === 'leader');
   return won.filter(({ what }, index) => won.findIndex((other) => other.what.term === what.term) === index);
@@ -63,39 +64,45 @@ export function failoversIn(events: readonly ClusterEvent[]): readonly Failover[
   return elections.slice(1).map((won, index) => buildFailover(won, elections[index] ?? won, events));
 }
 
-/** Reconstructs a failover from the events between two elections that were won. */
+/**
+ * Reconstructs a failover from the events between two elections that were won. It starts when the old leader
+ * was last heard from, which must be inferred from the other nodes, and ends with the new leader's first
+ * commit.
+ */
 function buildFailover(
   newElection: RoleChange,
   oldElection: RoleChange,
   events: readonly ClusterEvent[],
 ): Failover {
   const { term } = newElection.what;
-  const between = events.filter(({ atMs }) => atMs > oldElection.atMs && atMs <= newElection.atMs);
-  const roles = between.filter(isRoleChange);
+  const eventsBetween = events.filter(({ atMs }) => atMs > oldElection.atMs && atMs <= newElection.atMs);
+  const roleChanges = eventsBetween.filter(isRoleChange);
   // The new leader's role changes since it last followed the old one.
-  const lastFollowedIndex = roles.findLastIndex(
+  const lastFollowedIndex = roleChanges.findLastIndex(
     ({ node, what }) => node === newElection.node && what.leader === oldElection.node,
   );
-  const ownChanges = roles.slice(lastFollowedIndex + 1).filter(({ node }) => node === newElection.node);
-  // When the first node stopped following the old leader.
-  const leaderLostMs = leaderLostAt(roles, oldElection.node) ?? ownChanges[0]?.atMs ?? newElection.atMs;
+  const ownChanges = roleChanges.slice(lastFollowedIndex + 1).filter(({ node }) => node === newElection.node);
+  // When the first node stopped following the old leader. Failing that, when the new leader first changed its
+  // role.
+  const leaderLostMs = leaderLostAt(roleChanges, oldElection.node) ?? ownChanges[0]?.atMs ?? newElection.atMs;
   // The times at which the other nodes last received a message from the old leader.
-  const contactTimes = roles.flatMap(({ node, what, atMs }) =>
+  const contactTimes = roleChanges.flatMap(({ node, what, atMs }) =>
     node !== oldElection.node && what.leaderHeardAtMs !== null && atMs >= leaderLostMs - MAX_CONTACT_SPREAD_MS
       ? [what.leaderHeardAtMs]
       : [],
   );
   // The first broken connection to the old leader, if any.
-  const broken = between.find(({ node, what, atMs }) => {
+  const disconnection = eventsBetween.find(({ node, what, atMs }) => {
     if (what.kind !== 'peer' || what.what !== 'disconnected') return false;
     if (atMs < leaderLostMs - MAX_CONTACT_SPREAD_MS) return false;
     // If the old leader was re-elected, look for its own lost connections.
     if (oldElection.node === newElection.node) return node === oldElection.node;
     return node !== oldElection.node && what.peer === oldElection.node;
   });
-  const startWithoutContact = broken === undefined ? 'first-doubt' : 'broken-connection';
-  const unplannedCause = broken === undefined ? 'silent' : 'died';
-  const lastHeardMs = contactTimes.length > 0 ? Math.max(...contactTimes) : (broken?.atMs ?? leaderLostMs);
+  const startWithoutContact = disconnection === undefined ? 'first-doubt' : 'broken-connection';
+  const unplannedCause = disconnection === undefined ? 'silent' : 'died';
+  const lastHeardMs =
+    contactTimes.length > 0 ? Math.max(...contactTimes) : (disconnection?.atMs ?? leaderLostMs);
   const firstCommit = events.find(({ what }) => what.kind === 'first-commit' && what.term === term);
   const endMs = (firstCommit ?? newElection).atMs + AFTERMATH_MS;
   const isPlanned = ownChanges.some(({ what }) => what.reason === 'asked-to-take-over');
@@ -112,17 +119,17 @@ function buildFailover(
 }
 
 /**
- * Returns when the first node stopped following the old leader; undefined if no node had followed it. It
- * ignores nodes that restarted, and nodes that lost the leader `MAX_CONTACT_SPREAD_MS` or more before the
- * last one did.
+ * Returns when the first node stopped following the old leader; undefined if that was not seen. It ignores
+ * nodes that restarted (their `pid` changed), and nodes that lost the leader `MAX_CONTACT_SPREAD_MS` or more
+ * before the last one did.
  */
-function leaderLostAt(roles: readonly RoleChange[], old: string): number | undefined {
-  const nodes = new Set(roles.map(({ node }) => node).filter((node) => node !== old));
+function leaderLostAt(roleChanges: readonly RoleChange[], oldLeader: string): number | undefined {
+  const nodes = new Set(roleChanges.map(({ node }) => node).filter((node) => node !== oldLeader));
   const lostTimes = [...nodes].flatMap((node) => {
-    const own = roles.filter((event) => event.node === node);
-    const lastFollowedIndex = own.findLastIndex(({ what }) => what.leader === old);
-    const next = own[lastFollowedIndex + 1];
-    return lastFollowedIndex === -1 || next?.pid !== own[lastFollowedIndex]?.pid ? [] : [next?.atMs ?? 0];
+    const changes = roleChanges.filter((event) => event.node === node);
+    const lastFollowedIndex = changes.findLastIndex(({ what }) => what.leader === oldLeader);
+    const next = changes[lastFollowedIndex + 1];
+    return lastFollowedIndex === -1 || next?.pid !== changes[lastFollowedIndex]?.pid ? [] : [next?.atMs ?? 0];
   });
   const lastMs = Math.max(...lostTimes);
   return lostTimes.length === 0
@@ -151,7 +158,9 @@ interface Step {
   readonly source: string;
 }
 
-/** The steps from one leader to the next, without failed attempts. Pure. */
+/**
+ * The steps from one leader to the next. Each text appears once, and events after the recovery are left out.
+ */
 export function stepsOf(failover: Failover): readonly Step[] {
   const { old, lastHeardMs, startsWith, recoveredMs, events } = failover;
   const text = {
@@ -201,7 +210,7 @@ function describeEvent(
         };
       return null;
     case 'peer':
-      // Reconnections are listed, because there was no majority without them.
+      // Reconnections are listed, because the election may have had to wait for them.
       return what.what === 'connected'
         ? { text: `${[node, what.peer].sort().join(' and ')} reach each other again`, source: '' }
         : null;
@@ -249,17 +258,17 @@ export function replayScene(replay: Replay, nodes: readonly string[], nowMs: num
   const isLost = nowMs >= replay.startedAtMs + LEAD_IN_MS && cause !== 'planned';
   const lostPresence = cause === 'died' ? 'down' : 'silent';
   return nodes.map((id): DiagramNode => {
-    const role = happened
+    const lastRoleChange = happened
       .filter(({ node }) => node === id)
       .flatMap(({ what }) => (what.kind === 'role' ? [what] : []))
       .at(-1);
-    const before = id === old.leader ? 'leader' : 'follower';
+    const initialRole = id === old.leader ? 'leader' : 'follower';
     const presence = id === old.leader && isLost ? lostPresence : 'up';
     return {
       id,
       presence,
-      role: role?.role ?? before,
-      term: role === undefined ? old.term : Math.min(term, role.term),
+      role: lastRoleChange?.role ?? initialRole,
+      term: lastRoleChange === undefined ? old.term : Math.min(term, lastRoleChange.term),
       timer: null,
     };
   });

@@ -1,4 +1,8 @@
-/* The tutorial on the cluster page of `conclave up`, which has the user kill, cut off and restore nodes. */
+/*
+ * The tutorial on the cluster page of `conclave up`, which runs a local cluster. It has the user kill, cut
+ * off and restore nodes with buttons. `controls` has the state of each node's process, and is null without
+ * buttons. The `Verdict` is the cluster's health, where `led` means that a leader has a majority.
+ */
 
 import { quorumOf } from '../../../status/verdict.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -14,10 +18,10 @@ const isFullyUp = ({ controls }: ClusterView, { kind }: Verdict): boolean =>
 export function stageAfter(stage: GuideStage, view: ClusterView, verdict: Verdict): GuideStage {
   const { controls } = view;
   if (controls === null) return stage;
-  const isBroken = controls.some(({ state }) => state !== 'running');
+  const isAnyNodeStopped = controls.some(({ state }) => state !== 'running');
   switch (stage) {
     case 'kill':
-      return isBroken && verdict.kind === 'led' ? 'cut-off' : stage;
+      return isAnyNodeStopped && verdict.kind === 'led' ? 'cut-off' : stage;
     case 'cut-off':
       if (isFullyUp(view, verdict)) return 'kill';
       return verdict.kind === 'no-quorum' ? 'bring-back' : stage;

@@ -1,3 +1,9 @@
+/*
+ * The headline of the cluster page, which sums up the cluster's health. It is computed from each node's
+ * latest periodic report (`sample`), and from its "presence", which is whether the page finds it up, down or
+ * silent.
+ */
+
 import { assessCopies, lackingText, type Copies } from '../../../status/file-copies.ts';
 import {
   countSpareNodes,
@@ -11,8 +17,8 @@ import { presenceOf, formatDuration, type ClusterView, type NodeView } from './c
 /** A one-sentence summary of the cluster's health. */
 export interface Verdict {
   /**
-   * `led`: a leader has a majority. `opening`: the page is still connecting. `unheard`: too few nodes
-   * respond, but the browser may be the problem.
+   * `led`: a leader has a majority. `opening`: the page is still connecting. `no-quorum`: fewer than a
+   * majority are up. `unheard`: too few nodes respond, but the browser may be the problem.
    */
   readonly kind: 'opening' | 'starting' | 'led' | 'electing' | 'no-quorum' | 'unheard';
   readonly text: string;
@@ -29,8 +35,8 @@ export interface Verdict {
  */
 export function summarizeHealth(view: ClusterView, lastLeaderAtMs: number | null, nowMs: number): Verdict {
   const voters = view.nodes.filter(({ member }) => member === 'voter');
-  const up = voters.filter((node) => presenceOf(view, node, nowMs) === 'up');
-  const term = Math.max(0, ...up.map(({ sample }) => sample?.term ?? 0));
+  const votersUp = voters.filter((node) => presenceOf(view, node, nowMs) === 'up');
+  const term = Math.max(0, ...votersUp.map(({ sample }) => sample?.term ?? 0));
   const leaderless = (kind: Verdict['kind'], text: string): Verdict => ({
     kind,
     text,
@@ -41,29 +47,30 @@ export function summarizeHealth(view: ClusterView, lastLeaderAtMs: number | null
   if (voters.every((node) => presenceOf(view, node, nowMs) === 'opening'))
     return leaderless('opening', 'connecting to the nodes');
   const quorum = quorumOf(voters.length);
-  const samples = up.flatMap(({ sample }) => sample ?? []);
+  const samples = votersUp.flatMap(({ sample }) => sample ?? []);
   const leader = findLeader(samples);
   const spareVotes = countSpareVotes(followersOf(leader, samples).length, voters.length);
   if (leader !== null && spareVotes >= 0) {
-    const copies = copiesAmong(view, nowMs);
+    const copies = fileCopiesOf(view, nowMs);
     const spare = countSpareNodes(spareVotes, copies);
-    const loss =
+    const toleranceText =
       spare === 0 ? "can't lose another node" : `can lose ${spare} more ${spare === 1 ? 'node' : 'nodes'}`;
+    // Uploaded files may have too few copies, and then allow fewer failures than the votes do.
     const reason = spare < spareVotes ? `: ${lackingText(copies)}` : '';
-    const text = `leader ${leader.node}, term ${leader.term}, ${loss}${reason}`;
+    const text = `leader ${leader.node}, term ${leader.term}, ${toleranceText}${reason}`;
     return { kind: 'led', text, leader: leader.node, term: leader.term, spare };
   }
   const outageMs = lastLeaderAtMs === null ? null : nowMs - lastLeaderAtMs;
-  if (up.length < quorum) {
-    const uncertainty = uncertaintyReason(view, voters, { missing: quorum - up.length, nowMs });
+  if (votersUp.length < quorum) {
+    const uncertainty = uncertaintyReason(view, voters, { missing: quorum - votersUp.length, nowMs });
     if (uncertainty !== null) return leaderless('unheard', uncertainty);
     const durationText = outageMs === null ? '' : ` for ${formatDuration(outageMs)}`;
     return leaderless(
       'no-quorum',
-      `no majority${durationText}: ${up.length} of ${voters.length} nodes up, need ${quorum}`,
+      `no majority${durationText}: ${votersUp.length} of ${voters.length} nodes up, need ${quorum}`,
     );
   }
-  if (up.some(({ sample }) => sample?.role === 'starting'))
+  if (votersUp.some(({ sample }) => sample?.role === 'starting'))
     return leaderless('starting', 'the cluster is starting');
   return leaderless('electing', outageMs === null ? 'electing' : `electing, ${formatDuration(outageMs)}`);
 }
@@ -75,7 +82,7 @@ export const withoutDuration = ({ text }: Verdict): string =>
 /**
  * Checks the copies of uploaded files on the nodes that are up. Learners count, because they store files too.
  */
-const copiesAmong = (view: ClusterView, nowMs: number): Copies =>
+const fileCopiesOf = (view: ClusterView, nowMs: number): Copies =>
   assessCopies(
     view.nodes.flatMap((node) =>
       node.sample === null || presenceOf(view, node, nowMs) !== 'up'

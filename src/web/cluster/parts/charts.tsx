@@ -1,5 +1,7 @@
 /*
- * The cluster page's views of history: the charts, the timeline of leaders, and the ends of the nodes' logs.
+ * The cluster page's three views of history: the line charts (`Charts`, drawn with uPlot), the timeline of
+ * leaders (`Timeline`), and the ends of the nodes' logs (`LogEnds`). The time spans that the first two share
+ * are at the end.
  */
 
 import type { JSX } from 'preact';
@@ -67,30 +69,31 @@ const DASHES = [[], [6, 3], [2, 3], [10, 3, 2, 3], [], [6, 3], [2, 3]];
  * A chart of the last minutes. The newest values are also shown as text, for users who cannot see the lines.
  */
 function Chart({ title, unit, seconds, lines }: ChartProps): JSX.Element {
-  const box = useRef<HTMLDivElement>(null);
+  const container = useRef<HTMLDivElement>(null);
   const plot = useRef<UPlot | null>(null);
+  // One string, so that the effect below rebuilds the plot only when the set of lines changes.
   const names = lines.map(({ name }) => name).join();
   useEffect(() => {
-    const element = box.current;
+    const element = container.current;
     if (element === null || names === '') return undefined;
     const draw = (): void => {
       plot.current?.destroy();
       plot.current = new UPlot(
-        optionsFor(element, names.split(',')),
+        plotOptions(element, names.split(',')),
         [[], ...names.split(',').map(() => [])],
         element,
       );
     };
     draw();
-    const dark = matchMedia('(prefers-color-scheme: dark)');
-    dark.addEventListener('change', draw);
-    const sizes = new ResizeObserver(() =>
+    const darkMode = matchMedia('(prefers-color-scheme: dark)');
+    darkMode.addEventListener('change', draw);
+    const resizeObserver = new ResizeObserver(() =>
       plot.current?.setSize({ width: element.clientWidth, height: HEIGHT }),
     );
-    sizes.observe(element);
+    resizeObserver.observe(element);
     return () => {
-      sizes.disconnect();
-      dark.removeEventListener('change', draw);
+      resizeObserver.disconnect();
+      darkMode.removeEventListener('change', draw);
       plot.current?.destroy();
       plot.current = null;
     };
@@ -120,7 +123,7 @@ function Chart({ title, unit, seconds, lines }: ChartProps): JSX.Element {
           ))}
         </ul>
       </figcaption>
-      <div ref={box} aria-hidden="true" />
+      <div ref={container} aria-hidden="true" />
     </figure>
   );
 }
@@ -144,7 +147,7 @@ function newestValueText(values: readonly (number | null)[], unit: string): stri
 const formatValue = (value: number): string =>
   value >= 10 || Number.isInteger(value) ? Math.round(value).toLocaleString('en') : value.toFixed(1);
 
-function optionsFor(element: HTMLElement, names: readonly string[]): UPlot.Options {
+function plotOptions(element: HTMLElement, names: readonly string[]): UPlot.Options {
   const style = getComputedStyle(element);
   const colour = (name: string): string => style.getPropertyValue(name).trim();
   const axis: UPlot.Axis = {
@@ -166,7 +169,7 @@ function optionsFor(element: HTMLElement, names: readonly string[]): UPlot.Optio
       {
         ...axis,
         size: 24,
-        // The scale's range equals one of the spans, so this finds that span's marks.
+        // The axis always covers exactly one of `SPANS`, so use that span's ticks.
         splits: (_plot, _axis, first, last) => spanFor(last - first).marks.map((mark) => last - mark),
         values: (plot, splits) =>
           splits.map((at) => tickLabel(Math.round((plot.scales['x']?.max ?? at) - at))),
@@ -259,6 +262,7 @@ const barOf = ({ term, fromMs }: LeaderTerm, toMs: number): Bar => ({
 
 interface LaneProps {
   readonly name: string;
+  /** The CSS class of the bars: `reign` for a leader's term, `nobody` for a time without a leader. */
   readonly kind: string;
   readonly bars: readonly Bar[];
   readonly nowMs: number;
@@ -324,6 +328,7 @@ export function LogEnds({ view }: { readonly view: ClusterView }): JSX.Element {
 }
 
 function Cell({ node: { sample }, index }: { readonly node: NodeView; readonly index: number }): JSX.Element {
+  // `logEnd` has the last entries, so the index counts back from its end.
   const entry = sample?.logEnd.at(index - sample.lastIndex - 1);
   if (sample === null || entry === undefined || index > sample.lastIndex) return <span class="no-entry" />;
   const state = index <= sample.commitIndex ? 'committed' : 'uncommitted';

@@ -1,3 +1,8 @@
+/*
+ * The cluster page's diagram and its legend, followed by their geometry. A "flight" is an animated Raft
+ * message between two nodes. A node's "presence" is whether it is up, down, paused, cut off or silent.
+ */
+
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { stateLabel, type DiagramNode, type Flight, type FlightShape } from '../model/cluster-view.ts';
@@ -206,6 +211,7 @@ function positionOf(index: number, count: number): Point {
 function pointBetween(from: Point, to: Point, fraction: number): Point {
   const [dx, dy] = [to.x - from.x, to.y - from.y];
   const length = Math.hypot(dx, dy);
+  // The unit vector of the direction.
   const [ux, uy] = [dx / length, dy / length];
   const gap = TIMER_RADIUS + 6;
   const distance = gap + (length - 2 * gap) * fraction;
@@ -213,10 +219,13 @@ function pointBetween(from: Point, to: Point, fraction: number): Point {
   return { x: from.x + ux * distance - uy * sideOffset, y: from.y + uy * distance + ux * sideOffset };
 }
 
-/** Returns the SVG path data of an arc that runs clockwise from the top. */
+/**
+ * Returns the SVG path data of an arc that runs clockwise from the top. It stops just short of a full circle,
+ * which SVG would not draw.
+ */
 function arc({ x, y }: Point, radius: number, fraction: number): string {
-  const part = Math.min(Math.max(fraction, 0), 0.9999);
-  const angle = 2 * Math.PI * part - Math.PI / 2;
+  const clamped = Math.min(Math.max(fraction, 0), 0.9999);
+  const angle = 2 * Math.PI * clamped - Math.PI / 2;
   const end = { x: x + radius * Math.cos(angle), y: y + radius * Math.sin(angle) };
-  return `M ${x} ${y - radius} A ${radius} ${radius} 0 ${part > 0.5 ? 1 : 0} 1 ${end.x} ${end.y}`;
+  return `M ${x} ${y - radius} A ${radius} ${radius} 0 ${clamped > 0.5 ? 1 : 0} 1 ${end.x} ${end.y}`;
 }

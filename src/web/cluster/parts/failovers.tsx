@@ -1,3 +1,8 @@
+/*
+ * The cluster page's list of failovers (changes of the leader), and its card for a current outage. "Replay
+ * slowly" animates a failover in the page's diagram. The link to every step opens a separate page.
+ */
+
 import type { JSX } from 'preact';
 import { stepsOf, type Failover } from '../model/failovers.ts';
 import { formatDuration } from '../model/cluster-view.ts';
@@ -13,20 +18,23 @@ interface FailoversProps {
   /** The card for the current outage; null if there is none to show. */
   readonly outage: JSX.Element | null;
   /**
-   * The URL of the `conclave replay` page that `conclave up` serves; null on a node's page, which links to
-   * its own.
+   * The URL of the page that shows the last election step by step, if `conclave up` serves this page. Null if
+   * a node serves it, which has that page at `/replay`.
    */
   readonly stepsUrl: string | null;
   /** Starts a replay. null returns to the live view. */
   readonly onReplay: (failover: Failover | null) => void;
 }
 
-/** Shows the latest failover in full, and earlier ones in one line each. */
+/**
+ * Shows the latest failover in full, and earlier ones in one line each. During an outage, its card takes the
+ * place of the full one.
+ */
 export function Failovers(props: FailoversProps): JSX.Element {
   const { failovers, playing, outage, stepsUrl, onReplay } = props;
   const shown = [...failovers].sort((a, b) => b.term - a.term).slice(0, MAX_SHOWN);
-  const last = outage === null ? shown[0] : undefined;
-  const earlier = last === undefined ? shown : shown.slice(1);
+  const featured = outage === null ? shown[0] : undefined;
+  const earlier = featured === undefined ? shown : shown.slice(1);
   return (
     <section class="failovers" aria-labelledby="failovers">
       <h2 id="failovers" class="for-readers">
@@ -41,13 +49,13 @@ export function Failovers(props: FailoversProps): JSX.Element {
           <StepsLink url={stepsUrl}>Show the last election</StepsLink>
         </p>
       )}
-      {last !== undefined && (
+      {featured !== undefined && (
         <FailoverCard
-          key={last.term}
-          failover={last}
+          key={featured.term}
+          failover={featured}
           stepsUrl={stepsUrl}
-          playing={playing === last.term}
-          onReplay={() => onReplay(playing === last.term ? null : last)}
+          playing={playing === featured.term}
+          onReplay={() => onReplay(playing === featured.term ? null : featured)}
         />
       )}
       {earlier.length > 0 && (

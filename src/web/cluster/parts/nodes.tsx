@@ -1,6 +1,7 @@
 /*
- * The cluster page's details of each node: its card with the buttons of `conclave up`, the same facts as a
- * table, and a glossary.
+ * The cluster page's details of each node: its card, the same facts as a table, and a glossary. Under
+ * `conclave up`, which runs a local cluster, a card also has buttons that kill, pause, cut off and restore
+ * the node. The requests that these buttons send are here too.
  */
 
 import type { JSX } from 'preact';
@@ -126,8 +127,8 @@ export interface Buttons {
 const SESSION_STORAGE_KEY = 'conclave-session';
 
 /**
- * Exchanges the token in the URL for a session that survives a reload. Returns null if this page has no
- * buttons.
+ * Exchanges the one-time token in the URL for a session that survives a reload. Returns null if this page has
+ * no buttons, and `link-was-used` if the token was refused.
  */
 export async function openButtons(): Promise<Buttons | 'link-was-used' | null> {
   const token = location.hash.slice(1);
@@ -148,6 +149,7 @@ export async function openButtons(): Promise<Buttons | 'link-was-used' | null> {
   };
 }
 
+/** Sends a POST request. A network error becomes a 503 response with a message. */
 async function post(
   path: string,
   headers: Readonly<Record<string, string>>,
@@ -232,18 +234,18 @@ function factsOf(node: NodeView, nowMs: number): readonly Fact[] {
 }
 
 /**
- * Formats the time since a follower heard from its leader, or a leader from any follower. For a silent node,
- * uses its last message to the page.
+ * Formats the time since a follower heard from its leader, or a leader from any follower. If the page has had
+ * no message from the node for a second, it shows the time since that message instead.
  */
 function lastContact({ sample, heardAtMs }: NodeView, nowMs: number): string {
   if (sample === null || heardAtMs === null) return '–';
   const sinceMs = nowMs - heardAtMs;
   if (sinceMs > 1_000) return `${formatDuration(sinceMs)} ago`;
-  const heard = sample.peers
+  const contactAgesMs = sample.peers
     .filter(({ id }) => sample.role === 'leader' || id === sample.leader)
     .flatMap(({ heardMs }) => (heardMs === null ? [] : [heardMs]));
-  if (heard.length === 0) return '–';
-  const latestMs = Math.min(...heard);
+  if (contactAgesMs.length === 0) return '–';
+  const latestMs = Math.min(...contactAgesMs);
   return latestMs < JUST_NOW_MS ? 'now' : `${formatDuration(latestMs)} ago`;
 }
 
@@ -284,4 +286,4 @@ const GLOSSARY: readonly (readonly [word: string, meaning: string])[] = [
 ];
 
 /** Looks up a term in the glossary. */
-const meaningOf = (label: string): string | undefined => GLOSSARY.find(([one]) => one === label)?.[1];
+const meaningOf = (label: string): string | undefined => GLOSSARY.find(([term]) => term === label)?.[1];
