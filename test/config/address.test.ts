@@ -1,3 +1,5 @@
+/* `addressRule` returns the error text for an invalid `host:port` value in the configuration file. */
+
 import { describe, expect, it } from 'vitest';
 import { addressRule } from '../../src/config/address.ts';
 

@@ -1,3 +1,5 @@
+/* Checks the JSON Schema of the configuration file, which editors use, and the example configurations. */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
@@ -25,10 +27,10 @@ const KEYS_OF_0_3_0 = JSON.parse(
 
 describe('cluster.schema.json', () => {
   it('matches the output of `node bin/conclave.js schema`', () => {
-    const written = JSON.parse(readFileSync(fromRoot('cluster.schema.json'), 'utf8'));
-    const how =
+    const committed = JSON.parse(readFileSync(fromRoot('cluster.schema.json'), 'utf8'));
+    const regenerate =
       'node bin/conclave.js schema > cluster.schema.json && npx prettier --write cluster.schema.json';
-    expect(written, `write it again: ${how}`).toEqual(clusterJsonSchema());
+    expect(committed, `regenerate it with: ${regenerate}`).toEqual(clusterJsonSchema());
   });
 
   it('describes every key, has no defaults for keys newer than 0.3.0, and rejects unknown keys', () => {
@@ -36,11 +38,11 @@ describe('cluster.schema.json', () => {
     for (const [key, schema] of Object.entries(root.properties ?? {})) {
       expect(schema.description, key).toBeTruthy();
       if (key !== 'nodes' && key !== '$schema') expect(schema.default, key).toBeDefined();
-      for (const [inner, field] of Object.entries(schema.properties ?? {})) {
-        expect(field.description, `${key}.${inner}`).toBeTruthy();
-        const wasKnown = KEYS_OF_0_3_0[key]?.includes(inner) === true;
+      for (const [fieldKey, field] of Object.entries(schema.properties ?? {})) {
+        expect(field.description, `${key}.${fieldKey}`).toBeTruthy();
+        const wasKnown = KEYS_OF_0_3_0[key]?.includes(fieldKey) === true;
         const rule = wasKnown ? 'keeps its default' : 'is optional() and has no default()';
-        expect(field.default !== undefined, `${key}.${inner} ${rule}`).toBe(wasKnown);
+        expect(field.default !== undefined, `${key}.${fieldKey} ${rule}`).toBe(wasKnown);
       }
       if (schema.type === 'object') expect(schema.additionalProperties, key).toBe(false);
     }

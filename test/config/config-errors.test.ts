@@ -1,3 +1,8 @@
+/*
+ * Checks the exact error message for each kind of mistake in the configuration file. `validConfigJson()` is a
+ * valid file with three nodes, n1 to n3. The key `strangers` in the messages holds the abuse limits.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { ConfigError } from '../../src/config/config-error.ts';
 import { loadConfig, resolveConfig } from '../../src/config/load-config.ts';
@@ -16,7 +21,7 @@ function errorMessageForText(text: string): string {
     expect(error).toBeInstanceOf(ConfigError);
     return (error as ConfigError).message;
   }
-  throw new Error('the configuration was taken');
+  throw new Error('the configuration was accepted');
 }
 
 const syntaxError = (line: number, column: number, what: string): string =>

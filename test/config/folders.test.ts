@@ -1,3 +1,8 @@
+/*
+ * `findDataFolder` resolves the `dataDir` setting to a path. The result has the kind `folder` on success, and
+ * `unclear` if the path is rejected. A folder holds node data if a subfolder has an `identity.json`.
+ */
+
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,8 +18,8 @@ beforeEach(() => {
 afterEach(() => rmSync(baseFolder, { recursive: true }));
 
 describe('findDataFolder', () => {
-  it.each(['~/chat', '$HOME/chat', '${HOME}/chat'])('expands %s to the home folder', (written) => {
-    expect(findDataFolder(written, baseFolder)).toEqual({
+  it.each(['~/chat', '$HOME/chat', '${HOME}/chat'])('expands %s to the home folder', (dataDir) => {
+    expect(findDataFolder(dataDir, baseFolder)).toEqual({
       kind: 'folder',
       path: join(homedir(), 'chat'),
       notice: null,
@@ -35,8 +40,8 @@ describe('findDataFolder', () => {
 
   it.each(['/srv/$DATA/chat', '${DATA}', '~ann/chat'])(
     'rejects %s if no folder has that literal name',
-    (written) => {
-      expect(findDataFolder(written, baseFolder)).toMatchObject({
+    (dataDir) => {
+      expect(findDataFolder(dataDir, baseFolder)).toMatchObject({
         kind: 'unclear',
         why: expect.stringContaining('is not expanded') as string,
       });
@@ -49,6 +54,7 @@ describe('findDataFolder', () => {
   });
 
   it('rejects a path that is not valid UTF-8, but accepts a ~ inside a name', () => {
+    // U+FFFD is what an invalid byte becomes when the file is decoded.
     expect(findDataFolder('B\uFFFDro', baseFolder)).toMatchObject({ kind: 'unclear' });
     expect(findDataFolder('a~b', baseFolder)).toMatchObject({ path: join(baseFolder, 'a~b') });
   });

@@ -1,6 +1,8 @@
 /*
  * A node saves the last valid configuration in its data folder, so that a later typo in the file does not
  * stop it from restarting.
+ *
+ * The `fault` of a returned configuration is the error in the file that forced this fallback.
  */
 
 import { cpSync, mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
@@ -42,11 +44,15 @@ function simulateEarlierRun(text: string, node = 'n1'): string {
   return nodeFolder;
 }
 
+/**
+ * Writes this text to the configuration file, and returns the configuration that the node would start with.
+ */
 function startWith(text: string, node = 'n1') {
   writeFileSync(file, text);
   return configToRun({ config: file }, folder, node);
 }
 
+/** Each row is a label, a piece of the `VALID` text, and the faulty text that replaces it. */
 const TYPOS: readonly (readonly [string, string, string])[] = [
   ['a wrong type', '"nowhere"', 'false'],
   ['a misspelled value', '"nowhere"', '"nowere"'],
@@ -92,6 +98,7 @@ describe('fallback to the last valid configuration', () => {
   });
 
   it('picks the most recently used data folder if the file names two', () => {
+    // Date the settings in ./old back to 1970.
     utimesSync(savedSettingsFile(simulateEarlierRun(configText('./old'))), 1, 1);
     simulateEarlierRun(VALID);
     expect(startWith(VALID.replace('{', '{ "dataDir": "./old",')).dataDir).toContain('store');

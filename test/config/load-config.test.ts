@@ -1,3 +1,8 @@
+/*
+ * Tests how a valid configuration file is found, decoded and completed with defaults. `validConfigJson()` has
+ * three nodes. `resolveConfig(text, path)` parses a text as if it had been read from that path.
+ */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -79,8 +84,14 @@ describe('loading a configuration', () => {
   });
 
   it('accepts comments, CRLF line endings and trailing commas', () => {
-    const listed = JSON.stringify(validConfigJson().nodes).replace(/]$/, ',]');
-    const text = ['{ // ours', '  "dataDir": "./data", /* beside this */', `  "nodes": ${listed},`, '}', ''];
+    const nodesWithTrailingComma = JSON.stringify(validConfigJson().nodes).replace(/]$/, ',]');
+    const text = [
+      '{ // ours',
+      '  "dataDir": "./data", /* beside this */',
+      `  "nodes": ${nodesWithTrailingComma},`,
+      '}',
+      '',
+    ];
     const { dataDir, nodes } = resolveConfig(text.join('\r\n'), '/x/c.json');
     expect([dataDir, nodes.length]).toEqual(['/x/data', 3]);
   });
@@ -90,9 +101,9 @@ describe('loading a configuration', () => {
     ['UTF-16 without a BOM', (text) => Buffer.from(text, 'utf16le')],
     ['UTF-16 with the high byte first', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16()],
     ['UTF-8 with a BOM', (text) => Buffer.from(`\uFEFF${text}`)],
-  ])('reads a file encoded as %s', (_, save) => {
+  ])('reads a file encoded as %s', (_, encode) => {
     const file = join(folder, 'c.json');
-    writeFileSync(file, save(JSON.stringify({ ...validConfigJson(), dataDir: './Büro' })));
+    writeFileSync(file, encode(JSON.stringify({ ...validConfigJson(), dataDir: './Büro' })));
     expect(loadConfig(file).dataDir).toBe(join(folder, 'Büro'));
   });
 

@@ -1,3 +1,5 @@
+/* `nearestKey` finds the valid key for a "did you mean" hint, or undefined if none is similar. */
+
 import { describe, expect, it } from 'vitest';
 import { nearestKey } from '../../src/config/check-cluster.ts';
 

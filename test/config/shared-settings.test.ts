@@ -32,6 +32,9 @@ function configWith(extraKeys: object, ...urls: readonly (string | undefined)[])
   return resolveConfig(JSON.stringify({ nodes, ...extraKeys }), '/x/cluster.config.json');
 }
 
+/**
+ * Returns the validation error for a `NAME=VALUE` argument of `conclave settings`, or null if it is valid.
+ */
 const errorOf = (change: string): string | null =>
   Object.entries(parseChanges([change])).map(([name, value]) => settingError(name, value))[0] ?? null;
 
@@ -84,6 +87,7 @@ it('gives the shared public URL to every member without its own, even one not in
 });
 
 it('skips stored values that this release does not accept', () => {
+  // `later` stands for a setting that only a later release knows.
   expect(validOnly({ later: 1, 'limits.connections': 'many', openAccounts: 'nowhere' })).toEqual({
     openAccounts: 'nowhere',
   });
@@ -98,6 +102,7 @@ it('reports a default value as ignored only if the file sets it and it is overri
 
 it('lets the file of a restored cluster override the backup, and keeps the other settings', () => {
   const stored = { 'n1.publicUrl': 'https://old.example', openAccounts: 'nowhere', 'limits.connections': 5 };
+  // `stored` comes from the backup. An override of null resets a setting to its default.
   expect(overridesOf(configWith({}), stored)).toEqual({});
   const url = 'https://new.example';
   expect(overridesOf(configWith({ openAccounts: 'loopback' }, url, url), stored)).toEqual({
@@ -123,26 +128,30 @@ it.each(['http://[::1]:8001', 'https://a$b.example', "https://a'b.example", 'htt
   'quotes %s for the shell in a printed settings command',
   (url) => {
     expect(settingError('publicUrl', url)).toBeNull();
-    const words = execFileSync('sh', ['-c', `echo ${settingsArguments([['publicUrl', url]])}`]);
-    expect(String(words)).toBe(`settings publicUrl=${url}\n`);
+    const printed = execFileSync('sh', ['-c', `echo ${settingsArguments([['publicUrl', url]])}`]);
+    expect(String(printed)).toBe(`settings publicUrl=${url}\n`);
   },
 );
 
 it('applies only the first migration, and rejects changes that exceed the size limits', () => {
-  const typed = new TypingUsers().upgraded();
+  // A test chat that runs operator commands. Its outcome `unreadable` means that a command was rejected.
+  const users = new TypingUsers().upgraded();
   const changeSettings = (values: Record<string, string | null>): string =>
-    typed.asOperator({
+    users.asOperator({
       kind: 'settings',
       values: Object.entries(values).map(([name, value]) => ({ name, value })),
     });
+  // `movedFrom` marks a migration from that node's file. Values are JSON, and null deletes one.
   changeSettings({ movedFrom: '"n1"', a: '1', b: '1' });
   changeSettings({ a: '2', b: null });
   changeSettings({ movedFrom: '"n2"', a: '3' });
+  // One value is too long, and then there are too many settings.
   expect(changeSettings({ c: 'x'.repeat(4_096) })).toBe('unreadable');
   expect(changeSettings(Object.fromEntries(Array.from({ length: 63 }, (_, at) => [at, '1'])))).toBe(
     'unreadable',
   );
-  const { machine } = typed.chat;
+  const { machine } = users.chat;
   expect(Object.fromEntries(machine.people()?.sharedSettings ?? [])).toEqual({ movedFrom: '"n1"', a: '2' });
+  // The incrementally updated state hash is still correct.
   expect(machine.recomputeHash()).toBe(machine.stateHash());
 });

@@ -1,6 +1,6 @@
 /*
- * `BackupNotes` records in the data folder when the last backup was taken (`lastAt`) and when recording began
- * (`since`).
+ * `BackupNotes` records in the data folder when the last backup was taken (`lastAt`) and when this tracking
+ * began (`since`).
  */
 
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -26,7 +26,7 @@ async function reload(): Promise<{ readonly since: string; readonly lastAt: stri
 }
 
 describe('BackupNotes', () => {
-  it('keeps the last backup time and the start of recording across a restart', async () => {
+  it('keeps the last backup time and the start of tracking across a restart', async () => {
     const notes = new BackupNotes(folder);
     expect(notes.lastAt).toBeNull();
     notes.add();
@@ -35,7 +35,7 @@ describe('BackupNotes', () => {
     expect(await reload()).toEqual({ since: notes.since, lastAt: notes.lastAt });
   });
 
-  it('does not trigger the data folder check for lost files', async () => {
+  it('does not make the Raft storage report a problem with the data folder', async () => {
     const { since } = await reload();
     const raft = await openRaftFolder({
       path: folder,
@@ -49,6 +49,7 @@ describe('BackupNotes', () => {
     const notes = new BackupNotes(folder);
     notes.add();
     await notes.close();
+    // Runs the periodic check of the folder. Any finding goes to `onFolder`, which fails the test.
     raft.tend();
     await raft.close();
     expect(await reload()).toEqual({ since, lastAt: notes.lastAt });

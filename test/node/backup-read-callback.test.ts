@@ -3,17 +3,18 @@ import { withReadCallback } from '../../src/node/backups/open-backup.ts';
 import type { SnapshotFile } from '../../src/raft/storage/stores.ts';
 
 it('withReadCallback calls back only after the last byte of a backup is read', () => {
-  let backups = 0;
+  let callbackCount = 0;
+  // A fake backup file of ten bytes.
   const file = {
     stored: { bytes: 10 },
     read: (_offset, bytes, done) => done(null, new Uint8Array(bytes)),
     close: () => undefined,
   } as SnapshotFile;
   const watchedFile = withReadCallback(file, () => {
-    backups += 1;
+    callbackCount += 1;
   });
   watchedFile.read(0, 8, () => undefined);
-  expect(backups).toBe(0);
+  expect(callbackCount).toBe(0);
   watchedFile.read(8, 2, () => undefined);
-  expect(backups).toBe(1);
+  expect(callbackCount).toBe(1);
 });

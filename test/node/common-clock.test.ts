@@ -1,6 +1,9 @@
 /*
  * `CommonClock` timestamps messages. It combines the local clock with readings of the other nodes' clocks, so
  * that one wrong clock does no harm.
+ *
+ * `recordReading(node, timeMs, source)` passes on a peer's time, which came with the greeting that opens a
+ * connection or with a later receipt. `errors` lists the clocks that are wrong.
  */
 
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -14,6 +17,7 @@ const NOON = Date.UTC(2027, 4, 1, 12);
 /** Time since the test began at `NOON`. The wall clock of n1 is `aheadMs` ahead of the true time. */
 let passedMs: number;
 let aheadMs: number;
+/** The timestamp of the last chat message. */
 let lastSentMs: number;
 let clock: CommonClock;
 
@@ -35,6 +39,7 @@ describe('CommonClock', () => {
 
   it('ignores one wrong clock of three, even the local one', () => {
     aheadMs = 400 * DAY_MS;
+    // The median of the three clocks is that of n3.
     clock.recordReading(n2, NOON - 20, 'greeting');
     clock.recordReading(n3, NOON + 10, 'greeting');
     expect(clock.nowMs()).toBe(NOON + 10);
@@ -79,8 +84,8 @@ describe('CommonClock', () => {
 
 describe('clockWarnings', () => {
   it('names the node and the offset of a wrong clock', () => {
-    const [three] = clockWarnings([{ node: n2, aheadMs: 400 * DAY_MS }], 3);
-    expect(three).toBe(
+    const [warningWithThreeClocks] = clockWarnings([{ node: n2, aheadMs: 400 * DAY_MS }], 3);
+    expect(warningWithThreeClocks).toBe(
       "the clock of n2 is 400 days ahead. Correct it. Messages are timestamped by the other nodes' clocks",
     );
     expect(clockWarnings([{ node: n2, aheadMs: -90_000 }], 2)[0]).toContain('n2 is 90 seconds behind');

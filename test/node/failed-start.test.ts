@@ -23,6 +23,7 @@ beforeEach(() => {
 
 afterEach(() => rmSync(folder, { recursive: true }));
 
+/** Starts a single-node cluster in this process, always on the same data folder. */
 async function start() {
   const anyPort = '127.0.0.1:0';
   const [peerPort] = await findFreePorts(1);
@@ -37,12 +38,13 @@ async function start() {
 it('startNode rejects on a disk write error during startup, and throws nothing afterwards', async () => {
   const node = await start();
   const snapshotUrl = `http://127.0.0.1:${node.addresses.http.port}/snapshot`;
-  await until('there is a snapshot', async () => {
+  await until('the node has taken a snapshot', async () => {
     await fetch(snapshotUrl, { method: 'POST' });
     return node.status().snapshot !== null;
   });
   await node.stop();
   const disk = new NodeDisk(join(folder, 'n1'));
+  // Drop the checksum, which `writeIdentity` computes again.
   const { check: _, ...identity } = JSON.parse(readFileSync(join(folder, 'n1/identity.json'), 'utf8'));
   // Force a write of the voters to identity.json, and block that write with a folder at its temporary path.
   writeIdentity(disk, { ...identity, voters: [] });
@@ -54,6 +56,7 @@ it('startNode rejects on a disk write error during startup, and throws nothing a
   process.on('uncaughtExceptionMonitor', recordError);
   try {
     await expect(start()).rejects.toThrow('cannot write');
+    // Give a late exception ten turns of the event loop to appear.
     for (let turns = 0; turns < 10; turns += 1) await aTurn();
   } finally {
     process.off('uncaughtExceptionMonitor', recordError);

@@ -1,3 +1,8 @@
+/*
+ * `hostsToListenOn(ownHost, peerHosts)` chooses the addresses on which a node listens for its peers. Debian
+ * resolves a machine's own name to 127.0.1.1, as for `oslo` below, where remote peers could not reach it.
+ */
+
 import { lookup } from 'node:dns/promises';
 import { connect } from 'node:net';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
@@ -24,7 +29,8 @@ beforeEach(() => {
   }) as never);
 });
 
-const hostsOf = async (host: string, ...others: string[]) => (await hostsToListenOn(host, others)).hosts;
+const hostsOf = async (host: string, ...peerHosts: string[]) =>
+  (await hostsToListenOn(host, peerHosts)).hosts;
 
 describe('hostsToListenOn', () => {
   it('returns an IP address unchanged', async () => {

@@ -1,3 +1,9 @@
+/*
+ * The cluster's members are stored in the Raft log, and also listed in each node's configuration file.
+ * `disagreementWith` returns a warning if the file is out of date. Each node has a `peer`, a `client` and an
+ * `http` address.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { disagreementWith, memberAddresses } from '../../src/node/members.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
@@ -13,7 +19,11 @@ const config = { file: '/x/c.json', nodes: [node(1), node(2), node(3)] } as cons
 const n1 = nodeId('n1');
 const members = config.nodes.map(memberAddresses);
 
-/** Returns the warning of n1 if its configuration differs from the members in the log, or null. */
+/**
+ * Returns the warning of n1 if its configuration differs from the `members` in the log, or null.
+ * `reportedAddresses` are those that the nodes have reported themselves. The origin `joined` is a
+ * configuration that a node saved when it joined.
+ */
 const warningFor = (
   members: readonly MemberAddresses[],
   reportedAddresses: readonly MemberAddresses[] = members,
@@ -42,9 +52,9 @@ describe('disagreementWith', () => {
   });
 
   it('compares addresses only for nodes that have reported them', () => {
-    const old = [members[0]!, ...[2, 3].map((number) => memberAddresses(node(number, '192.0.2.9')))];
-    expect(warningFor(old, [])).toBeNull();
-    expect(warningFor(old, old.slice(2))).toContain(
+    const onOtherHost = [members[0]!, ...[2, 3].map((number) => memberAddresses(node(number, '192.0.2.9')))];
+    expect(warningFor(onOtherHost, [])).toBeNull();
+    expect(warningFor(onOtherHost, onOtherHost.slice(2))).toContain(
       'out of date: n3.peer is 192.0.2.9:7003, not 127.0.0.1:7003;',
     );
   });

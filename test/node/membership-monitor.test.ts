@@ -1,6 +1,9 @@
 /*
  * `MembershipMonitor` compares the configuration file with the cluster state in the Raft log, and logs
  * warnings.
+ *
+ * `isCurrent` says whether the node has caught up with the log, and `canLimit` whether the cluster supports
+ * changing limits with a command. Bootstrap (`cluster-founded`) is the creation of a new cluster.
  */
 
 import { pino } from 'pino';

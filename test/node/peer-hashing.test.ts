@@ -1,5 +1,8 @@
 /*
  * A node whose hashing threads are busy sends password hashing jobs to peers that have offered their threads.
+ *
+ * A node asks for an offer with the empty request `{}`, and the peer answers `{"threads":2}`. `sent` collects
+ * the bodies of all requests, and `delegated` counts the jobs that the peer has run.
  */
 
 import { once } from 'node:events';
@@ -19,7 +22,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
 const n2 = nodeId('n2');
-const RIGHT = { kind: 'checked', matches: true };
+const CORRECT = { kind: 'checked', matches: true };
 const WRONG = { kind: 'checked', matches: false };
 const CHEAP_JOB = { password: '', salt: Buffer.alloc(0), keyBytes: 1, cost: { N: 2, r: 1, p: 1 } };
 
@@ -52,7 +55,7 @@ class TwoNodes {
 
   hash(password: string): Promise<string> {
     return new Promise((resolve) =>
-      this.hasher.hash(password, (it) => resolve(it.kind === 'hashed' ? it.passwordHash : '')),
+      this.hasher.hash(password, (answer) => resolve(answer.kind === 'hashed' ? answer.passwordHash : '')),
     );
   }
 
@@ -73,8 +76,8 @@ describe('hashing passwords on other nodes', () => {
     const [first, second] = await Promise.all([TwoNodes.withOffer(), TwoNodes.withOffer()]);
     const [local, remote] = await Promise.all([first.hash('grüße'), first.hash('other')]);
     expect(await Promise.all([second.check('other', remote), second.check('grüße', local)])).toEqual([
-      RIGHT,
-      RIGHT,
+      CORRECT,
+      CORRECT,
     ]);
     expect([first.delegated, second.delegated]).toEqual([1, 1]);
   });
@@ -101,6 +104,7 @@ describe('hashing passwords on other nodes', () => {
     const nodes = await TwoNodes.withOffer();
     nodes.respond = respond;
     expect(await nodes.occupy().check('a', stored())).toEqual(WRONG);
+    // Two requests were sent: the one for an offer, and the job. No offered threads are left.
     expect([nodes.sent.length, nodes.remote.count()]).toEqual([2, 0]);
     nodes.respond = (body) => hashForPeer(nodes.peerPool, body);
     nodes.nowMs += 1_000;
@@ -174,10 +178,11 @@ describe.runIf(IS_DEEP)('password hashing in a real cluster with a secret', () =
       return Number(/^conclave_password_hashes_total\{origin="peer"\} (\d+)$/m.exec(metrics)?.[1]);
     };
     const names = Array.from({ length: 12 }, (_, at) => `user${at}x`);
-    const askAll = (id: string, line: (name: string) => string): Promise<string[]> =>
+    const sendForEachName = (id: string, line: (name: string) => string): Promise<string[]> =>
       Promise.all(names.map(async (name) => (await cluster.connect(id)).ask(line(name))));
-    await askAll('n1', (name) => `1|${name}|the password of ${name}`);
-    const replies = await askAll('n2', (name) => `0|${name}123|the password of ${name}`);
+    // `1|name|password` creates an account, and `0|name123|password` logs in to it.
+    await sendForEachName('n1', (name) => `1|${name}|the password of ${name}`);
+    const replies = await sendForEachName('n2', (name) => `0|${name}123|the password of ${name}`);
     expect(replies).toEqual(names.map((name) => `user : ${name} is now logged in`));
     expect(Math.max(...(await Promise.all(cluster.ids.map(hashesForPeers))))).toBeGreaterThan(0);
   });

@@ -1,3 +1,13 @@
+/*
+ * `SsoAndMail` connects a node's single sign-on and email features to the chat. `set-mail` is the command
+ * that sets an account's email address.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
+ * options, the chat's limits, and the list of rules versions (the chat runs the last).
+ *
+ * In the chat's line protocol (the "pipe protocol"), `3|to|text` sends a message.
+ */
+
 import { pino } from 'pino';
 import { expect, test, vi } from 'vitest';
 import { SsoAndMail } from '../../src/node/sso-and-mail.ts';
@@ -29,6 +39,7 @@ test('notifies the old email address when an account changes to a different one'
     chat.settle();
   };
   setAddress('ann@example.com');
+  // A change of case is no different address.
   setAddress('Ann@example.com');
   expect(emails).toEqual([]);
   setAddress('thief@example.com');
@@ -39,6 +50,7 @@ test('notifies the old email address when an account changes to a different one'
 
 test('records a reminder email in the log before the mail server confirms it', async () => {
   const server = await TestMailServer.open();
+  // The server receives the email, but never confirms it.
   server.confirms = false;
   const chat = new PipeHarness({}, {}, NEXT_RULES);
   const parts = { node: 'n1', logger: pino({ enabled: false }), wallTimeMs: () => 0 };
@@ -57,6 +69,7 @@ test('records a reminder email in the log before the mail server confirms it', a
   chat.createUser('bob').send('3|ann|hello');
   const clock = vi.spyOn(performance, 'now');
   try {
+    // A reminder of unread messages is due after an hour offline.
     for (let minute = 0; minute <= 61; minute += 1) {
       clock.mockReturnValue(minute * 60_000);
       node.poll('leader');
@@ -65,6 +78,7 @@ test('records a reminder email in the log before the mail server confirms it', a
     await expect
       .poll(() => server.mails, { timeout: 30_000 })
       .toMatchObject([{ greeting: 'chat.example.org' }]);
+    // Ann is no longer due a reminder, so it has been recorded.
     expect(views.people()?.emailCandidates(0)).toEqual([]);
   } finally {
     clock.mockRestore();

@@ -1,3 +1,9 @@
+/*
+ * These functions judge a cluster's health from the reports of its nodes. "Spare" is the number of nodes that
+ * may still fail: without losing the majority (votes), or the last copy of an uploaded file. In a report,
+ * `standing` is the node's voting status.
+ */
+
 import { describe, expect, it } from 'vitest';
 import {
   countSpareNodes,

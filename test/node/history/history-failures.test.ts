@@ -1,3 +1,9 @@
+/*
+ * A node stops if it cannot read its history file (the old chat messages on disk). `HistoryFailures` saves
+ * such stops in the data folder, so that the node warns after its restart. Each new instance stands for a
+ * restart.
+ */
+
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,6 +34,7 @@ describe('HistoryFailures', () => {
   it('stops warning when the operator deletes the file that the warning names', () => {
     new HistoryFailures(folder).record(0);
     const failures = new HistoryFailures(folder);
+    // The warning ends with "delete PATH".
     rmSync(failures.warnings(0).join().split(' delete ')[1]!);
     expect(failures.warnings(0)).toEqual([]);
   });

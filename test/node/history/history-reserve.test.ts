@@ -1,3 +1,8 @@
+/*
+ * The history file holds old chat messages. It may grow only while the disk has 128 MiB free for the Raft
+ * log, plus the file's own size for a snapshot. So 130 MiB of free space allow a file of 2 MiB.
+ */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,6 +20,7 @@ it('checkReserve stops the history file from growing into the space reserved for
     file.close();
     rmSync(folder, { recursive: true });
   });
+  /** Writes 1 MiB at this offset. Resolves to the error, or to null on success. */
   const write = (atMiB: number): Promise<Error | null> =>
     new Promise((resolve) => file.write(new Uint8Array(MIB), atMiB * MIB, resolve));
 
@@ -23,7 +29,7 @@ it('checkReserve stops the history file from growing into the space reserved for
   expect(() => file.writeSync(new Uint8Array(MIB), 2 * MIB)).toThrow('reserved for the log');
 
   freeMiB = 0;
-  expect(await write(0), 'deleted text is still overwritten').toBeNull();
+  expect(await write(0), 'overwriting needs no free space').toBeNull();
   freeMiB = 131;
   expect(await write(2)).toBeNull();
 });

@@ -1,3 +1,8 @@
+/*
+ * The text of a deleted message stays in the Raft log until a snapshot replaces that part of the log. An idle
+ * chat never grows enough to need one, so `LogPurge` compacts the log on a schedule.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { resolveConfig } from '../../../src/config/load-config.ts';
 import { LogPurge } from '../../../src/node/history/log-purge.ts';
@@ -14,9 +19,9 @@ const SETTINGS = raftSettings(resolveConfig(JSON.stringify(validConfigJson()), '
  * A single node of an idle chat, on a simulated disk. Its state machine keeps no commands, so any text on its
  * disk counts as deleted text.
  */
-class QuietNode {
+class IdleNode {
   readonly disk: SimDisk;
-  readonly one: LoneNode;
+  readonly raft: LoneNode;
   readonly #purge: LogPurge;
   #nowMs = 0;
 
@@ -31,17 +36,17 @@ class QuietNode {
       onAlarm: () => undefined,
       onFailure: (error) => expect.fail(error.message),
     });
-    this.one = new LoneNode(folder, SETTINGS, new BoundedMachine(0));
-    this.#purge = new LogPurge({ store: folder.store, node: this.one.node, jitter: 0.99 });
-    while (!this.one.acceptsCommands) this.#runTurns();
+    this.raft = new LoneNode(folder, SETTINGS, new BoundedMachine(0));
+    this.#purge = new LogPurge({ store: folder.store, node: this.raft.node, jitter: 0.99 });
+    while (!this.raft.acceptsCommands) this.#runTurns();
   }
 
   write(text: string): void {
-    this.one.submit(Buffer.from(text));
+    this.raft.submit(Buffer.from(text));
     this.#runTurns();
   }
 
-  pass(hours: number): void {
+  advanceHours(hours: number): void {
     for (
       const endMs = this.#nowMs + hours * 60 * MINUTE_MS;
       this.#nowMs < endMs;
@@ -52,14 +57,14 @@ class QuietNode {
     }
   }
 
-  holds(text: string): boolean {
+  hasOnDisk(text: string): boolean {
     return this.disk.list().some((name) => Buffer.from(this.disk.readFile(name)).includes(text));
   }
 
   #runTurns(): void {
     for (let turn = 0; turn < 8; turn++) {
-      this.one.node.tick();
-      this.one.turn();
+      this.raft.node.tick();
+      this.raft.turn();
       this.disk.completeAll();
     }
   }
@@ -67,28 +72,28 @@ class QuietNode {
 
 describe('LogPurge in an idle chat', () => {
   it('erases deleted text within three hours of a start, and later within four days', () => {
-    const node = new QuietNode();
+    const node = new IdleNode();
     node.write('first secret');
-    expect(node.holds('first secret')).toBe(true);
-    node.pass(3);
-    expect(node.holds('first secret')).toBe(false);
+    expect(node.hasOnDisk('first secret')).toBe(true);
+    node.advanceHours(3);
+    expect(node.hasOnDisk('first secret')).toBe(false);
     node.write('second secret');
-    node.pass(48);
-    expect(node.holds('second secret')).toBe(true);
-    node.pass(48);
-    expect(node.holds('second secret')).toBe(false);
+    node.advanceHours(48);
+    expect(node.hasOnDisk('second secret')).toBe(true);
+    node.advanceHours(48);
+    expect(node.hasOnDisk('second secret')).toBe(false);
   });
 
   it('erases text that a snapshot already covers, and the node can restart afterwards', () => {
-    const node = new QuietNode();
+    const node = new IdleNode();
     node.write('a secret');
-    node.one.node.administer({ kind: 'take-snapshot' }, () => undefined);
-    node.pass(1);
-    expect(node.holds('a secret')).toBe(true);
-    node.pass(2);
-    expect(node.holds('a secret')).toBe(false);
-    const again = new QuietNode(node.disk);
-    again.write('more');
-    expect(again.holds('more')).toBe(true);
+    node.raft.node.administer({ kind: 'take-snapshot' }, () => undefined);
+    node.advanceHours(1);
+    expect(node.hasOnDisk('a secret')).toBe(true);
+    node.advanceHours(2);
+    expect(node.hasOnDisk('a secret')).toBe(false);
+    const restarted = new IdleNode(node.disk);
+    restarted.write('more');
+    expect(restarted.hasOnDisk('more')).toBe(true);
   });
 });

@@ -1,4 +1,12 @@
-/* Tests the operator command that purges the messages of an account. Its stored kind is `unsay`. */
+/*
+ * Tests the operator command that purges the messages of an account. Its stored kind is `unsay`.
+ *
+ * A purge has two steps. The operator command is checked and audited, and the node then submits removal
+ * commands, each for up to 100 messages. A notice (a line of the kind `clearing`) replaces the messages.
+ *
+ * Other stored names: `found` creates a room, the result `ordered` means that an operator command succeeded,
+ * and `kept` counts the messages in a user's mailbox. `chat.do(name, command)` runs a command as that user.
+ */
 
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
@@ -15,6 +23,7 @@ import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
 
 type PurgeCommand = Extract<OperatorCommand, { readonly kind: 'unsay' }>;
 const START_MS = 1_700_000_000_000;
+/** The sender of the commands that the node itself submits. */
 const NODE: TestConnection = { node: n1, number: 0 };
 
 /** A chat in which ann, bob and spammer are members of #hall. */
@@ -33,6 +42,7 @@ class SpammedChat extends NamedUsers {
     for (const name of ['bob', 'spammer']) this.do(name, { kind: 'join', room: '#hall' });
   }
 
+  /** Sends a message as `name`, and returns its ID. */
   say(name: string, to: string, text: string): number {
     this.do(name, { kind: 'send', to, text, wallTimeMs: START_MS + this.chat.nowMs });
     return this.views.last;
@@ -88,6 +98,7 @@ describe('purgeMessages', () => {
     chat.say('ann', '#hall', 'no');
     chat.say('spammer', '#hall', 'buy this');
     const last = chat.say('spammer', 'ann', 'buy, ann');
+    // Ann confirms that her first direct message has arrived.
     chat.do('ann', delivered(1));
     expect(await chat.purge()).toMatchObject(['done', { subject: 'spammer', count: 3 }]);
     expect(chat.read('ann')).toEqual([
@@ -109,7 +120,7 @@ describe('purgeMessages', () => {
     chat.do('ann', { kind: 'remove', room: '#hall', name: 'spammer' });
     expect(await chat.purge()).toMatchObject(['done', { count: 2_500 }]);
     expect(chat.removals).toBe(25);
-    expect(chat.read('ann').filter((it) => it.includes('removed what'))).toHaveLength(1);
+    expect(chat.read('ann').filter((line) => line.includes('removed what'))).toHaveLength(1);
     expect(chat.chat.machine.people()?.auditLog).toMatchObject([
       { by: 'root', what: 'unsay', subject: 'spammer', note: '2500' },
     ]);
@@ -127,6 +138,7 @@ describe('purgeMessages', () => {
   it('leaves a notice for an unacknowledged message that a device may already show', async () => {
     const chat = new SpammedChat();
     chat.logOut('bob');
+    // Log bob in on a device, which is a client that must acknowledge each message.
     const phone = chat.chat.connect();
     chat.chat.do(phone, { kind: 'hello-device', client: clientKey('phone'), floor: 1 });
     chat.chat.doNumbered(phone, 1, checkedLogin(chat.chat, 'bob123', true));
@@ -181,6 +193,7 @@ describe('purgeMessages', () => {
       'done',
       { count: 1 },
     ]);
+    // The first three lines are the joins.
     expect(chat.read('ann').slice(3)).toEqual(['spammer: hello', expect.stringMatching(/^an operator/)]);
     expect(chat.read('ann', 'spammer')).toEqual(['spammer: hello']);
   });

@@ -17,6 +17,8 @@ describe('DiskWatch', () => {
   it('reports the loss of free space over at most the last day, from a bounded list of samples', () => {
     let samples: readonly DiskSample[] = [];
     let newest: DiskSample = { atMs: 0, freeBytes: 10_000, sizeBytes: 20_000 };
+    // Takes one sample a minute. The disk loses one byte a minute, so the bytes lost equal the minutes
+    // passed.
     const sampleUntil = (endMs: number): void => {
       for (
         ;
@@ -35,6 +37,7 @@ describe('DiskWatch', () => {
     const { shrunk } = diskStatusOf(samples, newest);
     expect(shrunk.inMs / MINUTE_MS).toBe(shrunk.bytes);
     expect(Math.abs(shrunk.inMs - DAY_MS)).toBeLessThanOrEqual(10 * MINUTE_MS);
+    // One sample is kept for every ten minutes of a day, plus one.
     expect(samples.length).toBeLessThanOrEqual(145);
   });
 
@@ -43,7 +46,7 @@ describe('DiskWatch', () => {
     writeFileSync(join(folder, 'log'), 'twelve bytes');
     const watch = new DiskWatch(folder);
     try {
-      const status = await until('the disk was looked at', () => watch.status ?? undefined);
+      const status = await until('the disk has been measured', () => watch.status ?? undefined);
       expect(status.sizeBytes).toBeGreaterThan(status.freeBytes);
       expect(await watch.folderBytes()).toBe(12);
     } finally {

@@ -5,7 +5,8 @@ import { until } from '../../support/until.ts';
 it('EventLoopWatch detects a blocked event loop', async () => {
   const watch = new EventLoopWatch();
   watch.begin();
-  await until('it has seen a pause', () => {
+  await until('the watch has detected a pause', () => {
+    // Block the event loop for 100 ms.
     for (const begun = performance.now(); performance.now() - begun < 100;);
     return watch.longestPauseMs >= 50;
   });

@@ -1,4 +1,9 @@
-/* `ClusterEvents` is the stream of Raft events and periodic samples that a node sends to the cluster page. */
+/*
+ * `ClusterEvents` is the stream of Raft events and periodic samples that a node sends to the cluster page.
+ *
+ * Its messages have the kinds `about` (the node's identity), `happened` (an event, with its details in
+ * `what`) and `sample`. `MemoryCluster` runs three Raft nodes in memory, and the test supplies their ticks.
+ */
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ClusterEvents } from '../../../src/node/monitoring/event-stream.ts';
@@ -13,35 +18,36 @@ import { MemoryCluster, type TestNode } from '../../raft/driver/support/memory-c
 
 const SAMPLE_MS = 100;
 
-let lab: MemoryCluster;
+let cluster: MemoryCluster;
 let streams: Map<TestNode, ClusterEvents>;
 
 beforeEach(() => {
   vi.useFakeTimers();
-  lab = new MemoryCluster(3);
-  streams = new Map(lab.nodes.map((node) => [node, streamOf(node)]));
-  lab.connectAll();
+  cluster = new MemoryCluster(3);
+  streams = new Map(cluster.nodes.map((node) => [node, streamOf(node)]));
+  cluster.connectAll();
 });
 
 afterEach(() => {
   vi.useRealTimers();
 });
 
-function streamOf(lab: TestNode): ClusterEvents {
+function streamOf(testNode: TestNode): ClusterEvents {
   const stream = new ClusterEvents({
-    node: lab.id,
+    node: testNode.id,
     version: '1.2.3',
     uncountedMs: () => 0,
     tickMs: 10,
     countCommands: (payload) => DEFAULT_SUPPORTED_VERSIONS.batches.decode(payload).count,
-    core: () => lab.node.core,
-    appliedIndex: () => lab.node.snapshot().appliedIndex,
+    core: () => testNode.node.core,
+    appliedIndex: () => testNode.node.snapshot().appliedIndex,
     connections: () => 4,
     files: () => ({ count: 0, bytes: 0, missing: 0 }),
-    members: () => lab.node.snapshot().members.map(({ id, role, http }) => ({ id, role, http })),
+    members: () => testNode.node.snapshot().members.map(({ id, role, http }) => ({ id, role, http })),
     nowMs: () => Date.now(),
   });
-  lab.events.push = (...events) => {
+  // The test node records its Raft events with `push`. Redirect them into the stream.
+  testNode.events.push = (...events) => {
     for (const event of events) stream.onEvent(event);
     return 0;
   };
@@ -53,9 +59,9 @@ interface Subscription {
   end(): void;
 }
 
-function subscribe(lab: TestNode): Subscription {
+function subscribe(testNode: TestNode): Subscription {
   const messages: StreamMessage[] = [];
-  const end = streams.get(lab)!.subscribe((json) => messages.push(JSON.parse(json) as StreamMessage));
+  const end = streams.get(testNode)!.subscribe((json) => messages.push(JSON.parse(json) as StreamMessage));
   return { messages, end };
 }
 
@@ -67,9 +73,10 @@ const eventsIn = ({ messages }: Subscription): readonly NodeEventDetails[] =>
 const lastSample = ({ messages }: Subscription): Sample =>
   messages.findLast((message): message is Sample => message.kind === 'sample')!;
 
+/** Runs the cluster until it has a leader and all nodes are in sync. Returns the leader. */
 function elect(): TestNode {
-  lab.runTicks(200, () => lab.leader !== undefined && lab.isInSync);
-  return lab.leader!;
+  cluster.runTicks(200, () => cluster.leader !== undefined && cluster.isInSync);
+  return cluster.leader!;
 }
 
 describe('ClusterEvents', () => {
@@ -83,7 +90,7 @@ describe('ClusterEvents', () => {
     );
     expect(eventsIn(subscription)).toContainEqual({
       kind: 'vote',
-      to: lab.nodes.find((node) => node !== leader)!.id,
+      to: cluster.nodes.find((node) => node !== leader)!.id,
       term,
       what: 'request-vote',
     });
@@ -91,15 +98,15 @@ describe('ClusterEvents', () => {
   });
 
   it('reports an election live, with the time of the last contact with the old leader', () => {
-    const old = elect();
-    const subscription = subscribe(lab.nodes.find((node) => node !== old)!);
-    lab.runTicks(5);
+    const oldLeader = elect();
+    const subscription = subscribe(cluster.nodes.find((node) => node !== oldLeader)!);
+    cluster.runTicks(5);
     const heardAtMs = Date.now();
-    lab.kill(old);
+    cluster.kill(oldLeader);
     vi.setSystemTime(heardAtMs + 300);
     const before = eventsIn(subscription).length;
     const leader = elect();
-    expect(leader).not.toBe(old);
+    expect(leader).not.toBe(oldLeader);
     const newEvents = eventsIn(subscription).slice(before);
     expect(newEvents.find(({ kind }) => kind === 'role')).toMatchObject({ leaderHeardAtMs: heardAtMs });
     expect(newEvents).toContainEqual(
@@ -110,8 +117,8 @@ describe('ClusterEvents', () => {
   it('samples the log, timer, sent messages and commit latency of the node', () => {
     const leader = elect();
     const subscription = subscribe(leader);
-    for (const text of ['a', 'b', 'c']) lab.submit(leader, text);
-    lab.settle();
+    for (const text of ['a', 'b', 'c']) cluster.submit(leader, text);
+    cluster.settle();
     vi.advanceTimersByTime(SAMPLE_MS);
     const { core } = leader.node;
     const sample = lastSample(subscription);
@@ -125,6 +132,7 @@ describe('ClusterEvents', () => {
       timer: { timeoutMs: 20 },
     });
     expect(sample.logEnd.at(-1)).toEqual({ term: core!.term, kind: 'commands' });
+    // `most` is the maximum. The latency is 0 because the fake clock stood still.
     expect(sample.meters).toMatchObject({ commands: 3, commitMs: { median: 0, most: 0 } });
     expect(sample.sent).toContainEqual(expect.objectContaining({ what: 'append', to: sample.peers[0]!.id }));
     expect(sample.peers.map(({ matchIndex }) => matchIndex)).toEqual([
@@ -142,8 +150,8 @@ describe('ClusterEvents', () => {
   it('never includes the content of commands', () => {
     const leader = elect();
     const subscription = subscribe(leader);
-    lab.submit(leader, 'wayne: the password is 4711');
-    lab.settle();
+    cluster.submit(leader, 'wayne: the password is 4711');
+    cluster.settle();
     vi.advanceTimersByTime(SAMPLE_MS);
     expect(lastSample(subscription).meters.commands).toBe(1);
     expect(JSON.stringify(subscription.messages)).not.toMatch(/wayne|password|4711/);
@@ -160,10 +168,11 @@ describe('ClusterEvents', () => {
 
   it('bounds the stored events, and failed elections do not evict other events', () => {
     const leader = elect();
-    for (const node of lab.nodes) if (node !== leader) lab.kill(node);
+    for (const node of cluster.nodes) if (node !== leader) cluster.kill(node);
     const before = eventsIn(subscribe(leader)).find(({ kind }) => kind === 'first-commit');
-    lab.runTicks(20_000);
+    cluster.runTicks(20_000);
     const subscription = subscribe(leader);
+    // At most 500 events are stored.
     expect(subscription.messages.length).toBeLessThan(600);
     expect(eventsIn(subscription)).toContainEqual(before);
   });

@@ -1,3 +1,5 @@
+/* `renderMetrics` writes the Prometheus text format. `METRICS` defines all metrics of a node. */
+
 import { describe, expect, it } from 'vitest';
 import { BucketCounts } from '../../../src/node/monitoring/counts.ts';
 import {

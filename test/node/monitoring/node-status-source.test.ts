@@ -1,3 +1,12 @@
+/*
+ * `statusSource` builds the answers of `/status` and `/readyz` from the Raft status and other parts of a
+ * node.
+ *
+ * Field names: `standing` is the voting status, `shortOfRoom` lists the nodes with a full disk, and `twins`
+ * reports duplicate processes. `incarnation` numbers this run of the node, and is null until the cluster
+ * admits it.
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { SuspendedFeatures } from '../../../src/chat/state/settings-and-hooks.ts';
 import type { IntegrationViews } from '../../../src/chat/views/integration-views.ts';
@@ -109,14 +118,14 @@ describe('statusSource warnings', () => {
   });
 
   it('report memory use from 90% of the limit, if there is a limit', () => {
-    const room = (usedBytes: number, limitBytes: number): Partial<StatusParts> => ({
+    const memoryUse = (usedBytes: number, limitBytes: number): Partial<StatusParts> => ({
       views: viewsWith({ memoryUse: () => ({ usedBytes, limitBytes }) }),
     });
-    expect(warningsFor({}, room(89, 100))).toEqual([]);
-    expect(warningsFor({}, room(0, 0))).toEqual([]);
-    expect(warningsFor({}, room(90, 100))[0]).toContain('the chat uses 90% of its memory limit');
+    expect(warningsFor({}, memoryUse(89, 100))).toEqual([]);
+    expect(warningsFor({}, memoryUse(0, 0))).toEqual([]);
+    expect(warningsFor({}, memoryUse(90, 100))[0]).toContain('the chat uses 90% of its memory limit');
     const versions = { writes: 5, behaviour: 5, highestReadable: 5 };
-    expect(warningsFor({ versions }, room(95 * 2 ** 20, 100 * 2 ** 20))[0]).toMatch(
+    expect(warningsFor({ versions }, memoryUse(95 * 2 ** 20, 100 * 2 ** 20))[0]).toMatch(
       /To raise the limit of 100 MB: npx --no conclave limits memoryMB=150$/,
     );
   });

@@ -1,3 +1,8 @@
+/*
+ * `connectionBounds(configuredClients, openFilesLimit)` returns how many client and HTTP connections a node
+ * may accept without running out of file descriptors.
+ */
+
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { connectionBounds, openFilesLimit } from '../../../src/node/monitoring/process-and-disk.ts';

@@ -1,3 +1,7 @@
+/*
+ * Output for operators (the log, the cluster page's events and CLI tables) must stay bounded under a flood.
+ */
+
 import { PassThrough } from 'node:stream';
 import pino from 'pino';
 import { describe, expect, it } from 'vitest';
@@ -21,12 +25,14 @@ function createLogger() {
   return { lines, logger };
 }
 
+/** pino's number for the level `warn`. */
 const WARN = 40;
 
 describe('documented limits on output for operators', () => {
   it('logs at most 20 failed logins and refused connections a second, and counts the rest', () => {
     const { lines, logger } = createLogger();
     const reports = new Reports(reportTo(logger));
+    // 5,000 reports within one second. The last argument is the time in milliseconds.
     for (let i = 0; i < 5_000; i += 1)
       if (i % 2 === 0) reports.connectionRefused('192.0.2.7', 'too many', i / 5);
       else reports.loginFailed({ address: '192.0.2.7' } as never, 'ann123', i, i / 5);
@@ -39,6 +45,7 @@ describe('documented limits on output for operators', () => {
     const recentEvents = new RecentEvents();
     const vote = { kind: 'vote', to: 'n2', term: 1, what: 'request-vote' } as const;
     const other = { kind: 'first-commit', term: 1, index: 1 } as const;
+    // 400 other events, then only votes. The last 300 others (from 101 on) and the last 200 votes are kept.
     for (let seq = 1; seq <= 10_000; seq += 1)
       recentEvents.add({ kind: 'happened', node: 'n1', seq, atMs: seq, what: seq <= 400 ? other : vote });
     expect(recentEvents.all).toHaveLength(500);
@@ -49,6 +56,7 @@ describe('documented limits on output for operators', () => {
   it('drops log lines instead of buffering them when the output is not read', () => {
     const stream = new PassThrough();
     for (let i = 0; i < 5_000; i += 1) writeIfRoom(stream, `${'x'.repeat(1_023)}\n`);
+    // 5 MB were written. At most 1 MiB waits, plus the stream's own buffers.
     expect(stream.writableLength + stream.readableLength).toBeLessThanOrEqual(2 ** 20 + 2 ** 17);
     stream.resume();
   });

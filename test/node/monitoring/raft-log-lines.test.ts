@@ -1,3 +1,5 @@
+/* `RaftLogLines` writes Raft events to the operator's log of the node n1. */
+
 import { pino } from 'pino';
 import { describe, expect, it } from 'vitest';
 import { RaftLogLines } from '../../../src/node/monitoring/operator-log.ts';
@@ -15,6 +17,7 @@ describe('RaftLogLines', () => {
     const added = { kind: 'member-added', node: nodeId('n4') } as const;
     raftLog.onEvent(added);
     expect(lines).toEqual([]);
+    // This event marks the start of the node's current run, and so the end of the replay.
     raftLog.onEvent({ kind: 'incarnation-began', incarnation: 2 });
     raftLog.onEvent(added);
     expect(lines).toEqual(['n4 joined the cluster']);
@@ -28,6 +31,7 @@ describe('RaftLogLines', () => {
 
   it('warns once for each period without a leader that outlasts an election', () => {
     const { raftLog, lines } = createLog();
+    // The node calls `checkLeader` once a second. The fifth call in a row without a leader warns.
     const checkLeader = (leader: string | null, times: number): void => {
       for (let i = 0; i < times; i += 1) raftLog.checkLeader(leader);
     };

@@ -1,3 +1,5 @@
+/* Figures in `/status` that are expensive to compute are cached for a second. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,9 +19,12 @@ function newFolder(): string {
 describe('refreshing of cached status figures', () => {
   it('recounts the history lines of a large chat once a second, and no more often', () => {
     const chat = new Chat();
+    // Use version 6 of the chat's rules.
     chat.machine.behaviourChanged(6);
     const ann = chat.createUser('ann');
+    // `found` creates a room. Ann's join is the first line of its history.
     chat.do(ann, { kind: 'found', room: '#tea', entry: 'open', shows: 'all' });
+    // Make the chat look large.
     vi.spyOn(chat.machine, 'counts').mockReturnValue({ ...chat.machine.counts(), messages: 1_000_000 });
     const now = vi.spyOn(performance, 'now').mockReturnValue(0);
     onTestFinished(() => now.mockRestore());

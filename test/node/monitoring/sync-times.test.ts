@@ -5,10 +5,11 @@ import { SyncTimes } from '../../../src/node/monitoring/counts.ts';
 
 const MINUTE_MS = 60_000;
 
+/** `record(ms, count)` adds `count` syncs that took `ms` each. */
 interface Fixture {
   readonly times: SyncTimes;
   readonly record: (ms: number, count: number) => void;
-  readonly pass: (ms: number) => void;
+  readonly advance: (ms: number) => void;
 }
 
 function createFixture(): Fixture {
@@ -19,7 +20,7 @@ function createFixture(): Fixture {
     record: (ms, count) => {
       for (let i = 0; i < count; i += 1) times.record(ms);
     },
-    pass: (ms) => {
+    advance: (ms) => {
       nowMs += ms;
     },
   };
@@ -41,12 +42,12 @@ describe('SyncTimes', () => {
   });
 
   it('drops samples from the percentile after ten minutes, but keeps them in the histogram', () => {
-    const { times, record, pass } = createFixture();
+    const { times, record, advance } = createFixture();
     record(900, 200);
-    pass(6 * MINUTE_MS);
+    advance(6 * MINUTE_MS);
     expect(times.p99Ms).toBe(1_000);
     record(4, 200);
-    pass(6 * MINUTE_MS);
+    advance(6 * MINUTE_MS);
     expect(times.p99Ms).toBe(5);
     expect(times.all.counts.reduce((sum, count) => sum + count)).toBe(400);
   });
@@ -55,6 +56,7 @@ describe('SyncTimes', () => {
     const { times, record } = createFixture();
     record(60_000, 100);
     expect(times.all.counts.at(-1)).toBe(100);
+    // The histogram counts in seconds.
     expect(times.all.sum).toBe(6_000);
     expect(times.p99Ms).toBe(10_000);
   });

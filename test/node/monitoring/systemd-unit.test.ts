@@ -1,3 +1,5 @@
+/* `unitIn` reads the text of /proc/self/cgroup to find the systemd unit that the node runs in. */
+
 import { expect, it } from 'vitest';
 import { unitIn } from '../../../src/node/monitoring/process-and-disk.ts';
 

@@ -1,9 +1,14 @@
+/*
+ * `UnreachedPeers` reports the nodes that this one cannot connect to. Each test starts with one failed
+ * attempt to reach the peer named c.
+ */
+
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { UnreachedPeers } from '../../../src/node/monitoring/operator-log.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 
-const c = nodeId('c');
+const peerC = nodeId('c');
 const UNREACHABLE_MESSAGE = 'cannot reach c at 127.0.0.1:27013 (nothing is listening there)';
 let lines: string[];
 let peers: UnreachedPeers;
@@ -13,7 +18,7 @@ beforeEach(() => {
   lines = [];
   const write = (line: string) => lines.push((JSON.parse(line) as { msg: string }).msg);
   peers = new UnreachedPeers(pino({}, { write }));
-  peers.failed(c, '127.0.0.1:27013', 'nothing is listening there');
+  peers.failed(peerC, '127.0.0.1:27013', 'nothing is listening there');
 });
 
 afterEach(() => void vi.useRealTimers());
@@ -22,15 +27,15 @@ describe('UnreachedPeers', () => {
   it('lists every failed address with its error after ten seconds, until the peer is reached', () => {
     expect(peers.list).toEqual([]);
     vi.advanceTimersByTime(10_000);
-    peers.failed(c, 'c:7', 'does not answer');
+    peers.failed(peerC, 'c:7', 'does not answer');
     expect(lines).toEqual([UNREACHABLE_MESSAGE]);
     expect(peers.list).toEqual([{ node: 'c', why: `${UNREACHABLE_MESSAGE} or c:7 (does not answer)` }]);
-    peers.reached(c);
+    peers.reached(peerC);
     expect(peers.list).toEqual([]);
   });
 
   it('suggests comparing configurations if the unreachable peer has connected to this node', () => {
-    peers.onIncoming(c);
+    peers.onIncoming(peerC);
     vi.advanceTimersByTime(10_000);
     expect(lines).toEqual([
       `${UNREACHABLE_MESSAGE}, although c has connected to this node. Compare the peer address of c in both configurations`,
@@ -38,7 +43,7 @@ describe('UnreachedPeers', () => {
   });
 
   it('logs nothing if the peer is reached soon', () => {
-    peers.reached(c);
+    peers.reached(peerC);
     vi.advanceTimersByTime(10_000);
     expect(lines).toEqual([]);
   });

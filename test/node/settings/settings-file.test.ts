@@ -1,6 +1,8 @@
 /*
  * `SettingsFile` applies edits of the configuration file to a running node. The `strangers` group holds the
  * abuse limits.
+ *
+ * `inForce` is the configuration in use, and `waiting` lists the changes that need a restart.
  */
 
 import { pino } from 'pino';
@@ -24,6 +26,10 @@ let warning: string | null;
 let settings: SettingsFile;
 let changedKeys: string[];
 
+/**
+ * Simulates the start of n1 with this configuration. File watching is stopped, because the tests call `read`
+ * themselves.
+ */
 function start(file: object): void {
   [logLines, warning, changedKeys] = [[], null, []];
   const level = 'log' in file ? (file.log as { level: string }).level : 'info';
@@ -40,6 +46,7 @@ function start(file: object): void {
   settings.whenChanged((changed) => changedKeys.push(...changed));
 }
 
+/** Simulates an edit of the file. */
 const write = (file: object | string): void =>
   settings.read(Buffer.from(typeof file === 'string' ? file : JSON.stringify(file)));
 
@@ -141,13 +148,16 @@ describe('SettingsFile changes that need a restart', () => {
     const tls = { certFile: 'cert.pem', keyFile: 'key.pem' };
     start(validFile({ tls }));
     write(validFile({ tls, nodes: [node(1, https(1)), node(2, https(2)), node(3, https(3))] }));
-    expect(settings.inForce.nodes.map((it) => it.https?.host)).toEqual([
+    expect(settings.inForce.nodes.map((entry) => entry.https?.host)).toEqual([
       undefined,
       undefined,
       'chat3.example.com',
     ]);
     write(validFile({ tls, nodes: [node(1), node(2, https(2))] }));
-    expect(settings.inForce.nodes.map((it) => it.https?.host)).toEqual([undefined, 'chat2.example.com']);
+    expect(settings.inForce.nodes.map((entry) => entry.https?.host)).toEqual([
+      undefined,
+      'chat2.example.com',
+    ]);
   });
 });
 

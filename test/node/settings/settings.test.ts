@@ -1,3 +1,5 @@
+/* The chat's state is held in the JavaScript heap, so its memory limit depends on the heap of each node. */
+
 import { describe, expect, it } from 'vitest';
 import { resolveConfig } from '../../../src/config/load-config.ts';
 import { chatLimits, validateMemoryLimit } from '../../../src/node/settings/settings.ts';
@@ -27,6 +29,7 @@ describe('validateMemoryLimit', () => {
     });
 
   it('rejects a limit that the smallest heap cannot hold twice', async () => {
+    // n3 has the smallest heap, 1,000 MB, and the state may use 45% of it.
     expect(await errorFor(450)).toBeNull();
     expect(await errorFor(451)).toMatch(
       /^a node holds the chat twice .* n3 can hold only 450 MB\. .*--max-old-space-size=1003, or choose a lower limit$/,

@@ -1,6 +1,8 @@
 /*
  * Shared settings are stored in the Raft log and override the configuration file of each node. These tests
  * run in order on one real three-node cluster, and each builds on the state that the previous one left.
+ *
+ * The `strangers` group holds the abuse limits, and `alarms` in the status are its warnings.
  */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -31,20 +33,24 @@ const OUTDATED =
   'Remove publicUrl from the files of n1, n2 and n3. The cluster uses other values, and a restore would bring back those in the files';
 
 let folder: string;
-let config: string;
+let configFile: string;
 let ports: readonly number[];
 const running = new Map<string, RunningNode>();
 const warnings: string[] = [];
 
+/**
+ * Writes the configuration file that all nodes use. `nodeKeys` are added to each node, and `extraKeys` at the
+ * top level.
+ */
 function writeConfig(nodeKeys: object, extraKeys: object): void {
   const nodes = IDS.map((id, at) => {
     const [peer, client, http] = ports.slice(3 * at).map((port) => `127.0.0.1:${port}`);
     return { id, peer, client, http, ...nodeKeys };
   });
-  writeFileSync(config, JSON.stringify({ nodes, dataDir: folder, ...extraKeys }));
+  writeFileSync(configFile, JSON.stringify({ nodes, dataDir: folder, ...extraKeys }));
 }
 
-async function start(id: string, file = config): Promise<void> {
+async function start(id: string, file = configFile): Promise<void> {
   const logger = pino({ level: 'warn' }, { write: (line) => warnings.push(line) });
   running.set(
     id,
@@ -69,7 +75,7 @@ const acceptsHost = (id: string, host: string): Promise<boolean> =>
   });
 
 const untilAllAcceptHost = (host: string): Promise<true> =>
-  until(`all nodes answer to ${host}`, async () =>
+  until(`all nodes accept the host ${host}`, async () =>
     (await Promise.all(IDS.map((id) => acceptsHost(id, host)))).every(Boolean),
   );
 
@@ -79,9 +85,9 @@ const untilAllAcceptHost = (host: string): Promise<true> =>
  */
 async function change(...changes: readonly string[]) {
   let answer = { code: '', message: '' };
-  await until('the cluster answers', async () => {
+  await until('the cluster has answered', async () => {
     answer = await sendOperatorCommand(
-      { config },
+      { config: configFile },
       { method: 'POST', path: '/settings', body: parseChanges(changes) },
     );
     return answer.code === 'done' || answer.code === 'bad-request';
@@ -92,8 +98,8 @@ async function change(...changes: readonly string[]) {
 /** Waits until the settings of every node satisfy `isReady`, and returns them. */
 async function waitForSettings(isReady: (settings: Record<string, unknown>) => boolean) {
   let all: Awaited<ReturnType<typeof settingsOfNodes>> = [];
-  await until('all nodes report it', async () => {
-    all = await settingsOfNodes(await queryCluster({ config }), null);
+  await until('all nodes report the expected settings', async () => {
+    all = await settingsOfNodes(await queryCluster({ config: configFile }), null);
     return all.length === IDS.length && all.every(({ settings }) => isReady(settings as never));
   });
   return all;
@@ -101,13 +107,13 @@ async function waitForSettings(isReady: (settings: Record<string, unknown>) => b
 
 /** The warnings of all nodes about shared settings. */
 const warningsInStatus = async (): Promise<readonly string[]> =>
-  (await queryCluster({ config })).answers
+  (await queryCluster({ config: configFile })).answers
     .flatMap((answer) => (answer.kind === 'up' ? answer.status.alarms : []))
     .filter((alarm) => alarm.includes('has no effect'));
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'conclave-shared-settings-'));
-  config = join(folder, 'cluster.config.json');
+  configFile = join(folder, 'cluster.config.json');
   ports = await findFreePorts(9);
   writeConfig({ publicUrl: 'https://old.example' }, { strangers: { httpProxies: ['10.0.0.5'] } });
   await Promise.all(IDS.map((id) => start(id)));
@@ -123,7 +129,10 @@ it('migrates the shared settings from the files into the log', async () => {
   expect(all[0]?.settings).toMatchObject({
     shared: { publicUrl: 'https://old.example', 'strangers.httpProxies': ['10.0.0.5'] },
   });
-  expect(all[0]?.settings, 'a node that joins copies none').toHaveProperty('strangers', {});
+  expect(all[0]?.settings, 'the settings for joining nodes omit shared values').toHaveProperty(
+    'strangers',
+    {},
+  );
   expect(differentSettings(all, [])).toEqual([]);
   expect(redundantSettings(all)).toEqual([
     expect.stringContaining('remove publicUrl and strangers.httpProxies from the files of n1, n2 and n3'),
@@ -139,8 +148,9 @@ it('applies a change on all nodes without a restart, and reports the files that 
   await untilAllAcceptHost('new.example');
   expect(await acceptsHost('n2', 'old.example')).toBe(false);
   expect(await warningsInStatus()).toEqual([]);
+  // `examine` is `conclave doctor`. It lists urgent findings in `toDo`, and harmless ones in `known`.
   const { toDo, known } = examine({
-    ...(await queryCluster({ config })),
+    ...(await queryCluster({ config: configFile })),
     config: null,
     settings: await waitForSettings(() => true),
     nowMs: Date.now(),
@@ -151,7 +161,7 @@ it('applies a change on all nodes without a restart, and reports the files that 
 
 it('lists outdated keys on stderr when `conclave settings` shows or changes settings', async () => {
   for (const changes of [[], ['publicUrl=https://new.example']]) {
-    const { stdout, stderr } = await until('the cluster answers', async () => {
+    const { stdout, stderr } = await until('the cluster has answered', async () => {
       const result = await Command.run(['settings', ...changes], folder);
       return result.code === 0 && result;
     });
@@ -180,8 +190,9 @@ it('still accepts operator commands under the strictest settings', async () => {
     'strangers.httpProxies=127.0.0.1,0.0.0.0/0',
   ];
   await change(...strictest, 'publicUrl=http://127.0.0.1', 'n1.publicUrl=https://strict.example');
-  await until('they are in force', () => acceptsHost('n1', 'strict.example'));
-  const reset = strictest.map((it) => it.replace(/=.*/, '='));
+  await until('the strict settings apply', () => acceptsHost('n1', 'strict.example'));
+  // `NAME=` resets a setting.
+  const reset = strictest.map((setting) => setting.replace(/=.*/, '='));
   expect((await change(...reset, 'publicUrl=https://new.example', 'n1.publicUrl=')).code).toBe('done');
   await untilAllAcceptHost('new.example');
 });
@@ -190,7 +201,10 @@ it('ignores an edit of the file, and shows the command to run in the log and the
   writeConfig({}, { openAccounts: 'everywhere' });
   await until('all nodes warn of this key alone', async () => {
     const all = await warningsInStatus();
-    return all.length === IDS.length && all.every((it) => it.includes('settings openAccounts=everywhere'));
+    return (
+      all.length === IDS.length &&
+      all.every((warning) => warning.includes('settings openAccounts=everywhere'))
+    );
   });
   expect(warnings.join()).toContain('settings openAccounts=everywhere');
   await untilAllAcceptHost('new.example');
@@ -216,9 +230,9 @@ it("keeps per-node URLs that appear only in each node's own file at bootstrap", 
   const fileOf = (id: string): string => join(folder, `${id}.config.json`);
   for (const id of IDS) {
     writeConfig({}, { dataDir: join(folder, 'second') });
-    const written = JSON.parse(readFileSync(config, 'utf8')) as { nodes: { id: string }[] };
-    const nodes = written.nodes.map((it) =>
-      it.id === id ? { ...it, publicUrl: `https://${id}.example` } : it,
+    const written = JSON.parse(readFileSync(configFile, 'utf8')) as { nodes: { id: string }[] };
+    const nodes = written.nodes.map((node) =>
+      node.id === id ? { ...node, publicUrl: `https://${id}.example` } : node,
     );
     writeFileSync(fileOf(id), JSON.stringify({ ...written, nodes }));
   }

@@ -33,6 +33,7 @@ it.each([
 });
 
 it('limitsCommandHint suggests the command for a limit that was raised in the file', () => {
+  // The last argument of `limitsCommandHint` holds the limits that the cluster uses now.
   const raised = configWith({ limits: { accounts: 5_000 } });
   expect(limitsCommandHint(raised, raised.limits, { accounts: 2 })).toContain('limits accounts=5000');
   expect(limitsCommandHint(raised, raised.limits, { accounts: 8_000 })).toBeNull();

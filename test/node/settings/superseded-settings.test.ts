@@ -1,6 +1,10 @@
 /*
  * Shared settings are stored in the cluster and override the configuration file. A stale value in the file is
  * only logged, but a fresh edit that has no effect raises a warning.
+ *
+ * The tests use one setting, the abuse limit `strangers.wrongPasswords`, whose default is 5. At first, both
+ * the file and the cluster have the value 7. `applyShared` delivers the cluster's values, and `alarms` holds
+ * the warnings shown in the status.
  */
 
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -26,6 +30,7 @@ let logged: { readonly level: number; readonly msg: string }[];
 const write = (wrongPasswords?: number, more: object = {}): void =>
   writeFileSync(file, JSON.stringify({ nodes: [NODE], strangers: { wrongPasswords }, ...more }));
 
+/** Changes the file of the running node. Without a value, the key is removed. */
 function edit(wrongPasswords?: number, more?: object): void {
   write(wrongPasswords, more);
   settings.read(readFileSync(file));
@@ -60,6 +65,9 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
+/**
+ * Expects no warning or error, but one log line saying that the cluster's value 4 has superseded the file's.
+ */
 function expectOnlyOutdatedLogLine(): void {
   expect(alarms.list).toEqual([]);
   expect(logged.filter(({ level }) => level >= ERROR_LEVEL)).toEqual([]);
@@ -83,6 +91,7 @@ describe('a value in the file that `conclave settings` has superseded', () => {
   });
 
   it('raises no warning on a new node that has copied the file', async () => {
+    // A new node has no saved record of what the file contained before.
     rmSync(join(folder, 'data/n1/notes'), { recursive: true });
     await restart(4);
     expectOnlyOutdatedLogLine();
