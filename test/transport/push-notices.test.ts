@@ -1,6 +1,12 @@
 /*
  * `PushNotices` decides who gets a push notification for a message, and when. Sent notifications are recorded
  * as `recipient: sender in conversation: text`.
+ *
+ * In a direct conversation, the conversation is named after the sender, as in `bob: ann in ann: hi`.
+ * `chat.type(name, line)` runs a line of the chat's protocol as that user. Each user starts online, with one
+ * push subscription.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `3|to|text` sends a message.
  */
 
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -10,6 +16,7 @@ import { PushNotices, type Sent } from '../../src/transport/push-notices.ts';
 import type { ExternalCommand } from '../../src/transport/pipe/submissions.ts';
 import { TypingUsers } from '../chat/conversations/typing-users.ts';
 
+/** A well-formed public key of a browser. `AUTH` is its authentication secret. */
 const KEY = `BA${'k'.repeat(85)}`;
 const AUTH = 'a'.repeat(22);
 const WALL_MS = Date.UTC(2026, 0, 31, 12);
@@ -19,11 +26,11 @@ let nowMs: number;
 let notifications: string[];
 let commands: ExternalCommand[];
 let warnings: string[];
-let serviceAnswers: Sent[];
+let nextSendResults: Sent[];
 let notices: PushNotices;
 
 beforeEach(() => {
-  [nowMs, notifications, commands, warnings, serviceAnswers] = [0, [], [], [], []];
+  [nowMs, notifications, commands, warnings, nextSendResults] = [0, [], [], [], []];
   chat = new TypingUsers('ann', 'bob', 'cleo');
   chat.asOperator({ kind: 'push', push: 'on', contact: '' });
   for (const name of ['ann', 'bob', 'cleo'])
@@ -33,7 +40,7 @@ beforeEach(() => {
     sender: {
       send: async ({ address }, { from, conversation, text }: PushNotice) => {
         notifications.push(`${address.split('/').at(-1)}: ${from} in ${conversation}: ${text}`);
-        return serviceAnswers.shift() ?? { kind: 'sent' };
+        return nextSendResults.shift() ?? { kind: 'sent' };
       },
     },
     submit: (body) => {
@@ -51,14 +58,19 @@ beforeEach(() => {
  * Runs a protocol line as this user, passes the new message to `PushNotices`, and advances time by `ms`.
  * Returns all notifications sent so far.
  */
-async function sendLine(name: string, line: string, ms = 0, before?: () => void): Promise<readonly string[]> {
+async function sendLine(
+  name: string,
+  line: string,
+  ms = 0,
+  beforeAdvancing?: () => void,
+): Promise<readonly string[]> {
   chat.type(name, line);
   notices.onMessage(messageId(chat.views.last));
-  before?.();
-  return pass(ms);
+  beforeAdvancing?.();
+  return advance(ms);
 }
 
-async function pass(ms: number): Promise<readonly string[]> {
+async function advance(ms: number): Promise<readonly string[]> {
   nowMs += ms;
   notices.poll();
   await new Promise((resolve) => {
@@ -73,7 +85,7 @@ describe('PushNotices for an offline user', () => {
   it('notifies of a direct message at once, and only once', async () => {
     logOut('bob');
     expect(await sendLine('ann', '3|bob|hi')).toEqual(['bob: ann in ann: hi']);
-    expect(await pass(60_000)).toHaveLength(1);
+    expect(await advance(60_000)).toHaveLength(1);
   });
 
   it('notifies of replies in threads that the user wrote in, unless they replied since', async () => {
@@ -83,11 +95,11 @@ describe('PushNotices for an offline user', () => {
     chat.type('bob', `reply|${first}|me`);
     expect(await sendLine('ann', `reply|${first}|thanks`)).toEqual([]);
     chat.type('bob', `reply|${first}|welcome`);
-    expect(await pass(60_000)).toEqual([]);
+    expect(await advance(60_000)).toEqual([]);
     logOut('bob');
     expect(await sendLine('ann', `reply|${first}|bring it`)).toEqual(['bob: ann in #tea: bring it']);
     // Cleo never wrote in the thread, so she is not notified.
-    expect(await pass(60_000)).toHaveLength(1);
+    expect(await advance(60_000)).toHaveLength(1);
   });
 
   it('shows the name of a file instead of its URL', async () => {
@@ -146,7 +158,7 @@ describe('PushNotices for an offline user', () => {
 describe('PushNotices for an online user', () => {
   it('notifies of a message that is still unread after 30 seconds', async () => {
     expect(await sendLine('ann', '3|bob|hi', 29_999)).toEqual([]);
-    expect(await pass(1)).toEqual(['bob: ann in ann: hi']);
+    expect(await advance(1)).toEqual(['bob: ann in ann: hi']);
   });
 
   it.each([
@@ -163,7 +175,7 @@ describe('PushNotices delivery', () => {
   it("creates the cluster's signing key once, and removes expired subscriptions", async () => {
     expect(commands.map(({ kind }) => kind)).toEqual(['sign-push']);
     logOut('bob');
-    serviceAnswers.push({ kind: 'gone' });
+    nextSendResults.push({ kind: 'gone' });
     await sendLine('ann', '3|bob|hi');
     expect(commands.at(-1)).toEqual({ kind: 'end-push', address: 'https://push.example/bob' });
     expect(await sendLine('ann', '3|bob|still there?')).toHaveLength(1);
@@ -190,29 +202,29 @@ describe('PushNotices delivery', () => {
 
   it('retries after the delay that the push service requests', async () => {
     logOut('bob');
-    serviceAnswers.push({ kind: 'later', afterMs: 20_000 });
+    nextSendResults.push({ kind: 'later', afterMs: 20_000 });
     expect(await sendLine('ann', '3|bob|hi')).toHaveLength(1);
-    expect(await pass(19_999)).toHaveLength(1);
-    expect(await pass(1)).toHaveLength(2);
+    expect(await advance(19_999)).toHaveLength(1);
+    expect(await advance(1)).toHaveLength(2);
   });
 
   it('logs that a service is unreachable, and retries', async () => {
     logOut('bob');
-    serviceAnswers.push({ kind: 'later', afterMs: 60_000, why: 'no route' });
+    nextSendResults.push({ kind: 'later', afterMs: 60_000, why: 'no route' });
     await sendLine('ann', '3|bob|hi');
     expect(warnings).toEqual(['no route']);
-    expect(await pass(60_000)).toHaveLength(2);
+    expect(await advance(60_000)).toHaveLength(2);
   });
 
   it('gives up after ten minutes, and throttles warnings about lost notifications', async () => {
     logOut('bob');
-    serviceAnswers.push(
+    nextSendResults.push(
       { kind: 'later', afterMs: 600_001 },
       { kind: 'lost', why: 'no way' },
       { kind: 'lost', why: 'no' },
     );
     await sendLine('ann', '3|bob|1');
-    expect(await pass(700_000)).toHaveLength(1);
+    expect(await advance(700_000)).toHaveLength(1);
     await sendLine('ann', '3|bob|2');
     await sendLine('ann', '3|bob|3');
     expect(warnings).toEqual(['no way']);
@@ -232,7 +244,7 @@ describe('PushNotices during quiet time', () => {
     expect(chat.type('bob', `profile|quiet|${UNTIL}`)).toBe(`[you are notified of nothing until ${UNTIL}]`);
     for (const text of ['one', 'two']) expect(await sendLine('ann', `3|bob|${text}`, 60_000)).toEqual([]);
     expect(await sendLine('cleo', '3|bob|hi', 60_000)).toEqual([]);
-    await pass(3_600_000);
+    await advance(3_600_000);
     expect(notifications.toSorted()).toEqual(['bob: ann in ann: two', 'bob: cleo in cleo: hi']);
   });
 
@@ -240,7 +252,7 @@ describe('PushNotices during quiet time', () => {
     chat.type('bob', `profile|quiet|${UNTIL}`);
     await sendLine('ann', '3|bob|one', 60_000);
     chat.type('bob', `read|ann|${chat.views.last}`);
-    expect(await pass(3_600_000)).toEqual([]);
+    expect(await advance(3_600_000)).toEqual([]);
   });
 
   it('notifies of a mention that is followed by many other messages', async () => {
@@ -248,11 +260,11 @@ describe('PushNotices during quiet time', () => {
     chat.typeAll('bob', 'join|#den', `profile|quiet|${UNTIL}`);
     await sendLine('ann', '3|#den|@bob the disk is full', 60_000);
     for (let count = 0; count < 120; count += 1) await sendLine('ann', '3|#den|good night', 1_000);
-    expect(await pass(60_000)).toEqual([]);
-    await pass(3_600_000);
+    expect(await advance(60_000)).toEqual([]);
+    await advance(3_600_000);
     // Looking up a room's Activity can take several turns of the event loop.
     await expect
-      .poll(() => pass(100), { timeout: 30_000 })
+      .poll(() => advance(100), { timeout: 30_000 })
       .toEqual(['bob: ann in #den: @bob the disk is full']);
   });
 
@@ -264,7 +276,7 @@ describe('PushNotices during quiet time', () => {
       await sendLine('ann', '3|bob|oops');
       chat.type('ann', `delete|${chat.views.last}`);
     }
-    expect(await pass(3_600_000)).toEqual(['bob: ann in ann: call me']);
+    expect(await advance(3_600_000)).toEqual(['bob: ann in ann: call me']);
   });
 
   it.each([
@@ -274,8 +286,8 @@ describe('PushNotices during quiet time', () => {
     chat.type('bob', start);
     expect(await sendLine('ann', '3|bob|one', 60_000)).toEqual([]);
     chat.type('bob', end);
-    expect(await pass(100)).toEqual(['bob: ann in ann: one']);
-    expect(await pass(4 * 3_600_000)).toHaveLength(1);
+    expect(await advance(100)).toEqual(['bob: ann in ann: one']);
+    expect(await advance(4 * 3_600_000)).toHaveLength(1);
   });
 
   it('notifies again after the user ends quiet time', async () => {

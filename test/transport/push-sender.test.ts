@@ -1,3 +1,10 @@
+/*
+ * `PushSender` delivers Web Push notifications, here to a local fake `PushService`. Its `notices` are the
+ * requests received, and `answers` are its next responses. `Browser` holds a subscription's keys, and
+ * decrypts. A send ends as `sent`, `later` (retry), `lost` (give up) or `gone` (the subscription has
+ * expired).
+ */
+
 import { createPublicKey, verify } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { accountIndex, messageId } from '../../src/chat/ids.ts';
@@ -32,11 +39,11 @@ const subscription = (address = service.addressOf('phone')) => ({
   auth: phone.auth,
   renewedMs: 0,
 });
-const rules = () => ({ key: KEY, contact: 'mailto:ops@example.org', services: [service.name] });
+const settings = () => ({ key: KEY, contact: 'mailto:ops@example.org', services: [service.name] });
 
 describe('PushSender', () => {
   it("encrypts a notification for its browser, and signs it with the cluster's VAPID key", async () => {
-    expect(await sender.send(subscription(), NOTIFICATION, rules())).toEqual({ kind: 'sent' });
+    expect(await sender.send(subscription(), NOTIFICATION, settings())).toEqual({ kind: 'sent' });
     const [notice] = service.notices;
     expect(phone.read(notice!.body)).toEqual(NOTIFICATION);
     expect(notice!.body.toString('latin1')).not.toContain('ann');
@@ -49,13 +56,14 @@ describe('PushSender', () => {
       aud: `https://${service.name}`,
       sub: 'mailto:ops@example.org',
     });
+    // The key is an uncompressed P-256 point: one marker byte, then x and y.
     const point = Buffer.from(key ?? '', 'base64url');
     const x = point.subarray(1, 33).toString('base64url');
     const y = point.subarray(33).toString('base64url');
     const publicKey = createPublicKey({ key: { kty: 'EC', crv: 'P-256', x, y }, format: 'jwk' });
     const signed = Buffer.from(`${head}.${claims}`);
-    const how = { key: publicKey, dsaEncoding: 'ieee-p1363' } as const;
-    expect(verify('sha256', signed, how, Buffer.from(signature, 'base64url'))).toBe(true);
+    const verifyOptions = { key: publicKey, dsaEncoding: 'ieee-p1363' } as const;
+    expect(verify('sha256', signed, verifyOptions, Buffer.from(signature, 'base64url'))).toBe(true);
   });
 
   it.each([
@@ -66,23 +74,23 @@ describe('PushSender', () => {
     [503, { kind: 'later', afterMs: 60_000 }],
   ])('maps the status %i to its outcome, without a second request', async (status, outcome) => {
     service.answers.push({ status, headers: { location: service.addressOf('elsewhere') } });
-    expect(await sender.send(subscription(), NOTIFICATION, rules())).toMatchObject(outcome);
+    expect(await sender.send(subscription(), NOTIFICATION, settings())).toMatchObject(outcome);
     expect(service.notices).toHaveLength(1);
   });
 
   it('sends nothing to a service until its Retry-After has passed', async () => {
     service.answers.push({ status: 429, headers: { 'retry-after': '20' } });
-    expect(await sender.send(subscription(), NOTIFICATION, rules())).toEqual({
+    expect(await sender.send(subscription(), NOTIFICATION, settings())).toEqual({
       kind: 'later',
       afterMs: 20_000,
     });
-    expect(await sender.send(subscription(), NOTIFICATION, rules())).toMatchObject({ kind: 'later' });
+    expect(await sender.send(subscription(), NOTIFICATION, settings())).toMatchObject({ kind: 'later' });
     expect(service.notices).toHaveLength(1);
   });
 
   it('caps Retry-After at one hour', async () => {
     service.answers.push({ status: 503, headers: { 'retry-after': '99999999' } });
-    expect(await sender.send(subscription(), NOTIFICATION, rules())).toEqual({
+    expect(await sender.send(subscription(), NOTIFICATION, settings())).toEqual({
       kind: 'later',
       afterMs: 3_600_000,
     });
@@ -90,9 +98,9 @@ describe('PushSender', () => {
 
   it('signs a new token after the clock is corrected', async () => {
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() - 24 * 3_600_000 });
-    await sender.send(subscription(), NOTIFICATION, rules());
+    await sender.send(subscription(), NOTIFICATION, settings());
     vi.useRealTimers();
-    await sender.send(subscription(), NOTIFICATION, rules());
+    await sender.send(subscription(), NOTIFICATION, settings());
     const expiryTimes = service.notices.map(({ headers }) => {
       const claims = /^vapid t=[^.]+\.([^.]+)/.exec(String(headers['authorization']))?.[1] ?? '';
       return (JSON.parse(Buffer.from(claims, 'base64url').toString()) as { exp: number }).exp * 1_000;
@@ -102,34 +110,34 @@ describe('PushSender', () => {
 
   it('resends without the text after a 413', async () => {
     service.answers.push({ status: 413 });
-    expect(await sender.send(subscription(), NOTIFICATION, rules())).toEqual({ kind: 'sent' });
+    expect(await sender.send(subscription(), NOTIFICATION, settings())).toEqual({ kind: 'sent' });
     expect(phone.read(service.notices[1]!.body)).toEqual({ ...NOTIFICATION, text: '' });
   });
 
   it('asks for a retry if the service is unreachable, and defers the next send without trying', async () => {
     const closedAddress = service.addressOf('phone');
-    const known = rules();
+    const settingsBeforeClose = settings();
     service.close();
-    expect(await sender.send(subscription(closedAddress), NOTIFICATION, known)).toEqual({
+    expect(await sender.send(subscription(closedAddress), NOTIFICATION, settingsBeforeClose)).toEqual({
       kind: 'later',
       afterMs: 60_000,
       why: expect.stringContaining('cannot be reached'),
     });
-    expect(await sender.send(subscription(closedAddress), NOTIFICATION, known)).toEqual({
+    expect(await sender.send(subscription(closedAddress), NOTIFICATION, settingsBeforeClose)).toEqual({
       kind: 'later',
       afterMs: expect.any(Number),
     });
   });
 
   it('keeps the payload of a long message below 4,096 bytes', async () => {
-    await sender.send(subscription(), { ...NOTIFICATION, text: '👍'.repeat(5_000) }, rules());
+    await sender.send(subscription(), { ...NOTIFICATION, text: '👍'.repeat(5_000) }, settings());
     expect(service.notices[0]!.body.length).toBeLessThan(4_096);
   });
 
   it.each(['👨‍👩‍👧‍👦', '🇩🇪', '"\u0301\u0301\u0301\u0301'])(
     'truncates by bytes without splitting the grapheme %s',
     async (grapheme) => {
-      await sender.send(subscription(), { ...NOTIFICATION, text: grapheme.repeat(500) }, rules());
+      await sender.send(subscription(), { ...NOTIFICATION, text: grapheme.repeat(500) }, settings());
       const { body } = service.notices[0]!;
       expect(body.length).toBeLessThanOrEqual(4_096);
       const { text } = phone.read(body) as typeof NOTIFICATION;
@@ -139,7 +147,7 @@ describe('PushSender', () => {
   );
 
   it('reports a subscription with an invalid key as gone', async () => {
-    expect(await sender.send({ ...subscription(), key: 'B'.repeat(87) }, NOTIFICATION, rules())).toEqual({
+    expect(await sender.send({ ...subscription(), key: 'B'.repeat(87) }, NOTIFICATION, settings())).toEqual({
       kind: 'gone',
     });
   });

@@ -1,6 +1,15 @@
 /*
  * Sends texts that are easy to mangle (markup, links, invisible characters) through each transport, and
  * checks that they arrive exactly as typed.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time.
+ *
+ * `IrcChat` is a chat server on real sockets. A client's `until` waits for the next matching line, and fails
+ * the test if none comes. It drops the colon before a one-word last parameter.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account and `3|to|text` sends a
+ * message. `hello|clientId|1` identifies a client, which then numbers its requests (`#1|…`). With `|device`,
+ * it is pushed all of its account's conversations.
  */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -12,6 +21,7 @@ import { IS_DEEP } from '../support/test-depth.ts';
 import { IrcChat, type IrcClient } from './irc/irc-harness.ts';
 import { PipeHarness, type SimulatedConnection } from './pipe/pipe-harness.ts';
 
+// `PLAIN` texts have no markup. Each entry of `MARKED` starts with a text that has markup or a link.
 const [PLAIN, MARKED] = [
   [...PLAIN_TEXTS, ...HIDDEN_SIGNS],
   [...MARKED_TEXTS, ...LINKED_TEXTS],
@@ -23,23 +33,24 @@ describe('message text over the pipe protocol', () => {
   chat.advance(10);
   const ann = chat.createUser('ann');
   const bob = chat.createUser('bob', chat.n2);
-  const page: SimulatedConnection = chat.n2.connect();
-  page.send(`hello|${'page'.padEnd(22, 'x')}|1|device`, '#1|1|eve', '#2|join|#hall');
+  const device: SimulatedConnection = chat.n2.connect();
+  device.send(`hello|${'page'.padEnd(22, 'x')}|1|device`, '#1|1|eve', '#2|join|#hall');
   ann.send('create|#hall');
   bob.send('join|#hall');
-  page.send('#3|join|#hall');
+  device.send('#3|join|#hall');
 
   it.each(ALL)('is unchanged in delivery, history and search: %s', (text) => {
     bob.read();
-    page.read();
+    device.read();
     ann.send(`3|#hall|${text}`);
     expect(bob.read()).toEqual([`ann in #hall: ${text}`]);
-    const [line = ''] = page.read();
+    const [line = ''] = device.read();
+    // The text is the seventh field of a pushed line, and may itself contain `|`.
     expect(decodeDeviceText(line.split('|').slice(6).join('|'))).toBe(text);
     expect(bob.send('history|#hall|1')[0]).toContain(` ann: ${text}]`);
     ann.send(`3|bob|${text}`);
     expect(bob.read()).toEqual([`ann: ${text}`]);
-    for (const word of text.split(/[\s|]+/).filter((it) => it !== ''))
+    for (const word of text.split(/[\s|]+/).filter((part) => part !== ''))
       expect(bob.send(`search|${word}|#hall`).join('\n'), word).toContain(` ann: ${text}]`);
   });
 
@@ -61,6 +72,7 @@ describe('message text over IRC', () => {
   afterAll(() => chat.stop());
 
   it('is unchanged in both directions', async () => {
+    // A normal run sends every twelfth text, and all those with invisible characters.
     const sample = ALL.filter((text, index) => IS_DEEP || HIDDEN_SIGNS.includes(text) || index % 12 === 0);
     for (const text of sample) {
       ann.send(`PRIVMSG bob :${text}`);

@@ -1,6 +1,9 @@
 /*
  * `StreamReader` writes server-sent events to one client. It may drop `replaceable` messages (samples), but
  * not `needed` ones.
+ *
+ * A sample is a periodic measurement, which the next one makes obsolete. `take` hands the reader a message to
+ * send.
  */
 
 import { expect, it } from 'vitest';

@@ -1,3 +1,8 @@
+/*
+ * `GET /events` streams a node's events to the cluster page as server-sent events. A slow reader may miss
+ * `replaceable` messages, but not `needed` ones.
+ */
+
 import { once } from 'node:events';
 import { get, type ClientRequest, type IncomingMessage } from 'node:http';
 import type { FastifyInstance } from 'fastify';
@@ -6,6 +11,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { addEventsRoute, type StreamListener } from '../../../src/transport/http/event-routes.ts';
 import { until } from '../../support/until.ts';
 
+/** The origin of a page that another node of this cluster serves. */
 const OWN_PAGE = 'http://localhost:8002';
 
 let app: FastifyInstance;
@@ -53,11 +59,11 @@ describe('GET /events', () => {
       text += chunk;
     });
     expect(response.headers['content-type']).toBe('text/event-stream');
-    await until('the first message is there', async () => text.includes('data: {"kind":"about"}\n\n'));
+    await until('the first message has arrived', async () => text.includes('data: {"kind":"about"}\n\n'));
     for (const listener of listeners) listener('{"kind":"sample"}', 'replaceable');
-    await until('the second one is there', async () => text.includes('data: {"kind":"sample"}\n\n'));
+    await until('the second message has arrived', async () => text.includes('data: {"kind":"sample"}\n\n'));
     requests[0]?.destroy();
-    await until('nobody reads any more', async () => listeners.size === 0);
+    await until('the reader is unsubscribed', async () => listeners.size === 0);
   });
 
   it("allows the origins of the cluster's nodes, and answers 403 to others", async () => {
@@ -72,7 +78,7 @@ describe('GET /events', () => {
     await Promise.all(Array.from({ length: 64 }, () => openStream()));
     expect((await openStream()).statusCode).toBe(503);
     requests[0]?.destroy();
-    await until('one has gone', async () => listeners.size === 63);
+    await until('one reader is unsubscribed', async () => listeners.size === 63);
     expect((await openStream()).statusCode).toBe(200);
   });
 });

@@ -1,3 +1,5 @@
+/* `fileInForm` extracts an uploaded file from a `multipart/form-data` request as a stream. */
+
 import { PassThrough } from 'node:stream';
 import type { IncomingMessage } from 'node:http';
 import fc from 'fast-check';
@@ -6,6 +8,7 @@ import { fileInForm } from '../../../src/transport/http/file-routes.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 
 const BOUNDARY = '----------------------------d74496d66958873e';
+/** The text of a form before and after the content of its file. */
 const FRAME = [
   `--${BOUNDARY}\r\nContent-Disposition: form-data; name="file"; filename="dot.png"\r\nContent-Type: image/png\r\n\r\n`,
   `\r\n--${BOUNDARY}--\r\n`,
@@ -15,11 +18,11 @@ const FRAME = [
  * Streams these chunks of a multipart form to `fileInForm`. Returns the bytes of the file, or the kind of
  * failure.
  */
-async function read(pieces: readonly Uint8Array[]): Promise<Buffer | 'no file' | 'broken'> {
+async function read(chunks: readonly Uint8Array[]): Promise<Buffer | 'no file' | 'broken'> {
   const stream = new PassThrough();
   const headers = { 'content-type': `multipart/form-data; boundary=${BOUNDARY}` };
   const found = fileInForm(Object.assign(stream, { headers }) as unknown as IncomingMessage);
-  for (const piece of pieces) stream.write(piece);
+  for (const piece of chunks) stream.write(piece);
   stream.end();
   const file = await found;
   if (file === null) return 'no file';
@@ -39,10 +42,11 @@ const toChunks = (bytes: Buffer, size: number): readonly Buffer[] =>
   );
 
 describe('fileInForm', () => {
+  // Random file contents, with pieces that resemble the boundary but never the boundary itself.
   const bytes = fc
     .array(fc.oneof(fc.uint8Array(), fc.constantFrom('\r\n', '--', BOUNDARY, `\r\n--${BOUNDARY.slice(1)}`)))
     .map((parts) => Buffer.concat(parts.map((part) => Buffer.from(part))))
-    .filter((it) => !it.includes(`--${BOUNDARY}`));
+    .filter((content) => !content.includes(`--${BOUNDARY}`));
 
   it('returns the exact bytes of the file for any chunk size', async () => {
     await fc.assert(
@@ -62,7 +66,7 @@ describe('fileInForm', () => {
         length,
         expect.stringMatching(/no file|broken/),
       ]);
-    const line = fc.constantFrom(
+    const formFragment = fc.constantFrom(
       '\r\n',
       '--',
       BOUNDARY,
@@ -76,7 +80,7 @@ describe('fileInForm', () => {
     );
     await fc.assert(
       fc.asyncProperty(
-        fc.array(fc.oneof(line, fc.string()), { maxLength: 40 }),
+        fc.array(fc.oneof(formFragment, fc.string()), { maxLength: 40 }),
         fc.integer({ min: 1, max: 300 }),
         async (lines, size) => {
           expect(await read(toChunks(Buffer.from(lines.join('')), size))).toBeDefined();

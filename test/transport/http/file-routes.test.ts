@@ -1,3 +1,9 @@
+/*
+ * Uploads and downloads over real HTTP, on a single node with a stub of the chat state. An upload needs a
+ * ticket: a signed, expiring token that names the file's ID and the account. A file can be downloaded once a
+ * message refers to it.
+ */
+
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
@@ -36,6 +42,7 @@ describe('file routes', () => {
   let folder: string;
   let store: FileStore;
   let server: HttpServer;
+  // The files that messages refer to, by ID.
   const sent = new Map<string, ReferencedFile>();
   /** Files whose messages other nodes have applied, and this node has not applied yet. */
   const notYetApplied: ReferencedFile[] = [];
@@ -95,7 +102,7 @@ describe('file routes', () => {
       body,
     });
   /** Uploads a file, marks it as attached to a message, and returns its URL. */
-  const send = async (name: string, body: Buffer<ArrayBuffer>, id: string): Promise<string> => {
+  const uploadAndAttach = async (name: string, body: Buffer<ArrayBuffer>, id: string): Promise<string> => {
     const file = (await (await upload(name, body, uploadTicketFor(id))).json()) as ReferencedFile & {
       path: string;
     };
@@ -115,12 +122,12 @@ describe('file routes', () => {
 
   it("sets the content type from a file's bytes, not from its name", async () => {
     await startServer();
-    const picture = await fetch(await send('evil.html', GIF, 'a'.repeat(32)));
+    const picture = await fetch(await uploadAndAttach('evil.html', GIF, 'a'.repeat(32)));
     expect([picture.headers.get('content-type'), picture.headers.get('content-disposition')]).toEqual([
       'image/gif',
       'inline',
     ]);
-    const page = await fetch(await send('cat.png', HTML, 'b'.repeat(32)));
+    const page = await fetch(await uploadAndAttach('cat.png', HTML, 'b'.repeat(32)));
     expect([page.headers.get('content-type'), page.headers.get('content-disposition')]).toEqual([
       'application/octet-stream',
       'attachment',
@@ -131,21 +138,21 @@ describe('file routes', () => {
 
   it('supports ranges, ETags and empty files, and answers 404 for a wrong file name', async () => {
     await startServer();
-    const url = await send('a b.txt', Buffer.from('0123456789'), 'c'.repeat(32));
+    const url = await uploadAndAttach('a b.txt', Buffer.from('0123456789'), 'c'.repeat(32));
     const part = await fetch(url, { headers: { range: 'bytes=2-4' } });
     expect([part.status, await part.text()]).toEqual([206, '234']);
     const etag = part.headers.get('etag') ?? '';
     expect((await fetch(url, { headers: { 'if-none-match': etag } })).status).toBe(304);
     expect((await fetch(url.replace('a%20b', 'invoice'))).status).toBe(404);
-    const empty = await fetch(await send('nothing', Buffer.alloc(0), 'd'.repeat(32)));
+    const empty = await fetch(await uploadAndAttach('nothing', Buffer.alloc(0), 'd'.repeat(32)));
     expect([empty.status, await empty.text()]).toEqual([200, '']);
   });
 
   it('resumes a download with conditional range requests', async () => {
     await startServer();
-    const url = await send('a.txt', Buffer.from('0123456789'), 'c'.repeat(32));
+    const url = await uploadAndAttach('a.txt', Buffer.from('0123456789'), 'c'.repeat(32));
     const etag = (await fetch(url)).headers.get('etag') ?? '';
-    const ask = async (headers: Record<string, string>): Promise<readonly [number, string]> => {
+    const fetchRange = async (headers: Record<string, string>): Promise<readonly [number, string]> => {
       const answer = await fetch(url, { headers: { range: 'bytes=5-', ...headers } });
       return [answer.status, await answer.text()];
     };
@@ -158,18 +165,18 @@ describe('file routes', () => {
       { 'if-unmodified-since': yesterday },
       { 'if-match': etag, 'if-unmodified-since': yesterday },
     ])
-      expect([condition, await ask(condition)]).toEqual([condition, [206, '56789']]);
-    expect((await ask({ 'if-match': '"other"' }))[0]).toBe(412);
+      expect([condition, await fetchRange(condition)]).toEqual([condition, [206, '56789']]);
+    expect((await fetchRange({ 'if-match': '"other"' }))[0]).toBe(412);
     // As many ranges as fit into one request.
-    expect(await ask({ range: `bytes=${'0-1,4-5,'.repeat(1_800)}0-1` })).toEqual([200, '0123456789']);
+    expect(await fetchRange({ range: `bytes=${'0-1,4-5,'.repeat(1_800)}0-1` })).toEqual([200, '0123456789']);
     for (const other of ['"other"', yesterday])
-      expect(await ask({ 'if-range': other })).toEqual([200, '0123456789']);
-    expect((await ask({ 'if-none-match': `W/${etag}` }))[0]).toBe(304);
+      expect(await fetchRange({ 'if-range': other })).toEqual([200, '0123456789']);
+    expect((await fetchRange({ 'if-none-match': `W/${etag}` }))[0]).toBe(304);
   });
 
   it('sandboxes every file, and allows the same origin only for playable video and audio', async () => {
     await startServer();
-    const url = await send('a', GIF, 'c'.repeat(32));
+    const url = await uploadAndAttach('a', GIF, 'c'.repeat(32));
     const policyOf = async (type: string): Promise<string> => {
       sent.set('c'.repeat(32), { ...sent.get('c'.repeat(32))!, type });
       const answer = await fetch(url);
@@ -183,10 +190,10 @@ describe('file routes', () => {
 
   it('catches up to serve a file whose message only other nodes have applied', async () => {
     await startServer();
-    const url = await send('a', GIF, ID);
+    const url = await uploadAndAttach('a', GIF, ID);
     notYetApplied.push(...sent.values());
     sent.clear();
-    const answers = await Promise.all([url, url, url].map((it) => fetch(it)));
+    const answers = await Promise.all([url, url, url].map((address) => fetch(address)));
     expect(answers.map(({ status }) => status)).toEqual([200, 200, 200]);
     expect((await fetch(url.replace(ID, 'b'.repeat(32)))).status).toBe(404);
   });
@@ -195,11 +202,12 @@ describe('file routes', () => {
     await startServer();
     expect((await upload('a', GIF, 'none')).status).toBe(401);
     expect((await upload('a', GIF, uploadTicketFor(ID, Date.now() - 1))).status).toBe(401);
+    // Change the account number in the ticket, which breaks its signature.
     expect((await upload('a', GIF, uploadTicketFor(ID).replace('.1.', '.2.'))).status).toBe(401);
     const banned = signUploadTicket(KEY, { id: ID, account: BANNED, untilMs: Date.now() + 60_000 });
     expect((await upload('a', GIF, banned)).status).toBe(403);
     expect((await upload('a', Buffer.alloc(MAX_BYTES + 1))).status).toBe(413);
-    await send('a', GIF, ID);
+    await uploadAndAttach('a', GIF, ID);
     expect((await upload('a', HTML)).status).toBe(409);
   });
 
@@ -245,15 +253,16 @@ describe('file routes', () => {
       `POST /files?name=a&ticket=${uploadTicketFor(id)} HTTP/1.1\r\nhost: localhost\r\ncontent-length: 1000\r\n\r\nbegun`,
     );
     const names = (): readonly string[] => readdirSync(join(folder, 'files'));
-    await until('it has begun', () => names().some((name) => name.startsWith(id)));
+    await until('the partial file exists', () => names().some((name) => name.startsWith(id)));
     socket.destroy();
-    await until('nothing is left', () => !names().some((name) => name.startsWith(id)));
+    await until('the partial file is removed', () => !names().some((name) => name.startsWith(id)));
   });
 
   it('rejects a new file with the code "full" if the disk is full', async () => {
     await startServer();
     await server.close();
     await store.close();
+    // The second argument is the disk space to leave free.
     const full = new FileFolder(join(folder, 'files'), Number.MAX_SAFE_INTEGER);
     await expect(full.begin(ID)).rejects.toMatchObject({ code: 'full' });
     await startServer();

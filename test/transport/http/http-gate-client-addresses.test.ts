@@ -1,6 +1,8 @@
 /*
  * `ClientAddresses` finds the address of a client, and trusts X-Forwarded-For only from configured or local
  * proxies.
+ *
+ * Trusted proxies are listed in the setting `strangers.httpProxies`.
  */
 
 import type { IncomingHttpHeaders } from 'node:http';
@@ -18,6 +20,7 @@ const addressOf = (remoteAddress: string, headers: IncomingHttpHeaders, localAdd
   addresses.of({ socket: { remoteAddress, localAddress }, headers, httpVersion: '1.1' });
 
 describe('ClientAddresses', () => {
+  // Each row is a label, the socket's address, the X-Forwarded-For header, and the expected client address.
   it.each([
     ['from a listed proxy', '10.0.0.7', '203.0.113.9', '203.0.113.9'],
     ['from a proxy in a listed public network', '203.0.113.70', '198.51.100.1', '198.51.100.1'],

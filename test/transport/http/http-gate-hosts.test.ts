@@ -1,3 +1,8 @@
+/*
+ * A node accepts only its own names in the Host and Origin headers, against DNS rebinding and cross-site
+ * requests. `HttpGate` takes the node's own host names, the nodes' URLs for browsers, and their direct URLs.
+ */
+
 import type { IncomingMessage } from 'node:http';
 import { describe, expect, it } from 'vitest';
 import { HttpGate, isAllowedHost } from '../../../src/transport/http/http-gate.ts';

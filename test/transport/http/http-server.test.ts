@@ -1,3 +1,8 @@
+/*
+ * The HTTP server of a node, with stubs for its status and admin functions. `inject` runs a request without a
+ * socket.
+ */
+
 import { once } from 'node:events';
 import { connect, type AddressInfo, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -173,7 +178,7 @@ describe('startHttpServer', () => {
   });
 
   /** Starts a server, sends it these raw bytes, and returns the whole response. */
-  const raw = async (request: string): Promise<string> => {
+  const sendRaw = async (request: string): Promise<string> => {
     const { port } = (await start(0)).address;
     const socket = connect(port, '127.0.0.1').setEncoding('latin1');
     let answer = '';
@@ -187,13 +192,13 @@ describe('startHttpServer', () => {
     'GET /readyz HTTP/1.0\r\nHost: balancer.example\r\n\r\n',
     'GET /readyz HTTP/1.1\r\nConnection: close\r\n\r\n',
   ])('answers health checks without a valid Host header: %j', async (request) => {
-    expect(await raw(request)).toMatch(/^HTTP\/1\.1 200 /);
+    expect(await sendRaw(request)).toMatch(/^HTTP\/1\.1 200 /);
   });
 
   it.each(['GET /status HTTP/1.0\r\n\r\n', 'GET /settings HTTP/1.1\r\nConnection: close\r\n\r\n'])(
     'answers 421 on other routes without a Host header: %j',
     async (request) => {
-      expect(await raw(request)).toMatch(/^HTTP\/1\.1 421 /);
+      expect(await sendRaw(request)).toMatch(/^HTTP\/1\.1 421 /);
     },
   );
 
@@ -202,14 +207,15 @@ describe('startHttpServer', () => {
     [17_000, 431],
   ])('limits headers to 16 KiB: %s bytes', async (bytes, status) => {
     const filler = `X-Filler: ${'a'.repeat(bytes)}`;
-    const answer = await raw(
+    const answer = await sendRaw(
       `GET /healthz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n${filler}\r\n\r\n`,
     );
     expect(answer.slice(0, 12)).toBe(`HTTP/1.1 ${status}`);
   });
 
   it('closes a connection after 100 requests', async () => {
-    const answers = await raw('GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(1_000));
+    const answers = await sendRaw('GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(1_000));
+    // 100 responses split the text into 101 parts.
     expect(answers.split('{"alive":true}')).toHaveLength(101);
   });
 

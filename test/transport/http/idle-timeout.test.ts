@@ -1,4 +1,9 @@
-/* The HTTP server closes idle connections. A slow route must answer in time or keep its connection open. */
+/*
+ * The HTTP server closes idle connections. A slow route must answer in time or keep its connection open.
+ *
+ * The first test calls every writing route on a node that is cut off from its cluster, and advances fake time
+ * to just before the timeout. By then each route must have called on the cluster once, and sent a response.
+ */
 
 import { createWriteStream, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,10 +30,10 @@ import { adminSourceWith } from './admin/stub-admin-source.ts';
 const CLOSED_AFTER_MS = 10_000;
 
 /** For the current request: how often the route called on other nodes, and the response body. */
-const seen = { asked: 0, answer: '' };
+const observed = { clusterCalls: 0, answer: '' };
 /** Starts false, as if the webhook had been created on another node. */
 let isHookKnown = false;
-const neverAnswer = (): void => void (seen.asked += 1);
+const neverAnswer = (): void => void (observed.clusterCalls += 1);
 
 /** A partitioned node, whose calls to the other nodes never complete. */
 const partitionedNode: HttpServerOptions = {
@@ -64,7 +69,7 @@ const partitionedNode: HttpServerOptions = {
 };
 
 /** Runs enough event loop turns for a request to reach its route. */
-async function turns(): Promise<void> {
+async function runEventLoop(): Promise<void> {
   for (let turn = 0; turn < 20; turn++) await new Promise(setImmediate);
 }
 
@@ -109,25 +114,27 @@ describe('HTTP idle timeout', () => {
       if (url.startsWith('/import')) continue;
       // Restart permits and links to the replay involve no other node.
       if (url.endsWith('/restart') || url.startsWith('/replay')) continue;
-      Object.assign(seen, { asked: 0, answer: '' });
+      Object.assign(observed, { clusterCalls: 0, answer: '' });
+      // Fill in the route's parameters.
       const path = url.replace(':number', '1').replace(/:[a-z]+/g, 'zoe');
       void app
         .inject({ method: method as 'POST', url: path, payload: BODIES[name] ?? {} })
-        .then(({ body }) => (seen.answer = body));
-      await turns();
+        .then(({ body }) => (observed.answer = body));
+      await runEventLoop();
       // Wait in real time for password hashing. The two excluded routes wait for a fake timer first.
       if (!['/hooks/:code', '/limits'].includes(url))
-        while (seen.asked === 0 && seen.answer === '') await turns();
+        while (observed.clusterCalls === 0 && observed.answer === '') await runEventLoop();
       for (let ms = 100; ms < CLOSED_AFTER_MS; ms += 100) {
         await vi.advanceTimersByTimeAsync(100);
-        await turns();
+        await runEventLoop();
       }
-      expect([name, seen]).toEqual([name, { asked: 1, answer: expect.stringMatching(/./) }]);
+      expect([name, observed]).toEqual([name, { clusterCalls: 1, answer: expect.stringMatching(/./) }]);
     }
   });
 
   // Uses real delays of more than ten seconds.
   it.runIf(IS_DEEP)('does not cut off a slow backup, file download or mail server check', async () => {
+    // Each of the three operations below takes 12 seconds, which is longer than the idle timeout.
     const folder = mkdtempSync(join(tmpdir(), 'conclave-silences-'));
     const bytes = Buffer.from('the whole chat');
     const snapshot = {

@@ -1,4 +1,10 @@
-/* Tests the routes for single sign-on (`/login`) and for links in emails (`/mail`). */
+/*
+ * Tests the routes for single sign-on (`/login`) and for links in emails (`/mail`).
+ *
+ * A sign-in starts at `/login?for=HASH`, goes to the identity provider (a real OpenID Connect server in this
+ * process), and returns to `/login/done`. That redirects to `/#entry=TICKET`, with a signed login ticket.
+ * `/mail/confirm` confirms an email address, and `/mail/end` unsubscribes.
+ */
 
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Provider } from '../../../src/chat/state/login-and-mail.ts';
@@ -11,6 +17,7 @@ import { adminSourceWith } from './admin/stub-admin-source.ts';
 import { statusWith } from './stub-status.ts';
 
 const SITE = 'https://chat.example.com';
+/** A secret of the browser tab that starts a sign-in. The login ticket is valid only together with it. */
 const TAB_CODE = 'the code of a tab';
 
 let identityProvider: CertifiedProvider;
@@ -20,7 +27,7 @@ beforeEach(async () => {
 afterEach(() => identityProvider.close());
 
 /** Builds one of several nodes that share a public URL. Commands from email links end with `outcome`. */
-function node(provider: Partial<Provider> = {}, outcome: TaskOutcome = 'done') {
+function createNode(provider: Partial<Provider> = {}, outcome: TaskOutcome = 'done') {
   const { issuer } = identityProvider;
   const submitted: string[] = [];
   const logins = new SingleSignOn({
@@ -44,10 +51,10 @@ function node(provider: Partial<Provider> = {}, outcome: TaskOutcome = 'done') {
     admin: adminSourceWith(),
     logins,
     mail: {
-      resolveLink: (what, loginTicket) =>
+      resolveLink: (action, loginTicket) =>
         loginTicket === 'good'
           ? {
-              confirmText: `${what}?`,
+              confirmText: `${action}?`,
               button: 'Yes <b>',
               doneText: 'Done.',
               body: { kind: 'mailed', account: 7 as never, upTo: 0 },
@@ -68,25 +75,28 @@ function node(provider: Partial<Provider> = {}, outcome: TaskOutcome = 'done') {
 }
 
 test('redirects to the identity provider, and completes the sign-in once on any node', async () => {
-  const [one, other] = [node(), node()];
-  const begun = await one.get(`/login?for=${hashOf(TAB_CODE)}`);
-  expect(begun.statusCode).toBe(302);
-  const header = String(begun.headers['set-cookie']);
-  expect(header).toMatch(
+  const [one, other] = [createNode(), createNode()];
+  const redirect = await one.get(`/login?for=${hashOf(TAB_CODE)}`);
+  expect(redirect.statusCode).toBe(302);
+  const setCookie = String(redirect.headers['set-cookie']);
+  expect(setCookie).toMatch(
     /^conclave-login=[\w-]+; Path=\/login; Max-Age=600; HttpOnly; SameSite=Lax; Secure$/,
   );
-  const callbackUrl = await new LoginBrowser(identityProvider.ca).visit(String(begun.headers.location), SITE);
-  const done = await other.get(callbackUrl.slice(SITE.length), `theme=dark; ${header.split(';')[0]}`);
+  const callbackUrl = await new LoginBrowser(identityProvider.ca).visit(
+    String(redirect.headers.location),
+    SITE,
+  );
+  const done = await other.get(callbackUrl.slice(SITE.length), `theme=dark; ${setCookie.split(';')[0]}`);
   expect(done.statusCode).toBe(302);
   const [, loginTicket = ''] = /^\/#entry=(.+)$/.exec(String(done.headers.location)) ?? [];
   expect(other.logins.verifyLoginTicket(loginTicket, TAB_CODE)).toMatchObject({ name: 'ann' });
   expect(done.headers['referrer-policy']).toBe('no-referrer');
-  const again = await one.get(callbackUrl.slice(SITE.length), header.split(';')[0]);
+  const again = await one.get(callbackUrl.slice(SITE.length), setCookie.split(';')[0]);
   expect([again.statusCode, again.headers.location]).toEqual([403, undefined]);
 });
 
 test('completes concurrent sign-ins from two tabs', async () => {
-  const { get } = node();
+  const { get } = createNode();
   let cookie = '';
   const open = async (url: string): Promise<string> => {
     const { headers } = await get(url, cookie);
@@ -101,17 +111,23 @@ test('completes concurrent sign-ins from two tabs', async () => {
 });
 
 test('shows a refused user the reason, with HTML escaped', async () => {
-  const { get } = node({ only: 'groups=<b>chat' });
-  const begun = await get(`/login?for=${hashOf(TAB_CODE)}`);
-  const callbackUrl = await new LoginBrowser(identityProvider.ca).visit(String(begun.headers.location), SITE);
-  const done = await get(callbackUrl.slice(SITE.length), String(begun.headers['set-cookie']).split(';')[0]);
+  const { get } = createNode({ only: 'groups=<b>chat' });
+  const redirect = await get(`/login?for=${hashOf(TAB_CODE)}`);
+  const callbackUrl = await new LoginBrowser(identityProvider.ca).visit(
+    String(redirect.headers.location),
+    SITE,
+  );
+  const done = await get(
+    callbackUrl.slice(SITE.length),
+    String(redirect.headers['set-cookie']).split(';')[0],
+  );
   expect(done.statusCode).toBe(403);
   expect(done.body).toContain('only admits users with groups=&lt;b&gt;chat');
   expect(done.headers['content-security-policy']).toContain("default-src 'none'");
 });
 
 test('answers 503 with alternatives while the identity provider is down', async () => {
-  const { get } = node();
+  const { get } = createNode();
   identityProvider.close();
   const reply = await get(`/login?for=${hashOf(TAB_CODE)}`);
   expect(reply.statusCode).toBe(503);
@@ -123,12 +139,12 @@ test('answers 503 with alternatives while the identity provider is down', async 
 test.each(['/login', '/login?for=x', `/login?for=${'x'.repeat(44)}`, '/login?for=a&for=b'])(
   'answers 400 to %s',
   async (url) => {
-    expect((await node().get(url)).statusCode).toBe(400);
+    expect((await createNode().get(url)).statusCode).toBe(400);
   },
 );
 
 test('rate-limits failed callbacks to /login/done', async () => {
-  const { get } = node();
+  const { get } = createNode();
   const replies: number[] = [];
   for (let i = 0; i < 25; i += 1) replies.push((await get('/login/done?code=x&state=y')).statusCode);
   expect(replies.slice(0, 20)).toEqual(Array.from({ length: 20 }, () => 403));
@@ -136,20 +152,23 @@ test('rate-limits failed callbacks to /login/done', async () => {
 });
 
 test('allows many successful sign-ins from one address', async () => {
-  const { get } = node();
+  const { get } = createNode();
   for (let i = 0; i < 15; i += 1) {
-    const begun = await get(`/login?for=${hashOf(TAB_CODE)}`);
+    const redirect = await get(`/login?for=${hashOf(TAB_CODE)}`);
     const callbackUrl = await new LoginBrowser(identityProvider.ca).visit(
-      String(begun.headers.location),
+      String(redirect.headers.location),
       SITE,
     );
-    const done = await get(callbackUrl.slice(SITE.length), String(begun.headers['set-cookie']).split(';')[0]);
+    const done = await get(
+      callbackUrl.slice(SITE.length),
+      String(redirect.headers['set-cookie']).split(';')[0],
+    );
     expect(done.headers.location).toMatch(/^\/#entry=/);
   }
 });
 
 test('rate-limits the commands submitted through an email link', async () => {
-  const { app, submitted } = node();
+  const { app, submitted } = createNode();
   const confirm = async () => (await app.inject({ method: 'POST', url: '/mail/end?ticket=good' })).statusCode;
   const replies: number[] = [];
   for (let i = 0; i < 20; i += 1) replies.push(await confirm());
@@ -159,20 +178,20 @@ test('rate-limits the commands submitted through an email link', async () => {
 
 test.each(['confirm', 'end'])(
   '/mail/%s asks for confirmation on GET, and acts only on POST',
-  async (what) => {
-    const { app, get, submitted } = node();
-    const confirmPage = await get(`/mail/${what}?ticket=good`);
+  async (action) => {
+    const { app, get, submitted } = createNode();
+    const confirmPage = await get(`/mail/${action}?ticket=good`);
     expect(confirmPage.body).toContain(
-      `<p>${what}?</p><form method="post"><button>Yes &lt;b&gt;</button></form>`,
+      `<p>${action}?</p><form method="post"><button>Yes &lt;b&gt;</button></form>`,
     );
     expect(submitted).toEqual([]);
     const form = { 'content-type': 'application/x-www-form-urlencoded' };
     const payload = 'List-Unsubscribe=One-Click';
     const post = (url: string, to = app) => to.inject({ method: 'POST', url, payload, headers: form });
-    expect((await post(`/mail/${what}?ticket=good`)).body).toContain('<p>Done.</p>');
+    expect((await post(`/mail/${action}?ticket=good`)).body).toContain('<p>Done.</p>');
     expect(submitted).toEqual(['mailed']);
-    expect((await post(`/mail/${what}?ticket=good`, node({}, 'refused').app)).statusCode).toBe(503);
-    for (const url of [`/mail/${what}`, `/mail/${what}?ticket=bad`]) {
+    expect((await post(`/mail/${action}?ticket=good`, createNode({}, 'refused').app)).statusCode).toBe(503);
+    for (const url of [`/mail/${action}`, `/mail/${action}?ticket=bad`]) {
       expect((await get(url)).statusCode).toBe(404);
       expect((await post(url)).statusCode).toBe(404);
     }
@@ -180,7 +199,7 @@ test.each(['confirm', 'end'])(
 );
 
 test('shows the page of an email link in the language of the browser', async () => {
-  const { app } = node();
+  const { app } = createNode();
   const headers = { 'accept-language': 'fr-CH, fr;q=0.9' };
   const { body } = await app.inject({ url: '/mail/end?ticket=bad', headers });
   expect(body).toMatch(/<html lang="fr">.*Ce lien est invalide/);

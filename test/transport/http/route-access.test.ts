@@ -1,5 +1,8 @@
 /*
  * Every HTTP route declares who may use it (`admits`): anyone, programs on the node's own host, or operators.
+ *
+ * Without a cluster secret, a node trusts programs on its own host. With a secret, it trusts only callers
+ * with a key, such as `holderKey`, which is derived from the secret.
  */
 
 import { once } from 'node:events';
@@ -38,13 +41,13 @@ function documentedRoutes(): Readonly<Record<string, Admits | undefined>> {
   const rows = HTTP_DOCS.split('\n').filter((line) => line.startsWith('| `'));
   return Object.fromEntries(
     rows.flatMap((row) => {
-      const [, requests = '', , from = ''] = row.split('|').map((cell) => cell.trim());
+      const [, requests = '', , accessLabel = ''] = row.split('|').map((cell) => cell.trim());
       let method = '';
       return Array.from(
         requests.matchAll(/`(?:([A-Z]+) )?([/*][^`?]*)/g),
         ([, explicitMethod, path = '']) => {
           method = explicitMethod ?? method;
-          return [`${method} ${path}`, ACCESS_BY_DOCS_LABEL[from]];
+          return [`${method} ${path}`, ACCESS_BY_DOCS_LABEL[accessLabel]];
         },
       );
     }),
@@ -55,11 +58,11 @@ function documentedRoutes(): Readonly<Record<string, Admits | undefined>> {
  * Normalizes path parameters, so that `/people/:name` (code) and `/people/NAME` (docs) both become
  * `/people/:`.
  */
-const normalizeParams = <It>(routes: Readonly<Record<string, It>>): Readonly<Record<string, It>> =>
+const normalizeParams = <Value>(routes: Readonly<Record<string, Value>>): Readonly<Record<string, Value>> =>
   Object.fromEntries(
-    Object.entries(routes).map(([route, it]) => [
+    Object.entries(routes).map(([route, value]) => [
       route.replaceAll(/(?<=\/):?[A-Za-z]+(?=\/|$)/g, (part) => (/^:|^[A-Z]+$/.test(part) ? ':' : part)),
-      it,
+      value,
     ]),
   );
 
@@ -151,14 +154,14 @@ async function getsThrough(app: FastifyInstance, route: Route, caller: Caller): 
 
 /** Returns the access levels whose routes admit the caller, and checks that all routes of a level agree. */
 async function accessLevelsFor(app: FastifyInstance, caller: Caller): Promise<ReadonlySet<Admits>> {
-  const open = new Map<Admits, Set<boolean>>();
+  const admittedByLevel = new Map<Admits, Set<boolean>>();
   // Skips `*`, which rebuilds the pages from source for each request, and the event stream.
   for (const route of routes.filter(({ url }) => url !== '*' && url !== '/events')) {
-    const answers = open.get(route.admits) ?? new Set();
-    open.set(route.admits, answers.add(await getsThrough(app, route, caller)));
+    const answers = admittedByLevel.get(route.admits) ?? new Set();
+    admittedByLevel.set(route.admits, answers.add(await getsThrough(app, route, caller)));
   }
-  for (const [admits, answers] of open) expect([admits, answers.size]).toEqual([admits, 1]);
-  return new Set([...open].filter(([, answers]) => answers.has(true)).map(([admits]) => admits));
+  for (const [admits, answers] of admittedByLevel) expect([admits, answers.size]).toEqual([admits, 1]);
+  return new Set([...admittedByLevel].filter(([, answers]) => answers.has(true)).map(([admits]) => admits));
 }
 
 it('docs/http.md lists every route with its access level', () => {
@@ -212,6 +215,7 @@ it('refuses cross-site subresource requests on every route', async () => {
 describe('route access over real connections', () => {
   const secret = newSecret();
   let server: HttpServer;
+  // How often the server has reported a request that seems to come through a proxy.
   let proxied = 0;
   let adminRequestCount = 0;
 
@@ -258,6 +262,7 @@ describe('route access over real connections', () => {
       timeoutMs: 10_000,
       credentials,
     });
+    // 409 comes from the route itself, because the stub has no users. A normalized path would not reach it.
     expect(status).toBe(409);
   });
 
@@ -277,18 +282,18 @@ describe('route access over real connections', () => {
     const maxBytes = 16 * 2 ** 20;
     const piece = Buffer.alloc(64 * 1_024, 'a');
     const paths = [
-      ...routes.filter(({ method }) => method !== 'GET').map((it) => `${it.method} ${urlOf(it)}`),
+      ...routes.filter(({ method }) => method !== 'GET').map((route) => `${route.method} ${urlOf(route)}`),
       'GET /status',
       'POST /status',
       'POST /nowhere',
       'POST /%zz',
       'POST /files?ticket=none&name=a',
     ];
-    const heads = paths.flatMap((path) => [
+    const requestHeads = paths.flatMap((path) => [
       `${path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999999\r\n\r\n`,
       `${path} HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\nfffffffff\r\n`,
     ]);
-    heads.push(
+    requestHeads.push(
       'POST /files HTTP/1.1\r\nHost: evil.example\r\nContent-Length: 99999999999\r\n\r\n',
       'GET /pipe HTTP/1.1\r\nHost: evil.example\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n',
     );
@@ -309,9 +314,9 @@ describe('route access over real connections', () => {
       return [sent, answer.slice(0, 13)];
     };
     // The server closes the oldest of more than 64 connections.
-    for (let first = 0; first < heads.length; first += 32)
+    for (let first = 0; first < requestHeads.length; first += 32)
       await Promise.all(
-        heads.slice(first, first + 32).map(async (head) => {
+        requestHeads.slice(first, first + 32).map(async (head) => {
           const [sent, answer] = await flood(head);
           expect([head, answer]).toEqual([head, expect.stringMatching(/^HTTP\/1\.1 [245]/)]);
           expect([head, sent <= maxBytes]).toEqual([head, true]);

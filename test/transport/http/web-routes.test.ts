@@ -1,3 +1,8 @@
+/*
+ * Tests the routes that serve the web pages and their assets. The Content Security Policy (CSP) must let a
+ * page connect to every node, so that it can fail over.
+ */
+
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import fastify from 'fastify';
 import { expect, it } from 'vitest';
@@ -7,6 +12,7 @@ import { addWebRoutes, createSiteLoader } from '../../../src/transport/http/web-
 
 const script = Buffer.from('say("hello");'.repeat(20));
 const nodes: SiteNode[] = [{ id: 'n1', url: 'http://10.0.0.1:8001' }];
+/** Serves a tiny fake site. The server replaces `<!-- facts -->` with meta tags that describe the cluster. */
 const appWith = (
   known: readonly SiteNode[] = nodes,
   registration: Registration = 'open',

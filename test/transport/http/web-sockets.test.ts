@@ -1,6 +1,9 @@
 /*
  * Tests the two WebSocket endpoints: `/pipe` (the chat's line protocol) and `/events` (the stream for the
  * cluster page).
+ *
+ * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account, `2|pattern` searches
+ * accounts, and `3|to|text` sends a message. An account's ID is its name followed by `123`.
  */
 
 import { EventEmitter, once } from 'node:events';
@@ -22,6 +25,7 @@ let port: number;
 let readers = 0;
 
 beforeAll(async () => {
+  // A real chat server, on version 1 of the chat rules and with at most 8 connections.
   node = await serveChat(1, 8);
   server = createServer();
   const nodes = [
@@ -151,15 +155,17 @@ it('streams /events to 64 WebSockets, and closes further ones with 1013', async 
   expect(first.map(([json]) => json.toString())).toEqual(pages.map(() => '{"kind":"about"}'));
   expect(await once(open({}, '/events'), 'close')).toEqual([1013, expect.anything()]);
   for (const page of pages) page.close();
-  await until('nobody reads any more', async () => readers === 0);
+  await until('all readers are unsubscribed', async () => readers === 0);
 });
 
 it('LivenessCheck distinguishes a slow reader from a dead connection', () => {
+  // It is checked every 20 seconds, and returns `there` (alive) or `gone` (dead).
   const liveness = new LivenessCheck(20_000);
   // 385 kB are in transit at 8 kB a second, and the ping is queued behind them.
   for (let turn = 0; turn < 3; turn += 1)
     expect(liveness.check({ bytesRead: 500, bytesWritten: 385_000 })).toBe('there');
   liveness.onPong(385_000);
+  // After the pong, one check without any bytes read means that the connection is dead.
   expect(liveness.check({ bytesRead: 510, bytesWritten: 385_010 })).toBe('there');
   expect(liveness.check({ bytesRead: 510, bytesWritten: 385_020 })).toBe('gone');
 });

@@ -1,3 +1,9 @@
+/*
+ * Incoming webhooks accept Slack's message format. These tests check how a request body becomes the text of
+ * one chat message. The color of an attachment becomes an emoji such as 🔴. `webhookText(messages, maxBytes)`
+ * must do bounded work, which some tests measure by counting reads of a getter.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { webhookText } from '../../../src/chat/text/slack-text.ts';
 import { decodeBody } from '../../../src/transport/http/webhook-forms.ts';
@@ -156,45 +162,49 @@ describe('postedText', () => {
   });
 
   it('stops reading a large message once the text is full', () => {
-    let read = 0;
+    let readCount = 0;
     const field = (): object => ({
       title: 'host',
       get value() {
-        read += 1;
-        return `db${read}`;
+        readCount += 1;
+        return `db${readCount}`;
       },
     });
     const section = (): object => ({ type: 'section', text: field() });
-    const many = <It>(make: () => It): readonly It[] => Array.from({ length: 15_500 }, make);
+    const many = <Item>(make: () => Item): readonly Item[] => Array.from({ length: 15_500 }, make);
     for (const body of [
       { attachments: [{ fields: many(field) }] },
       { attachments: many(() => ({ fields: [field()] })) },
       { text: 'x', blocks: many(section) },
       { attachments: many(() => ({ blocks: [section()] })) },
     ]) {
-      read = 0;
+      readCount = 0;
       expect(Buffer.byteLength(webhookText([body], 8_000))).toBeGreaterThan(7_000);
-      expect(read).toBeLessThan(3_000);
+      expect(readCount).toBeLessThan(3_000);
     }
   });
 
   it('reads a bounded number of blocks, even if they are empty', () => {
-    let read = 0;
+    let readCount = 0;
     const emptyBlock = (): object => ({
       get type() {
-        read += 1;
+        readCount += 1;
         return 'section';
       },
     });
     const many = Array.from({ length: 20_000 }, emptyBlock);
     expect(webhookText([{ blocks: many, attachments: [{ blocks: many }] }], 8_000)).toBe('');
     expect(
-      webhookText([{ blocks: [{ type: 'section', parts: many.map((it) => ({ elements: [it] })) }] }], 8_000),
+      webhookText(
+        [{ blocks: [{ type: 'section', parts: many.map((block) => ({ elements: [block] })) }] }],
+        8_000,
+      ),
     ).toBe('');
-    expect(read).toBeLessThan(10_000);
+    expect(readCount).toBeLessThan(10_000);
   });
 
   it('shares one budget among all messages and texts of a body', async () => {
+    // The text `late` comes after the work budget is used up, so it is dropped.
     const messages = Array.from({ length: 20_000 }, () => ({}));
     expect(await textOf(JSON.stringify([...messages, { text: 'late' }]))).toBe('');
     const padding = { text: `${' '.repeat(39_000)}x` };
@@ -218,10 +228,10 @@ describe('postedText', () => {
 
   it('truncates the text to 8,000 bytes at a character boundary', async () => {
     for (const text of ['x'.repeat(9_000), `x${'é'.repeat(9_000)}`, '👍'.repeat(9_000)]) {
-      const cut = await textOf(text);
-      expect(Buffer.byteLength(cut)).toBeLessThanOrEqual(8_000);
-      expect(Buffer.byteLength(cut)).toBeGreaterThan(7_990);
-      expect(text.startsWith(cut.slice(0, -1))).toBe(true);
+      const truncated = await textOf(text);
+      expect(Buffer.byteLength(truncated)).toBeLessThanOrEqual(8_000);
+      expect(Buffer.byteLength(truncated)).toBeGreaterThan(7_990);
+      expect(text.startsWith(truncated.slice(0, -1))).toBe(true);
     }
   });
 });

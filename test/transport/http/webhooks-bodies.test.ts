@@ -1,3 +1,9 @@
+/*
+ * Scripts and services post to a webhook in many formats: Slack JSON, other JSON, forms and plain text. These
+ * tests check which text reaches the chat. `xoxb-1` stands for a Slack token, which must never be posted.
+ * `@all (here)` is the chat's form of Slack's `@here`.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
@@ -33,6 +39,7 @@ async function post(body: string | Buffer | object, type = FORM, account = 'ann'
 
 type Part = readonly [name: string, value: string, filename?: string];
 
+/** Builds a `multipart/form-data` body with the boundary of `MULTIPART`. */
 function multipart(...parts: readonly Part[]): string {
   const written = parts.map(([name, value, filename]) => {
     const file = filename === undefined ? '' : `; filename="${filename}"`;
@@ -180,9 +187,9 @@ describe('webhook forms', () => {
   });
 
   it('answers 400 to a multipart form that is cut off or has too many parts', async () => {
-    const cut = multipart(['token', 'xoxb-1'], ['text', 'hello']).slice(0, -14);
+    const truncated = multipart(['token', 'xoxb-1'], ['text', 'hello']).slice(0, -14);
     const many = multipart(...Array.from({ length: 3_000 }, (): Part => ['a', 'b']));
-    for (const body of [cut, many]) expect(await post(body, MULTIPART)).toMatch(/^400 .*form/);
+    for (const body of [truncated, many]) expect(await post(body, MULTIPART)).toMatch(/^400 .*form/);
   });
 
   it.each([
@@ -245,8 +252,8 @@ describe('webhook text in Slack’s format', () => {
     ['#439FE0', ''],
     ['#808080', ''],
     ['constructor', ''],
-  ])('shows the color %s at the end of the first line', async (color, mark) => {
-    expect(await post({ attachments: [{ color, text: 'build 12\nmain' }] })).toBe(`build 12${mark}\nmain`);
+  ])('shows the color %s at the end of the first line', async (color, emoji) => {
+    expect(await post({ attachments: [{ color, text: 'build 12\nmain' }] })).toBe(`build 12${emoji}\nmain`);
   });
 
   it('shows the color outside code, and if the attachment only repeats the text', async () => {

@@ -1,3 +1,8 @@
+/*
+ * An incoming webhook posts to a room whatever is sent to `/hooks/CODE`, where the code is its secret. These
+ * tests check the HTTP responses, with a stub in place of the chat.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { refused, type ChatResult } from '../../../src/chat/state/result.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
@@ -8,6 +13,7 @@ import { statusWith } from './stub-status.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
 
 const CODE = 'a-code-that-nobody-guesses';
+/** The chat's result for a successful post. */
 const POSTED: ChatResult = {
   kind: 'done',
   action: 'noticed',
@@ -21,7 +27,7 @@ const POSTED: ChatResult = {
  * Builds a node with one webhook. `answer` is the outcome of every post. With `'unavailable'`, the node is
  * out of date and cannot look up the code.
  */
-function node(answer: readonly [TaskOutcome, ChatResult?] = ['done', POSTED], lookup?: 'unavailable') {
+function createNode(answer: readonly [TaskOutcome, ChatResult?] = ['done', POSTED], lookup?: 'unavailable') {
   const texts: unknown[] = [];
   const hooks: HookSource = {
     views: () => ({
@@ -51,14 +57,14 @@ const FORM = { 'content-type': 'application/x-www-form-urlencoded' };
 
 describe('POST /hooks/CODE', () => {
   it('answers "ok" as text/html, which Alertmanager and Grafana require for success', async () => {
-    const { texts, post } = node();
+    const { texts, post } = createNode();
     const reply = await post({ text: 'disk full' });
     expect([reply.statusCode, reply.body, reply.headers['content-type']]).toEqual([200, 'ok', 'text/html']);
     expect(texts).toEqual(['disk full']);
   });
 
   it('accepts any content type and any Host header', async () => {
-    const { texts, post } = node();
+    const { texts, post } = createNode();
     await post('by curl', { ...FORM, host: 'chat.internal' });
     await post('by a script', { 'content-type': 'text/plain' });
     await post('by something', { 'content-type': 'application/octet-stream' });
@@ -66,7 +72,7 @@ describe('POST /hooks/CODE', () => {
   });
 
   it('accepts malformed JSON and plain text sent as application/json', async () => {
-    const { texts, post } = node();
+    const { texts, post } = createNode();
     const json = { 'content-type': 'application/json' };
     await post('{"text": "no backup:\ndisk full"}', json);
     await post('no backup tonight', json);
@@ -75,8 +81,9 @@ describe('POST /hooks/CODE', () => {
   });
 
   it('answers 503 without submitting when a webhook far exceeds its rate limit', async () => {
-    const { texts, post } = node();
+    const { texts, post } = createNode();
     const replies = await Promise.all(Array.from({ length: 150 }, () => post('x', FORM)));
+    // The chat allows a burst of 60. The node itself stops submitting at twice that number.
     expect(texts).toHaveLength(120);
     const { statusCode, body } = replies.at(-1)!;
     expect([statusCode, body]).toEqual([
@@ -86,13 +93,13 @@ describe('POST /hooks/CODE', () => {
   });
 
   it('accepts a body of 256 KiB, and answers 413 above that', async () => {
-    const { post } = node();
+    const { post } = createNode();
     expect((await post('x'.repeat(256 * 1_024), FORM)).statusCode).toBe(200);
     expect((await post('x'.repeat(256 * 1_024 + 1), FORM)).statusCode).toBe(413);
   });
 
   it('answers 400 to a body without text', async () => {
-    const reply = await node().post({});
+    const reply = await createNode().post({});
     expect([reply.statusCode, reply.body]).toEqual([
       400,
       'There is no text in it. Send {"text": "…"}, or the text alone.',
@@ -100,7 +107,7 @@ describe('POST /hooks/CODE', () => {
   });
 
   it('answers the same 404 to all wrong codes, and throttles the address after 20', async () => {
-    const { post, texts } = node();
+    const { post, texts } = createNode();
     const codes = ['short', 'another-code-of-that-kind', ...Array.from({ length: 18 }, (_, i) => `code${i}`)];
     const replies = await Promise.all(codes.map((code) => post('x', FORM, code)));
     expect(new Set(replies.map(({ statusCode, body }) => `${statusCode} ${body}`))).toEqual(
@@ -112,13 +119,13 @@ describe('POST /hooks/CODE', () => {
   });
 
   it.each([
-    ['the outcome is unknown', node(['in-doubt']), 503],
-    ['the node is cut off', node(['refused']), 503],
-    ['the node cannot look up the code', node(['done', POSTED], 'unavailable'), 503],
-    ['the webhook is rate limited', node(['done', refused('hook-busy', '', 60)]), 503],
-    ['the chat is full', node(['done', { kind: 'full', what: 'messages', limit: 5 }]), 503],
-    ['the webhook was just deleted', node(['done', refused('no-hook', '')]), 404],
-    ['the account is banned', node(['done', refused('banned', 'too loud')]), 403],
+    ['the outcome is unknown', createNode(['in-doubt']), 503],
+    ['the node is cut off', createNode(['refused']), 503],
+    ['the node cannot look up the code', createNode(['done', POSTED], 'unavailable'), 503],
+    ['the webhook is rate limited', createNode(['done', refused('hook-busy', '', 60)]), 503],
+    ['the chat is full', createNode(['done', { kind: 'full', what: 'messages', limit: 5 }]), 503],
+    ['the webhook was just deleted', createNode(['done', refused('no-hook', '')]), 404],
+    ['the account is banned', createNode(['done', refused('banned', 'too loud')]), 403],
   ])('advises a retry only for temporary failures: %s', async (_, { post }, status) => {
     const reply = await post('x', FORM);
     expect(reply.statusCode).toBe(status);
@@ -126,7 +133,7 @@ describe('POST /hooks/CODE', () => {
   });
 
   it('leaves other routes rejecting form bodies with 415', async () => {
-    const { app } = node();
+    const { app } = createNode();
     const reply = await app.inject({ method: 'POST', url: '/transfer', payload: 'x', headers: FORM });
     expect(reply.statusCode).toBe(415);
   });

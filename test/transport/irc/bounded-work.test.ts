@@ -1,3 +1,15 @@
+/*
+ * One IRC client must not be able to stall a node or fill its memory. Work is measured in reads of the chat
+ * state and in characters sent, not in time.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its arguments are the nodes'
+ * options and the chat's limits. `SimulatedIrcClient` runs an IRC session on it: `turn()` does its pending
+ * work, and `received` is all its output. `session.work(1)` does a single step.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name|password` creates an account,
+ * and `3|to|text` sends a message. An account's ID is its name followed by `123`.
+ */
+
 import { afterEach, beforeAll, expect, test, vi } from 'vitest';
 import type { ChatViews } from '../../../src/chat/views/chat-views.ts';
 import type { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
@@ -5,11 +17,6 @@ import { toIrc } from '../../../src/transport/irc/irc-line.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { SimulatedIrcClient } from './simulated-irc-client.ts';
 import { IS_DEEP } from '../../support/test-depth.ts';
-
-/*
- * One IRC client must not be able to stall a node or fill its memory. Work is measured in reads of the chat
- * state and in characters sent, not in time.
- */
 
 const PEOPLE = 300;
 const ROOMS = 200;
@@ -37,14 +44,14 @@ const WORST_TEXTS = [
 const stateReads = { count: 0 };
 
 /** Wraps the views so that every call is counted in `stateReads`. */
-function counted(chat: ChatViews): ChatViews {
+function withReadCounting(chat: ChatViews): ChatViews {
   const count = <Views extends object>(views: Views): Views =>
     new Proxy(views, {
       get(target, name) {
         const value: unknown = Reflect.get(target, name, target);
         if (typeof value !== 'function') return value;
-        return (...words: readonly unknown[]): unknown => {
-          const answer: unknown = Reflect.apply(value, target, words);
+        return (...args: readonly unknown[]): unknown => {
+          const answer: unknown = Reflect.apply(value, target, args);
           const items = Array.isArray(answer)
             ? answer
             : (answer as { lines?: readonly unknown[] } | null)?.lines;
@@ -53,14 +60,15 @@ function counted(chat: ChatViews): ChatViews {
         };
       },
     });
-  let last: { readonly of: ConversationViews; readonly counted: ConversationViews } | null = null;
+  // Reuse the wrapper while `conversations()` returns the same object.
+  let last: { readonly source: ConversationViews; readonly counted: ConversationViews } | null = null;
   return new Proxy(count(chat), {
     get(target, name) {
       if (name !== 'conversations') return Reflect.get(target, name, target);
       return () => {
-        const of = chat.conversations();
-        if (of === null) return null;
-        if (last?.of !== of) last = { of, counted: count(of) };
+        const views = chat.conversations();
+        if (views === null) return null;
+        if (last?.source !== views) last = { source: views, counted: count(views) };
         return last.counted;
       };
     },
@@ -70,6 +78,7 @@ function counted(chat: ChatViews): ChatViews {
 let harness: PipeHarness;
 let ann: SimulatedIrcClient;
 beforeAll(() => {
+  // A chat with 300 members in #tea, 200 more rooms, and 100 of the worst texts in the history of #tea.
   harness = new PipeHarness({}, { clientsPerAccount: 100 });
   harness.connect().send('1|ann|secret', 'bye');
   const bob = harness.createUser('bob');
@@ -89,7 +98,7 @@ beforeAll(() => {
 }, 120_000);
 
 function logInAnn(): SimulatedIrcClient {
-  const client = new SimulatedIrcClient(harness, harness.n1, counted(harness.cluster.machine));
+  const client = new SimulatedIrcClient(harness, harness.n1, withReadCounting(harness.cluster.machine));
   client.send(
     'CAP REQ :labeled-response batch message-tags echo-message server-time account-tag draft/chathistory',
   );
@@ -145,13 +154,14 @@ test.each(selectedCommands)(
     const peak = { reads: 0, characters: 0 };
     let totalReads = 0;
     for (let ms = 0; ms < SPAMMED_FOR_MS; ms += 100) {
+      // Send the command until the session stops reading. Then measure each single step of its work.
       while (!client.session.isBusyWith('client')) client.send(WORST_COMMANDS[label] ?? '');
       while (client.session.hasWork) {
-        const heard = client.received.length;
+        const lengthBefore = client.received.length;
         stateReads.count = 0;
         client.session.work(1);
         peak.reads = Math.max(peak.reads, stateReads.count);
-        peak.characters = Math.max(peak.characters, client.received.length - heard);
+        peak.characters = Math.max(peak.characters, client.received.length - lengthBefore);
         totalReads += stateReads.count;
       }
       harness.advance(100);

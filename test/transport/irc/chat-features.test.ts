@@ -1,6 +1,21 @@
 /*
- * The chat's features as IRC clients see them, over real sockets. Most tests share one chat, so each uses its
- * own room and nicks.
+ * The chat's features as IRC clients see them. Most tests share one chat, so each uses its own room and
+ * nicks.
+ *
+ * A guest is a user without a password. `CS` and `NS` are short for ChanServ and NickServ. `IrcChat.start(5)`
+ * starts a separate chat on version 5 of the chat rules, and `NEXT` is the unreleased version.
+ *
+ * `IrcChat` is a chat server on real sockets. A client's `until` waits for the next matching line, and fails
+ * the test if none comes. It drops the colon before a one-word last parameter.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name` creates an account,
+ * and `3|to|text` sends a message. An account's ID is its name followed by `123`. `hello|clientId|1`
+ * identifies a client, which then numbers its requests (`#1|…`). With `|device`, it is pushed all of its
+ * account's conversations.
+ *
+ * IRC reply numbers: 301 user is away, 306 marked as away, 324 room modes, 366 end of member list (JOIN is
+ * done), 404 cannot send, 422 no MOTD (registration is done), 473 invite-only room, 482 not a room operator.
+ * Numbers from 400 to 599 are errors.
  */
 
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
@@ -51,7 +66,7 @@ test('a room operator appointed by the owner can set invite-only, ban, unban and
   await ann.until(/^:ann2!ann2@conclave MODE #ranks \+o bob2$/);
   await bob.until(/^:ann2!ann2@conclave MODE #ranks \+o bob2$/);
   bob.send('NAMES #ranks', 'MODE #ranks +i', 'MODE #ranks');
-  await bob.until(/ 353 bob2 = #ranks :@ann2 @bob2$/);
+  await bob.until(/ 353 bob2 = #ranks :@ann2 @bob2$/); // 353: member list
   await bob.until(/ MODE #ranks \+i$/);
   await bob.until(/ 324 bob2 #ranks \+in$/);
   const eve = await chat.logIn('eve2');
@@ -60,18 +75,18 @@ test('a room operator appointed by the owner can set invite-only, ban, unban and
   bob.send('MODE #ranks -i', 'MODE #ranks +b eve2!*@*', 'MODE #ranks +b');
   await ann.until(/ MODE #ranks -i$/);
   await bob.until(/ MODE #ranks \+b eve2!\*@\*$/);
-  await bob.until(/ 367 bob2 #ranks eve2!\*@\*$/);
-  await bob.until(/ 368 /);
+  await bob.until(/ 367 bob2 #ranks eve2!\*@\*$/); // 367: ban list entry
+  await bob.until(/ 368 /); // 368: end of ban list
   eve.send('JOIN #ranks');
-  await eve.until(/ 474 eve2 #ranks /);
+  await eve.until(/ 474 eve2 #ranks /); // 474: banned from room
   bob.send('MODE #ranks -b eve2', 'MODE #ranks +b *!*@10.0.0.1');
   await bob.until(/ MODE #ranks -b /);
-  await bob.until(/ 696 bob2 #ranks b /);
+  await bob.until(/ 696 bob2 #ranks b /); // 696: invalid mode parameter
   eve.send('JOIN #ranks');
   await eve.until(/ 366 eve2 #ranks /);
   bob.send('KICK #ranks eve2,nobody2 :enough');
   await eve.until(/^:bob2!bob2@conclave KICK #ranks eve2 enough$/);
-  await bob.until(/ 401 bob2 nobody2 /);
+  await bob.until(/ 401 bob2 nobody2 /); // 401: no such nick
   await bob.until(/^:bob2!bob2@conclave KICK #ranks eve2 /);
   ann.send('PART #ranks :see you');
   await bob.until(/^:ann2!ann2@conclave PART #ranks :see you$/);
@@ -94,15 +109,15 @@ test('AWAY and SETNAME reach other users and show in WHO, USERHOST and WHOIS', a
   await bob.until(/^:ann4!ann4@conclave AWAY :at lunch$/);
   bob.send('PRIVMSG ann4 :hi', 'WHO #away', 'USERHOST ann4');
   await bob.until(/ 301 bob4 ann4 :at lunch$/);
-  await bob.until(/ 352 bob4 #away ann4 conclave \* ann4 G@ :0 ann4$/);
-  await bob.until(/ 302 bob4 ann4=-ann4@conclave$/);
+  await bob.until(/ 352 bob4 #away ann4 conclave \* ann4 G@ :0 ann4$/); // 352: WHO reply
+  await bob.until(/ 302 bob4 ann4=-ann4@conclave$/); // 302: USERHOST reply
   ann.send('SETNAME :Anna Müller', 'AWAY');
   await ann.until(/^:ann4!ann4@conclave SETNAME :Anna Müller$/);
-  await ann.until(/ 305 /);
+  await ann.until(/ 305 /); // 305: no longer away
   await bob.until(/^:ann4!ann4@conclave SETNAME :Anna Müller$/);
   await bob.until(/^:ann4!ann4@conclave AWAY$/);
   bob.send('WHOIS ann4');
-  await bob.until(/ 311 bob4 ann4 ann4 conclave \* :Anna Müller$/);
+  await bob.until(/ 311 bob4 ann4 ann4 conclave \* :Anna Müller$/); // 311: WHOIS user
 });
 
 test('replies, reactions and deletions carry the ID of their message', async () => {
@@ -143,16 +158,16 @@ test('a room rename arrives as RENAME with draft/channel-rename, else as PART an
 });
 
 test('a new account joins #general automatically, but a guest does not', async () => {
-  const fresh = await IrcChat.start();
-  const kim = await fresh.connect();
+  const ownChat = await IrcChat.start();
+  const kim = await ownChat.connect();
   kim.send('NICK kim7', 'REGISTER * * secret-of-kim', 'USER kim 0 * kim');
   await kim.until(/ 422 /);
   await kim.until(/^:kim7!kim7@conclave JOIN #general$/);
-  const guest = await fresh.logIn('guest7');
+  const guest = await ownChat.logIn('guest7');
   guest.send('PING end');
   await guest.until(/ PONG /);
   expect(guest.lines.some((line) => line.includes(' JOIN '))).toBe(false);
-  await fresh.stop();
+  await ownChat.stop();
 });
 
 test("a guest's QUIT is shown once, not once per shared room", async () => {
@@ -164,7 +179,7 @@ test("a guest's QUIT is shown once, not once per shared room", async () => {
   bob.send('QUIT :see you');
   await ann.until(/^:bob8!bob8@conclave QUIT :Quit: see you$/);
   ann.send('WHOWAS bob8', 'PING end');
-  await ann.until(/ 314 ann8 bob8 bob8 conclave \* bob8$/);
+  await ann.until(/ 314 ann8 bob8 bob8 conclave \* bob8$/); // 314: WHOWAS user
   await ann.until(/ PONG /);
   expect(ann.lines.filter((line) => /bob8\S+ (PART|QUIT)/.test(line))).toHaveLength(1);
 });
@@ -193,11 +208,11 @@ test('backslashes in messages are unchanged, and control characters are escaped'
   await bob.until(/ PRIVMSG #texts C:\\new\\table$/);
   bob.send('CHATHISTORY LATEST #texts * 5');
   await bob.until(/ PRIVMSG #texts C:\\new\\table$/);
-  const plain = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
-  await plain.ask('1|max9');
-  await plain.ask('3|bob9|\u{1b}[2J');
+  const pipeClient = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
+  await pipeClient.ask('1|max9');
+  await pipeClient.ask('3|bob9|\u{1b}[2J');
   expect(await bob.until(/^:max9\S+ PRIVMSG bob9 /)).toContain('\\u{1b}[2J');
-  plain.destroy();
+  pipeClient.destroy();
 });
 
 test("a reply quotes its parent message, unless the recipient's client has used reply tags", async () => {
@@ -205,8 +220,8 @@ test("a reply quotes its parent message, unless the recipient's client has used 
   const eve = await chat.logIn('eve12', { capabilities: TAGS });
   eve.send('JOIN #answers', 'PRIVMSG #answers :lunch at noon, or is that too early for all of you today?');
   const [, id] = /msgid=(\d+)/.exec(await eve.until(/ PRIVMSG #answers /)) ?? [];
-  const web = await chat.logIn('web12', { capabilities: TAGS });
-  web.send(
+  const replier = await chat.logIn('web12', { capabilities: TAGS });
+  replier.send(
     'JOIN #answers',
     `@+draft/reply=${id} PRIVMSG #answers :fine`,
     `@+draft/reply=${id} PRIVMSG #answers :/me nods`,
@@ -216,9 +231,9 @@ test("a reply quotes its parent message, unless the recipient's client has used 
     await client.until(/web12\S+ PRIVMSG #answers :.ACTION nods.$/);
   }
   ann.send(`PRIVMSG #answers :good`);
-  await web.until(/ PRIVMSG #answers good$/);
+  await replier.until(/ PRIVMSG #answers good$/);
   eve.send(`@+draft/reply=${id} PRIVMSG #answers :see you`);
-  await web.until(/ PRIVMSG #answers :see you$/);
+  await replier.until(/ PRIVMSG #answers :see you$/);
 });
 
 test('KICK without a reason is shown with "no reason given"', async () => {
@@ -232,6 +247,8 @@ test('a kicked user can rejoin in the first turn after the kick', async () => {
   const [ann, bob] = (await joinTwoGuests('#rejoin', ['ann31', 'bob31'])) as [IrcClient, IrcClient];
   const { machine } = chat;
   const { account } = machine.credentialById('ann31123')!;
+  // A room's outsiders are its invited and banned users. Record them after each turn of the event loop: bob
+  // must never be listed, or his JOIN could be refused.
   const outsidersBetweenTurns = new Set<string>();
   const apply = machine.apply.bind(machine);
   const spy = vi.spyOn(machine, 'apply').mockImplementation((...args) => {
@@ -311,49 +328,57 @@ test('missed messages arrive in a chathistory batch, so that bots can ignore old
 });
 
 test("a purge of a user's messages is announced in a server NOTICE", async () => {
-  const next = await IrcChat.start(NEXT);
-  const [ann, eve] = [await next.logIn('ann9'), await next.logIn('eve9')];
+  const ownChat = await IrcChat.start(NEXT);
+  const [ann, eve] = [await ownChat.logIn('ann9'), await ownChat.logIn('eve9')];
   ann.send('JOIN #clean');
   await ann.until(/ 366 /);
   eve.send('JOIN #clean', 'PRIVMSG #clean :buy');
   await ann.until(/ PRIVMSG #clean buy$/);
-  const account = next.machine.credentialById('eve9123')!.account;
-  const written = next.machine.people()!.writtenBy({ name: 'eve9', room: '', sinceMs: 0 }).next();
-  const found = written.done === true ? written.value : [];
-  const last = next.machine.conversations()!.last;
-  for (const command of removalCommands(account, found, { last })) next.node.submit(command, () => undefined);
+  const account = ownChat.machine.credentialById('eve9123')!.account;
+  // Submit the commands with which an operator's purge removes all of eve's messages.
+  const written = ownChat.machine.people()!.writtenBy({ name: 'eve9', room: '', sinceMs: 0 }).next();
+  const messagesOfEve = written.done === true ? written.value : [];
+  const last = ownChat.machine.conversations()!.last;
+  for (const command of removalCommands(account, messagesOfEve, { last }))
+    ownChat.node.submit(command, () => undefined);
   await ann.until(/^:n1\.conclave NOTICE #clean :an operator removed what eve9 wrote from \d+ to \d+$/);
-  await next.stop();
+  await ownChat.stop();
 });
 
 test('the server kicks a member whose access a newer import revokes', async () => {
-  const next = await IrcChat.start(NEXT);
-  const [ann, eve] = [await next.logIn('ann9'), await next.logIn('eve9')];
-  const [owner, member] = ['ann9', 'eve9'].map((name) => next.machine.credentialById(`${name}123`)!.account);
+  const ownChat = await IrcChat.start(NEXT);
+  const [ann, eve] = [await ownChat.logIn('ann9'), await ownChat.logIn('eve9')];
+  const [owner, member] = ['ann9', 'eve9'].map(
+    (name) => ownChat.machine.credentialById(`${name}123`)!.account,
+  );
   const members = [owner!, member!].map((account) => ({ account, rank: 'member' as const }));
+  // Import a private Slack channel with both users as members. The command's stored kind is `bring`.
   const opening = { members, entry: 'invited', shows: 'all', writes: 'all', topics: 'all' } as const;
   const beginning = { kind: 'room', name: '#den', topic: '', aside: '' } as const;
   const origin = 'slack T1 C1';
   await new Promise((done) =>
-    next.node.submit({ kind: 'bring', origin, beginning, after: 0, authors: [], lines: [], opening }, done),
+    ownChat.node.submit(
+      { kind: 'bring', origin, beginning, after: 0, authors: [], lines: [], opening },
+      done,
+    ),
   );
   for (const client of [ann, eve]) {
     client.send('JOIN #den');
     await client.until(/ 366 /);
   }
-  const gone = [{ account: member!, rank: 'none' as const }];
-  next.node.submit(
-    { kind: 'revoke-imported', operator: 'root', origin, members: gone, closes: false, archives: false },
+  const revoked = [{ account: member!, rank: 'none' as const }];
+  ownChat.node.submit(
+    { kind: 'revoke-imported', operator: 'root', origin, members: revoked, closes: false, archives: false },
     () => undefined,
   );
   await ann.until(/^:n1\.conclave KICK #den eve9 /);
   await eve.until(/ PART #den/);
-  await next.stop();
+  await ownChat.stop();
 });
 
 test('modes +m, +t and +v restrict writing and topic changes in rules version 5', async () => {
-  const next = await IrcChat.start(5);
-  const [ann, bob] = [await next.logIn('ann'), await next.logIn('bob')];
+  const ownChat = await IrcChat.start(5);
+  const [ann, bob] = [await ownChat.logIn('ann'), await ownChat.logIn('bob')];
   expect(ann.lines.join('\n')).toMatch(/ CHANMODES=b,,,imnst .* PREFIX=\(ov\)@\+ /s);
   ann.send('CS HELP');
   await ann.until(/:VOICE #room /);
@@ -370,18 +395,18 @@ test('modes +m, +t and +v restrict writing and topic changes in rules version 5'
   await bob.until(/ 482 bob #news /);
   ann.send('MODE #news +v bob', 'MODE #news +v ann', 'MODE #news +v nobody', 'MODE #news');
   await bob.until(/^:ann!ann@conclave MODE #news \+v bob$/);
-  await ann.until(/ 401 ann nobody /);
+  await ann.until(/ 401 ann nobody /); // 401: no such nick
   await ann.until(/ 324 ann #news \+mnt$/);
   bob.send('PRIVMSG #news :thanks', 'NAMES #news');
   await ann.until(/ PRIVMSG #news thanks$/);
-  await bob.until(/ 353 bob = #news :@ann \+bob$/);
+  await bob.until(/ 353 bob = #news :@ann \+bob$/); // 353: member list
   ann.send('PRIVMSG ChanServ :DEVOICE #news bob', 'MODE #news -m-t');
   await bob.until(/ MODE #news -v bob$/);
   await bob.until(/ MODE #news -m$/);
   await bob.until(/ MODE #news -t$/);
   bob.send('TOPIC #news :everybody');
   await ann.until(/ TOPIC #news everybody$/);
-  await next.stop();
+  await ownChat.stop();
 });
 
 test('code fences are dropped for plain clients, and a reaction becomes a NOTICE to the author', async () => {
@@ -427,8 +452,12 @@ test('a kicked user can rejoin, and MARKREAD never moves backwards', async () =>
 });
 
 test('ChanServ TALK opens a group conversation, which cannot be joined by name', async () => {
-  const next = await IrcChat.start(5);
-  const [ann, bob, zoe] = [await next.logIn('ann'), await next.logIn('bob'), await next.logIn('zoe')];
+  const ownChat = await IrcChat.start(5);
+  const [ann, bob, zoe] = [
+    await ownChat.logIn('ann'),
+    await ownChat.logIn('bob'),
+    await ownChat.logIn('zoe'),
+  ];
   ann.send('CS TALK bob', 'CS TALK bob zoe');
   await ann.until(/ NOTICE ann :A group conversation needs at least three people. For one, type \/msg bob$/);
   const joined = await bob.until(/^:bob!bob@conclave JOIN #ann-bob-zoe~\d+$/);
@@ -444,17 +473,17 @@ test('ChanServ TALK opens a group conversation, which cannot be joined by name',
   await bob.until(/ 473 bob \S+ :Cannot join a group conversation by name. Type \/msg ChanServ TALK /);
   bob.send('CS TALK ann zoe');
   await bob.until(new RegExp(` JOIN ${name}$`));
-  await next.stop();
+  await ownChat.stop();
 });
 
 test('an archived room shows as +m and rejects messages with the reason', async () => {
-  const next = await IrcChat.start(5);
-  const [ann, bob] = [await next.logIn('ann', { password: '' }), await next.logIn('bob')];
+  const ownChat = await IrcChat.start(5);
+  const [ann, bob] = [await ownChat.logIn('ann', { password: '' }), await ownChat.logIn('bob')];
   for (const client of [ann, bob]) {
     client.send('JOIN #old');
     await client.until(/ 366 /);
   }
-  const pipe = await LineClient.connect({ host: '127.0.0.1', port: next.pipePort });
+  const pipe = await LineClient.connect({ host: '127.0.0.1', port: ownChat.pipePort });
   // Log in to the same account over the pipe protocol, which can archive rooms.
   pipe.write('hello|a-program-of-ann-for-tests|1|device\n#1|0|ann123\n#2|room|#old|writes|nobody\n');
   await bob.until(/^:ann!ann@conclave MODE #old \+m$/);
@@ -463,28 +492,31 @@ test('an archived room shows as +m and rejects messages with the reason', async 
   await ann.until(/ 404 ann #old :#old is archived/);
   await ann.until(/ :It is archived and read-only$/);
   await bob.until(/ MODE #old -m$/);
-  await next.stop();
+  await ownChat.stop();
 });
 
 test("a room operator can REDACT others' messages, and an app password only logs in", async () => {
-  const next = await IrcChat.start(5);
+  const ownChat = await IrcChat.start(5);
   const capabilities = 'message-tags draft/message-redaction';
-  const [ann, bob] = [await next.logIn('ann', { capabilities }), await next.logIn('bob', { capabilities })];
+  const [ann, bob] = [
+    await ownChat.logIn('ann', { capabilities }),
+    await ownChat.logIn('bob', { capabilities }),
+  ];
   ann.send('NS REGISTER password-of-ann', 'JOIN #news');
   await ann.until(/ JOIN #news$/);
   bob.send('JOIN #news', 'PRIVMSG #news :buy this');
   const [, id] = /msgid=(\d+)/.exec(await ann.until(/ PRIVMSG #news :buy this$/)) ?? [];
   ann.send(`REDACT #news ${id} :no ads`);
   await bob.until(new RegExp(`:ann!ann@conclave REDACT #news ${id} :no ads$`));
-  const pipe = await LineClient.connect({ host: '127.0.0.1', port: next.pipePort });
+  const pipe = await LineClient.connect({ host: '127.0.0.1', port: ownChat.pipePort });
   pipe.write('hello|a-program-of-ann-for-tests|1|device\n#1|0|ann123|password-of-ann\n');
   pipe.write('#2|app|irssi|code-for-irssi-0123456789\n');
   for (let line = ''; !line.startsWith('#2|ok');) line = await pipe.nextLine();
-  const irssi = await next.logIn('ann', { password: 'code-for-irssi-0123456789' });
+  const irssi = await ownChat.logIn('ann', { password: 'code-for-irssi-0123456789' });
   irssi.send('NS SET PASSWORD password-of-ann another-one', 'PRIVMSG #news :from irssi');
   await irssi.until(/ :An app password only logs in/);
   await bob.until(/ PRIVMSG #news :from irssi$/);
-  await next.stop();
+  await ownChat.stop();
 });
 
 test('WHOWAS reports registered accounts, online or offline', async () => {
@@ -492,13 +524,13 @@ test('WHOWAS reports registered accounts, online or offline', async () => {
   ann.send('NS REGISTER password-of-ann', 'SETNAME :Ann Other');
   await ann.until(/:ann40 is your account now/);
   bob.send('WHOWAS ann40', 'WHOWAS nobody40');
-  await bob.until(/ 314 bob40 ann40 ann40 conclave \* :?Ann/);
-  await bob.until(/ 312 bob40 ann40 \S+ Conclave$/);
-  await bob.until(/ 406 bob40 nobody40 /);
+  await bob.until(/ 314 bob40 ann40 ann40 conclave \* :?Ann/); // 314: WHOWAS user
+  await bob.until(/ 312 bob40 ann40 \S+ Conclave$/); // 312: server and last seen
+  await bob.until(/ 406 bob40 nobody40 /); // 406: no such past nick
   ann.send('QUIT :bye');
   await ann.closed();
   bob.send('WHOWAS ann40');
-  await bob.until(/ 330 bob40 ann40 ann40 /);
-  await bob.until(/ 312 bob40 ann40 \S+ 2\d{3}-\d\d-\d\dT\S+Z$/);
-  await bob.until(/ 369 /);
+  await bob.until(/ 330 bob40 ann40 ann40 /); // 330: logged in as
+  await bob.until(/ 312 bob40 ann40 \S+ 2\d{3}-\d\d-\d\dT\S+Z$/); // 312: server and last seen
+  await bob.until(/ 369 /); // 369: end of WHOWAS
 });

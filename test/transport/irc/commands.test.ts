@@ -1,3 +1,13 @@
+/*
+ * Checks the reply to each IRC command. Ann sends the commands. She and bob, a bot, are in #tea and #milk. A
+ * guest is a user without a password.
+ *
+ * `IrcChat` is a chat server on real sockets. A client's `until` waits for the next matching line, and fails
+ * the test if none comes. It drops the colon before a one-word last parameter.
+ *
+ * IRC reply numbers: 366 end of member list (JOIN is done), 422 no MOTD (registration is done).
+ */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { IrcChat, type IrcClient } from './irc-harness.ts';
 
@@ -21,7 +31,7 @@ async function replyTo(line: string): Promise<readonly string[]> {
   const from = ann.lines.length;
   ann.send(line, 'PING end');
   await ann.until(/ PONG \S+ end$/);
-  return ann.lines.slice(from, -1).map((it) => it.replace(/^:n1\.conclave (\d+) ann /, '$1 '));
+  return ann.lines.slice(from, -1).map((line) => line.replace(/^:n1\.conclave (\d+) ann /, '$1 '));
 }
 
 /**
@@ -128,8 +138,8 @@ const REPLIES: readonly (readonly [string, ...(string | RegExp)[]])[] = [
 
 test.each(REPLIES.map(([command, ...expected]) => ({ command, expected })))(
   'replies to $command',
-  async (it) => {
-    const { command, expected } = it;
+  async (row) => {
+    const { command, expected } = row;
     const reply = await replyTo(command);
     expect(reply).toHaveLength(expected.length);
     for (const [index, line] of expected.entries())
@@ -153,9 +163,9 @@ test('JOIN, PRIVMSG, WHOIS and WHO show the account of a registered user, and no
   await reader.until(/^@account=dora :dora!dora@conclave JOIN #accounts dora dora$/);
   await reader.until(/^@account=dora :dora!dora@conclave PRIVMSG #accounts hi$/);
   reader.send('WHOIS dora', 'WHO #accounts %na');
-  await reader.until(/ 330 cleo dora dora :is logged in as$/);
-  await reader.until(/ 354 cleo cleo 0$/);
-  await reader.until(/ 354 cleo dora dora$/);
+  await reader.until(/ 330 cleo dora dora :is logged in as$/); // 330: logged in as
+  await reader.until(/ 354 cleo cleo 0$/); // 354: extended WHO reply
+  await reader.until(/ 354 cleo dora dora$/); // 354: extended WHO reply
 });
 
 test('members with invite-notify see invitations that others send', async () => {
@@ -175,12 +185,12 @@ test('CAP LS without a version omits values after CAP LS 302, and CAP END aborts
   client.send('CAP LS');
   await client.until(/ CAP \* LS .* sasl server-time /);
   client.send('NICK', 'USER gina 0 * :', 'USER  0 * gina', 'CAP REQ sasl', 'AUTHENTICATE PLAIN');
-  await client.until(/ 431 \* /);
-  await client.until(/ 461 \* USER /);
+  await client.until(/ 431 \* /); // 431: no nick given
+  await client.until(/ 461 \* USER /); // 461: too few parameters
   client.send('NICK gina', 'USER gina 0 * gina', 'CAP END');
   await client.until(/^AUTHENTICATE \+$/);
-  await client.until(/ 906 gina /);
-  await client.until(/ 001 gina /);
+  await client.until(/ 906 gina /); // 906: SASL aborted
+  await client.until(/ 001 gina /); // 001: welcome
 });
 
 test("an account's hostmask and real name ignore the values in USER", async () => {
@@ -189,9 +199,9 @@ test("an account's hostmask and real name ignore the values in USER", async () =
   await first.until(/ 422 /);
   const second = await chat.logIn('paul');
   second.send('WHO otto', 'WHOIS otto', 'USERHOST otto');
-  await second.until(/ 352 paul \* otto conclave \* otto H :0 otto$/);
-  await second.until(/ 311 paul otto otto conclave \* otto$/);
-  await second.until(/ 302 paul otto=\+otto@conclave$/);
+  await second.until(/ 352 paul \* otto conclave \* otto H :0 otto$/); // 352: WHO reply
+  await second.until(/ 311 paul otto otto conclave \* otto$/); // 311: WHOIS user
+  await second.until(/ 302 paul otto=\+otto@conclave$/); // 302: USERHOST reply
 });
 
 test("a guest's hostmask and real name come from USER", async () => {
@@ -201,19 +211,19 @@ test("a guest's hostmask and real name come from USER", async () => {
   first.send('JOIN #users', 'PRIVMSG #users :hi');
   const second = await chat.logIn('ines', { capabilities: 'userhost-in-names' });
   second.send('JOIN #users', 'WHO hugo', 'WHOIS hugo', 'USERHOST hugo');
-  await second.until(/ 353 ines = #users :@hugo!hh-1@conclave ines!ines@conclave$/);
-  await second.until(/ 352 ines \* hh-1 conclave \* hugo H :0 Hugo H\.$/);
-  await second.until(/ 311 ines hugo hh-1 conclave \* :Hugo H\.$/);
-  await second.until(/ 302 ines hugo=\+hh-1@conclave$/);
+  await second.until(/ 353 ines = #users :@hugo!hh-1@conclave ines!ines@conclave$/); // 353: member list
+  await second.until(/ 352 ines \* hh-1 conclave \* hugo H :0 Hugo H\.$/); // 352: WHO reply
+  await second.until(/ 311 ines hugo hh-1 conclave \* :Hugo H\.$/); // 311: WHOIS user
+  await second.until(/ 302 ines hugo=\+hh-1@conclave$/); // 302: USERHOST reply
   first.send('QUIT');
   await second.until(/^:hugo!\S+ QUIT :Quit: $/);
   second.send('WHOWAS hugo');
-  await second.until(/ 314 ines hugo hh-1 conclave \* :Hugo H\.$/);
+  await second.until(/ 314 ines hugo hh-1 conclave \* :Hugo H\.$/); // 314: WHOWAS user
 });
 
 test('LUSERS reports the current and peak number of users', async () => {
-  const local = (await replyTo('LUSERS')).find((line) => line.startsWith('265 '));
-  const [, online = 0, peak = 0] = (/^265 (\d+) (\d+) :/.exec(local ?? '') ?? []).map(Number);
+  const localUsersLine = (await replyTo('LUSERS')).find((line) => line.startsWith('265 '));
+  const [, online = 0, peak = 0] = (/^265 (\d+) (\d+) :/.exec(localUsersLine ?? '') ?? []).map(Number);
   expect(peak).toBeGreaterThanOrEqual(online);
   expect(peak).toBeGreaterThan(1);
 });
@@ -245,7 +255,7 @@ test("REGISTER makes a guest's account permanent, and notifies clients with acco
   }
   guest.send('REGISTER * * :x|secret of mila', 'REGISTER * * again');
   await guest.until(/ REGISTER SUCCESS mila :/);
-  await guest.until(/ 900 mila mila!mila@conclave mila :/);
+  await guest.until(/ 900 mila mila!mila@conclave mila :/); // 900: logged in
   await guest.until(/ FAIL REGISTER ALREADY_AUTHENTICATED mila :/);
   await reader.until(/^:mila!mila@conclave ACCOUNT mila$/);
   guest.send('QUIT');

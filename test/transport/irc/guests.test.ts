@@ -1,4 +1,22 @@
-/* A guest is an IRC user without a password. It gets a temporary account, which is deleted when it leaves. */
+/*
+ * A guest is an IRC user without a password. It gets a temporary account, which is deleted when it leaves.
+ *
+ * The IRC server reaches the chat through pipe protocol connections (`ChatLinks`). A session has two while a
+ * guest switches accounts. Loops over `turns` interrupt an operation after each possible number of steps.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
+ * options, the chat's limits, and the list of rules versions (the chat runs the last). `SimulatedIrcClient`
+ * runs an IRC session on it: `turn()` does its pending work, and `received` is all its output.
+ *
+ * `IrcChat` is a chat server on real sockets.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
+ * account, and `3|to|text` sends a message. An account's ID is its name followed by `123`. `hello|clientId|1`
+ * identifies a client, which then numbers its requests (`#1|…`). With `|device`, it is pushed all of its
+ * account's conversations.
+ *
+ * IRC reply numbers: 004 server info, 366 end of member list (JOIN is done).
+ */
 
 import { expect, test } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
@@ -13,6 +31,7 @@ import { SimulatedIrcClient, newId } from './simulated-irc-client.ts';
 /** Sets the cluster secret from which the client IDs of guests are derived. */
 const SET_SIGNING_KEY = { kind: 'sign-uploads', key: 'a-secret-of-the-cluster-for-tests' } as const;
 
+/** Runs the chat and the client for this many steps of 100 ms. */
 function settle(harness: PipeHarness, client: SimulatedIrcClient, turns = 20): void {
   for (let turn = 0; turn < turns; turn += 1) {
     harness.advance(100);
@@ -52,13 +71,13 @@ test.each(['NICK gina', 'PRIVMSG NickServ :IDENTIFY ann secret'])(
 test('a guest can IDENTIFY with a password that changed since the last IRC login', () => {
   const harness = new PipeHarness();
   harness.connect().send('1|ann|secret', 'create|#tea', 'bye');
-  const before = new SimulatedIrcClient(harness).logIn('ann');
-  settle(harness, before);
+  const earlierClient = new SimulatedIrcClient(harness).logIn('ann');
+  settle(harness, earlierClient);
   const ann = harness.connect();
   ann.send('0|ann123|secret', 'password|secret|another');
-  settle(harness, before);
-  expect(before.received).toMatch(/ERROR .*you were logged out/);
-  before.disconnect();
+  settle(harness, earlierClient);
+  expect(earlierClient.received).toMatch(/ERROR .*you were logged out/);
+  earlierClient.disconnect();
   const client = connectGuest(harness, 'flora');
   client.send('PRIVMSG NickServ :IDENTIFY ann another');
   settle(harness, client);
@@ -79,6 +98,7 @@ test('ChatLinks reports the end of its last connection, whichever of two ends fi
     links.add();
     listeners[first === 'new' ? 1 : 0]?.ended();
     expect(links.hasEnded).toBe(true);
+    // `one` means that the other connection survives, and `all` that none is left.
     expect(links.failEndedLink()).toBe('one');
     expect(links.hasEnded).toBe(false);
     // Drop the surviving connection, so that only the ended one remains.
@@ -117,12 +137,13 @@ test('AbandonedGuests finds only the guest whose node crashed, even during regis
     client.guests = 'welcome';
     client.send('NICK flora', 'USER flora 0 * :flora');
     settle(harness, client, turns);
+    // `scan(nowMs)` lists the guests that have had no connection for some time.
     expect(abandoned.scan(0)).toEqual([]);
     client.crashNode();
     harness.advance(100);
-    const wasMade = machine.credentialById('flora123') !== undefined;
+    const wasCreated = machine.credentialById('flora123') !== undefined;
     expect(abandoned.scan(1_000)).toEqual([]);
-    expect(abandoned.scan(60_000), `after ${turns} turns`).toEqual(wasMade ? ['flora'] : []);
+    expect(abandoned.scan(60_000), `after ${turns} turns`).toEqual(wasCreated ? ['flora'] : []);
   }
 });
 
@@ -131,18 +152,18 @@ test('an abandoned guest account is deleted although its mailbox is not empty', 
   chat.node.submit(SET_SIGNING_KEY, () => undefined);
   const ann = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
   ann.send('1|ann');
-  await until('there is a key', () => chat.machine.files()?.uploadKey !== null);
+  await until('the signing key is stored', () => chat.machine.files()?.uploadKey !== null);
   // Create a guest as the IRC server does, but close the connection without deleting the account.
   const id = guestId({ chat: chat.machine, newId }, 'flora');
   const flora = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
   flora.write(`hello|${id}|1|device\n#1|1|flora\n#2|create|#tea\nbye\n`);
   await flora.closed;
   ann.send('3|flora|are you there?');
-  await until('flora has mail', () => chat.machine.counts().messages > 0);
+  await until('the message is in the mailbox', () => chat.machine.counts().messages > 0);
   chat.ircServer.deleteAbandonedGuests();
   chat.advance(60_000);
   chat.ircServer.deleteAbandonedGuests();
-  await until('flora is gone', () => chat.machine.credentialById('flora123') === undefined);
+  await until('the guest account is deleted', () => chat.machine.credentialById('flora123') === undefined);
   expect(chat.machine.credentialById('ann123')).toBeDefined();
   await chat.stop();
 });
@@ -157,6 +178,7 @@ test('a guest who registers receives missed messages at the next login', () => {
   settle(harness, client);
   ann.send('3|#tea|seen');
   settle(harness, client);
+  // Answer the server's last PING, which confirms that "seen" has arrived.
   client.sendReceipt(/PING (\S+)\r\n$/.exec(client.received)?.[1]?.replace(/^:?/, 'PONG ') ?? '');
   settle(harness, client);
   client.crashNode();

@@ -1,9 +1,21 @@
+/*
+ * Messages from a blocked user are hidden, so a session has to skip them to find a visible one. It must do so
+ * in short steps. Reads of the message store stand for work.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. `SimulatedIrcClient` runs an IRC
+ * session on it: `turn()` does its pending work, and `received` is all its output. `session.work(1)` does a
+ * single step.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account and `3|to|text`
+ * sends a message.
+ */
+
 import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { MessageStore } from '../../../src/chat/state/messages/message-store.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { SimulatedIrcClient } from './simulated-irc-client.ts';
 
-const FLOOD = 2_000;
+const HIDDEN_MESSAGES = 2_000;
 /** The most reads of messages that one step of a session may take. */
 const READS_PER_STEP = 1_500;
 
@@ -16,7 +28,7 @@ beforeAll(() => {
   ann.send('1|ann|secret', 'join|#tea');
   bob.send('topic|#tea|green', '3|#tea|visible');
   ann.send('block|bob');
-  bob.send(...Array.from({ length: FLOOD }, () => '3|#tea|hidden'));
+  bob.send(...Array.from({ length: HIDDEN_MESSAGES }, () => '3|#tea|hidden'));
   ann.send(`read|#tea|${harness.cluster.machine.conversations()!.last}`, 'bye');
 });
 

@@ -1,3 +1,12 @@
+/*
+ * The last parameter of CHATHISTORY limits the number of messages, or of conversations for TARGETS.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. `SimulatedIrcClient` runs an IRC
+ * session on it: `turn()` does its pending work, and `received` is all its output.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account.
+ */
+
 import { expect, it } from 'vitest';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { SimulatedIrcClient } from './simulated-irc-client.ts';
@@ -21,6 +30,7 @@ function replyTo(command: string): string {
     ask(`JOIN ${room}`);
     for (const text of ['one', 'two', 'three']) ask(`PRIVMSG ${room} :${text}`);
   }
+  // The PONG marks where the reply begins.
   ask('PING before');
   ask(command);
   return ann.received.split('before').at(-1)!;
@@ -34,8 +44,8 @@ it.each([
   ['LATEST #tea * 0', 0],
   ['LATEST #tea * 1.5', 1],
   ['LATEST #tea * 2', 2],
-])('CHATHISTORY %s returns %i lines', (words, count) => {
-  const reply = replyTo(`CHATHISTORY ${words}`);
+])('CHATHISTORY %s returns %i lines', (parameters, count) => {
+  const reply = replyTo(`CHATHISTORY ${parameters}`);
   expect(reply).toContain('BATCH -');
   expect(reply.match(/ (PRIVMSG|TARGETS) #/g) ?? []).toHaveLength(count);
 });

@@ -1,3 +1,9 @@
+/*
+ * Parsing and formatting of IRC lines, and conversion of message texts: `fromIrc` to the chat's form, and
+ * `toIrc(text, maxBytes)` to the texts of one or more IRC lines. `\u{1}` delimits a CTCP message such as
+ * ACTION.
+ */
+
 import { expect, test } from 'vitest';
 import {
   LineReader,
@@ -34,13 +40,15 @@ test('formatIrcLine puts a colon before a one-word text, because simple clients 
 test('formatIrcLine escapes terminal control characters in every parameter', () => {
   const format = (command: string, ...params: readonly string[]): string =>
     formatIrcLine({ source: 'ann!ann@x', command, params }, 'n1').slice(0, -2);
-  const evil = 'a\u{1b}[2J\u{7}b\u{9b}c\u{202e}d';
-  const shown = 'a\\u{1b}[2J\\u{7}b\\u{9b}c\\u{202e}d';
-  expect(format('KICK', '#a', 'bob', evil)).toBe(`:ann!ann@x KICK #a bob :${shown}`);
-  expect(format('311', 'bob', 'ann', 'ann', 'conclave', '*', evil)).toContain(` * :${shown}`);
-  expect(format('401', 'bob', evil, 'No such nick')).toBe(`:ann!ann@x 401 bob ${shown} :No such nick`);
-  expect(format('PRIVMSG', '#a', `\u{1}ACTION ${evil}\u{1}`)).toBe(
-    `:ann!ann@x PRIVMSG #a :\u{1}ACTION ${shown}\u{1}`,
+  const withControls = 'a\u{1b}[2J\u{7}b\u{9b}c\u{202e}d';
+  const escaped = 'a\\u{1b}[2J\\u{7}b\\u{9b}c\\u{202e}d';
+  expect(format('KICK', '#a', 'bob', withControls)).toBe(`:ann!ann@x KICK #a bob :${escaped}`);
+  expect(format('311', 'bob', 'ann', 'ann', 'conclave', '*', withControls)).toContain(` * :${escaped}`);
+  expect(format('401', 'bob', withControls, 'No such nick')).toBe(
+    `:ann!ann@x 401 bob ${escaped} :No such nick`,
+  );
+  expect(format('PRIVMSG', '#a', `\u{1}ACTION ${withControls}\u{1}`)).toBe(
+    `:ann!ann@x PRIVMSG #a :\u{1}ACTION ${escaped}\u{1}`,
   );
   expect(format('401', 'bob', ':x', 'No such nick')).toBe(':ann!ann@x 401 bob x :No such nick');
   expect(format('401', 'bob', '', 'No such nick')).toBe(':ann!ann@x 401 bob * :No such nick');
@@ -56,6 +64,8 @@ test('formatIrcLine truncates to 512 bytes without splitting a character', () =>
 });
 
 test('formatIrcLine relays the longest text that a client can send, and truncates a longer one', () => {
+  // `textCapacity` gives the longest text that is relayed unsplit (`line`), and the longest that fits into
+  // 512 bytes together with its sender (`piece`).
   const source = 'ann!ann@x';
   for (const letter of ['a', '😃']) {
     // The longest possible text has neither a leading colon nor spaces.

@@ -1,3 +1,17 @@
+/*
+ * A guest is a user without a password. The server sends a PING after messages, and the client's PONG is a
+ * receipt that confirms them.
+ *
+ * `IrcChat` is a chat server on real sockets. A client's `until` waits for the next matching line, and fails
+ * the test if none comes. It drops the colon before a one-word last parameter.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in and `1|name` creates an account.
+ * An account's ID is its name followed by `123`.
+ *
+ * IRC reply numbers: 366 end of member list (JOIN is done), 422 no MOTD (registration is done), 464 wrong
+ * password.
+ */
+
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
@@ -42,7 +56,7 @@ test('missed and unconfirmed messages arrive at the next login, and confirmed on
   await first.until(/ PRIVMSG #away one$/);
   // The client confirms this message, but not the next one.
   const { last } = chat.machine.conversations()!;
-  await until('one is confirmed', async () => first.confirmedUpTo >= last || undefined);
+  await until('the first message is confirmed', async () => first.confirmedUpTo >= last || undefined);
   first.answersPings = false;
   owner.send('PRIVMSG #away :two');
   await first.until(/ PRIVMSG #away two$/);
@@ -65,7 +79,7 @@ test("a wrong password is rejected with a hint, and the account's owner stays co
   await thief.closed();
   const otherClient = await chat.connect();
   otherClient.send('NICK kim3', 'USER kim 0 * kim');
-  expect(await otherClient.until(/ 433 /)).toContain('set its password');
+  expect(await otherClient.until(/ 433 /)).toContain('set its password'); // 433: nick in use
   owner.send('PING still-here');
   await owner.until(/PONG/);
 });
@@ -84,19 +98,21 @@ test('SASL login accepts a device name after the account name', async () => {
     'AUTHENTICATE PLAIN',
     `AUTHENTICATE ${message}`,
   );
-  await phone.until(/ 903 /);
+  await phone.until(/ 903 /); // 903: SASL succeeded
   phone.send('CAP END');
-  expect(await phone.until(/ 001 /)).toContain(' 001 sam4 ');
+  expect(await phone.until(/ 001 /)).toContain(' 001 sam4 '); // 001: welcome
 });
 
 test('a user logged out by a password change can log in with the new password', async () => {
   const owner = await chat.connect();
   owner.send('NICK uma8', 'REGISTER * * first-password', 'USER uma 0 * uma');
   await owner.until(/ 422 /);
-  const plain = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
-  await plain.ask('0|uma8123|first-password');
-  expect(await plain.ask('password|first-password|second-password')).toContain('your password is changed');
-  plain.destroy();
+  const pipeClient = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
+  await pipeClient.ask('0|uma8123|first-password');
+  expect(await pipeClient.ask('password|first-password|second-password')).toContain(
+    'your password is changed',
+  );
+  pipeClient.destroy();
   await owner.closed();
   await chat.logIn('uma8', { password: 'second-password' });
 });
@@ -111,9 +127,9 @@ test('a line break in a SASL password cannot inject a pipe protocol command', as
     'AUTHENTICATE PLAIN',
     `AUTHENTICATE ${message}`,
   );
-  await otherClient.until(/ 904 /);
+  await otherClient.until(/ 904 /); // 904: SASL failed
   otherClient.send('CAP END');
-  await otherClient.until(/ 001 /);
+  await otherClient.until(/ 001 /); // 001: welcome
   expect(chat.machine.credentialById('smuggled123')).toBe(undefined);
 });
 
@@ -231,7 +247,7 @@ test('TLS records hold at most 1,024 bytes, which is all that Limnoria reads at 
   const pieces: string[] = [];
   client.setEncoding('latin1').on('data', (piece: string) => pieces.push(piece));
   client.write('NICK lim14\r\nUSER lim 0 * :lim\r\n');
-  await until('it is welcome', () => pieces.join('').includes(' 422 '));
+  await until('registration is complete', () => pieces.join('').includes(' 422 '));
   // The rest of a larger record would be decrypted but unread, and would not make the socket readable again.
   expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThanOrEqual(1_024);
   client.destroy();

@@ -1,3 +1,13 @@
+/*
+ * The IRCv3 extension draft/multiline sends a message of several lines as a batch. Ann and bob support it,
+ * and `oldClient` does not.
+ *
+ * `IrcChat` is a chat server on real sockets. A client's `until` waits for the next matching line, and fails
+ * the test if none comes. It drops the colon before a one-word last parameter.
+ *
+ * IRC reply numbers: 366 end of member list (JOIN is done).
+ */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { IrcChat, type IrcClient } from './irc-harness.ts';
 
@@ -20,6 +30,7 @@ beforeAll(async () => {
 });
 afterAll(() => chat.stop());
 
+/** Replaces message IDs with `ID`, and the first batch reference of a line with `REF`. */
 const withoutIds = (lines: readonly string[]): readonly string[] =>
   lines.map((line) => line.replace(/msgid=\d+/, 'msgid=ID').replace(/\bb\d+\b/, 'REF'));
 
@@ -31,7 +42,7 @@ async function linesSince(client: IrcClient, from: number): Promise<readonly str
 }
 
 test('a multiline batch is one message, relayed as a batch, or as lines to older clients', async () => {
-  const [atAnn, atBob, atOld] = [ann, bob, oldClient].map(({ lines }) => lines.length) as [
+  const [annStart, bobStart, oldStart] = [ann, bob, oldClient].map(({ lines }) => lines.length) as [
     number,
     number,
     number,
@@ -52,9 +63,9 @@ test('a multiline batch is one message, relayed as a batch, or as lines to older
     ':n1.conclave BATCH -REF',
   ];
   const begin = ':ann!ann@conclave BATCH +REF draft/multiline #code';
-  expect(await linesSince(ann, atAnn)).toEqual([`@label=one;msgid=ID ${begin}`, ...inner]);
-  expect(await linesSince(bob, atBob)).toEqual([`@msgid=ID ${begin}`, ...inner]);
-  expect(await linesSince(oldClient, atOld)).toEqual([
+  expect(await linesSince(ann, annStart)).toEqual([`@label=one;msgid=ID ${begin}`, ...inner]);
+  expect(await linesSince(bob, bobStart)).toEqual([`@msgid=ID ${begin}`, ...inner]);
+  expect(await linesSince(oldClient, oldStart)).toEqual([
     '@msgid=ID :ann!ann@conclave PRIVMSG #code :if (a)',
     ':ann!ann@conclave PRIVMSG #code :  back\\slash goes on',
   ]);
@@ -87,10 +98,10 @@ test.each([
   const client = await chat.logIn(`c${chat.ircServer.connections}`, { capabilities: CAPABILITIES });
   client.send('JOIN #code');
   await client.until(/ 366 /);
-  const [from, atBob] = [client.lines.length, bob.lines.length];
+  const [from, bobStart] = [client.lines.length, bob.lines.length];
   client.send(...lines, 'BATCH -y');
   const answer = (await linesSince(client, from)).filter((line) => !line.includes(' JOIN '));
   expect(answer[0]).toContain(`:n1.conclave FAIL BATCH ${failCode} :`);
   expect(answer.every((line) => line.includes(' FAIL BATCH '))).toBe(true);
-  expect((await linesSince(bob, atBob)).filter((line) => line.includes(' PRIVMSG '))).toEqual([]);
+  expect((await linesSince(bob, bobStart)).filter((line) => line.includes(' PRIVMSG '))).toEqual([]);
 });

@@ -1,3 +1,15 @@
+/*
+ * Old messages move from memory to the history file. The tiny sizes below move nearly all of them there.
+ *
+ * `IrcChat` is a chat server on real sockets. A client's `until` waits for the next matching line, and fails
+ * the test if none comes. It drops the colon before a one-word last parameter.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account and `3|to|text` sends a
+ * message.
+ *
+ * IRC reply numbers: 366 end of member list (JOIN is done).
+ */
+
 import { expect, it, onTestFinished } from 'vitest';
 import { HistoryFile } from '../../../src/disk/history-file.ts';
 import { LineClient } from '../../support/line-client.ts';
@@ -30,6 +42,7 @@ it('CHATHISTORY reads the history file without blocking', async () => {
   expect(bob.lines.flatMap((line) => /PRIVMSG #tea :line (\d+)/.exec(line)?.[1] ?? []).map(Number)).toEqual(
     Array.from({ length: 50 }, (_, at) => at),
   );
+  // The file was read, but only asynchronously.
   expect(file.status.reads).toBeGreaterThan(before.reads);
   expect(file.status.blockingReads).toBe(before.blockingReads);
 });

@@ -13,6 +13,7 @@ import { GuestList } from '../../../src/transport/irc/guest-list.ts';
 
 const N2 = nodeId('n2');
 const N3 = nodeId('n3');
+/** The event `why` carries a reason. Its field `deed` names the action: ann leaves #tea. */
 const PART_REASON: IrcEvent = { kind: 'why', deed: 'leaves ann #tea', why: 'enough' };
 
 /** Two fake peers. A send stays pending until the test calls its `done`. */
@@ -56,17 +57,20 @@ test('broadcast keeps one request in flight per node, and batches later events',
   }
   // The other events overflowed the queue and were dropped.
   const events = sent.flatMap(({ to, body }) => (to === N2 ? (JSON.parse(body) as IrcEvent[]) : []));
+  // The first event went out at once, and 500 were queued. Each of the 2 nodes gets 1 + 5 requests of up to
+  // 100.
   expect(events).toHaveLength(501);
   expect(sent).toHaveLength(2 * 6);
 });
 
 test('broadcast stops waiting for a silent node, and skips a failed node for a while', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-  const others = new FakePeers();
-  const { otherNodes, sent } = others;
+  const peers = new FakePeers();
+  const { otherNodes, sent } = peers;
   const onDone = vi.fn<() => void>();
   otherNodes.broadcast(PART_REASON, onDone);
   sent[0]?.done();
+  // n3 does not answer within the 300 ms that a broadcast waits.
   vi.advanceTimersByTime(300);
   expect(onDone).toHaveBeenCalledOnce();
   vi.useRealTimers();
@@ -74,7 +78,7 @@ test('broadcast stops waiting for a silent node, and skips a failed node for a w
   await settled();
   otherNodes.broadcast(PART_REASON);
   expect(sent.map(({ to }) => to)).toEqual([N2, N3, N2]);
-  others.nowMs += 10_000;
+  peers.nowMs += 10_000;
   otherNodes.broadcast(PART_REASON);
   expect(sent.map(({ to }) => to)).toEqual([N2, N3, N2, N3]);
   expect(onDone).toHaveBeenCalledOnce();
@@ -99,6 +103,7 @@ test('applyIrcEvents applies valid events, and ignores malformed or unknown ones
   } as unknown as IrcContext;
   for (const body of ['', '{', 'null', '{"kind":"why"}', '[1,null,{"kind":"weather"},{"kind":"gone"}]'])
     applyIrcEvents(context, body);
+  // In order: an unknown kind, an overlong reason, a valid reason, and a guest who connects and quits.
   applyIrcEvents(
     context,
     JSON.stringify([
@@ -115,6 +120,7 @@ test('applyIrcEvents applies valid events, and ignores malformed or unknown ones
   expect(guestList.pastGuests('dora')).toEqual([
     { kind: 'gone', name: 'Dora', user: 'd', realName: 'Dora', why: 'Quit: bye', atMs: 1_000 },
   ]);
+  // An empty reason clears the stored one.
   applyIrcEvents(context, JSON.stringify([{ ...PART_REASON, why: '' }]));
   expect(guestList.reasonFor('leaves ann #tea', 1_000)).toBe('');
 });

@@ -1,3 +1,13 @@
+/*
+ * A fuzz test: random IRC commands, each followed by a PING that must still be answered.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. `SimulatedIrcClient` runs an IRC
+ * session on it: `turn()` does its pending work, and `received` is all its output.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account. An account's ID is
+ * its name followed by `123`.
+ */
+
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import { COMMANDS } from '../../../src/transport/irc/commands/index.ts';
@@ -5,7 +15,7 @@ import { randomRuns } from '../../support/test-depth.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { SimulatedIrcClient } from './simulated-irc-client.ts';
 
-const LINES = 400;
+const LINES_PER_RUN = 400;
 
 /** Parameters with a special meaning to the IRC server or to JavaScript. */
 const WORDS =
@@ -33,7 +43,7 @@ test('an IRC session stays responsive after any command with random parameters',
     const ann = new SimulatedIrcClient(harness);
     ann.send('CAP REQ :labeled-response batch message-tags echo-message draft/chathistory');
     ann.logIn('ann').send('JOIN #tea', 'PRIVMSG #tea :one');
-    for (let line = 0; line < LINES; line += 1) {
+    for (let line = 0; line < LINES_PER_RUN; line += 1) {
       const words = Array.from({ length: random.below(5) }, () => pick(WORDS));
       const randomLine = `${pick(TAGS)}${pick(names)} ${words.join(' ')}`;
       ann.send(randomLine, `PING ${line}`);

@@ -1,6 +1,16 @@
 /*
  * The server sends `PING` after messages, and the client's `PONG` is a receipt for them. Unconfirmed messages
  * are sent again after a reconnect.
+ *
+ * A PING's token contains `upto-ID`, the last message that it covers. The mailbox holds the direct messages
+ * that an account has not received yet.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its arguments are the nodes'
+ * options and the chat's limits. `SimulatedIrcClient` runs an IRC session on it: `turn()` does its pending
+ * work, and `received` is all its output.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name|password` creates an account,
+ * and `3|to|text` sends a message. An account's ID is its name followed by `123`.
  */
 
 import { expect, test } from 'vitest';
@@ -11,7 +21,7 @@ const STEP_MS = 100;
 const LINE_EVERY_MS = 500;
 
 /** Sets up a room with two messages a second. `send` is called with each `PONG` that the client owes. */
-function busyRoom(send: (nowMs: number, line: string, client: SimulatedIrcClient) => void): {
+function busyRoom(onPongDue: (nowMs: number, line: string, client: SimulatedIrcClient) => void): {
   readonly client: SimulatedIrcClient;
   readonly pass: (ms: number) => void;
   /** The highest number of messages that were unconfirmed at one time. */
@@ -23,7 +33,7 @@ function busyRoom(send: (nowMs: number, line: string, client: SimulatedIrcClient
   bob.send('0|bob123', 'create|#tea|open|all');
   const client = new SimulatedIrcClient(harness).logIn('ann');
   const peak = { unconfirmed: 0 };
-  let read = 0;
+  let readLength = 0;
   let confirmed = 0;
   let sentCount = 0;
   const pass = (ms: number): void => {
@@ -34,10 +44,10 @@ function busyRoom(send: (nowMs: number, line: string, client: SimulatedIrcClient
         bob.send(`3|#tea|line ${sentCount}`);
       }
       client.turn();
-      const fresh = client.received.slice(read);
-      read = client.received.length;
-      for (const [, mark = ''] of fresh.matchAll(/^PING :(\S+)\r$/gm))
-        send(harness.nowMs, `PONG ${mark}`, client);
+      const newText = client.received.slice(readLength);
+      readLength = client.received.length;
+      for (const [, token = ''] of newText.matchAll(/^PING :(\S+)\r$/gm))
+        onPongDue(harness.nowMs, `PONG ${token}`, client);
       const [, upTo] = /upto-(\d+)/.exec(client.lastReceipt) ?? [];
       confirmed = Math.max(confirmed, Number(upTo ?? 0));
       const { last = 0 } = harness.cluster.machine.conversations() ?? {};
@@ -62,8 +72,8 @@ test('receipts do not crowd out the messages of a client that throttles itself, 
   const sentAtMs: number[] = [];
   const queue: { readonly dueMs: number; readonly line: string }[] = [];
   const enqueueThrottled = (nowMs: number, line: string): number => {
-    const free = (sentAtMs.at(-5) ?? Number.NEGATIVE_INFINITY) + 5 * 2_200;
-    const dueMs = Math.max(nowMs, free, queue.at(-1)?.dueMs ?? 0);
+    const nextSlotMs = (sentAtMs.at(-5) ?? Number.NEGATIVE_INFINITY) + 5 * 2_200;
+    const dueMs = Math.max(nowMs, nextSlotMs, queue.at(-1)?.dueMs ?? 0);
     sentAtMs.push(dueMs);
     queue.push({ dueMs, line });
     return dueMs - nowMs;
@@ -84,12 +94,13 @@ test('receipts do not crowd out the messages of a client that throttles itself, 
   };
   pass(60_000);
   room.peak.unconfirmed = 0;
-  const waits: number[] = [];
+  const delaysMs: number[] = [];
+  // The user types ten messages. Each must wait for at most one slot of the throttle.
   for (let sentence = 0; sentence < 10; sentence += 1) {
     pass(11_300);
-    waits.push(enqueueThrottled(nowMs, 'PRIVMSG #tea :hear me'));
+    delaysMs.push(enqueueThrottled(nowMs, 'PRIVMSG #tea :hear me'));
   }
-  expect(Math.max(...waits)).toBeLessThanOrEqual(2_200);
+  expect(Math.max(...delaysMs)).toBeLessThanOrEqual(2_200);
   expect(room.peak.unconfirmed).toBeLessThanOrEqual(12);
 });
 
@@ -145,6 +156,7 @@ test('a client with chathistory is sent the mailbox if it does not fetch it', ()
 });
 
 test('the limit on missed lines does not apply to the mailbox', () => {
+  // More than the number of missed lines that are replayed from the history.
   const texts = Array.from({ length: 5_100 }, (_, at) => `m${at}`);
   const { client } = withMailbox('batch', texts);
   expect(Array.from(client.received.matchAll(/PRIVMSG ann :?(m\d+)/g), ([, text]) => text)).toEqual(texts);

@@ -1,3 +1,15 @@
+/*
+ * A randomized test of delivery across reconnects. Ann posts the numbers 1, 2, 3… to #all, while zoe reads
+ * them over IRC, loses her connection and reconnects to a random node. The server sends a PING after
+ * messages, and the client's PONG is a receipt for them. A new connection may repeat only unconfirmed
+ * messages.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
+ * account, and `3|to|text` sends a message. An account's ID is its name followed by `123`.
+ */
+
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import type { ChatListener } from '../../../src/transport/irc/chat-link.ts';
@@ -14,8 +26,10 @@ import { noOtherNodes, newId } from './simulated-irc-client.ts';
 const STEPS = 120;
 /** A client that is further behind gets its missed messages from the history. */
 const MAX_BEHIND = 15;
-const BUFFERED = 500;
+/** The client's socket counts as full above this many unread characters. */
+const MAX_BUFFERED = 500;
 
+/** Returns a random whole number from 0 to `sides - 1`. */
 type Dice = (sides: number) => number;
 
 /**
@@ -65,7 +79,7 @@ class Reader {
     this.#toChat = [];
     this.#receipts = [];
     this.#isFirstOfConnection = true;
-    const isFull = (): boolean => this.#toClient.length > BUFFERED;
+    const isFull = (): boolean => this.#toClient.length > MAX_BUFFERED;
     this.#session = new IrcSession(
       {
         chat: cluster.machine,
@@ -149,8 +163,8 @@ class Reader {
 
   #checkOrder(number: number): void {
     if (this.#isFirstOfConnection) {
-      expect(number, 'nothing comes again that was confirmed').toBeGreaterThan(this.#confirmed);
-      expect(number, 'nothing is left out between two connections').toBeLessThanOrEqual(this.#read + 1);
+      expect(number, 'no confirmed message is repeated').toBeGreaterThan(this.#confirmed);
+      expect(number, 'no message is skipped after a reconnect').toBeLessThanOrEqual(this.#read + 1);
     } else expect(number, 'each line follows the one before').toBe(this.#read + 1);
     this.#isFirstOfConnection = false;
     this.#read = number;
@@ -180,11 +194,14 @@ function run(seed: number): void {
   reader.connect();
   while (!reader.isRegistered) reader.step();
   let sent = 0;
+  // Post and break connections for `STEPS` steps, then continue until the client has read everything.
   for (let step = 0; step < STEPS || reader.read < sent; step += 1) {
     if (step > 50 * STEPS) throw new Error(`the client has read ${reader.read} of ${sent} lines`);
     if (!reader.isConnected) reader.connect();
+    // Post a few messages. Every 40th step may post a burst that puts the client more than `MAX_BEHIND`
+    // behind.
     if (step < STEPS && roll(3) === 0)
-      for (let more = roll(step % 40 === 0 ? 3 * MAX_BEHIND : 4); more > 0; more -= 1) {
+      for (let remaining = roll(step % 40 === 0 ? 3 * MAX_BEHIND : 4); remaining > 0; remaining -= 1) {
         sent += 1;
         ann.send(`3|#all|${sent}`);
       }

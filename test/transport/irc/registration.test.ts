@@ -1,8 +1,20 @@
+/*
+ * Registration is IRC's handshake: NICK, USER, and a login with PASS or SASL.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. `SimulatedIrcClient` runs an IRC
+ * session on it: `turn()` does its pending work, and `received` is all its output.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in and `1|name|password` creates an
+ * account. An account's ID is its name followed by `123`.
+ *
+ * IRC reply numbers: 001 welcome. Numbers from 400 to 599 are errors. The 900s are SASL results.
+ */
+
 import { expect, test } from 'vitest';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { SimulatedIrcClient } from './simulated-irc-client.ts';
 
-const SASL = Buffer.from('\0ann\0secret').toString('base64');
+const SASL_CREDENTIALS = Buffer.from('\0ann\0secret').toString('base64');
 
 function chatWithAnn(): PipeHarness {
   const harness = new PipeHarness();
@@ -26,13 +38,14 @@ const permutations = (lines: readonly string[]): readonly (readonly string[])[] 
         permutations(lines.toSpliced(index, 1)).map((others) => [line, ...others]),
       );
 
+/** The steps of a registration. `a login` is a placeholder for the lines of one of the `LOGIN_METHODS`. */
 const IN_ANY_ORDER = ['NICK ann', 'USER ann 0 * :Ann', 'a login'];
 const LOGIN_METHODS = {
   'SASL, as irssi sends it': [
     'CAP LS 302',
     'CAP REQ :sasl',
     'AUTHENTICATE PLAIN',
-    `AUTHENTICATE ${SASL}`,
+    `AUTHENTICATE ${SASL_CREDENTIALS}`,
     'CAP END',
   ],
   'a server password': ['PASS secret'],
@@ -54,7 +67,7 @@ test.each(Object.keys(LOGIN_METHODS) as (keyof typeof LOGIN_METHODS)[])(
       }
       expect(client.received, order.join(', ')).toMatch(/ 001 ann :Welcome to Conclave, ann\r\n/);
       expect(client.received.match(/ 001 /g)).toHaveLength(1);
-      expect(client.received).not.toMatch(/ (432|46\d|90[4-7]) |ERROR/);
+      expect(client.received).not.toMatch(/ (432|46\d|90[4-7]) |ERROR/); // 432: invalid nick
     }
   },
 );
@@ -68,7 +81,7 @@ test('SASL login accepts any nick, and welcomes the client under its account nam
       `NICK ${nick}`,
       'USER a 0 * :a',
       'AUTHENTICATE PLAIN',
-      `AUTHENTICATE ${SASL}`,
+      `AUTHENTICATE ${SASL_CREDENTIALS}`,
       'CAP END',
     );
     settle(harness, client);
@@ -80,14 +93,14 @@ test('SASL login accepts any nick, and welcomes the client under its account nam
 test('a starting node delays logins until it has caught up, instead of rejecting them', () => {
   for (const login of [
     ['PASS secret'],
-    ['CAP REQ :sasl', 'AUTHENTICATE PLAIN', `AUTHENTICATE ${SASL}`, 'CAP END'],
+    ['CAP REQ :sasl', 'AUTHENTICATE PLAIN', `AUTHENTICATE ${SASL_CREDENTIALS}`, 'CAP END'],
   ]) {
     const harness = new PipeHarness();
     const client = new SimulatedIrcClient(harness);
     client.isCurrent = false;
     client.send(...login, 'NICK ann', 'USER ann 0 * :ann');
     settle(harness, client);
-    expect(client.received).not.toMatch(/ERROR| (433|464|90\d) /);
+    expect(client.received).not.toMatch(/ERROR| (433|464|90\d) /); // 433: nick in use, 464: wrong password
     // The node catches up, and learns of the account.
     harness.connect().send('1|ann|secret', 'bye');
     client.isCurrent = true;
@@ -106,7 +119,7 @@ test('a node that never catches up closes the connection without blaming the pas
     client.turn();
   }
   expect(client.received).toMatch(/ERROR :Closing link: this node is still starting/);
-  expect(client.received).not.toMatch(/ (464|904) /);
+  expect(client.received).not.toMatch(/ (464|904) /); // 464: wrong password, 904: SASL failed
 });
 
 test.each(['NickServ', 'CHANSERV', 'memoserv', 'SaslServ', 'Q', 'x', 'Global', 'ALIS'])(
@@ -131,8 +144,9 @@ test.each(['NickServ', 'CHANSERV', 'memoserv', 'SaslServ', 'Q', 'x', 'Global', '
     );
     settle(harness, client);
     const isBuiltIn = ['NickServ', 'CHANSERV'].includes(name);
-    const answer = isBuiltIn ? ` NOTICE ann :` : ` 401 ann ${name} :No such service`;
+    const answer = isBuiltIn ? ` NOTICE ann :` : ` 401 ann ${name} :No such service`; // 401: no such nick
     expect(client.received).toMatch(new RegExp(answer));
+    // The account with the service's name has received none of the passwords.
     expect(owner.read()).toEqual([]);
   },
 );

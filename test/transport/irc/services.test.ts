@@ -1,6 +1,17 @@
 /*
  * NickServ and ChanServ. A guest has a temporary account. A visitor has connected without a password where
  * guests are refused, and can only log in or register.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. `SimulatedIrcClient` runs an IRC
+ * session on it: `turn()` does its pending work, and `received` is all its output.
+ *
+ * `IrcChat` is a chat server on real sockets. A client's `until` waits for the next matching line, and fails
+ * the test if none comes. It drops the colon before a one-word last parameter.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in and `1|name|password` creates an
+ * account. An account's ID is its name followed by `123`.
+ *
+ * IRC reply numbers: 001 welcome, 221 user modes, 311 WHOIS user, 366 end of member list (JOIN is done).
  */
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -18,7 +29,7 @@ afterAll(() => chat.stop());
 async function register(name: string): Promise<IrcClient> {
   const client = await chat.connect();
   client.send(`NICK ${name}`, `REGISTER * * secret-of-${name}`, `USER ${name} 0 * ${name}`);
-  await client.until(/ 422 /);
+  await client.until(/ 422 /); // 422: no MOTD (registration is done)
   return client;
 }
 
@@ -53,7 +64,7 @@ test('NickServ prompts a visitor for the password, and accepts every form of IDE
     expect(client.received).toMatch(
       /:NickServ!NickServ@conclave NOTICE ann :The nick ann belongs to an account/,
     );
-    expect(client.received).not.toMatch(/ JOIN | 451 |ERROR/);
+    expect(client.received).not.toMatch(/ JOIN | 451 |ERROR/); // 451: not registered
     client.send(login);
     settle(harness, client);
     expect(client.received, login).toMatch(/ NOTICE ann :You are logged in as ann\r\n/);
@@ -115,7 +126,8 @@ test('only 30 commands are queued for a visitor, and the rest get 451', () => {
     client.send(longest, longest, longest);
     settle(harness, client);
   }
-  expect(client.received.match(/ 451 ann :Log in first\r\n/g)).toHaveLength(30);
+  // 60 commands were sent, and 30 of them queued.
+  expect(client.received.match(/ 451 ann :Log in first\r\n/g)).toHaveLength(30); // 451: not registered
   expect(client.session.heldBytes).toBeLessThan(20_000);
 });
 
@@ -155,9 +167,9 @@ test('a guest can change to a free, valid nick, but not to a taken one', async (
     await client.until(/ 366 \S+ #nicks /);
   }
   guest.send('NICK cleo2', 'NICK bob2', 'NICK 2dora', 'NICK Dora2', 'NICK emma2');
-  await guest.until(/ 433 dora2 cleo2 /);
-  await guest.until(/ 433 dora2 bob2 /);
-  await guest.until(/ 432 dora2 2dora /);
+  await guest.until(/ 433 dora2 cleo2 /); // 433: nick in use
+  await guest.until(/ 433 dora2 bob2 /); // 433: nick in use
+  await guest.until(/ 432 dora2 2dora /); // 432: invalid nick
   await guest.until(/^:dora2!dora2@conclave NICK emma2$/);
   await bob.until(/^:dora2!dora2@conclave QUIT :is emma2 now$/);
   guest.send('PRIVMSG #nicks :hi');
@@ -171,11 +183,11 @@ test('an account cannot change its nick, but NICK name|away marks it as away', a
   const ann = await register('ann3');
   const bob = await chat.logIn('bob3');
   ann.send('NICK ann3_', 'NICK ann3|away');
-  await ann.until(/ 447 ann3 :Your nick is your account name/);
-  await ann.until(/ 306 ann3 /);
-  await ann.until(/ 447 ann3 :Your nick stays ann3/);
+  await ann.until(/ 447 ann3 :Your nick is your account name/); // 447: cannot change nick
+  await ann.until(/ 306 ann3 /); // 306: marked as away
+  await ann.until(/ 447 ann3 :Your nick stays ann3/); // 447: cannot change nick
   bob.send('WHOIS ann3');
-  await bob.until(/ 301 bob3 ann3 away$/);
+  await bob.until(/ 301 bob3 ann3 away$/); // 301: user is away
 });
 
 test('a message to a service reaches no user, even with several targets', async () => {
@@ -193,9 +205,9 @@ test('a message to a service reaches no user, even with several targets', async 
     'PRIVMSG NickServ :SET PASSWORD secret-of-ann4 another-of-ann4',
     'PRIVMSG #open :done',
   );
-  await ann.until(/ 407 ann4 NickServ,#open,bob4 /);
-  await ann.until(/ 407 ann4 #open,Q /);
-  await ann.until(/ 401 ann4 MemoServ /);
+  await ann.until(/ 407 ann4 NickServ,#open,bob4 /); // 407: too many targets
+  await ann.until(/ 407 ann4 #open,Q /); // 407: too many targets
+  await ann.until(/ 401 ann4 MemoServ /); // 401: no such nick
   await ann.until(/ NOTICE ann4 :Your password is changed/);
   await bob.until(/ PRIVMSG #open done$/);
   expect(bob.lines.filter((line) => line.includes('of-ann4'))).toEqual([]);
@@ -212,7 +224,7 @@ test('ChanServ manages the operators, topic, kicks and owner of a room', async (
     await client.until(/ 366 \S+ #served /);
   }
   bob.send('CS OP #served');
-  await bob.until(/ 482 bob5 #served /);
+  await bob.until(/ 482 bob5 #served /); // 482: not a room operator
   ann.send('PRIVMSG ChanServ :OP #served bob5', 'CS TOPIC #served green  or black', 'cs access #served');
   await bob.until(/ MODE #served \+o bob5$/);
   await bob.until(/ TOPIC #served :green or black$/);
@@ -233,14 +245,15 @@ test('ChanServ manages the operators, topic, kicks and owner of a room', async (
   await bob.until(/ 366 bob5 #served /);
   ann.send('CS SET #served FOUNDER bob5', 'CS DEOP #served ann5');
   await bob.until(/ MODE #served \+o bob5$/);
-  await ann.until(/ 482 ann5 #served /);
+  await ann.until(/ 482 ann5 #served /); // 482: not a room operator
 });
 
 test('the services show in ISON and WHOIS, and NickServ answers STATUS, ACC and INFO', async () => {
   const ann = await register('ann6');
   ann.send('ISON NickServ nobody', 'WHOIS chanserv', 'NS STATUS ann6 nobody', 'NS ACC ann6', 'NS INFO');
-  await ann.until(/ 303 ann6 NickServ$/);
+  await ann.until(/ 303 ann6 NickServ$/); // 303: ISON reply
   await ann.until(/ 311 ann6 ChanServ ChanServ conclave /);
+  // Level 3 means logged in, and 0 offline or unknown.
   await ann.until(/ :STATUS ann6 3$/);
   await ann.until(/ :STATUS nobody 0$/);
   await ann.until(/ :ann6 ACC 3$/);

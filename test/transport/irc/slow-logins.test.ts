@@ -1,14 +1,28 @@
+/*
+ * IRC logins must survive slow password checks, concurrent logins and a missing leader.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its arguments are the nodes'
+ * options and the chat's limits. With `passwords = 'by-hand'`, password checks wait until the test completes
+ * them. `SimulatedIrcClient` runs an IRC session on it: `turn()` does its pending work, and `received` is all
+ * its output.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account.
+ *
+ * IRC reply numbers: 001 welcome, 903 SASL succeeded, 904 SASL failed. The 900s are SASL results.
+ */
+
 import { expect, test } from 'vitest';
 import { LOGIN_TIMEOUT_MS } from '../../../src/transport/irc/registration.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { SimulatedIrcClient } from './simulated-irc-client.ts';
 
-const PEOPLE = 50;
+const USERS = 50;
+/** How long each password check takes. The node runs a few at a time. */
 const ROUND_MS = 1_900;
 
 test('50 simultaneous logins all succeed when password checks are slow', () => {
   const harness = new PipeHarness();
-  const nicks = Array.from({ length: PEOPLE }, (_, index) => `p${index}`);
+  const nicks = Array.from({ length: USERS }, (_, index) => `p${index}`);
   for (const nick of nicks) harness.connect().send(`1|${nick}|secret`, 'bye');
   harness.n1.passwords = 'by-hand';
   const clients = nicks.map((nick) => new SimulatedIrcClient(harness).logIn(nick));
@@ -22,7 +36,7 @@ test('50 simultaneous logins all succeed when password checks are slow', () => {
   for (const client of clients) client.turn();
   const outputs = clients.map(({ received }) => received);
   expect(outputs.filter((text) => !/ 903 .* 001 /s.test(text) || /ERROR| 904 /.test(text))).toEqual([]);
-  expect(checked, 'each password is checked once').toBe(PEOPLE);
+  expect(checked, 'each password is checked once').toBe(USERS);
 });
 
 test('simultaneous logins to one account do not disconnect each other, on one node or two', () => {

@@ -1,3 +1,16 @@
+/*
+ * The chat stores no author with a topic. The IRC server finds it by searching the room's last 500 lines, and
+ * caches the result.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. `SimulatedIrcClient` runs an IRC
+ * session on it: `turn()` does its pending work, and `received` is all its output.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account and `3|to|text`
+ * sends a message.
+ *
+ * IRC reply numbers: 332 topic, 333 topic setter and time.
+ */
+
 import { expect, test } from 'vitest';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { SimulatedIrcClient } from './simulated-irc-client.ts';
@@ -22,19 +35,21 @@ test('TOPIC names the setter and time of a recent change, and searches only once
   };
   expect(requestTopic(logInAnn())).toMatch(/ 332 ann #tea :green\r\n\S+ 333 ann #tea zoe \d+\r\n$/);
 
+  // Push the topic change out of the lines that are searched.
   zoe.send(...Array.from({ length: 600 }, (_, n) => `3|#tea|line ${n}`));
   const ann = logInAnn();
   const { views } = ann.session;
-  let pages = 0;
+  // Count the reads of history pages, to detect a second search.
+  let pageReads = 0;
   const page = views.page.bind(views);
   views.page = (...query) => {
-    pages += 1;
+    pageReads += 1;
     return page(...query);
   };
   expect(requestTopic(ann)).toMatch(/ 332 ann #tea :green\r\n$/);
-  const before = pages;
+  const before = pageReads;
   expect(requestTopic(ann)).toMatch(/ 332 ann #tea :green\r\n$/);
-  expect(pages).toBe(before);
+  expect(pageReads).toBe(before);
   zoe.send('topic|#tea|black');
   expect(requestTopic(ann)).toMatch(/ 333 ann #tea zoe \d+\r\n/);
 });

@@ -1,3 +1,5 @@
+/* Browser IRC clients connect over a WebSocket at `/irc`. `IrcChat` is a chat server on real sockets. */
+
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -32,11 +34,11 @@ test.each(['text.ircv3.net', 'binary.ircv3.net'])(
     const { port } = server.address() as AddressInfo;
     const socket = new WebSocket(`ws://127.0.0.1:${port}/irc`, [protocol]);
     const lines: string[] = [];
-    const isBinary = new Set<boolean>();
+    const binaryFlags = new Set<boolean>();
     const nick = protocol.slice(0, 4);
     const welcomed = new Promise<void>((resolve) => {
       socket.on('message', (data: Buffer, binary: boolean) => {
-        isBinary.add(binary);
+        binaryFlags.add(binary);
         lines.push(data.toString());
         if (lines.at(-1)?.includes(' PONG ') === true) resolve();
       });
@@ -44,11 +46,11 @@ test.each(['text.ircv3.net', 'binary.ircv3.net'])(
     await once(socket, 'open');
     expect(socket.protocol).toBe(protocol);
     for (const line of [`NICK ${nick}`, `USER ${nick} 0 * :Zoé`, 'PING é']) socket.send(line);
-    await within('the client is in', welcomed);
+    await within('the PONG has arrived', welcomed);
     expect(lines[0]).toBe(`:n1.conclave 001 ${nick} :Welcome to Conclave, ${nick}`);
     expect(lines.at(-1)).toBe(':n1.conclave PONG n1.conclave é');
     expect(lines.some((line) => /[\r\n]/.test(line))).toBe(false);
-    expect([...isBinary]).toEqual([protocol.startsWith('binary')]);
+    expect([...binaryFlags]).toEqual([protocol.startsWith('binary')]);
     socket.close();
     await once(socket, 'close');
   },

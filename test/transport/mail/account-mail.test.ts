@@ -1,6 +1,17 @@
 /*
  * Tests the emails of accounts: address confirmation and password reset (`AccountMail`), and reminders of
- * missed messages (`MissedMail`). `replies` sends lines of the chat's protocol and returns the replies.
+ * missed messages (`MissedMail`).
+ *
+ * `mail|ADDRESS` sets the address after a login, and requests a password reset before one. Links carry a
+ * signed token, the ticket. Sending a reminder ends as `taken` (accepted by the mail server), `not-now`
+ * (retry later) or `refused`. Before it is delivered, a node calls `claim` to record it in the log, so that
+ * only one node sends it.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
+ * options, the chat's limits, and the list of rules versions (the chat runs the last).
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
+ * account, and `3|to|text` sends a message. An account's ID is its name followed by `123`.
  */
 
 import { setImmediate } from 'node:timers/promises';
@@ -48,6 +59,7 @@ beforeEach(() => {
   });
 });
 
+/** Returns the value of the link `SITE/#name=VALUE` in the email. */
 const linkIn = (email: Email | undefined, name: string): string =>
   new RegExp(`${SITE}/#${name}=(\\S+)`).exec(email?.text ?? '')?.[1] ?? '';
 
@@ -99,10 +111,11 @@ test('resets a forgotten password with a single-use link', () => {
   const ann = chat.connect();
   const sent = 'belongs to an account with a password, a link to a new one was sent there]';
   expect(ann.send('mail|ANN@example.com')).toEqual([`[if ANN@example.com ${sent}`]);
-  expect(emails[0]?.to, 'as it was given').toBe('ann@example.com');
+  expect(emails[0]?.to, 'the stored spelling is used').toBe('ann@example.com');
+  // The value is `name|token`, URL-encoded. The token serves as a one-time password.
   const [name, linkToken = ''] = linkIn(emails[0], 'password').split('%7C');
   expect(name).toBe('ann');
-  expect(ann.send(`0|ann123|${linkToken}`), 'a page asks for the new one then').toEqual([
+  expect(ann.send(`0|ann123|${linkToken}`), 'the link alone does not log in').toEqual([
     '[this password only lets you choose your own: 0|ann123|THIS PASSWORD|YOUR OWN]',
   ]);
   expect(ann.send(`0|ann123|${linkToken}|a new one`)).toEqual(['user : ann is now logged in']);
@@ -175,6 +188,7 @@ test('reveals that an address is in use only in an email to that address', () =>
 test('prevents mail clients from turning user names into links', () => {
   const eve = chat.createUser('visit.evil.example');
   eve.send('mail|ann@example.com');
+  // U+2060 is an invisible word joiner.
   expect(emails.pop()?.text).toMatch(/^visit\.\u2060evil\.\u2060example wants /);
 });
 
@@ -340,7 +354,7 @@ test('retries a reminder while the mail server is down, across leaders, and deli
   await next(3 * HOUR_MS);
   expect(emails).toHaveLength(1);
   await first(2 * HOUR_MS);
-  expect(emails, 'another node knows of it').toHaveLength(1);
+  expect(emails, 'the old leader does not send it again').toHaveLength(1);
 });
 
 test('does not repeat a reminder if the leader stops before the mail server confirms it', async () => {
@@ -377,11 +391,11 @@ test('omits messages that the user marked as unread from a reminder', async () =
   const chatWithBob = () => chat.cluster.machine.conversations()!.chats(account)[0]!;
   const { last } = chatWithBob();
   chat.connect().send('0|ann123|secret', `read|bob|${last}`, `unread|${last - 1}`, 'bye');
-  const pass = startReminders(() => 'taken');
-  await pass(2 * HOUR_MS);
+  const advance = startReminders(() => 'taken');
+  await advance(2 * HOUR_MS);
   expect(emails).toEqual([]);
   bob.send('3|ann|news');
-  await pass(2 * HOUR_MS);
+  await advance(2 * HOUR_MS);
   expect(emails).toMatchObject([{ text: expect.stringContaining('bob wrote to you once') }]);
   expect(chatWithBob().unread).toBe(3);
 });
@@ -436,12 +450,12 @@ test('sends a new reminder if the user read and left within a minute of the last
   annWithMail();
   const bob = chat.createUser('bob');
   bob.send('3|ann|hello');
-  const pass = startReminders(() => 'taken');
-  await pass(HOUR_MS + 60_000);
+  const advance = startReminders(() => 'taken');
+  await advance(HOUR_MS + 60_000);
   expect(emails).toHaveLength(1);
   chat.connect().send('0|ann123|secret', 'read|bob', 'bye');
   bob.send('3|ann|one more thing');
-  await pass(2 * HOUR_MS);
+  await advance(2 * HOUR_MS);
   expect(emails).toHaveLength(2);
 });
 
@@ -455,10 +469,10 @@ test('does not retry a reminder to an address that the mail server refuses', asy
 test('sends no reminder right after a freeze, because another leader may have sent it', async () => {
   annWithMail();
   chat.createUser('bob').send('3|ann|hello');
-  const pass = startReminders(() => 'taken');
-  await pass(60_000);
+  const advance = startReminders(() => 'taken');
+  await advance(60_000);
   nowMs += 2 * HOUR_MS;
-  await pass(60_000);
+  await advance(60_000);
   expect(emails).toEqual([]);
 });
 
@@ -472,8 +486,8 @@ test('sends one reminder after an hour, with senders, rooms and counts but no me
   const eve = chat.createUser('eve');
   const [groupName = ''] = /#[^\]]+/.exec(eve.send('profile|name|إيف', 'talk|ann,bob').join()) ?? [];
   const recorded: AccountIndex[] = [];
-  const pass = startReminders(() => 'taken', recorded);
-  await pass(2 * HOUR_MS);
+  const advance = startReminders(() => 'taken', recorded);
+  await advance(2 * HOUR_MS);
   expect(emails, 'nothing was missed').toEqual([]);
   bob.send(
     '3|ann|a secret thing',
@@ -483,9 +497,9 @@ test('sends one reminder after an hour, with senders, rooms and counts but no me
     '3|#open|lunch?',
     `3|${groupName}|a thing for three`,
   );
-  await pass(HOUR_MS - 60_000);
+  await advance(HOUR_MS - 60_000);
   expect(emails).toEqual([]);
-  await pass(2 * 60_000);
+  await advance(2 * 60_000);
   expect(recorded).toHaveLength(1);
   const unlinkedName = 'https:/\u2060/\u2060evil.\u2060example/\u2060x';
   expect(emails[0]?.text).toContain(

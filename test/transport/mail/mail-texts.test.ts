@@ -1,3 +1,5 @@
+/* The translated texts of emails. In them, `{company}` is the name of the single sign-on provider. */
+
 import { expect, test } from 'vitest';
 import { MAIL_TEXTS, fillPlaceholders, languageFor } from '../../../src/transport/mail/mail-texts.ts';
 import { texts as de } from '../../../src/web/chat/i18n/de.ts';

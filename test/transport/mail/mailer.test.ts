@@ -1,12 +1,19 @@
+/*
+ * `Mailer` sends email over SMTP, here to a local `TestMailServer` whose certificate authority is
+ * `server.ca`. `failureOf` classifies an error as `final`, `temporary` or `in-doubt` (the server may have the
+ * email).
+ */
+
 import { afterEach, expect, test, vi } from 'vitest';
 import { Mailer, failureOf } from '../../../src/transport/mail/mailer.ts';
 import { TestMailServer } from '../../support/mail-server.ts';
 
 const openServers: TestMailServer[] = [];
 afterEach(() => {
-  for (const it of openServers.splice(0)) it.close();
+  for (const server of openServers.splice(0)) server.close();
 });
 
+/** Starts a mail server that requires this password, or none. */
 async function serverWith(password: string | null = null): Promise<TestMailServer> {
   const server = await TestMailServer.open(password);
   openServers.push(server);
@@ -98,13 +105,14 @@ test('offers one-click unsubscribe only for an HTTPS link', async () => {
     ...email,
     unsubscribeUrl: 'http://chat.example.com/mail/end',
   });
-  expect([...(server.mails[0]?.headers.keys() ?? [])].filter((it) => it.startsWith('list-'))).toEqual([
-    'list-unsubscribe',
-  ]);
+  expect([...(server.mails[0]?.headers.keys() ?? [])].filter((header) => header.startsWith('list-'))).toEqual(
+    ['list-unsubscribe'],
+  );
 });
 
 test('does not deliver an email if its claim callback returns false', async () => {
   const server = await serverWith();
+  // `claim` is asked just before delivery. False means that another node sends this email.
   const sending = new Mailer(server.ca).send(settingsWithoutLogin(server), email, {
     claim: async () => false,
   });
@@ -119,6 +127,7 @@ test('fails as in doubt if the server does not confirm within ten minutes', asyn
   try {
     const sending = new Mailer(server.ca).send(settingsWithoutLogin(server), email).catch(failureOf);
     await expect.poll(() => server.mails, { timeout: 30_000 }).toHaveLength(1);
+    // Fire the ten-minute timer by hand.
     timers.mock.calls.find(([, ms]) => ms === 600_000)?.[0]();
     expect(await sending).toBe('in-doubt');
   } finally {

@@ -1,4 +1,16 @@
-/* `MissedMail` emails a reminder of unread messages to users who have been offline for an hour. */
+/*
+ * `MissedMail` emails a reminder of unread messages to users who have been offline for an hour.
+ *
+ * `profile|hours|…` sets a user's quiet hours, which delay reminders. The fake `send` returns `taken`
+ * (accepted) or `not-now` (retry later). Its `claim` argument records the reminder in the log, and resolves
+ * to whether this node may deliver it.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
+ * options, the chat's limits, and the list of rules versions (the chat runs the last).
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
+ * account, and `3|to|text` sends a message. An account's ID is its name followed by `123`.
+ */
 
 import { setImmediate } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -23,7 +35,7 @@ beforeEach(() => {
 });
 
 /** Starts the reminders at noon. Returns a function that lets minutes pass. */
-function reminders(send: MissedParts['send']): (minutes: number) => Promise<void> {
+function startReminders(send: MissedParts['send']): (minutes: number) => Promise<void> {
   let nowMs = NOON_MS;
   const missed = new MissedMail({
     views: chat.cluster.machine,
@@ -52,10 +64,13 @@ describe('MissedMail with quiet hours', () => {
     chat.connect().send('0|ann123|secret', 'profile|hours|13:05-15:00 UTC', 'bye');
     chat.createUser('bob').send('3|ann|hello');
     const claimed: boolean[] = [];
-    const pass = reminders(async (_, claim) => (claimed.push(await claim()) < 2 ? 'not-now' : 'taken'));
-    await pass(179);
+    const advanceMinutes = startReminders(async (_, claim) =>
+      claimed.push(await claim()) < 2 ? 'not-now' : 'taken',
+    );
+    // The first attempt is at about 13:00, and is rejected. Until 14:59 there is no second one.
+    await advanceMinutes(179);
     expect(claimed).toEqual([true]);
-    await pass(120);
+    await advanceMinutes(120);
     expect(claimed).toEqual([true, true]);
   });
 
@@ -67,13 +82,13 @@ describe('MissedMail with quiet hours', () => {
     bob.send(`delete|${chat.cluster.machine.conversations()!.last}`);
     for (let count = 0; count < 120; count += 1) bob.send('3|#open|good night');
     const texts: string[] = [];
-    const pass = reminders(async ({ text }) => {
+    const advanceMinutes = startReminders(async ({ text }) => {
       texts.push(text);
       return 'taken';
     });
-    await pass(120);
+    await advanceMinutes(120);
     expect(texts).toEqual([]);
-    await pass(61);
+    await advanceMinutes(61);
     expect(texts).toEqual([expect.stringMatching(/mentioned once in #open\n- bob wrote to you once/)]);
   });
 });

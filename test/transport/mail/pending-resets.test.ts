@@ -1,5 +1,8 @@
 /*
  * A node shares each pending password reset with its peers, so that another node sends the email if it fails.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
+ * options, the chat's limits, and the list of rules versions (the chat runs the last).
  */
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -14,8 +17,8 @@ const HOUR_MS = 3_600_000;
 let chat: PipeHarness;
 let emails: Email[];
 const IDS = ['n1', 'n2', 'n3'];
-let cannotSend: Set<string>;
-let dead: Set<string>;
+let nodesWithoutMailServer: Set<string>;
+let deadNodes: Set<string>;
 let nodes: Map<string, AccountMail>;
 
 beforeEach(() => {
@@ -29,7 +32,7 @@ beforeEach(() => {
   );
   chat.settle();
   vi.useFakeTimers();
-  [cannotSend, dead] = [new Set(), new Set()];
+  [nodesWithoutMailServer, deadNodes] = [new Set(), new Set()];
   const nodeOf = (id: string): AccountMail =>
     new AccountMail({
       views: chat.cluster.machine,
@@ -40,14 +43,14 @@ beforeEach(() => {
       warn: () => undefined,
       mailer: {
         async send(_server, email) {
-          if (cannotSend.has(id) || dead.has(id)) throw new Error('connect ECONNREFUSED');
+          if (nodesWithoutMailServer.has(id) || deadNodes.has(id)) throw new Error('connect ECONNREFUSED');
           emails.push(email);
         },
       },
       peers: {
-        others: () => IDS.filter((it) => it !== id).map(nodeId),
+        others: () => IDS.filter((other) => other !== id).map(nodeId),
         async send(to, _path, body) {
-          if (dead.has(to)) throw new Error('connect ECONNREFUSED');
+          if (deadNodes.has(to)) throw new Error('connect ECONNREFUSED');
           // Delay requests, so that the later message that ends a request overtakes it.
           if (body.includes('requested')) await new Promise((resolve) => setTimeout(resolve, 50));
           nodes.get(to)?.resets.receive(body);
@@ -58,7 +61,8 @@ beforeEach(() => {
 });
 afterEach(() => vi.useRealTimers());
 
-const request = () => nodes.get('n1')?.requestPasswordReset('ann@example.com', 'here', 'de');
+/** Requests ann's password reset at n1, in German. `here` stands for the client's address. */
+const requestReset = () => nodes.get('n1')?.requestPasswordReset('ann@example.com', 'here', 'de');
 /** Lets two hours pass, and returns the ID of the node that sent each email. */
 async function senders(): Promise<readonly (string | undefined)[]> {
   await vi.advanceTimersByTimeAsync(2 * HOUR_MS);
@@ -66,7 +70,7 @@ async function senders(): Promise<readonly (string | undefined)[]> {
 }
 
 test('sends a reset link once if nothing fails', async () => {
-  request();
+  requestReset();
   expect(await senders()).toEqual(['n1']);
 });
 
@@ -74,10 +78,11 @@ test.each([
   [['n1'], 'n2'],
   [['n1', 'n2'], 'n3'],
 ])("sends the reset link from another node, with that node's URL, if %j died", async (failed, sender) => {
-  dead = new Set(failed);
-  request();
+  deadNodes = new Set(failed);
+  requestReset();
   expect(await senders()).toEqual([sender]);
   expect(emails[0]?.subject).toBe('Dein Chat-Passwort zurücksetzen');
+  // The token follows `ann|` in the link, URL-encoded. It is valid on other nodes too.
   expect(nodes.get('n1')?.verifyResetTicket(/%7C(\S+)/.exec(emails[0]?.text ?? '')?.[1] ?? '')).toMatchObject(
     {
       account: 1,
@@ -86,16 +91,16 @@ test.each([
 });
 
 test('sends a reset link once after an outage of the mail server', async () => {
-  cannotSend = new Set(IDS);
-  request();
+  nodesWithoutMailServer = new Set(IDS);
+  requestReset();
   await vi.advanceTimersByTimeAsync(HOUR_MS / 4);
-  cannotSend.clear();
+  nodesWithoutMailServer.clear();
   expect(await senders()).toHaveLength(1);
 });
 
 test('sends no reset link to an account banned meanwhile, and ignores malformed peer messages', async () => {
-  dead.add('n1');
-  request();
+  deadNodes.add('n1');
+  requestReset();
   chat.n1.service.nodeCommands.operate('root', { kind: 'ban', name: 'ann', note: '' }, () => undefined);
   chat.settle();
   for (const body of ['', '{}', '{"kind":"requested"}']) nodes.get('n2')?.resets.receive(body);
@@ -103,8 +108,8 @@ test('sends no reset link to an account banned meanwhile, and ignores malformed 
 });
 
 test('sends no reset link once the password was reset, even if the peers still hold the request', async () => {
-  dead.add('n1');
-  request();
+  deadNodes.add('n1');
+  requestReset();
   const reset = { kind: 'reset', name: 'ann', passwordHash: 'new', forMs: HOUR_MS } as const;
   chat.n1.service.nodeCommands.operate('root', reset, () => undefined);
   chat.settle();

@@ -1,6 +1,9 @@
 /*
  * Tests `PeerLinks` over loopback TCP while peers join, move, restart and exit. In a line such as
  * `connected n2 ab`, `ab` is the start of the peer's data folder ID.
+ *
+ * An `Endpoint` is one node's `PeerLinks`. `open(peers)` returns its address. It records its listener's
+ * `calls`, its link `events`, and the `texts` that it has received.
  */
 
 import { createServer, type Server, type Socket } from 'node:net';
@@ -12,19 +15,24 @@ import { Endpoint, RawClient } from './link-harness.ts';
 
 const endpoints: Endpoint[] = [];
 const servers: Server[] = [];
+/** An address where nothing listens. A node that has it for a peer cannot dial that peer. */
 const CLOSED_PORT: Address = { host: '127.0.0.1', port: 9 };
 
 afterEach(async () => {
-  for (const end of endpoints.splice(0)) await end.close();
+  for (const openEndpoint of endpoints.splice(0)) await openEndpoint.close();
   for (const server of servers.splice(0)) await new Promise((resolve) => server.close(resolve));
 });
 
 function endpoint(id: string): Endpoint {
-  const end = new Endpoint(id);
-  endpoints.push(end);
-  return end;
+  const openEndpoint = new Endpoint(id);
+  endpoints.push(openEndpoint);
+  return openEndpoint;
 }
 
+/**
+ * The first frame of a connection: a greeting from one node to another. `folder` is the start of the sender's
+ * data folder ID.
+ */
 function opening(from: string, to: string, folder = 'ab'): Uint8Array {
   const greeting = { ...greetingOf(from, to), folderId: folder.repeat(16) };
   return encodeFrames([encodeOpening({ kind: 'greeting', greeting })]);
@@ -37,10 +45,10 @@ function frame(text: string): Uint8Array {
 describe('PeerLinks with a changing peer list', () => {
   it('dials an added peer, and disconnects a removed one', async () => {
     const [n1, n2] = [endpoint('n1'), endpoint('n2')];
-    const at2 = await n2.open({});
-    const at1 = await n1.open({});
-    n1.setPeers({ n2: at2 });
-    n2.setPeers({ n1: at1 });
+    const address2 = await n2.open({});
+    const address1 = await n1.open({});
+    n1.setPeers({ n2: address2 });
+    n2.setPeers({ n1: address1 });
     await n1.untilCall('connected n2 ab');
     await n2.untilCall('connected n1 ab');
     n1.send('n2', 'hello');
@@ -55,11 +63,11 @@ describe('PeerLinks with a changing peer list', () => {
 
   it('keeps an existing connection when another peer is added', async () => {
     const [n1, n2, n3] = [endpoint('n1'), endpoint('n2'), endpoint('n3')];
-    const at2 = await n2.open({ n1: CLOSED_PORT });
-    const at3 = await n3.open({ n1: CLOSED_PORT });
-    await n1.open({ n2: at2 });
+    const address2 = await n2.open({ n1: CLOSED_PORT });
+    const address3 = await n3.open({ n1: CLOSED_PORT });
+    await n1.open({ n2: address2 });
     await n1.untilCall('connected n2 ab');
-    n1.setPeers({ n3: at3, n2: at2 });
+    n1.setPeers({ n3: address3, n2: address2 });
     await n1.untilCall('connected n3 ab');
     n1.send('n2', 'still the same');
     await n2.until(() => n2.texts.length > 0);
@@ -70,8 +78,8 @@ describe('PeerLinks with a changing peer list', () => {
     const [n1, old, moved] = [endpoint('n1'), endpoint('n2'), endpoint('n2')];
     await n1.open({ n2: await old.open({ n1: CLOSED_PORT }) });
     await n1.untilCall('connected n2 ab');
-    const at = await moved.open({ n1: CLOSED_PORT });
-    n1.setPeers({ n2: at });
+    const address = await moved.open({ n1: CLOSED_PORT });
+    n1.setPeers({ n2: address });
     await moved.untilCall('accepted n1 ab');
   });
 
@@ -89,10 +97,10 @@ describe('PeerLinks with a changing peer list', () => {
 
   it('dials the address that a peer advertises if the configured one is wrong', async () => {
     const [n1, n2] = [endpoint('n1'), endpoint('n2')];
-    const at1 = await n1.open({ n2: CLOSED_PORT });
-    const at2 = await n2.open({});
-    n2.address = formatAddress(at2);
-    n2.setPeers({ n1: at1 });
+    const address1 = await n1.open({ n2: CLOSED_PORT });
+    const address2 = await n2.open({});
+    n2.address = formatAddress(address2);
+    n2.setPeers({ n1: address1 });
     await n1.untilCall('connected n2 ab');
   });
 
@@ -105,10 +113,10 @@ describe('PeerLinks with a changing peer list', () => {
 
   it('dials an unlisted peer back at its advertised address, also after it restarts', async () => {
     const [n1, n4] = [endpoint('n1'), endpoint('n4')];
-    const at1 = await n1.open({});
-    const at4 = await n4.open({});
-    n4.address = formatAddress(at4);
-    n4.setPeers({ n1: at1 });
+    const address1 = await n1.open({});
+    const address4 = await n4.open({});
+    n4.address = formatAddress(address4);
+    n4.setPeers({ n1: address1 });
     await n1.untilCall('connected n4 ab');
     n1.send('n4', 'an answer');
     await n4.until(() => n4.texts.length > 0);
@@ -116,9 +124,9 @@ describe('PeerLinks with a changing peer list', () => {
 
     await n4.close();
     n1.calls.length = 0;
-    const again = endpoint('n4');
-    again.address = formatAddress(at4);
-    await again.open({ n1: at1 }, { listenOn: at4 });
+    const restarted = endpoint('n4');
+    restarted.address = formatAddress(address4);
+    await restarted.open({ n1: address1 }, { listenOn: address4 });
     await n1.untilCall('connected n4 ab');
   });
 
@@ -132,11 +140,11 @@ describe('PeerLinks with a changing peer list', () => {
 describe('PeerLinks with a restarted peer', () => {
   it('drops frames from the old connection once a newer one is accepted', async () => {
     const n2 = endpoint('n2');
-    const at = await n2.open({ n1: CLOSED_PORT });
-    const older = new RawClient(at);
+    const address = await n2.open({ n1: CLOSED_PORT });
+    const older = new RawClient(address);
     older.socket.write(Buffer.concat([opening('n1', 'n2', 'aa'), frame('from the first life')]));
     await n2.until(() => n2.texts.length === 1);
-    const newer = new RawClient(at);
+    const newer = new RawClient(address);
     newer.socket.write(opening('n1', 'n2', 'bb'));
     await n2.untilCall('accepted n1 bb');
     older.socket.write(frame('late'));
@@ -153,10 +161,10 @@ describe('PeerLinks with a restarted peer', () => {
 
   it('closes the old connection if its greeting arrives after that of a newer one', async () => {
     const n2 = endpoint('n2');
-    const at = await n2.open({ n1: CLOSED_PORT });
-    const older = new RawClient(at);
+    const address = await n2.open({ n1: CLOSED_PORT });
+    const older = new RawClient(address);
     await new Promise((resolve) => older.socket.once('connect', resolve));
-    const newer = new RawClient(at);
+    const newer = new RawClient(address);
     newer.socket.write(opening('n1', 'n2', 'bb'));
     await n2.untilCall('accepted n1 bb');
     older.socket.write(Buffer.concat([opening('n1', 'n2', 'aa'), frame('late')]));
@@ -181,8 +189,8 @@ describe('PeerLinks after a lost connection', () => {
 
   it('reports the peer as unreachable even if only the incoming connection existed', async () => {
     const n1 = endpoint('n1');
-    const at = await n1.open({ n2: CLOSED_PORT });
-    const n2 = new RawClient(at);
+    const address = await n1.open({ n2: CLOSED_PORT });
+    const n2 = new RawClient(address);
     n2.socket.write(opening('n2', 'n1'));
     await n1.untilCall('accepted n2 ab');
     n2.socket.destroy();
@@ -219,9 +227,9 @@ describe('PeerLinks clock exchange', () => {
     });
     const timeouts = { openingMs: 3_000, unreadMs: 3_000, receiptMs: 400, clockMs: 5 };
     const [n1, n2] = [endpoint('n1'), endpoint('n2')];
-    const at = await n2.open({ n1: CLOSED_PORT }, { clocks: clocksOf('n2', 2_000), timeouts });
-    await n1.open({ n2: at }, { clocks: clocksOf('n1', 1_000), timeouts });
-    const all = ['n1: n2 2000 greeting', 'n1: n2 2000 receipt', 'n2: n1 1000 greeting'];
-    await vi.waitUntil(() => all.every((line) => readings.includes(line)), { interval: 5 });
+    const address = await n2.open({ n1: CLOSED_PORT }, { clocks: clocksOf('n2', 2_000), timeouts });
+    await n1.open({ n2: address }, { clocks: clocksOf('n1', 1_000), timeouts });
+    const expected = ['n1: n2 2000 greeting', 'n1: n2 2000 receipt', 'n2: n1 1000 greeting'];
+    await vi.waitUntil(() => expected.every((line) => readings.includes(line)), { interval: 5 });
   });
 });

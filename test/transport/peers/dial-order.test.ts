@@ -1,12 +1,15 @@
 /*
  * `DialOrder` decides in which order the known addresses of a peer are tried. One pass through them is a
  * round.
+ *
+ * An address comes from the configuration (`file:1`), from the Raft log (`log:1`), or is advertised by the
+ * peer (`said:1`). `nth` selects one of the IP addresses of a host name.
  */
 
 import { describe, expect, it } from 'vitest';
 import { DialOrder } from '../../../src/transport/peers/outgoing-connection.ts';
 
-const at = (address: string, nth = 0) => ({ address, nth });
+const targetAt = (address: string, nth = 0) => ({ address, nth });
 
 /**
  * Fails every remaining attempt of the round, and returns the attempts as `address/nth`. Each host name
@@ -44,7 +47,7 @@ describe('DialOrder', () => {
   it('starts with the address that answered last', () => {
     const dialOrder = new DialOrder(['file:1', 'log:1']);
     dialOrder.setAdvertised('said:1');
-    dialOrder.answeredAt(at('log:1'));
+    dialOrder.answeredAt(targetAt('log:1'));
     dialOrder.restartRound();
     expect(failRestOfRound(dialOrder)).toEqual(['log:1/0', 'said:1/0', 'file:1/0']);
   });

@@ -1,6 +1,9 @@
 /*
  * `ExitDetector` reports that a peer's process has probably exited: a connection ended (`begin`), and nothing
  * listens on its port any more.
+ *
+ * `dialFailed` takes the reason why a redial failed, and returns when to dial next. `refused` and
+ * `refused-by` are rejected handshakes, by this node and by the peer, so the peer is still running.
  */
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';

@@ -1,3 +1,8 @@
+/*
+ * Nodes exchange frames: a length of four bytes (little-endian), followed by that many bytes. The first frame
+ * of a connection has a smaller size limit. `wirePieces` encodes frames as a list of buffers to write.
+ */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FrameParser, encodeFrames, wireBytes, wirePieces } from '../../../src/transport/peers/protocol.ts';
@@ -93,6 +98,7 @@ describe('wirePieces', () => {
   it('merges small frames into one piece, and does not copy large ones', () => {
     const large = new Uint8Array(100_000);
     expect(wirePieces([new Uint8Array(10), new Uint8Array(20)])).toHaveLength(1);
+    // Piece 0 is the length.
     expect(wirePieces([large])[1]).toBe(large);
   });
 });

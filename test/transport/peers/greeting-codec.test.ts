@@ -1,4 +1,9 @@
-/* A connection between nodes opens with a greeting or a refusal, encoded as JSON. */
+/*
+ * A connection between nodes opens with a greeting or a refusal, encoded as JSON.
+ *
+ * `greetingOf(from, to)` builds a valid greeting. `checkGreeting` compares one with this node's ID (`self`),
+ * the node that it dialled (`from`, null for an incoming connection) and its protocol versions.
+ */
 
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -6,7 +11,7 @@ import { nodeId } from '../../../src/base/ordered-log.ts';
 import { decodeOpening, encodeOpening, checkGreeting } from '../../../src/transport/peers/protocol.ts';
 import { greetingOf } from './greetings.ts';
 
-const bytes = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
+const jsonBytes = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
 
 describe('encodeOpening and decodeOpening', () => {
   it.each([null, 'ff'.repeat(16)])('round-trips a greeting with the cluster ID %s', (clusterId) => {
@@ -18,7 +23,7 @@ describe('encodeOpening and decodeOpening', () => {
 
   it('ignores unknown fields from a later version', () => {
     const greeting = greetingOf('n1', 'n2');
-    expect(decodeOpening(bytes({ conclave: 'greeting', ...greeting, more: 1 }))).toEqual({
+    expect(decodeOpening(jsonBytes({ conclave: 'greeting', ...greeting, more: 1 }))).toEqual({
       kind: 'greeting',
       greeting,
     });
@@ -34,11 +39,14 @@ describe('encodeOpening and decodeOpening', () => {
   it.each([
     ['invalid JSON', new Uint8Array([1, 2, 3])],
     ['invalid UTF-8', new Uint8Array([0x22, 0xff, 0x22])],
-    ['other JSON', bytes({ hello: 'world' })],
-    ['an invalid folder ID', bytes({ conclave: 'greeting', ...greetingOf('n1', 'n2'), folderId: '../..' })],
+    ['other JSON', jsonBytes({ hello: 'world' })],
+    [
+      'an invalid folder ID',
+      jsonBytes({ conclave: 'greeting', ...greetingOf('n1', 'n2'), folderId: '../..' }),
+    ],
     [
       'a greeting without versions',
-      bytes({ conclave: 'greeting', ...greetingOf('n1', 'n2'), versions: null }),
+      jsonBytes({ conclave: 'greeting', ...greetingOf('n1', 'n2'), versions: null }),
     ],
   ])('returns null for %s', (_, frame) => {
     expect(decodeOpening(frame)).toBeNull();
@@ -66,8 +74,8 @@ describe('checkGreeting', () => {
   });
 
   it('admits any sender on an incoming connection, because membership is checked elsewhere', () => {
-    const guest = { ...greeting, from: nodeId('n9') };
-    expect(checkGreeting(guest, { ...expected, from: null })).toEqual({ kind: 'admitted' });
+    const fromUnknownNode = { ...greeting, from: nodeId('n9') };
+    expect(checkGreeting(fromUnknownNode, { ...expected, from: null })).toEqual({ kind: 'admitted' });
   });
 
   it.each([

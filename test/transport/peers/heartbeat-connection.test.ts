@@ -1,6 +1,13 @@
 /*
  * When the main connection to a peer has a backlog, urgent frames such as heartbeats use a second connection.
  * In these tests, frames that start with `!` are urgent.
+ *
+ * The answer to the main connection's greeting carries a token, with which the second connection identifies
+ * itself.
+ *
+ * An `Endpoint` is one node's `PeerLinks`. `open(peers)` returns its address. It records its listener's
+ * `calls`, its link `events`, and the `texts` that it has received. In the call `connected n2 ab`, `ab` is
+ * the start of the peer's data folder ID.
  */
 
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
@@ -15,6 +22,7 @@ import { greetingOf } from './greetings.ts';
 import { Endpoint, RawClient } from './link-harness.ts';
 
 const NEVER_MS = 3_600_000;
+/** A frame large enough to count as a backlog. */
 const LONG = 'x'.repeat(BACKLOG_BYTES);
 const TIMEOUTS = { openingMs: NEVER_MS, unreadMs: NEVER_MS, receiptMs: 750, stalledMs: NEVER_MS };
 const cleanUps: (() => unknown)[] = [];
@@ -23,6 +31,7 @@ afterEach(async () => {
   for (const cleanUp of cleanUps.splice(0)) await cleanUp();
 });
 
+/** Opens a node. Returns its endpoint (`end`) and its address (`at`). */
 async function open(id: string, peers: Record<string, Address>, credentials = PLAIN, stalledMs = NEVER_MS) {
   const end = new Endpoint(id);
   cleanUps.push(() => end.close());
@@ -58,6 +67,7 @@ async function backlogged(credentials: readonly Credentials[] = PLAIN) {
   const { end: n1 } = await open('n1', { n2: proxy.at }, credentials);
   await within('n1 is connected', n1.untilCall('connected n2 ab'));
   const main = proxy.sockets[0]!.pause();
+  // Keeps sending a large frame and this urgent text, until the text has arrived past the backlog.
   const overtake = (text: string) =>
     until(`${text} has overtaken`, () => {
       n1.send('n2', LONG, text);
@@ -76,6 +86,7 @@ async function rawPeer(stalledMs?: number) {
     const { socket } = new RawClient(at);
     socket.write(encodeFrames([encodeOpening({ kind: 'greeting', greeting: greetingOf('n1', 'n2') })]));
     const answer = await within('n2 answers', new Promise<Buffer>((resolve) => socket.once('data', resolve)));
+    // Skip the four bytes of the frame's length.
     const opening = decodeOpening(answer.subarray(4, 4 + answer.readUInt32LE(0)));
     return opening?.kind === 'greeting' ? opening.heartbeatToken! : '';
   };
@@ -84,7 +95,7 @@ async function rawPeer(stalledMs?: number) {
     socket.end(
       encodeFrames([encodeOpening({ kind: 'heartbeats', from: nodeId('n1'), token }), Buffer.from(text)]),
     );
-    await within('n2 closes it', ended);
+    await within('n2 closes the heartbeat connection', ended);
   };
   return { n2, greet, second };
 }
@@ -116,11 +127,12 @@ describe('the heartbeat connection', () => {
     const { main, sockets, overtake } = await backlogged();
     await overtake('!beat');
     main.destroy();
-    await until('it has ended', () => sockets[1]!.destroyed);
+    await until('the heartbeat connection is closed', () => sockets[1]!.destroyed);
     expect(sockets[1]!.destroyed).toBe(true);
   });
 
   it('is ignored while the main connection delivers no bytes', async () => {
+    // With a limit of 0 ms, the main connection counts as stalled at once.
     const { n2, greet, second } = await rawPeer(0);
     await second(await greet(), '!beat');
     expect(n2.texts).toEqual([]);
@@ -145,7 +157,7 @@ describe('the heartbeat connection', () => {
     await within('n1 is connected', n1.untilCall('connected n2 ab'));
     for (const round of [1, 2]) {
       n1.send('n2', LONG, '!beat');
-      await until('it has arrived', () => bytes > round * LONG.length);
+      await until('the frames have arrived', () => bytes > round * LONG.length);
     }
     expect(old.sockets).toHaveLength(1);
   });

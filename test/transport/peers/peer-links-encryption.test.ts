@@ -1,5 +1,11 @@
 /*
  * With a cluster secret, `PeerLinks` uses TLS with a pre-shared key. Such credentials have the kind `proved`.
+ *
+ * `node` returns a test endpoint (`end`) and its address (`at`).
+ *
+ * An `Endpoint` is one node's `PeerLinks`. `open(peers)` returns its address. It records its listener's
+ * `calls`, its link `events`, and the `texts` that it has received. In the call `connected n2 ab`, `ab` is
+ * the start of the peer's data folder ID.
  */
 
 import { createServer, connect, type Server, type Socket } from 'node:net';
@@ -11,6 +17,7 @@ import { Endpoint, RawClient } from './link-harness.ts';
 
 const endpoints: Endpoint[] = [];
 const servers: { readonly server: Server; readonly sockets: Set<Socket> }[] = [];
+/** An address where nothing listens. A node that has it for a peer cannot dial that peer. */
 const CLOSED_PORT: Address = { host: '127.0.0.1', port: 9 };
 const plain: Credentials = { kind: 'plain' };
 const credentialsFrom = (secret: string): Credentials => ({ kind: 'proved', key: peerKey(secret) });
@@ -50,21 +57,21 @@ describe('PeerLinks with a cluster secret', () => {
   it('encrypts frames, and rejects a replayed connection', async () => {
     const secret = newSecret();
     const n2 = await node('n2', { n1: CLOSED_PORT }, [credentialsFrom(secret)]);
-    const spy = await recordingProxy(n2.at);
-    const n1 = await node('n1', { n2: spy.at }, [credentialsFrom(secret)]);
+    const proxy = await recordingProxy(n2.at);
+    const n1 = await node('n1', { n2: proxy.at }, [credentialsFrom(secret)]);
     await n1.end.untilCall('connected n2 ab');
     n1.end.send('n2', 'the leader is n1', 'x'.repeat(200_000));
     await n2.end.until(() => n2.end.texts.length === 2);
     expect(n2.end.texts[0]).toBe('the leader is n1');
-    const recording = Buffer.concat(spy.recorded);
+    const recording = Buffer.concat(proxy.recorded);
     expect(recording.length).toBeGreaterThan(200_000);
     expect(recording.includes('leader')).toBe(false);
     expect(recording.includes('greeting')).toBe(false);
     const callCount = n2.end.calls.length;
 
-    const again = new RawClient(n2.at);
-    again.socket.write(recording);
-    await again.ended;
+    const replayer = new RawClient(n2.at);
+    replayer.socket.write(recording);
+    await replayer.ended;
 
     expect(n2.end.calls.slice(callCount)).toEqual([]);
     expect(n2.end.texts).toHaveLength(2);
@@ -107,14 +114,15 @@ describe('PeerLinks with a cluster secret', () => {
   it('closes connections that send garbage, and still accepts peers', async () => {
     const secret = newSecret();
     const n2 = await node('n2', { n1: CLOSED_PORT }, [credentialsFrom(secret)]);
-    const rubbish = [
+    // 0x16 starts a TLS handshake record. The last entry is the length of a huge plaintext frame.
+    const garbage = [
       randomBytes(10_000_000),
       Buffer.alloc(1_000_000),
       Buffer.concat([Buffer.from([0x16, 3, 1, 255, 255]), randomBytes(100_000)]),
       Buffer.from([0x16]),
       Buffer.from([255, 255, 255, 127]),
     ];
-    for (const bytes of rubbish) {
+    for (const bytes of garbage) {
       const client = new RawClient(n2.at);
       client.socket.write(bytes);
       await client.ended;
@@ -127,19 +135,22 @@ describe('PeerLinks with a cluster secret', () => {
 describe('PeerLinks while a secret is introduced or rotated', () => {
   it('connects in both directions with a node that has no secret yet', async () => {
     const secret = newSecret();
-    const later = await node('n1', {}, [plain]);
-    const first = await node('n2', { n1: later.at }, [credentialsFrom(secret), plain]);
-    later.end.setPeers({ n2: first.at });
-    await Promise.all([first.end.untilCall('connected n1 ab'), later.end.untilCall('connected n2 ab')]);
+    const withoutSecret = await node('n1', {}, [plain]);
+    const withSecret = await node('n2', { n1: withoutSecret.at }, [credentialsFrom(secret), plain]);
+    withoutSecret.end.setPeers({ n2: withSecret.at });
+    await Promise.all([
+      withSecret.end.untilCall('connected n1 ab'),
+      withoutSecret.end.untilCall('connected n2 ab'),
+    ]);
   });
 
   it('encrypts between two nodes with the secret, even if both still accept plaintext', async () => {
     const secret = newSecret();
     const n2 = await node('n2', { n1: CLOSED_PORT }, [credentialsFrom(secret), plain]);
-    const spy = await recordingProxy(n2.at);
-    const n1 = await node('n1', { n2: spy.at }, [credentialsFrom(secret), plain]);
+    const proxy = await recordingProxy(n2.at);
+    const n1 = await node('n1', { n2: proxy.at }, [credentialsFrom(secret), plain]);
     await n1.end.untilCall('connected n2 ab');
-    expect(Buffer.concat(spy.recorded).includes('greeting')).toBe(false);
+    expect(Buffer.concat(proxy.recorded).includes('greeting')).toBe(false);
   });
 
   it('reconnects with the new key when the old one is retired, and refuses the old one', async () => {

@@ -1,6 +1,12 @@
 /*
  * Tests `PeerLinks`, the connections between nodes, over loopback TCP. In a line such as `connected n2 ab`,
  * `ab` is the start of the peer's data folder ID.
+ *
+ * A connection opens with a greeting, and the receiver sends receipts for what it reads. The event `refused`
+ * means that this node rejected a peer, and `refused-by` the reverse.
+ *
+ * An `Endpoint` is one node's `PeerLinks`. `open(peers)` returns its address. It records its listener's
+ * `calls`, its link `events`, and the `texts` that it has received.
  */
 
 import { createServer, type Server, type Socket } from 'node:net';
@@ -14,6 +20,7 @@ import { Endpoint, RawClient } from './link-harness.ts';
 
 const endpoints: Endpoint[] = [];
 const servers: { readonly server: Server; readonly sockets: Set<Socket> }[] = [];
+/** An address where nothing listens. A node that has it for a peer cannot dial that peer. */
 const CLOSED_PORT: Address = { host: '127.0.0.1', port: 9 };
 
 afterEach(async () => {
@@ -42,7 +49,7 @@ async function oneWay(
 }
 
 /** Starts a raw TCP server that stands in for a peer. `behave` handles each connection. */
-async function impostor(behave: (socket: Socket) => void): Promise<Address> {
+async function fakePeer(behave: (socket: Socket) => void): Promise<Address> {
   const sockets = new Set<Socket>();
   const server = createServer((socket) => {
     sockets.add(socket);
@@ -89,17 +96,17 @@ describe('PeerLinks between two nodes', () => {
     await n2.close();
     await n1.until(() => n1.calls.some((line) => line.startsWith('disconnected n2')));
     n1.calls.length = 0;
-    const again = endpoint('n2');
-    await again.open({ n1: CLOSED_PORT }, { listenOn: at });
+    const restarted = endpoint('n2');
+    await restarted.open({ n1: CLOSED_PORT }, { listenOn: at });
     await n1.untilCall('connected n2 ab');
     n1.send('n2', 'welcome back');
-    await again.until(() => again.texts.length > 0);
-    expect(again.texts).toEqual(['welcome back']);
+    await restarted.until(() => restarted.texts.length > 0);
+    expect(restarted.texts).toEqual(['welcome back']);
   });
 
   it('reports an unreachable peer once, not at every attempt', async () => {
     const n1 = endpoint('n1');
-    const at = await impostor((socket) => socket.destroy());
+    const at = await fakePeer((socket) => socket.destroy());
     await n1.open({ n2: CLOSED_PORT, n3: at });
     await n1.until(() => n1.events.length >= 2);
     const unreachable = n1.events.filter((event) => event.kind === 'unreachable').map((event) => event.peer);
@@ -221,6 +228,7 @@ describe('PeerLinks incoming connections', () => {
     await n1.untilCall('connected n2 ab');
     n1.send('n2', 'short');
     await n2.until(() => n2.texts.length === 1);
+    // `unfinished` lists the peers from which a partial frame was reported.
     expect([...n2.unfinished]).toEqual([]);
     n1.send('n2', 'x'.repeat(1_000_000));
     await n2.until(() => n2.texts.length === 2);
@@ -248,13 +256,14 @@ describe('PeerLinks incoming connections', () => {
   it('accepts a peer during a flood of unauthenticated connections', async () => {
     const n2 = endpoint('n2');
     const at = await n2.open({ n1: CLOSED_PORT });
-    const crowd = Array.from({ length: 80 }, () => new RawClient(at));
+    // At most 64 connections may wait for their greeting, so 16 are closed.
+    const idleClients = Array.from({ length: 80 }, () => new RawClient(at));
     await n2.until(() => closeReasons(n2).length >= 16);
     expect(closeReasons(n2)).toContain('too many unauthenticated connections');
     const n1 = endpoint('n1');
     await n1.open({ n2: at });
     await n1.untilCall('connected n2 ab');
-    for (const client of crowd) client.socket.destroy();
+    for (const client of idleClients) client.socket.destroy();
   });
 });
 
@@ -276,14 +285,14 @@ describe('PeerLinks connection handling', () => {
 
   it('refuses a server that is not a node', async () => {
     const n1 = endpoint('n1');
-    await n1.open({ n2: await impostor((socket) => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n')) });
+    await n1.open({ n2: await fakePeer((socket) => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n')) });
     await n1.untilEvent('refused');
     expect(n1.calls).toEqual([]);
   });
 
   it('redials when the peer stops reading', async () => {
     const timeouts = { openingMs: 3_000, unreadMs: 30, receiptMs: 5 };
-    const at = await impostor((socket) => {
+    const at = await fakePeer((socket) => {
       socket.once('data', () => {
         socket.write(encodeFrames([encodeOpening({ kind: 'greeting', greeting: greetingOf('n2', 'n1') })]));
         socket.pause();
@@ -300,10 +309,11 @@ describe('PeerLinks connection handling', () => {
   it("keeps the connection after a local stall if the peer's receipt is waiting in the socket", async () => {
     const timeouts = { openingMs: 3_000, unreadMs: 30, receiptMs: 5 };
     let stalled: () => void = () => undefined;
-    const at = await impostor((socket) => {
+    const at = await fakePeer((socket) => {
       socket.once('data', () => {
         socket.write(encodeFrames([encodeOpening({ kind: 'greeting', greeting: greetingOf('n2', 'n1') })]));
         socket.on('data', () => {
+          // Send a receipt, then block the event loop, which n1 shares, for twice the `unreadMs` timeout.
           socket.write(encodeFrames([Buffer.from([1])]));
           for (const begun = performance.now(); performance.now() - begun < 60;);
           stalled();
@@ -328,7 +338,7 @@ describe('PeerLinks connection handling', () => {
     const frame = 'x'.repeat(1_000_000);
     let paused: Socket | undefined;
     let bytes = 0;
-    const at = await impostor((socket) => {
+    const at = await fakePeer((socket) => {
       socket.once('data', () => {
         socket.write(encodeFrames([encodeOpening({ kind: 'greeting', greeting: greetingOf('n2', 'n1') })]));
         socket.pause();
@@ -340,6 +350,7 @@ describe('PeerLinks connection handling', () => {
     await n1.untilCall('connected n2 ab');
     for (let sent = 0; sent < 40; sent += 1) n1.send('n2', frame);
     expect(n1.events.filter((event) => event.kind === 'queue-full')).toHaveLength(1);
+    // Wait for one whole frame: 1,000,000 bytes and 4 for the length.
     const drained = new Promise<void>((resolve) => {
       paused?.on('data', (part) => {
         bytes += part.length;

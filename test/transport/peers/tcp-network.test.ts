@@ -1,3 +1,10 @@
+/*
+ * `tcpNetwork` is the Raft library's network. These tests run real replicas in this process, on loopback. A
+ * replica's `snapshot()` is its current status. `propose` resolves to the number of commands that
+ * `RecordingMachine` has applied. `within(label, promise)` and `until(label, condition)` wait with a time
+ * limit.
+ */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -59,21 +66,22 @@ const isListening = (address: string): Promise<boolean> =>
 describe('tcpNetwork', () => {
   it('runs a cluster with a secret, refuses a plain client, and rejects a short secret', async () => {
     const secrets = ['a secret that is long enough for anybody'];
-    const others = Object.keys(addresses);
-    for (const id of others) {
+    const ids = Object.keys(addresses);
+    for (const id of ids) {
       const network = tcpNetwork(addresses, { secrets });
       const machine = new RecordingMachine();
       replicas.push(
-        await startReplica<number>({ id, nodes: others, folder: join(folder, id), machine, network }),
+        await startReplica<number>({ id, nodes: ids, folder: join(folder, id), machine, network }),
       );
     }
-    await within('all agree', replicas[0]!.propose(Buffer.from('hello')));
+    await within('the command is committed', replicas[0]!.propose(Buffer.from('hello')));
     const plainClient = connect(Number(addresses['n1']?.split(':')[1]), '127.0.0.1');
     const answer = new Promise<string>((resolve) =>
       plainClient.on('data', (bytes) => resolve(String(bytes))),
     );
+    // An unencrypted frame of five bytes.
     plainClient.write(Buffer.from([5, 0, 0, 0, 1, 2, 3, 4, 5]));
-    expect(await within('the stranger is refused', answer)).toContain('refusal');
+    expect(await within('the plain client is refused', answer)).toContain('refusal');
     plainClient.destroy();
     expect(() => tcpNetwork(addresses, { secrets: ['short'] })).toThrow(ReplicaOptionsError);
   });
@@ -85,7 +93,7 @@ describe('tcpNetwork', () => {
     await start('n1', ['n1', 'n2'], { secrets: ['a'.repeat(32)] });
     const outsider = await start('n2', ['n1', 'n2'], options);
     await until(
-      'n2 is told',
+      'n2 reports the refusal',
       () => outsider.snapshot().waitingFor?.includes('n1 to admit this node') === true,
     );
     expect(outsider.snapshot().waitingFor).toContain('the same secrets');
@@ -95,31 +103,32 @@ describe('tcpNetwork', () => {
   it("runs a three-node cluster that survives its leader, and frees the leader's port", async () => {
     const started = await Promise.all(Object.keys(addresses).map((id) => start(id)));
     const command = Uint8Array.of(1);
-    expect(await within('all agree', started[0]!.propose(command))).toBe(1);
+    expect(await within('the command is committed', started[0]!.propose(command))).toBe(1);
     const leader = started.find((replica) => replica.snapshot().role === 'leader')!;
     const [other, third] = started.filter((replica) => replica !== leader);
     const address = addresses[leader.snapshot().node]!;
     await leader.kill();
     expect(await isListening(address)).toBe(false);
-    expect(await within('the others go on', other!.propose(command))).toBe(2);
-    await within('the third knows it', third!.read());
+    expect(await within('the remaining nodes commit a command', other!.propose(command))).toBe(2);
+    await within('the third node has caught up', third!.read());
+    // The hash starts with the number of applied commands.
     expect(third!.snapshot().stateHash.slice(0, 2)).toBe('2-');
   });
 
   it('lets a bootstrap leader learn that its own removal is committed', async () => {
     const initialReplicas = await Promise.all(['n1', 'n2'].map((id) => start(id, ['n1', 'n2'])));
-    await within('all agree', initialReplicas[0]!.propose(Uint8Array.of(1)));
+    await within('the command is committed', initialReplicas[0]!.propose(Uint8Array.of(1)));
     const leader = initialReplicas.find((replica) => replica.snapshot().role === 'leader')!;
     await leader.addMember('n3', addresses['n3']);
     await start('n3', ['n1', 'n2', 'n3'], {}, true);
     await until('n3 votes', () => leader.snapshot().members.every(({ role }) => role === 'voter'));
-    await within('it is removed', leader.removeMember(leader.snapshot().node));
+    await within('the leader is removed', leader.removeMember(leader.snapshot().node));
     expect(leader.snapshot().removed).toBe(true);
   });
 
   it('refuses to add a member with an invalid address', async () => {
     const replica = await start('n1', ['n1']);
-    await within('it leads', replica.propose(Uint8Array.of(1)));
+    await within('n1 commits a command', replica.propose(Uint8Array.of(1)));
     for (const address of ['nonsense', '10.0.0.9'])
       await expect(replica.addMember('n9', address)).rejects.toThrow(`must be host:port, not "${address}"`);
     expect(replica.snapshot().members).toHaveLength(1);
@@ -132,15 +141,15 @@ describe('tcpNetwork', () => {
       code: 'BAD_ARGUMENT',
       message: expect.stringContaining('limits a command to 134152192 bytes, not 134217728') as string,
     });
-    expect(await within('the next one is applied', replica!.propose(Uint8Array.of(1)))).toBe(1);
+    expect(await within('the next command is applied', replica!.propose(Uint8Array.of(1)))).toBe(1);
   });
 
   it('reports an address in use, and releases the folder for another attempt', async () => {
     await start('n1', ['n1']);
-    const taken = addresses['n1']!;
-    addresses = { n2: taken };
+    const usedAddress = addresses['n1']!;
+    addresses = { n2: usedAddress };
     await expect(start('n2', ['n2'])).rejects.toBeInstanceOf(ListenError);
-    await expect(start('n2', ['n2'])).rejects.toThrow(`${taken} is already in use`);
+    await expect(start('n2', ['n2'])).rejects.toThrow(`${usedAddress} is already in use`);
   });
 
   it('rejects a node whose own address is missing', async () => {

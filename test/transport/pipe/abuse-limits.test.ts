@@ -1,6 +1,14 @@
 /*
- * Limits that protect a node from one address. Numeric commands: 0 log in, 1 create account, 2 list accounts,
- * 4 read mailbox.
+ * Limits that protect a node from one address.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
+ * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
+ * runs the nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the
+ * node.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
+ * account, `2` lists accounts, and `4|id` reads the mailbox (undelivered messages). An account's ID is its
+ * name followed by `123`. `hello|clientId|1` identifies a client, which then numbers its requests (`#1|…`).
  */
 
 import { describe, expect, it } from 'vitest';
@@ -10,10 +18,12 @@ import { PipeHarness } from './pipe-harness.ts';
 
 const ADDRESS = '192.0.2.7';
 const OTHER_ADDRESS = '198.51.100.9';
+/** A client ID. */
 const ID = 'a-client-id-of-22-to-64_chars';
 const LOGGED_IN = 'user : ann is now logged in';
 const WRONG =
   'user with ID : ann123 is not recognized in the system, please try a different name or create a new one';
+/** The reply while an address must wait before its next guess. */
 const throttled = (seconds: number): string =>
   `The service is unavailable, nothing was done: too many wrong passwords for this account came from your address, try again in ${seconds} s`;
 
@@ -27,6 +37,7 @@ describe('password guessing', () => {
   it('doubles the wait after each wrong password, and resets it on success', () => {
     const chat = chatWithAnn();
     const guesser = chat.n1.connect({}, ADDRESS);
+    // The first five wrong passwords cost no wait.
     for (let n = 0; n < 5; n += 1) expect(guesser.send('0|ann123|wrong')).toEqual([WRONG]);
     expect(guesser.send('0|ann123|secret')).toEqual([throttled(1)]);
     chat.advance(1_000);
@@ -59,18 +70,19 @@ describe('password guessing', () => {
 
   it('throttles wrong passwords in the password command too', () => {
     const chat = chatWithAnn();
-    const unlocked = chat.n1.connect({}, ADDRESS);
-    unlocked.send('0|ann123|secret');
+    const loggedIn = chat.n1.connect({}, ADDRESS);
+    loggedIn.send('0|ann123|secret');
     for (let n = 0; n < 5; n += 1)
-      expect(unlocked.send('password|wrong|mine')).toEqual([
+      expect(loggedIn.send('password|wrong|mine')).toEqual([
         '[this is not your present password, nothing was changed]',
       ]);
-    expect(unlocked.send('password|secret|mine')).toEqual([throttled(1)]);
+    expect(loggedIn.send('password|secret|mine')).toEqual([throttled(1)]);
   });
 
   it('counts a password command with several possible splits at | as one guess', () => {
     const harness = new PipeHarness({ freeGuesses: 1 });
     const kim = harness.connect();
+    // The password is `a|b|c`, so the node has to try each `|` as the end of the old password.
     kim.send('1|kim|a|b|c');
     expect(kim.send('password|a|b|c|new')).toEqual([
       '[your password is changed, and you are logged out everywhere else]',
@@ -113,6 +125,7 @@ describe('PROXY protocol', () => {
 
   it('accepts a text or binary header from a trusted proxy, byte by byte', () => {
     const chat = chatBehindProxy();
+    // Version 2 of the header: its signature, "TCP over IPv4" and length, then both addresses and ports.
     const binary = Buffer.concat([
       Buffer.from('0d0a0d0a000d0a515549540a2111000c', 'hex'),
       Buffer.from([192, 0, 2, 7, 192, 0, 2, 1, 0xc3, 0x50, 0x1a, 0x0a]),
@@ -121,6 +134,7 @@ describe('PROXY protocol', () => {
       const person = chat.n1.connectRaw(network, '::ffff:10.0.0.5');
       expect(person.read()).toEqual([]);
       for (const byte of header) person.sendRaw(Uint8Array.of(byte));
+      // An ordinary reply shows that the header was accepted.
       expect(person.send('4|nobody123').at(-1)).toBe('User not Found');
     }
   });

@@ -1,4 +1,17 @@
-/* Numeric commands: 0 log in, 1 create account, 2 list accounts, 3 send, 4 read mailbox, 5 delete account. */
+/*
+ * Checks who may see and do what in the chat's line protocol. A connection comes from a loopback listener,
+ * which is trusted more, unless it uses `NETWORK`.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its arguments are the nodes'
+ * options and the chat's limits. A connection's `send` runs the nodes until they are idle, and returns the
+ * lines received. `sendRaw` only passes bytes to the node. `log.run()` applies the submitted commands.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
+ * account, `2` lists accounts, `3|to|text` sends a message, `4|id` reads the mailbox (undelivered messages),
+ * and `5|id` deletes an account. An account's ID is its name followed by `123`. `hello|clientId|1` identifies
+ * a client, which then numbers its requests (`#1|…`). With `|device`, it is pushed all of its account's
+ * conversations.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { AbuseLimitsSchema } from '../../../src/config/limits-schema.ts';
@@ -24,7 +37,9 @@ const repliesFor = (
   room: string,
   commands: readonly string[],
 ): readonly string[] =>
-  person.send(...commands.map((it) => it.replaceAll('ROOM', room))).map((it) => it.replaceAll(room, 'ROOM'));
+  person
+    .send(...commands.map((command) => command.replaceAll('ROOM', room)))
+    .map((reply) => reply.replaceAll(room, 'ROOM'));
 
 describe('account list without a login', () => {
   it('is denied on a network listener, but allowed on loopback', () => {
@@ -70,8 +85,12 @@ describe('banned account without a password', () => {
     yan.send('bye');
     chat.createUser('ben').send('3|yan|psst');
     const anonymous = chat.connect();
-    const closed = '[an operator has closed this account: spam]';
-    expect(anonymous.send('4|yan123', '5|yan123', '0|yan123')).toEqual([closed, closed, closed]);
+    const bannedReply = '[an operator has closed this account: spam]';
+    expect(anonymous.send('4|yan123', '5|yan123', '0|yan123')).toEqual([
+      bannedReply,
+      bannedReply,
+      bannedReply,
+    ]);
     expect(anonymous.send('1|yan')[0]).toContain('already exists');
     runOperatorCommand(chat, { kind: 'unban', name: 'yan' });
     expect(anonymous.send('4|yan123')).toEqual([
@@ -112,10 +131,10 @@ describe('private room', () => {
     const chat = new PipeHarness();
     const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
     ann.send('create|#Den|invited');
-    const none = repliesFor(bob, '#nil', COMMANDS);
-    expect(new Set(none)).toEqual(new Set(['[there is no room ROOM]']));
-    expect(repliesFor(bob, '#den', COMMANDS)).toEqual(none);
-    const tagged = COMMANDS.map((it) => `#x|${it}`);
+    const repliesForMissingRoom = repliesFor(bob, '#nil', COMMANDS);
+    expect(new Set(repliesForMissingRoom)).toEqual(new Set(['[there is no room ROOM]']));
+    expect(repliesFor(bob, '#den', COMMANDS)).toEqual(repliesForMissingRoom);
+    const tagged = COMMANDS.map((command) => `#x|${command}`);
     expect(repliesFor(bob, '#den', tagged)).toEqual(repliesFor(bob, '#nil', tagged));
   });
 
@@ -135,6 +154,8 @@ describe('private room', () => {
     byUser.forEach(sendAsBob);
     ann.send(byOwner, 'room|#den|name|#layoffs');
     // Send every command and query, with the room's old name and the ID of the user's old message.
+    // The requests are the examples from the help text, in which 17 is a message ID. Skip those that change
+    // the login.
     const lines = PROTOCOL_REQUESTS.map(({ protocol }) => protocol.syntax)
       .filter((line) => !/^(?:[015]|hello|register|password)\b/.test(line))
       .flatMap((line) => [line.replace(/#room|\b(?:with|to)\b/, '#den'), line.replace('|name', '|#den')])
@@ -167,6 +188,7 @@ describe('message that a user may not read', () => {
     ann.send('create|#hall', '3|#hall|early');
     bob.send('join|#hall');
     ann.send('edit|2|earlier');
+    // Line 1 is ann's join, 2 her message from before bob joined, and 4 its edit. There is no line 99.
     expect(bob.send('delete|2', 'delete|4', 'delete|99', 'delete|1')).toEqual([
       '[you have no message 2]',
       '[you have no message 4]',
@@ -272,9 +294,10 @@ describe('login-failed report', () => {
   it('is not made for an account that the node had not yet learned of', () => {
     const reports: unknown[] = [];
     const chat = new PipeHarness({}, {}, undefined, (report) => reports.push(report));
-    const [ann, maker] = [chat.connect(), chat.n2.connect()];
-    maker.sendRaw('1|ann\n');
+    const [ann, creator] = [chat.connect(), chat.n2.connect()];
+    creator.sendRaw('1|ann\n');
     ann.sendRaw('0|ann123\n');
+    // The account is created on n2 after n1 has received the login.
     chat.n2.log.run();
     chat.settle();
     expect(ann.read()).toEqual(['user : ann is now logged in']);

@@ -1,3 +1,14 @@
+/*
+ * Tests the search for accounts by a regular expression, which must not be able to stall a node.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
+ * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
+ * `log.run()` applies the submitted commands.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account and `2|pattern` searches
+ * accounts.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { PipeHarness } from './pipe-harness.ts';
 
@@ -29,10 +40,11 @@ describe('account search with 2|pattern', () => {
 
   it('splits an expensive search into many short slices', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
-    const maker = chat.connect();
-    for (let i = 0; i < 3000; i += 1) maker.send(`1|${'a'.repeat(20)}${i}`);
+    const creator = chat.connect();
+    for (let i = 0; i < 3000; i += 1) creator.send(`1|${'a'.repeat(20)}${i}`);
     const searcher = chat.connect();
     searcher.sendRaw('2|(?:a?){200}a{200}b\n');
+    // Each call of `work` does one slice. At least three rounds run, to get the search started.
     let slices = 0;
     do {
       chat.n1.log.run();
@@ -52,17 +64,17 @@ describe('account search with 2|pattern', () => {
 
   it("serves a client's first search before the backlog of frequent searchers", () => {
     const chat = new PipeHarness({ maxActivePatterns: 1 });
-    const crowd = Array.from({ length: 10 }, () => chat.connect());
-    const mason = chat.connect();
-    for (const client of crowd) client.send('2|x');
-    for (const client of crowd) client.sendRaw('2|x\n'.repeat(10));
-    mason.sendRaw('2|y\n');
+    const frequentSearchers = Array.from({ length: 10 }, () => chat.connect());
+    const firstTimeSearcher = chat.connect();
+    for (const client of frequentSearchers) client.send('2|x');
+    for (const client of frequentSearchers) client.sendRaw('2|x\n'.repeat(10));
+    firstTimeSearcher.sendRaw('2|y\n');
     for (let turn = 0; turn < 4; turn += 1) {
       chat.n1.turn();
       chat.n1.log.run();
     }
     chat.n1.turn();
-    expect(mason.read()).toEqual(["Account matched to: y doesn't exist"]);
-    expect(crowd.flatMap((client) => client.read()).length).toBeLessThan(5);
+    expect(firstTimeSearcher.read()).toEqual(["Account matched to: y doesn't exist"]);
+    expect(frequentSearchers.flatMap((client) => client.read()).length).toBeLessThan(5);
   });
 });

@@ -1,4 +1,19 @@
-/* A user's Activity lists their mentions and the replies in their threads. */
+/*
+ * A user's Activity lists their mentions and the replies in their threads.
+ *
+ * After `activity|watch`, a device gets an `!activity|…` push for each new entry. Entries come from an index
+ * that is built in the background. Old messages are in the history file, whose reads complete only in
+ * `history.raw.settle()`.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
+ * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
+ * runs the nodes until they are idle, and returns the lines received.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name` creates an account, and
+ * `3|to|text` sends a message. An account's ID is its name followed by `123`. `hello|clientId|1` identifies a
+ * client, which then numbers its requests (`#1|…`). With `|device`, it is pushed all of its account's
+ * conversations.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
@@ -26,17 +41,18 @@ describe('activity|watch', () => {
     cleo.send('join|#tea');
     ben.send('#2|join|#tea');
     ann.send('3|#tea|who?');
-    const first = lastMessageId(chat);
-    ben.send(`#3|reply|${first}|me`);
-    return { chat, ann, ben, cleo, first };
+    const threadId = lastMessageId(chat);
+    ben.send(`#3|reply|${threadId}|me`);
+    return { chat, ann, ben, cleo, threadId };
   }
 
   it('pushes mentions and thread replies, each before the message itself', () => {
-    const { chat, ann, ben, cleo, first } = setUp();
-    cleo.send(`reply|${first}|before`);
+    const { chat, ann, ben, cleo, threadId } = setUp();
+    cleo.send(`reply|${threadId}|before`);
     expect(activityPushes(ben.read())).toEqual([]);
-    expect(ben.send('#4|activity|watch')[0]).toMatch(new RegExp(`^#4\\|\\+\\|${first}\\|.*\\|before$`));
+    expect(ben.send('#4|activity|watch')[0]).toMatch(new RegExp(`^#4\\|\\+\\|${threadId}\\|.*\\|before$`));
     cleo.send(`reply|${lastMessageId(chat)}|nested`);
+    // The `!activity` push comes first, and then the message (`@…`).
     expect(ben.read().map((line) => line[0])).toEqual(['!', '@']);
     ann.send(
       '3|#tea|another',
@@ -44,23 +60,25 @@ describe('activity|watch', () => {
       '3|#tea|`@ben`',
       '3|#tea|hi @ben',
     );
-    ann.send('3|#other|@ben', '3|ben|@ben', `reply|${first}|thanks`);
-    expect(activityPushes(ben.read())).toEqual(['0 hi @ben', `${first} thanks`]);
-    expect(activityPushes(ben.send(`#5|reply|${first}|@all`))).toEqual([]);
+    ann.send('3|#other|@ben', '3|ben|@ben', `reply|${threadId}|thanks`);
+    // Thread ID 0 means that the message is in no thread. Mentions in code, in other rooms and in direct
+    // messages don't count.
+    expect(activityPushes(ben.read())).toEqual(['0 hi @ben', `${threadId} thanks`]);
+    expect(activityPushes(ben.send(`#5|reply|${threadId}|@all`))).toEqual([]);
     ben.send('#6|block|cleo');
-    cleo.send(`reply|${first}|@ben`);
+    cleo.send(`reply|${threadId}|@ben`);
     expect(activityPushes(ben.read())).toEqual([]);
   });
 
   it('pushes a single empty notice, which asks for a refetch, when the index is far behind', () => {
-    const { ann, ben, first } = setUp();
+    const { ann, ben, threadId } = setUp();
     ben.send('#4|activity|watch');
     ann.send(...Array.from({ length: 600 }, () => '3|#other|chatter'));
-    ann.send(`reply|${first}|one`, `reply|${first}|two`);
+    ann.send(`reply|${threadId}|one`, `reply|${threadId}|two`);
     expect(activityPushes(ben.read())).toEqual(['!activity|']);
     expect(ben.send('#5|activity|watch')).toHaveLength(3);
-    ann.send(`reply|${first}|three`);
-    expect(activityPushes(ben.read())).toEqual([`${first} three`]);
+    ann.send(`reply|${threadId}|three`);
+    expect(activityPushes(ben.read())).toEqual([`${threadId} three`]);
   });
 });
 

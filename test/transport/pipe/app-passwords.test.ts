@@ -1,11 +1,30 @@
-/* An app password lets one client program log in to an account, but not manage it. */
+/*
+ * An app password lets one client program log in to an account, but not manage it.
+ *
+ * `app|NAME|CODE` creates one, `apps` lists them, and `unapp|NAME` revokes one. `pass|…` would create a login
+ * code.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
+ * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
+ * runs the nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the
+ * node. With `passwords = 'by-hand'`, password checks wait until the test completes them.
+ * `SimulatedIrcClient` runs an IRC session on it: `turn()` does its pending work, and `received` is all its
+ * output.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
+ * account, and `5|id` deletes an account. An account's ID is its name followed by `123`. `hello|clientId|1`
+ * identifies a client, which then numbers its requests (`#1|…`). With `|device`, it is pushed all of its
+ * account's conversations.
+ *
+ * IRC reply numbers: 001 welcome.
+ */
 
 import { expect, test } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
 import { SimulatedIrcClient } from '../irc/simulated-irc-client.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
-const CODE = 'a-code-that-nobody-can-guess';
+const APP_PASSWORD = 'a-code-that-nobody-can-guess';
 const LOGGED_IN = 'user : ann is now logged in';
 const WRONG =
   'user with ID : ann123 is not recognized in the system, please try a different name or create a new one';
@@ -15,7 +34,7 @@ function chatWithAppPassword(): PipeHarness {
   const chat = new PipeHarness({ freeGuesses: Infinity }, {}, RULES);
   const ann = chat.connect();
   ann.send('1|ann|secret');
-  expect(ann.send(`app|irssi|${CODE}`)).toEqual([
+  expect(ann.send(`app|irssi|${APP_PASSWORD}`)).toEqual([
     '[irssi may log in with this code as its password, and do nothing else to your account]',
   ]);
   for (const node of chat.nodes) node.passwords = 'by-hand';
@@ -25,19 +44,19 @@ function chatWithAppPassword(): PipeHarness {
 test('an app password logs in at once while 100 password checks are queued', () => {
   const chat = chatWithAppPassword();
   for (let i = 0; i < 100; i += 1) chat.n1.connect().sendRaw('0|ann123|wrong\n');
-  expect(chat.connect().send(`0|ann123|${CODE}`)).toEqual([LOGGED_IN]);
+  expect(chat.connect().send(`0|ann123|${APP_PASSWORD}`)).toEqual([LOGGED_IN]);
   for (const node of chat.nodes) {
-    const sasl = Buffer.from(`\0ann\0${CODE}`).toString('base64');
+    const sasl = Buffer.from(`\0ann\0${APP_PASSWORD}`).toString('base64');
     const credentials = [
-      [`PASS ${CODE}`],
-      [`PASS ann@phone:${CODE}`],
+      [`PASS ${APP_PASSWORD}`],
+      [`PASS ann@phone:${APP_PASSWORD}`],
       ['CAP REQ sasl', 'AUTHENTICATE PLAIN', `AUTHENTICATE ${sasl}`, 'CAP END'],
     ];
-    for (const way of credentials) {
+    for (const loginLines of credentials) {
       const client = new SimulatedIrcClient(chat, node);
-      client.send(...way, 'NICK ann', 'USER ann 0 * ann');
+      client.send(...loginLines, 'NICK ann', 'USER ann 0 * ann');
       for (let turns = 0; turns < 10; turns += 1) client.turn();
-      expect(client.received, way.join()).toMatch(/ 001 ann :/);
+      expect(client.received, loginLines.join()).toMatch(/ 001 ann :/);
     }
   }
 });
@@ -45,7 +64,7 @@ test('an app password logs in at once while 100 password checks are queued', () 
 test('a wrong app password is checked like an ordinary password', () => {
   const chat = chatWithAppPassword();
   const client = chat.connect();
-  expect(client.send(`0|ann123|${CODE}x`)).toEqual([]);
+  expect(client.send(`0|ann123|${APP_PASSWORD}x`)).toEqual([]);
   expect(chat.n1.output.passwords).toHaveLength(1);
   chat.n1.answerPasswords();
   chat.settle();
@@ -55,9 +74,9 @@ test('a wrong app password is checked like an ordinary password', () => {
 test('an app password login cannot manage the account, and ends when the password is revoked', () => {
   const chat = chatWithAppPassword();
   const [irssi, ann] = [chat.connect(), chat.connect()];
-  irssi.send(`0|ann123|${CODE}`);
+  irssi.send(`0|ann123|${APP_PASSWORD}`);
   const denied = '[an app password only logs in: do this where you are logged in yourself, and not as irssi]';
-  expect(irssi.send('pass|0123456789abcdef', `app|mine|${CODE}2`, 'unapp|irssi', '5|ann123')).toEqual(
+  expect(irssi.send('pass|0123456789abcdef', `app|mine|${APP_PASSWORD}2`, 'unapp|irssi', '5|ann123')).toEqual(
     Array.from({ length: 4 }, () => denied),
   );
   for (const node of chat.nodes) node.passwords = 'at-once';
@@ -70,18 +89,18 @@ test('an app password login cannot manage the account, and ends when the passwor
   const phone = chat.connect();
   phone.send(`hello|${'phone'.padEnd(22, 'x')}|1|device`, '#1|0|ann123|secret');
   irssi.read();
-  irssi.send(`0|ann123|${CODE}`);
+  irssi.send(`0|ann123|${APP_PASSWORD}`);
   expect(phone.send('#2|unapp|irssi')[0]).toContain('|ok|');
-  expect(irssi.read(), 'nobody changed the password of ann').toEqual([
+  expect(irssi.read(), 'the reason names the app password').toEqual([
     'You have been logged out: the password for irssi has ended',
   ]);
-  expect(chat.connect().send(`0|ann123|${CODE}`)).toEqual([WRONG]);
+  expect(chat.connect().send(`0|ann123|${APP_PASSWORD}`)).toEqual([WRONG]);
 });
 
 test('an IRC client is disconnected with the reason when its app password is revoked', () => {
   const chat = chatWithAppPassword();
   const client = new SimulatedIrcClient(chat, chat.n1);
-  client.send(`PASS ${CODE}`, 'NICK ann', 'USER ann 0 * ann');
+  client.send(`PASS ${APP_PASSWORD}`, 'NICK ann', 'USER ann 0 * ann');
   for (let turns = 0; turns < 10; turns += 1) client.turn();
   for (const node of chat.nodes) node.passwords = 'at-once';
   chat.connect().send('0|ann123|secret', 'unapp|irssi');
@@ -104,7 +123,7 @@ test.each([
 test('the app password commands are unknown before rules version 5', () => {
   const chat = new PipeHarness({}, {}, RULES.slice(0, 4));
   const ann = chat.createUser('ann');
-  for (const line of [`app|irssi|${CODE}`, 'apps', 'unapp|irssi'])
+  for (const line of [`app|irssi|${APP_PASSWORD}`, 'apps', 'unapp|irssi'])
     expect(ann.send(line)[0]).toContain('is no command');
   expect(ann.send('help').join('\n')).not.toContain('app|');
 });

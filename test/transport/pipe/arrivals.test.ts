@@ -13,13 +13,16 @@ async function connection(): Promise<{ readonly tcp: Socket; readonly client: So
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
   const [tcp] = (await once(server, 'connection')) as [Socket];
   server.close();
-  onTestFinished(() => [tcp, client].forEach((it) => it.destroy()));
+  onTestFinished(() => [tcp, client].forEach((socket) => socket.destroy()));
   // Node caches the addresses at their first use, and a reset socket has none.
   expect([tcp.remoteAddress, tcp.localPort]).not.toContain(undefined);
   return { tcp: tcp.on('error', () => undefined), client };
 }
 
-/** Writes five bytes, and follows the socket until they have arrived or it closes. */
+/**
+ * Writes five bytes to the server's socket, and checks repeatedly until they have arrived or the socket
+ * closes.
+ */
 function outcomeOfWrite(tcp: Socket): Promise<'arrived' | 'closed'> {
   return new Promise((resolve) => {
     const arrivals: Arrivals = new Arrivals(
@@ -32,18 +35,19 @@ function outcomeOfWrite(tcp: Socket): Promise<'arrived' | 'closed'> {
   });
 }
 
-describe.each(['listed', 'not listed'])('Arrivals for a socket that is %s in the kernel table', (how) => {
-  const hide = (tcp: Socket): Socket =>
-    how === 'listed' ? tcp : Object.defineProperty(tcp, 'remotePort', { value: 1 });
+describe.each(['listed', 'not listed'])('Arrivals for a socket that is %s in the kernel table', (listing) => {
+  // A wrong remote port makes the lookup in the kernel's table fail.
+  const applyListing = (tcp: Socket): Socket =>
+    listing === 'listed' ? tcp : Object.defineProperty(tcp, 'remotePort', { value: 1 });
 
   it('reports the bytes as arrived when the client is connected', async () => {
-    expect(await outcomeOfWrite(hide((await connection()).tcp))).toBe('arrived');
+    expect(await outcomeOfWrite(applyListing((await connection()).tcp))).toBe('arrived');
   });
 
   it('reports no arrival when the client has closed, although the write succeeds', async () => {
     const { tcp, client } = await connection();
     client.destroy();
     await once(tcp.resume(), 'end');
-    expect(await outcomeOfWrite(hide(tcp))).toBe('closed');
+    expect(await outcomeOfWrite(applyListing(tcp))).toBe('closed');
   });
 });

@@ -1,6 +1,18 @@
 /*
  * A turn is one uninterrupted piece of work on the event loop. These tests count reads of the state to check
  * that turns stay short.
+ *
+ * `lineHead` reads a message's metadata, while `line` and `get` also decode its text. `talk|a,b` starts a
+ * group conversation.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
+ * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
+ * `endInput` half-closes a connection.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `3|to|text` sends a message, and `4|id`
+ * reads the mailbox (undelivered messages). An account's ID is its name followed by `123`. `hello|clientId|1`
+ * identifies a client, which then numbers its requests (`#1|…`). With `|device`, it is pushed all of its
+ * account's conversations.
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -18,7 +30,7 @@ import { SmallHistory } from '../../support/history-in-file.ts';
 import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
 const LONG = 'x'.repeat(8_000);
-const times = <It>(count: number, make: (at: number) => It): It[] =>
+const times = <Item>(count: number, make: (at: number) => Item): Item[] =>
   Array.from({ length: count }, (_, at) => make(at));
 
 const newChat = (): PipeHarness => new PipeHarness({ commandBurst: 100_000, maxLinesBehind: 50 });
@@ -60,6 +72,7 @@ describe('work budget per turn', () => {
     service.hasBacklog = false;
     await nextTurn();
     server.flush();
+    // The argument of each flush says whether a `new` turn, with a new budget, has begun.
     const turns = flush.mock.calls.flat();
     await server.close();
     expect(turns).toEqual(['new', 'same', 'same', 'new', 'new']);
@@ -68,6 +81,7 @@ describe('work budget per turn', () => {
   it('allows no further pushes in a second flush of the same turn', () => {
     const chat = newChat();
     const { service } = chat.n1;
+    // A turn serves at most 256 connections, so 600 need three turns.
     for (let at = 0; at < 600; at += 1) chat.n1.connect();
     for (const connection of service.all) service.pushes.markStale(connection);
     service.flush('new');
@@ -82,21 +96,22 @@ describe('work budget per turn', () => {
 describe('large mailbox', () => {
   it('is sent to a device that is far behind in small batches, completely and in order', () => {
     const chat = withMailbox(60);
-    const waiting = vi.spyOn(ConversationViews.prototype, 'unreceivedLines');
+    const batchReads = vi.spyOn(ConversationViews.prototype, 'unreceivedLines');
     const device = connectDevice(chat, 'bob');
     chat.settle();
     const ids = device.read().flatMap((line) => (line.endsWith(LONG) ? Number.parseInt(line.slice(1)) : []));
     expect(ids).toEqual(times(60, (at) => ids[0]! + at));
-    expect(Math.max(...waiting.mock.results.map(({ value }) => value.length))).toBe(3);
+    expect(Math.max(...batchReads.mock.results.map(({ value }) => value.length))).toBe(3);
   });
 
   it('lets isBehind decide without reading any message', () => {
     const chat = withMailbox(60);
-    const heads = vi.spyOn(MessageStore.prototype, 'lineHead');
+    const headReads = vi.spyOn(MessageStore.prototype, 'lineHead');
     const views = chat.cluster.machine.conversations()!;
+    // Is bob more than 59, or more than 60, lines behind position 0? The answer comes from a generator.
     expect(views.isBehind(accountOf(chat, 'bob'), 0, 59).next().value).toBe(true);
     expect(views.isBehind(accountOf(chat, 'bob'), 0, 60).next().value).toBe(false);
-    expect(heads).not.toHaveBeenCalled();
+    expect(headReads).not.toHaveBeenCalled();
   });
 
   it('is not read when an operator clears the unread messages that its owner sent', () => {
@@ -107,14 +122,14 @@ describe('large mailbox', () => {
     chat.do(bob, { kind: 'logout' });
     chat.do(ann, login('ann123'));
     for (let at = 0; at < 30; at += 1) chat.do(ann, send('bob', 'hello'));
-    const heads = vi.spyOn(MessageStore.prototype, 'lineHead');
+    const headReads = vi.spyOn(MessageStore.prototype, 'lineHead');
     const clear = { kind: 'clear', name: 'bob', mail: 'sent' } as const;
     expect(
       chat.do({ node: ann.node, number: 0 }, { kind: 'operate', operator: 'root', command: clear }),
     ).toMatchObject({
       count: 1,
     });
-    expect(heads.mock.calls.length).toBeLessThan(5);
+    expect(headReads.mock.calls.length).toBeLessThan(5);
   });
 
   it('is not decoded a second time after a reply has carried it', () => {
@@ -174,6 +189,7 @@ it('pinnedIn does not decode the text of pinned messages', () => {
 it('lineHead reads only one page of a long message in the history file', () => {
   const history = new SmallHistory({ slabBytes: 10_000, warmBytes: 0, pageBytes: 256, cachedPages: 512 });
   const store = new MessageStore(history.file);
+  // Huge IDs make the metadata as long as it can be.
   const head = {
     kind: 'text',
     conversation: conversationIndex(2 ** 52),

@@ -1,6 +1,13 @@
 /*
- * Options can change while a node runs. Numeric commands: 0 log in, 1 create account, 2 list accounts, 3
- * send, 4 read mailbox.
+ * Options can change while a node runs.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
+ * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
+ * `log.open` counts the commands that are submitted but not yet applied.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
+ * account, `2` lists accounts, `3|to|text` sends a message, and `4|id` reads the mailbox (undelivered
+ * messages). An account's ID is its name followed by `123`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -41,6 +48,8 @@ describe('changed options on an open connection', () => {
   it('applies a new command rate per address', () => {
     const chat = new PipeHarness({ clientLimits: AbuseLimitsSchema.parse({ commandsPerSecond: 1 }) });
     const person = chat.n1.connect({}, CLIENT_ADDRESS);
+    // The number of replies shows how many commands the rate limit let through. An address may burst twice
+    // its rate.
     expect(person.send('2', '2', '2', '2')).toHaveLength(2);
     changeOptions(chat, { clientLimits: AbuseLimitsSchema.parse({ commandsPerSecond: 1_000 }) });
     chat.advance(10);

@@ -1,6 +1,10 @@
 /*
  * The commands of the original protocol: 0 log in, 1 create account, 2 list accounts, 3 send, 4 read mailbox,
  * 5 delete account.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
+ * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
+ * runs the nodes until they are idle, and returns the lines received.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -25,10 +29,10 @@ describe('basic pipe protocol commands', () => {
     expect(chat.connect().send('1|ann|pass|word ')).toEqual([
       'Success New Account Creation! Your new Account ID: ann123',
     ]);
-    const refused =
+    const rejection =
       'user with ID : ann123 is not recognized in the system, please try a different name or create a new one';
-    expect(chat.connect().send('0|ann123')).toEqual([refused]);
-    expect(chat.connect().send('0|ann123|pass')).toEqual([refused]);
+    expect(chat.connect().send('0|ann123')).toEqual([rejection]);
+    expect(chat.connect().send('0|ann123|pass')).toEqual([rejection]);
     expect(chat.connect().send('0|ann123|pass|word ')).toEqual(['user : ann is now logged in']);
   });
 
@@ -196,10 +200,10 @@ describe('basic pipe protocol commands', () => {
     const [helpV1 = [], helpV2 = []] = [1, 2].map((version) =>
       new PipeHarness({}, {}, RULES.slice(0, version)).connect().send('help'),
     );
-    const words = (lines: readonly string[]) => lines.map((line) => line.split(/[| ]/)[0]);
-    expect(words(helpV1)).toEqual(['1', '0', '2', '3', '4', '5', 'bye']);
+    const commandNames = (lines: readonly string[]) => lines.map((line) => line.split(/[| ]/)[0]);
+    expect(commandNames(helpV1)).toEqual(['1', '0', '2', '3', '4', '5', 'bye']);
     const roomCommands = ['create', 'members', 'topic', 'history', 'search', 'edit', 'block', 'who'];
-    expect(words(helpV2)).toEqual([...words(helpV1).slice(0, -1), ...roomCommands, 'bye']);
+    expect(commandNames(helpV2)).toEqual([...commandNames(helpV1).slice(0, -1), ...roomCommands, 'bye']);
     for (const line of helpV2) expect(line).not.toMatch(/^[\w.-]+: /);
   });
 

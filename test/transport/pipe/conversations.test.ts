@@ -1,6 +1,13 @@
 /*
  * A plain connection, such as `nc`, gets readable text. A device has sent `hello|…|device`, and gets `@id|…`
  * lines that it acknowledges with `6|id`. `3|to|text` sends a message.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
+ * nodes until they are idle, and returns the lines received.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name` creates an account, and
+ * `6|messageId` acknowledges messages. An account's ID is its name followed by `123`. `hello|clientId|1`
+ * identifies a client, which then numbers its requests (`#1|…`).
  */
 
 import { describe, expect, it } from 'vitest';
@@ -25,6 +32,10 @@ function connectDevice(chat: PipeHarness, id: string, name: string, node = chat.
   return person;
 }
 
+/**
+ * The conversation lines pushed to a device, as `@id|conversation|sender|AT|kind|parentId|text`, with the
+ * time replaced by `AT`.
+ */
 const pushed = (lines: readonly string[]) =>
   lines.filter((line) => line.startsWith('@')).map((line) => line.replace(/\|20\d\d-[^|]+Z\|/, '|AT|'));
 
@@ -44,12 +55,12 @@ describe('rooms on a plain connection', () => {
     const chat = newChat();
     const ann = chat.createUser('ann');
     const phone = connectDevice(chat, 'phone', 'bob');
-    const old = chat.n2.connect();
-    old.send('0|bob123');
+    const plainBob = chat.n2.connect();
+    plainBob.send('0|bob123');
     ann.send('create|#hall');
     phone.send('#3|join|#hall');
     ann.send('3|#hall|hello', '3|bob|psst');
-    expect(old.read()).toEqual(['ann: psst']);
+    expect(plainBob.read()).toEqual(['ann: psst']);
   });
 
   it("pages through a room's history, and searches it", () => {
@@ -138,10 +149,10 @@ describe('devices', () => {
     bob.send('3|ann|hi');
     laptop.send('#3|3|bob|hello');
     phone.send('#3|create|#hall');
-    const all = ['@1|bob|bob|AT|text|0|hi', '@2|bob|ann|AT|text|0|hello', '@3|#hall|ann|AT|joined|0|'];
+    const allLines = ['@1|bob|bob|AT|text|0|hi', '@2|bob|ann|AT|text|0|hello', '@3|#hall|ann|AT|joined|0|'];
     expect(pushed(phone.read())).toEqual([]);
     expect(pushed([...phone.send('#4|chats')])).toEqual([]);
-    expect(pushed(laptop.read())).toEqual(all.slice(2));
+    expect(pushed(laptop.read())).toEqual(allLines.slice(2));
   });
 
   it('resumes after the last acknowledged line on reconnect', () => {
@@ -153,8 +164,8 @@ describe('devices', () => {
     phone.send('#3|6|2');
     phone.drop();
     bob.send('3|ann|four');
-    const again = chat.n2.connect();
-    expect(pushed(again.send(`hello|${clientId('phone')}|4|device`))).toEqual([
+    const reconnected = chat.n2.connect();
+    expect(pushed(reconnected.send(`hello|${clientId('phone')}|4|device`))).toEqual([
       '@3|bob|bob|AT|text|0|three',
       '@4|bob|bob|AT|text|0|four',
     ]);
@@ -169,12 +180,13 @@ describe('devices', () => {
     bob.send('join|#hall');
     phone.drop();
     bob.send('3|#hall|one', '3|ann|psst', '3|#hall|two', '3|#hall|three');
-    const again = chat.n2.connect();
-    const lines = again.send(`hello|${clientId('phone')}|5|device`);
+    const reconnected = chat.n2.connect();
+    const lines = reconnected.send(`hello|${clientId('phone')}|5|device`);
+    // The lines after 1, up to 6, are skipped. The device must fetch them from the history.
     expect(lines).toContain('!gap|1|6');
     expect(pushed(lines)).toEqual(['@4|bob|bob|AT|text|0|psst']);
     bob.send('3|#hall|four');
-    expect(pushed(again.read())).toEqual(['@7|#hall|bob|AT|text|0|four']);
+    expect(pushed(reconnected.read())).toEqual(['@7|#hall|bob|AT|text|0|four']);
   });
 
   it('pushes only as many lines as the credit allows, and skips none with credit|n|all', () => {
@@ -184,13 +196,14 @@ describe('devices', () => {
     phone.send('#3|create|#hall', '#4|6|1');
     phone.drop();
     chat.createUser('bob').send('join|#hall', '3|#hall|one', '3|#hall|two');
-    const again = chat.n2.connect();
-    expect(pushed(again.send('credit|2|all', `hello|${clientId('phone')}|5|device`))).toEqual([
+    const reconnected = chat.n2.connect();
+    // `credit|n` allows the node to push n more lines. With `all`, it reports no gap.
+    expect(pushed(reconnected.send('credit|2|all', `hello|${clientId('phone')}|5|device`))).toEqual([
       '@2|#hall|bob|AT|joined|0|',
       '@3|#hall|bob|AT|text|0|one',
     ]);
-    expect(pushed(again.send('credit|5'))).toEqual(['@4|#hall|bob|AT|text|0|two']);
-    expect(again.send('credit|-1')[0]).toContain('credit takes a number of lines');
+    expect(pushed(reconnected.send('credit|5'))).toEqual(['@4|#hall|bob|AT|text|0|two']);
+    expect(reconnected.send('credit|-1')[0]).toContain('credit takes a number of lines');
   });
 
   it('accepts escaped line breaks and tabs in a message', () => {

@@ -1,7 +1,19 @@
 /*
  * A direct message is in flight from its push until it has arrived, and returns to the mailbox if the
  * connection ends first.
- * Numeric commands: 0 log in, 1 create account, 3 send, 4 read mailbox, 5 delete account.
+ *
+ * A node confirms arrived messages with a command in the log, here after 20 ms. A socket in
+ * `chat.unreachable` accepts bytes, but they never arrive. An incarnation is one run of a node, as recorded
+ * in the log.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
+ * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
+ * `log.run()` applies the submitted commands. `log.runUnseen()` applies commands so that the node sees them
+ * only in a snapshot. `endInput` half-closes a connection.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name` creates an account, `3|to|text`
+ * sends a message, `4|id` reads the mailbox (undelivered messages), and `5|id` deletes an account. An
+ * account's ID is its name followed by `123`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -62,6 +74,7 @@ describe('direct message delivery', () => {
     const wayne = chat.createUser('wayne');
     chat.createUser('mason').send('3|wayne|hello');
     wayne.drop();
+    // Two lines are the heading and one message.
     expect(chat.connect().send('4|wayne123')).toHaveLength(2);
   });
 
@@ -111,20 +124,20 @@ describe('direct message delivery', () => {
     const wayne = chat.createUser('wayne', chat.n2);
     chat.createUser('mason').send('3|wayne|hello');
     expect(wayne.read()).toEqual(['mason: hello']);
-    const again = chat.connect();
-    expect(again.send('0|wayne123', '4|wayne123')).toEqual([]);
+    const second = chat.connect();
+    expect(second.send('0|wayne123', '4|wayne123')).toEqual([]);
     expect(wayne.send('bye')).toEqual(['Goodbye']);
-    expect(again.read()).toEqual(['user : wayne is now logged in', 'No new messages']);
+    expect(second.read()).toEqual(['user : wayne is now logged in', 'No new messages']);
   });
 
   it('delays a login at most 500 ms for an unreachable connection, then returns its messages', () => {
     const chat = new PipeHarness({ commandTimeoutMs: 300 });
     chat.unreachable.add(chat.createUser('wayne', chat.n2).socket);
     chat.createUser('mason').send('3|wayne|hello');
-    const again = chat.connect();
-    again.send('0|wayne123', '4|wayne123');
+    const second = chat.connect();
+    second.send('0|wayne123', '4|wayne123');
     chat.advance(500);
-    expect(again.read()).toEqual([
+    expect(second.read()).toEqual([
       'user : wayne is now logged in',
       'undelivered message for user ID wayne123: ',
       'mason sends: hello',
@@ -175,12 +188,12 @@ describe('direct message delivery', () => {
     wayne.stopReading();
     const mason = chat.createUser('mason');
     mason.send('3|wayne|secret');
-    const again = chat.restart(chat.n2);
-    const newcomer = again.connect();
+    const second = chat.restart(chat.n2);
+    const newcomer = second.connect();
     mason.send('3|wayne|another');
     chat.connect().send('0|wayne123');
     expect(newcomer.read()).toEqual([]);
-    again.log.begin();
+    second.log.begin();
     chat.settle();
     newcomer.send('1|zoe');
     mason.send('3|zoe|hi');
@@ -246,6 +259,7 @@ describe('direct message delivery', () => {
     for (let i = 0; i < 1000; i += 1) mason.send(`3|wayne|${i}`);
     chat.advance(50);
     expect(wayne.read()).toHaveLength(1000);
+    // 1,000 messages and one confirmation.
     expect(chat.cluster.applied - before).toBe(1001);
   });
 

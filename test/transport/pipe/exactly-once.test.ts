@@ -1,7 +1,18 @@
 /*
  * After `hello|clientId|floor`, a client numbers its requests (`#1|…`), so that retries take effect once. The
  * floor is the lowest number whose reply it may still lack.
- * Numeric commands: 0 log in, 1 create account, 2 list accounts, 3 send, 5 delete account, 6 acknowledge.
+ *
+ * `@id|sender|time|text` is a message pushed to such a client, which stays in flight until it is
+ * acknowledged. `#2|+|…` is a reply line that is not the last.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its arguments are the nodes'
+ * options and the chat's limits. A connection's `send` runs the nodes until they are idle, and returns the
+ * lines received. `sendRaw` only passes bytes to the node. After `log.number()`, submitted commands can no
+ * longer be withdrawn.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
+ * account, `2` lists accounts, `3|to|text` sends a message, `5|id` deletes an account, and `6|messageId`
+ * acknowledges messages. An account's ID is its name followed by `123`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -9,23 +20,24 @@ import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { PipeHarness, type HarnessNode, type SimulatedConnection } from './pipe-harness.ts';
 
-const ID = 'a-client-id-of-22-to-64_chars';
+const CLIENT_ID = 'a-client-id-of-22-to-64_chars';
 const TIME = '2026-01-31T12:00:00.000Z';
 /** Timestamps within a conversation increase by at least a millisecond. */
-const [SECOND, THIRD] = ['2026-01-31T12:00:00.001Z', '2026-01-31T12:00:00.002Z'];
+const [SECOND_TIME, THIRD_TIME] = ['2026-01-31T12:00:00.001Z', '2026-01-31T12:00:00.002Z'];
 const INVALID = 'Please give a valid input as instructed in the documentation: ';
 const created = (name: string): string => `Success New Account Creation! Your new Account ID: ${name}123`;
 
+/** Connects a client, whose request 1 creates the account `name`. */
 const connectClient = (chat: PipeHarness, name: string, node: HarnessNode = chat.n1): SimulatedConnection => {
   const client = node.connect();
-  client.send(`hello|${name}-${ID}|1`, `#1|1|${name}`);
+  client.send(`hello|${name}-${CLIENT_ID}|1`, `#1|1|${name}`);
   return client;
 };
 
 describe('exactly-once requests', () => {
   it('accepts numbered requests after hello', () => {
     const client = new PipeHarness().connect();
-    expect(client.send(`hello|${ID}|1`)).toEqual(['!hello|ok|Hello']);
+    expect(client.send(`hello|${CLIENT_ID}|1`)).toEqual(['!hello|ok|Hello']);
     expect(client.send('#1|1|ann', '#2|2')).toEqual([
       `#1|ok|${created('ann')}`,
       '#2|ok|Showing all accounts: ann',
@@ -34,14 +46,17 @@ describe('exactly-once requests', () => {
 
   it('replies to a tagged hello under its tag, without using up a request number', () => {
     const client = new PipeHarness().connect();
-    expect(client.send(`#x|hello|${ID}|1`, '#1|1|ann')).toEqual(['#x|ok|Hello', `#1|ok|${created('ann')}`]);
+    expect(client.send(`#x|hello|${CLIENT_ID}|1`, '#1|1|ann')).toEqual([
+      '#x|ok|Hello',
+      `#1|ok|${created('ann')}`,
+    ]);
   });
 
   it.each([
     'hello|short|1',
     `hello|${'x'.repeat(65)}|1`,
-    `hello|${ID}`,
-    `hello|${ID}|1|2`,
+    `hello|${CLIENT_ID}`,
+    `hello|${CLIENT_ID}|1|2`,
     'hello|ä2345678901234567890123|1',
   ])('rejects %s without echoing the client ID', (line) => {
     expect(new PipeHarness().connect().send(line)).toEqual([
@@ -50,7 +65,7 @@ describe('exactly-once requests', () => {
   });
 
   it.each(['0', '01', '-1', '1.5', 'x', '9007199254740993'])('rejects hello with the floor %s', (number) => {
-    expect(new PipeHarness().connect().send(`hello|${ID}|${number}`)).toEqual([
+    expect(new PipeHarness().connect().send(`hello|${CLIENT_ID}|${number}`)).toEqual([
       `!hello|invalid|${INVALID}the number of hello is a whole number from 1, as in hello|clientId|1`,
     ]);
   });
@@ -58,10 +73,11 @@ describe('exactly-once requests', () => {
   it('rejects the floor reserved for forgotten clients, which would break snapshots', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
-    const highest = `hello|${ID}|${Number.MAX_SAFE_INTEGER}`;
-    const [, ...refusals] = client.send(`hello|${ID}|1`, highest, highest);
+    const highest = `hello|${CLIENT_ID}|${Number.MAX_SAFE_INTEGER}`;
+    const [, ...refusals] = client.send(`hello|${CLIENT_ID}|1`, highest, highest);
     expect(refusals.join()).toContain('the number of hello is a whole number from 1');
     const { machine } = chat.cluster;
+    // The state still survives a round trip through a snapshot.
     expect(copyOf(machine).stateHash()).toBe(machine.stateHash());
   });
 
@@ -84,7 +100,7 @@ describe('exactly-once requests', () => {
     const first = client.send('#2|3|bob|once');
     expect(client.send('#2|3|bob|once')).toEqual(first);
     const elsewhere = chat.n2.connect();
-    elsewhere.send(`hello|ann-${ID}|1`);
+    elsewhere.send(`hello|ann-${CLIENT_ID}|1`);
     expect(elsewhere.send('#2|3|bob|once')).toEqual(first);
     expect(first).toEqual([
       `#2|+|id=1;at=${TIME};state=pushed`,
@@ -136,7 +152,7 @@ describe('exactly-once requests', () => {
 
   it('rejects a number below the floor that a later hello has raised', () => {
     const client = connectClient(new PipeHarness(), 'ann');
-    expect(client.send(`hello|ann-${ID}|5`, '#4|3|ann|x')).toEqual([
+    expect(client.send(`hello|ann-${CLIENT_ID}|5`, '#4|3|ann|x')).toEqual([
       '!hello|ok|Hello',
       "#4|below-floor|This number is below the client's lowest open number 5, it is not executed now",
     ]);
@@ -147,12 +163,12 @@ describe('exactly-once requests', () => {
     const client = connectClient(chat, 'ann');
     chat.createUser('bob').send('3|ann|1');
     expect(client.read()).toHaveLength(1);
-    expect(client.send(`hello|ann-${ID}|2`)).toEqual(['!hello|ok|Hello']);
+    expect(client.send(`hello|ann-${CLIENT_ID}|2`)).toEqual(['!hello|ok|Hello']);
   });
 
   it('rejects hello with a second client ID on the same connection', () => {
     const client = connectClient(new PipeHarness(), 'ann');
-    expect(client.send(`hello|bob-${ID}|1`, '#2|3|ann|x')).toEqual([
+    expect(client.send(`hello|bob-${CLIENT_ID}|1`, '#2|3|ann|x')).toEqual([
       '!hello|conflict|This connection is of another client already, nothing was done: open a new one',
       `#2|+|id=1;at=${TIME};state=pushed`,
       '#2|ok|Sender ann sends a new message x to ann',
@@ -183,11 +199,11 @@ describe('exactly-once requests', () => {
     bob.send('3|ann|hi');
     expect(older.read()).toEqual([`@1|bob|${TIME}|hi`]);
     const newer = chat.n2.connect();
-    expect(newer.send(`hello|ann-${ID}|2`)).toEqual(['!hello|ok|Hello', `@1|bob|${TIME}|hi`]);
+    expect(newer.send(`hello|ann-${CLIENT_ID}|2`)).toEqual(['!hello|ok|Hello', `@1|bob|${TIME}|hi`]);
     expect(older.read()).toEqual(['!replaced|']);
     expect(older.isClosed).toBe(true);
     bob.send('3|ann|there');
-    expect(newer.read()).toEqual([`@2|bob|${SECOND}|there`]);
+    expect(newer.read()).toEqual([`@2|bob|${SECOND_TIME}|there`]);
   });
 
   it('replies expired to a forgotten client, and executes nothing', () => {
@@ -195,7 +211,8 @@ describe('exactly-once requests', () => {
     const client = chat.connect();
     const expired =
       'This client is not known any more, nothing was done: go on with a new client ID, from number 1';
-    expect(client.send(`hello|${ID}|7`, '#7|1|ann', '#8|2', '1|ann')).toEqual([
+    // An unknown client with a floor above 1 must be one that the cluster has forgotten.
+    expect(client.send(`hello|${CLIENT_ID}|7`, '#7|1|ann', '#8|2', '1|ann')).toEqual([
       `!hello|expired|${expired}`,
       `#7|expired|${expired}`,
       `#8|expired|${expired}`,
@@ -208,13 +225,16 @@ describe('exactly-once requests', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
     chat.n1.log.refuse('full');
-    client.sendRaw(`hello|${ID}|1\n`);
+    client.sendRaw(`hello|${CLIENT_ID}|1\n`);
     chat.n1.log.refuse(null);
     expect(client.send('#1|1|ann')).toEqual([
       '!hello|unavailable|The service is unavailable, nothing was done: too many commands at once, try again later',
       '#1|unavailable|The service is unavailable, nothing was done: say hello again first, it was not answered with ok',
     ]);
-    expect(client.send(`hello|${ID}|1`, '#1|1|ann')).toEqual(['!hello|ok|Hello', `#1|ok|${created('ann')}`]);
+    expect(client.send(`hello|${CLIENT_ID}|1`, '#1|1|ann')).toEqual([
+      '!hello|ok|Hello',
+      `#1|ok|${created('ann')}`,
+    ]);
   });
 
   it('redelivers only the messages after the last acknowledged ID', () => {
@@ -225,7 +245,7 @@ describe('exactly-once requests', () => {
     expect(client.send('#2|6|2')).toEqual(['#2|ok|Acknowledged']);
     client.drop();
     const again = chat.n2.connect();
-    expect(again.send(`hello|ann-${ID}|1`)).toEqual(['!hello|ok|Hello', `@3|bob|${THIRD}|3`]);
+    expect(again.send(`hello|ann-${CLIENT_ID}|1`)).toEqual(['!hello|ok|Hello', `@3|bob|${THIRD_TIME}|3`]);
   });
 
   it('pushes the mailbox at login, before newer messages', () => {
@@ -234,15 +254,15 @@ describe('exactly-once requests', () => {
     const bob = chat.createUser('bob');
     bob.send('3|ann|1', '3|ann|2');
     const client = chat.connect();
-    client.sendRaw(`hello|${ID}|1\n#1|0|ann123\n`);
+    client.sendRaw(`hello|${CLIENT_ID}|1\n#1|0|ann123\n`);
     chat.settle();
     bob.send('3|ann|3');
     expect(client.read()).toEqual([
       '!hello|ok|Hello',
       '#1|ok|user : ann is now logged in',
       `@1|bob|${TIME}|1`,
-      `@2|bob|${SECOND}|2`,
-      `@3|bob|${THIRD}|3`,
+      `@2|bob|${SECOND_TIME}|2`,
+      `@3|bob|${THIRD_TIME}|3`,
     ]);
   });
 
@@ -278,7 +298,7 @@ describe('exactly-once requests', () => {
     const chat = new PipeHarness();
     chat.connect().send('1|ann|secret');
     const client = chat.connect();
-    client.send(`hello|${ID}|1`);
+    client.send(`hello|${CLIENT_ID}|1`);
     expect(
       client.send('#1|0|ann123|wrong', '#1|0|ann123|wrong', '#1|0|ann123|secret', '#2|0|ann123|secret'),
     ).toEqual([

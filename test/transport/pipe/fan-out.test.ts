@@ -1,18 +1,27 @@
 /*
  * Work for many connections or many commands is split over turns of the event loop, so that other clients are
  * not delayed.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
+ * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
+ * `log.run()` applies the submitted commands. `log.open` counts the commands that are submitted but not yet
+ * applied.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account and `3|to|text` sends a
+ * message. `hello|clientId|1` identifies a client, which then numbers its requests (`#1|…`). With `|device`,
+ * it is pushed all of its account's conversations.
  */
 
 import { describe, expect, it } from 'vitest';
 import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
-const ID = 'a-client-id-of-22-to-64_chars';
+const CLIENT_ID = 'a-client-id-of-22-to-64_chars';
 
 /** Connects `count` users, who join #hall and subscribe to presence notices. */
 const connectMembers = (chat: PipeHarness, count: number): readonly SimulatedConnection[] =>
   Array.from({ length: count }, (_, at) => {
     const person = chat.n1.connect();
-    person.send(`hello|${ID}${at}|1|device`, `#1|1|p${at}`, '#2|join|#hall', '#3|who|on');
+    person.send(`hello|${CLIENT_ID}${at}|1|device`, `#1|1|p${at}`, '#2|join|#hall', '#3|who|on');
     return person;
   });
 
@@ -22,8 +31,9 @@ const turn = (chat: PipeHarness): void => {
   chat.n1.service.flush();
 };
 
-const countReceivers = (crowd: readonly SimulatedConnection[], substring: string): number =>
-  crowd.filter((person) => person.writes.some((text) => text.includes(substring))).length;
+/** How many of the connections have been sent this text. */
+const countReceivers = (members: readonly SimulatedConnection[], substring: string): number =>
+  members.filter((person) => person.writes.some((text) => text.includes(substring))).length;
 
 describe('500 help commands from an anonymous connection', () => {
   it('writes at most 64 replies in one turn, and all of them eventually', () => {
@@ -66,52 +76,54 @@ describe('pushes to a large room', () => {
     const chat = new PipeHarness();
     const ann = chat.createUser('ann');
     ann.send('create|#hall');
-    const crowd = connectMembers(chat, 600);
+    const members = connectMembers(chat, 600);
     const [bob, zoe] = [chat.createUser('bob'), chat.createUser('zoe')];
     ann.sendRaw('3|#hall|good morning\n');
     turn(chat);
-    expect(countReceivers(crowd, 'good morning')).toBeLessThanOrEqual(256);
+    expect(countReceivers(members, 'good morning')).toBeLessThanOrEqual(256);
     bob.sendRaw('3|zoe|hi\n');
     turn(chat);
-    expect(countReceivers(crowd, 'good morning')).toBeLessThanOrEqual(512);
+    expect(countReceivers(members, 'good morning')).toBeLessThanOrEqual(512);
     turn(chat);
     turn(chat);
     expect(zoe.read()).toContain('bob: hi');
     chat.settle();
-    expect(countReceivers(crowd, 'good morning')).toBe(600);
+    expect(countReceivers(members, 'good morning')).toBe(600);
   });
 
   it('pushes the reactions to 300 messages to every member, a limited number per turn', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
     const ann = chat.createUser('ann');
     ann.send('create|#hall');
-    const crowd = connectMembers(chat, 200);
+    const members = connectMembers(chat, 200);
     const first = chat.cluster.machine.conversations()!.last + 1;
     for (let at = 0; at < 300; at += 1) ann.send('3|#hall|what do you think?');
-    for (const person of crowd) person.read();
+    for (const person of members) person.read();
     ann.sendRaw(Array.from({ length: 300 }, (_, at) => `react|${first + at}|👍\n`).join(''));
     turn(chat);
-    const maxPerMember = Math.max(...crowd.map((person) => person.readRaw().split('!reactions|').length - 1));
+    const maxPerMember = Math.max(
+      ...members.map((person) => person.readRaw().split('!reactions|').length - 1),
+    );
     expect(maxPerMember).toBeGreaterThan(0);
     expect(maxPerMember).toBeLessThanOrEqual(128);
     chat.settle();
-    for (const person of crowd) {
-      const all = person.writes.join('');
-      expect(all.split('!reactions|').length - 1).toBe(300);
-      expect(all).toContain(`!reactions|#hall|${first + 299}|👍 1 ann\n`);
+    for (const person of members) {
+      const output = person.writes.join('');
+      expect(output.split('!reactions|').length - 1).toBe(300);
+      expect(output).toContain(`!reactions|#hall|${first + 299}|👍 1 ann\n`);
     }
   });
 
   it('pushes every offline notice when 25 members disconnect at once', () => {
     const chat = new PipeHarness();
     chat.createUser('ann').send('create|#hall');
-    const crowd = connectMembers(chat, 50);
-    for (const person of crowd.slice(0, 25)) chat.n1.service.closed(person.socket);
+    const members = connectMembers(chat, 50);
+    for (const person of members.slice(0, 25)) chat.n1.service.closed(person.socket);
     chat.settle();
     chat.advance(100);
-    for (const person of crowd.slice(25)) {
-      const all = person.writes.join('');
-      for (let at = 0; at < 25; at += 1) expect(all).toContain(`!offline|p${at}\n`);
+    for (const person of members.slice(25)) {
+      const output = person.writes.join('');
+      for (let at = 0; at < 25; at += 1) expect(output).toContain(`!offline|p${at}\n`);
     }
   });
 
@@ -131,9 +143,10 @@ describe('pushes to a large room', () => {
           (_, at) => `${round % 2 === 0 ? 'react' : 'unreact'}|${first + at}|👍`,
         ),
       );
-    const waiting = slow!.readRaw();
-    expect(waiting).toContain('!reactions|');
-    expect(waiting.length).toBeLessThan(10_000 + 64 * 50);
+    const buffered = slow!.readRaw();
+    expect(buffered).toContain('!reactions|');
+    // The output limit, plus some room for the last batch of notices.
+    expect(buffered.length).toBeLessThan(10_000 + 64 * 50);
     slow!.resumeReading();
     chat.advance(100);
     expect(slow!.readRaw()).toContain('!reactions|');

@@ -1,4 +1,16 @@
-/* Numeric commands: 0 log in, 1 create account, 2 list accounts, 3 send, 4 read mailbox, 5 delete account. */
+/*
+ * Tests how the node splits its input into commands, and orders the replies to pipelined ones, which are sent
+ * without waiting. A push is a line that the node sends on its own, such as a new message.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
+ * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
+ * `log.open` counts the commands that are submitted but not yet applied. `endInput` half-closes a connection.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name|password` creates an account,
+ * `2` lists accounts, `3|to|text` sends a message, `4|id` reads the mailbox (undelivered messages), and
+ * `5|id` deletes an account. An account's ID is its name followed by `123`. A request may start with a tag
+ * (`#x|`), which its reply repeats.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { PipeHarness } from './pipe-harness.ts';
@@ -171,15 +183,16 @@ describe('line framing and pipelining', () => {
   it('escapes control characters and bidi overrides in messages', () => {
     const chat = new PipeHarness();
     const wayne = chat.createUser('wayne');
-    const nasty = '\u001b]0;x\u0007\u001b[2J\t\u0000\u007f\u009b1m\u2028\u202e\u2066\u200b\ufeff\rmason: hi';
-    const shown =
+    const withControls =
+      '\u001b]0;x\u0007\u001b[2J\t\u0000\u007f\u009b1m\u2028\u202e\u2066\u200b\ufeff\rmason: hi';
+    const escaped =
       '\\u{1b}]0;x\\u{7}\\u{1b}[2J\\u{9}\\u{0}\\u{7f}\\u{9b}1m\\u{2028}\\u{202e}\u2066\u200b\ufeff\\u{d}mason: hi';
-    const [reply] = chat.createUser('mallory').send(`3|wayne|${nasty}`);
-    expect(wayne.read()).toEqual([`mallory: ${shown}`]);
-    expect(reply).toBe(`Sender mallory sends a new message ${shown} to wayne`);
+    const [reply] = chat.createUser('mallory').send(`3|wayne|${withControls}`);
+    expect(wayne.read()).toEqual([`mallory: ${escaped}`]);
+    expect(reply).toBe(`Sender mallory sends a new message ${escaped} to wayne`);
     wayne.send('bye');
-    chat.createUser('eve').send(`3|wayne|${nasty}`);
-    expect(chat.connect().send('4|wayne123')[1]).toBe(`eve sends: ${shown}`);
+    chat.createUser('eve').send(`3|wayne|${withControls}`);
+    expect(chat.connect().send('4|wayne123')[1]).toBe(`eve sends: ${escaped}`);
   });
 
   it('escapes control characters that error replies echo', () => {

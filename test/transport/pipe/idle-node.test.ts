@@ -1,3 +1,10 @@
+/*
+ * A node also submits commands of its own: `trim` deletes expired data, and `clock` reports its wall clock to
+ * the cluster.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time.
+ */
+
 import { describe, expect, it, vi } from 'vitest';
 import { PipeHarness, type HarnessNode } from './pipe-harness.ts';
 
@@ -24,6 +31,8 @@ describe('a node without connections', () => {
   it('reports its clock again after a jump, because webhooks and other nodes use it', () => {
     const chat = new PipeHarness();
     chat.n1.service.nodeCommands.reportClock();
+    // Only the monotonic clock advances, which looks like a backward jump of the wall clock. A small one is
+    // ignored.
     expect(submittedAfter(chat, chat.n1, 500)).toEqual([]);
     expect(submittedAfter(chat, chat.n1, 5_000)).toEqual(['clock']);
   });

@@ -1,4 +1,16 @@
-/* Numeric commands: 1 create account, 2 list accounts, 3 send, 4 read mailbox. */
+/*
+ * Tests the limits that keep one client from exhausting a node. `isPaused` means that the node has stopped
+ * reading from the socket. `maxHeldBytes` limits the memory that all connections hold together.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its arguments are the nodes'
+ * options and the chat's limits. A connection's `send` runs the nodes until they are idle, and returns the
+ * lines received. `sendRaw` only passes bytes to the node. `log.open` counts the commands that are submitted
+ * but not yet applied.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account, `2` lists accounts,
+ * `3|to|text` sends a message, and `4|id` reads the mailbox (undelivered messages). An account's ID is its
+ * name followed by `123`. A request may start with a tag (`#x|`), which its reply repeats.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { PipeHarness } from './pipe-harness.ts';
@@ -79,18 +91,18 @@ describe('pipe service limits', () => {
 
   it('serves other connections during a burst, and limits the work per turn', () => {
     const chat = new PipeHarness();
-    const crowd = Array.from({ length: 20 }, () => chat.connect());
+    const burstClients = Array.from({ length: 20 }, () => chat.connect());
     const mason = chat.connect();
-    for (const client of crowd) client.sendRaw('\n'.repeat(1_000));
+    for (const client of burstClients) client.sendRaw('\n'.repeat(1_000));
     mason.sendRaw('x\n');
     chat.n1.turn();
     expect(mason.read()).toHaveLength(1);
-    const answered = crowd.map((client) => client.read().length);
+    const answered = burstClients.map((client) => client.read().length);
     expect(answered.reduce((sum, count) => sum + count)).toBeLessThan(10_000);
-    expect(crowd.at(-1)!.isPaused).toBe(true);
+    expect(burstClients.at(-1)!.isPaused).toBe(true);
     chat.settle();
-    expect(crowd.map((client, index) => (answered[index] ?? 0) + client.read().length)).toEqual(
-      crowd.map(() => 1_000),
+    expect(burstClients.map((client, index) => (answered[index] ?? 0) + client.read().length)).toEqual(
+      burstClients.map(() => 1_000),
     );
   });
 
@@ -109,6 +121,7 @@ describe('pipe service limits', () => {
     const chat = new PipeHarness();
     const mason = chat.createUser('mason');
     mason.sendRaw(`3|nobody|${'x'.repeat(8_000)}\n`.repeat(20));
+    // The ninth request of 8,000 bytes passes the limit of 64 KiB.
     expect(chat.n1.log.open).toBe(9);
     expect(mason.isPaused).toBe(true);
     chat.settle();
@@ -150,6 +163,7 @@ describe('pipe service limits', () => {
     expect(nonReaders.filter(({ isClosed }) => isClosed).length).toBeGreaterThan(4);
     expect(nonReaders.filter(({ isClosed }) => isClosed).length).toBeLessThan(10);
     ann.resumeReading();
+    // Her ten earlier replies, and the new one.
     expect(ann.send('2')).toHaveLength(11);
     expect(ann.isClosed).toBe(false);
   });
@@ -175,7 +189,7 @@ describe('pipe service limits', () => {
     const [survivor] = nonReaders.filter(({ isClosed }) => !isClosed);
     survivor!.resumeReading();
     chat.advance(100);
-    const lines = survivor!.read().filter((it) => it.startsWith('#1|'));
+    const lines = survivor!.read().filter((line) => line.startsWith('#1|'));
     expect(lines).toHaveLength(101);
     expect(lines.at(-1)).toMatch(/^#1\|ok\|/);
   });
@@ -193,6 +207,7 @@ describe('pipe service limits', () => {
     expect(chat.n1.connectRaw({}, '10.0.0.3').read()).toEqual([
       'The service is unavailable, nothing was done: this node has 3 connections already, try another node or later',
     ]);
+    // This frees a slot. `connect` throws unless it is greeted.
     second.send('bye');
     chat.n1.connect({}, '10.0.0.1');
   });
@@ -234,6 +249,7 @@ describe('pipe service limits', () => {
 
   it('reserves some slots for addresses that have no connection yet', () => {
     const chat = new PipeHarness({ maxConnections: 32 });
+    // One address fills all 32 slots. Two more are reserved, for one connection per new address.
     for (let n = 0; n < 32; n += 1) chat.n1.connect({}, '10.0.0.1').send(`1|crowd-${n}`);
     expect(chat.n1.connectRaw({}, '10.0.0.1').isClosed).toBe(true);
     chat.n1.connect({}, '10.0.0.2');

@@ -1,9 +1,21 @@
+/*
+ * A reply larger than a connection's output limit is written in pieces, as the client reads it.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
+ * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
+ * `log.run()` applies the submitted commands.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `3|to|text` sends a message, and `4|id`
+ * reads the mailbox (undelivered messages). An account's ID is its name followed by `123`. `hello|clientId|1`
+ * identifies a client, which then numbers its requests (`#1|…`).
+ */
+
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
 const TEXT = 'x'.repeat(1_000);
-const COUNT = 900;
+const MESSAGE_COUNT = 900;
 
 /** Creates a chat with a small output limit, where the offline users bob and cat have 900 messages each. */
 const chatWithLargeMailboxes = (
@@ -16,14 +28,15 @@ const chatWithLargeMailboxes = (
   });
   for (const name of ['bob', 'cat']) chat.createUser(name).send('bye');
   const ann = chat.createUser('ann');
-  for (const name of ['bob', 'cat']) for (let n = 0; n < COUNT; n += 1) ann.send(`3|${name}|${n} ${TEXT}`);
+  for (const name of ['bob', 'cat'])
+    for (let n = 0; n < MESSAGE_COUNT; n += 1) ann.send(`3|${name}|${n} ${TEXT}`);
   ann.read();
   return { chat, ann };
 };
 
 const mailboxReply = (name: string): readonly string[] => [
   `undelivered message for user ID ${name}123: `,
-  ...Array.from({ length: COUNT }, (_, n) => `ann sends: ${n} ${TEXT}`),
+  ...Array.from({ length: MESSAGE_COUNT }, (_, n) => `ann sends: ${n} ${TEXT}`),
 ];
 
 describe('reading a large mailbox (4|id)', () => {
@@ -33,7 +46,7 @@ describe('reading a large mailbox (4|id)', () => {
     reader.stopReading();
     const first = reader.send('4|bob123', '4|cat123', '3|ann|done');
     expect(first.length).toBeGreaterThan(1);
-    expect(first.length).toBeLessThan(COUNT / 2);
+    expect(first.length).toBeLessThan(MESSAGE_COUNT / 2);
     reader.resumeReading();
     expect([...first, ...reader.read()]).toEqual([
       ...mailboxReply('bob'),
@@ -46,9 +59,9 @@ describe('reading a large mailbox (4|id)', () => {
   it('tags every line, and puts the result code on the last', () => {
     const { chat } = chatWithLargeMailboxes();
     const lines = chat.connect().send('#a|4|bob123');
-    expect(lines).toHaveLength(COUNT + 1);
+    expect(lines).toHaveLength(MESSAGE_COUNT + 1);
     expect(lines.slice(0, -1).every((line) => line.startsWith('#a|+|'))).toBe(true);
-    expect(lines.at(-1)).toBe(`#a|ok|ann sends: ${COUNT - 1} ${TEXT}`);
+    expect(lines.at(-1)).toBe(`#a|ok|ann sends: ${MESSAGE_COUNT - 1} ${TEXT}`);
   });
 
   it('keeps the messages if the reader disconnects midway', () => {
@@ -88,6 +101,7 @@ describe('reading a large mailbox (4|id)', () => {
     for (const { log } of chat.nodes) log.findQuorum(nodeId('n1'));
     client.sendRaw('#3|4|cat123\n');
     client.resumeReading();
+    // Keep the tag and result code of each reply's last line.
     const codes = client.read().flatMap((line) => /^#(?:\d+)\|[^|+]+/u.exec(line)?.[0] ?? []);
     expect(codes).toEqual(['#1|ok', '#2|unavailable', '#3|ok']);
   });

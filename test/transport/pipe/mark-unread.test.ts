@@ -1,3 +1,16 @@
+/*
+ * `unread|ID` marks a conversation as unread from that message on, and `read|ROOM|ID` moves the read mark.
+ * `!changed|` asks a device to reload its list of conversations (`chats`).
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
+ * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
+ * runs the nodes until they are idle, and returns the lines received.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id` logs in and `3|to|text` sends a message. An
+ * account's ID is its name followed by `123`. `hello|clientId|1` identifies a client, which then numbers its
+ * requests (`#1|…`). With `|device`, it is pushed all of its account's conversations.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
@@ -9,6 +22,7 @@ function connectDevice(name: string, node: PipeHarness['n1']): SimulatedConnecti
   return person;
 }
 
+/** The line for #den in a reply to `chats`. */
 const denEntry = (lines: readonly string[]): string | undefined =>
   lines.find((line) => line.includes('|#den|'));
 
@@ -19,6 +33,7 @@ describe('unread command', () => {
     ann.send('create|#den');
     bob.send('join|#den', '3|#den|one', '3|#den|two');
     const [phone, laptop] = [connectDevice('phone', chat.n1), connectDevice('laptop', chat.n2)];
+    // Lines 1 and 2 are the joins, and 3 and 4 are bob's messages.
     phone.send('#2|read|#den|4');
     laptop.read();
     expect(phone.send('#3|unread|3')).toContain('#3|ok|[#den is unread from message 3 on]');

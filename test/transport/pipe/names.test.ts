@@ -1,6 +1,13 @@
 /*
- * An account's ID is its name followed by `123`. Numeric commands: 0 log in, 1 create account, 2 list
- * accounts, 3 send, 5 delete account.
+ * An account's ID is its name followed by `123`.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
+ * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
+ * runs the nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the
+ * node. `log.run()` applies the submitted commands.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name|password` creates an account,
+ * `2` lists accounts, `3|to|text` sends a message, and `5|id` deletes an account.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -84,6 +91,7 @@ describe('account names', () => {
 });
 
 describe('display names', () => {
+  /** Returns the reply when eve chooses this display name, in a chat that also has the account wanda. */
   const setDisplayName = (name: string, reach: 'loopback' | 'network' = 'loopback'): string => {
     const chat = new PipeHarness({}, {}, RULES);
     chat.advance(10);
@@ -93,6 +101,8 @@ describe('display names', () => {
     return other.send(`profile|name|${name}`).join();
   };
 
+  // These names differ from "wanda" by case, invisible characters, or look-alike letters such as Cyrillic
+  // ones.
   it.each([
     'Wanda',
     'wan\u{200d}da',
@@ -132,12 +142,13 @@ describe('display names', () => {
 describe('look-alike name check after a restart', () => {
   it('scans 9,000 names over several turns without delaying messages', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 }, { accounts: 20_000 });
-    const maker = chat.connect();
-    maker.send(...Array.from({ length: 9_000 }, (_, at) => `1|somebody${at}`), '1|mal');
+    const creator = chat.connect();
+    creator.send(...Array.from({ length: 9_000 }, (_, at) => `1|somebody${at}`), '1|mal');
     const node = chat.restart(chat.n1);
     node.log.begin();
     const [bob, zoe] = [chat.createUser('bob', node), chat.createUser('zoe', node)];
     const newcomer = node.connect({ reach: 'network' });
+    // `maI` ends in a capital i, and looks like `mal`, the last account.
     newcomer.sendRaw('1|maI|a good password\n');
     bob.sendRaw('3|zoe|hi\n');
     for (let turn = 0; turn < 2; turn += 1) {

@@ -1,4 +1,18 @@
-/* Old messages are moved from memory to the history file. Reading them must not block the event loop. */
+/*
+ * Old messages are moved from memory to the history file. Reading them must not block the event loop.
+ *
+ * `history.idle` moves the messages to the file. Its asynchronous reads complete only in
+ * `history.raw.settle()`, and `blockingReads` counts the synchronous ones. A reply that ends in `more|N`
+ * gives a cursor to continue from.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
+ * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
+ * runs the nodes until they are idle, and returns the lines received.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id` logs in and `3|to|text` sends a message. An
+ * account's ID is its name followed by `123`. `hello|clientId|1` identifies a client, which then numbers its
+ * requests (`#1|…`). With `|device`, it is pushed all of its account's conversations.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
@@ -10,7 +24,7 @@ const PHONE = 'phone'.padEnd(22, 'x');
 const LINES = Array.from({ length: 300 }, (_, at) => `@bob line ${at}`);
 
 /** A room whose 300 lines are in the history file. Each mentions bob, who has read none. */
-function coldChat(cachedPages = 512) {
+function chatWithOldMessages(cachedPages = 512) {
   const history = new SmallHistory({ slabBytes: 2_000, cachedPages });
   const chat = new PipeHarness({ commandBurst: 10_000 }, {}, RULES, undefined, [], {}, history.file);
   const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
@@ -23,6 +37,7 @@ function coldChat(cachedPages = 512) {
   ann.drop();
   chat.connect().send('0|ann123', ...LINES.map((text) => `3|#tea|${text}`));
   history.idle(chat.cluster.machine);
+  // Lets the disk and the nodes work until all reads are done.
   const finish = (): void => {
     for (let turn = 0; turn < 300; turn++) {
       history.raw.settle();
@@ -62,7 +77,7 @@ describe('queries on messages in the history file', () => {
   });
 
   it.each(['chats', 'activity'])('%s never blocks on the disk', (query) => {
-    const { history, chat, finish } = coldChat();
+    const { history, chat, finish } = chatWithOldMessages();
     const bob = chat.connect();
     bob.send('0|bob123');
     const { blockingReads } = history.file.status;
@@ -97,7 +112,7 @@ describe('missed messages in the history file', () => {
     lines.flatMap((line) => /\|text\|0\|(.*)$/.exec(line)?.[1] ?? []);
 
   it('pushes them to a device in order, without blocking on the disk', () => {
-    const { history, chat, finish } = coldChat();
+    const { history, chat, finish } = chatWithOldMessages();
     const { blockingReads } = history.file.status;
     const phone = chat.connect();
     expect(textsIn(phone.send(`hello|${PHONE}|2|device`))).toEqual([]);
@@ -107,7 +122,7 @@ describe('missed messages in the history file', () => {
   });
 
   it('pushes them all even if the cache is smaller than one batch', () => {
-    const { chat, finish } = coldChat(2);
+    const { chat, finish } = chatWithOldMessages(2);
     const phone = chat.connect();
     const early = phone.send(`hello|${PHONE}|2|device`);
     finish();
@@ -115,7 +130,7 @@ describe('missed messages in the history file', () => {
   });
 
   it('exports them without blocking on the disk', () => {
-    const { history, chat } = coldChat();
+    const { history, chat } = chatWithOldMessages();
     const { blockingReads } = history.file.status;
     const { machine } = chat.cluster;
     const page = history.finish(

@@ -1,3 +1,12 @@
+/*
+ * Tests the chat's line protocol on real sockets. `serveChat(1, 8)` starts a server on version 1 of the chat
+ * rules, with at most 8 connections. The first line of every transcript is the greeting.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
+ * account, `2|pattern` searches accounts, `3|to|text` sends a message, and `4|id` reads the mailbox
+ * (undelivered messages). An account's ID is its name followed by `123`.
+ */
+
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
@@ -124,7 +133,7 @@ describe('PipeServer over TCP', () => {
     const hex = (number = 0): string => number.toString(16).toUpperCase().padStart(4, '0');
     const line = new RegExp(`:${hex(port)} \\w+:${hex(socket.localPort)} 01 \\w+:\\w+ (\\w+):`);
     await until(
-      'the system watches the connection',
+      'the keep-alive timer is running',
       () => line.exec(readFileSync('/proc/net/tcp', 'utf8'))?.[1] === '02',
     );
     socket.destroy();
@@ -148,6 +157,7 @@ describe('PipeServer over TCP', () => {
     const node = await start();
     // These clients keep their side open after the refusal.
     const halfOpenOptions = { port: node.port, host: '127.0.0.1', allowHalfOpen: true };
+    // 8 are served, 64 get a refusal, and 5 are closed without one.
     const sockets = Array.from({ length: 8 + 64 + 5 }, () => connect(halfOpenOptions).resume());
     const received: string[] = [];
     for (const socket of sockets) socket.on('data', (bytes) => received.push(String(bytes)));

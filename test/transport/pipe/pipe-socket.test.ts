@@ -1,8 +1,13 @@
+/*
+ * `PipeSocket` queues a connection's output, and reports to its callback how many bytes the socket has
+ * accepted.
+ */
+
 import { Writable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { PipeSocket } from '../../../src/transport/pipe/pipe-server.ts';
 
-/** A socket that completes a write only when the test calls `take`. */
+/** A socket that completes a write only when the test calls `completeWrite`. */
 class SlowSocket extends Writable {
   text = '';
   #done: (() => void) | null = null;
@@ -13,7 +18,7 @@ class SlowSocket extends Writable {
   }
 
   /** Completes the pending write. Returns whether there was one. */
-  async take(): Promise<boolean> {
+  async completeWrite(): Promise<boolean> {
     const done = this.#done;
     this.#done = null;
     done?.();
@@ -25,19 +30,20 @@ class SlowSocket extends Writable {
 describe('PipeSocket', () => {
   it('writes a large backlog in 64 KiB chunks, and reports progress after each', async () => {
     const slow = new SlowSocket();
-    const taken: number[] = [];
-    const socket = new PipeSocket(slow, (bytes) => taken.push(bytes));
+    const accepted: number[] = [];
+    const socket = new PipeSocket(slow, (bytes) => accepted.push(bytes));
     socket.write('x'.repeat(300_000), 300_000);
-    await slow.take();
-    expect(taken).toEqual([65_536]);
-    while (await slow.take());
-    expect(taken.reduce((sum, bytes) => sum + bytes)).toBe(300_000);
+    await slow.completeWrite();
+    expect(accepted).toEqual([65_536]);
+    while (await slow.completeWrite());
+    expect(accepted.reduce((sum, bytes) => sum + bytes)).toBe(300_000);
   });
 
   it('writes all bytes in order before it ends the socket', async () => {
     const slow = new SlowSocket();
-    let taken = 0;
-    const socket = new PipeSocket(slow, (bytes) => (taken += bytes));
+    let accepted = 0;
+    const socket = new PipeSocket(slow, (bytes) => (accepted += bytes));
+    // Lines of varying length, some with multi-byte characters.
     const lines = Array.from(
       { length: 3_000 },
       (_, i) => `${i} ${i % 7 === 0 ? 'grüße ✓' : 'hello'.repeat(i % 50)}\n`,
@@ -45,10 +51,10 @@ describe('PipeSocket', () => {
     for (const line of lines) socket.write(line, Buffer.byteLength(line));
     socket.end();
     expect(slow.writableEnded).toBe(false);
-    while (await slow.take());
+    while (await slow.completeWrite());
     expect(slow.writableFinished).toBe(true);
     const whole = Buffer.from(lines.join(''));
     expect(Buffer.from(slow.text, 'latin1').equals(whole)).toBe(true);
-    expect(taken).toBe(whole.length);
+    expect(accepted).toBe(whole.length);
   });
 });

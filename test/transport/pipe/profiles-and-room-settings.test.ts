@@ -1,6 +1,13 @@
 /*
  * A plain connection, such as `nc`, gets readable text. A device also gets `!…` notices, such as `!changed`,
  * which asks it to reload its conversations.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
+ * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
+ * runs the nodes until they are idle, and returns the lines received.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account and `3|to|text`
+ * sends a message. `hello|clientId|1` identifies a client, which then numbers its requests (`#1|…`).
  */
 
 import { describe, expect, it } from 'vitest';
@@ -49,7 +56,7 @@ describe('profiles', () => {
   it('pushes a profile change to devices with who|on, but not to plain connections', () => {
     const chat = newChat();
     const [ann, bob, phone] = [chat.createUser('ann'), chat.createUser('bob'), connectDevice(chat, 'cleo')];
-    for (const it of [bob, phone]) it.send(it === phone ? '#2|who|on' : 'who|on');
+    for (const connection of [bob, phone]) connection.send(connection === phone ? '#2|who|on' : 'who|on');
     ann.send('profile|away|lunch');
     expect(notices(phone.read())).toEqual(['!profile|ann']);
     expect(bob.read()).toEqual([]);
@@ -82,6 +89,7 @@ describe('outsiders command', () => {
     const chat = newChat();
     const [ann, phone, dan] = [chat.createUser('ann'), connectDevice(chat, 'bob'), chat.createUser('dan')];
     chat.createUser('eve');
+    // A room's outsiders are the users who are invited to it or banned from it.
     ann.send('create|#den', 'invite|#den|eve', 'rank|#den|dan|banned');
     phone.send('#2|join|#den');
     expect(ann.send('outsiders|#den').slice(-3)).toEqual(['[dan, banned]', '[eve, invited]', '[2 people]']);

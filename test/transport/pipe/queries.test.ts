@@ -1,6 +1,13 @@
 /*
  * A query is a request that only reads the state. Long replies are built over several turns of the event
  * loop.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
+ * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
+ * `log.run()` applies the submitted commands.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `3|to|text` sends a message. A request may start with a
+ * tag (`#x|`), which its reply repeats.
  */
 
 import { describe, expect, it, vi } from 'vitest';
@@ -12,26 +19,28 @@ describe('queries', () => {
     '%s gets exactly one final line when tagged, and an untagged reply otherwise',
     (_, line) => {
       const chat = new PipeHarness();
+      // Each line is the query's syntax from the help text, such as `history|with`. Create accounts, a room
+      // and messages named after its placeholders, so that it is a valid request.
       for (const name of ['with', 'name']) chat.createUser(name);
       const ann = chat.createUser('ann');
       ann.send('create|#room', '3|with|words', '3|name|words');
       const tagged = ann.send(`#q|${line}`);
-      expect(tagged.filter((it) => /^#q\|[a-z-]+\|/.test(it))).toEqual([tagged.at(-1)]);
+      expect(tagged.filter((reply) => /^#q\|[a-z-]+\|/.test(reply))).toEqual([tagged.at(-1)]);
       const untagged = ann.send(line);
       expect(untagged.length).toBeGreaterThan(0);
-      expect(untagged.filter((it) => it.startsWith('#q'))).toEqual([]);
+      expect(untagged.filter((reply) => reply.startsWith('#q'))).toEqual([]);
     },
   );
 
   it('spreads 300 simultaneous queries over many turns without delaying a message', () => {
     const chat = new PipeHarness();
-    const crowd: SimulatedConnection[] = Array.from({ length: 300 }, (_, at) => chat.createUser(`p${at}`));
+    const clients: SimulatedConnection[] = Array.from({ length: 300 }, (_, at) => chat.createUser(`p${at}`));
     const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
-    for (const client of crowd) client.sendRaw('#1|chats\n');
+    for (const client of clients) client.sendRaw('#1|chats\n');
     chat.n1.log.run();
     chat.n1.turn();
     const answered = (): number =>
-      crowd.filter((client) => client.writes.at(-1)?.includes('#1|ok|') === true).length;
+      clients.filter((client) => client.writes.at(-1)?.includes('#1|ok|') === true).length;
     expect(answered()).toBeLessThan(40);
     ann.sendRaw('3|bob|hello\n');
     chat.n1.log.run();
@@ -39,7 +48,7 @@ describe('queries', () => {
     expect(bob.read()).toEqual(['ann: hello']);
     expect(answered()).toBeLessThan(80);
     chat.settle();
-    expect(answered()).toBe(crowd.length);
+    expect(answered()).toBe(clients.length);
   });
 
   it('replies from the state before later commands of the same connection', () => {
@@ -50,8 +59,8 @@ describe('queries', () => {
     ann.sendRaw('#1|chats\n#2|3|bob|hi\n#3|create|#late\n');
     chat.settle();
     const lines = ann.read();
-    expect(lines.filter((it) => it.startsWith('#1|+|'))).toHaveLength(60);
-    expect(lines.findIndex((it) => it.startsWith('#1|ok|'))).toBe(60);
+    expect(lines.filter((line) => line.startsWith('#1|+|'))).toHaveLength(60);
+    expect(lines.findIndex((line) => line.startsWith('#1|ok|'))).toBe(60);
   });
 
   it('history skips thousands of hidden messages in several steps', () => {
@@ -64,6 +73,7 @@ describe('queries', () => {
     ann.send(...Array.from({ length: 4_000 }, (_, at) => `3|#open|${at}`));
     const page = vi.spyOn(chat.cluster.machine.conversations()!, 'page');
     expect(bob.send('#1|history|#open|before|3999|1').at(-1)).toMatch(/^#1\|ok\|/);
+    // Each call of `page` is one step through the 4,000 messages from the blocked user.
     expect(page.mock.calls.length).toBeGreaterThanOrEqual(7);
     page.mockRestore();
   });
@@ -79,7 +89,9 @@ describe('queries', () => {
     const lines = ann.send(`#1|reactions|#hall|${first}|${first + 5_000}`);
     expect(lines).toHaveLength(1_001);
     expect(lines.at(-1)).toBe(`#1|ok|more|${first + 1_000}`);
+    // Ten messages in each read.
     expect(reactionReads).toHaveBeenCalledTimes(100);
+    // Without a range, the query covers the newest 100 messages.
     const newest = ann.send('#3|reactions|#hall');
     expect(newest.map((line) => line.split('|')[2])).toEqual([
       ...Array.from({ length: 100 }, (_, at) => `${first + 1_100 + at}`),
@@ -117,13 +129,13 @@ describe('queries', () => {
 
   it('rejects queries that time out in the queue as busy, not unavailable', () => {
     const chat = new PipeHarness();
-    const crowd = Array.from({ length: 100 }, (_, at) => chat.createUser(`p${at}`));
-    for (const client of crowd) client.sendRaw('#1|chats\n');
+    const clients = Array.from({ length: 100 }, (_, at) => chat.createUser(`p${at}`));
+    for (const client of clients) client.sendRaw('#1|chats\n');
     chat.n1.log.run();
     chat.nowMs += 5_100;
     chat.n1.service.tick();
     chat.settle();
-    const codes = crowd.map((client) => client.read().at(-1)?.split('|')[1]);
+    const codes = clients.map((client) => client.read().at(-1)?.split('|')[1]);
     expect(new Set(codes)).toEqual(new Set(['ok', 'busy']));
   });
 });

@@ -1,3 +1,11 @@
+/*
+ * Fuzz tests of the chat's line protocol, whose fields are separated by `|`. The digits 0 to 6 are commands.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
+ * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
+ * `endInput` half-closes a connection.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PipeHarness } from './pipe-harness.ts';
@@ -27,15 +35,17 @@ const line = fc.array(field, { minLength: 1, maxLength: 4 }).map((fields) => fie
 describe('pipe protocol with random input', () => {
   it('sends one final line per tagged request, in order, without control characters', () => {
     fc.assert(
-      fc.property(fc.array(line, { maxLength: 30 }), fc.integer({ min: 1, max: 64 }), (lines, size) => {
+      fc.property(fc.array(line, { maxLength: 30 }), fc.integer({ min: 1, max: 64 }), (lines, chunkSize) => {
         const chat = new PipeHarness({ unframedAfterMs: 0 });
         const person = chat.connect();
-        const stream = new TextEncoder().encode(lines.map((it, i) => `#${i}|${it}\n`).join(''));
-        for (let at = 0; at < stream.length; at += size) person.sendRaw(stream.slice(at, at + size));
+        const stream = new TextEncoder().encode(lines.map((text, i) => `#${i}|${text}\n`).join(''));
+        for (let at = 0; at < stream.length; at += chunkSize)
+          person.sendRaw(stream.slice(at, at + chunkSize));
         chat.settle();
         const replies = person.read();
-        const last = replies.flatMap((reply) => /^#([0-9]+)\|(?!\+)/u.exec(reply)?.[1] ?? []);
-        expect(last).toEqual(lines.map((_, i) => `${i}`));
+        // The final line of a reply is `#tag|code|…`. Earlier lines are `#tag|+|…`.
+        const finalTags = replies.flatMap((reply) => /^#([0-9]+)\|(?!\+)/u.exec(reply)?.[1] ?? []);
+        expect(finalTags).toEqual(lines.map((_, i) => `${i}`));
         for (const reply of replies) expect(reply).toMatch(/^[^\p{Cc}]*$/u);
       }),
     );

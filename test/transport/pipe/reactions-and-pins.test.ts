@@ -1,6 +1,16 @@
 /*
  * A plain connection, such as `nc`, gets readable text. A device has sent `hello|…|device`, and also gets
  * `!…` notices. `3|to|text` sends a message.
+ *
+ * Numbers in commands are message IDs. Joins have IDs too, so the first message in a room of two is 3.
+ * `!reactions|room|id|emoji count names` lists a message's reactions.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
+ * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
+ * runs the nodes until they are idle, and returns the lines received.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account. `hello|clientId|1`
+ * identifies a client, which then numbers its requests (`#1|…`).
  */
 
 import { describe, expect, it } from 'vitest';
@@ -60,6 +70,7 @@ describe('replies, reactions and pins on a plain connection', () => {
     ann.send('create|#hall');
     bob.send('join|#hall');
     ann.send('3|#hall|tea?');
+    // The same emoji, without and with the variation selector U+FE0F.
     const [stored, typed] = ['❤\u{200d}🔥', '❤\u{fe0f}\u{200d}🔥'];
     // Submit the emoji without normalizing it, as release 0.4.0 does.
     const command = { connection: connectionNumber(1), request: null };
@@ -109,10 +120,10 @@ describe('reactions and pins on a device', () => {
     bob.send('#2|join|#hall');
     for (let n = 3; n < 103; n += 1) ann.send(`#${n}|3|#hall|${'x'.repeat(5_000)}`);
     ann.stopReading();
-    const begun = ann.send('#200|history|#hall|100');
+    const firstLines = ann.send('#200|history|#hall|100');
     bob.send('#3|react|9|👍');
     ann.resumeReading();
-    const lines = [...begun, ...ann.read()];
+    const lines = [...firstLines, ...ann.read()];
     expect(lines.filter((line) => line.startsWith('#200|'))).toHaveLength(101);
     expect(lines.at(-1)).toBe('!reactions|#hall|9|👍 1 bob');
   });

@@ -1,6 +1,13 @@
 /*
  * The `!nodes` notice gives a client the addresses of the cluster's nodes, so that it can reconnect
  * elsewhere.
+ *
+ * `change` returns `news` if the list differs from the last one. The second argument of `noticeFor` is the
+ * result code of the reply that the notice would accompany.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time.
+ *
+ * `hello|clientId|1` identifies a client, which then numbers its requests (`#1|…`).
  */
 
 import { describe, expect, it } from 'vitest';
@@ -13,37 +20,39 @@ const n4 = { id: 'n4', client: '[::1]:6671' };
 
 describe('KnownNodes', () => {
   it('has no notice while the nodes are those of the configuration', () => {
-    const known = new KnownNodes([n1]);
-    expect(known.change([n1])).toBe('nothing-new');
-    expect(known.noticeFor(plainListener)).toBeNull();
+    const knownNodes = new KnownNodes([n1]);
+    expect(knownNodes.change([n1])).toBe('nothing-new');
+    expect(knownNodes.noticeFor(plainListener)).toBeNull();
   });
 
   it('lists the nodes with an unavailable reply, even if they have not changed', () => {
-    const known = new KnownNodes([n1, n4]);
-    expect(known.noticeFor(plainListener, 'unavailable')).toBe('!nodes|n1 127.0.0.1:6666,n4 [::1]:6671\n');
-    expect(known.noticeFor(plainListener, 'conflict')).toBeNull();
+    const knownNodes = new KnownNodes([n1, n4]);
+    expect(knownNodes.noticeFor(plainListener, 'unavailable')).toBe(
+      '!nodes|n1 127.0.0.1:6666,n4 [::1]:6671\n',
+    );
+    expect(knownNodes.noticeFor(plainListener, 'conflict')).toBeNull();
   });
 
   it('lists the nodes after every change, even a change back to the first list', () => {
-    const known = new KnownNodes([n1]);
-    expect(known.change([n1, n4])).toBe('news');
-    expect(known.noticeFor(plainListener)).toBe('!nodes|n1 127.0.0.1:6666,n4 [::1]:6671\n');
-    expect(known.change([n1, n4])).toBe('nothing-new');
-    expect(known.change([n1])).toBe('news');
-    expect(known.noticeFor(plainListener)).toBe('!nodes|n1 127.0.0.1:6666\n');
+    const knownNodes = new KnownNodes([n1]);
+    expect(knownNodes.change([n1, n4])).toBe('news');
+    expect(knownNodes.noticeFor(plainListener)).toBe('!nodes|n1 127.0.0.1:6666,n4 [::1]:6671\n');
+    expect(knownNodes.change([n1, n4])).toBe('nothing-new');
+    expect(knownNodes.change([n1])).toBe('news');
+    expect(knownNodes.noticeFor(plainListener)).toBe('!nodes|n1 127.0.0.1:6666\n');
   });
 
   it('always lists the TLS addresses, and only those, for a TLS listener', () => {
-    const known = new KnownNodes([{ ...n1, clientTls: 'one.test:6697' }, n4]);
+    const knownNodes = new KnownNodes([{ ...n1, clientTls: 'one.test:6697' }, n4]);
     const listener = { ...plainListener, by: 'tls' } as const;
-    expect(known.noticeFor(listener)).toBe('!nodes|n1 one.test:6697\n');
-    known.change([n4, { id: 'n5', client: '', clientTls: 'five.test:6697' }]);
-    expect(known.noticeFor(listener)).toBe('!nodes|n5 five.test:6697\n');
+    expect(knownNodes.noticeFor(listener)).toBe('!nodes|n1 one.test:6697\n');
+    knownNodes.change([n4, { id: 'n5', client: '', clientTls: 'five.test:6697' }]);
+    expect(knownNodes.noticeFor(listener)).toBe('!nodes|n5 five.test:6697\n');
   });
 
   it('ignores a node without a client address', () => {
-    const known = new KnownNodes([n1]);
-    expect(known.change([n1, { id: 'n5', client: '' }])).toBe('nothing-new');
+    const knownNodes = new KnownNodes([n1]);
+    expect(knownNodes.change([n1, { id: 'n5', client: '' }])).toBe('nothing-new');
   });
 });
 

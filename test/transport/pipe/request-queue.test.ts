@@ -1,3 +1,8 @@
+/*
+ * `RequestQueue` holds the pending requests of one connection, and tracks which is the next to start. The
+ * test compares it with a plain array (`waiting`) and a count of the started requests in it.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { connectionNumber } from '../../../src/chat/ids.ts';
@@ -25,6 +30,8 @@ describe('RequestQueue', () => {
         const queue = new RequestQueue();
         const waiting: PendingRequest[] = [];
         let started = 0;
+        // Each random step adds, starts and removes some requests, and answers one. The arithmetic only
+        // derives different counts from the one number.
         for (const step of steps) {
           for (let n = 0; n < step; n += 1) {
             const item = request();

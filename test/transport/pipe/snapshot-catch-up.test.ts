@@ -1,19 +1,31 @@
 /*
  * A node that installs a snapshot never sees the results of the commands in it, but must still reply to its
  * clients.
+ *
+ * After `hello|clientId|floor`, a client numbers its requests, and the state stores their results from the
+ * floor upward. `state=kept` means that a message went to the mailbox.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
+ * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
+ * `log.run()` applies the submitted commands. After `log.number()`, submitted commands can no longer be
+ * withdrawn.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name` creates an account, `2` lists
+ * accounts, `3|to|text` sends a message, `4|id` reads the mailbox (undelivered messages), and `5|id` deletes
+ * an account. An account's ID is its name followed by `123`.
  */
 
 import { describe, expect, it } from 'vitest';
 import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
-const ID = 'a-client-id-of-22-to-64_chars';
+const CLIENT_ID = 'a-client-id-of-22-to-64_chars';
 const TIME = '2026-01-31T12:00:00.000Z';
 const RESULT_SKIPPED =
   'The service is unavailable, the command may still be carried out: this node caught up by a snapshot and did not see what became of it';
 
 const connectClient = (chat: PipeHarness, name: string): SimulatedConnection => {
   const person = chat.n1.connect();
-  person.send(`hello|${name}-${ID}|1`, `#1|1|${name}`);
+  person.send(`hello|${name}-${CLIENT_ID}|1`, `#1|1|${name}`);
   return person;
 };
 
@@ -56,7 +68,8 @@ describe('node that caught up from a snapshot', () => {
     ann.sendRaw('#2|3|ann|hi\n');
     chat.n1.log.number();
     const elsewhere = chat.n2.connect();
-    elsewhere.sendRaw(`hello|ann-${ID}|9\n`);
+    // The client reconnects to n2 with the floor 9, which discards the result of request 2.
+    elsewhere.sendRaw(`hello|ann-${CLIENT_ID}|9\n`);
     chat.n2.log.run();
     installSnapshot(chat);
     expect(ann.read()).toEqual([`#2|unknown|${RESULT_SKIPPED}`, '!replaced|']);
@@ -66,7 +79,7 @@ describe('node that caught up from a snapshot', () => {
   it('replies ok to a skipped hello if the state shows that it succeeded', () => {
     const chat = new PipeHarness();
     const ann = chat.connect();
-    ann.sendRaw(`hello|${ID}|1\n#1|1|ann\n`);
+    ann.sendRaw(`hello|${CLIENT_ID}|1\n#1|1|ann\n`);
     installSnapshot(chat);
     expect(ann.read()).toEqual([
       '!hello|ok|Hello',
@@ -77,7 +90,8 @@ describe('node that caught up from a snapshot', () => {
   it('replies unknown to a hello that left no trace, and executes nothing after it', () => {
     const chat = new PipeHarness();
     const ann = chat.connect();
-    ann.sendRaw(`hello|${ID}|7\n#7|1|ann\n`);
+    // An unknown client with a floor above 1 is rejected, so this hello changes nothing in the state.
+    ann.sendRaw(`hello|${CLIENT_ID}|7\n#7|1|ann\n`);
     installSnapshot(chat);
     expect(ann.read()[0]).toBe(`!hello|unknown|${RESULT_SKIPPED}`);
     expect(chat.connect().send('2')).toEqual(['Showing all accounts: ']);

@@ -1,3 +1,9 @@
+/*
+ * `Submissions` remembers the purpose of each command that a node has submitted to the log. `settle(id)`
+ * returns that purpose once, when the outcome is known. The tests use the `era` field of a logout's purpose
+ * only as a marker, to recognize it again.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { connectionNumber } from '../../../src/chat/ids.ts';
@@ -34,6 +40,8 @@ describe('Submissions', () => {
         const log = new FakeLog();
         const submissions = new Submissions(log, new PipeCounts());
         const open = new Map<SubmissionId, number>();
+        // Each random step submits some commands, skips some IDs, and settles about three quarters of the
+        // open submissions. The moduli are arbitrary.
         for (const step of steps) {
           const connection = connectionNumber(step + 1);
           for (let n = 0; n < step % 90; n += 1) {

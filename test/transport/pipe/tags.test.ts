@@ -1,7 +1,14 @@
 /*
  * A request may start with `#tag|`. Its reply lines then start with `#tag|+|`, and the last one with
  * `#tag|code|`.
- * Numeric commands: 0 log in, 1 create account, 2 list accounts, 3 send, 4 read mailbox, 5 delete account.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
+ * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name|password` creates an account,
+ * `2|pattern` searches accounts, `3|to|text` sends a message, `4|id` reads the mailbox (undelivered
+ * messages), `5|id` deletes an account, and `6|messageId` acknowledges messages. An account's ID is its name
+ * followed by `123`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -40,6 +47,7 @@ describe('request tags', () => {
     const chat = new PipeHarness();
     const mason = chat.createUser('mason');
     chat.createUser('off').send('bye');
+    // The state is `pushed` for an online recipient, and `kept` for a message that went to the mailbox.
     expect(mason.send('#1|3|mason|hi', '#2|3|off|hi', '#3|3|nobody|hi')).toEqual([
       '#1|+|id=1;at=2026-01-31T12:00:00.000Z;state=pushed',
       '#1|ok|Sender mason sends a new message hi to mason',

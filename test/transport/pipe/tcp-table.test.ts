@@ -1,16 +1,20 @@
 /*
  * Parsing of Linux's /proc/net/tcp and tcp6. A connection is identified as
  * `localPort remoteAddress remotePort`.
+ *
+ * The table is hexadecimal, with little-endian addresses: `0300000A:E088` is 10.0.0.3:57480, and `1A0A` is
+ * port 6666. `st` is the state (01 established, 04 closing, 08 half-closed, 0A listening), and `tx_queue`
+ * counts unacknowledged bytes.
  */
 
 import { expect, it } from 'vitest';
 import { unacknowledged, unanswered } from '../../../src/transport/pipe/tcp-table.ts';
 
-const HEAD =
+const HEADER =
   '  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n';
 
 it('unanswered lists the connections whose peer has long been silent', () => {
-  const table = `${HEAD}${[
+  const table = `${HEADER}${[
     // Rows: listening; healthy; 3 retransmissions; 7 retransmissions; 9 window probes; closing.
     '   0: 0100007F:1A0A 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 1 1 0',
     '   1: 0100007F:1A0A 0100007F:E086 01 00000000:00000000 02:000000B5 00000000     0        0 2 3 0',
@@ -31,7 +35,7 @@ it('unanswered parses IPv6 and IPv4-mapped addresses', () => {
 });
 
 it('unacknowledged returns the unacknowledged bytes and half-close state for given ports', () => {
-  const table = `${HEAD}${[
+  const table = `${HEADER}${[
     // Rows: listening; healthy; bytes in flight; half-closed by the peer; closing; a port not in the set.
     '   0: 0100007F:1A0A 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 1 1 0',
     '   1: 0100007F:1A0A 0100007F:E086 01 00000000:00000000 02:000000B5 00000000     0        0 2 3 0',

@@ -1,6 +1,12 @@
 /*
  * `PipeService.tick` returns how soon it needs the next tick: `usual` for the normal rate, or `quiet` for a
  * slower one.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. With `passwords = 'by-hand'`,
+ * password checks wait until the test completes them.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account and `2` lists
+ * accounts.
  */
 
 import { expect, it } from 'vitest';
@@ -20,7 +26,7 @@ it('tick returns the usual rate only while a request or unwritten output is pend
 
   chat.n1.passwords = 'by-hand';
   ann.sendRaw('1|ann|secret\n');
-  expect(tickRate(chat), 'a request is not answered').toBe('usual');
+  expect(tickRate(chat), 'a request is pending').toBe('usual');
   chat.n1.answerPasswords();
   chat.settle();
   expect(ann.read()).toHaveLength(1);
@@ -28,7 +34,7 @@ it('tick returns the usual rate only while a request or unwritten output is pend
 
   ben.stopReading();
   ben.sendRaw('2\n');
-  expect(tickRate(chat), 'a socket does not take its answer').toBe('usual');
+  expect(tickRate(chat), 'output is unwritten').toBe('usual');
   ben.resumeReading();
   expect(ben.read()).toHaveLength(1);
   expect(tickRate(chat)).toBe('quiet');

@@ -1,6 +1,17 @@
 /*
  * A failed command is either `unavailable` (certainly not executed) or `unknown` (it may still be).
  * `log.number()` moves submitted commands past the point where they can be withdrawn.
+ *
+ * Commands time out after five seconds.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
+ * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
+ * `endInput` half-closes a connection.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name|password` creates an account,
+ * `2` lists accounts, `3|to|text` sends a message, and `4|id` reads the mailbox (undelivered messages). An
+ * account's ID is its name followed by `123`. `hello|clientId|1` identifies a client, which then numbers its
+ * requests (`#1|…`).
  */
 
 import { describe, expect, it } from 'vitest';
@@ -246,6 +257,7 @@ describe("end of a node's incarnation (its run as recorded in the log)", () => {
     chat.n1.log.endIncarnation();
     expect(idle.isClosed).toBe(true);
     expect(person.isClosed).toBe(false);
+    // The log reports that the waiting commands will never be applied.
     chat.n1.log.voidAll();
     chat.settle();
     const reason = 'this node lost touch with the others, try again';

@@ -1,6 +1,15 @@
 /*
  * The protocol's original client sends commands without a newline. Until a connection has sent one, it is
  * "unframed", and a short pause ends each command.
+ *
+ * The pause is 40 ms.
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
+ * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
+ * `endInput` half-closes a connection.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account, `2` lists accounts, and
+ * `3|to|text` sends a message. An account's ID is its name followed by `123`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -53,6 +62,7 @@ describe('unframed commands', () => {
       client.sendRaw('1|mason');
       chat.advance(60);
       client.stopReading();
+      // Send commands until the unread replies make the node stop reading. The last command then has to wait.
       for (client.sendRaw('2'); !client.isPaused; client.sendRaw('2')) chat.advance(60);
       chat.advance(waitMs);
       client.resumeReading();

@@ -1,9 +1,21 @@
+/*
+ * The protocol commands that manage incoming webhooks (`hook|room|name|code`) and Web Push subscriptions
+ * (`push|endpoint|publicKey|authSecret`).
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
+ * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
+ * runs the nodes until they are idle, and returns the lines received.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account.
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { mayPushTo, newPushKey, publicKeyOf } from '../../../src/transport/push-notices.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
+/** The secret part of a webhook's URL. */
 const CODE = 'nobody-guesses-this';
 
 function newChat(): PipeHarness {
@@ -54,13 +66,14 @@ describe('push notifications', () => {
   it('refuses a subscription at a push service that is not allowed', () => {
     const chat = newChat();
     const ann = chat.createUser('ann');
-    const runOperatorCommand = (it: OperatorCommand): void => {
-      chat.n1.service.nodeCommands.operate('root', it, () => undefined);
+    const runOperatorCommand = (command: OperatorCommand): void => {
+      chat.n1.service.nodeCommands.operate('root', command, () => undefined);
       chat.settle();
     };
     const subscribe = (host: string): string =>
       ann.send(`push|https://${host}/1|${publicKeyOf(newPushKey())}|${'a'.repeat(22)}`).join();
     runOperatorCommand({ kind: 'push', push: 'on', contact: '' });
+    // Google's push service is allowed by default. "This browser is told" confirms a subscription.
     expect(subscribe('jmt17.google.com')).toContain('this browser is told');
     expect(subscribe('push.example')).toContain('people push-services');
     runOperatorCommand({ kind: 'push-services', services: 'push.example:443' });
@@ -70,6 +83,7 @@ describe('push notifications', () => {
   it('generates a signing key whose public key has the format that browsers require', () => {
     const key = newPushKey();
     expect(Buffer.from(key, 'base64url')).toHaveLength(32);
+    // An uncompressed P-256 point in base64url: 65 bytes, of which the first is 4.
     expect(publicKeyOf(key)).toMatch(/^B[A-P][\w-]{85}$/);
   });
 });

@@ -1,4 +1,10 @@
-/* Tests single sign-on against the quirks of real OpenID Connect providers, which `ConfigurableProvider` imitates. */
+/*
+ * Tests single sign-on against the quirks of real OpenID Connect providers, which `ConfigurableProvider`
+ * imitates.
+ *
+ * `only` (the option `--only`) is a claim that users must have. `doctor` is the diagnostic command, which
+ * calls `check` and `recentProblems`.
+ */
 
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Provider } from '../../../src/chat/state/login-and-mail.ts';
@@ -7,100 +13,109 @@ import { ProviderClient } from '../../../src/transport/sso/provider.ts';
 import { CLIENT, LoginBrowser, ConfigurableProvider } from '../../support/identity-providers.ts';
 
 const SITE = 'https://chat.example.com';
+/**
+ * A secret of the browser tab that starts a sign-in. The login ticket, which proves the sign-in, is valid
+ * only together with it.
+ */
 const TAB_CODE = 'the code of a tab';
 const MAIL = 'ann@example.com';
 
-let odd: ConfigurableProvider;
+let provider: ConfigurableProvider;
 let logged: string[];
 let nowMs: number;
 beforeEach(async () => {
-  odd = await ConfigurableProvider.open();
+  provider = await ConfigurableProvider.open();
   logged = [];
   nowMs = 0;
 });
-afterEach(() => odd.close());
+afterEach(() => provider.close());
 
-function node(overrides: Partial<Provider> = {}): SingleSignOn {
+function createSso(overrides: Partial<Provider> = {}): SingleSignOn {
   const settings = { name: 'Example', only: '', mail: 'verified', days: '30' } as const;
   return new SingleSignOn({
-    provider: () => ({ issuer: odd.issuer, ...CLIENT, ...settings, ...overrides }),
+    provider: () => ({ issuer: provider.issuer, ...CLIENT, ...settings, ...overrides }),
     key: () => 'a key of all nodes',
     site: () => SITE,
-    client: new ProviderClient(odd.ca),
+    client: new ProviderClient(provider.ca),
     nowMs: () => nowMs,
     warn: (text) => logged.push(text),
   });
 }
 
 const callbackQuery = async ({ url }: SignInRedirect): Promise<string> =>
-  new URL(await new LoginBrowser(odd.ca).visit(url, SITE)).search.slice(1);
+  new URL(await new LoginBrowser(provider.ca).visit(url, SITE)).search.slice(1);
 
 /**
  * Runs a whole sign-in as the login routes do, including retries. Returns the verified login ticket's
  * content.
  */
-async function signIn(sso: SingleSignOn = node()) {
-  for (let begun = await sso.begin(hashOf(TAB_CODE)); ;) {
-    const query = await callbackQuery(begun);
-    const again = await sso.retry(query, begun.cookie);
-    if (again === null) return sso.verifyLoginTicket(await sso.finish(query, begun.cookie), TAB_CODE);
-    begun = again;
+async function signIn(sso: SingleSignOn = createSso()) {
+  for (let redirect = await sso.begin(hashOf(TAB_CODE)); ;) {
+    const query = await callbackQuery(redirect);
+    const again = await sso.retry(query, redirect.cookie);
+    if (again === null) return sso.verifyLoginTicket(await sso.finish(query, redirect.cookie), TAB_CODE);
+    redirect = again;
   }
 }
 
 describe('the issuer URL', () => {
   test('may end in a slash, which the stored URL lacks', async () => {
-    odd.path = '/application/o/chat/';
-    const sso = node({ issuer: `${odd.issuer}/application/o/chat` });
+    provider.path = '/application/o/chat/';
+    const sso = createSso({ issuer: `${provider.issuer}/application/o/chat` });
     await sso.check();
     expect(await signIn(sso)).not.toBe(null);
   });
 
   test('is rejected and named if it differs in any other way', async () => {
-    odd.path = '/realms/other';
-    await expect(signIn()).rejects.toThrow(`issuer is ${odd.issuer}/realms/other, not ${odd.issuer}`);
+    provider.path = '/realms/other';
+    await expect(signIn()).rejects.toThrow(
+      `issuer is ${provider.issuer}/realms/other, not ${provider.issuer}`,
+    );
   });
 });
 
 test.each(['client_secret_basic', 'client_secret_post', 'unencoded_basic'] as const)(
   'a client registered for %s signs in, and the node remembers the method',
   async (method) => {
-    odd.metadata['token_endpoint_auth_methods_supported'] = ['client_secret_basic', 'client_secret_post'];
-    odd.clientAuth = method;
-    await node().check();
-    const sso = node();
+    provider.metadata['token_endpoint_auth_methods_supported'] = [
+      'client_secret_basic',
+      'client_secret_post',
+    ];
+    provider.clientAuth = method;
+    await createSso().check();
+    const sso = createSso();
     await signIn(sso);
-    odd.tokenRequests.length = 0;
+    provider.tokenRequests.length = 0;
     await signIn(sso);
-    expect(odd.tokenRequests).toEqual([method]);
+    expect(provider.tokenRequests).toEqual([method]);
   },
 );
 
 describe('the scope groups', () => {
   beforeEach(() => {
-    odd.claims['groups'] = ['chat'];
+    provider.claims['groups'] = ['chat'];
   });
 
   test('is requested only if --only needs it and the provider lists it', async () => {
-    await signIn(node({ only: 'groups=chat' }));
-    odd.metadata['scopes_supported'] = ['openid', 'groups'];
+    await signIn(createSso({ only: 'groups=chat' }));
+    provider.metadata['scopes_supported'] = ['openid', 'groups'];
     await signIn();
-    await signIn(node({ only: 'groups=chat' }));
-    expect(odd.scopes.map((it) => it.includes('groups'))).toEqual([false, false, true]);
+    await signIn(createSso({ only: 'groups=chat' }));
+    expect(provider.scopes.map((scope) => scope.includes('groups'))).toEqual([false, false, true]);
   });
 
   test('is dropped if the provider lists it, but denies it to this client', async () => {
-    odd.metadata['scopes_supported'] = ['openid', 'groups'];
-    odd.forbiddenScope = 'groups';
-    await node({ only: 'groups=chat' }).check();
-    expect(await signIn(node({ only: 'groups=chat' }))).not.toBe(null);
+    provider.metadata['scopes_supported'] = ['openid', 'groups'];
+    provider.forbiddenScope = 'groups';
+    await createSso({ only: 'groups=chat' }).check();
+    expect(await signIn(createSso({ only: 'groups=chat' }))).not.toBe(null);
   });
 });
 
 describe('--only groups=chat', () => {
   test.each([[['chat']], [['/staff', '/chat']], ['chat']])('admits %j', async (groups) => {
-    odd.claims['groups'] = groups;
-    expect(await signIn(node({ only: 'groups=chat' }))).not.toBe(null);
+    provider.claims['groups'] = groups;
+    expect(await signIn(createSso({ only: 'groups=chat' }))).not.toBe(null);
   });
 
   test.each([
@@ -109,8 +124,8 @@ describe('--only groups=chat', () => {
     [{ roles: ['chat'] }, 'no claim "groups" (claims: aud, email, exp, iat, iss, nonce, roles, sub)'],
     [{ _claim_names: { groups: 'src1' } }, 'no groups, because the user has too many'],
   ])('refuses %j, and reports the claims to the user, the log and doctor', async (claims, sent) => {
-    Object.assign(odd.claims, claims, { email: MAIL });
-    const sso = node({ only: 'groups=chat' });
+    Object.assign(provider.claims, claims, { email: MAIL });
+    const sso = createSso({ only: 'groups=chat' });
     const why = `for ${MAIL} the provider sent ${sent}`;
     await expect(signIn(sso)).rejects.toThrow(why);
     expect(logged).toEqual([expect.stringContaining(why)]);
@@ -122,7 +137,7 @@ describe('--only groups=chat', () => {
 });
 
 test('truncates an error description and strips its control characters before logging it', async () => {
-  const sso = node();
+  const sso = createSso();
   const { url, cookie } = await sso.begin(hashOf(TAB_CODE));
   const state = new URL(url).searchParams.get('state') ?? '';
   const query = new URLSearchParams({
@@ -135,6 +150,8 @@ test('truncates an error description and strips its control characters before lo
 });
 
 describe('an email address', () => {
+  // `xms_edov` is Microsoft's claim for a verified address. A number is an HTTP error of the UserInfo
+  // endpoint, and '' means that no address is stored.
   test.each([
     [{ email_verified: 'true' }, null, MAIL],
     [{ email_verified: 'false' }, null, ''],
@@ -145,28 +162,29 @@ describe('an email address', () => {
     [{}, 503, ''],
     [{ email: 'info@müller.de', email_verified: true }, null, 'info@xn--mller-kva.de'],
   ])('with the claims %j and the UserInfo %j is stored as %j', async (claims, userInfo, mail) => {
-    Object.assign(odd.claims, { email: MAIL, name: 'Ann', preferred_username: 'ann' }, claims);
-    odd.userInfo = userInfo;
+    Object.assign(provider.claims, { email: MAIL, name: 'Ann', preferred_username: 'ann' }, claims);
+    provider.userInfo = userInfo;
     expect(await signIn()).toMatchObject({ mail });
     expect(logged).toEqual(mail === '' ? [expect.stringContaining('--mail trusted')] : []);
   });
 });
 
 test('builds the display name from given and family name, and the username from nickname', async () => {
-  Object.assign(odd.claims, { given_name: 'Anna', family_name: 'Müller', nickname: 'amu' });
+  Object.assign(provider.claims, { given_name: 'Anna', family_name: 'Müller', nickname: 'amu' });
   expect(await signIn()).toMatchObject({ name: 'amu', displayName: 'Anna Müller' });
 });
 
 test('sign-ins in several tabs finish in any order, and the cookie stays small', async () => {
-  const sso = node();
+  const sso = createSso();
   const queries: string[] = [];
   let cookie = '';
   for (let tab = 0; tab < 6; tab += 1) {
-    const begun = await sso.begin(hashOf(`tab ${tab}`), null, cookie);
-    queries.push(await callbackQuery(begun));
-    ({ cookie } = begun);
+    const redirect = await sso.begin(hashOf(`tab ${tab}`), null, cookie);
+    queries.push(await callbackQuery(redirect));
+    ({ cookie } = redirect);
   }
   expect(cookie.length).toBeLessThanOrEqual(2_400);
+  // The cookie keeps only the last four sign-ins.
   for (const tab of [3, 5, 2, 4]) {
     const query = queries[tab] ?? '';
     expect(sso.verifyLoginTicket(await sso.finish(query, cookie), `tab ${tab}`)).not.toBe(null);
@@ -177,32 +195,32 @@ test('sign-ins in several tabs finish in any order, and the cookie stays small',
 
 describe('the provider check of `conclave doctor`', () => {
   test('reports an error that the provider sends to the redirect URI', async () => {
-    odd.forbiddenScope = 'email';
-    await expect(node().check()).rejects.toThrow('the provider reported: invalid_scope');
+    provider.forbiddenScope = 'email';
+    await expect(createSso().check()).rejects.toThrow('the provider reported: invalid_scope');
   });
 
   test('reports a token endpoint that is down', async () => {
     const closed = await ConfigurableProvider.open();
-    odd.metadata['token_endpoint'] = `${closed.issuer}/token`;
+    provider.metadata['token_endpoint'] = `${closed.issuer}/token`;
     closed.overrideHandler = (_request, reply) => void reply.writeHead(502).end();
-    await expect(node().check()).rejects.toThrow('its token endpoint responded with status 502');
+    await expect(createSso().check()).rejects.toThrow('its token endpoint responded with status 502');
     closed.close();
-    await expect(node().check()).rejects.toThrow('cannot be reached');
+    await expect(createSso().check()).rejects.toThrow('cannot be reached');
   });
 
   test('reports a wrong clock, and accepts a large sign-in page', async () => {
     const page = await ConfigurableProvider.open();
-    odd.metadata['authorization_endpoint'] = page.issuer;
+    provider.metadata['authorization_endpoint'] = page.issuer;
     page.overrideHandler = (_request, reply) => void reply.end('x'.repeat(200_000));
-    await node().check();
+    await createSso().check();
     page.overrideHandler = (_request, reply) =>
       void reply.writeHead(200, { date: new Date(0).toUTCString() }).end();
-    await expect(node().check()).rejects.toThrow('clock differs');
+    await expect(createSso().check()).rejects.toThrow('clock differs');
     page.close();
   });
 
   test('reports a URL without a discovery document', async () => {
-    odd.overrideHandler = (_request, reply) => void reply.writeHead(404).end();
-    await expect(node().check()).rejects.toThrow('no OpenID Connect discovery document (status 404)');
+    provider.overrideHandler = (_request, reply) => void reply.writeHead(404).end();
+    await expect(createSso().check()).rejects.toThrow('no OpenID Connect discovery document (status 404)');
   });
 });

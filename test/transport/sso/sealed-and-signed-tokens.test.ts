@@ -1,6 +1,9 @@
 /*
  * Single sign-on passes state between nodes in expiring tokens: sealed (encrypted) ones and signed ones. Each
  * is bound to one purpose.
+ *
+ * `make(key, purpose, value)` creates a token that expires at `value.untilMs`.
+ * `read(key, purpose, token, nowMs)` returns the value, or null.
  */
 
 import { expect, test } from 'vitest';
@@ -17,26 +20,26 @@ const TOKEN_KINDS = [
 test.each(TOKEN_KINDS)(
   '$name is readable only with the same key and purpose, before it expires',
   ({ make, read }) => {
-    const text = make(KEY, 'one use', value);
-    expect(text).toMatch(/^[\w.-]+$/);
-    expect(read(KEY, 'one use', text, 999)).toEqual(value);
-    expect(read(KEY, 'one use', text, 1_000), 'too late').toBe(null);
-    expect(read(KEY, 'another use', text, 0)).toBe(null);
-    expect(read('the key of another cluster', 'one use', text, 0)).toBe(null);
+    const token = make(KEY, 'one use', value);
+    expect(token).toMatch(/^[\w.-]+$/);
+    expect(read(KEY, 'one use', token, 999)).toEqual(value);
+    expect(read(KEY, 'one use', token, 1_000), 'too late').toBe(null);
+    expect(read(KEY, 'another use', token, 0)).toBe(null);
+    expect(read('the key of another cluster', 'one use', token, 0)).toBe(null);
   },
 );
 
 test.each(TOKEN_KINDS)('$name never yields another value when it is altered', ({ make, read }) => {
-  const text = make(KEY, 'use', value);
-  for (let index = 0; index < text.length; index += 1) {
-    const other = text[index] === 'A' ? 'B' : 'A';
-    const changed = text.slice(0, index) + other + text.slice(index + 1);
+  const token = make(KEY, 'use', value);
+  for (let index = 0; index < token.length; index += 1) {
+    const other = token[index] === 'A' ? 'B' : 'A';
+    const changed = token.slice(0, index) + other + token.slice(index + 1);
     const found = read(KEY, 'use', changed, 0);
     // The last base64 character has unused bits, so changing it may leave the token valid.
     if (found !== null) expect(found).toEqual(value);
     else expect(found).toBe(null);
   }
-  for (const nonsense of ['', '.', '..', 'x', 'x.y', `${text}.${text}`, 'A'.repeat(1e6), '\0', 'é.é'])
+  for (const nonsense of ['', '.', '..', 'x', 'x.y', `${token}.${token}`, 'A'.repeat(1e6), '\0', 'é.é'])
     expect(read(KEY, 'use', nonsense, 0)).toBe(null);
 });
 

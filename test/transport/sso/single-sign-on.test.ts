@@ -1,6 +1,9 @@
 /*
- * Tests OpenID Connect sign-in against two local providers: a standard one, and `odd`, which tests can make
- * misbehave. In a verified login ticket, `company` is the user's ID at the identity provider.
+ * Tests OpenID Connect sign-in against two local providers: a standard one, and `oddProvider`, which tests
+ * can make misbehave. In a verified login ticket, `company` is the user's ID at the identity provider.
+ *
+ * `begin` returns the provider's URL and a cookie. `finish` takes the callback's query and that cookie, and
+ * returns a signed login ticket.
  */
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -16,23 +19,24 @@ import {
 
 const SITE = 'https://chat.example.com';
 const REDIRECT_URI = `${SITE}/login/done`;
+/** A secret of the browser tab that starts a sign-in. The login ticket is valid only together with it. */
 const TAB_CODE = 'the code of a tab';
 /** Far from the real time, so that tests fail if the code uses the system clock instead of the cluster's. */
 const NOON = 1_769_860_800_000;
 
 let nowMs = NOON;
 let standardProvider: CertifiedProvider;
-let odd: ConfigurableProvider;
+let oddProvider: ConfigurableProvider;
 
-const open: { close(): void }[] = [];
+const openProviders: { close(): void }[] = [];
 beforeEach(async () => {
   nowMs = NOON;
   standardProvider = await CertifiedProvider.open([REDIRECT_URI]);
-  odd = await ConfigurableProvider.open();
-  open.push(standardProvider, odd);
+  oddProvider = await ConfigurableProvider.open();
+  openProviders.push(standardProvider, oddProvider);
 });
 afterEach(() => {
-  for (const it of open.splice(0)) it.close();
+  for (const provider of openProviders.splice(0)) provider.close();
 });
 
 const providerAt = (issuer: string, overrides: Partial<Provider> = {}): Provider => ({
@@ -46,7 +50,7 @@ const providerAt = (issuer: string, overrides: Partial<Provider> = {}): Provider
 });
 
 /** The `SingleSignOn` of one node. Nodes share nothing but the key. */
-const node = (provider: Provider | null, key = 'a key of all nodes', site = SITE): SingleSignOn =>
+const createSso = (provider: Provider | null, key = 'a key of all nodes', site = SITE): SingleSignOn =>
   new SingleSignOn({
     provider: () => provider,
     key: () => key,
@@ -78,7 +82,7 @@ const outcomeOf = (promise: Promise<unknown>): Promise<string> =>
 describe('SingleSignOn flow', () => {
   it('finishes on any node, and any node can verify the login ticket', async () => {
     const provider = providerAt(standardProvider.issuer);
-    const [one, other, third] = [node(provider), node(provider), node(provider)];
+    const [one, other, third] = [createSso(provider), createSso(provider), createSso(provider)];
     const { query, cookie } = await visitProvider(one);
     const loginTicket = await other.finish(query, cookie);
     expect(third.verifyLoginTicket(loginTicket, TAB_CODE)).toEqual({
@@ -91,7 +95,7 @@ describe('SingleSignOn flow', () => {
   });
 
   it('derives a stable ID from the subject, regardless of the name', async () => {
-    const sso = node(providerAt(standardProvider.issuer));
+    const sso = createSso(providerAt(standardProvider.issuer));
     const signedInId = async (): Promise<string | undefined> => {
       const { query, cookie } = await visitProvider(sso);
       return sso.verifyLoginTicket(await sso.finish(query, cookie), TAB_CODE)?.company;
@@ -104,31 +108,29 @@ describe('SingleSignOn flow', () => {
   });
 
   it('rejects a stolen or replayed callback, and a foreign, altered or expired login ticket', async () => {
-    const sso = node(providerAt(standardProvider.issuer));
+    const sso = createSso(providerAt(standardProvider.issuer));
     const [ann, eve] = [await visitProvider(sso), await visitProvider(sso, 'the code of another tab')];
-    expect(await outcomeOf(sso.finish(ann.query, '')), 'a link that was sent on').toMatch(
+    expect(await outcomeOf(sso.finish(ann.query, '')), 'a forwarded callback URL').toMatch(
       /^refused: .*another browser/,
     );
     expect(await outcomeOf(sso.finish(ann.query, eve.cookie)), 'the state of another login').toMatch(
       /^refused: /,
     );
     const loginTicket = await sso.finish(ann.query, ann.cookie);
-    expect(await outcomeOf(sso.finish(ann.query, ann.cookie)), 'an address that is opened again').toMatch(
-      /^refused: /,
-    );
+    expect(await outcomeOf(sso.finish(ann.query, ann.cookie)), 'a replayed callback').toMatch(/^refused: /);
     expect(sso.verifyLoginTicket(loginTicket, 'the code of another tab')).toBe(null);
-    expect(node(sso.provider, 'the key of another cluster').verifyLoginTicket(loginTicket, TAB_CODE)).toBe(
-      null,
-    );
+    expect(
+      createSso(sso.provider, 'the key of another cluster').verifyLoginTicket(loginTicket, TAB_CODE),
+    ).toBe(null);
     expect(sso.verifyLoginTicket(`${loginTicket}x`, TAB_CODE)).toBe(null);
     nowMs += 60_000;
     expect(sso.verifyLoginTicket(loginTicket, TAB_CODE), 'a minute later').toBe(null);
   });
 
   it('rejects a sign-in after ten minutes, or if the provider has changed', async () => {
-    const sso = node(providerAt(standardProvider.issuer));
+    const sso = createSso(providerAt(standardProvider.issuer));
     const { query, cookie } = await visitProvider(sso);
-    expect(await outcomeOf(node(providerAt(odd.issuer)).finish(query, cookie))).toMatch(
+    expect(await outcomeOf(createSso(providerAt(oddProvider.issuer)).finish(query, cookie))).toMatch(
       /^refused: the provider has/,
     );
     nowMs += 600_000;
@@ -137,42 +139,42 @@ describe('SingleSignOn flow', () => {
 
   it('check() detects an unregistered redirect URI and an unreachable provider', async () => {
     const provider = providerAt(standardProvider.issuer);
-    expect(await outcomeOf(node(provider).check())).toBe('let in');
-    expect(await outcomeOf(node(provider, 'a key', 'https://other.example').check())).toContain(
+    expect(await outcomeOf(createSso(provider).check())).toBe('let in');
+    expect(await outcomeOf(createSso(provider, 'a key', 'https://other.example').check())).toContain(
       'the redirect URI https://other.example/login/done',
     );
     standardProvider.close();
-    expect(await outcomeOf(node(provider).check())).toContain('cannot be reached');
+    expect(await outcomeOf(createSso(provider).check())).toContain('cannot be reached');
   });
 
   it('reports a wrong client secret in check() and at sign-in', async () => {
-    expect(await outcomeOf(node(providerAt(standardProvider.issuer)).check())).toBe('let in');
-    const wrong = node(providerAt(standardProvider.issuer, { secret: 'wrong' }));
+    expect(await outcomeOf(createSso(providerAt(standardProvider.issuer)).check())).toBe('let in');
+    const wrong = createSso(providerAt(standardProvider.issuer, { secret: 'wrong' }));
     expect(await outcomeOf(wrong.check())).toBe('refused: the provider rejected the client secret');
     const { query, cookie } = await visitProvider(wrong);
     expect(await outcomeOf(wrong.finish(query, cookie))).toMatch(/^refused: the provider reported: .*client/);
   });
 
   it('refuses to begin if no provider is configured', async () => {
-    expect(await outcomeOf(node(null).begin(hashOf(TAB_CODE)))).toMatch(/^refused: /);
+    expect(await outcomeOf(createSso(null).begin(hashOf(TAB_CODE)))).toMatch(/^refused: /);
   });
 });
 
 describe('SingleSignOn with an unusual provider', () => {
   const loginAt = async (overrides: Partial<Provider> = {}) => {
-    const sso = node(providerAt(odd.issuer, overrides));
+    const sso = createSso(providerAt(oddProvider.issuer, overrides));
     const { query, cookie } = await visitProvider(sso);
     return sso.verifyLoginTicket(await sso.finish(query, cookie), TAB_CODE);
   };
 
   it.each([45, -45])('tolerates a clock skew of %i seconds', async (skewS) => {
-    odd.skewS = skewS;
+    oddProvider.skewS = skewS;
     expect(await loginAt()).toMatchObject({ name: 'member' });
   });
 
   it("validates tokens by the cluster's clock if the local clock is wrong", async () => {
-    odd.skewS = 600;
-    const provider = providerAt(odd.issuer);
+    oddProvider.skewS = 600;
+    const provider = providerAt(oddProvider.issuer);
     const sso = new SingleSignOn({
       provider: () => provider,
       key: () => 'a key of all nodes',
@@ -181,6 +183,7 @@ describe('SingleSignOn with an unusual provider', () => {
       nowMs: () => nowMs,
     });
     const { query, cookie } = await visitProvider(sso);
+    // Any signed login ticket contains a dot.
     expect(await sso.finish(query, cookie)).toContain('.');
   });
 
@@ -190,28 +193,28 @@ describe('SingleSignOn with an unusual provider', () => {
     ['a wrong audience', {}, { aud: 'another' }],
     ['a wrong nonce', {}, { nonce: 'another' }],
   ])('refuses a sign-in with %s', async (_, overrides, claims) => {
-    Object.assign(odd, overrides);
-    Object.assign(odd.claims, claims);
+    Object.assign(oddProvider, overrides);
+    Object.assign(oddProvider.claims, claims);
     expect(await outcomeOf(loginAt())).toMatch(/^refused: /);
   });
 
   it('accepts an email address only if it is well-formed, and verified or trusted', async () => {
-    Object.assign(odd.claims, { email: 'boss@example.com' });
+    Object.assign(oddProvider.claims, { email: 'boss@example.com' });
     expect(await loginAt()).toMatchObject({ mail: '', name: 'boss' });
     expect(await loginAt({ mail: 'trusted' })).toMatchObject({ mail: 'boss@example.com' });
-    Object.assign(odd.claims, { email_verified: true });
+    Object.assign(oddProvider.claims, { email_verified: true });
     expect(await loginAt()).toMatchObject({ mail: 'boss@example.com' });
-    Object.assign(odd.claims, { email: 'boss@example.com|x\nBcc: all@example.com' });
+    Object.assign(oddProvider.claims, { email: 'boss@example.com|x\nBcc: all@example.com' });
     expect(await loginAt()).toMatchObject({ mail: '' });
   });
 
   it('admits only users with the claim that `only` requires', async () => {
     expect(await outcomeOf(loginAt({ only: 'groups=chat' }))).toMatch(/^refused: .*groups=chat/);
-    Object.assign(odd.claims, { groups: ['chatter'] });
+    Object.assign(oddProvider.claims, { groups: ['chatter'] });
     expect(await outcomeOf(loginAt({ only: 'groups=chat' }))).toMatch(/^refused: /);
-    Object.assign(odd.claims, { groups: ['staff', 'chat'] });
+    Object.assign(oddProvider.claims, { groups: ['staff', 'chat'] });
     expect(await loginAt({ only: 'groups=chat' })).not.toBe(null);
-    Object.assign(odd.claims, { hd: 'example.com' });
+    Object.assign(oddProvider.claims, { hd: 'example.com' });
     expect(await loginAt({ only: 'hd=example.com' })).not.toBe(null);
   });
 
@@ -221,18 +224,18 @@ describe('SingleSignOn with an unusual provider', () => {
     ['', '', 'Zoë Weiß', 'Zoe.Weiss'],
     ['<script>', '', '\u202e', 'script'],
   ])('derives a valid account name from the username %j', async (login, email, name, accountName) => {
-    Object.assign(odd.claims, { preferred_username: login, email, name });
-    const seen = await loginAt();
-    expect(seen?.name).toBe(accountName);
-    expect(seen?.displayName).not.toMatch(/[\u202e|]/);
+    Object.assign(oddProvider.claims, { preferred_username: login, email, name });
+    const identity = await loginAt();
+    expect(identity?.name).toBe(accountName);
+    expect(identity?.displayName).not.toMatch(/[\u202e|]/);
   });
 
   it('retries discovery at most once a minute while the provider is down', async () => {
     let [atMs, requestCount] = [0, 0];
     const client = new ProviderClient(standardProvider.ca, () => atMs);
-    const begin = () => client.begin(providerAt(odd.issuer), REDIRECT_URI);
+    const begin = () => client.begin(providerAt(oddProvider.issuer), REDIRECT_URI);
     await begin();
-    odd.overrideHandler = (_request, reply) => {
+    oddProvider.overrideHandler = (_request, reply) => {
       requestCount += 1;
       reply.writeHead(503).end();
     };
@@ -247,24 +250,24 @@ describe('SingleSignOn with an unusual provider', () => {
   it.each([101, 205, 304, 999])(
     'treats the unexpected status %i as unreachable, without crashing',
     async (status) => {
-      odd.overrideHandler = (_request, reply) => void reply.writeHead(status).end();
-      const sso = node(providerAt(odd.issuer));
+      oddProvider.overrideHandler = (_request, reply) => void reply.writeHead(status).end();
+      const sso = createSso(providerAt(oddProvider.issuer));
       expect(await outcomeOf(sso.begin(hashOf(TAB_CODE)))).toMatch(/^unreachable: localhost:\d+ /);
     },
   );
 
   it('fails on an oversized response, a redirect, invalid JSON or a closed port', async () => {
-    const sso = node(providerAt(odd.issuer));
-    odd.overrideHandler = (_request, reply) => void reply.end('x'.repeat(100_000));
+    const sso = createSso(providerAt(oddProvider.issuer));
+    oddProvider.overrideHandler = (_request, reply) => void reply.end('x'.repeat(100_000));
     expect(await outcomeOf(sso.begin(hashOf(TAB_CODE)))).toMatch(
       /^unreachable: localhost:\d+ sent a response that is too large/,
     );
-    odd.overrideHandler = (_request, reply) =>
+    oddProvider.overrideHandler = (_request, reply) =>
       void reply.writeHead(302, { location: standardProvider.issuer }).end();
     expect(await outcomeOf(sso.begin(hashOf(TAB_CODE)))).toMatch(/^refused: /);
-    odd.overrideHandler = (_request, reply) => void reply.end('<p>hello');
+    oddProvider.overrideHandler = (_request, reply) => void reply.end('<p>hello');
     expect(await outcomeOf(sso.begin(hashOf(TAB_CODE)))).toMatch(/^refused: /);
-    odd.close();
+    oddProvider.close();
     expect(await outcomeOf(sso.begin(hashOf(TAB_CODE)))).toMatch(
       /^unreachable: localhost:\d+ cannot be reached/,
     );

@@ -1,3 +1,8 @@
+/*
+ * The HTTP routes with which an operator changes the cluster. Each request becomes an admin request to a fake
+ * node. This cluster has no secret, so the routes accept only programs on the node's own host.
+ */
+
 import { networkInterfaces } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import type { AdminAnswer, AdminRequest } from '../../../../src/raft/driver/membership-policy.ts';

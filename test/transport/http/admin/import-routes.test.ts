@@ -1,3 +1,9 @@
+/*
+ * `conclave import` reads the chat's current users and rooms from `GET /import`, and posts another chat's
+ * history in batches. `adminSourceWith` is a stub node that refuses all commands. `holderKey` is the TLS key
+ * of an operator who has the cluster secret.
+ */
+
 import { fastify } from 'fastify';
 import { expect, it } from 'vitest';
 import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
@@ -28,14 +34,15 @@ it('GET /import answers 503 until the node is up to date', async () => {
   const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
   const getImport = () =>
     requestHttp(`127.0.0.1:${server.address.port}`, '/import', { timeoutMs: 10_000, credentials });
-  const behind = await getImport();
-  expect([behind.status, behind.json()]).toMatchObject([503, { code: 'no-leader' }]);
+  const whileBehind = await getImport();
+  expect([whileBehind.status, whileBehind.json()]).toMatchObject([503, { code: 'no-leader' }]);
   isCurrent = true;
-  const facts = await getImport();
-  expect([facts.status, facts.json()]).toMatchObject([200, { people: [], rooms: [] }]);
+  const whenCurrent = await getImport();
+  expect([whenCurrent.status, whenCurrent.json()]).toMatchObject([200, { people: [], rooms: [] }]);
   await server.close();
 });
 
+/** An empty first batch, which would create the room #old from the Slack channel C1. */
 const BATCH = {
   origin: 'slack C1',
   beginning: { kind: 'room', name: '#old', topic: '', aside: '' },
@@ -53,6 +60,7 @@ it('POST /import validates a batch in a later event loop turn than it parses it'
     done();
   });
   const source = adminSourceWith();
+  // Validation is the first step that reads the state through `exportViews`.
   const exportViews = (): ReturnType<typeof source.imports.exportViews> => (
     events.push('validated'),
     source.imports.exportViews()
@@ -63,6 +71,8 @@ it('POST /import validates a batch in a later event loop turn than it parses it'
   expect(events.slice(0, 2)).toEqual(['the turn has ended', 'validated']);
 });
 
+// Each row is the cluster's version, the path, the body and the status. 409 means that the body needs a newer
+// version, 400 that it is invalid, and 503 that it was submitted.
 it.each([
   [5, '/import', BATCH, 503],
   [5, '/import', { ...BATCH, isLate: true }, 409],

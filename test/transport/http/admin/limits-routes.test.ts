@@ -1,3 +1,8 @@
+/*
+ * `/limits` shows and changes three groups of limits: for conversations, for files, and for the whole chat.
+ * The file limits apply to one file (`file`), all files (`inAll`) and one sender's files (`ofSender`).
+ */
+
 import { describe, expect, it } from 'vitest';
 import {
   DEFAULT_CONVERSATION_LIMITS,
@@ -19,13 +24,13 @@ function buildApp(limits: ConversationLimits | null, overrides: Partial<AdminSou
   let files = { file: 25 * 2 ** 20, inAll: 2 ** 30, ofSender: 2 ** 30 };
   const admin = adminSourceWith({
     conversationLimits: () => current,
-    limitConversations: (wanted, done) => {
-      current = wanted;
+    limitConversations: (requested, done) => {
+      current = requested;
       done('done');
     },
     fileLimits: () => (current === null ? null : files),
-    limitFiles: (wanted, done) => {
-      files = wanted;
+    limitFiles: (requested, done) => {
+      files = requested;
       done('done');
     },
     ...overrides,
@@ -77,12 +82,13 @@ describe('/limits for chat-wide limits', () => {
   const chatLimits = () => ({ ...LIMITS, stateBytes: 700.5 * MEGABYTE });
 
   it('changes them, but changes nothing if a node lacks the memory', async () => {
+    // The memory limit starts at 700 MB, and the fake nodes can hold up to 900 MB.
     const checkedMegabytes: number[] = [];
-    const wanted: unknown[] = [];
+    const requested: unknown[] = [];
     const app = buildApp(DEFAULT_CONVERSATION_LIMITS, {
       chatLimits,
       limitChat: (changes, done) => {
-        wanted.push(changes);
+        requested.push(changes);
         done('done', { kind: 'noted' });
       },
       checkMemory: (bytes) => {
@@ -103,7 +109,7 @@ describe('/limits for chat-wide limits', () => {
     // Lowering the memory limit needs no check.
     expect((await postLimits(app, { memoryMB: 600 }))[0]).toBe(200);
     expect(checkedMegabytes).toEqual([1_000, 800]);
-    expect(wanted).toEqual([
+    expect(requested).toEqual([
       { memoryMB: 800, storedMessages: null, accounts: 7, mailboxMessages: null },
       { memoryMB: 600, storedMessages: null, accounts: null, mailboxMessages: null },
     ]);
@@ -132,6 +138,8 @@ describe('/limits for chat-wide limits', () => {
 });
 
 it('a dry run counts the deletions of each limit, yields to other work, and changes nothing', async () => {
+  // The stub reports 2 deletions in each of 20,000 conversations. Its `setImmediate` callback can run before
+  // the end only if the route yields to the event loop.
   let hasYielded = false;
   const app = buildApp(DEFAULT_CONVERSATION_LIMITS, {
     *deletionsByLimit(name) {

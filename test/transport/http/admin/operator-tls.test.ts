@@ -1,6 +1,9 @@
 /*
  * In a cluster with a secret, operators authenticate with TLS and a pre-shared key that is derived from the
  * secret.
+ *
+ * `operatorKey` is the revocable key of one named operator. `holderKey(secret, user, host)` is the key of
+ * anyone who has the secret itself. The argument `'refused'` rules out unencrypted connections.
  */
 
 import { connect } from 'node:net';
@@ -47,6 +50,7 @@ beforeEach(async () => {
 
 afterEach(() => server.close());
 
+/** Sends an operator command (a leadership transfer), over TLS with this key or else in plain HTTP. */
 const transfer = (key?: SharedKey) =>
   requestHttp(serverAddress, '/transfer', {
     method: 'POST',
@@ -97,9 +101,9 @@ describe('operator authentication on a node', () => {
         .on('error', ({ message }) => resolve(message));
     });
     expect(why).toContain('handshake failure');
-    const silent = connect(server.address.port, '127.0.0.1').on('error', () => undefined);
-    await new Promise((resolve) => silent.once('connect', resolve));
-    const ended = new Promise((resolve) => silent.once('close', resolve));
+    const idleSocket = connect(server.address.port, '127.0.0.1').on('error', () => undefined);
+    await new Promise((resolve) => idleSocket.once('connect', resolve));
+    const ended = new Promise((resolve) => idleSocket.once('close', resolve));
     await server.close();
     await ended;
   });

@@ -10,6 +10,10 @@ import { adminSourceWith } from './stub-admin-source.ts';
 const TOKEN = 'a'.repeat(32);
 const HOUR_MS = 3_600_000;
 
+/**
+ * `register` creates a link for a token, as an operator does. `open` requests the page with the token in a
+ * cookie.
+ */
 function createApp(replayPage = async () => '<p>the election') {
   const app = fastify();
   const clock = { nowMs: 0 };
@@ -36,8 +40,8 @@ describe('GET /replay', () => {
   });
 
   it('answers 401 to a missing, wrong or expired token, without building the page', async () => {
-    let runs = 0;
-    const { app, clock, register, open } = createApp(async () => String((runs += 1)));
+    let pageBuilds = 0;
+    const { app, clock, register, open } = createApp(async () => String((pageBuilds += 1)));
     await register(TOKEN);
     const replies = [
       await app.inject('/replay'),
@@ -47,7 +51,7 @@ describe('GET /replay', () => {
     clock.nowMs = 12 * HOUR_MS;
     for (const reply of [...replies, await open(TOKEN)])
       expect(reply).toMatchObject({ statusCode: 401, body: expect.stringContaining('replay --link') });
-    expect(runs).toBe(0);
+    expect(pageBuilds).toBe(0);
   });
 
   it('keeps the newest 32 tokens, and refuses a short one', async () => {

@@ -31,10 +31,11 @@ describe('PasswordHasher', () => {
   it.each(['s\u00e9cret', 'se\u0301cret'])(
     'matches both spellings against a hash of %j that release 0.1.0 did not normalize',
     async (typed) => {
+      // A cheap hash of the password exactly as typed. `c2FsdHNhbHQ` is the salt in base64.
       const stored = `$scrypt$ln=4,r=1,p=1$c2FsdHNhbHQ$${scryptSync(typed, 'saltsalt', 32, { N: 16, r: 1, p: 1 }).toString('base64').replaceAll('=', '')}`;
       const hasher = new PasswordHasher();
-      for (const again of ['s\u00e9cret', 'se\u0301cret'])
-        expect(await check(hasher, again, stored)).toEqual({ kind: 'checked', matches: true });
+      for (const spelling of ['s\u00e9cret', 'se\u0301cret'])
+        expect(await check(hasher, spelling, stored)).toEqual({ kind: 'checked', matches: true });
       expect(await check(hasher, 'secret', stored)).toEqual({ kind: 'checked', matches: false });
     },
   );
@@ -49,14 +50,21 @@ describe('PasswordHasher', () => {
     const hasher = new PasswordHasher(() => nowMs);
     const answer = await hash(hasher, 'secret');
     const { passwordHash } = answer as Extract<PasswordAnswer, { kind: 'hashed' }>;
-    const other = new PasswordHasher(() => nowMs);
-    expect([hasher, other].map((it) => it.isCached('secret', passwordHash))).toEqual([true, false]);
-    expect(await check(other, 'wrong', passwordHash)).toEqual({ kind: 'checked', matches: false });
-    expect(await check(other, 'secret', passwordHash)).toEqual({ kind: 'checked', matches: true });
-    expect(['secret', 'wrong'].map((it) => other.isCached(it, passwordHash))).toEqual([true, false]);
-    expect(await check(other, 'wrong', passwordHash)).toEqual({ kind: 'checked', matches: false });
+    const secondHasher = new PasswordHasher(() => nowMs);
+    // A hasher also caches a password that it has hashed itself.
+    expect([hasher, secondHasher].map((candidate) => candidate.isCached('secret', passwordHash))).toEqual([
+      true,
+      false,
+    ]);
+    expect(await check(secondHasher, 'wrong', passwordHash)).toEqual({ kind: 'checked', matches: false });
+    expect(await check(secondHasher, 'secret', passwordHash)).toEqual({ kind: 'checked', matches: true });
+    expect(['secret', 'wrong'].map((password) => secondHasher.isCached(password, passwordHash))).toEqual([
+      true,
+      false,
+    ]);
+    expect(await check(secondHasher, 'wrong', passwordHash)).toEqual({ kind: 'checked', matches: false });
     nowMs = 12 * 60 * 60_000;
-    expect(other.isCached('secret', passwordHash)).toBe(false);
+    expect(secondHasher.isCached('secret', passwordHash)).toBe(false);
   });
 
   it.each(['', 'x', '$scrypt$ln=40,r=8,p=1$AAAA$AAAA', '$argon2id$v=19$AAAA$AAAA'])(

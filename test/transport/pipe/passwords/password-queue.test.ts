@@ -1,10 +1,24 @@
-/* Password checks are slow, so a node runs only a few at a time, and queues the rest fairly. */
+/*
+ * Password checks are slow, so a node runs only a few at a time, and queues the rest fairly.
+ *
+ * A client that has sent `queue|on` waits instead of timing out, and gets its position as
+ * `!place|position|seconds`. The command timeout is five seconds. In `cachedPasswords`, an entry is a
+ * password followed by its fake hash (`hash of secret`).
+ *
+ * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
+ * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node. With
+ * `passwords = 'by-hand'`, password checks wait until the test completes them.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
+ * account, and `3|to|text` sends a message. An account's ID is its name followed by `123`. `hello|clientId|1`
+ * identifies a client, which then numbers its requests (`#1|…`).
+ */
 
 import { describe, expect, it } from 'vitest';
 import { passwordsAtOnce } from '../../../../src/node/settings/settings.ts';
 import { PipeHarness, type SimulatedConnection } from '../pipe-harness.ts';
 
-const ID = 'a-client-id-of-22-to-64_chars';
+const CLIENT_ID = 'a-client-id-of-22-to-64_chars';
 const NOT_DONE = 'The service is unavailable, nothing was done: ';
 const BUSY = `${NOT_DONE}too many passwords are being checked, try again`;
 const SLOW = `${NOT_DONE}this node is too busy to check a password in time, try again`;
@@ -49,12 +63,12 @@ const roundsUntilLoggedIn = (chat: PipeHarness, person: SimulatedConnection): nu
 describe('password check scheduling', () => {
   it('runs two checks at a time, and starts the next when one finishes', () => {
     const chat = chatWithAnn();
-    const people = Array.from({ length: 5 }, () => chat.connect());
-    for (const person of people) person.sendRaw('0|ann123|wrong\n');
+    const connections = Array.from({ length: 5 }, () => chat.connect());
+    for (const person of connections) person.sendRaw('0|ann123|wrong\n');
     expect([finishChecks(chat), finishChecks(chat), finishChecks(chat), finishChecks(chat)]).toEqual([
       2, 2, 1, 0,
     ]);
-    expect(people.map((person) => person.read())).toEqual(people.map(() => [WRONG]));
+    expect(connections.map((person) => person.read())).toEqual(connections.map(() => [WRONG]));
   });
 
   it('alternates between addresses, however many connections one of them has', () => {
@@ -68,10 +82,11 @@ describe('password check scheduling', () => {
 
   it('alternates between the connections of one address, however much one has pipelined', () => {
     const chat = chatWithAnn();
-    const people = Array.from({ length: 5 }, () => chat.connect());
-    for (const [n, person] of people.entries()) person.sendRaw('0|ann123|wrong\n'.repeat(n === 0 ? 100 : 4));
+    const connections = Array.from({ length: 5 }, () => chat.connect());
+    for (const [n, person] of connections.entries())
+      person.sendRaw('0|ann123|wrong\n'.repeat(n === 0 ? 100 : 4));
     for (let round = 0; round < 10; round += 1) finishChecks(chat);
-    const answers = people.map((person) => person.read().length);
+    const answers = connections.map((person) => person.read().length);
     expect(Math.max(...answers) - Math.min(...answers)).toBeLessThanOrEqual(2);
   });
 
@@ -146,16 +161,16 @@ describe('password check timeout', () => {
 
   it('gives different reasons for a running check and a queued one', () => {
     const chat = chatWithAnn();
-    const people = [chat.connect(), chat.connect(), chat.connect()];
-    for (const person of people) person.sendRaw('0|ann123|secret\n');
+    const connections = [chat.connect(), chat.connect(), chat.connect()];
+    for (const person of connections) person.sendRaw('0|ann123|secret\n');
     chat.advance(5_100);
-    expect(people.map((person) => person.read())).toEqual([[SLOW], [SLOW], [BUSY]]);
+    expect(connections.map((person) => person.read())).toEqual([[SLOW], [SLOW], [BUSY]]);
   });
 
   it('replies busy to a numbered login, which can then be retried', () => {
     const chat = chatWithAnn();
     const client = chat.connect();
-    client.send(`hello|${ID}|1`);
+    client.send(`hello|${CLIENT_ID}|1`);
     client.sendRaw('#1|0|ann123|secret\n#2|3|ann|hi\n');
     chat.advance(5_100);
     expect(client.read()).toEqual([`#1|busy|${SLOW}`, `#2|unavailable|${EARLIER_TIMED_OUT}`]);
@@ -172,13 +187,13 @@ describe('password check timeout', () => {
 
   it("waits for the listener's longer passwordWithinMs, and checks each password once", () => {
     const chat = chatWithAnn();
-    const people = Array.from({ length: 6 }, () => chat.n1.connect({ passwordWithinMs: 24_000 }));
-    for (const person of people) person.sendRaw('0|ann123|secret\n');
+    const connections = Array.from({ length: 6 }, () => chat.n1.connect({ passwordWithinMs: 24_000 }));
+    for (const person of connections) person.sendRaw('0|ann123|secret\n');
     chat.advance(20_000);
     expect([finishChecks(chat), finishChecks(chat), finishChecks(chat), finishChecks(chat)]).toEqual([
       2, 2, 2, 0,
     ]);
-    expect(people.map((person) => person.read()[0])).toEqual(people.map(() => LOGGED_IN));
+    expect(connections.map((person) => person.read()[0])).toEqual(connections.map(() => LOGGED_IN));
     const late = chat.n1.connect({ passwordWithinMs: 24_000 });
     late.sendRaw('0|ann123|secret\n');
     chat.advance(24_100);
@@ -216,9 +231,9 @@ describe('password checks of a closed connection', () => {
     [', even with a longer passwordWithinMs', { passwordWithinMs: 60_000 }],
   ])('drops the remaining checks after the first timeout%s', (_, listener) => {
     const chat = chatWithAnn();
-    const gone = chat.connect(listener);
-    gone.sendRaw('0|ann123|wrong\n'.repeat(10_000));
-    gone.drop();
+    const closedConnection = chat.connect(listener);
+    closedConnection.sendRaw('0|ann123|wrong\n'.repeat(10_000));
+    closedConnection.drop();
     let checked = 0;
     for (let waitedMs = 0; waitedMs < 5_100; waitedMs += 100) {
       checked += finishChecks(chat);
@@ -241,7 +256,7 @@ describe('login queue (queue|on)', () => {
   ): readonly SimulatedConnection[] =>
     Array.from({ length: count }, (_, at) => {
       const person = chat.n1.connect({}, address);
-      person.send(`hello|${ID}-${address.replaceAll('.', '-')}-${at}|1`);
+      person.send(`hello|${CLIENT_ID}-${address.replaceAll('.', '-')}-${at}|1`);
       expect(person.send('queue|on')).toEqual(['!queue|ok|Your passwords wait for their turn']);
       person.sendRaw('#1|0|ann123|secret\n');
       chat.settle();
@@ -252,15 +267,15 @@ describe('login queue (queue|on)', () => {
 
   it('serves clients in arrival order, without a timeout while checks make progress', () => {
     const chat = chatWithAnn();
-    const people = queueClients(chat, 40);
+    const connections = queueClients(chat, 40);
     const order: number[] = [];
     for (let rounds = 0; rounds < 20; rounds += 1) {
       chat.advance(3_000);
       expect(finishChecks(chat)).toBe(2);
-      for (const [at, person] of people.entries())
+      for (const [at, person] of connections.entries())
         if (person.read().includes(`#1|ok|${LOGGED_IN}`)) order.push(at);
     }
-    expect(order).toEqual(people.map((_, at) => at));
+    expect(order).toEqual(connections.map((_, at) => at));
   });
 
   it.each([
@@ -278,18 +293,18 @@ describe('login queue (queue|on)', () => {
 
   it('reports the position and the estimated wait, and the position never gets worse', () => {
     const chat = chatWithAnn();
-    const people = queueClients(chat, 12);
-    expect(people.at(-1)!.read()).toEqual(['!place|10|2']);
-    const last: number[] = [];
+    const connections = queueClients(chat, 12);
+    expect(connections.at(-1)!.read()).toEqual(['!place|10|2']);
+    const positions: number[] = [];
     for (let rounds = 0; rounds < 5; rounds += 1) {
       queueClients(chat, 1, `10.0.1.${rounds}`);
       chat.advance(2_000);
-      last.push(...readPositions(people.at(-1)!));
+      positions.push(...readPositions(connections.at(-1)!));
       finishChecks(chat);
     }
-    expect(last.length).toBeGreaterThanOrEqual(5);
-    expect(last).toEqual(last.toSorted((a, b) => b - a));
-    expect(last.at(-1)).toBeLessThan(10);
+    expect(positions.length).toBeGreaterThanOrEqual(5);
+    expect(positions).toEqual(positions.toSorted((a, b) => b - a));
+    expect(positions.at(-1)).toBeLessThan(10);
   });
 
   it('sends a position at least every three seconds, so that the client does not time out', () => {
@@ -308,7 +323,7 @@ describe('login queue (queue|on)', () => {
     expect(plain.send('queue|on')).toEqual([
       expect.stringContaining('queue is for clients, say hello first'),
     ]);
-    client.send(`hello|${ID}|1`);
+    client.send(`hello|${CLIENT_ID}|1`);
     queueClients(chat, 4);
     client.sendRaw('#1|0|ann123|secret\n');
     chat.advance(5_100);
@@ -317,13 +332,14 @@ describe('login queue (queue|on)', () => {
 
   it('removes a client that disconnects or moves to another connection', () => {
     const chat = chatWithAnn();
-    const people = queueClients(chat, 10);
-    for (const person of people.slice(2, 5)) person.drop();
-    chat.connect().send(`hello|${ID}-10-0-0-1-5|1`);
+    const connections = queueClients(chat, 10);
+    for (const person of connections.slice(2, 5)) person.drop();
+    // The client with index 5 reconnects, which closes its old connection.
+    chat.connect().send(`hello|${CLIENT_ID}-10-0-0-1-5|1`);
     chat.advance(6_000);
-    expect(people[5]!.isClosed).toBe(true);
-    expect(readPositions(people[9]!).at(-1)).toBeLessThanOrEqual(7);
+    expect(connections[5]!.isClosed).toBe(true);
+    expect(readPositions(connections[9]!).at(-1)).toBeLessThanOrEqual(7);
     for (let rounds = 0; rounds < 5; rounds += 1) finishChecks(chat);
-    expect(people[9]!.read().at(-1)).toBe(`#1|ok|${LOGGED_IN}`);
+    expect(connections[9]!.read().at(-1)).toBe(`#1|ok|${LOGGED_IN}`);
   });
 });

@@ -1,6 +1,17 @@
 /*
  * Message features of rules version 6. A comment is a reply that appears only in its thread. Activity is a
  * user's list of mentions and thread replies.
+ *
+ * Activity has its own marks, pushed as `!activity-marks|readUpTo|openedIds|mutedThreads`. `activity-read|ID`
+ * moves its read mark, and with `|only` marks a single entry as opened.
+ *
+ * `Team(version)` is a simulated chat in which ann (the owner), ben and cleo are in #hall. `request` returns
+ * the lines of a reply, and `outcome` only the last, as `code|text`. `summary` is a room's line in a user's
+ * list of conversations. `restored()` is the state after a round trip through a snapshot. `device` logs in a
+ * client that is pushed all of its account's conversations.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `3|to|text` sends a message and `4|id` reads the mailbox
+ * (undelivered messages). An account's ID is its name followed by `123`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -14,14 +25,22 @@ import { Team } from './team.ts';
 function withPost() {
   const team = new Team();
   team.ann.send('3|#hall|lunch?');
+  /** The ID of ann's message. */
   const post = team.lastMessageId;
-  for (const it of [team.ben, team.cleo]) it.send(`read|#hall|${post}`);
+  for (const member of [team.ben, team.cleo]) member.send(`read|#hall|${post}`);
   return { team, post };
 }
 
+/**
+ * The kind of each conversation line (`id|conversation|sender|time|kind|…`), with its flags, as in
+ * `text+thread`.
+ */
 const kindsIn = (lines: readonly string[]) =>
-  lines.flatMap((it) => (/^@?\d+\|/.test(it) ? [it.split('|')[4]] : []));
+  lines.flatMap((line) => (/^@?\d+\|/.test(line) ? [line.split('|')[4]] : []));
 
+/**
+ * The text of the push notification that this user would get for a message, or undefined if there is none.
+ */
 const notificationText = (team: Team, name: string, id = team.lastMessageId) =>
   team.machine.integrations()?.noticeFor(team.account(name), messageId(id))?.text;
 
@@ -39,8 +58,8 @@ describe('comments', () => {
     const { team, post } = withPost();
     const { device } = team.device('cleo', 'flags|on');
     team.ben.send(`comment|${post}|yes`, `reply|${post}|to all`);
-    const pushed = device.read().filter((it) => it.startsWith('@'));
-    expect(pushed.map((it) => parseConversationLine(it.slice(1)))).toMatchObject([
+    const pushed = device.read().filter((line) => line.startsWith('@'));
+    expect(pushed.map((line) => parseConversationLine(line.slice(1)))).toMatchObject([
       { kind: 'text', about: post, isComment: true },
       { kind: 'text', about: post },
     ]);
@@ -90,6 +109,7 @@ describe('comments', () => {
 });
 
 describe('several files in one message', () => {
+  /** Uploads `count` files as ben, and returns their IDs separated by commas. */
   const uploads = (team: Team, count: number) =>
     Array.from({ length: count }, () => team.upload('ben')).join();
 
@@ -102,12 +122,14 @@ describe('several files in one message', () => {
     );
     const lines = device
       .read()
-      .flatMap((it) => (it.startsWith('@') ? [parseConversationLine(it.slice(1))] : []));
-    expect(lines.map((it) => [it?.id, it?.file?.caption, it?.file?.name, it?.isContinued])).toEqual([
-      [post + 1, 'the views', '1.png', undefined],
-      [post + 2, '', '2.png', true],
-      [post + 3, '', '3.png', true],
-    ]);
+      .flatMap((line) => (line.startsWith('@') ? [parseConversationLine(line.slice(1))] : []));
+    expect(lines.map((line) => [line?.id, line?.file?.caption, line?.file?.name, line?.isContinued])).toEqual(
+      [
+        [post + 1, 'the views', '1.png', undefined],
+        [post + 2, '', '2.png', true],
+        [post + 3, '', '3.png', true],
+      ],
+    );
     expect(team.ann.read()).toHaveLength(3);
     expect(team.summary(team.cleo)).toContain('unread=1');
     expect([1, 2, 3].map((at) => notificationText(team, 'cleo', post + at) !== undefined)).toEqual([
@@ -138,6 +160,8 @@ describe('several files in one message', () => {
     const sent = team.upload('ben');
     team.request(team.ben, `file|#hall|${sent}|`);
     const [fresh, before] = [team.upload('ben'), team.lastMessageId];
+    // In order: a file that was already sent, a duplicate, another user's upload, an oversized file, too many
+    // files, an invalid target, and more files than dan's mailbox holds.
     const outcomes = [
       `files|#hall|${fresh},${sent}|`,
       `files|#hall|${fresh},${fresh}|`,
@@ -197,7 +221,7 @@ describe('Activity read marks and muted threads', () => {
     const { team, post } = withPost();
     team.ann.send(`mute|${post}|yes`, 'notify|#hall|all');
     team.ben.send(`comment|${post}|one`, `reply|${post + 1}|two`, `comment|${post + 2}|@ann three`);
-    const texts = () => team.request(team.ann, 'activity').map((it) => it.split('|').at(-1));
+    const texts = () => team.request(team.ann, 'activity').map((line) => line.split('|').at(-1));
     expect(texts()).toEqual(['@ann three', 'end']);
     expect([1, 2, 3].map((at) => notificationText(team, 'ann', post + at))).toEqual([
       undefined,
@@ -255,6 +279,7 @@ it('@here counts as a mention, but notifies only users with another reason to be
     const match = await runView(team.machine.conversations()!.activityMatch(account, id));
     return team.machine.integrations()!.noticeFor(account, id, match) !== null;
   };
+  // Sends the line as ben, and returns whether ann and cleo are notified.
   const pushed = async (line: string): Promise<readonly boolean[]> => {
     team.ben.send(line);
     return [await isPushed('ann'), await isPushed('cleo')];

@@ -1,3 +1,15 @@
+/*
+ * Profile features of version 6 of the chat rules. `picture|ID` sets an upload as the profile picture. The
+ * simulated time is 2026-01-31 12:00 UTC.
+ *
+ * `Team(version)` is a simulated chat in which ann (the owner), ben and cleo are in #hall. `request` returns
+ * the lines of a reply, and `outcome` only the last, as `code|text`. `restored()` is the state after a round
+ * trip through a snapshot. `device` logs in a client that is pushed all of its account's conversations.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `3|to|text` sends a message and `5|id` deletes an
+ * account. An account's ID is its name followed by `123`.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { runView } from '../../../../src/base/run-view.ts';
 import { messageId } from '../../../../src/chat/ids.ts';
@@ -10,6 +22,7 @@ import { n1, chatWithNextRules } from '../../../chat/harness.ts';
 import type { SimulatedConnection } from '../pipe-harness.ts';
 import { Team } from './team.ts';
 
+/** Ann's profile as `viewer` sees it. */
 const profileOfAnn = (team: Team, viewer: SimulatedConnection = team.ben) =>
   readPerson(team.request(viewer, 'people|@ann')[0] ?? '');
 
@@ -105,6 +118,7 @@ describe('profile picture', () => {
     const [first, second, third] = [team.upload('ann'), team.upload('ann'), team.upload('ben')];
     team.request(team.ann, `picture|${first}`);
     team.request(team.ben, `picture|${third}`);
+    // `takeChanges` returns the files added and removed since its last call. Discard the earlier ones.
     files.takeChanges();
     team.request(team.ann, `picture|${second}`);
     expect(files.takeChanges()).toEqual({ kind: 'some', added: [second], removed: [first] });
@@ -116,6 +130,8 @@ describe('profile picture', () => {
 
   it('is never evicted to free space, but counts against the storage limit', () => {
     const team = new Team();
+    // Limit one file, all files and one sender's files to 256 KiB each. Only one attachment fits beside the
+    // picture.
     team.chat.n1.service.nodeCommands.limitFiles(
       { file: 2 ** 18, inAll: 2 ** 18, ofSender: 2 ** 18 },
       () => {},
@@ -165,6 +181,7 @@ describe('profile picture', () => {
     const id = team.upload('ann');
     team.request(team.ann, `picture|${id}`);
     const file = team.machine.files()!.find(id);
+    // Import (`bring`) a message that claims the picture's file. It must arrive as plain text.
     const line = {
       by: 0,
       laterMs: 1,

@@ -1,7 +1,22 @@
+/*
+ * An upload can be attached only once. `file|`, `files|`, `answer|` (a file as a reply) and `picture|` all
+ * take the ID of an upload.
+ *
+ * `Team(version)` is a simulated chat in which ann (the owner), ben and cleo are in #hall. `request` returns
+ * the lines of a reply, and `outcome` only the last, as `code|text`. `device` logs in a client that is pushed
+ * all of its account's conversations.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `3|to|text` sends a message. A request may start with a
+ * tag (`#x|`), which its reply repeats.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { Team } from './team.ts';
 
-/** Ann has sent a file. */
+/**
+ * Ben has posted the message `first`. Ann has then sent the upload `id` from `device`, as its request 2.
+ * `sent` is the reply, and `message` the ID of her message.
+ */
 function withFile() {
   const team = new Team();
   team.ben.send('3|#hall|first');
@@ -20,7 +35,7 @@ describe('sending a file that a message already has', () => {
       const line = `${command.replace('FIRST', `${first}`)}|${id}${command === 'picture' ? '' : '|'}`;
       team.ann.sendRaw(`delete|${message}\n`);
       team.ben.sendRaw(`#t|${line}\n`);
-      expect(team.ben.send().find((it) => it.startsWith('#t|'))).toMatch(/^#t\|(conflict|invalid)/);
+      expect(team.ben.send().find((reply) => reply.startsWith('#t|'))).toMatch(/^#t\|(conflict|invalid)/);
       expect(team.machine.files()?.find(id)).toBeNull();
     },
   );

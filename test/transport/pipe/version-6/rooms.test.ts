@@ -1,3 +1,16 @@
+/*
+ * Room features of version 6 of the chat rules, some compared with version 5. A room has an ASCII name, such
+ * as #buro, and may have a free-form display name, such as Büro.
+ *
+ * `Team(version)` is a simulated chat in which ann (the owner), ben and cleo are in #hall. `request` returns
+ * the lines of a reply, and `outcome` only the last, as `code|text`. `summary` is a room's line in a user's
+ * list of conversations. `restored()` is the state after a round trip through a snapshot. `device` logs in a
+ * client that is pushed all of its account's conversations.
+ *
+ * In the chat's line protocol (the "pipe protocol"), `3|to|text` sends a message and `5|id` deletes an
+ * account. An account's ID is its name followed by `123`.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { encodeGenesis } from '../../../../src/chat/command-codec.ts';
 import {
@@ -22,8 +35,8 @@ describe('room display names', () => {
     const team = new Team();
     expect(team.request(team.ann, 'create|#Büro|all|name=#buero')[0]).toBe('room=#buero');
     expect(team.request(team.ann, 'create|#事務所|name=#buero')[0]).toMatch(/^room=#buero-\d+$/);
-    for (const rest of ['#Küche|name=#küche', '#Küche|name=#', '#Küche|name=#a|name=#b', '#den|name=#cave'])
-      expect(team.outcome(team.ann, `create|${rest}`)).toMatch(/^invalid\|/);
+    for (const args of ['#Küche|name=#küche', '#Küche|name=#', '#Küche|name=#a|name=#b', '#den|name=#cave'])
+      expect(team.outcome(team.ann, `create|${args}`)).toMatch(/^invalid\|/);
   });
 
   it.each([
@@ -55,13 +68,13 @@ describe('room display names', () => {
     const team = new Team();
     team.ben.send('create|#den');
     expect(team.outcome(team.ann, 'room|#hall|display|Lobby')).toBe('ok|[#hall is shown as Lobby now]');
-    const taken = [
+    const conflicting = [
       'create|#lobby',
       'room|#den|name|#LOBBY',
       'room|#den|display|lobby',
       'room|#den|display|Hall',
     ];
-    for (const line of taken) expect(team.outcome(team.ben, line), line).toMatch(/^taken/);
+    for (const line of conflicting) expect(team.outcome(team.ben, line), line).toMatch(/^taken/);
     team.ann.send('room|#hall|display|Büro');
     expect(team.outcome(team.ben, 'create|#büro')).toMatch(/^taken/);
     expect(team.outcome(team.ben, 'room|#den|display|lobby')).toMatch(/^ok/);
@@ -114,7 +127,7 @@ describe('room invitations', () => {
     expect(readOutsider(team.request(team.ann, 'outsiders|#den')[0] ?? '').invitedBy).toBe(invitedBy);
     team.ben.send('join|#den');
     const den = [...team.restored().freeze().conversations.table.values()].find(
-      (it) => it.kind === 'room' && it.name === '#den',
+      (conversation) => conversation.kind === 'room' && conversation.name === '#den',
     );
     const membership = den?.kind === 'room' ? den.memberships.get(team.account('ben')) : undefined;
     expect(membership).toMatchObject({ kind: 'member', invitedBy: invitedBy && team.account(invitedBy) });
@@ -124,6 +137,7 @@ describe('room invitations', () => {
 describe('limit on group conversations', () => {
   /** ben has started ten group conversations with cleo, which is the limit. */
   function atLimit(version: number): Team {
+    // The limit on group conversations (`talk`) is ten times the limit on rooms.
     const team = teamWithLimits(version, { roomsOfAccount: 1 });
     for (let at = 0; at <= 10; at += 1) team.chat.createUser(`p${at}`);
     for (let at = 0; at < 10; at += 1) team.ben.send(`talk|cleo,p${at}`);
@@ -163,8 +177,9 @@ describe('history of lifted blocks', () => {
     }
     return team;
   }
+  /** How many lines with this text ann sees in the history of #hall. */
   const count = (team: Team, text: string) =>
-    team.request(team.ann, 'history|#hall|100').filter((it) => it.endsWith(text)).length;
+    team.request(team.ann, 'history|#hall|100').filter((line) => line.endsWith(text)).length;
 
   it('forgets blocks beyond the limit under version 5, which reveals their messages', () => {
     expect(count(afterBlocks(5, 7), 'hidden')).toBe(6);
@@ -178,6 +193,7 @@ describe('history of lifted blocks', () => {
   it('refuses a block beyond the limit on active blocks when the state is full', () => {
     const team = afterBlocks(6, 3);
     const limits = { ...team.machine.limits, stateBytes: 1 };
+    // Lower the memory limit to one byte, so that the state is full.
     team.machine.genesis(encodeGenesis(limits));
     expect(team.outcome(team.ann, 'block|ben')).toMatch(/^full/);
   });
