@@ -19,34 +19,34 @@ interface ChatOptions {
  */
 export async function chatCommand(options: ChatOptions): Promise<number> {
   const { stdin, stdout, stderr } = process;
-  const client = {
+  const clientOptions = {
     nodes: nodesToConnectTo(options),
     ...(options.state === undefined ? {} : { stateFile: options.state }),
   };
   if (stdin.isTTY && stdout.isTTY) {
     const paint = coloursFor(stdout);
-    const complete = await interactiveChat(client, {
+    const allAnswered = await interactiveChat(clientOptions, {
       input: stdin,
       output: stdout,
       dim: (text) => paint('dim', text),
       bold: (text) => paint('bold', text),
       paint: paint === withoutColours ? undefined : paint,
     });
-    return complete ? EXIT.ok : EXIT.failed;
+    return allAnswered ? EXIT.ok : EXIT.failed;
   }
-  const complete = await pipedChat(client, { input: stdin, output: stdout, errors: stderr });
-  return complete ? EXIT.ok : EXIT.failed;
+  const allAnswered = await pipedChat(clientOptions, { input: stdin, output: stdout, errors: stderr });
+  return allAnswered ? EXIT.ok : EXIT.failed;
 }
 
 function nodesToConnectTo(options: ChatOptions): readonly ClientNode[] {
   if (options.nodes === undefined || options.nodes.length === 0) {
     const { nodes } = configToRun(options, process.cwd());
     // Use TLS if all nodes offer it.
-    const secured = nodes.flatMap(({ id, clientTls }): ClientNode[] =>
+    const tlsNodes = nodes.flatMap(({ id, clientTls }): ClientNode[] =>
       clientTls === undefined ? [] : [{ id, ...dialAddress(clientTls), secure: 'tls' }],
     );
-    return secured.length === nodes.length
-      ? secured
+    return tlsNodes.length === nodes.length
+      ? tlsNodes
       : nodes.map(({ id, client }) => ({ id, ...dialAddress(client) }));
   }
   try {

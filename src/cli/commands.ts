@@ -1,3 +1,8 @@
+/*
+ * The command line's grammar: every subcommand of `conclave` with its arguments, options and help text,
+ * declared for Commander. Each action imports the code that implements it, and passes the result to `finish`.
+ */
+
 import { readFileSync } from 'node:fs';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { ReplayOptions } from './replay/replay.ts';
@@ -37,7 +42,12 @@ const ASK_OPTION = [
   '--ask <address>',
   'HTTP address of any node, to use instead of a configuration',
 ] as const;
-/** Declares all commands and their options. Each command loads its code only when it is run. */
+/**
+ * Declares all commands and their options. Each command loads its code only when it is run.
+ * @param finish awaits a running command, and records its exit code.
+ * @param operatorCommands the declarations from which the subcommands of `people` are generated.
+ * @param release the version that `conclave node` runs as; by default, this one.
+ */
 export function buildProgram(
   finish: Finish,
   operatorCommands: readonly DeclaredOperatorCommand[],

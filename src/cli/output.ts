@@ -1,6 +1,8 @@
 /*
- * What all commands share for their output: errors, exit codes, colours and tables. Messages suggest commands
- * as `npx --no conclave …`, which is rewritten here to match how the program is installed.
+ * What all commands share for their output. In order: errors and exit codes, suggested shell commands,
+ * printing, colours, and formats for tables, sizes and times.
+ * Messages always suggest commands as `npx --no conclave …`. `rewriteCommands` replaces that with the form
+ * that works for how the program was installed and called.
  */
 
 import { basename, delimiter, dirname, join, relative, sep } from 'node:path';
@@ -81,13 +83,14 @@ export const inFolder = (folder: string, command: string): string => `cd ${shell
  * terminal; empty for the default one.
  */
 export function configArgument(config: ClusterConfig, folder: string): string {
-  // A wrapper script sets the configuration in every terminal.
+  // The default file is looked up twice, with and without this environment, because another terminal may lack
+  // `CONCLAVE_CONFIG`. A wrapper script sets that variable in every terminal.
   const hasWrapperScript = (process.env['CONCLAVE_COMMAND'] ?? '') !== '';
-  const found = [
+  const defaults = [
     configFilePath(undefined, folder),
     ...(hasWrapperScript ? [] : [configFilePath(undefined, folder, {})]),
   ];
-  return found.every((file) => file === config.file) ? '' : ` --config ${shellPath(config.file, folder)}`;
+  return defaults.every((file) => file === config.file) ? '' : ` --config ${shellPath(config.file, folder)}`;
 }
 
 /**
@@ -98,7 +101,7 @@ const NPX_COMMAND = 'npx --no conclave';
 /** Matches the command in messages. Nodes of earlier releases write it without `--no`. */
 const NPX_PATTERN = /npx (?:--no )?conclave\b/g;
 /** Matches text that is safe inside a JSON string, such as a log line. */
-const PLAIN_TEXT = /^[^"\\\p{C}]+$/u;
+const JSON_SAFE_TEXT = /^[^"\\\p{C}]+$/u;
 
 /**
  * The command that runs this program from `folder`. A wrapper script, such as that of `deploy/`, names itself
@@ -113,19 +116,20 @@ export function ownCommand(
   program: string = PROGRAM_FOLDER,
 ): string {
   const wrapperCommand = environment['CONCLAVE_COMMAND'] ?? '';
-  if (PLAIN_TEXT.test(wrapperCommand)) return wrapperCommand;
-  const isLink = basename(script) === 'conclave';
+  if (JSON_SAFE_TEXT.test(wrapperCommand)) return wrapperCommand;
+  // A package manager installs a link named `conclave`. The script itself is `conclave.js`.
+  const isBinLink = basename(script) === 'conclave';
   // npx adds a folder to PATH, which the user's shell does not have.
   const isRunByNpx = environment['npm_command'] === 'exec';
-  const path = (environment['PATH'] ?? '').split(delimiter);
-  if (isLink && !isRunByNpx && path.includes(dirname(script))) return 'conclave';
+  const pathFolders = (environment['PATH'] ?? '').split(delimiter);
+  if (isBinLink && !isRunByNpx && pathFolders.includes(dirname(script))) return 'conclave';
   // npx finds the program anywhere inside the clone, or inside the project that installed it.
-  const projects = [program, ...(isLink ? [script] : [])].map(
-    (it) => it.split(`${sep}node_modules${sep}`)[0] ?? it,
+  const projects = [program, ...(isBinLink ? [script] : [])].map(
+    (location) => location.split(`${sep}node_modules${sep}`)[0] ?? location,
   );
   if (projects.some((project) => isWithin(folder, project))) return NPX_COMMAND;
-  const full = shellQuote(isLink && !isRunByNpx ? script : join(program, 'bin', 'conclave.js'));
-  return PLAIN_TEXT.test(full) ? full : NPX_COMMAND;
+  const fullPath = shellQuote(isBinLink && !isRunByNpx ? script : join(program, 'bin', 'conclave.js'));
+  return JSON_SAFE_TEXT.test(fullPath) ? fullPath : NPX_COMMAND;
 }
 
 /**
@@ -161,7 +165,7 @@ export function configVariable(argv: readonly string[], folder: string): string 
   const given = words.includes('--config') ? words[words.lastIndexOf('--config') + 1] : undefined;
   const file = configFilePath(given, folder);
   const variable = `CONCLAVE_CONFIG=${shellPath(file, folder)} `;
-  return file !== configFilePath(undefined, folder) && PLAIN_TEXT.test(variable) ? variable : '';
+  return file !== configFilePath(undefined, folder) && JSON_SAFE_TEXT.test(variable) ? variable : '';
 }
 
 /**
@@ -209,7 +213,7 @@ export const visibleJson = (json: string): string =>
       ? character
       : Array.from(
           { length: character.length },
-          (_, at) => `\\u${character.charCodeAt(at).toString(16).padStart(4, '0')}`,
+          (_, index) => `\\u${character.charCodeAt(index).toString(16).padStart(4, '0')}`,
         ).join(''),
   );
 
@@ -228,8 +232,8 @@ export function coloursFor(
   stream: Pick<WriteStream, 'isTTY'>,
   env: NodeJS.ProcessEnv = process.env,
 ): Colours {
-  const wanted = stream.isTTY && (env['NO_COLOR'] ?? '') === '' && env['TERM'] !== 'dumb';
-  return wanted ? (style, text) => styleText(style, text, { validateStream: false }) : withoutColours;
+  const useColours = stream.isTTY && (env['NO_COLOR'] ?? '') === '' && env['TERM'] !== 'dumb';
+  return useColours ? (style, text) => styleText(style, text, { validateStream: false }) : withoutColours;
 }
 
 /** Formats a table with aligned columns, headings first. Numeric columns are right-aligned. Pure. */

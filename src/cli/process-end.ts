@@ -1,6 +1,8 @@
 /*
- * How the process ends: stop signals, `nohup`, the exit of a parent npm process, and an exit that cannot
- * hang.
+ * How the process ends, and what must not end or stall it:
+ * - `endProcess` exits without hanging, and `makeTerminalNonBlocking` keeps a frozen terminal from blocking;
+ * - `onStopSignals` reports stop requests, allowing for `nohup` and for the exit of a parent npm process;
+ * - `stopInTime` limits how long a clean shutdown may take.
  */
 
 import type { Writable } from 'node:stream';
@@ -13,7 +15,7 @@ const TIMEOUT_MS = 1_000;
 const POLL_EVERY_MS = 20;
 
 /** Operations that run in the thread pool, where they may block on a disk or on DNS. */
-const THREADED: ReadonlySet<string> = new Set([
+const THREAD_POOL_RESOURCES: ReadonlySet<string> = new Set([
   'FSReqCallback',
   'FSReqPromise',
   'GetAddrInfoReqWrap',
@@ -28,6 +30,7 @@ export async function endProcess(exitCode: number): Promise<never> {
   await Promise.all([process.stdout, process.stderr].map((stream) => untilWritten(stream, TIMEOUT_MS)));
   if (await threadPoolDrains()) process.exit(exitCode);
   process.kill(process.pid, 'SIGKILL');
+  // Never resolves. The signal ends the process.
   return new Promise(() => undefined);
 }
 
@@ -41,9 +44,10 @@ async function untilWritten(stream: Writable, timeoutMs: number): Promise<void> 
   await Promise.race([written, sleep(timeoutMs)]);
 }
 
+/** Waits for the thread pool to become idle. Returns false on timeout. */
 async function threadPoolDrains(): Promise<boolean> {
   const deadlineMs = performance.now() + TIMEOUT_MS;
-  while (process.getActiveResourcesInfo().some((resource) => THREADED.has(resource))) {
+  while (process.getActiveResourcesInfo().some((resource) => THREAD_POOL_RESOURCES.has(resource))) {
     if (performance.now() > deadlineMs) return false;
     await sleep(POLL_EVERY_MS);
   }
@@ -94,19 +98,19 @@ export function onStopSignals(
 ): () => void {
   const ignoresHangup = isHangupIgnored();
   let hungUp = false;
-  let firstAt: number | null = null;
+  let firstRequestAtMs: number | null = null;
   const listener = (signal: StopSignal): void => {
     if (signal === 'SIGHUP' && ignoresHangup) hungUp = true;
-    else if (firstAt === null) {
-      firstAt = now();
+    else if (firstRequestAtMs === null) {
+      firstRequestAtMs = now();
       handlers.stop(signal);
-    } else if (now() - firstAt >= SIGNAL_DEBOUNCE_MS) handlers.stopNow(signal);
+    } else if (now() - firstRequestAtMs >= SIGNAL_DEBOUNCE_MS) handlers.stopNow(signal);
   };
   for (const signal of STOP_SIGNALS) process.on(signal, listener);
   const stopWatching = onNpmGone(() => {
     // A hangup kills npm even under nohup, and must not stop this process.
-    if (firstAt !== null || hungUp) return;
-    firstAt = now();
+    if (firstRequestAtMs !== null || hungUp) return;
+    firstRequestAtMs = now();
     handlers.stop('the parent npm process exited');
   });
   return () => {
@@ -118,6 +122,7 @@ export function onStopSignals(
 /** Set by `up` for its nodes if it runs under `nohup`, which they cannot detect themselves. */
 export const HANGUP_VARIABLE = 'CONCLAVE_IGNORES_HANGUP';
 
+/** `O_ACCMODE` and `O_WRONLY`, for the open flags of a file descriptor. */
 const ACCESS_MODE = 0o3;
 const WRITE_ONLY = 0o1;
 
@@ -166,8 +171,8 @@ function onNpmGone(callback: () => void): () => void {
 }
 
 /** Whether this command line is that of npm, or of a shell that waits for its command. Pure. */
-export function isNpmCommandLine([program = '', first = '', text = '']: readonly string[]): boolean {
-  if (SHELL.test(program)) return first === '-c' && !BACKGROUND.test(text);
+export function isNpmCommandLine([program = '', first = '', script = '']: readonly string[]): boolean {
+  if (SHELL.test(program)) return first === '-c' && !BACKGROUND.test(script);
   return PACKAGE_MANAGER.test(program) || PACKAGE_MANAGER.test(first);
 }
 
@@ -192,6 +197,7 @@ export const STOP_TIMEOUT_MS = 8_000;
 /**
  * Waits for a clean shutdown, with a timeout, so that an unresponsive disk cannot keep a node from exiting.
  * Acknowledged data is durable either way.
+ * @returns `in-order` if the shutdown finished in time.
  * @throws whatever the shutdown throws.
  */
 export async function stopInTime(

@@ -1,6 +1,6 @@
 /*
- * `conclave backup` downloads a snapshot of the chat from one node, and saves the uploaded files in a folder
- * next to it.
+ * `conclave backup` saves the chat in two steps. It downloads a snapshot from one node into the backup file.
+ * Then it saves the files that users have uploaded in a folder next to it, named `FILE.files`.
  */
 
 import { createReadStream, createWriteStream, existsSync, rmSync } from 'node:fs';
@@ -43,24 +43,26 @@ export async function backupCommand(file: string, options: BackupOptions): Promi
   const credentials = operatorCredentials(options);
   const failures: string[] = [];
   for (const address of await backupSources(options, credentials)) {
-    const saved = await downloadBackup(address, resolve(file), credentials);
-    if (typeof saved !== 'string') {
+    const sizeOrError = await downloadBackup(address, resolve(file), credentials);
+    const isSaved = typeof sizeOrError !== 'string';
+    if (isSaved) {
       for (const failure of failures) printError(`warning: ${failure}`);
-      const shown = shellPath(resolve(file), process.cwd());
+      const shownPath = shellPath(resolve(file), process.cwd());
       const files = await backupFiles(address, resolve(file), credentials);
       printLines(
-        `Saved the whole chat to ${shown} (${formatSize(saved.bytes)}).`,
-        `To verify it:   npx --no conclave backup --verify ${shown}`,
-        `To restore it:  npx --no conclave restore ${shown}`,
+        `Saved the whole chat to ${shownPath} (${formatSize(sizeOrError.bytes)}).`,
+        `To verify it:   npx --no conclave backup --verify ${shownPath}`,
+        `To restore it:  npx --no conclave restore ${shownPath}`,
       );
       if (files.copied > 0)
         printLines(
-          `Saved ${files.copied} files to ${backupFilesFolder(shown)} (${formatSize(files.bytes)}). Keep that folder next to the backup.`,
+          `Saved ${files.copied} files to ${backupFilesFolder(shownPath)} (${formatSize(files.bytes)}). Keep that folder next to the backup.`,
         );
+      // The saved files were reported above. With `copied: 0`, only the missing ones are described.
       for (const sentence of describeFiles({ ...files, copied: 0 })) printError(`warning: ${sentence}`);
       return EXIT.ok;
     }
-    failures.push(saved);
+    failures.push(sizeOrError);
   }
   throw new CliError(`nothing was saved. ${failures.join(' ')}`);
 }
@@ -129,7 +131,10 @@ async function refuseToOverwrite(file: string): Promise<void> {
   throw new CliError(`${file} already exists and is not a backup. Choose another file name.`);
 }
 
-/** Returns the addresses of the nodes that can provide a backup, best first. */
+/**
+ * Returns the addresses of the nodes that can provide a backup: first the one named with `--ask`, then the
+ * voters that respond, best first.
+ */
 async function backupSources(
   options: ClusterOptions,
   credentials: readonly Credentials[],
@@ -141,8 +146,8 @@ async function backupSources(
     .toSorted((a, b) => sourcePenalty(a) - sourcePenalty(b))
     .map(({ node }) => members.find(({ id }) => id === node)?.http ?? '')
     .filter((http) => http !== '');
-  const fromAskOption = options.ask === undefined ? [] : [options.ask];
-  const all = [...new Set([...fromAskOption, ...addresses])];
+  const namedByUser = options.ask === undefined ? [] : [options.ask];
+  const all = [...new Set([...namedByUser, ...addresses])];
   if (all.length > 0) return all;
   throw new CliError(
     'nothing was saved: no member of a cluster responds. Start the nodes. If most are permanently lost, see "npx --no conclave recover --help".',
@@ -157,6 +162,7 @@ function sourcePenalty({ diskFull, folderGone, role }: NodeStatus): number {
   return (diskFull || folderGone ? 2 : 0) + (role === 'leader' ? 1 : 0);
 }
 
+/** Returns the reason in a node's error response, without the prefix that the caller adds itself. */
 function refusalMessage(answer: unknown): string {
   const { message } = (answer ?? {}) as { message?: unknown };
   return typeof message === 'string' ? message.replace(/^Nothing was saved: /, '') : 'it gave no reason.';
@@ -195,8 +201,8 @@ export async function backupFiles(
       bytes += file.bytes;
     else missing.push(file.name);
   }
-  const wanted = new Set(files.map(({ id }) => id));
-  for (const name of existing) if (!wanted.has(name)) await rm(join(folder, name), { force: true });
+  const currentIds = new Set(files.map(({ id }) => id));
+  for (const name of existing) if (!currentIds.has(name)) await rm(join(folder, name), { force: true });
   return { copied: files.length - missing.length, missing, problem: null, bytes };
 }
 

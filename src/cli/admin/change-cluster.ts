@@ -1,4 +1,8 @@
-/* The subcommands that change a running cluster: `members`, `transfer`, `upgrade` and `snapshot`. */
+/*
+ * The subcommands that inspect or change a running cluster: `members`, `transfer`, `upgrade` and `snapshot`.
+ * Most fetch every node's status (one `NodeAnswer` each), and then send a request to the admin API. There is
+ * also `stop`, which only explains how to stop nodes.
+ */
 /*
  * To add a subcommand, follow `snapshotCommand`:
  * 1. Declare it in `buildProgram` (`commands.ts`) with `CONFIG_OPTION` and `ASK_OPTION`, and import its code
@@ -112,7 +116,10 @@ const HEADINGS = ['ID', 'ROLE', 'STANDING', 'MATCH', 'FOLDER', 'PEER', 'CLIENT',
 const NUMERIC_COLUMNS = new Set(['MATCH']);
 const FOLDER_ID_LENGTH = 8;
 
-/** Renders a table of the members in the log, with the status that each one reports. Pure. */
+/**
+ * Renders a table of the cluster's members. ROLE is voter or learner, STANDING is the state that the node
+ * itself reports, MATCH is Raft's match index, and FOLDER is the start of its data folder's ID. Pure.
+ */
 export function renderMembers(
   members: readonly MemberStatus[],
   answers: readonly NodeAnswer[],
@@ -181,12 +188,13 @@ export function transferCommand(id: string | undefined, options: ClusterOptions)
 }
 
 /**
- * `conclave upgrade`: switches the cluster to the newest version that all its nodes can read. This cannot be
- * undone.
+ * `conclave upgrade`: switches the cluster to the newest data format that all its nodes can read. This cannot
+ * be undone. Settings that all nodes share then move from their configuration files into the replicated log,
+ * so the command compares them first and reports them afterwards.
  */
 export async function upgradeCommand(options: ClusterOptions): Promise<number> {
   const before = await settingsOfNodes(await queryCluster(options), null);
-  refuseDifferentFiles(before);
+  refuseDifferentSettings(before);
   const exitCode = await runRequest(options, { method: 'POST', path: '/upgrade' }, stepsBeforeUpgrade);
   if (exitCode !== EXIT.ok) return exitCode;
   const cluster = await queryCluster(options);
@@ -214,7 +222,7 @@ async function untilSettingsShared(cluster: ClusterAnswers): Promise<void> {
  * Throws if the nodes' shared settings differ. The upgrade copies the leader's values into the log, which
  * must not change another node's behaviour.
  */
-function refuseDifferentFiles(reports: readonly SettingsReport[]): void {
+function refuseDifferentSettings(reports: readonly SettingsReport[]): void {
   const different = differentSettings(reports, [], isShared);
   if (different.length > 0)
     throw new CliError(
@@ -237,7 +245,7 @@ export function stepsBeforeUpgrade(answers: readonly NodeAnswer[]): readonly str
             `Install the new version on the machine of ${node}, then restart the node: ${commandToRestart(node, up)}`,
           ]
         : [];
-    // The node is running, and `why` explains the authentication failure.
+    // `isUnproved`: the node runs, but authentication failed. `why` explains how.
     if (answer.isUnproved === true) return [`${node}: ${answer.why}`];
     return [
       `To keep ${node}, start it on its machine: ${commandToStart(node, up)}`,

@@ -30,11 +30,11 @@ import { programFile } from '../../config/folders.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 
 /*
- * `conclave secret` manages the cluster's shared secret. `conclave keys` manages the operator keys that are
- * derived from it.
- *
- * In the secret file, `plainPeers` is `taken` (meaning accepted) while nodes without a secret may still
- * connect, and `refused` afterwards.
+ * The commands that edit the secret file, which every machine of a cluster has a copy of:
+ * - `conclave keys` lists, adds and revokes operator keys, which are derived from the cluster's secret.
+ * - `conclave secret` creates or rotates that secret in two steps: `new` adds it, and `finish` requires it.
+ * Each edits the local copy, and prints how to copy it to the other machines. The helpers for that come last.
+ * The file's `plainPeers` field says whether nodes without a secret may connect: `taken` means yes.
  */
 const KEY_FILE_DESCRIPTION =
   'An operator key for a Conclave cluster. Anyone who has this file can administer the cluster remotely. To use it, set CONCLAVE_KEY to its path.';
@@ -72,6 +72,7 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
   const file = resolve(`${name}.key.json`);
   if (existsSync(file)) throw new CliError(`${file} already exists. Move it away and try again.`);
   const addresses = await memberAddresses(config);
+  // Port 0 marks an unknown address; see `memberAddresses`.
   const nodes = addresses.filter(({ http }) => http.port !== 0).map(({ http }) => formatAddress(http));
   const contents = { about: KEY_FILE_DESCRIPTION, identity, key: key.toString('base64url'), nodes };
   replaceFile(file, `${JSON.stringify(contents, null, 2)}\n`);
@@ -112,7 +113,10 @@ function saveOperators(
   printLines(lines.join('\n').trimEnd());
 }
 
+/** An instruction for the operator, with the shell commands that carry it out. */
 type Step = readonly [sentence: string, commands: readonly string[]];
+
+const acceptsPlainPeers = (keys: ClusterKeys): boolean => keys.plainPeers === 'taken';
 export interface SecretOptions {
   readonly config?: string;
   /** For `finish`: the comma-separated nodes that need not respond. */
@@ -131,7 +135,7 @@ export function showSecret({ config }: SecretOptions): number {
   const [newest = '', ...older] = keys.secrets.map(secretId);
   return succeed(
     `${file} contains the secret ${newest}${older.length === 0 ? '' : `, and still accepts ${joinWithAnd(older)}`}.`,
-    keys.plainPeers === 'taken'
+    acceptsPlainPeers(keys)
       ? 'Nodes without a secret can still connect. Once all nodes have it, run: npx --no conclave secret finish'
       : 'Nodes without it cannot connect.',
   );
@@ -147,7 +151,7 @@ export async function makeSecret(options: SecretOptions): Promise<number> {
   const nodes = await memberAddresses(config);
   return config.secretFile === null || config.secretFile === undefined
     ? createFirstSecret(config, nodes)
-    : changeSecret(config, config.secretFile, nodes);
+    : rotateSecret(config, config.secretFile, nodes);
 }
 
 /**
@@ -157,13 +161,14 @@ export async function makeSecret(options: SecretOptions): Promise<number> {
 async function refuseIfSecretLost({ secretFile, nodes }: ClusterConfig): Promise<void> {
   if (!secretFile || existsSync(secretFile)) return;
   const { answers } = await queryFromSeeds(nodes);
-  const holders = answers.filter((it) => it.kind === 'up' && it.status.keys).map(({ node }) => node);
-  if (holders.length > 0)
+  const usedOn = answers.filter((it) => it.kind === 'up' && it.status.keys).map(({ node }) => node);
+  if (usedOn.length > 0)
     throw new CliError(
-      `${secretFile} is missing, but the secret is in use on ${joinWithAnd(holders)}. Copy the file from another machine. If no machine has it, stop all nodes and run this again.`,
+      `${secretFile} is missing, but the secret is in use on ${joinWithAnd(usedOn)}. Copy the file from another machine. If no machine has it, stop all nodes and run this again.`,
     );
 }
 
+/** Adds a secret to a cluster that has none. Nodes without it may still connect until `finish`. */
 function createFirstSecret(config: ClusterConfig, nodes: readonly MemberAddresses[]): number {
   const file = join(dirname(config.file), SECRET_FILE_NAME);
   // An existing file was copied from another machine, or left by an earlier attempt.
@@ -214,10 +219,11 @@ function createMissingSecret(config: ClusterConfig, file: string, nodes: readonl
   );
 }
 
-function changeSecret(config: ClusterConfig, file: string, nodes: readonly MemberAddresses[]): number {
+/** Puts a new secret first in the file. The old one stays valid until `finish`. */
+function rotateSecret(config: ClusterConfig, file: string, nodes: readonly MemberAddresses[]): number {
   if (!existsSync(file)) return createMissingSecret(config, file, nodes);
   const keys = readSecretFile(file);
-  if (keys.secrets.length > 1 || keys.plainPeers === 'taken')
+  if (keys.secrets.length > 1 || acceptsPlainPeers(keys))
     throw new CliError(
       'a secret change is already in progress. Complete it first: npx --no conclave secret finish',
     );
@@ -251,11 +257,13 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
   const nodes = await memberAddresses(config);
   const answers = await queryWithRetries(config, options.without?.split(',') ?? []);
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
-  const behind = up.filter((status) => status.keys?.file !== keysStatusOf(keys).file).map(({ node }) => node);
+  // In a node's status, `keys.file` is a fingerprint of the secret file that it has loaded.
+  const { file: fingerprint } = keysStatusOf(keys);
+  const outdated = up.filter((status) => status.keys?.file !== fingerprint).map(({ node }) => node);
   if (up.length === 0) throw new CliError('no node responds. Start the nodes first.');
-  if (behind.length > 0)
+  if (outdated.length > 0)
     throw new CliError(
-      `not all nodes have the new secret yet: ${file} is not in use on ${joinWithAnd(behind)}. For the next step: npx --no conclave status`,
+      `not all nodes have the new secret yet: ${file} is not in use on ${joinWithAnd(outdated)}. For the next step: npx --no conclave status`,
     );
   const down = answers.flatMap((answer) => (answer.kind === 'down' ? [answer.node] : []));
   // Operator keys are derived from the old secret, so they are revoked with it.
@@ -288,7 +296,7 @@ async function queryWithRetries(
   for (let attempt = 1; ; attempt += 1) {
     const { answers } = await queryCluster({ config: file });
     const timedOut = answers
-      .filter((it) => isTimedOut(it) && !without.includes(it.node))
+      .filter((answer) => isTimedOut(answer) && !without.includes(answer.node))
       .map(({ node }) => node);
     if (timedOut.length === 0) return answers;
     if (attempt === MAX_ATTEMPTS)
@@ -356,8 +364,8 @@ function loadLocalKeys(option: string | undefined): LocalKeys {
 type MemberAddresses = Pick<NodeConfig, 'peer' | 'http'>;
 
 /**
- * Returns the members' addresses, from the cluster if it runs, because the file may list a replaced machine.
- * Call it before the keys change.
+ * Returns the members' addresses. It prefers the running cluster's list, because the configuration may list a
+ * replaced machine. An unknown HTTP address has port 0. Call it before the keys change.
  */
 async function memberAddresses(config: ClusterConfig): Promise<readonly MemberAddresses[]> {
   const { members } = await queryCluster({ config: config.file });

@@ -1,3 +1,9 @@
+/*
+ * `conclave limits` shows or changes the limits that the cluster enforces, such as how long history is
+ * stored. Lowering some of them deletes data, so the command first reports how much, and asks for
+ * confirmation.
+ */
+
 import { createInterface } from 'node:readline';
 import { isShared, settingsArguments } from '../../config/shared-settings.ts';
 import { noNodeReason, pickNodeAddress, runRequest, sendAdminRequest } from '../api/admin-request.ts';
@@ -14,6 +20,7 @@ export interface LimitsOptions extends ClusterOptions {
 type Limits = Readonly<Record<string, number>>;
 
 const CHANGE_PATTERN = /^([A-Za-z]+)=(-?[0-9]{1,9})$/;
+/** A shorthand for the changes that stop messages from being deleted; see `keepChanges`. */
 const KEEP_HISTORY_ARGUMENT = 'history=keep';
 const TIMEOUT_MS = 10_000;
 
@@ -41,6 +48,7 @@ export async function limitsCommand(changes: readonly string[], options: LimitsO
   const http = pickNodeAddress(cluster.answers, cluster.members);
   if (http === null) throw new CliError(`nothing was done: ${noNodeReason(cluster.answers)}.`);
   const before = await fetchLimits(http, cluster);
+  // A string is the node's reason for refusing.
   if (typeof before === 'string' && changes.includes(KEEP_HISTORY_ARGUMENT)) throw new CliError(before);
   if (typeof before === 'string') return fail(before);
   const body = { ...(changes.includes(KEEP_HISTORY_ARGUMENT) && keepChanges(before)), ...given };
@@ -53,7 +61,7 @@ export async function limitsCommand(changes: readonly string[], options: LimitsO
   // A dry run counts what the lower limits would delete, so that the operator can confirm it.
   const dryRun = { ...request, body: { ...body, dryRun: true } };
   const reply = await sendAdminRequest(http, dryRun, cluster.credentials);
-  // Nodes before 0.6.1 reject the unknown key, and change nothing.
+  // Nodes before 0.6.1 reject the unknown key `dryRun`, and change nothing. Continue without counts then.
   if (reply.code !== 'done' && !reply.message.includes('"dryRun"')) return fail(reply.message);
   const { deletes = {} } = reply as { readonly deletes?: Limits };
   for (const [name, describe] of lowered)
@@ -96,13 +104,15 @@ function parseChange(text: string): readonly [string, number] {
   return [name, Number(value)];
 }
 
+/** Explains why an argument does not match `CHANGE_PATTERN`. */
 function syntaxProblem(change: string): string {
   const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(change) ?? [];
   if (name === undefined || name === 'history')
     return `expected NAME=VALUE, such as historyDays=30 or ${KEEP_HISTORY_ARGUMENT}.`;
   if (isShared(name))
     return `this is a setting. To change it: npx --no conclave ${settingsArguments([[name, value]])}`;
-  return CHANGE_PATTERN.test(`${name}=0`)
+  const isNameValid = CHANGE_PATTERN.test(`${name}=0`);
+  return isNameValid
     ? 'the value must be a whole number of at most 9 digits, without a unit.'
     : 'unknown limit. To list the limits: npx --no conclave limits';
 }

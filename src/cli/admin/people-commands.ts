@@ -1,3 +1,9 @@
+/*
+ * Declares the subcommands of `conclave people` for Commander. people.ts implements them, and is loaded only
+ * when one runs. The commands that only read are written out here. The others are generated from the
+ * declarations of operator commands, which are the changes that an operator can make, such as a ban.
+ */
+
 import type { Command } from 'commander';
 import { Argument } from 'commander';
 import { NEWEST } from '../../chat/newest-version.ts';
@@ -34,6 +40,7 @@ export function addPeople(
   add('show', 'show the details of an account')
     .argument('<name>')
     .action(async (name: string, options) => finish((await loadPeopleModule()).showPerson(name, options)));
+  // Skip commands that this release does not enable yet, and those with no command-line form (no usage).
   for (const declaration of operatorCommands)
     if (declaration.sinceVersion <= NEWEST && declaration.usage !== '')
       addOperatorCommand(declaration, add, finish);
@@ -69,9 +76,9 @@ function addOperatorCommand(
   const [name = '', ...placeholders] = declaration.usage.split(' ');
   const { parameters = {} } = declaration;
   const command = add(name, declaration.help);
-  const names = placeholders.map((placeholder) => placeholder.slice(1, -1));
+  const argumentNames = placeholders.map((placeholder) => placeholder.slice(1, -1));
   for (const [i, placeholder] of placeholders.entries()) {
-    const name = names[i] ?? '';
+    const name = argumentNames[i] ?? '';
     const parameter = parameters[name];
     command.argument(
       placeholder.replace(name, parameter?.displayName ?? name),
@@ -80,22 +87,23 @@ function addOperatorCommand(
     );
   }
   for (const [option, { type, description }] of Object.entries(parameters)) {
+    // A secret is read from a file, as in `--token-file <file>`.
     const valueName = type === 'number' ? '<n>' : '<text>';
     const suffix = type === 'secret' ? '-file <file>' : ` ${valueName}`;
-    if (!names.includes(option)) command.option(`--${option}${suffix}`, description);
+    if (!argumentNames.includes(option)) command.option(`--${option}${suffix}`, description);
   }
   // A trailing reason needs no quotes, as in `ban spammer too loud`.
   const endsWithFreeText =
-    placeholders.at(-1)?.startsWith('[') === true && parameters[names.at(-1) ?? '']?.type === 'note';
+    placeholders.at(-1)?.startsWith('[') === true && parameters[argumentNames.at(-1) ?? '']?.type === 'note';
   command.allowExcessArguments(endsWithFreeText).action(async (...actionArguments: readonly unknown[]) => {
     // Commander passes the positional arguments, then the options, then the command.
     const options = actionArguments.at(-2) as ClusterOptions & CommandArguments;
     const values = {
       ...options,
-      ...Object.fromEntries(names.map((it, i) => [it, actionArguments[i] as string | undefined])),
+      ...Object.fromEntries(argumentNames.map((key, i) => [key, actionArguments[i] as string | undefined])),
       ...(endsWithFreeText &&
-        command.args.length > names.length && {
-          [names.at(-1) ?? '']: command.args.slice(names.length - 1).join(' '),
+        command.args.length > argumentNames.length && {
+          [argumentNames.at(-1) ?? '']: command.args.slice(argumentNames.length - 1).join(' '),
         }),
     };
     await finish((await loadPeopleModule()).runOperatorCommand(declaration, values, options));

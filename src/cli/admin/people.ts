@@ -1,6 +1,8 @@
 /*
- * The subcommands of `conclave people`, which manage accounts, invitations and webhooks through a node's
- * admin API. people-commands.ts declares their arguments.
+ * The subcommands of `conclave people`, whose arguments people-commands.ts declares. In order:
+ * - listings of accounts, the audit log, webhooks and invitations;
+ * - operator commands, which change something, such as a ban;
+ * - `sendOperatorCommand` and `readAsOperator`, which call the nodes' admin API, for other commands too.
  */
 
 import { readFileSync } from 'node:fs';
@@ -32,6 +34,7 @@ const textMode = ({ json }: ListOptions): 'for a terminal' | 'exact' =>
   json === true ? 'exact' : 'for a terminal';
 
 const PAGE_SIZE = 1_000;
+/** The right-aligned columns of the tables below. Each table explains its own headings. */
 const NUMERIC_COLUMNS = new Set(['LOGINS', 'KEPT', 'UNREAD', 'LEFT', 'NO']);
 
 /**
@@ -39,17 +42,18 @@ const NUMERIC_COLUMNS = new Set(['LOGINS', 'KEPT', 'UNREAD', 'LEFT', 'NO']);
  * it arrives.
  */
 export async function listPeople(name: string, options: ListOptions): Promise<number> {
-  let after: number | null = 0;
+  let cursor: number | null = 0;
   let isFirst = true;
-  while (after !== null) {
-    const query = new URLSearchParams({ after: `${after}`, max: `${PAGE_SIZE}`, name });
+  while (cursor !== null) {
+    const query = new URLSearchParams({ after: `${cursor}`, max: `${PAGE_SIZE}`, name });
     const page: { readonly people: readonly ApiUser[]; readonly next: number | null } = await readAsOperator(
       options,
       `/people?${query.toString()}`,
       textMode(options),
     );
-    after = page.next;
+    cursor = page.next;
     if (options.json === true) print(page.people.map((person) => jsonLine(person)));
+    // Only the first page includes the table's heading.
     else if (page.people.length > 0 || isFirst) print(accountTable(page.people).slice(isFirst ? 0 : 1));
     isFirst = false;
   }
@@ -78,10 +82,10 @@ export async function showJournal(options: ListOptions): Promise<number> {
     print(journal.map((entry) => jsonLine(entry)));
     return EXIT.ok;
   }
-  const rows = journal.map(({ atMs, by, what, subject, note }) => [
+  const rows = journal.map(({ atMs, by: operator, what: action, subject, note }) => [
     new Date(atMs).toISOString().slice(0, 19).replace('T', ' '),
-    visibleText(by),
-    what,
+    visibleText(operator),
+    action,
     visibleText(subject),
     visibleText(note),
   ]);
@@ -90,8 +94,8 @@ export async function showJournal(options: ListOptions): Promise<number> {
 }
 
 /**
- * The note for each relation of a webhook's creator to its room. `nobody-there` means that the creator is
- * gone.
+ * The text in the NOTE column, by the role that a webhook's creator now has in its room. `nobody-there` means
+ * that the creator is gone.
  */
 const CREATOR_NOTES: Readonly<Record<WebhookSummary['madeBy'], string>> = {
   operator: '',
@@ -110,14 +114,14 @@ export async function showHooks(options: ListOptions): Promise<number> {
     print(webhooks.map((webhook) => jsonLine(webhook)));
     return EXIT.ok;
   }
-  const day = (ms: number): string => (ms === 0 ? 'never' : new Date(ms).toISOString().slice(0, 10));
-  const rows = webhooks.map(({ room, name, by, createdMs, usedMs, madeBy, ban }) => [
+  const formatDay = (ms: number): string => (ms === 0 ? 'never' : new Date(ms).toISOString().slice(0, 10));
+  const rows = webhooks.map(({ room, name, by: creator, createdMs, usedMs, madeBy: creatorRole, ban }) => [
     room,
     name,
-    visibleText(by),
-    day(createdMs),
-    day(usedMs),
-    [...(ban === undefined ? [] : [`disabled: ${visibleText(ban)}`]), CREATOR_NOTES[madeBy]]
+    visibleText(creator),
+    formatDay(createdMs),
+    formatDay(usedMs),
+    [...(ban === undefined ? [] : [`disabled: ${visibleText(ban)}`]), CREATOR_NOTES[creatorRole]]
       .filter((note) => note !== '')
       .join('; '),
   ]);
@@ -125,7 +129,9 @@ export async function showHooks(options: ListOptions): Promise<number> {
   return EXIT.ok;
 }
 
-/** `conclave people invitations`: lists the valid invitations. */
+/**
+ * `conclave people invitations`: lists the valid ones, each with its number (NO) and remaining uses (LEFT).
+ */
 export async function showInvitations(options: ClusterOptions): Promise<number> {
   const { invitations } = await readAsOperator<{
     readonly invitations: readonly {
@@ -139,6 +145,10 @@ export async function showInvitations(options: ClusterOptions): Promise<number> 
   return EXIT.ok;
 }
 
+/**
+ * Renders accounts. KEPT counts the undelivered messages in the account's mailbox, and UNREAD those that it
+ * has sent and that still wait in other mailboxes.
+ */
 function accountTable(people: readonly ApiUser[]): readonly string[] {
   const rows = people.map((person) => [
     person.name,
@@ -162,13 +172,15 @@ function print(lines: readonly string[]): void {
 }
 
 /**
- * Whether a webhook is off because all were turned off, by an operator or a restore, and not by an individual
- * ban.
+ * Whether a webhook is off because all were turned off, and not by an individual ban. `ban` holds the reason,
+ * which is `RESTORED` after a restore from backup, and `WEBHOOKS_OFF` after `hooks off`.
  */
 const isTurnedOffWithAll = ({ ban }: WebhookSummary): boolean => ban === RESTORED || ban === WEBHOOKS_OFF;
 
 /**
- * `conclave people hooks on` and `off`. A webhook is turned off by banning its bot. @returns the exit code.
+ * `conclave people hooks on` and `off`. Each webhook posts as a bot account, and is turned off by banning
+ * that bot. Individual bans are left alone.
+ * @returns the exit code.
  */
 export async function setWebhooksEnabled(state: 'on' | 'off', options: ClusterOptions): Promise<number> {
   const { webhooks } = await readAsOperator<{ readonly webhooks: readonly WebhookSummary[] }>(
@@ -256,7 +268,10 @@ function buildRequest(
   };
 }
 
-/** Repeats the `clear` command until no messages are left, because each run removes only a limited number. */
+/**
+ * Repeats the `clear` command until no messages are left, because each run removes only a limited number. The
+ * argument `mail` selects the undelivered messages that the account has sent, or those that wait for it.
+ */
 async function clearMailbox(
   request: AdminRequest,
   { name, mail }: CommandArguments,
@@ -285,18 +300,18 @@ async function showRegistration(options: ClusterOptions): Promise<number> {
  * into memory.
  */
 async function printUserData(name: string, options: ClusterOptions): Promise<number> {
-  let after: number | null = 0;
-  while (after !== null) {
+  let cursor: number | null = 0;
+  while (cursor !== null) {
     const page = await sendOperatorCommand(options, {
       method: 'POST',
       path: `${accountPath(name)}/export`,
-      body: { after },
+      body: { after: cursor },
     });
     if (page.records === undefined) return printReply(page);
     for (const record of page.records)
       if (!process.stdout.write(`${jsonLine(record)}\n`))
         await new Promise<void>((resolve) => process.stdout.once('drain', resolve));
-    after = page.next ?? null;
+    cursor = page.next ?? null;
   }
   return EXIT.ok;
 }
@@ -361,13 +376,13 @@ export function printReply({ code, message }: PeopleReply): number {
 export async function readAsOperator<Answer>(
   options: ClusterOptions,
   path: string,
-  texts: 'for a terminal' | 'exact' = 'for a terminal',
+  mode: 'for a terminal' | 'exact' = 'for a terminal',
 ): Promise<Answer> {
   const credentials = operatorCredentials(options);
   let refusal = '';
   for (const http of await reachableNodes(options, credentials)) {
     const reply = await requestHttp(http, path, { method: 'GET', timeoutMs: TIMEOUT_MS, credentials });
-    if (reply.status === 200) return (texts === 'exact' ? reply.exactJson() : reply.json()) as Answer;
+    if (reply.status === 200) return (mode === 'exact' ? reply.exactJson() : reply.json()) as Answer;
     const { code = '', message } = reply.json() as { readonly code?: string; readonly message?: unknown };
     refusal = isRouteMissing({ code }) ? OLDER_VERSION : String(message);
     if (reply.status !== 403 && !isRouteMissing({ code })) break;

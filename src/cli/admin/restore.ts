@@ -1,6 +1,8 @@
 /*
  * Two ways to create a new cluster from existing data. `conclave restore` starts from a backup.
  * `conclave recover` starts from a surviving node's data folder, after a majority has lost its data.
+ * Both load the chat's state machine (`chat.machine`), rename the old data folders, and write the state into
+ * the folder of one node, the bootstrap node. The other nodes start empty and copy it from there.
  */
 
 import { dirname, resolve } from 'node:path';
@@ -104,8 +106,8 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
 }
 
 /**
- * Overrides the backup's shared settings with those in the configuration file, as in any new cluster. Returns
- * the lines to print.
+ * Merges the shared settings, which the cluster stores for all its nodes. Values in the configuration file
+ * override those of the backup, as in any new cluster. Returns the lines to print.
  */
 function mergeSharedSettings(
   machine: ChatMachine,
@@ -120,14 +122,14 @@ function mergeSharedSettings(
       Object.entries(overrides).map(([name, value]) => [name, value === null ? null : JSON.stringify(value)]),
     ),
   );
-  const kept = Object.entries(stored).flatMap(([name, value]) =>
+  const unchanged = Object.entries(stored).flatMap(([name, value]) =>
     name in overrides ? [] : `${name}=${valueText(value)}`,
   );
   return [
-    ...(kept.length === 0
+    ...(unchanged.length === 0
       ? []
       : [
-          `It keeps these settings of the backup: ${kept.join(' ')}. To change them, use npx --no conclave settings.`,
+          `It keeps these settings of the backup: ${unchanged.join(' ')}. To change them, use npx --no conclave settings.`,
         ]),
     ...describeReplaced(changedByOverrides(overrides, stored), config, options),
   ];
@@ -142,7 +144,8 @@ export function describeReplaced(
   config: ClusterConfig,
   options: StartOptions,
 ): readonly string[] {
-  // `conclave settings` refuses a URL for a node that the new cluster lacks.
+  // Skip a per-node setting of a node that the new cluster lacks, because `conclave settings` would refuse
+  // it. `nodeInSettingName` returns null for a setting that is not per node.
   const undo = replaced.flatMap(({ name, before }) =>
     [null, ...config.nodes.map(({ id }): string => id)].includes(nodeInSettingName(name))
       ? [[name, before] as const]
@@ -197,16 +200,16 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   const folder = process.cwd();
   const config = configToStart(options, folder);
   if (id !== undefined) chooseBootstrapNode(config, id);
-  const configured = await queryLeaderlessNodes(config.nodes, options.config);
+  const configuredAnswers = await queryLeaderlessNodes(config.nodes, options.config);
   const localFolders = localNodeFolders(config);
   assertUnused(localFolders);
-  const found = await readLogEnds(localFolders);
-  const { node, path } = chooseFolder(found, id, config);
+  const foldersWithData = await readLogEnds(localFolders);
+  const { node, path } = chooseFolder(foldersWithData, id, config);
   const chat = await readNodeFolder(path);
   if (chat === null) throw new CliError(`${shellPath(path, folder)} contains no messages.`);
   const summary = describeChat(chat);
   printLines(`${node} has ${summary}.`, ...describeLoss(chat, config));
-  for (const other of found) {
+  for (const other of foldersWithData) {
     if (other.node !== node)
       printLines(
         `The data of ${other.node}, also on this machine, is ${isBefore(other.end, chat.applier.lastApplied) ? 'older' : 'just as recent'}.`,
@@ -215,8 +218,8 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   const survivors = possibleSurvivors(
     chat.members,
     [
-      ...configured,
-      ...(await queryLeaderlessNodes(unqueriedMembers(configured, chat.members), options.config)),
+      ...configuredAnswers,
+      ...(await queryLeaderlessNodes(unqueriedMembers(configuredAnswers, chat.members), options.config)),
     ],
     localFolders.map((other) => other.node),
   );
@@ -233,7 +236,8 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   }
   const renamed = localFolders.map((old) => ({ path: old.path, newPath: renameToOld(old.path) }));
   await createClusterFrom(chat, config, node);
-  const old = renamed.find((it) => it.path === path)?.newPath ?? path;
+  // Link the uploaded files from the renamed folder into the new one, which gets the old one's owner.
+  const old = renamed.find((entry) => entry.path === path)?.newPath ?? path;
   const files = await restoreFiles(chat, filesFolder(old), path, 'linked');
   if (old !== path) adoptTree(path, old);
   printLines(
@@ -245,10 +249,11 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   return EXIT.ok;
 }
 
-type FoundFolder = NodeFolder & { readonly end: FolderEnd };
+/** A data folder, with the term and index at which its log ends. */
+type FolderWithLog = NodeFolder & { readonly end: FolderEnd };
 
-async function readLogEnds(folders: readonly NodeFolder[]): Promise<readonly FoundFolder[]> {
-  const found: FoundFolder[] = [];
+async function readLogEnds(folders: readonly NodeFolder[]): Promise<readonly FolderWithLog[]> {
+  const found: FolderWithLog[] = [];
   for (const folder of folders) {
     const end = await endOfFolder(folder.path);
     if (end !== null) found.push({ ...folder, end });
@@ -258,12 +263,12 @@ async function readLogEnds(folders: readonly NodeFolder[]): Promise<readonly Fou
 
 /** Returns the named node's folder, or else the most up-to-date one, comparing logs as Raft does (§5.4.1). */
 function chooseFolder(
-  found: readonly FoundFolder[],
+  folders: readonly FolderWithLog[],
   id: string | undefined,
   config: ClusterConfig,
-): FoundFolder {
-  const [newest] = found.toSorted((a, b) => (isBefore(a.end, b.end) ? 1 : -1));
-  const folder = id === undefined ? newest : found.find(({ node }) => node === id);
+): FolderWithLog {
+  const [newest] = folders.toSorted((a, b) => (isBefore(a.end, b.end) ? 1 : -1));
+  const folder = id === undefined ? newest : folders.find(({ node }) => node === id);
   if (folder !== undefined) return folder;
   throw new CliError(
     `found no data of ${id ?? 'any node'} in ${config.dataDir}. Run this on a machine that still has data, or restore a backup: npx --no conclave restore FILE`,
@@ -302,6 +307,7 @@ function confirmationCommand(
   return `npx --no conclave recover ${node} --yes${without}${locationArguments(config, options)}`;
 }
 
+/** Explains the risk of passing the `--without` option. */
 function withoutFlagWarning(survivors: readonly Survivor[]): readonly string[] {
   if (survivors.length === 0) return [];
   const names = joinWithAnd(survivors.map(({ node }) => node));
@@ -407,8 +413,8 @@ function assertUnused(folders: readonly NodeFolder[]): void {
       lockFolder(path).release();
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== 'locked') throw error;
-      const what = `${node} is still running (its data is in ${path}). Stop all nodes first.`;
-      throw new CliError(what, { cause: error });
+      const message = `${node} is still running (its data is in ${path}). Stop all nodes first.`;
+      throw new CliError(message, { cause: error });
     }
   }
 }

@@ -8,7 +8,7 @@ import { sendOperatorCommand, readAsOperator, printReply } from './people.ts';
 export async function settingsCommand(changes: readonly string[], options: ClusterOptions): Promise<number> {
   const exitCode = await showOrChange(changes, options);
   if (exitCode !== EXIT.ok) return exitCode;
-  // The command has succeeded, even if no node responds any more.
+  // Add notes about configuration files that are out of date. This is optional, so ignore any failure.
   const cluster = await queryCluster({ ...options, onFault: () => undefined }).catch(() => null);
   if (cluster !== null)
     for (const note of outdatedSettings(await settingsOfNodes(cluster, null))) printError(`note: ${note}.`);
@@ -29,6 +29,7 @@ async function showOrChange(changes: readonly string[], options: ClusterOptions)
   return EXIT.ok;
 }
 
+/** Parses `NAME=VALUE` arguments into the values of settings. */
 export function parseChanges(changes: readonly string[]): SharedValues {
   const values = new Map<string, unknown>();
   for (const change of changes) {

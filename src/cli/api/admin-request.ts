@@ -1,3 +1,8 @@
+/*
+ * Sends a request that changes the cluster to a node's admin API, and follows redirects to the leader.
+ * `runRequest` does all of it for a command: it finds a node, sends the request, and prints the result.
+ */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MemberStatus } from '../../status/node-status.ts';
 import { CliError, EXIT, printError, printLines } from '../output.ts';

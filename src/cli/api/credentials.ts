@@ -1,4 +1,11 @@
-/* Finds the keys with which a command authenticates to nodes. */
+/*
+ * Finds the keys with which a command authenticates to nodes. There are three sources, in this order:
+ * 1. An operator key, in the file that `CONCLAVE_KEY` names.
+ * 2. The cluster's secret file, from which `holderKey` derives a key for a given user and host.
+ * 3. Folder keys, which nodes write into their data folders while the cluster has no secret.
+ * The result is a list of credentials to try in turn. It ends with an unauthenticated ("plain") connection if
+ * that is allowed: `taken` means allowed, and `refused` forbidden, as in the secret file's `plainPeers`.
+ */
 
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { hostname, userInfo } from 'node:os';
@@ -25,6 +32,7 @@ import { configToRun, type StartOptions } from '../node/preflight.ts';
 const KeyFile = z.object({
   about: z.string().optional(),
   identity: z.string().min(1).max(120),
+  /** 32 bytes in base64url. */
   key: z.string().regex(/^[A-Za-z0-9_-]{43}$/),
   /** HTTP addresses of the nodes, so that nothing else is needed to find them. */
   nodes: z.array(z.string()).max(20).default([]),
@@ -92,10 +100,11 @@ export function readerCredentials({
       );
     return credentialsForSecret(secretFileOf(config), options);
   } catch (error) {
-    // Without `ask` the configuration is needed to find the nodes.
-    const isNeeded =
+    // Continue without keys, unless the unusable file is the configuration and it is needed to find the
+    // nodes.
+    const isRequiredFile =
       ask === undefined && (error as ConfigError).file === configFilePath(config, process.cwd());
-    if (!(error instanceof ConfigError) || isNeeded) throw error;
+    if (!(error instanceof ConfigError) || isRequiredFile) throw error;
     printError(`warning: the responses are not authenticated, because no key is available: ${error.message}`);
     return PLAIN;
   }

@@ -1,3 +1,8 @@
+/*
+ * Finds a cluster's nodes and fetches the status of each. It starts from seed nodes, which come from the
+ * configuration, from an operator key file, or from `--ask ADDRESS`. Their responses list the other members.
+ */
+
 import { addressRule, formatAddress, parseAddress, type Address } from '../../config/address.ts';
 import { loadLeniently } from '../../config/last-valid.ts';
 import { configFilePath } from '../../config/load-config.ts';
@@ -45,13 +50,13 @@ export async function queryCluster(
   credentials: readonly Credentials[] = readerCredentials(options),
 ): Promise<ClusterAnswers> {
   if (options.ask === undefined) return queryFromSeeds(await seedNodes(options, credentials), credentials);
-  const found = await resolveAskOption(options.ask, credentials);
-  const { answers, members } = await queryFromSeeds([found.target], found.credentials);
+  const seed = await resolveAskOption(options.ask, credentials);
+  const { answers, members } = await queryFromSeeds([seed.target], seed.credentials);
   // Use the order of the members in the log, because the order of discovery is arbitrary.
   return {
     answers: answers.toSorted((a, b) => memberIndex(a, members) - memberIndex(b, members)),
     members,
-    credentials: found.credentials,
+    credentials: seed.credentials,
   };
 }
 
@@ -127,18 +132,19 @@ async function seedNodes(
   { config, onFault = printFault }: ClusterOptions,
   credentials: readonly Credentials[],
 ): Promise<readonly NodeAddress[]> {
-  const { file = '', nodes = [] } = config === undefined ? (keyFromEnvironment() ?? {}) : {};
+  // An explicit `--config` takes precedence over the key file.
+  const { file: keyFilePath = '', nodes = [] } = config === undefined ? (keyFromEnvironment() ?? {}) : {};
   if (nodes.length === 0) return loadLeniently(configFilePath(config, process.cwd()), onFault).nodes;
   const answers = await Promise.all(
-    nodes.map(async (text) => ({ text, target: await identifyNode(text, credentials) })),
+    nodes.map(async (address) => ({ text: address, target: await identifyNode(address, credentials) })),
   );
   const targets = answers.flatMap(({ target }) => ('http' in target ? [target] : []));
   if (targets.length > 0) return targets;
   const why = answers
-    .flatMap(({ text, target }) => ('why' in target ? [`${text}: ${target.why}`] : []))
+    .flatMap(({ text: address, target }) => ('why' in target ? [`${address}: ${target.why}`] : []))
     .join('; ');
   throw new CliError(
-    `none of the nodes listed in ${file} responds (${why}). Specify another with --ask ADDRESS.`,
+    `none of the nodes listed in ${keyFilePath} responds (${why}). Specify another with --ask ADDRESS.`,
   );
 }
 
@@ -150,11 +156,12 @@ async function resolveAskOption(
   text: string,
   credentials: readonly Credentials[],
 ): Promise<{ readonly target: NodeAddress; readonly credentials: readonly Credentials[] }> {
-  const found = await identifyNode(text, credentials);
-  if ('http' in found) return { target: found, credentials };
-  const target = found.isUnproved === true ? await identifyNode(text, PLAIN) : found;
-  if (!('http' in target)) throw new CliError(`--ask ${text}: ${found.why}.`);
-  printError(`warning: the responses are not authenticated: ${found.why}`);
+  const withKey = await identifyNode(text, credentials);
+  if ('http' in withKey) return { target: withKey, credentials };
+  // `isUnproved` means that authentication with the key failed.
+  const target = withKey.isUnproved === true ? await identifyNode(text, PLAIN) : withKey;
+  if (!('http' in target)) throw new CliError(`--ask ${text}: ${withKey.why}.`);
+  printError(`warning: the responses are not authenticated: ${withKey.why}`);
   return { target, credentials: PLAIN };
 }
 

@@ -1,4 +1,9 @@
-/* The HTTP client that commands use to reach one node, and the status request that is built on it. */
+/*
+ * Reaches one node over HTTP. The first part fetches its status (`queryNode`). The second is the HTTP client
+ * that all commands use (`requestHttp`).
+ * A connection uses one of two kinds of credentials. `plain` is unauthenticated. `proved` is TLS with a
+ * pre-shared key, in which both ends prove that they have the key before a request is sent.
+ */
 
 import { Agent, request, type RequestOptions } from 'node:http';
 import { connect } from 'node:net';
@@ -120,6 +125,7 @@ export function membersOf(answers: readonly NodeAnswer[]): readonly MemberStatus
   return best?.members ?? [];
 }
 
+/** Compares by term, then prefers the leader, then compares by commit index. */
 function isMoreUpToDate(one: NodeStatus, other: NodeStatus): boolean {
   if (one.term !== other.term) return one.term > other.term;
   if ((one.role === 'leader') !== (other.role === 'leader')) return one.role === 'leader';
@@ -156,8 +162,8 @@ export class ConnectionPool {
   readonly #agents = new Map<string, Agent>();
 
   agentFor(credential: Credentials, timeoutMs: number): Agent {
-    const known = this.#agents.get(credentialName(credential));
-    if (known !== undefined) return known;
+    const existing = this.#agents.get(credentialName(credential));
+    if (existing !== undefined) return existing;
     const agent = new Agent({ keepAlive: true });
     if (credential.kind === 'proved')
       Object.assign(agent, { createConnection: connectWithKey(credential.key, timeoutMs) });
@@ -187,7 +193,7 @@ const lastWorkingKey = new Map<string, string>();
 /** The size limit for a response that is buffered in memory. The largest one is the list of all files. */
 const MAX_BYTES = 64 * 2 ** 20;
 
-/** The number of timer ticks that make up a request's timeout. */
+/** A request's timeout is measured in this many timer ticks; see `sendOnce`. */
 const TIMEOUT_TICKS = 10;
 
 /** A failed HTTP request to a node. */
@@ -220,9 +226,10 @@ export async function requestHttp(
   requestOptions: HttpRequest,
 ): Promise<HttpReply> {
   const credentials = requestOptions.credentials ?? PLAIN;
+  // Start with the key that last worked here. If authentication fails, recurse with the remaining ones.
   const credential = credentials.find((one) => credentialName(one) === lastWorkingKey.get(address)) ??
     credentials[0] ?? { kind: 'plain' };
-  const others = credentials.filter((one) => one !== credential);
+  const others = credentials.filter((other) => other !== credential);
   try {
     const reply = await sendOnce(address, path, requestOptions, credential);
     if (credential.kind === 'proved') lastWorkingKey.set(address, credentialName(credential));
@@ -318,7 +325,7 @@ function connectWithKey(key: SharedKey, timeoutMs: number): NonNullable<RequestO
       socket.destroy();
     };
     const timer = setTimeout(() => fail(new RequestError(TIMEOUT_REASON, false)), timeoutMs);
-    const refuse = (cause?: Error): void =>
+    const failAuthentication = (cause?: Error): void =>
       fail(
         new NodeAuthError(
           "rejected this command's key. The key was revoked, or the node has a different cluster.secret.json, or none",
@@ -329,12 +336,12 @@ function connectWithKey(key: SharedKey, timeoutMs: number): NonNullable<RequestO
     socket.on('error', fail).once('connect', () => {
       const tlsSocket = connectPsk(socket, key);
       tlsSocket
-        .on('error', refuse)
-        .on('close', refuse)
+        .on('error', failAuthentication)
+        .on('close', failAuthentication)
         .once('secureConnect', () => {
           if (tlsSocket.destroyed) return;
           clearTimeout(timer);
-          tlsSocket.off('error', refuse).off('close', refuse);
+          tlsSocket.off('error', failAuthentication).off('close', failAuthentication);
           done(null, tlsSocket);
         });
     });
@@ -379,5 +386,6 @@ function errorText(error: NodeJS.ErrnoException): string {
   const code = error.code ?? error.message;
   if (code === 'ECONNREFUSED') return 'refuses connections';
   if (code === 'ECONNRESET') return 'closed the connection';
+  // `HPE_` is the prefix of the HTTP parser's error codes.
   return code.startsWith('HPE_') ? 'does not speak HTTP' : `cannot be reached (${code})`;
 }

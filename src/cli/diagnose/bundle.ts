@@ -1,6 +1,7 @@
 /*
- * `conclave doctor --bundle` writes a diagnostic file for support requests. It reads only sources that hold
- * no messages, and `redacted` removes any secrets and personal data that remain.
+ * `conclave doctor --bundle` writes a diagnostic file for support requests. It has the output of `status` and
+ * `doctor`, each node's settings and log, and its recording (the recent inputs of its Raft core). It reads
+ * only sources that hold no messages, and `redacted` removes any secrets and personal data that remain.
  */
 
 import { execFileSync } from 'node:child_process';
@@ -99,6 +100,7 @@ function localSettings(config: ClusterConfig): object {
   return { nodes, dataDir, secretFile, tls, ...settingsOf(config) };
 }
 
+/** Returns one node's sections: its status, settings and log, or only the log if it is down. */
 async function nodeSectionsFor(answer: NodeAnswer, diagnosis: Diagnosis): Promise<Contents['sections']> {
   const { node } = answer;
   const fetchPath = (path: string): Promise<unknown> =>
@@ -165,15 +167,17 @@ function logLine(line: string): string {
       level: number;
     };
     const stack = (err?.stack ?? '').split('\n');
-    // The message is kept for errors with a code, which come from Conclave or the system.
-    const shown = stack.filter(
-      (it, at) => (at === 0 && err?.code !== undefined) || /^ {4}at .*:\d+\)?$/.test(it),
+    // Keep the stack frames. Keep the message (line 0) only for errors with a code, which come from Conclave
+    // or the system.
+    const safeLines = stack.filter(
+      (row, index) => (index === 0 && err?.code !== undefined) || /^ {4}at .*:\d+\)?$/.test(row),
     );
+    // Replace the first word, a time of day, with the full date and time.
     const text = formatLogLine(JSON.stringify(rest), withoutColours).replace(
       /^\S+/,
       new Date(time).toISOString(),
     );
-    return [text, ...shown.map((it) => `  ${formatLogLine(it, withoutColours)}`)].join('\n');
+    return [text, ...safeLines.map((row) => `  ${formatLogLine(row, withoutColours)}`)].join('\n');
   } catch {
     return formatLogLine(line, withoutColours);
   }
@@ -193,8 +197,9 @@ async function collectRecordings(
   }));
   const saved = cluster.answers.flatMap(({ node }) => {
     if (config === null || recordings.some(({ server }) => server === node)) return [];
+    // A node saves at most three recordings, numbered from the oldest.
     const file = [3, 2, 1]
-      .map((it) => join(nodeDataDir(config, node), `recording-${it}.json`))
+      .map((fileNumber) => join(nodeDataDir(config, node), `recording-${fileNumber}.json`))
       .find(existsSync);
     return file === undefined ? [] : orEmpty(() => parseRecordings(readFileSync(file, 'utf8'), file));
   });
@@ -212,6 +217,7 @@ function replayText(recordings: Recordings): string {
   }
 }
 
+/** Patterns of text that must not leave the machine, each with its replacement. */
 const REDACTIONS: readonly (readonly [RegExp, string])[] = [
   // Configuration values that error messages quote.
   [/(?<=, not )\\?["[{].*?(?=\. The last valid|$)/gm, '[removed]'],
@@ -223,9 +229,10 @@ const REDACTIONS: readonly (readonly [RegExp, string])[] = [
   [/[\w-]{43,}/g, '[removed]'],
   // Accounts, rooms and webhook codes in the paths of requests.
   [/(?<=\/(?:people|hooks|webhooks)\/)[^\s"]+/g, '[removed]'],
+  // Email addresses, but not systemd units such as `conclave@n1.service`.
   [/(?<![\w.+-])[\w.+-]{1,64}@(?![\w-]+\.service\b)[\w-]{1,63}\.[\w.-]+/g, '[email]'],
 ];
 
 /** Removes secrets and personal data from a text. Pure. */
 export const redacted = (text: string): string =>
-  REDACTIONS.reduce((rest, [pattern, mark]) => rest.replace(pattern, mark), text);
+  REDACTIONS.reduce((rest, [pattern, replacement]) => rest.replace(pattern, replacement), text);

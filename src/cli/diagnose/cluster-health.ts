@@ -1,4 +1,9 @@
-/* Judges a cluster's health from the status of its nodes, and words the summary and the warnings. */
+/*
+ * Judges a cluster's health from the status of its nodes, and words the summary and the warnings. Throughout,
+ * `up` is the status of each node that responded. How many more nodes can be lost ("spare") depends on two
+ * things: the votes that a majority needs, and the copies of uploaded files, which nodes replicate outside
+ * the log.
+ */
 
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import { assessCopies, filesText, lackingText, type Copies } from '../../status/file-copies.ts';
@@ -39,9 +44,9 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
     up.filter(({ node }) => voters.has(node)),
   );
   const writable = followers.filter(({ diskFull, folderGone }) => !diskFull && !folderGone);
-  const split = splitClusterAdvice(up);
+  const splitAdvice = splitClusterAdvice(up);
   const spareVotes = countSpareVotes(writable.length, voters.size);
-  const healthy = split === null && leader !== null && spareVotes >= 0;
+  const healthy = splitAdvice === null && leader !== null && spareVotes >= 0;
   const copies = copiesAmong(answers);
   const line =
     leader === null
@@ -50,7 +55,7 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
         `leader ${leader.node}, term ${leader.term}, ${toleranceText(spareVotes, copies)}`);
   return {
     healthy,
-    line: healthy ? line : (split ?? rejectedKeyLine(answers) ?? line),
+    line: healthy ? line : (splitAdvice ?? rejectedKeyLine(answers) ?? line),
     spare: healthy ? countSpareNodes(spareVotes, copies) : 0,
     copies,
     leader: leader?.node ?? null,
@@ -99,16 +104,16 @@ export function splitClusterAdvice(up: readonly NodeStatus[]): string | null {
   if (leaders.size < 2) return null;
   const nodesOf = (id: string | null): readonly string[] =>
     up.filter(({ clusterId }) => clusterId === id).map(({ node }) => node);
-  // Every machine must recommend keeping the same cluster, so the choice does not depend on load.
-  const [kept = null, ...others] = [...leaders.keys()].toSorted(
+  // Keep the largest cluster, and break ties by ID. The choice must be the same on every machine.
+  const [clusterToKeep = null, ...otherClusters] = [...leaders.keys()].toSorted(
     (a, b) => nodesOf(b).length - nodesOf(a).length || (String(a) < String(b) ? -1 : 1),
   );
-  const backups = others.map((id) => {
-    const { node, members = [] } = up.find((it) => it.node === leaders.get(id)) ?? {};
-    return `npx --no conclave backup ${node}.backup --ask ${members.find((it) => it.id === node)?.http ?? 'ADDRESS'}`;
+  const backupCommands = otherClusters.map((id) => {
+    const { node, members = [] } = up.find((candidate) => candidate.node === leaders.get(id)) ?? {};
+    return `npx --no conclave backup ${node}.backup --ask ${members.find((candidate) => candidate.id === node)?.http ?? 'ADDRESS'}`;
   });
-  const emptied = others.flatMap(nodesOf);
-  return `there are ${leaders.size} clusters, led by ${joinWithAnd([...leaders.values()])}. Keep that of ${joinWithAnd(nodesOf(kept))}, and change nothing there. Back up the other (${backups.join('; ')}). Then, on the ${emptied.length === 1 ? 'machine' : 'machines'} of ${joinWithAnd(emptied)}, stop the node, move its data folder away, and start it`;
+  const nodesToEmpty = otherClusters.flatMap(nodesOf);
+  return `there are ${leaders.size} clusters, led by ${joinWithAnd([...leaders.values()])}. Keep that of ${joinWithAnd(nodesOf(clusterToKeep))}, and change nothing there. Back up the other (${backupCommands.join('; ')}). Then, on the ${nodesToEmpty.length === 1 ? 'machine' : 'machines'} of ${joinWithAnd(nodesToEmpty)}, stop the node, move its data folder away, and start it`;
 }
 
 /** Returns the voters according to the log, or all queried nodes while the members are unknown. */
@@ -145,6 +150,7 @@ function toleranceText(spareVotes: number, copies: Copies): string {
 
 /**
  * Whether missing file copies limit how many nodes can be lost, in which case the summary line mentions them.
+ * `lacking` lists the nodes that lack files, and `spare` is how many nodes the copies allow to be lost.
  */
 const isLimitedByFileCopies = (spareVotes: number, { spare, lacking }: Copies): boolean =>
   lacking.length > 0 && spare !== null && (spare < spareVotes || (spare === 0 && spareVotes === 0));
@@ -202,8 +208,10 @@ function collectWarnings(up: readonly NodeStatus[]): readonly string[] {
     ...differentStates(up),
     ...compareSecrets(up).warnings,
     ...groupByMessage(up, recoveryWarnings),
+    // `disagreement` describes how a node's configuration file differs from the cluster.
     ...groupByMessage(up, ({ disagreement }) => (disagreement === null ? [] : [disagreement])),
     ...groupByMessage(up, (status) => unreachablePeerWarnings(status, up)),
+    // `alarms` are the warnings that a node raises itself.
     ...groupByMessage(up, ({ alarms }) =>
       splitClusterAdvice(up) === null ? alarms : alarms.filter(isNotAboutSplit),
     ),

@@ -1,6 +1,7 @@
 /*
- * Compares the settings of nodes and configuration files. Shared settings are those that the cluster stores
- * in its log, where they override the files.
+ * Compares the settings of nodes and configuration files, and words advice about them. Shared settings are
+ * those that the cluster stores in its log, where they override the files. A node's `/settings` reports them
+ * under `shared`, and lists under `ignored` the ones that its file still contains.
  */
 
 import { dialAddress, formatAddress, parseAddress } from '../../config/address.ts';
@@ -47,9 +48,11 @@ export function differentSettings(
   return [...new Set(reports.flatMap(({ values }) => [...values.keys()]))].flatMap((path) => {
     const byValue = new Map<string, string[]>();
     for (const { source, values } of reports) {
+      // Null means that this node's version does not know the setting.
       const value = values.get(path) ?? (wouldReport(values, path) ? NOT_SET : null);
       if (value !== null) byValue.set(value, [...(byValue.get(value) ?? []), source]);
     }
+    // A report has `publicUrl.n1` for the key that the configuration calls `n1.publicUrl`.
     const [group = '', node] = path.split('.');
     const key = isAdvertised(group) ? `${node}.${group}` : path;
     if (byValue.size < 2 || waiting.has(key) || CHANGED_DEFAULTS.has(key) || !isCompared(key)) return [];
@@ -73,21 +76,24 @@ function keysInFiles(all: readonly SettingsReport[], matches: (name: string) => 
   return [`${joinWithAnd(names)} from the ${nodes.length === 1 ? 'file' : 'files'} of ${joinWithAnd(nodes)}`];
 }
 
-/** Whether any file contradicts the setting. One is enough, because the other nodes may lag. */
+/**
+ * Whether any file's value differs from the cluster's (`inForce`). One is enough, because other nodes may
+ * lag.
+ */
 const isOutdated = (name: string, all: readonly SettingsReport[]): boolean =>
   all.flatMap(ignoredSettings).some((it) => it.name === name && it.inFile !== it.inForce);
 
 /** Returns advice on shared settings whose values in the files differ from the cluster's. Pure. */
-export const outdatedSettings = (all: readonly SettingsReport[]): readonly string[] =>
-  keysInFiles(all, (name) => isOutdated(name, all)).map(
+export const outdatedSettings = (reports: readonly SettingsReport[]): readonly string[] =>
+  keysInFiles(reports, (name) => isOutdated(name, reports)).map(
     (keys) =>
       `Remove ${keys}. The cluster uses other values, and a restore would bring back those in the files`,
   );
 
 /** Returns advice on all shared settings that are still in the files. Pure. */
-export const redundantSettings = (all: readonly SettingsReport[]): readonly string[] => [
-  ...outdatedSettings(all),
-  ...keysInFiles(all, (name) => !isOutdated(name, all)).map(
+export const redundantSettings = (reports: readonly SettingsReport[]): readonly string[] => [
+  ...outdatedSettings(reports),
+  ...keysInFiles(reports, (name) => !isOutdated(name, reports)).map(
     (keys) =>
       `You can remove ${keys}. The cluster stores these settings, and npx --no conclave settings changes them`,
   ),
@@ -150,12 +156,13 @@ export async function fetchJson(
 const isAdvertised = (group: string): boolean => (ADVERTISED as readonly string[]).includes(group);
 
 /**
- * Whether a node's version would report the setting if it were set. `httpProxies` has been reported for as
- * long as `publicUrl`.
+ * Whether a node's version would report a missing setting if it were set. This is known only for per-node
+ * addresses: it would if it reports another of the same group. The list of trusted proxies
+ * (`strangers.httpProxies`) is as old as `publicUrl`, so that group stands in for it.
  */
 function wouldReport(values: ReadonlyMap<string, string>, path: string): boolean {
   const [group = ''] = path === 'strangers.httpProxies' ? ['publicUrl'] : path.split('.');
-  return isAdvertised(group) && [...values.keys()].some((it) => it.startsWith(`${group}.`));
+  return isAdvertised(group) && [...values.keys()].some((key) => key.startsWith(`${group}.`));
 }
 
 /** Flattens settings into pairs of a dotted path and a printable value. */

@@ -1,3 +1,9 @@
+/*
+ * `conclave doctor` works in three steps. `diagnose` collects the configuration and the status of all nodes.
+ * `examine` runs the checks on them, without I/O. `report` formats the findings. Most of this file is the
+ * checks: small functions that return one sentence per problem, and nothing if all is well.
+ */
+
 import type { WebhookSummary } from '../../chat/views/people-views.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import type { ConfigError } from '../../config/config-error.ts';
@@ -59,7 +65,7 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
   const webhooks = scope === 'all' ? await fetchWebhooks(quietOptions) : [];
   const { wrong: externalProblems, notes } =
     scope === 'all' ? await checkExternalServices(cluster, options.mailTo ?? '') : { wrong: [], notes: [] };
-  const found = examine({
+  const examined = examine({
     ...cluster,
     config: faults.length > 0 ? null : config,
     settings,
@@ -68,10 +74,10 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
     nowMs: Date.now(),
   });
   const findings = {
-    ...found,
-    toDo: [...unreportedFaults(faults, cluster.answers), ...found.toDo],
+    ...examined,
+    toDo: [...unreportedFaults(faults, cluster.answers), ...examined.toDo],
     known: [
-      ...(found.known ?? []),
+      ...(examined.known ?? []),
       ...notes,
       ...(externalProblems.length === 0 ? testEmailNote(options.mailTo) : []),
     ],
@@ -100,8 +106,8 @@ async function checkExternalServices(
       const path = `/checks?mailTo=${encodeURIComponent(mailTo)}`;
       const reply = await requestHttp(http, path, { timeoutMs: EXTERNAL_TIMEOUT_MS, credentials });
       const { wrong = [], notes = [] } = reply.json() as Partial<Checks>;
-      const ofNode = (what: string): string => `${node}: ${what}`;
-      return [{ wrong: wrong.map(ofNode), notes: notes.map(ofNode) }];
+      const withNodeName = (what: string): string => `${node}: ${what}`;
+      return [{ wrong: wrong.map(withNodeName), notes: notes.map(withNodeName) }];
     } catch {
       return [];
     }
@@ -110,6 +116,7 @@ async function checkExternalServices(
   return { wrong: all.flatMap((it) => it.wrong), notes: all.flatMap((it) => it.notes) };
 }
 
+/** A node's response to `/checks`. `wrong` lists the problems, and `notes` plain information. */
 type Checks = Readonly<Record<'wrong' | 'notes', readonly string[]>>;
 
 /** Loads the local configuration; null if the cluster is found through an address or an operator key. */
@@ -164,10 +171,14 @@ const runningNodes = ({ answers }: Examination): readonly NodeStatus[] =>
   answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
 
 const DAY_MS = 24 * 3_600_000;
-/** Days before expiry at which warnings start. From `alarm` on, the node warns by itself. */
+/**
+ * How many days before a certificate expires the warnings start. This command warns between `doctor` and
+ * `alarm` days. After that, the node warns by itself.
+ */
 const CERTIFICATE_DAYS = { alarm: 7, doctor: 21 } as const;
 const SLOW_SYNC_MS = 250;
-const FEW_CLIENTS = 1_000;
+const MIN_CLIENTS = 1_000;
+/** Shown until an operator has turned push notifications on or off. */
 const PUSH_UNDECIDED =
   'Phones and closed pages get no notifications until you run: npx --no conclave people push on --contact you@example.com ("push off" hides this line)';
 
@@ -180,9 +191,9 @@ export function examine(examination: Examination): Findings {
     splitClusterAdvice(up) === null
       ? 'The cluster does not accept messages'
       : 'Users are split across clusters';
-  const parts = [checkDisks(up), checkFiles(up, verdict), checkBackups(up, examination.nowMs)];
-  const known = [
-    ...parts.flatMap((part) => part.known ?? []),
+  const sections = [checkDisks(up), checkFiles(up, verdict), checkBackups(up, examination.nowMs)];
+  const information = [
+    ...sections.flatMap((section) => section.known ?? []),
     ...redundantSettings(settings),
     ...historySize(up),
     // Retention is reported as information, because some organizations must delete messages.
@@ -204,25 +215,26 @@ export function examine(examination: Examination): Findings {
       ...differentVersions(examination),
       ...outdatedFile(examination),
       ...differentSettings(settings, up),
-      ...evenVoters(examination),
+      ...evenVoterCountWarning(examination),
       ...missingIrcPorts(examination.config),
       ...groupByMessage(up, ({ certificateEndsAt = null }) =>
         certificateEndsAt === null ? [] : checkCertificate(Date.parse(certificateEndsAt) - examination.nowMs),
       ),
       ...groupByMessage(up, ({ slowSyncMs = null }) => (slowSyncMs === null ? [] : slowSyncs(slowSyncMs))),
       ...groupByMessage(up, ({ openFiles }) => (openFiles === undefined ? [] : lowOpenFileLimit(openFiles))),
-      ...parts.flatMap(({ toDo }) => toDo),
+      ...sections.flatMap(({ toDo }) => toDo),
       ...historyFull(up),
       ...abandonedWebhooks(examination.webhooks ?? []),
       ...(examination.externalProblems ?? []),
     ],
     unknown: [
-      ...parts.flatMap(({ unknown }) => unknown),
+      ...sections.flatMap(({ unknown }) => unknown),
+      // `certificateDoubt` explains why some clients may reject a node's TLS certificate.
       ...groupByMessage(up, ({ certificateDoubt = null }) =>
         certificateDoubt === null ? [] : [certificateDoubt],
       ).map((doubt) => `whether all clients accept the certificate. ${doubt}`),
     ],
-    ...(known.length === 0 ? {} : { known }),
+    ...(information.length === 0 ? {} : { known: information }),
   };
 }
 
@@ -254,19 +266,20 @@ function differentVersions(examination: Examination): readonly string[] {
 function outdatedFile(examination: Examination): readonly string[] {
   const { config, members } = examination;
   if (config === null || members.length === 0) return [];
+  // A node that uses this same file has already reported the difference.
   if (runningNodes(examination).some(({ disagreement }) => disagreement?.includes(config.file) === true))
     return [];
   const configured = new Set<string>(config.nodes.map(({ id }) => id));
   const missing = members.filter(({ id }) => !configured.has(id)).map(({ id }) => id);
-  const gone = [...configured].filter((id) => members.every((member) => member.id !== id));
+  const formerMembers = [...configured].filter((id) => members.every((member) => member.id !== id));
   const fixes = [
     ...(missing.length === 0 ? [] : [`add ${joinWithAnd(missing)}`]),
-    ...(gone.length === 0 ? [] : [`remove ${joinWithAnd(gone)}`]),
+    ...(formerMembers.length === 0 ? [] : [`remove ${joinWithAnd(formerMembers)}`]),
   ];
   return fixes.length === 0 ? [] : [`${config.file} is out of date: ${fixes.join(', ')}`];
 }
 
-function evenVoters({ members }: Examination): readonly string[] {
+function evenVoterCountWarning({ members }: Examination): readonly string[] {
   const voters = members.filter(({ role }) => role === 'voter').length;
   if (voters === 0 || voters % 2 !== 0) return [];
   return [
@@ -274,10 +287,10 @@ function evenVoters({ members }: Examination): readonly string[] {
   ];
 }
 
-function checkCertificate(leftMs: number): readonly string[] {
-  const days = leftMs / DAY_MS;
+function checkCertificate(remainingMs: number): readonly string[] {
+  const days = remainingMs / DAY_MS;
   return days > CERTIFICATE_DAYS.alarm && days <= CERTIFICATE_DAYS.doctor
-    ? [`the TLS certificate expires in ${durationText(leftMs)}. Renew it`]
+    ? [`the TLS certificate expires in ${durationText(remainingMs)}. Renew it`]
     : [];
 }
 
@@ -289,6 +302,7 @@ function slowSyncs(slowSyncMs: number): readonly string[] {
       ];
 }
 
+/** Warns if the process's limit on open files leaves room for few clients. `limit` is null if unknown. */
 function lowOpenFileLimit({
   limit,
   clients,
@@ -298,7 +312,7 @@ function lowOpenFileLimit({
 }): readonly string[] {
   // The configuration allows fewer clients than the limit on open files would.
   const isConfiguredLower = limit !== null && clients < connectionBounds(Infinity, limit).clients;
-  return limit === null || clients >= FEW_CLIENTS || isConfiguredLower
+  return limit === null || clients >= MIN_CLIENTS || isConfiguredLower
     ? []
     : [
         `the limit of ${limit} open files allows only ${clients} clients. Raise it (ulimit -n, or LimitNOFILE in a systemd unit) and restart the node`,
@@ -326,17 +340,21 @@ function checkDisks(up: readonly NodeStatus[]): Findings {
   };
 }
 
+/**
+ * Warns if the disk is filling fast or has too little space. `shrunk` is how far its free space fell, in what
+ * time.
+ */
 function lowDiskSpace(
   { freeBytes, shrunk }: DiskStatus,
   { snapshot, diskFull, history }: NodeStatus,
 ): readonly string[] {
   // The node already warns about this.
   if (diskFull) return [];
-  const leftMs = fullInMs(freeBytes, shrunk);
+  const remainingMs = fullInMs(freeBytes, shrunk);
   const free = `the disk has ${formatSize(freeBytes)} free`;
-  if (leftMs !== null && leftMs < DISK_FULL_NOTICE_MS)
+  if (remainingMs !== null && remainingMs < DISK_FULL_NOTICE_MS)
     return [
-      `${free}, ${formatSize(shrunk.bytes)} less than ${durationText(shrunk.inMs)} ago. It will be full in about ${durationText(leftMs)}. Free up space, or use a larger disk`,
+      `${free}, ${formatSize(shrunk.bytes)} less than ${durationText(shrunk.inMs)} ago. It will be full in about ${durationText(remainingMs)}. Free up space, or use a larger disk`,
     ];
   // The previous snapshot is kept while a new one is written, and the old history while a snapshot is loaded.
   const needed = MIN_FREE_BYTES + 2 * (snapshot?.bytes ?? 0) + (history?.fileBytes ?? 0);
@@ -360,6 +378,7 @@ function checkFiles(up: readonly NodeStatus[], { copies, spare, healthy }: Verdi
   const [first] = fileStatuses;
   if (first === undefined || fileStatuses.every(({ count }) => count === 0)) return { toDo: [], unknown: [] };
   const fullest = fileStatuses.reduce((one, other) => (other.count > one.count ? other : one), first);
+  // `mostBytes` is the limit for all uploaded files. Older versions do not report it.
   const remainingBytes = (fullest.mostBytes ?? fullest.bytes) - fullest.bytes;
   const allowanceText =
     remainingBytes <= 0
@@ -434,10 +453,10 @@ const IRC_CLIENT_KINDS = { irc: 'local clients', ircTls: 'TLS clients' } as cons
 function missingIrcPorts(config: ClusterConfig | null): readonly string[] {
   if (config === null) return [];
   return (['irc', 'ircTls'] as const).flatMap((key) => {
-    const without = config.nodes.filter((node) => node[key] === undefined).map(({ id }) => id);
-    if (without.length === 0 || without.length === config.nodes.length) return [];
+    const nodesWithoutPort = config.nodes.filter((node) => node[key] === undefined).map(({ id }) => id);
+    if (nodesWithoutPort.length === 0 || nodesWithoutPort.length === config.nodes.length) return [];
     return [
-      `${joinWithAnd(without)}: no IRC port for ${IRC_CLIENT_KINDS[key]}, although other nodes have one. Add ${key} to the configuration and restart the node`,
+      `${joinWithAnd(nodesWithoutPort)}: no IRC port for ${IRC_CLIENT_KINDS[key]}, although other nodes have one. Add ${key} to the configuration and restart the node`,
     ];
   });
 }
@@ -448,11 +467,12 @@ function missingIrcPorts(config: ClusterConfig | null): readonly string[] {
  */
 const abandonedWebhooks = (webhooks: readonly WebhookSummary[]): readonly string[] =>
   webhooks
+    // `madeBy` is the creator's present role in the room.
     .filter(({ madeBy }) => madeBy === 'nobody-there')
-    .map(({ room, name, by }) => {
+    .map(({ room, name, by: creator }) => {
       const hookArguments = `${room.slice(1)} ${name}`;
       return (
-        `The webhook ${name} in ${room} has no owner: ${by} created it, knows its URL, and has left the room. ` +
+        `The webhook ${name} in ${room} has no owner: ${creator} created it, knows its URL, and has left the room. ` +
         `To change its URL: npx --no conclave people hook ${hookArguments}. To delete it: npx --no conclave people unhook ${hookArguments}`
       );
     });

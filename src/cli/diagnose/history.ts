@@ -1,6 +1,9 @@
 /*
  * The sentences that `status`, `doctor` and `upgrade` print about the chat's history, which is counted in
- * lines (messages and events). All functions are pure.
+ * lines (messages and events). Old lines are deleted for two reasons: retention (the limits `historyDays` and
+ * `historyLines`), and lack of space (`storedMessages` and `memoryMB`).
+ * `KEEP_HISTORY` has the values of the limits that keep everything. `up` is the status of each node that
+ * responded. All functions are pure.
  */
 
 import { KEEP_HISTORY } from '../../config/limits-schema.ts';
@@ -32,7 +35,7 @@ export function historySize(up: readonly NodeStatus[]): readonly string[] {
   const status = mostUpToDate(up);
   if (status === undefined || status.history.lines === 0) return [];
   const { history, room: memory } = status;
-  const fileBytes = Math.max(...up.map((it) => it.history?.fileBytes ?? 0));
+  const fileBytes = Math.max(...up.map((node) => node.history?.fileBytes ?? 0));
   return [
     [
       `History: ${formatCount(history.lines)} ${history.lines === 1 ? 'line' : 'lines'}, space for ${history.linesLeft === 0 ? 'no' : `about ${approximate(history.linesLeft)}`} more`,
@@ -49,18 +52,20 @@ export function historyRetention(up: readonly NodeStatus[]): readonly string[] {
   const history = mostUpToDate(up)?.history;
   if (history === undefined) return [];
   const { historyDays, historyLines, fullConversations, deletedPerDay } = history;
-  const reached = fullConversations === 0 ? '' : ` (reached by ${formatCount(fullConversations)})`;
+  // `fullConversations` counts the conversations that have reached `historyLines`.
+  const reachedText = fullConversations === 0 ? '' : ` (reached by ${formatCount(fullConversations)})`;
   const hasLineLimit = historyLines < KEEP_HISTORY.historyLines;
   const rules = [
     ...(historyDays < KEEP_HISTORY.historyDays
       ? [`after ${formatCount(historyDays)} ${historyDays === 1 ? 'day' : 'days'}`]
       : []),
     ...(hasLineLimit || fullConversations > 0
-      ? [`beyond ${formatCount(historyLines)} lines in a conversation${reached}`]
+      ? [`beyond ${formatCount(historyLines)} lines in a conversation${reachedText}`]
       : []),
   ];
   if (rules.length === 0) return [];
   const rate = deletedPerDay === 0 ? 'none at present' : `about ${approximate(deletedPerDay)} a day`;
+  // If both limits are already at their "keep" values, only a higher `historyLines` helps.
   const fix =
     hasLineLimit || historyDays < KEEP_HISTORY.historyDays
       ? KEEP_COMMAND
@@ -68,11 +73,15 @@ export function historyRetention(up: readonly NodeStatus[]): readonly string[] {
   return [`Messages are deleted ${rules.join(' and ')}: ${rate}. To keep them: ${fix}`];
 }
 
-/** A warning if the oldest lines are deleted for lack of space, or will be within `days`. */
-export function historyFull(up: readonly NodeStatus[], days = WARN_DAYS): readonly string[] {
+/**
+ * Returns a warning if the oldest lines are deleted for lack of space, or will be within `withinDays`. With
+ * 0, it warns only if that already happens.
+ */
+export function historyFull(up: readonly NodeStatus[], withinDays = WARN_DAYS): readonly string[] {
   const status = mostUpToDate(up);
   if (status === undefined || status.history.lines === 0) return [];
   const { linesLeft, limitedBy, addedPerDay, deletedPerDay } = status.history;
+  // `room` is the status field for memory use.
   const fix =
     limitedBy === 'storedMessages'
       ? `Raise the limit: ${KEEP_COMMAND}`
@@ -81,8 +90,9 @@ export function historyFull(up: readonly NodeStatus[], days = WARN_DAYS): readon
     return [
       `History has reached ${limitedBy}, so the oldest messages are deleted: about ${approximate(deletedPerDay)} a day. ${fix}`,
     ];
+  // Infinity if history is not growing.
   const daysLeft = linesLeft / Math.max(0, (addedPerDay ?? 0) - deletedPerDay);
-  if (daysLeft >= days) return [];
+  if (daysLeft >= withinDays) return [];
   return [
     `History will reach ${limitedBy} in about ${formatCount(Math.ceil(daysLeft))} ${daysLeft <= 1 ? 'day' : 'days'}, and the oldest messages will then be deleted. ${fix}`,
   ];
@@ -93,21 +103,21 @@ export function historyFull(up: readonly NodeStatus[], days = WARN_DAYS): readon
  */
 export function historyReport(
   answers: readonly NodeAnswer[],
-  size: 'with-size' | 'deletions' = 'with-size',
+  detail: 'with-size' | 'deletions' = 'with-size',
 ): readonly string[] {
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
-  return [...(size === 'with-size' ? historySize(up) : []), ...historyRetention(up), ...historyFull(up, 0)];
+  return [...(detail === 'with-size' ? historySize(up) : []), ...historyRetention(up), ...historyFull(up, 0)];
 }
 
 /**
  * Expands `limits history=keep` into changes to the current limits. It never lowers a limit, and omits those
  * that the cluster cannot change yet.
  */
-export function keepChanges(inForce: Readonly<Record<string, unknown>>): Readonly<Record<string, number>> {
+export function keepChanges(limits: Readonly<Record<string, unknown>>): Readonly<Record<string, number>> {
   return Object.fromEntries(
     Object.entries(KEEP_HISTORY).flatMap(([name, limit]) => {
-      const now = inForce[name];
-      return typeof now === 'number' ? [[name, Math.max(now, limit)]] : [];
+      const current = limits[name];
+      return typeof current === 'number' ? [[name, Math.max(current, limit)]] : [];
     }),
   );
 }

@@ -21,14 +21,14 @@ const NOTICE_MS = 90 * DAY_MS;
 export function nodeJsAdvice(version: string, nowMs: number): readonly string[] {
   const major = Number.parseInt(version, 10);
   const lastDay = END_OF_LIFE.get(major);
-  const leftMs = (day: string): number => Date.parse(day) + DAY_MS - nowMs;
-  if (lastDay === undefined || leftMs(lastDay) > NOTICE_MS) return [];
+  const supportLeftMs = (day: string): number => Date.parse(day) + DAY_MS - nowMs;
+  if (lastDay === undefined || supportLeftMs(lastDay) > NOTICE_MS) return [];
   // Recommend only LTS versions (even numbers) with about a year of support left.
   const supported = [...END_OF_LIFE]
-    .filter(([other, day]) => other > major && other % 2 === 0 && leftMs(day) > 4 * NOTICE_MS)
+    .filter(([other, day]) => other > major && other % 2 === 0 && supportLeftMs(day) > 4 * NOTICE_MS)
     .map(([other]) => other);
   const problem =
-    leftMs(lastDay) > 0
+    supportLeftMs(lastDay) > 0
       ? `gets security fixes only until ${lastDay}`
       : `has had no security fixes since ${lastDay}`;
   const target = supported.length === 0 ? 'the current LTS version' : `Node.js ${supported.join(' or ')}`;

@@ -1,6 +1,6 @@
 /*
- * Hints about the next step of a change in progress: a new secret, a setting that needs a restart, an
- * upgrade.
+ * Hints about the next step of a change in progress: a new cluster secret, a setting that needs a restart, an
+ * upgrade. `answers` has the result of querying each node, and `up` the status of those that responded.
  */
 
 import { parseAddress } from '../../config/address.ts';
@@ -20,13 +20,15 @@ interface KeysVerdict {
   readonly warnings: readonly string[];
 }
 
-const NOTHING: KeysVerdict = { hints: [], warnings: [] };
-const NO_SECRET =
+const NO_FINDINGS: KeysVerdict = { hints: [], warnings: [] };
+const NO_FINGERPRINT = '';
+const NO_SECRET_HINT =
   'the cluster has no secret, so traffic between nodes is not encrypted. To create one: npx --no conclave secret new';
 
 /**
- * Whether a node has remote peers and no secret, but reports no warning about that. Version 0.3.0 behaves
- * this way. Earlier versions do not support secrets, and warn once they are upgraded.
+ * Whether a node has remote peers and no secret, but has no warning about that among its `alarms`. That is
+ * true of version 0.3.0, which reports `keys: null`. Earlier versions omit `keys`, and warn once they are
+ * upgraded.
  */
 const lacksSecretWarning = ({ keys, members, alarms }: NodeStatus): boolean =>
   keys === null &&
@@ -36,18 +38,20 @@ const lacksSecretWarning = ({ keys, members, alarms }: NodeStatus): boolean =>
     return host !== '' && host !== 'localhost' && !isLoopback(host);
   });
 
-/** Compares the secret files of the running nodes, by the fingerprint that each reports as `keys.file`. */
+/**
+ * Compares the secret files of the running nodes by their fingerprints, which the status calls `keys.file`.
+ */
 export function compareSecrets(up: readonly NodeStatus[]): KeysVerdict {
   const nodesByFingerprint = new Map<string, string[]>();
   for (const { node, keys } of up) {
-    const fingerprint = keys?.file ?? '';
+    const fingerprint = keys?.file ?? NO_FINGERPRINT;
     nodesByFingerprint.set(fingerprint, [...(nodesByFingerprint.get(fingerprint) ?? []), node]);
   }
   if (nodesByFingerprint.size > 1) return { hints: [], warnings: [secretMismatchText(nodesByFingerprint)] };
   const [keys] = up.map((status) => status.keys ?? null);
   if (keys === null || keys === undefined)
-    return up.some(lacksSecretWarning) ? { hints: [NO_SECRET], warnings: [] } : NOTHING;
-  if (!isChanging(keys)) return NOTHING;
+    return up.some(lacksSecretWarning) ? { hints: [NO_SECRET_HINT], warnings: [] } : NO_FINDINGS;
+  if (!isChanging(keys)) return NO_FINDINGS;
   return {
     hints: [
       'all running nodes have the new secret. To complete the change, run npx --no conclave secret finish',
@@ -56,16 +60,19 @@ export function compareSecrets(up: readonly NodeStatus[]): KeysVerdict {
   };
 }
 
-/** Whether the cluster is introducing or rotating its secret. */
+/**
+ * Whether the cluster is rotating its secret, or introducing one and still accepting (`taken`) nodes without
+ * it.
+ */
 const isChanging = ({ secrets, plainPeers }: KeysStatus): boolean => secrets > 1 || plainPeers === 'taken';
 
 function secretMismatchText(nodesByFingerprint: ReadonlyMap<string, readonly string[]>): string {
-  const without = nodesByFingerprint.get('') ?? [];
-  const others = [...nodesByFingerprint]
-    .filter(([fingerprint]) => fingerprint !== '')
+  const withoutSecret = nodesByFingerprint.get(NO_FINGERPRINT) ?? [];
+  const groupsWithSecret = [...nodesByFingerprint]
+    .filter(([fingerprint]) => fingerprint !== NO_FINGERPRINT)
     .map(([, nodes]) => joinWithAnd(nodes));
-  if (without.length > 0 && others.length === 1)
-    return `${joinWithAnd(without)} ${without.length === 1 ? 'has' : 'have'} no secret yet, but ${others.join()} ${others[0]?.includes(' and ') === true ? 'have' : 'has'} one. Copy cluster.config.json and cluster.secret.json there, and restart the node`;
+  if (withoutSecret.length > 0 && groupsWithSecret.length === 1)
+    return `${joinWithAnd(withoutSecret)} ${withoutSecret.length === 1 ? 'has' : 'have'} no secret yet, but ${groupsWithSecret.join()} ${groupsWithSecret[0]?.includes(' and ') === true ? 'have' : 'has'} one. Copy cluster.config.json and cluster.secret.json there, and restart the node`;
   return `cluster.secret.json differs between machines (${[...nodesByFingerprint.values()].map((nodes) => joinWithAnd(nodes)).join('; ')}). Copy the newest to the others; running nodes reload it`;
 }
 
@@ -75,7 +82,7 @@ function secretMismatchText(nodesByFingerprint: ReadonlyMap<string, readonly str
  */
 export function secretHints(answers: readonly NodeAnswer[]): readonly string[] {
   const rejecting = answers
-    .filter((it) => it.kind === 'down' && it.isUnproved === true)
+    .filter((answer) => answer.kind === 'down' && answer.isUnproved === true)
     .map(({ node }) => node);
   if (rejecting.length === 0) return [];
   const accepting = answers.filter(({ kind }) => kind === 'up').map(({ node }) => node);
@@ -99,14 +106,18 @@ export function restartHints(up: readonly NodeStatus[]): readonly string[] {
   }
   return [...nodesByReason].map(([why, nodes]) => {
     const [first = ''] = nodes;
-    const which = nodes.length === 1 ? first : `${joinWithAnd(nodes)}, one at a time`;
-    return `restart ${which}: ${why}. On the machine of ${first}: ${commandToRestart(first, up)}`;
+    const nodesText = nodes.length === 1 ? first : `${joinWithAnd(nodes)}, one at a time`;
+    return `restart ${nodesText}: ${why}. On the machine of ${first}: ${commandToRestart(first, up)}`;
   });
 }
 
+/**
+ * Describes how the configuration file (`inFile`) differs from the settings that the node runs with
+ * (`inForce`). Null means not set.
+ */
 function restartReason(waiting: readonly WaitingSetting[], node: string): string {
   const listed = waiting.slice(0, MAX_LISTED);
-  const others = waiting.length - listed.length;
+  const unlistedCount = waiting.length - listed.length;
   const shortKey = ({ key }: WaitingSetting): string =>
     key.startsWith(`${node}.`) ? key.slice(node.length + 1) : key;
   const added = listed.filter(({ inForce }) => inForce === null).map(shortKey);
@@ -121,7 +132,7 @@ function restartReason(waiting: readonly WaitingSetting[], node: string): string
         ? `${shortKey(setting)} was removed from the file`
         : `${shortKey(setting)} changed from ${inForce} to ${inFile}`;
     }),
-    ...(others === 0 ? [] : [`and ${others} more`]),
+    ...(unlistedCount === 0 ? [] : [`and ${unlistedCount} more`]),
   ].join('; ');
 }
 
@@ -132,15 +143,15 @@ function restartReason(waiting: readonly WaitingSetting[], node: string): string
 export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] {
   const members = membersOf(answers);
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
-  // Skip nodes that have just started, because they have not yet read the cluster's data format from their
-  // log.
-  const current = up.filter(({ incarnation }) => incarnation !== null);
-  if (current.length === 0) return [];
-  const formatInUse = Math.max(...current.map(({ versions }) => versions.writes));
+  // Skip nodes whose start is not in the log yet (no `incarnation`), because they may not know the data
+  // format.
+  const started = up.filter(({ incarnation }) => incarnation !== null);
+  if (started.length === 0) return [];
+  const formatInUse = Math.max(...started.map(({ versions }) => versions.writes));
   const newestFormat = Math.max(...up.map(({ versions }) => versions.highestReadable));
   if (members.length === 0 || newestFormat <= formatInUse) return [];
   const supportsNewest = (status: NodeStatus): boolean => status.versions.highestReadable === newestFormat;
-  const done = nodeIds(up.filter(supportsNewest));
+  const upgraded = nodeIds(up.filter(supportsNewest));
   const behind = nodeIds(up.filter((status) => !supportsNewest(status)));
   const down = members.map(({ id }) => id).filter((id) => !up.some(({ node }) => node === id));
   if (behind.length + down.length === 0)
@@ -148,7 +159,7 @@ export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] 
       `all nodes support data format ${newestFormat}, but still use format ${formatInUse}. To switch, run npx --no conclave upgrade`,
     ];
   const progress = [
-    `${joinWithAnd(done)} ${done.length === 1 ? 'supports' : 'support'} data format ${newestFormat}`,
+    `${joinWithAnd(upgraded)} ${upgraded.length === 1 ? 'supports' : 'support'} data format ${newestFormat}`,
     ...(behind.length === 0 ? [] : [`${joinWithAnd(behind)} ${behind.length === 1 ? 'does' : 'do'} not`]),
     ...(down.length === 0 ? [] : [`${joinWithAnd(down)} ${down.length === 1 ? 'is' : 'are'} down`]),
   ];

@@ -1,3 +1,8 @@
+/*
+ * `conclave status` prints one summary line, a table with a row for each node, and then hints and warnings.
+ * cluster-health.ts judges the cluster's health (the `Verdict`), and this file renders it.
+ */
+
 import { filesText } from '../../status/file-copies.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import { quorumOf } from '../../status/verdict.ts';
@@ -37,6 +42,10 @@ export const unreportedFaults = (
     answers.every((it) => it.kind === 'down' || !it.status.alarms.some((alarm) => alarm.includes(fault))),
   );
 
+/**
+ * COMMIT, APPLIED and LAST are log indexes. LAG is how far APPLIED is behind the cluster's highest COMMIT.
+ * CONN counts client connections, and HASH is the start of the state machine's hash.
+ */
 const HEADINGS = [
   'NODE',
   'ROLE',
@@ -57,13 +66,13 @@ const HASH_LENGTH = 8;
 
 /** Renders the summary line, a table of all nodes, and then hints and warnings. Pure. */
 export function renderStatus(answers: readonly NodeAnswer[], verdict: Verdict, paint: Colours): string {
-  const commit = Math.max(
+  const highestCommit = Math.max(
     0,
     ...answers.map((answer) => (answer.kind === 'up' ? answer.status.commitIndex : 0)),
   );
   const [head = '', ...body] = alignTable(
     HEADINGS,
-    answers.map((answer) => nodeRow(answer, commit)),
+    answers.map((answer) => nodeRow(answer, highestCommit)),
     NUMERIC_COLUMNS,
   );
   const state = overallState(answers, verdict);
@@ -103,9 +112,10 @@ function overallState(
 const storesFor = (leader: string | null, status: NodeStatus): boolean =>
   status.leader === leader && status.standing === 'voting' && !status.diskFull && !status.folderGone;
 
-function nodeRow(answer: NodeAnswer, commit: number): readonly string[] {
+function nodeRow(answer: NodeAnswer, highestCommit: number): readonly string[] {
   // A node that rejected this command's key did not report its status, so it may be healthy.
   const role = answer.kind === 'down' && answer.isUnproved === true ? 'unknown' : 'down';
+  // Dashes fill all columns except NODE, ROLE and NOTE.
   if (answer.kind === 'down') return [answer.node, role, ...HEADINGS.slice(3).map(() => '-'), answer.why];
   const { status } = answer;
   return [
@@ -116,7 +126,7 @@ function nodeRow(answer: NodeAnswer, commit: number): readonly string[] {
     String(status.commitIndex),
     String(status.appliedIndex),
     String(status.lastIndex),
-    String(Math.max(0, commit - status.appliedIndex)),
+    String(Math.max(0, highestCommit - status.appliedIndex)),
     String(status.connections),
     status.stateHash.slice(0, HASH_LENGTH) || '-',
     String(status.pid),
@@ -129,6 +139,7 @@ function noteOf(status: NodeStatus): string {
   const member = status.members.find(({ id }) => id === status.node);
   const { snapshot, ircConnections = 0 } = status;
   const { missing = 0, lost = 0 } = status.files ?? {};
+  // Of the uploaded files that this node lacks, the `lost` ones exist on no node and cannot be fetched.
   const pendingFiles = missing - lost;
   return [
     status.standing === 'recovering' ? 'recovering' : '',

@@ -24,6 +24,7 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
   const exported = await writeMattermost(
     {
       chat,
+      // Identifies this chat in the export, without revealing its secret.
       identity: createHash('sha256').update(`export ${chat.secret}`).digest('hex'),
       version: THIS_RELEASE.version,
       files: folder,
@@ -32,9 +33,9 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
     path,
   );
   const { people, rooms, messages, files, missing } = exported;
-  const shown = shellPath(path, process.cwd());
+  const shownPath = shellPath(path, process.cwd());
   printLines(
-    `${shown}: ${countWithNoun(people, 'person', 'people')}, ${countWithNoun(rooms, 'room')}, ${countWithNoun(messages, 'message')}, ${countWithNoun(files, 'file')}, in Mattermost's bulk import format.`,
+    `${shownPath}: ${countWithNoun(people, 'person', 'people')}, ${countWithNoun(rooms, 'room')}, ${countWithNoun(messages, 'message')}, ${countWithNoun(files, 'file')}, in Mattermost's bulk import format.`,
     'The file includes private messages. Protect it like a backup.',
   );
   if (missing > 0)

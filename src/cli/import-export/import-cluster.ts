@@ -1,3 +1,11 @@
+/*
+ * The cluster's side of `conclave import`. `ImportCluster` calls the nodes' import API, and retries through
+ * failures. The functions at the end write `welcome.csv`, which gives the operator each new account's
+ * one-time password.
+ * An `Archive` is the opened export of another chat. An origin is the ID that something had there: the source
+ * chat itself, one of its people, or one of its conversations.
+ */
+
 import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -52,7 +60,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   readonly #origin: string;
   readonly #archive: Archive | null;
   /** Null if files that the export only links to are not downloaded. */
-  readonly #links: LinkedFiles | null;
+  readonly #linkedFiles: LinkedFiles | null;
   readonly #nodes: readonly string[];
   readonly #credentials: readonly Credentials[];
   readonly #connections = new ConnectionPool();
@@ -72,7 +80,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   ) {
     this.#origin = typeof from === 'string' ? from : from.origin;
     this.#archive = typeof from === 'string' ? null : from;
-    this.#links = downloadsFiles ? new LinkedFiles() : null;
+    this.#linkedFiles = downloadsFiles ? new LinkedFiles() : null;
     this.#nodes = nodes;
     this.#credentials = credentials;
   }
@@ -112,7 +120,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
    */
   async createAccounts(
     people: readonly PlannedPerson[],
-    from: string,
+    chatOrigin: string,
     onProgress: (people: number) => void,
   ): Promise<void> {
     const facts = await this.readFacts();
@@ -124,6 +132,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
         const secret = oneTimeSecret();
         batch.push({
           origin: originOf(this.#archive ?? { origin: this.#origin }, source),
+          // Account 0 asks for a new account. `forMs` is how long its one-time password is valid.
           account: status === 'same' ? (accounts.get(name) ?? 0) : 0,
           name,
           displayName: displayNameOf(source),
@@ -140,7 +149,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
         onProgress(this.accountsCreated);
       }
       if (rows.length > 0) this.welcomeFile = await writeWelcome(rows, '.');
-      await this.#request('/import/people', { from, people: batch });
+      await this.#request('/import/people', { from: chatOrigin, people: batch });
     }
   }
 
@@ -180,8 +189,8 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   }
 
   /**
-   * Fetches the times and events of the lines that a conversation already has, from all pages of
-   * `GET /import/lines`.
+   * Fetches the times and events of the lines (messages and events) that a conversation already has, from all
+   * pages of `GET /import/lines`.
    */
   async linesOf(origin: string): Promise<Omit<ImportedLines, 'next'>> {
     const pages: ImportedLines[] = [];
@@ -199,10 +208,12 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   async importBatch(batch: Batch): Promise<BatchResult> {
     const answer = (await this.#request('/import', { ...batch })) as ImportAnswer;
     if (answer.code === 'done') return { kind: 'done', lastMs: answer.lastMs };
+    // The caller handles these two refusals: the conversation already exists, or history has no space left.
     if (answer.why === 'taken' || answer.why === 'full') return { kind: answer.why };
     throw new CliError(`the cluster rejected a part of the import: ${answer.message}`);
   }
 
+  /** Takes away rights that members have lost in the source chat since an earlier import. */
   async revoke(revocation: Revocation): Promise<void> {
     await this.#request('/import/revoke', { ...revocation });
   }
@@ -215,8 +226,10 @@ export class ImportCluster implements ImportTarget, RightsTarget {
    * Removes these imported conversations, unless they have been posted to since. Returns how many were
    * removed.
    */
-  async undo(from: string, origins: readonly string[]): Promise<number> {
-    const { count } = (await this.#request('/import/undo', { from, origins })) as { readonly count: number };
+  async undo(chatOrigin: string, origins: readonly string[]): Promise<number> {
+    const { count } = (await this.#request('/import/undo', { from: chatOrigin, origins })) as {
+      readonly count: number;
+    };
     return count;
   }
 
@@ -225,10 +238,11 @@ export class ImportCluster implements ImportTarget, RightsTarget {
    * file.
    */
   async upload(file: ArchiveFile, account: number): Promise<UploadedFile | null> {
-    if (file.bytes > this.#maxFileBytes || (this.#links === null && file.from === 'web')) return null;
+    if (file.bytes > this.#maxFileBytes || (this.#linkedFiles === null && file.from === 'web')) return null;
     const id = createHash('sha256').update(`${this.#origin} ${file.id}`).digest('hex').slice(0, 32);
-    const untilMs = performance.now() + RETRY_FOR_MS;
+    const deadlineMs = performance.now() + RETRY_FOR_MS;
     for (let readFailures = 0; readFailures < MAX_READ_FAILURES;) {
+      // An upload ticket is a signed token that permits one upload.
       const { ticket: uploadTicket } = (await this.#request('/import/ticket', { id, account })) as {
         readonly ticket: string;
       };
@@ -239,7 +253,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
       if (result !== null && result.status !== UNAVAILABLE) return result.file;
       // Either reading the file failed, or the node did.
       if (body.errored !== null) readFailures += 1;
-      else if (performance.now() > untilMs)
+      else if (performance.now() > deadlineMs)
         throw new CliError(`the cluster has accepted no file for two minutes. ${RESUME_ADVICE}`);
       this.#nodeIndex += 1;
       await sleep(RETRY_DELAY_MS);
@@ -247,8 +261,11 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     return null;
   }
 
+  /**
+   * Opens a file in the export, or downloads one that the export only links to; null if it is not available.
+   */
   async #open(file: ArchiveFile): Promise<Readable | null> {
-    if (file.from === 'web') return (await this.#links?.open(file.at, this.#maxFileBytes)) ?? null;
+    if (file.from === 'web') return (await this.#linkedFiles?.open(file.at, this.#maxFileBytes)) ?? null;
     return (await this.#archive?.openFile(file)) as Readable;
   }
 
@@ -262,7 +279,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
    * safe.
    */
   async #request(path: string, body?: Readonly<Record<string, unknown>>): Promise<unknown> {
-    const untilMs = performance.now() + RETRY_FOR_MS;
+    const deadlineMs = performance.now() + RETRY_FOR_MS;
     for (;;) {
       const outcome = await this.#requestOnce(path, body);
       // A string is a network error. Return a success or a refusal that has a reason code, retry 403 and 5xx,
@@ -273,7 +290,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
         if (outcome.status < 500 && outcome.status !== 403)
           throw new CliError(String((outcome.json() as { message?: unknown }).message));
       }
-      if (performance.now() > untilMs)
+      if (performance.now() > deadlineMs)
         throw new CliError(
           `the cluster has accepted nothing for two minutes${typeof outcome === 'string' ? ` (${outcome})` : ''}. ${RESUME_ADVICE}`,
         );
@@ -282,6 +299,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     }
   }
 
+  /** Returns the reply, or the text of a network error. */
   async #requestOnce(path: string, body?: Readonly<Record<string, unknown>>): Promise<HttpReply | string> {
     const method = body === undefined ? 'GET' : 'POST';
     const credentials = this.#credentials;
@@ -347,9 +365,9 @@ export async function writeWelcome(rows: readonly string[], folder: string): Pro
     const name = number === 1 ? 'welcome.csv' : `welcome-${number}.csv`;
     const path = join(folder, name);
     const bytes = await readFile(path).catch(() => Buffer.alloc(0));
-    const before = bytes.toString().replace(BYTE_ORDER_MARK, '');
-    if (existsSync(path) && !(isUtf8(bytes) && before.split(/\r?\n/, 1)[0] === WELCOME_HEADINGS)) continue;
-    await writeFile(`${path}.part`, BYTE_ORDER_MARK + welcomeText(before, rows), {
+    const oldText = bytes.toString().replace(BYTE_ORDER_MARK, '');
+    if (existsSync(path) && !(isUtf8(bytes) && oldText.split(/\r?\n/, 1)[0] === WELCOME_HEADINGS)) continue;
+    await writeFile(`${path}.part`, BYTE_ORDER_MARK + welcomeText(oldText, rows), {
       mode: 0o600,
       flush: true,
     });
@@ -365,13 +383,13 @@ const ACCOUNT_IN_ROW = /,([\w.-]+),[a-z0-9]{4}-[a-z0-9]{4}-[a-z0-9]{4},[^,]*$/;
  * Returns the file's text with these rows added. They replace rows that an interrupted import left for the
  * same accounts.
  */
-export function welcomeText(before: string, rows: readonly string[]): string {
+export function welcomeText(oldText: string, rows: readonly string[]): string {
   const accountIn = (row: string): string | undefined => ACCOUNT_IN_ROW.exec(row)?.[1];
   const accounts = new Set(rows.map(accountIn));
-  const kept = before
+  const otherRows = oldText
     .split(/\r?\n/)
     .filter((row) => row !== '' && row !== WELCOME_HEADINGS && !accounts.has(accountIn(row)));
-  return `${[WELCOME_HEADINGS, ...kept, ...rows].join('\n')}\n`;
+  return `${[WELCOME_HEADINGS, ...otherRows, ...rows].join('\n')}\n`;
 }
 
 /**
@@ -379,6 +397,7 @@ export function welcomeText(before: string, rows: readonly string[]): string {
  * commas or at semicolons.
  */
 export function csvField(text: string): string {
-  const plain = visibleText(text).replaceAll(/(^|;)(?=[ "]*[=+@-])/g, "$1'");
-  return /[",;]/.test(plain) ? `"${plain.replaceAll('"', '""')}"` : plain;
+  // Put `'` before a cell that starts with `=`, `+`, `@` or `-`.
+  const escaped = visibleText(text).replaceAll(/(^|;)(?=[ "]*[=+@-])/g, "$1'");
+  return /[",;]/.test(escaped) ? `"${escaped.replaceAll('"', '""')}"` : escaped;
 }

@@ -1,6 +1,11 @@
 /*
- * `conclave import` reads an export of Slack or Mattermost, and compares it with the cluster's existing
- * accounts, rooms and limits (`ImportFacts`). It then prints a report, or with `--yes` runs the import.
+ * `conclave import` imports an export of Slack or Mattermost. Its steps are:
+ * 1. Open the export (`Archive`), and fetch the cluster's accounts, rooms and limits (`ImportFacts`).
+ * 2. Decide which account and room each person and channel becomes (`Plan`).
+ * 3. Read all messages once (`Survey`), and compare them with any earlier import (`Differences`).
+ * 4. Print a report, or with `--yes` run the import.
+ * `--restrict` instead removes access that the export does not grant, and `--undo` removes an import. An
+ * origin is the ID that a chat or conversation had in its export.
  */
 
 import { accessReport, type Differences } from '../../import-export/access-report.ts';
@@ -40,7 +45,10 @@ import { ImportCluster, WELCOME_DAYS } from './import-cluster.ts';
 import { deleteTemporaryAccounts, restrictRooms } from './restrict-rooms.ts';
 import { undoImport } from './undo-import.ts';
 
-/** The command's options. `same`, `guests` and `restrict` are comma-separated names. */
+/**
+ * The command's options. `same`, `guests` and `restrict` are comma-separated names: of accounts that belong
+ * to the same people as in the export, of its guests who get an account, and of rooms to restrict.
+ */
 export interface ImportOptions extends ClusterOptions {
   readonly yes?: boolean;
   readonly same?: string;
@@ -73,11 +81,14 @@ export async function importCommand(file: string, options: ImportOptions): Promi
   if (options.undo === true)
     return undoImport(file, options, options.readMb * MEGABYTE, followUpCommands(file, options));
   // A string is the reason why no cluster responded. A dry run works without one.
-  const answer = await fetchImportFacts(options);
-  const facts = typeof answer === 'string' ? null : answer;
-  const reason = typeof answer === 'string' ? answer.replace(/^nothing was done: /, '') : IMPORTS_UNSUPPORTED;
+  const fetched = await fetchImportFacts(options);
+  const facts = typeof fetched === 'string' ? null : fetched;
+  const reason =
+    typeof fetched === 'string' ? fetched.replace(/^nothing was done: /, '') : IMPORTS_UNSUPPORTED;
+  // `takes` says whether the cluster's version supports imports.
   if ((options.yes === true || options.restrict !== undefined) && facts?.takes !== true)
     throw new CliError(`nothing was imported: ${reason}`);
+  // Match an earlier import: reuse its origin, and detect usernames that now belong to someone else.
   const opened = withEarlierOrigin(await openArchive(file, options.readMb * MEGABYTE), facts ?? NO_FACTS);
   const archive = withReusedNames(opened, facts ?? NO_FACTS, splitNames(options.same ?? ''));
   let cluster: ImportCluster | null = null;
@@ -116,8 +127,8 @@ const splitNames = (list: string): readonly string[] =>
     .filter((name) => name !== '');
 
 function choicesOf({ people }: Archive, { same, guests = '', takeNames }: ImportOptions): Choices {
-  const known = new Set(['all', ...people.map(({ name }) => name.toLowerCase())]);
-  const unknown = splitNames(guests).filter((name) => !known.has(name.toLowerCase()));
+  const knownNames = new Set(['all', ...people.map(({ name }) => name.toLowerCase())]);
+  const unknown = splitNames(guests).filter((name) => !knownNames.has(name.toLowerCase()));
   if (unknown.length > 0) throw new CliError(`--guests: the export has nobody called ${unknown.join(', ')}.`);
   return {
     samePersonNames: same === undefined ? null : splitNames(same),
@@ -142,11 +153,11 @@ function followUpCommands(file: string, options: ImportOptions): CommandFormatte
   ].join('');
   const path = shellQuote(file.startsWith('-') ? `./${file}` : file);
   return {
-    cluster: (words, argument) =>
+    cluster: (subcommand, argument) =>
       argument?.startsWith('-') === true
-        ? `npx --no conclave ${words}${target} -- ${argument}`
-        : `npx --no conclave ${words}${argument === undefined ? '' : ` ${argument}`}${target}`,
-    importAgain: (more) => `npx --no conclave import ${path}${target}${choices} ${more}`,
+        ? `npx --no conclave ${subcommand}${target} -- ${argument}`
+        : `npx --no conclave ${subcommand}${argument === undefined ? '' : ` ${argument}`}${target}`,
+    importAgain: (extraFlags) => `npx --no conclave import ${path}${target}${choices} ${extraFlags}`,
   };
 }
 
@@ -175,8 +186,9 @@ const reportLines = (
 
 async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFacts): Promise<void> {
   const { archive, plan, options, commands } = job;
-  const isUndecided = plan.ambiguousNames.length > 0 && options.same === undefined;
-  if (options.yes === true && isUndecided)
+  // Where a name exists both here and in the export, `--same` must say whether it is the same person.
+  const needsSameOption = plan.ambiguousNames.length > 0 && options.same === undefined;
+  if (options.yes === true && needsSameOption)
     throw new CliError(`nothing was imported. ${sameNamePrompt(plan)}`);
   await withSurvey(job, async (surveyed) => {
     const lostRights =
@@ -200,7 +212,7 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
       joined: await membersJoinedSinceImport(cluster, review),
     };
     if (options.yes !== true) {
-      const howToImport = isUndecided
+      const howToImport = needsSameOption
         ? `To import them as different people: ${commands.importAgain('--same nobody --yes')}`
         : `To import: ${commands.importAgain('--yes')}`;
       const next = facts.takes ? howToImport : `Note that ${IMPORTS_UNSUPPORTED}`;
@@ -259,13 +271,17 @@ async function runImport(
  */
 function summaryLines(
   result: ImportResult,
-  all: readonly Gap[],
+  allGaps: readonly Gap[],
   { accountsCreated: accounts, welcomeFile }: ImportCluster,
 ): readonly string[] {
-  const gaps = all.filter(({ reason }) => reason !== 'late');
-  const sum = (some: readonly Gap[]): number => some.reduce((total, { count }) => total + count, 0);
+  // `late` messages were imported after all, only out of order.
+  const gaps = allGaps.filter(({ reason }) => reason !== 'late');
+  const sum = (group: readonly Gap[]): number => group.reduce((total, { count }) => total + count, 0);
+  // Messages older than the last imported one were skipped as duplicates, although some are missing here.
   const present = result.alreadyImported - sum(gaps.filter(({ reason }) => reason === 'older'));
-  const reported = new Set(gaps.map(({ room }) => (/^#[^~]+$/.test(room) ? room : 'a private conversation')));
+  // Only rooms are named. Direct messages have no `#`, and the name of a group conversation contains `~`.
+  const gapRooms = new Set(gaps.map(({ room }) => (/^#[^~]+$/.test(room) ? room : 'a private conversation')));
+  // Each sentence is printed only if its count is above zero.
   const lines: readonly (readonly [count: number, text: string])[] = [
     [1, `Imported ${countWithNoun(result.lines, 'message')}.`],
     [present, `${countWithNoun(present, 'message was', 'messages were')} already here.`],
@@ -290,7 +306,7 @@ function summaryLines(
   return [
     ...lines.filter(([count]) => count > 0).map(([, text]) => text),
     ...result.changedRooms
-      .filter((room) => !reported.has(room))
+      .filter((room) => !gapRooms.has(room))
       .map(
         (room) =>
           `Some messages were not added to ${room}: somebody posted there during the import, or their times are in the future.`,
@@ -316,14 +332,15 @@ async function restrict({ archive, plan, options, commands }: Job, cluster: Impo
     throw new CliError(
       `--restrict takes rooms that were imported from this export${unknown.length > 0 ? `, which ${unknown.join(', ')} was not` : ''}.`,
     );
-  const roomsWithExcessAccess = (now: ImportFacts) => {
-    const { exposures, vanished, isIncomplete } = reviewAccess(archive, plan, now);
+  const roomsWithExcessAccess = (currentFacts: ImportFacts) => {
+    const { exposures, vanished, isIncomplete } = reviewAccess(archive, plan, currentFacts);
     if (isIncomplete) throw new CliError('--restrict needs this version on all nodes. Upgrade them first.');
     return [...exposures, ...vanished].filter(({ room }) => names.includes(room.name.toLowerCase()));
   };
   const before = roomsWithExcessAccess(facts);
   if (before.length === 0) printLines('These rooms already allow no more than the export does.');
   else await restrictRooms(cluster, before, options);
+  // Check again, to report what has changed and warn about what is left.
   const after = new Map(roomsWithExcessAccess(await cluster.readFacts()).map((it) => [it.room.origin, it]));
   for (const { room, isOpen, isWritable, outsiders } of before) {
     const remaining = after.get(room.origin);

@@ -1,3 +1,8 @@
+/*
+ * A Slack export has links to its files instead of their content. This downloads them, with retries. The
+ * links are untrusted input, so only Slack's own hosts are contacted, even after a redirect.
+ */
+
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CliError } from '../output.ts';
@@ -42,14 +47,14 @@ export class LinkedFiles {
    * @throws {CliError} if the server stays unavailable, which does not mean that the file is missing.
    */
   async open(link: string, maxBytes: number): Promise<Readable | null> {
-    for (let tries = 1; ; tries += 1) {
-      const download = await this.#follow(link).catch((error: Error) => error);
+    for (let attempt = 1; ; attempt += 1) {
+      const download = await this.#fetchWithRedirects(link).catch((error: Error) => error);
       if (download === null) return null;
       const isUnavailable =
         download instanceof Error || download.response.status === 429 || download.response.status >= 500;
       if (!isUnavailable) return bodyStream(download, maxBytes);
       if (!(download instanceof Error)) download.abort();
-      if (tries === MAX_TRIES) {
+      if (attempt === MAX_TRIES) {
         const why =
           download instanceof Error ? errorText(download) : `answers with status ${download.response.status}`;
         throw new CliError(
@@ -59,7 +64,7 @@ export class LinkedFiles {
       const retryAfterMs =
         download instanceof Error ? 0 : 1_000 * Number(download.response.headers.get('retry-after'));
       await sleep(
-        Math.min(MAX_RETRY_DELAY_MS, retryAfterMs || this.#options.retryDelayMs * 2 ** (tries - 1)),
+        Math.min(MAX_RETRY_DELAY_MS, retryAfterMs || this.#options.retryDelayMs * 2 ** (attempt - 1)),
       );
     }
   }
@@ -67,22 +72,23 @@ export class LinkedFiles {
   /**
    * Fetches a link, following redirects. Returns null for an invalid or untrusted URL, or too many redirects.
    */
-  async #follow(link: string): Promise<Download | null> {
+  async #fetchWithRedirects(link: string): Promise<Download | null> {
     let url = parseUrl(link);
     for (let hops = 0; hops <= MAX_REDIRECTS; hops += 1) {
       if (url === null || !this.#options.isTrusted(url)) return null;
       const download = await startDownload(url, this.#options.idleTimeoutMs);
-      const to = download.response.headers.get('location');
-      if (download.response.status < 300 || download.response.status >= 400 || to === null) return download;
+      const location = download.response.headers.get('location');
+      if (download.response.status < 300 || download.response.status >= 400 || location === null)
+        return download;
       download.abort();
-      url = parseUrl(to, url);
+      url = parseUrl(location, url);
     }
     return null;
   }
 }
 
-const parseUrl = (link: string, from?: URL): URL | null =>
-  URL.canParse(link, from) ? new URL(link, from) : null;
+const parseUrl = (link: string, base?: URL): URL | null =>
+  URL.canParse(link, base) ? new URL(link, base) : null;
 
 interface Download {
   readonly response: Response;

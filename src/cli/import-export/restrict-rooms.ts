@@ -9,13 +9,15 @@ import { CliError, EXIT } from '../output.ts';
 import { onStopSignals } from '../process-end.ts';
 import type { ImportCluster } from './import-cluster.ts';
 
-/** The prefix of the `origin` field that marks temporary accounts. */
+/** An imported account's `origin` is its ID in the export. This prefix marks a temporary account instead. */
 const TEMPORARY_ORIGIN = 'temporary restrict';
 const GIVE_UP_AFTER_MS = 30_000;
 
 /**
- * Makes rooms invitation-only, archives them, and removes outsiders, as each `Exposure` requires. Only a room
- * operator can do that, so a temporary account joins each room with that rank. Members see its actions. It
+ * Takes away the access that imported rooms allow beyond what their export does. Each `Exposure` lists that
+ * excess: the room is open to all, is writable, or has outsiders (members that the export lacks).
+ * Only a room operator (a moderator) can change this, so a temporary account joins each room with that rank,
+ * and sends the chat protocol's commands, whose fields are separated by `|`. Members see its actions. It
  * cannot remove the owner or another room operator.
  * @throws {CliError} if the cluster cannot be reached.
  */
@@ -44,6 +46,7 @@ export async function restrictRooms(
     for (const { room, access, isOpen, isWritable, outsiders } of rooms) {
       await addMembers(cluster, room, [{ account, rank: 'operator' }]);
       if (isOpen) await client.command(`room|${room.name}|entry|invited`);
+      // An outsider who is only invited loses the invitation (rank `none`). A member is removed.
       for (const outsider of outsiders)
         await client.command(
           access.invited.includes(outsider.account)

@@ -1,3 +1,8 @@
+/*
+ * Undoes an import. An origin is the ID that something had in the export. A conversation's origin starts with
+ * that of its source chat, followed by a space, which is how an import's conversations are found.
+ */
+
 import { existsSync } from 'node:fs';
 import { withEarlierOrigin, workspaceOf } from '../../import-export/earlier-import.ts';
 import { countWithNoun, section, truncatedList, type CommandFormatter } from '../../import-export/report.ts';
@@ -19,40 +24,40 @@ const BATCH_SIZE = 100;
 export async function undoImport(
   file: string,
   options: ClusterOptions & { readonly yes?: boolean },
-  readBytes: number,
+  maxReadBytes: number,
   commands: CommandFormatter,
 ): Promise<number> {
-  const archive = existsSync(file) ? await openArchive(file, readBytes) : null;
+  const archive = existsSync(file) ? await openArchive(file, maxReadBytes) : null;
   await archive?.close();
   const cluster = await ImportCluster.connect(archive?.origin ?? file, options);
   try {
     const facts = await cluster.readFacts();
-    const from = archive === null ? file : withEarlierOrigin(archive, facts).origin;
-    const { toRemove, toKeep } = importedRooms(from, facts);
+    const chatOrigin = archive === null ? file : withEarlierOrigin(archive, facts).origin;
+    const { toRemove, toKeep } = importedRooms(chatOrigin, facts);
     if (toRemove.length + toKeep.length === 0) throw notImportedError(file, facts);
-    const lines = toRemove.reduce((sum, room) => sum + room.lines, 0);
-    const kept =
+    const messageCount = toRemove.reduce((sum, room) => sum + room.lines, 0);
+    const keptText =
       toKeep.length === 0
         ? []
         : [`${describeRooms(toKeep)}, because somebody has posted there since the import.`];
     if (options.yes === true) {
-      const count = await removeAll(cluster, from, toRemove);
+      const count = await removeAll(cluster, chatOrigin, toRemove);
       printLines(
         `Removed ${countWithNoun(count, 'imported conversation')}.`,
-        ...kept.map((it) => `Kept ${it}`),
+        ...keptText.map((text) => `Kept ${text}`),
       );
       return EXIT.ok;
     }
     printLines(
-      `${from} was imported here.`,
+      `${chatOrigin} was imported here.`,
       '',
       ...section('removes', [
         toRemove.length === 0
           ? 'nothing'
-          : `${describeRooms(toRemove)}, with ${countWithNoun(lines, 'message')}`,
+          : `${describeRooms(toRemove)}, with ${countWithNoun(messageCount, 'message')}`,
       ]),
       ...section('keeps', [
-        ...kept,
+        ...keptText,
         `All accounts. To delete one: ${commands.cluster('people delete NAME')}`,
       ]),
       '',
@@ -70,7 +75,7 @@ export async function undoImport(
  */
 async function removeAll(
   cluster: ImportCluster,
-  from: string,
+  chatOrigin: string,
   toRemove: readonly KnownRoom[],
 ): Promise<number> {
   let count = 0;
@@ -79,10 +84,10 @@ async function removeAll(
   while (remaining.length > 0) {
     for (let start = 0; start < remaining.length; start += BATCH_SIZE)
       count += await cluster.undo(
-        from,
+        chatOrigin,
         remaining.slice(start, start + BATCH_SIZE).map(({ origin }) => origin),
       );
-    remaining = importedRooms(from, await cluster.readFacts()).toRemove;
+    remaining = importedRooms(chatOrigin, await cluster.readFacts()).toRemove;
     const remainingLines = remaining.reduce((sum, room) => sum + room.lines, 0);
     // Stop if a round removed nothing.
     if (remainingLines >= previousLines) break;
@@ -97,26 +102,27 @@ interface ImportedRooms {
   readonly toKeep: readonly KnownRoom[];
 }
 
-function importedRooms(from: string, { rooms }: ImportFacts): ImportedRooms {
-  const imported = rooms.filter(({ origin }) => origin.startsWith(`${from} `));
-  const isUnchanged = ({ lastMs, broughtMs }: KnownRoom): boolean => lastMs === broughtMs;
+function importedRooms(chatOrigin: string, { rooms }: ImportFacts): ImportedRooms {
+  const imported = rooms.filter(({ origin }) => origin.startsWith(`${chatOrigin} `));
+  const isUnchanged = ({ lastMs: lastMessageMs, broughtMs: lastImportedMs }: KnownRoom): boolean =>
+    lastMessageMs === lastImportedMs;
   return { toRemove: imported.filter(isUnchanged), toKeep: imported.filter((room) => !isUnchanged(room)) };
 }
 
 function notImportedError(file: string, { rooms }: ImportFacts): CliError {
-  const all = new Set(rooms.flatMap(({ origin }) => (origin === '' ? [] : [workspaceOf(origin)])));
-  const known = Array.from(all, (it) => `"${it}"`).join(' and ');
+  const chatOrigins = new Set(rooms.flatMap(({ origin }) => (origin === '' ? [] : [workspaceOf(origin)])));
+  const quoted = Array.from(chatOrigins, (origin) => `"${origin}"`).join(' and ');
   return new CliError(
-    `nothing was imported from ${file}.${all.size === 0 ? '' : ` Earlier imports: ${known}. If the export is gone, pass one of these instead of the file.`}`,
+    `nothing was imported from ${file}.${chatOrigins.size === 0 ? '' : ` Earlier imports: ${quoted}. If the export is gone, pass one of these instead of the file.`}`,
   );
 }
 
 function describeRooms(rooms: readonly KnownRoom[]): string {
   // Direct messages have no name, and the name of a group conversation contains `~`.
-  const named = rooms.flatMap(({ name }) => (name === '' || name.includes('~') ? [] : [name]));
-  const others = rooms.length - named.length;
+  const roomNames = rooms.flatMap(({ name }) => (name === '' || name.includes('~') ? [] : [name]));
+  const unnamedCount = rooms.length - roomNames.length;
   return [
-    ...(named.length > 0 ? [truncatedList(named)] : []),
-    ...(others > 0 ? [countWithNoun(others, 'private conversation')] : []),
+    ...(roomNames.length > 0 ? [truncatedList(roomNames)] : []),
+    ...(unnamedCount > 0 ? [countWithNoun(unnamedCount, 'private conversation')] : []),
   ].join(', and ');
 }

@@ -1,3 +1,9 @@
+/*
+ * `conclave bench` measures a running cluster with a closed loop: it keeps a fixed number of messages in
+ * flight, and sends a new one for each reply. The file has the command, then the loop (`runClosedLoop`), then
+ * its statistics. chat-load.ts provides the connections and the senders.
+ */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ChatLoad, LoadSender, type SenderConnection } from './chat-load.ts';
 import { configFilePath, loadConfig } from '../../config/load-config.ts';
@@ -62,19 +68,20 @@ export async function benchCommand(options: BenchOptions): Promise<number> {
 async function nodesToLoad(config: ClusterConfig, options: BenchOptions): Promise<readonly NodeConfig[]> {
   const credentials = readerCredentials(options);
   const answers = await Promise.all(config.nodes.map(({ id, http }) => queryNode(id, http, credentials)));
-  const { leader, line } = judgeCluster(answers);
-  const index = config.nodes.findIndex(({ id }) => id === leader);
-  if (index === -1)
-    throw new CliError(`the cluster in ${config.file} is not ready for a benchmark: ${line}.`);
-  const nodes = [...config.nodes.slice(index), ...config.nodes.slice(0, index)];
+  const { leader, line: summary } = judgeCluster(answers);
+  const leaderIndex = config.nodes.findIndex(({ id }) => id === leader);
+  if (leaderIndex === -1)
+    throw new CliError(`the cluster in ${config.file} is not ready for a benchmark: ${summary}.`);
+  const nodes = [...config.nodes.slice(leaderIndex), ...config.nodes.slice(0, leaderIndex)];
   return options.spread === true ? nodes : nodes.slice(0, 1);
 }
 
-function formatResult(result: LoadResult, prefix: string): string {
+function formatResult(result: LoadResult, accountPrefix: string): string {
   const { inFlight, connections, rate, acknowledged, pushed, refused, unanswered } = result;
   const formatQuantiles = ({ p50, p99, p999 }: typeof acknowledged): string =>
     `p50 ${p50.toFixed(2)}, p99 ${p99.toFixed(2)}, p99.9 ${p999.toFixed(2)} ms`;
   const messages = `${result.acknowledgedInAll} messages`;
+  // Without online recipients (`pushed` is null), the messages stay in their mailboxes.
   const leftBehind =
     pushed === null ? `${messages} for them` : `${messages} between them where history is kept`;
   return [
@@ -83,7 +90,7 @@ function formatResult(result: LoadResult, prefix: string): string {
     ...(pushed === null ? [] : [`latency to the recipient: ${formatQuantiles(pushed)}`]),
     ...(refused === 0 ? [] : [`${refused} were refused. Check whether the cluster has reached a limit.`]),
     ...(unanswered === 0 ? [] : [`${unanswered} were never answered`]),
-    `left in the cluster: the benchmark accounts, whose names start with ${prefix}, and ${leftBehind}`,
+    `left in the cluster: the benchmark accounts, whose names start with ${accountPrefix}, and ${leftBehind}`,
   ].join('\n');
 }
 
@@ -146,6 +153,7 @@ export async function runClosedLoop(plan: LoadPlan): Promise<LoadResult> {
       senders.push(
         new LoadSender(await plan.open(index), Math.ceil(plan.inFlight / connections), statistics),
       );
+    // Split the messages in flight as evenly as possible among the connections.
     const shares = senders.map((_, index) => Math.floor((plan.inFlight + index) / connections));
     senders.forEach((sender, index) => sender.send(shares[index] ?? 0));
     await wait(plan.warmMs);
@@ -194,10 +202,10 @@ class RunStatistics {
     return (performance.now() - this.#beganAtMs) / 1_000;
   }
 
-  onReply(meaning: 'acknowledged' | 'refused', sentAtMs: number, atMs: number): void {
-    if (meaning === 'acknowledged') this.acknowledgedInAll += 1;
+  onReply(outcome: 'acknowledged' | 'refused', sentAtMs: number, atMs: number): void {
+    if (outcome === 'acknowledged') this.acknowledgedInAll += 1;
     if (!this.#measuring) return;
-    if (meaning === 'acknowledged') this.acknowledged.add(atMs - sentAtMs);
+    if (outcome === 'acknowledged') this.acknowledged.add(atMs - sentAtMs);
     else this.refused += 1;
   }
 
@@ -206,10 +214,10 @@ class RunStatistics {
   }
 }
 
-async function waitForReplies(senders: readonly LoadSender[], withinMs: number): Promise<void> {
-  const untilMs = performance.now() + withinMs;
-  const isOpen = (sender: LoadSender): boolean => !sender.isClosed && sender.outstanding > 0;
-  while (senders.some(isOpen) && performance.now() < untilMs) await sleep(POLL_EVERY_MS);
+async function waitForReplies(senders: readonly LoadSender[], timeoutMs: number): Promise<void> {
+  const deadlineMs = performance.now() + timeoutMs;
+  const isWaiting = (sender: LoadSender): boolean => !sender.isClosed && sender.outstanding > 0;
+  while (senders.some(isWaiting) && performance.now() < deadlineMs) await sleep(POLL_EVERY_MS);
 }
 
 function quantilesOf(latencies: Latencies): Quantiles {
@@ -226,7 +234,7 @@ const INITIAL_CAPACITY = 65_536;
 
 /** Latencies in milliseconds. Every sample is kept, so quantiles are exact. */
 export class Latencies {
-  #ms = new Float32Array(INITIAL_CAPACITY);
+  #samplesMs = new Float32Array(INITIAL_CAPACITY);
   #count = 0;
   #sorted = true;
 
@@ -235,12 +243,12 @@ export class Latencies {
   }
 
   add(ms: number): void {
-    if (this.#count === this.#ms.length) {
-      const larger = new Float32Array(2 * this.#ms.length);
-      larger.set(this.#ms);
-      this.#ms = larger;
+    if (this.#count === this.#samplesMs.length) {
+      const larger = new Float32Array(2 * this.#samplesMs.length);
+      larger.set(this.#samplesMs);
+      this.#samplesMs = larger;
     }
-    this.#ms[this.#count] = ms;
+    this.#samplesMs[this.#count] = ms;
     this.#count += 1;
     this.#sorted = false;
   }
@@ -248,9 +256,9 @@ export class Latencies {
   /** Returns the latency at quantile `q` (0 to 1), in milliseconds. NaN if there are no samples. */
   quantile(q: number): number {
     if (this.#count === 0) return Number.NaN;
-    if (!this.#sorted) this.#ms.subarray(0, this.#count).sort();
+    if (!this.#sorted) this.#samplesMs.subarray(0, this.#count).sort();
     this.#sorted = true;
     const index = Math.min(this.#count - 1, Math.max(0, Math.ceil(q * this.#count) - 1));
-    return this.#ms[index] ?? Number.NaN;
+    return this.#samplesMs[index] ?? Number.NaN;
   }
 }

@@ -1,6 +1,9 @@
 /*
- * The local web server of `conclave up`. It serves the cluster page, relays the event streams of all nodes to
- * it, and runs the actions of its buttons, such as killing or pausing a node.
+ * The local web server of `conclave up`. It serves the cluster page, and runs the actions of its buttons,
+ * such as killing or pausing a node. The buttons need a session, which the page gets for the token in a
+ * one-time link that `up` prints.
+ * The classes in the second half merge the event streams of all nodes into the one stream that the page
+ * reads.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -25,6 +28,7 @@ interface ButtonsServerOptions {
   readonly streams: () => readonly { readonly id: string; readonly http: string }[];
   /** Renders the page of `conclave replay`. Rejects with a message for the operator. */
   readonly replay: () => Promise<string>;
+  /** Locates the files of the built web page. */
   readonly findSite: () => Promise<Site>;
   /** Called when a one-time link has been used. */
   readonly onLinkUsed: () => void;
@@ -164,7 +168,7 @@ function relayStreams(
   const relay = new StreamRelay(output);
   const sendControls = (): void => relay.send({ kind: 'controls', nodes: controls.nodes });
   sendControls();
-  for (const { id, http } of streams()) relay.follow(id, http);
+  for (const { id, http } of streams()) relay.addNode(id, http);
   const unsubscribe = controls.onChange(sendControls);
   return () => {
     unsubscribe();
@@ -181,9 +185,9 @@ export function rejectionReason({
   method,
 }: Pick<FastifyRequest, 'headers' | 'method'>): string | null {
   if (!isAllowedHost(headers.host, [])) return 'This server accepts requests only for localhost.';
-  const own = `http://${headers.host ?? ''}`;
+  const ownOrigin = `http://${headers.host ?? ''}`;
   const { origin } = headers;
-  if (origin !== undefined && origin.toLowerCase() !== own.toLowerCase())
+  if (origin !== undefined && origin.toLowerCase() !== ownOrigin.toLowerCase())
     return 'Requests from other web pages are not allowed.';
   return method !== 'GET' && origin === undefined ? 'Only the cluster page can control the nodes.' : null;
 }
@@ -211,10 +215,11 @@ class StreamRelay {
   }
 
   /** Starts reading this node's stream, and those of all members that it lists. `http` is `host:port`. */
-  follow(node: string, http: string): void {
+  addNode(node: string, http: string): void {
     const address = parseAddress(http);
     if (address === undefined || this.#sources.has(node) || this.#state === 'closed') return;
     const { host, port } = dialAddress(address);
+    // The host of an IPv6 address is passed without its brackets.
     const source = new NodeStream(host.replace(/^\[|\]$/g, ''), port, {
       event: (text) => this.#forward(text, source),
       link: (state) => this.send({ kind: 'link', node, state }),
@@ -237,7 +242,7 @@ class StreamRelay {
     const json = event.slice('data: '.length);
     // An `about` event lists the cluster's members, which may include new nodes.
     if (json.startsWith('{"kind":"about"'))
-      for (const { id, http } of (JSON.parse(json) as NodeInfoMessage).members) this.follow(id, http);
+      for (const { id, http } of (JSON.parse(json) as NodeInfoMessage).members) this.addNode(id, http);
     if (this.#output.write(json)) return;
     if (this.#paused.size === 0) this.#output.onceReady(() => this.#resumeSources());
     this.#paused.add(source);
@@ -252,7 +257,9 @@ class StreamRelay {
 }
 
 interface NodeStreamEvents {
+  /** Called with each complete server-sent event. */
   event(text: string): void;
+  /** Called when the connection to the node opens or closes. */
   link(state: 'open' | 'closed'): void;
 }
 
@@ -264,7 +271,7 @@ class NodeStream {
   #request: ClientRequest | null = null;
   #response: IncomingMessage | null = null;
   #timer: NodeJS.Timeout | undefined;
-  #link: 'unknown' | 'open' | 'closed' = 'unknown';
+  #connectionState: 'unknown' | 'open' | 'closed' = 'unknown';
   #state: 'open' | 'closed' = 'open';
 
   constructor(host: string, port: number, events: NodeStreamEvents) {
@@ -277,7 +284,7 @@ class NodeStream {
     const splitter = new EventSplitter();
     this.#request = get({ host: this.#host, port: this.#port, path: '/events', agent: false }, (response) => {
       this.#response = response.setEncoding('utf8');
-      if (response.statusCode === 200) this.#setLinkState('open');
+      if (response.statusCode === 200) this.#setConnectionState('open');
       response.on('data', (text: string) => {
         for (const event of splitter.push(text)) this.#events.event(event);
       });
@@ -303,13 +310,13 @@ class NodeStream {
   #onEnded(): void {
     if (this.#state === 'closed') return;
     this.#response = null;
-    this.#setLinkState('closed');
+    this.#setConnectionState('closed');
     this.#timer = setTimeout(() => this.open(), RETRY_MS);
   }
 
-  #setLinkState(state: 'open' | 'closed'): void {
-    if (this.#link === state) return;
-    this.#link = state;
+  #setConnectionState(state: 'open' | 'closed'): void {
+    if (this.#connectionState === state) return;
+    this.#connectionState = state;
     this.#events.link(state);
   }
 }

@@ -1,6 +1,10 @@
 /*
- * The load generator of `conclave bench`. It speaks the pipe protocol directly: `1|name` creates an account,
- * and `3|recipient|text` sends a direct message.
+ * The load generator of `conclave bench`. `ChatLoad` creates the accounts and connections, using a
+ * `LineConnection` for the setup. A `LoadSender` then drives each connection, and `ReplyLines` classifies
+ * what comes back.
+ * It speaks the chat's line protocol directly: `1|name` creates an account, and `3|recipient|text` sends a
+ * direct message. A mailbox holds an offline user's messages, and a push is a message delivered to an online
+ * one.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -25,8 +29,8 @@ interface ChatLoadOptions {
 }
 
 /**
- * Classifies the replies to command `3`, which sends a direct message. Anything but an acknowledgement is a
- * refusal.
+ * Classifies the replies to command `3`, which sends a direct message. A successful reply starts with one of
+ * the first two prefixes. The empty prefix matches all other lines.
  */
 const classifyReply = classifyByPrefix([
   ['message from ', 'acknowledged'],
@@ -55,14 +59,18 @@ export class ChatLoad {
   readonly #options: ChatLoadOptions;
   /** The prefix of all its account names. */
   readonly prefix = `b${randomBytes(4).toString('hex')}`;
+  /** Recognizes a delivered benchmark message, which starts with its sender's name, as `acknowledged`. */
   readonly #classifyPush = classifyByPrefix([[this.prefix, 'acknowledged']]);
-  #lastSender = 0;
+  #senderCount = 0;
 
   constructor(options: ChatLoadOptions) {
     this.#options = options;
   }
 
-  /** Creates the offline recipients. Call it once before `open`, unless the recipients are online. */
+  /**
+   * Creates the offline recipients. Call it once before `open`, unless the recipients are online.
+   * @param onPasswords called if the cluster requires passwords, which makes this slow.
+   */
   async prepare(onPasswords?: () => void): Promise<void> {
     if (this.#options.mailboxes === 0) return;
     const connection = await LineConnection.open(this.#nodeAddress(0));
@@ -87,8 +95,8 @@ export class ChatLoad {
 
   /** Opens a sender's connection, logged in to a new account. */
   async open(): Promise<SenderConnection> {
-    this.#lastSender += 1;
-    const sender = this.#lastSender;
+    this.#senderCount += 1;
+    const sender = this.#senderCount;
     const name = this.#accountName(sender, 't');
     const listener = this.#options.recipients === 'online' ? await this.#openOnlineRecipient(sender) : null;
     const connection = await LineConnection.open(this.#nodeAddress(sender - 1));
@@ -97,10 +105,10 @@ export class ChatLoad {
     let serial = 0;
     const nextLine = (): string => {
       serial += 1;
-      const to =
+      const recipient =
         listener === null ? this.#offlineRecipientName((sender + serial) % mailboxes) : listener.name;
       const head = `${name} ${serial} `;
-      return `3|${to}|${head}${paddingOf(textLength - head.length)}\n`;
+      return `3|${recipient}|${head}${paddingOf(textLength - head.length)}\n`;
     };
     return { socket: connection.release(), classify: classifyReply, nextLine, listener };
   }
@@ -133,11 +141,12 @@ export class ChatLoad {
   }
 }
 
+/** Filler texts, cached by length. */
 const paddings = new Map<number, string>();
 
 function paddingOf(length: number): string {
-  const known = paddings.get(length);
-  if (known !== undefined) return known;
+  const cached = paddings.get(length);
+  if (cached !== undefined) return cached;
   const padding = FILLER_TEXT.repeat(Math.ceil(Math.max(0, length) / FILLER_TEXT.length)).slice(
     0,
     Math.max(0, length),
@@ -184,7 +193,8 @@ export class LoadSender {
   constructor(connection: SenderConnection, outstanding: number, events: SenderEvents) {
     this.#connection = connection;
     this.#events = events;
-    // Oversized, so that the recipient can lag without the buffer having to grow.
+    // Oversized, so that the recipient can lag without the buffer having to grow. The size is a power of two,
+    // so that `&` wraps an index.
     this.#sentAtMs = new Float64Array(2 ** Math.ceil(Math.log2(Math.max(4_096, outstanding * 64))));
     const replies = new ReplyLines(connection.classify);
     connection.socket.on('data', (chunk: Buffer) => this.#readReplies(replies, chunk));
@@ -230,7 +240,7 @@ export class LoadSender {
 
   #readReplies(replies: ReplyLines, chunk: Buffer): void {
     const nowMs = performance.now();
-    const before = this.#answered;
+    const answeredBefore = this.#answered;
     let refused = 0;
     replies.push(chunk, (meaning: LineMeaning) => {
       if (meaning === 'other') return;
@@ -238,7 +248,7 @@ export class LoadSender {
       this.#events.onReply(meaning, this.#sendTime(this.#answered), nowMs);
       this.#answered += 1;
     });
-    this.send(this.#answered - before - refused);
+    this.send(this.#answered - answeredBefore - refused);
     if (refused > 0) setTimeout(() => this.send(refused), DELAY_AFTER_REFUSAL_MS);
   }
 
@@ -283,16 +293,16 @@ export class ReplyLines {
 
 /** Returns a classifier that uses the first matching prefix. A line that matches none is `other`. */
 export function classifyByPrefix(meanings: readonly (readonly [string, LineMeaning])[]): LineClassifier {
-  const known = meanings.map(([text, meaning]) => ({ text: Buffer.from(text, 'latin1'), meaning }));
+  const prefixes = meanings.map(([text, meaning]) => ({ text: Buffer.from(text, 'latin1'), meaning }));
   return (bytes, start, end) => {
-    for (const { text, meaning } of known) if (beginsWith(bytes, start, end, text)) return meaning;
+    for (const { text, meaning } of prefixes) if (beginsWith(bytes, start, end, text)) return meaning;
     return 'other';
   };
 }
 
 function beginsWith(bytes: Uint8Array, start: number, end: number, text: Uint8Array): boolean {
   if (end - start < text.length) return false;
-  for (let at = 0; at < text.length; at += 1) if (bytes[start + at] !== text[at]) return false;
+  for (let i = 0; i < text.length; i += 1) if (bytes[start + i] !== text[i]) return false;
   return true;
 }
 
@@ -342,6 +352,7 @@ export class LineConnection {
     const needsPassword = answer.includes('no accounts without a password');
     for (let attemptsLeft = needsPassword ? PASSWORD_ATTEMPTS : 0; attemptsLeft > 0; attemptsLeft -= 1) {
       answer = await this.request(`1|${name}|${randomBytes(16).toString('hex')}`);
+      // Retry only if the node was too busy to hash the password.
       if (!answer.includes('nothing was done')) break;
     }
     if (!answer.startsWith('Success ')) throw new CliError(`cannot create a test account: ${answer}`);

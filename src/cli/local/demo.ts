@@ -1,3 +1,10 @@
+/*
+ * `conclave demo` shows that the chat survives the loss of its leader. The file has the command and its
+ * script (`runDemo`), then the check that compares sent and received messages, then the simulated users. They
+ * send the chat protocol's commands: `0|ID` logs in, `1|name` creates an account, and `3|recipient|text`
+ * sends a message.
+ */
+
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,7 +22,7 @@ import { findFreePorts } from '../node/preflight.ts';
 
 const TIMEOUT_MS = 180_000;
 /** How many recent log lines of the nodes are kept, to be printed if the demo fails. */
-const KEPT_LINES = 40;
+const MAX_LOG_LINES = 40;
 
 /**
  * `conclave demo`: kills the leader of a cluster under load, and checks that no acknowledged message was lost
@@ -24,14 +31,14 @@ const KEPT_LINES = 40;
  */
 export async function demoCommand(): Promise<number> {
   const paint = coloursFor(process.stdout);
-  const say = (sentence: string): void => void process.stdout.write(`${sentence}\n`);
+  const print = (sentence: string): void => void process.stdout.write(`${sentence}\n`);
   const folder = await makeDemoFolder();
   const recentLogLines: string[] = [];
   const cluster = new LocalCluster({
     config: folder.config,
     onLine(node, line) {
       recentLogLines.push(`${node} | ${formatLogLine(line, withoutColours)}`);
-      if (recentLogLines.length > KEPT_LINES) recentLogLines.shift();
+      if (recentLogLines.length > MAX_LOG_LINES) recentLogLines.shift();
     },
     onExit: () => undefined,
   });
@@ -45,19 +52,19 @@ export async function demoCommand(): Promise<number> {
     TIMEOUT_MS,
   );
   try {
-    say(`Starting a three-node cluster in ${folder.path}.`);
-    const demo = runDemo({ config: folder.config, cluster, say, signal: abort.signal });
-    const clean = await Promise.race([demo, aborted(abort.signal)]);
-    say(
-      clean
+    print(`Starting a three-node cluster in ${folder.path}.`);
+    const demo = runDemo({ config: folder.config, cluster, say: print, signal: abort.signal });
+    const passed = await Promise.race([demo, aborted(abort.signal)]);
+    print(
+      passed
         ? paint('green', 'Passed: no acknowledged message was lost or duplicated.')
         : paint('red', 'Failed: see the lost, duplicated or unexpected messages above.'),
     );
-    if (!clean) process.stderr.write(`${recentLogLines.join('\n')}\n`);
-    return clean ? EXIT.ok : EXIT.failed;
+    if (!passed) process.stderr.write(`${recentLogLines.join('\n')}\n`);
+    return passed ? EXIT.ok : EXIT.failed;
   } catch (error) {
     if (abort.signal.reason instanceof Stopped) {
-      say('Stopped, and deleted the temporary cluster.');
+      print('Stopped, and deleted the temporary cluster.');
       return EXIT.failed;
     }
     process.stderr.write(
@@ -107,44 +114,44 @@ interface DemoContext {
  * messages.
  * @returns whether no acknowledged message was lost or duplicated.
  */
-async function runDemo({ config, cluster, say, signal }: DemoContext): Promise<boolean> {
+async function runDemo({ config, cluster, say: print, signal }: DemoContext): Promise<boolean> {
   cluster.startAll();
   await failIfAnyExits(cluster, cluster.untilReady(signal));
   const leader = await leaderProcess(config, cluster);
   const pids = cluster.processes.map((process) => `${process.node} is process ${process.pid}`).join(', ');
-  say(`Three nodes are up: ${pids}. ${leader.node} is the leader.`);
+  print(`Three nodes are up: ${pids}. ${leader.node} is the leader.`);
 
   const senders = await createUsers(config);
-  say(
+  print(
     `${SENDERS.join(', ')} each connect to a different node and send messages to ${READER}, who is offline.`,
   );
   for (const sender of senders) sender.startSending();
   await sleep(SEND_BEFORE_KILL_MS, undefined, { signal });
 
-  const before = acknowledgements(senders);
-  say(`${before} messages acknowledged so far. Killing the leader: kill -9 ${leader.pid}.`);
+  const acknowledgedBeforeKill = countAcknowledged(senders);
+  print(`${acknowledgedBeforeKill} messages acknowledged so far. Killing the leader: kill -9 ${leader.pid}.`);
   const killedAt = performance.now();
   leader.signal('SIGKILL');
   await leader.exited;
   await sleep(SEND_AFTER_KILL_MS, undefined, { signal });
   await Promise.all(senders.map((sender) => sender.stopSending()));
-  const gap = longestGap(
+  const pauseMs = longestGap(
     senders.flatMap((sender) => sender.acknowledgedAt),
     killedAt,
   );
   const successor = (await cluster.verdict()).leader ?? 'no node';
-  say(
-    `The chat paused for ${Math.round(gap)} ms. Then ${successor} took over, and ${acknowledgements(senders) - before} more messages were acknowledged.`,
+  print(
+    `The chat paused for ${Math.round(pauseMs)} ms. Then ${successor} took over, and ${countAcknowledged(senders) - acknowledgedBeforeKill} more messages were acknowledged.`,
   );
 
   cluster.start(nodeNamed(config, leader.node));
   await failIfAnyExits(cluster, cluster.untilReady(signal));
-  say(
+  print(
     `${leader.node} has restarted and caught up. ${READER} connects to ${leader.node} and reads all messages.`,
   );
   const report = await verifyDelivery(senders, addressesFrom(config, leader.node));
   for (const sender of senders) await sender.close();
-  return printReport(report, senders, say);
+  return printReport(report, senders, print);
 }
 
 /** Creates the recipient, who then goes offline, and one sender for each node. */
@@ -169,16 +176,16 @@ async function verifyDelivery(
 ): Promise<DeliveryReport> {
   const markerSender = new DemoSender('the-end', READER, nodes);
   await markerSender.join();
-  const last = await markerSender.sendOnce('that was all');
+  const markerText = await markerSender.sendOnce('that was all');
   await markerSender.close();
   const reader = new Reader(READER, nodes);
-  await reader.readUntil(last);
+  await reader.readUntil(markerText);
   await reader.close();
-  const all = (pick: (sender: DemoSender) => ReadonlySet<string>): ReadonlySet<string> =>
-    new Set([last, ...senders.flatMap((sender) => [...pick(sender)])]);
+  const unionOf = (pick: (sender: DemoSender) => ReadonlySet<string>): ReadonlySet<string> =>
+    new Set([markerText, ...senders.flatMap((sender) => [...pick(sender)])]);
   return compareMessages(
-    all((sender) => sender.sent),
-    all((sender) => sender.acknowledged),
+    unionOf((sender) => sender.sent),
+    unionOf((sender) => sender.acknowledged),
     reader.received,
   );
 }
@@ -186,21 +193,21 @@ async function verifyDelivery(
 function printReport(
   report: DeliveryReport,
   senders: readonly DemoSender[],
-  say: (sentence: string) => void,
+  print: (sentence: string) => void,
 ): boolean {
-  const acknowledged = acknowledgements(senders);
+  const acknowledged = countAcknowledged(senders);
   const unexpectedReplies = senders.flatMap((sender) => sender.unexpectedReplies);
-  say(
+  print(
     `${acknowledged} messages were acknowledged: ${report.lost.length} lost, ${report.doubled.length} duplicated.`,
   );
-  for (const text of report.lost.slice(0, 5)) say(`lost: ${text}`);
-  for (const text of report.doubled.slice(0, 5)) say(`doubled: ${text}`);
-  for (const text of report.invented.slice(0, 5)) say(`received, but never sent: ${text}`);
-  for (const answer of unexpectedReplies.slice(0, 5)) say(`unexpected reply: ${answer}`);
+  for (const text of report.lost.slice(0, 5)) print(`lost: ${text}`);
+  for (const text of report.doubled.slice(0, 5)) print(`doubled: ${text}`);
+  for (const text of report.invented.slice(0, 5)) print(`received, but never sent: ${text}`);
+  for (const answer of unexpectedReplies.slice(0, 5)) print(`unexpected reply: ${answer}`);
   return isClean(report) && unexpectedReplies.length === 0;
 }
 
-function acknowledgements(senders: readonly DemoSender[]): number {
+function countAcknowledged(senders: readonly DemoSender[]): number {
   return senders.reduce((sum, sender) => sum + sender.acknowledged.size, 0);
 }
 
@@ -231,12 +238,12 @@ function addressesFrom(config: ClusterConfig, first?: string): readonly ClientNo
 
 /** Awaits a promise, but rejects if a node exits first. */
 async function failIfAnyExits<T>(cluster: LocalCluster, wait: Promise<T>): Promise<T> {
-  const living = cluster.processes.filter((process) => !process.hasExited);
-  const ended = living.map(async (process) => {
+  const running = cluster.processes.filter((process) => !process.hasExited);
+  const exits = running.map(async (process) => {
     await process.exited;
     throw new Error(`${process.node} exited: ${process.failure?.sentence ?? 'no reason given'}`);
   });
-  return Promise.race([wait, ...ended]);
+  return Promise.race([wait, ...exits]);
 }
 
 const NODES = ['n1', 'n2', 'n3'];
@@ -316,10 +323,10 @@ export function isClean(report: DeliveryReport): boolean {
  * Returns the longest time without an acknowledgement since `from`, including the wait for the first one.
  * Infinity if there was none.
  */
-export function longestGap(acknowledgedAt: readonly number[], from: number): number {
-  const later = acknowledgedAt.filter((time) => time >= from).sort((a, b) => a - b);
+export function longestGap(acknowledgedAt: readonly number[], startMs: number): number {
+  const later = acknowledgedAt.filter((time) => time >= startMs).sort((a, b) => a - b);
   if (later.length === 0) return Infinity;
-  return later.reduce((gap, time, index) => Math.max(gap, time - (later[index - 1] ?? from)), 0);
+  return later.reduce((pauseMs, time, index) => Math.max(pauseMs, time - (later[index - 1] ?? startMs)), 0);
 }
 
 const MAX_MESSAGES = 20_000;
@@ -341,6 +348,7 @@ export class DemoSender {
   constructor(name: string, recipient: string, nodes: readonly ClientNode[]) {
     this.name = name;
     this.#recipient = recipient;
+    // `with-the-first` connects to the first listed node, so that each sender starts at a different one.
     this.#client = createCommandClient({ nodes, begin: 'with-the-first' });
   }
 

@@ -1,3 +1,9 @@
+/*
+ * Runs a cluster on this machine, for `conclave up`, `conclave demo` and tests. `LocalCluster` manages one
+ * `NodeProcess` per configured node. The functions at the end deal with unlisted nodes, which are in the
+ * configuration file but are not members of the cluster.
+ */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
@@ -23,7 +29,10 @@ interface LocalClusterOptions {
   readonly onExit: (process: NodeProcess, exit: NodeExit) => void;
   /** A script to run instead of Conclave, for tests. */
   readonly program?: string;
-  /** The V8 flags of `program`, if it is another release. */
+  /**
+   * The V8 flags with which to run `program`. Another release may need other flags than this one's
+   * `NODE_FLAGS`.
+   */
   readonly flags?: readonly string[];
 }
 
@@ -52,6 +61,7 @@ export class LocalCluster {
     const process = new NodeProcess({
       node: id,
       configFile: config.file,
+      // A data folder that does not come from the configuration file must be passed on.
       ...(config.dataDirSource === 'file' ? {} : { dataDir: config.dataDir }),
       onLine: (line) => onLine(id, line),
       ...(program === undefined ? {} : { program }),
@@ -100,7 +110,7 @@ export class LocalCluster {
       const clusterStatus = await this.#queryNodes();
       const verdict = judgeCluster(clusterStatus.answers);
       const members = this.#running.filter(({ node }) => isMember(node, clusterStatus));
-      const areFollowing = members.every(({ node }) => follows(clusterStatus, node, verdict));
+      const areFollowing = members.every(({ node }) => followsLeader(clusterStatus, node, verdict));
       if (haveStarted && verdict.healthy && areFollowing && (await this.#areReady(members))) return verdict;
       await sleep(POLL_EVERY_MS, undefined, { signal });
     }
@@ -141,7 +151,7 @@ export class LocalCluster {
   }
 }
 
-function follows({ answers }: ClusterAnswers, node: NodeId, { leader, term }: Verdict): boolean {
+function followsLeader({ answers }: ClusterAnswers, node: NodeId, { leader, term }: Verdict): boolean {
   return answers.some(
     (answer) =>
       answer.kind === 'up' &&
@@ -195,11 +205,13 @@ export class NodeProcess {
     ];
     const child = spawn(process.execPath, args, {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+      // `NODE_VARIABLES` tunes the allocator. Under `nohup`, the child is told to ignore SIGHUP too.
       env: { ...NODE_VARIABLES, ...process.env, ...(isHangupIgnored() ? { [HANGUP_VARIABLE]: '1' } : {}) },
     });
     this.#child = child;
     readLines(child.stdout, options.onLine);
     readLines(child.stderr, options.onLine);
+    // Over IPC, the node sends either its addresses or the reason why it failed.
     this.started = new Promise((resolve) => {
       child.on('message', (message) => {
         const nodeMessage = message as NodeMessage;

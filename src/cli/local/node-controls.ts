@@ -1,3 +1,8 @@
+/*
+ * The logic behind the buttons of the cluster page, a web page of `conclave up` on which a user can try out
+ * failures. `NodeControls` carries out their actions, and `LinkTokens` decides who may press them.
+ */
+
 import { timingSafeEqual } from 'node:crypto';
 import type { NodeConfig } from '../../config/cluster-config.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
@@ -27,7 +32,7 @@ const refused = (why: string): ControlAnswer => ({ kind: 'refused', why });
  */
 export class NodeControls {
   readonly #options: NodeControlsOptions;
-  /** The processes that are paused or cut off. */
+  /** The processes that are paused, or cut off by a simulated network failure. */
   readonly #faults = new Map<NodeProcess, 'paused' | 'cut-off'>();
   readonly #killed = new WeakSet<NodeProcess>();
   readonly #listeners = new Set<() => void>();
@@ -147,8 +152,8 @@ export class NodeControls {
   }
 }
 
-/** How many unused link tokens, and how many sessions, are kept. The oldest are evicted. */
-const MAX_KEPT = 16;
+/** The limit for unused link tokens, and also for sessions. The oldest are evicted. */
+const MAX_SECRETS = 16;
 
 /**
  * Authorizes the cluster page's buttons. Each link has a one-time token, which the page exchanges for a
@@ -166,7 +171,7 @@ export class LinkTokens {
 
   newToken(): string {
     const token = this.#makeSecret();
-    this.#tokens = [...this.#tokens, token].slice(-MAX_KEPT);
+    this.#tokens = [...this.#tokens, token].slice(-MAX_SECRETS);
     return token;
   }
 
@@ -175,7 +180,7 @@ export class LinkTokens {
     if (!includesSecret(this.#tokens, token)) return null;
     this.#tokens = this.#tokens.filter((other) => other !== token);
     const session = this.#makeSecret();
-    this.#sessions = [...this.#sessions, session].slice(-MAX_KEPT);
+    this.#sessions = [...this.#sessions, session].slice(-MAX_SECRETS);
     return session;
   }
 
@@ -185,8 +190,8 @@ export class LinkTokens {
 }
 
 /** Looks for a secret with constant-time comparisons. */
-function includesSecret(secrets: readonly string[], guess: string): boolean {
-  const bytes = Buffer.from(guess);
+function includesSecret(secrets: readonly string[], candidate: string): boolean {
+  const bytes = Buffer.from(candidate);
   return secrets
     .map((secret) => Buffer.from(secret))
     .map((secret) => secret.length === bytes.length && timingSafeEqual(secret, bytes))

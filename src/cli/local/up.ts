@@ -1,3 +1,11 @@
+/*
+ * `conclave up` runs a whole cluster in one terminal. Its parts, in order:
+ * - `TerminalCluster` starts and stops the nodes, and reports their exits.
+ * - `renderBanner` formats the summary that is printed once the cluster is ready.
+ * - `NodeOutput` merges the nodes' logs.
+ * - `ClusterPage` serves a web page that shows the nodes, with buttons to kill, pause or disconnect them.
+ */
+
 import { randomBytes } from 'node:crypto';
 import {
   CliError,
@@ -41,8 +49,8 @@ export async function upCommand(options: StartOptions): Promise<number> {
   await preflight(config, config.nodes);
   // In a terminal, the routine lines of a start would push the summary off the screen.
   const startupLog = process.stdout.isTTY && config.log.level === 'info' ? 'warnings' : 'all';
-  // Nodes log the notices about a configured data folder themselves. Print them here if the folder was set
-  // otherwise, or if those log lines are hidden.
+  // Nodes log the configuration's notices about the data folder themselves, if the file sets that folder.
+  // Print the notices here if it was set in another way, or if routine log lines are hidden.
   if (config.dataDirSource !== 'file' || startupLog === 'warnings')
     for (const notice of config.notices ?? []) process.stdout.write(`${notice}\n`);
   const launched = launchCluster({
@@ -130,7 +138,7 @@ class TerminalCluster implements LaunchedCluster {
     this.#clusterPage = new ClusterPage({
       config: options.config,
       cluster: this.#cluster,
-      onAction: (node, what) => this.#output.printNotice(node, what),
+      onAction: (node, text) => this.#output.printNotice(node, text),
       onNewLink: (link) =>
         this.#output.printBlock(`That link to the cluster page works only once. The next one is ${link}`),
     });
@@ -154,12 +162,12 @@ class TerminalCluster implements LaunchedCluster {
     this.#cluster.kill();
   }
 
-  #end(ending: Outcome): void {
+  #end(outcome: Outcome): void {
     if (this.#finalOutcome !== null) return;
-    this.#finalOutcome = ending;
+    this.#finalOutcome = outcome;
     this.#output.flush();
     this.#abortWait.abort();
-    void this.#stopAll(ending).then(() => this.#resolve(ending));
+    void this.#stopAll(outcome).then(() => this.#resolve(outcome));
   }
 
   async #stopAll({ kind }: Outcome): Promise<void> {
@@ -197,7 +205,7 @@ class TerminalCluster implements LaunchedCluster {
     this.#output.printBlock(this.#options.paint('yellow', `Not ready yet: ${verdict.line}.`));
   }
 
-  #banner(verdict: string, nonMembers: readonly UnlistedNode[], clusterPage: string): string {
+  #banner(healthSummary: string, nonMembers: readonly UnlistedNode[], clusterPage: string): string {
     const { config, folder, paint } = this.#options;
     const nodes = this.#cluster.processes.flatMap((process) => {
       const addresses = this.#cluster.addresses(process.node);
@@ -205,20 +213,21 @@ class TerminalCluster implements LaunchedCluster {
         ? []
         : [{ id: process.node, pid: process.pid, addresses }];
     });
-    return renderBanner({ config, nodes, nonMembers, verdict, folder, clusterPage }, paint);
+    return renderBanner({ config, nodes, nonMembers, verdict: healthSummary, folder, clusterPage }, paint);
   }
 
-  #onExit(ended: NodeProcess, { code, signal }: NodeExit): void {
+  #onExit(exited: NodeProcess, { code, signal }: NodeExit): void {
     this.#clusterPage.controls.notifyChange();
     // A node that was killed from the cluster page can be restarted there, so keep running even if it was the
     // last one.
-    if (this.#finalOutcome !== null || this.#clusterPage.controls.hasKilled(ended)) return;
-    const { failure } = ended;
-    if (code === EXIT.unusable && failure !== null) return this.#cannotStart(ended, failure.sentence);
+    if (this.#finalOutcome !== null || this.#clusterPage.controls.hasKilled(exited)) return;
+    const { failure } = exited;
+    // This exit code means that the operator has to change something first, so a restart would not help.
+    if (code === EXIT.unusable && failure !== null) return this.#cannotStart(exited, failure.sentence);
     const how = signal === null ? `exited with code ${code ?? 'unknown'}` : `was killed by ${signal}`;
     const why = failure === null ? '' : `: ${failure.sentence}`;
-    this.#output.printNotice(ended.node, `process ${ended.pid} ${how}${why}`);
-    void this.#printRestartAdvice(ended.node).then(() => {
+    this.#output.printNotice(exited.node, `process ${exited.pid} ${how}${why}`);
+    void this.#printRestartAdvice(exited.node).then(() => {
       if (this.#cluster.processes.every((process) => process.hasExited)) this.#end({ kind: 'none-left' });
     });
   }
@@ -243,11 +252,11 @@ class TerminalCluster implements LaunchedCluster {
    * Reports a node that cannot start. The others are stopped only if they lack a majority, so one damaged
    * folder does not keep the cluster down.
    */
-  #cannotStart(ended: NodeProcess, sentence: string): void {
+  #cannotStart(exited: NodeProcess, sentence: string): void {
     const { nodes } = this.#options.config;
     const runningCount = this.#cluster.processes.filter((process) => !process.hasExited).length;
     if (runningCount < quorumOf(nodes.length)) return this.#end({ kind: 'cannot-start', sentence });
-    this.#output.printNotice(ended.node, `cannot start; the others continue: ${sentence}`);
+    this.#output.printNotice(exited.node, `cannot start; the others continue: ${sentence}`);
   }
 }
 
@@ -275,24 +284,24 @@ interface BannerInput {
  * Renders the startup summary: the leader, how to chat, how to kill a node, and where data is stored. Pure.
  */
 export function renderBanner(input: BannerInput, paint: Colours): string {
-  const config = configArgument(input.config, input.folder);
-  const data = shellPath(input.config.dataDir, input.folder);
+  const configFlag = configArgument(input.config, input.folder);
+  const dataPath = shellPath(input.config.dataDir, input.folder);
   const idWidth = Math.max(...[...input.nodes, ...input.nonMembers].map((node) => node.id.length));
   const clients = input.nodes.map((node) => formatAddress(node.addresses.client));
   const clientWidth = Math.max(...clients.map((client) => client.length));
-  const first = input.nodes[0]?.addresses;
+  const firstNode = input.nodes[0]?.addresses;
   return [
     paint('bold', `Conclave is up: ${input.verdict}.`),
     '',
-    ...(first === undefined
+    ...(firstNode === undefined
       ? []
-      : [`  chat           ${paint('cyan', `http://${browserAddress(first.http)}/`)}`]),
+      : [`  chat           ${paint('cyan', `http://${browserAddress(firstNode.http)}/`)}`]),
     `  cluster page   ${paint('cyan', input.clusterPage)}`,
     '',
-    `  terminal chat  ${paint('cyan', inFolder(input.folder, `npx --no conclave chat${config}`))}`,
-    ...(first === undefined ? [] : [`  netcat         ${paint('cyan', netcatLine(first.client))}`]),
-    ...(first?.irc === undefined ? [] : [`  IRC            ${paint('cyan', ircLine(first.irc))}`]),
-    `  status         ${paint('cyan', inFolder(input.folder, `npx --no conclave status${config}`))}`,
+    `  terminal chat  ${paint('cyan', inFolder(input.folder, `npx --no conclave chat${configFlag}`))}`,
+    ...(firstNode === undefined ? [] : [`  netcat         ${paint('cyan', netcatLine(firstNode.client))}`]),
+    ...(firstNode?.irc === undefined ? [] : [`  IRC            ${paint('cyan', ircLine(firstNode.irc))}`]),
+    `  status         ${paint('cyan', inFolder(input.folder, `npx --no conclave status${configFlag}`))}`,
     '',
     ...input.nodes.map(
       (node, index) =>
@@ -303,15 +312,15 @@ export function renderBanner(input: BannerInput, paint: Colours): string {
         `  ${nonMember.id.padEnd(idWidth)}  ${unlistedAdvice(nonMember, input.config, input.folder)}`,
     ),
     '',
-    `  Data is stored in ${data}. To start clean, stop the nodes and run ${paint('cyan', `rm -r ${data}`)}.`,
+    `  Data is stored in ${dataPath}. To start clean, stop the nodes and run ${paint('cyan', `rm -r ${dataPath}`)}.`,
     '  Ctrl-C stops all nodes.',
   ].join('\n');
 }
 
 /** Returns the command that restarts a dead node in another terminal. */
 export function restartCommandLine(config: ClusterConfig, node: string, folder: string): string {
-  const data = config.dataDirSource === 'option' ? ` --data ${shellPath(config.dataDir, folder)}` : '';
-  return inFolder(folder, `npx --no conclave node ${node}${configArgument(config, folder)}${data}`);
+  const dataFlag = config.dataDirSource === 'option' ? ` --data ${shellPath(config.dataDir, folder)}` : '';
+  return inFolder(folder, `npx --no conclave node ${node}${configArgument(config, folder)}${dataFlag}`);
 }
 
 function netcatLine(client: Address): string {
@@ -346,7 +355,7 @@ class NodeOutput {
   readonly #width: number;
   /** The buffered lines; null once buffering has ended. */
   #buffered: (readonly [node: NodeId, line: string])[] | null = [];
-  #passesWarnings = false;
+  #printsWarningsAtOnce = false;
 
   /** @param write is called with whole lines, including their newlines. */
   constructor(nodes: readonly NodeId[], paint: Colours, write: (text: string) => void) {
@@ -358,7 +367,7 @@ class NodeOutput {
 
   /** Prints or buffers a line of a node's output, which need not be JSON. */
   nodeLine(node: NodeId, line: string): void {
-    if (this.#buffered === null || (this.#passesWarnings && !isRoutine(line)))
+    if (this.#buffered === null || (this.#printsWarningsAtOnce && !isRoutine(line)))
       this.#write(`${this.#prefix(node)} ${formatLogLine(line, this.#paint)}\n`);
     else if (this.#buffered.push([node, line]) >= MAX_BUFFERED_LINES) this.flush();
   }
@@ -367,15 +376,15 @@ class NodeOutput {
    * Prints the buffered warnings, and from now on buffers only routine lines. Called when startup is slow.
    */
   stopBufferingWarnings(): void {
-    this.#passesWarnings = true;
+    this.#printsWarningsAtOnce = true;
     for (const [node, line] of this.#buffered?.splice(0) ?? []) this.nodeLine(node, line);
   }
 
   /** Prints the buffered lines, and stops buffering. */
   flush(which: LaunchOptions['startupLog'] = 'all'): void {
-    const held = this.#buffered ?? [];
+    const buffered = this.#buffered ?? [];
     this.#buffered = null;
-    for (const [node, line] of held) if (which === 'all' || !isRoutine(line)) this.nodeLine(node, line);
+    for (const [node, line] of buffered) if (which === 'all' || !isRoutine(line)) this.nodeLine(node, line);
   }
 
   /** Prints a message from `up` about a node. */
@@ -401,7 +410,7 @@ interface ClusterPageOptions {
   readonly config: ClusterConfig;
   readonly cluster: LocalCluster;
   /** Reports an action on a node, as the end of a sentence that begins with its name. */
-  readonly onAction: (node: NodeId, what: string) => void;
+  readonly onAction: (node: NodeId, text: string) => void;
   /** Called with a new link after the previous one-time link was used. */
   readonly onNewLink: (link: string) => void;
 }

@@ -1,3 +1,9 @@
+/*
+ * `conclave node ID --join ADDRESS` adds this node to a running cluster. `joinCluster` checks that the node
+ * can run there, chooses its addresses, and requests membership. A `NotYetError` marks a failure that may
+ * pass, such as an election, so that the caller can retry.
+ */
+
 import { limitChat } from '../../chat/commands/limits.ts';
 import { addressRule, dialAddress, formatAddress, parseAddress, type Address } from '../../config/address.ts';
 import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
@@ -42,7 +48,7 @@ interface LocalEnvironment {
   /** The credentials for changing the cluster; see `operatorCredentials`. */
   readonly credentials?: readonly Credentials[];
   /** Throws if this node cannot start on this machine. */
-  checkCanStart(own: NodeConfig): Promise<void>;
+  checkCanStart(node: NodeConfig): Promise<void>;
 }
 
 const TIMEOUT_MS = 3_000;
@@ -69,24 +75,25 @@ export async function joinCluster(
   // `versions.writes` is the data format that the cluster uses.
   if (versions.writes < local.reads.lowest || versions.writes > local.reads.highest)
     throw new CliError(unsupportedFormatText(self, versions.writes, local.reads));
+  // The member reports `keys` only if the cluster has a secret.
   if ((status.keys ?? null) !== null && (local.keys?.secretFile ?? null) === null)
     throw new CliError(
       `--join ${options.join}: this machine does not have the cluster secret. Copy cluster.config.json and cluster.secret.json from another node into this folder, then try again.`,
     );
   const settings = await fetchSettings(memberAddress, credentials);
-  const tooSmall = heapTooSmallText(self, status, settings, local.heapBytes ?? Infinity);
-  if (tooSmall !== null) throw new CliError(tooSmall);
-  const { earlier, warnings } = earlierJoin(local.dataDir, self);
+  const heapProblem = heapTooSmallText(self, status, settings, local.heapBytes ?? Infinity);
+  if (heapProblem !== null) throw new CliError(heapProblem);
+  const { earlier: savedConfig, warnings } = earlierJoin(local.dataDir, self);
   const member = members.find(({ id }) => id === self);
-  const known = earlier ?? pendingAddresses(member) ?? local.configured;
+  const known = savedConfig ?? pendingAddresses(member) ?? local.configured;
   // The node's public addresses are not in the log, so they can only come from a configuration.
   const ownConfig = { ...local.configured, ...(await ownAddresses(self, options, known, memberAddress)) };
   // Check before joining. A member that cannot start still counts, and would have to be removed.
   await local.checkCanStart(ownConfig);
-  const sentences =
+  const messages =
     member === undefined
       ? await requestMembership(memberAddress, status, ownConfig, options.replace, credentials)
-      : [alreadyMemberText(member, ownConfig, earlier)];
+      : [alreadyMemberText(member, ownConfig, savedConfig)];
   const others = members.filter(({ id }) => id !== self).flatMap(toNodeConfig);
   const nodes = [...others, ownConfig];
   return {
@@ -97,7 +104,7 @@ export async function joinCluster(
       settings,
       ...(local.keys === undefined ? {} : { keys: local.keys }),
     }),
-    sentences: [...warnings, ...sentences],
+    sentences: [...warnings, ...messages],
   };
 }
 
@@ -111,7 +118,8 @@ function heapTooSmallText(
   { limits }: NodeSettings,
   heapBytes: number,
 ): string | null {
-  // Skip the check under older versions of the chat's rules, where the limit cannot be lowered.
+  // `behaviour` is the version of the chat's rules. Skip the check if it predates the command that lowers
+  // limits.
   if (versions.behaviour < limitChat.sinceVersion) return null;
   const maxBytes = maxChatBytes(heapBytes, limits.stateHeapPercent);
   if (memory.limitBytes <= maxBytes) return null;
@@ -135,25 +143,25 @@ function earlierJoin(
   }
 }
 
-function unsupportedFormatText(self: NodeId, writes: number, reads: VersionRange): string {
-  return `${self} cannot join: the cluster uses data format ${writes}, but this version supports ${formatRange(reads)}. Install the version that the other nodes run.`;
+function unsupportedFormatText(self: NodeId, clusterFormat: number, reads: VersionRange): string {
+  return `${self} cannot join: the cluster uses data format ${clusterFormat}, but this version supports ${formatRange(reads)}. Install the version that the other nodes run.`;
 }
 
 async function fetchMemberStatus(
   memberAddress: Address,
   credentials: readonly Credentials[],
 ): Promise<NodeStatus> {
-  const where = formatAddress(memberAddress);
+  const address = formatAddress(memberAddress);
   const answer = await queryAddress(memberAddress, credentials);
   if (answer.kind === 'down' && answer.isUnproved === true)
-    throw new CliError(`--join ${where}: ${answer.why}. Copy the file from a machine of the cluster.`);
+    throw new CliError(`--join ${address}: ${answer.why}. Copy the file from a machine of the cluster.`);
   if (answer.kind === 'down')
-    throw new NotYetError(`--join ${where}: ${answer.why}. Specify the HTTP address of a running node.`);
+    throw new NotYetError(`--join ${address}: ${answer.why}. Specify the HTTP address of a running node.`);
   if (answer.status === null)
-    throw new CliError(`--join ${where}: the program that answers there is not a Conclave node.`);
+    throw new CliError(`--join ${address}: the program that answers there is not a Conclave node.`);
   if (answer.status.members.length === 0) {
     throw new NotYetError(
-      `--join ${where}: ${answer.status.node} is not in a cluster yet. Start the cluster first, or specify another node.`,
+      `--join ${address}: ${answer.status.node} is not in a cluster yet. Start the cluster first, or specify another node.`,
     );
   }
   return answer.status;
@@ -163,16 +171,16 @@ async function fetchSettings(
   memberAddress: Address,
   credentials: readonly Credentials[],
 ): Promise<NodeSettings> {
-  const where = formatAddress(dialAddress(memberAddress));
+  const address = formatAddress(dialAddress(memberAddress));
   try {
-    const reply = await requestHttp(where, '/settings', { timeoutMs: TIMEOUT_MS, credentials });
+    const reply = await requestHttp(address, '/settings', { timeoutMs: TIMEOUT_MS, credentials });
     return SettingsSchema.parse(reply.json());
   } catch (error) {
     const why =
       error instanceof Error && error.name === 'ZodError'
         ? 'has settings that this version does not understand'
         : failureReason(error);
-    throw new CliError(`--join ${where}: ${why}.`, { cause: error });
+    throw new CliError(`--join ${address}: ${why}.`, { cause: error });
   }
 }
 
@@ -205,13 +213,13 @@ async function requestMembership(
     case 'unknown':
       return [reply.message];
     case 'not-allowed': {
-      const verb = replace === undefined ? `add ${ownConfig.id}` : `replace ${replace} ${ownConfig.id}`;
+      const subcommand = replace === undefined ? `add ${ownConfig.id}` : `replace ${replace} ${ownConfig.id}`;
       const leader = status.members.find(({ id }) => id === status.leader);
       const leaderNote = leader === undefined ? '' : ` (${leader.id})`;
       // The HTTP address of a node that listens on any free port is not known.
       const ask = leader === undefined || leader.http === '' ? formatAddress(memberAddress) : leader.http;
       return [
-        `Nodes can be added only from the leader's machine${leaderNote}. Run this there, in the node's folder: npx --no conclave members ${verb} --peer ${body.peer} --client ${body.client} --http ${body.http} --ask ${ask}`,
+        `Nodes can be added only from the leader's machine${leaderNote}. Run this there, in the node's folder: npx --no conclave members ${subcommand} --peer ${body.peer} --client ${body.client} --http ${body.http} --ask ${ask}`,
         `${ownConfig.id} is waiting, and will join as soon as it has been added.`,
       ];
     }
@@ -226,7 +234,7 @@ async function requestMembership(
   }
 }
 
-/** Returns the addresses of a member that was added but has never connected. */
+/** Returns the addresses of a member that was added but has never connected, and so has no folder ID yet. */
 function pendingAddresses(member: MemberStatus | undefined): NodeConfig | undefined {
   return member?.folderId === '' ? toNodeConfig(member)[0] : undefined;
 }
@@ -234,12 +242,12 @@ function pendingAddresses(member: MemberStatus | undefined): NodeConfig | undefi
 function alreadyMemberText(
   member: MemberStatus,
   ownConfig: NodeConfig,
-  earlier: NodeConfig | undefined,
+  savedConfig: NodeConfig | undefined,
 ): string {
   const peer = formatAddress(ownConfig.peer);
   if (member.peer === peer) return `${member.id} is already a member.`;
   // The node joined earlier with this data folder.
-  if (earlier !== undefined)
+  if (savedConfig !== undefined)
     return `${member.id} is already a member. It will announce its new address, ${peer}, to the other nodes.`;
   throw new CliError(
     `${member.id} is already a member with the peer address ${member.peer}, not ${peer}. Choose another id, or remove that member first: npx --no conclave members remove ${member.id}`,
@@ -259,8 +267,8 @@ const ENDPOINTS = ['peer', 'client', 'http'] as const;
 export type AddressOptions = Partial<Readonly<Record<(typeof ENDPOINTS)[number], string>>>;
 
 /**
- * Returns the addresses of a joining node. Each comes from the options, or else from `known`. Failing that, a
- * cluster that is entirely on this machine gets free local ports.
+ * Returns the addresses of a joining node. Each comes from the options, or else from `known`.
+ * Failing that, a cluster that is entirely on this machine gets free local ports.
  * @throws {CliError} if an address is invalid, or is missing and cannot be chosen.
  */
 export async function ownAddresses(
@@ -270,13 +278,13 @@ export async function ownAddresses(
   memberAddress: Address,
 ): Promise<NodeConfig> {
   const [first, second, third] = await findFreePorts(ENDPOINTS.length);
-  const free = { peer: first, client: second, http: third };
+  const freePorts = { peer: first, client: second, http: third };
   const addressOf = (endpoint: (typeof ENDPOINTS)[number]): Address => {
     const text = options[endpoint];
     if (text !== undefined) return parseEndpoint(endpoint, text);
     if (known !== undefined) return known[endpoint];
     if (isLoopback(memberAddress.host) || memberAddress.host === 'localhost')
-      return { host: '127.0.0.1', port: free[endpoint] ?? 0 };
+      return { host: '127.0.0.1', port: freePorts[endpoint] ?? 0 };
     throw new CliError(
       `--${endpoint} is required, because the cluster runs on other machines. Specify a host:port at which they can reach ${self}.`,
     );

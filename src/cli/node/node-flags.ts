@@ -45,12 +45,11 @@ export const OPTIMIZE_EARLY = process.versions.v8.startsWith('11.')
   : '--invocation-count-for-turbofan=375';
 
 /**
- * Tunes glibc's allocator. It uses 2 MB pages (from glibc 2.35 on). It serves allocations up to 32 MB from
- * its own heap, so freed blocks are reused. It returns memory to the system only once 64 MiB are free at the
- * top of that heap.
- *
- * By default, each slab would be faulted in page by page. Where page faults are slow, as in some virtual
- * machines, that took a fifth of all work, and half of the startup time with much data.
+ * Environment variables that tune glibc's allocator. It uses 2 MB pages (from glibc 2.35 on). It serves
+ * allocations up to 32 MB from its own heap, so freed blocks are reused. It returns memory to the system only
+ * once 64 MiB are free at the top of that heap.
+ * By default, each off-heap block of messages would be faulted in page by page. Where page faults are slow,
+ * as in some virtual machines, that took a fifth of all work, and half of the startup time with much data.
  */
 export const NODE_VARIABLES: Readonly<Record<string, string>> = {
   MALLOC_MMAP_THRESHOLD_: '33554432',
@@ -81,18 +80,20 @@ export interface ExecProcess {
  * Its pid, terminal and parent stay the same. Without `execve`, it sets the flags that V8 accepts at runtime.
  * Does nothing if the process already has the flags.
  */
-export function applyNodeFlags(self: ExecProcess = process, setV8Flag = setFlagsFromString): void {
-  // An IPC channel would not survive the exec, and that parent has chosen the flags.
-  if (hasNodeFlags(self) || self.send !== undefined) return;
-  const [, ...args] = self.argv;
+export function applyNodeFlags(proc: ExecProcess = process, setV8Flag = setFlagsFromString): void {
+  // `send` exists only if the parent opened an IPC channel. That would not survive the exec, and such a
+  // parent has chosen the flags itself.
+  if (hasNodeFlags(proc) || proc.send !== undefined) return;
+  const [, ...args] = proc.argv;
   try {
-    self.execve?.(self.execPath, [self.execPath, ...NODE_FLAGS, ...self.execArgv, ...args], {
+    proc.execve?.(proc.execPath, [proc.execPath, ...NODE_FLAGS, ...proc.execArgv, ...args], {
       ...NODE_VARIABLES,
-      ...self.env,
+      ...proc.env,
     });
   } catch {
     // `execve` is not supported on this system.
   }
+  // Reached only without `execve`, because a successful call never returns.
   for (const flag of runtimeFlags()) setV8Flag(flag);
 }
 
@@ -100,8 +101,8 @@ export function applyNodeFlags(self: ExecProcess = process, setV8Flag = setFlags
  * Sets `OPTIMIZE_EARLY`, unless a parent has chosen other flags. Call it once the node has applied its log.
  * During the start, the flag would make V8 compile hundreds of functions that hardly matter.
  */
-export function optimizeEarly(self: ExecProcess = process, setV8Flag = setFlagsFromString): void {
-  if (hasNodeFlags(self) || self.send === undefined) setV8Flag(OPTIMIZE_EARLY);
+export function optimizeEarly(proc: ExecProcess = process, setV8Flag = setFlagsFromString): void {
+  if (hasNodeFlags(proc) || proc.send === undefined) setV8Flag(OPTIMIZE_EARLY);
 }
 
 const hasNodeFlags = ({ execArgv }: ExecProcess): boolean => execArgv.includes(NODE_FLAGS[0] ?? '');

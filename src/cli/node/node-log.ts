@@ -1,3 +1,8 @@
+/*
+ * A node's log output. `openNodeLog` creates the pino logger, and `formatLogLine` turns its JSON lines into
+ * readable ones. pino's levels are numbers: 30 is info, 40 is warn.
+ */
+
 import type { Writable } from 'node:stream';
 import type { Logger } from 'pino';
 import pino from 'pino';
@@ -8,7 +13,7 @@ import { rewriteCommands, coloursFor, visibleJson, type Colours, type Style } fr
 import { journalPrefix } from './systemd.ts';
 
 /** How much log output is buffered for a slow reader. Further lines are dropped. */
-const MAX_WAITING_BYTES = 1_048_576;
+const MAX_BUFFERED_BYTES = 1_048_576;
 
 /**
  * Opens a node's log on standard output. If the reader stalls or exits, lines are dropped, and the node never
@@ -36,15 +41,15 @@ export function openNodeLog(
 }
 
 /**
- * Formats a JSON log line. Control characters are escaped, because `journalctl` omits lines that contain
- * them.
+ * Formats a JSON log line for standard output (file descriptor 1), with its priority as a prefix if that goes
+ * to the systemd journal. Control characters are escaped, because `journalctl` omits lines that contain them.
  */
 const jsonLogLine = (line: string): string =>
   journalPrefix(Number(/^\{"level":(\d+)/.exec(line)?.[1]), 1) + visibleJson(rewriteCommands(line));
 
 /** Writes the text, unless the stream is closed or its own buffer would exceed the limit. */
 export function writeIfRoom(stream: Writable, text: string): void {
-  if (stream.writable && stream.writableLength + text.length <= MAX_WAITING_BYTES) stream.write(text);
+  if (stream.writable && stream.writableLength + text.length <= MAX_BUFFERED_BYTES) stream.write(text);
 }
 
 /** Fields that are not printed as `key=value`. The node's name is clear from the prefix or the terminal. */
@@ -98,6 +103,7 @@ function timeOfDay(time: unknown): string {
   return `${twoDigits(date.getHours())}:${twoDigits(date.getMinutes())}:${twoDigits(date.getSeconds())}.${ms}`;
 }
 
+/** Formats a field's value. A string is quoted only if it has spaces, quotes or `=`. */
 function fieldText(value: unknown): string {
   if (typeof value === 'string') return sanitized(/^[^\s"=]+$/.test(value) ? value : JSON.stringify(value));
   if (isLoggedError(value)) return sanitized(JSON.stringify(value.message));

@@ -1,3 +1,10 @@
+/*
+ * `conclave node ID` runs one node in this process. The file has three parts:
+ * - finding the node's configuration, and running the node until it stops (`configFor`, `runNode`);
+ * - the IPC channel to the parent process, if `conclave up` or `demo` started the node (`ParentChannel`);
+ * - a simulated network outage, which that parent can request (`NetworkCable`).
+ */
+
 import type { Logger } from 'pino';
 import { subscribe } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
@@ -51,14 +58,14 @@ export async function nodeCommand(
   const parent = openParentChannel();
   makeTerminalNonBlocking();
   try {
-    const { config, node, sentences } = await configFor(id, options, release);
+    const { config, node, sentences: startupMessages } = await configFor(id, options, release);
     if (options.join === undefined) refuseMisspelledDataDir(config, node.id);
     await preflight(config, [node]);
     const isPretty = options.pretty === true || (process.stdout.isTTY && parent === null);
-    const recent = new RecentLog();
-    const logger = openNodeLog(config, node.id, isPretty ? 'lines' : 'json', recent);
-    for (const sentence of sentences) logger.info(sentence);
-    return await runNode({ config, node, logger, recent, release }, parent);
+    const recentLog = new RecentLog();
+    const logger = openNodeLog(config, node.id, isPretty ? 'lines' : 'json', recentLog);
+    for (const sentence of startupMessages) logger.info(sentence);
+    return await runNode({ config, node, logger, recent: recentLog, release }, parent);
   } catch (error) {
     return reportError(error, parent);
   }
@@ -94,7 +101,7 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
   const { dataDirSource, notices = [] } = config;
   const configured = findNode(config, id);
   if (options.join !== undefined) {
-    const joining = { ...options, join: options.join };
+    const joinOptions = { ...options, join: options.join };
     const checkCanStart = (saved: NodeConfig): Promise<void> => preflight(config, [saved]);
     const { dataDir, secretFile = null, tls = null } = config;
     const keys = { secretFile, tls };
@@ -109,9 +116,10 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
       credentials,
       checkCanStart,
     };
-    const joined = await joinCluster(nodeId(checkedNodeId(id)), joining, local);
+    const joined = await joinCluster(nodeId(checkedNodeId(id)), joinOptions, local);
     return setupFrom({ ...joined.config, dataDirSource }, id, [...notices, ...joined.sentences]);
   }
+  // The usual case: the file lists the node. `origin` is `joined` for settings that `--join` has saved.
   if (configured !== undefined && config.origin === 'file')
     return setupFrom(withUsableKeyFiles(config, id), id, notices);
   const saved = NODE_ID_PATTERN.test(id) ? savedSettings(config, nodeId(id)) : null;
@@ -144,12 +152,12 @@ function savedSettings({ file, dataDir }: ClusterConfig, node: NodeId): ClusterC
   }
 }
 
-function setupFrom(config: ClusterConfig, id: string, sentences: readonly string[]): NodeSetup {
+function setupFrom(config: ClusterConfig, id: string, startupMessages: readonly string[]): NodeSetup {
   const node = findNode(config, id);
-  if (node !== undefined) return { config, node, sentences };
-  const known = config.nodes.map((candidate) => candidate.id).join(', ');
+  if (node !== undefined) return { config, node, sentences: startupMessages };
+  const nodeIds = config.nodes.map((candidate) => candidate.id).join(', ');
   throw new CliError(
-    `unknown node "${id}" in ${config.file} (nodes: ${known}). To add a new node, pass --join with the HTTP address of any member.`,
+    `unknown node "${id}" in ${config.file} (nodes: ${nodeIds}). To add a new node, pass --join with the HTTP address of any member.`,
   );
 }
 
@@ -173,7 +181,8 @@ async function runNode(context: RunContext, parent: ParentChannel | null): Promi
   const stopCleanly = async (reason: string): Promise<number> => {
     stopKeepAlives();
     logger.info({ reason }, 'stopping');
-    // Abandoning a half-finished start is safe, because a node tolerates a crash at any moment.
+    // `running` is null during the start. Abandoning that is safe, because a node tolerates a crash at any
+    // moment. `in-order` means that the shutdown finished in time.
     if (running === null || (await stopInTime(running.stop())) === 'in-order') {
       logger.info('stopped');
       return EXIT.ok;
@@ -189,7 +198,7 @@ async function runNode(context: RunContext, parent: ParentChannel | null): Promi
     parent?.onParentMessage(({ state }) => (state === 'off' ? cable?.unplug(http.port) : cable?.plugIn()));
     await parent?.send({ kind: 'started', addresses: running.addresses });
     void notifyReady(running, logger);
-    // `status` throws once the node has failed, which is reported below.
+    // Tune V8 once the node is ready. This rejects if the node fails first, which is reported below.
     untilStarted(running).then(
       () => optimizeEarly(),
       () => undefined,
@@ -217,12 +226,12 @@ async function startConfiguredNode({
   config,
   node,
   logger,
-  recent,
+  recent: recentLog,
   release,
 }: RunContext): Promise<RunningNode> {
   const { startNode } = await import('../../node/start-node.ts');
   try {
-    return await startNode({ config, nodeId: node.id, logger, release, recentLog: recent.lines });
+    return await startNode({ config, nodeId: node.id, logger, release, recentLog: recentLog.lines });
   } catch (error) {
     throw withConfigKey(error, config, node);
   }
@@ -230,7 +239,8 @@ async function startConfiguredNode({
 
 async function reportError(error: unknown, parent: ParentChannel | null): Promise<number> {
   const { sentence, exitCode } = explainError(error);
-  // Under `conclave up`, a person reads the error, so it needs no exit code that triggers a restart.
+  // A supervisor restarts a node that exits with `EXIT.failed`, which suits a transient error. Under
+  // `conclave up`, a person reads the error instead.
   const code = parent === null && isTransient(error) ? EXIT.failed : exitCode;
   await reportFailure(sentence, code, parent);
   return code;

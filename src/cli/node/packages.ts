@@ -1,6 +1,6 @@
 /**
- * Preloads a node's dependencies and the configuration loader, before eager compilation is turned on. See
- * `COMPILE_ALL`.
+ * main.ts imports this module only to load a node's dependencies early. After that it makes V8 compile every
+ * file eagerly (`COMPILE_ALL` in node-flags.ts), which would be slow for these large packages.
  */
 export { default as fastify } from 'fastify';
 export { RE2JS } from 're2js';

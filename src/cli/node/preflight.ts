@@ -1,6 +1,10 @@
 /*
- * Startup checks for the commands that run nodes: finding the configuration and data folder, and testing
- * folders and ports.
+ * What the commands that run nodes need before they start one. In order:
+ * - loading the configuration and choosing the data folder (`configToStart`, `configToRun`);
+ * - checking that the folders are usable and the ports are free (`preflight`);
+ * - finding the nodes that already run on this machine, and finding free ports.
+ * `dataDirSource` says where the data folder came from: the configuration `file`, the `--data` `option`, or
+ * the current `folder`.
  */
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
@@ -79,11 +83,11 @@ export function configToRun(options: StartOptions, folder: string, node?: string
 }
 
 function resolveDataOption(
-  written: string,
+  dataOption: string,
   folder: string,
 ): Pick<ClusterConfig, 'dataDir' | 'dataDirSource' | 'notices'> {
-  const found = findDataFolder(written, folder);
-  if (found.kind === 'unclear') throw new CliError(`--data ${written}: ${found.why}.`);
+  const found = findDataFolder(dataOption, folder);
+  if (found.kind === 'unclear') throw new CliError(`--data ${dataOption}: ${found.why}.`);
   return {
     dataDir: found.path,
     dataDirSource: 'option',
@@ -103,12 +107,13 @@ function withLegacyDataFolder(
 ): ClusterConfig {
   const legacyFolder = config.dataDir;
   const hasNodeData = (dataDir: string): boolean => nodes.some((node) => existsSync(join(dataDir, node)));
-  const moved: ClusterConfig = { ...config, dataDir: localFolder, dataDirSource: 'folder' };
-  if (!hasNodeData(legacyFolder)) return moved;
-  if (!isBelowNodeModules(legacyFolder)) return hasNodeData(localFolder) ? moved : config;
+  const withLocalFolder: ClusterConfig = { ...config, dataDir: localFolder, dataDirSource: 'folder' };
+  if (!hasNodeData(legacyFolder)) return withLocalFolder;
+  // Outside node_modules the legacy folder is safe, so it is used unless the local one has data too.
+  if (!isBelowNodeModules(legacyFolder)) return hasNodeData(localFolder) ? withLocalFolder : config;
   const warning = `An earlier release stored messages in ${legacyFolder}, where the next install will delete them.`;
   if (hasNodeData(localFolder))
-    return { ...moved, notices: [`${warning} Move that folder to a safe place, or delete it.`] };
+    return { ...withLocalFolder, notices: [`${warning} Move that folder to a safe place, or delete it.`] };
   const target = shellPath(localFolder, folder);
   throw new CliError(
     `${warning} Stop any nodes that use them, then run: mkdir -p ${target} && mv ${shellQuote(legacyFolder)}/* ${target}/ (or start without them: --data ${target})`,
@@ -161,7 +166,7 @@ export function withConfigKey(error: unknown, config: ClusterConfig, node: NodeC
   });
   if (endpoint === undefined) return error;
   const index = config.nodes.indexOf(node);
-  // A joining node's addresses come from the command line.
+  // The node is not in the configuration, so it is joining, and its addresses come from the command line.
   if (index === -1) return new CliError(`--${endpoint} ${error.message}`, { cause: error });
   const key = `nodes[${index}].${endpoint}`;
   if (isBelowNodeModules(config.file)) {
@@ -184,6 +189,7 @@ export const canListenOn = (host: string): Promise<boolean> =>
 /** The first of these nodes whose peer address belongs to this machine. */
 export async function nodeOfThisMachine(nodes: readonly NodeConfig[]): Promise<NodeConfig | undefined> {
   const areLocal = await Promise.all(nodes.map(({ peer }) => canListenOn(peer.host)));
+  // If none is local, the index is -1 and the result is undefined.
   return nodes[areLocal.indexOf(true)];
 }
 
@@ -192,14 +198,14 @@ export async function nodeOfThisMachine(nodes: readonly NodeConfig[]): Promise<N
  * ancestor.
  */
 function checkDataFolder(config: ClusterConfig, folder: string): void {
-  const existing = nearestExisting(folder);
-  const refuse = (what: string, cause?: unknown): never => {
+  const nearest = nearestExisting(folder);
+  const refuse = (problem: string, cause?: unknown): never => {
     if (config.dataDirSource === 'file')
-      throw new ConfigError({ file: config.file, key: 'dataDir', what }, { cause });
+      throw new ConfigError({ file: config.file, key: 'dataDir', what: problem }, { cause });
     throw new CliError(
       config.dataDirSource === 'option'
-        ? `--data: ${what}`
-        : `${what} To choose a folder, pass --data FOLDER.`,
+        ? `--data: ${problem}`
+        : `${problem} To choose a folder, pass --data FOLDER.`,
       {
         cause,
       },
@@ -209,20 +215,20 @@ function checkDataFolder(config: ClusterConfig, folder: string): void {
     refuse(
       `${config.dataDir} is inside a node_modules folder, where the next install may delete it. Move the data to another folder.`,
     );
-  if (!statSync(existing).isDirectory())
-    refuse(`${existing} is not a folder. Choose another location for the data.`);
+  if (!statSync(nearest).isDirectory())
+    refuse(`${nearest} is not a folder. Choose another location for the data.`);
   try {
-    accessSync(existing, constants.R_OK | constants.W_OK | constants.X_OK);
+    accessSync(nearest, constants.R_OK | constants.W_OK | constants.X_OK);
   } catch (cause) {
     const code = (cause as NodeJS.ErrnoException).code ?? 'unknown error';
     // A file system is often remounted read-only after an error. The node's supervisor should keep trying
     // until it is repaired.
     if (code === 'EROFS')
       throw new NotYetError(
-        `the data folder ${existing} is on a read-only file system. Check the disk (dmesg) and remount it, or correct dataDir. Under systemd, a folder outside /var/lib/conclave needs ReadWritePaths=.`,
+        `the data folder ${nearest} is on a read-only file system. Check the disk (dmesg) and remount it, or correct dataDir. Under systemd, a folder outside /var/lib/conclave needs ReadWritePaths=.`,
       );
     refuse(
-      `this user cannot read and write the folder ${existing} (${code}). Change its permissions, or choose another folder.`,
+      `this user cannot read and write the folder ${nearest} (${code}). Change its permissions, or choose another folder.`,
       cause,
     );
   }

@@ -40,6 +40,7 @@ const KEEP_ALIVES_PER_TIMEOUT = 4;
  */
 export function feedWatchdog(logger: Pick<Logger, 'error'>): () => void {
   const timeoutMs = Number(process.env['WATCHDOG_USEC']) / 1_000;
+  // The timeout is NaN if the variable is not set.
   if (!(timeoutMs > 0)) return () => undefined;
   const shell = spawn('/bin/sh', ['-c', 'while read -r _; do systemd-notify WATCHDOG=1; done'], {
     stdio: ['pipe', 'ignore', 'inherit'],
@@ -57,7 +58,7 @@ export function feedWatchdog(logger: Pick<Logger, 'error'>): () => void {
   };
 }
 
-/** Maps pino's log levels to syslog priorities. */
+/** Maps pino's log levels (10 is trace, 60 is fatal) to syslog priorities (7 is debug, 2 is critical). */
 const PRIORITIES: Readonly<Record<number, number>> = { 10: 7, 20: 7, 30: 6, 40: 4, 50: 3, 60: 2 };
 
 /**
@@ -67,6 +68,7 @@ const PRIORITIES: Readonly<Record<number, number>> = { 10: 7, 20: 7, 30: 6, 40: 
 export function journalPrefix(level: number, fd: number): string {
   const journal = process.env['JOURNAL_STREAM'];
   if (journal === undefined) return '';
+  // systemd sets the variable to the device and inode of the journal's stream.
   const { dev, ino } = fstatSync(fd);
   return journal === `${dev}:${ino}` ? `<${PRIORITIES[level] ?? 6}>` : '';
 }

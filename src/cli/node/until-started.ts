@@ -20,9 +20,9 @@ export async function untilStarted(
 }
 
 /**
- * The first node of a new cluster counts as ready while it waits, because the others are started after it. A
- * restarted node is ready once it has applied the log entry that records this run (its incarnation). Before
- * that, its commit index may be stale.
+ * The first node of a new cluster counts as ready while it waits (`starting`), because the others are started
+ * after it. A restarted node is ready once it votes, knows a leader, and has applied the log entry that
+ * records this run (its incarnation). Before that, its commit index may be stale.
  */
-const isReady = ({ standing, leader, incarnation }: NodeStatus): boolean =>
-  standing === 'starting' || (standing === 'voting' && leader !== null && incarnation !== null);
+const isReady = ({ standing: nodeState, leader, incarnation }: NodeStatus): boolean =>
+  nodeState === 'starting' || (nodeState === 'voting' && leader !== null && incarnation !== null);

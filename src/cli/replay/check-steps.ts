@@ -4,7 +4,10 @@ import { Tracer } from '../../raft/checker/tracer.ts';
 import { readRecordedMembership } from '../../raft/driver/tape.ts';
 import type { ReplayedRecording, Step } from './replay-recording.ts';
 
-/** The result of checking the replayed steps of the nodes' Raft cores. */
+/**
+ * The result of checking the replayed steps of the nodes' Raft cores. A step is one recorded input, with its
+ * effects and the core's state before and after.
+ */
 export interface CheckResult {
   readonly legal: ReadonlySet<Step>;
   /**
@@ -16,12 +19,15 @@ export interface CheckResult {
 
 /** Checks every step against the rules of the Raft paper. The result does not depend on the nodes' clocks. */
 export function checkSteps(replays: readonly ReplayedRecording[]): CheckResult {
+  // The tracer translates steps into the checker's terms. The trace is `partial`, because a recording holds
+  // only recent steps.
   const tracer = new Tracer(readRecordedMembership);
   const checker = new TraceChecker('partial');
   const legal = new Set<Step>();
   const illegal: CheckResult['illegal'][number][] = [];
   for (const { node, server, stretches } of replays)
     for (const { start, steps } of stretches) {
+      // Declared outside the loop, so that the `catch` knows which step was rejected.
       let step: Step | null = null;
       try {
         checker.checkStep(tracer.start(server, start));

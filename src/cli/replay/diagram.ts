@@ -1,6 +1,9 @@
 /*
  * Selects the replayed steps that the replay page shows, and lays them out as a sequence diagram. The diagram
  * has a lane for each node, a row for each step, and an arrow for each message.
+ * A node's recording holds the recent inputs of its Raft core. A step is one such input, with its effects and
+ * the core's state `before` and `after`. A stretch is a run of one node's consecutive steps. The core
+ * identifies peers by server ID, which `nodeOf` turns into a node ID.
  */
 
 import type { NodeId } from '../../base/ordered-log.ts';
@@ -76,17 +79,17 @@ export function buildDiagram(
   checkResult: CheckResult,
 ): Diagram | null {
   const stretches = replays.flatMap((replayed) => replayed.stretches);
-  for (const { node, failure, stretches: own } of replays) {
+  for (const { node, failure, stretches: ownStretches } of replays) {
     if (failure === null) continue;
-    const steps = own.at(-1)?.steps ?? [];
+    const steps = ownStretches.at(-1)?.steps ?? [];
     const last = steps.at(-1);
     const { input, error } = failure;
     // The input that threw produced no step, so make one up for the last row.
-    const fatal =
+    const fatalSteps =
       input === null || last === undefined ? [] : [{ ...last, input, effects: [], before: last.after }];
-    return lastSteps(`${node} stopped: ${error}.`, [...steps, ...fatal], stretches, {
+    return lastSteps(`${node} stopped: ${error}.`, [...steps, ...fatalSteps], stretches, {
       ...checkResult,
-      illegal: [...checkResult.illegal, ...fatal.map((step) => ({ node, step, why: error }))],
+      illegal: [...checkResult.illegal, ...fatalSteps.map((step) => ({ node, step, why: error }))],
     });
   }
   for (const { node, step } of checkResult.illegal) {
@@ -124,8 +127,8 @@ function lastSteps(
   const endMs = shown.at(-1)?.atMs ?? 0;
   const arrows = shown.flatMap(({ node, input, effects }, row) => [
     ...(input.kind === 'receive' ? [arrowOf(ids, nodeOf(input.from), node, input.message, null, row)] : []),
-    ...effects.flatMap((sent) =>
-      sent.kind === 'send' ? arrowOf(ids, node, nodeOf(sent.to), sent.message, row, null) : [],
+    ...effects.flatMap((effect) =>
+      effect.kind === 'send' ? arrowOf(ids, node, nodeOf(effect.to), effect.message, row, null) : [],
     ),
   ]);
   return {
@@ -147,27 +150,28 @@ function lastTermWon(
     if (after.role === 'candidate') contested.add(after.term);
     if (input.kind === 'receive' && input.message.kind === 'request-vote') contested.add(input.message.term);
   }
-  let won = null;
+  let election = null;
   for (const { term, leader } of steps.map(({ after }) => after))
-    if (leader !== null && contested.has(term) && term > (won?.term ?? 0))
-      won = { term, winner: nodeOf(leader) };
-  return won;
+    if (leader !== null && contested.has(term) && term > (election?.term ?? 0))
+      election = { term, winner: nodeOf(leader) };
+  return election;
 }
 
 /**
  * Builds the diagram of the last election that had a winner, from the old leader's last message to the new
- * leader's first commit.
+ * leader's first commit. It merges the nodes' steps into one time line, finds the election's milestones in
+ * it, explains the steps between them, and lays out the result.
  */
-function lastElection(recorded: readonly Stretch[], checkResult: CheckResult): Diagram | null {
-  const won = lastTermWon(recorded);
-  if (won === null) return null;
-  const { term, winner } = won;
-  // Leave out stretches (runs of consecutive steps) from long after the election, and nodes that were down
-  // during it.
+function lastElection(allStretches: readonly Stretch[], checkResult: CheckResult): Diagram | null {
+  const election = lastTermWon(allStretches);
+  if (election === null) return null;
+  const { term, winner } = election;
+  // Keep the stretches that took part in the vote, or that began under an earlier leader and reached this
+  // term. That leaves out stretches from long after the election, and nodes that were down during it.
   const takesPart = ({ input, after }: Step): boolean =>
     (after.role === 'candidate' && after.term === term) ||
     (input.kind === 'receive' && input.message.kind === 'request-vote' && input.message.term === term);
-  const stretches = recorded.filter(
+  const stretches = allStretches.filter(
     ({ start, steps }) =>
       steps.some(takesPart) ||
       (start.observed.leader !== null &&
@@ -177,46 +181,50 @@ function lastElection(recorded: readonly Stretch[], checkResult: CheckResult): D
   const timeLine = buildTimeLine(stretches);
   const orderedSteps = [...timeLine.steps.keys()];
   const timeOf = (step: Step): number => timeLine.steps.get(step) ?? 0;
+  // The milestones. `campaignIndex` and `electedIndex` are positions in `orderedSteps`. `noopIndex` is the
+  // log index of the empty entry that a new leader appends first.
   const campaignIndex = orderedSteps.findIndex(takesPart);
-  const isHandOver = orderedSteps.some((step) => takesPart(step) && isTransfer(step));
+  const wasTransfer = orderedSteps.some((step) => takesPart(step) && isTransfer(step));
   const electedIndex = orderedSteps.findIndex(({ after }) => after.term === term && after.leader !== null);
   const noopIndex = firstIndexOf(orderedSteps, term);
 
   // Find the previous leader.
-  const earlier = orderedSteps.slice(0, campaignIndex);
-  const lastStepWithLeader = earlier
+  const stepsBeforeCampaign = orderedSteps.slice(0, campaignIndex);
+  const lastStepWithLeader = stepsBeforeCampaign
     .filter(({ after }) => after.leader !== null)
     .toSorted((a, b) => a.after.term - b.after.term)
     .at(-1);
   const oldServer = lastStepWithLeader?.after.leader ?? null;
   const oldLeader = oldServer === null ? null : nodeOf(oldServer);
   // The steps in which a node received a message from the old leader.
-  const contacts = earlier.filter(
-    (step) => !isHandOver && oldLeader !== null && acceptedLeaderIn(step) === oldLeader,
+  const contacts = stepsBeforeCampaign.filter(
+    (step) => !wasTransfer && oldLeader !== null && acceptedLeaderIn(step) === oldLeader,
   );
   const lastContacts = [...new Map(contacts.map((step) => [step.node, step])).values()].toSorted(
     (a, b) => timeOf(a) - timeOf(b),
   );
   const lastContact = lastContacts.at(-1);
   // The step from which all times are measured.
-  const baseStep = isHandOver
+  const baseStep = wasTransfer
     ? orderedSteps[campaignIndex]
     : (lastContact ?? lastStepWithLeader ?? orderedSteps[0]);
   if (baseStep === undefined) return null;
   // The winner may have lost contact with the leader before the others did.
   const beginIndex = orderedSteps.indexOf(lastContacts.find(({ node }) => node === winner) ?? baseStep);
 
-  let explainedSteps = orderedSteps.slice(beginIndex).flatMap((step, at): ExplainedStep[] => {
+  // Explain each step from there on, and drop those that have no explanation.
+  let explainedSteps = orderedSteps.slice(beginIndex).flatMap((step, i): ExplainedStep[] => {
     const explained = step.after.term > term ? null : explain(step, noopIndex);
     // Skip pre-votes after the campaign has begun, which have no effect, and all steps after the first
     // commit.
     const isIrrelevant =
-      (explained?.phase === 'pre-vote' && beginIndex + at > campaignIndex) || step.before.commit >= noopIndex;
+      (explained?.phase === 'pre-vote' && beginIndex + i > campaignIndex) || step.before.commit >= noopIndex;
     if (explained === null || isIrrelevant) return [];
     return [
-      { step, explained: beginIndex + at < electedIndex ? explained : { ...explained, phase: 'leading' } },
+      { step, explained: beginIndex + i < electedIndex ? explained : { ...explained, phase: 'leading' } },
     ];
   });
+  // The first row is then the old leader's last message.
   if (baseStep === lastContact)
     explainedSteps.unshift({ step: baseStep, explained: explainSilence(baseStep, oldLeader) });
   const notes = [clockNote(timeLine, timeOf(baseStep))];
@@ -237,13 +245,16 @@ function lastElection(recorded: readonly Stretch[], checkResult: CheckResult): D
     if (id === winner) return { id, role: 'unrecorded-winner' };
     return { id, role: id === oldLeader ? 'unrecorded-old-leader' : 'unrecorded' };
   });
+  // Every node's last message from the old leader is drawn as arriving in row 0.
   const rowByStep = new Map([
     ...lastContacts.map((step) => [step, 0] as const),
     ...explainedSteps.map(({ step }, row) => [step, row] as const),
   ]);
-  const end = orderedSteps.find(({ after }) => after.term === term && after.commit >= noopIndex);
-  const durationText = end === undefined ? '' : ` in ${Math.round(timeOf(end) - timeOf(baseStep))} ms`;
-  const takeover = isHandOver
+  // The title states how long it took until the first commit of the new term.
+  const firstCommitStep = orderedSteps.find(({ after }) => after.term === term && after.commit >= noopIndex);
+  const durationText =
+    firstCommitStep === undefined ? '' : ` in ${Math.round(timeOf(firstCommitStep) - timeOf(baseStep))} ms`;
+  const takeover = wasTransfer
     ? `${oldLeader} handed over to ${winner}${durationText}.`
     : `${oldLeader} fell silent. ${winner} took over${durationText}.`;
   const title =
@@ -276,6 +287,7 @@ function firstIndexOf(steps: readonly Step[], term: number): number {
   return Infinity;
 }
 
+/** Explains the first row, in which the old leader's last message arrives. */
 const explainSilence = ({ after }: Step, oldLeader: NodeId | null): StepExplanation => ({
   phase: 'silence',
   what: `${oldLeader} leads term ${after.term}, and is heard for the last time`,
@@ -283,6 +295,10 @@ const explainSilence = ({ after }: Step, oldLeader: NodeId | null): StepExplanat
   section: '§5.2',
 });
 
+/**
+ * Returns the footnote on how exactly the nodes' clocks were aligned. The error is infinite if they could not
+ * be.
+ */
 function clockNote({ offsets }: TimeLine, startMs: number): string {
   const errorMs = Math.max(...[...offsets.values()].map((offset) => offset.errorMs));
   const time = new Date(startMs).toJSON() as string | null;
@@ -314,7 +330,7 @@ const buildRows = (
 ): readonly Row[] =>
   explainedSteps.map(({ step, explained }) => {
     const { before, after } = step;
-    const otherVerdict = illegal.some((one) => one.step === step) ? 'illegal' : 'not judged';
+    const otherVerdict = illegal.some((violation) => violation.step === step) ? 'illegal' : 'not judged';
     return {
       ...explained,
       lane: ids.indexOf(step.node),
@@ -359,23 +375,24 @@ function buildArrows(
 ): readonly Arrow[] {
   const ids = lanes.map(({ id }) => id);
   const recorded = deliveries.flatMap(({ from, to, message, sent, arrived }) => {
-    const row = rowByStep.get(arrived) ?? null;
-    const origin = (sent === null ? null : rowByStep.get(sent)) ?? null;
+    const arrivalRow = rowByStep.get(arrived) ?? null;
+    const sendRow = (sent === null ? null : rowByStep.get(sent)) ?? null;
     const isShown =
-      row !== null ||
-      (origin !== null &&
+      arrivalRow !== null ||
+      (sendRow !== null &&
         (message.kind === 'append-entries-accepted' || message.kind.endsWith('vote-response')));
-    return isShown ? arrowOf(ids, from, to, message, origin, row) : [];
+    return isShown ? arrowOf(ids, from, to, message, sendRow, arrivalRow) : [];
   });
   const unrecorded = new Set(
     lanes.filter(({ role }) => role === 'unrecorded' || role === 'unrecorded-winner').map(({ id }) => id),
   );
-  const unanswered = [...rowByStep].flatMap(([{ node, effects }, row]) =>
+  const unanswered = [...rowByStep].flatMap(([{ node, effects }, arrivalRow]) =>
     effects.flatMap((effect) =>
       effect.kind === 'send' && unrecorded.has(nodeOf(effect.to)) && effect.message.kind.includes('vote')
-        ? arrowOf(ids, node, nodeOf(effect.to), effect.message, row, null)
+        ? arrowOf(ids, node, nodeOf(effect.to), effect.message, arrivalRow, null)
         : [],
     ),
   );
+  // Drop the arrows of nodes that have no lane, whose index is -1.
   return [...recorded, ...unanswered].filter(({ from, to }) => from !== -1 && to !== -1);
 }

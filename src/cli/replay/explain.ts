@@ -1,4 +1,9 @@
-/* Turns the replayed steps of a node's Raft core into the sentences and arrow labels of the replay page. */
+/*
+ * Turns the replayed steps of a node's Raft core into the sentences and arrow labels of the replay page. A
+ * step is one input (a message, a timer tick or a finished disk write), with the effects that it caused and
+ * the core's state `before` and `after`. In that state, `log` is the last log index, `durable` the last one
+ * on disk, and `commit` the commit index.
+ */
 
 import type { Effect } from '../../raft/core/effect.ts';
 import type { NodeId } from '../../raft/core/ids.ts';
@@ -26,7 +31,7 @@ export interface StepExplanation {
 type MessageOfKind<Kind extends Message['kind']> = Extract<Message, { kind: Kind }>;
 type RoleChange = Extract<Effect, { kind: 'role-changed' }>;
 
-/** Returns the node ID within a server ID, or `nobody` for null. */
+/** Returns the node ID within a server ID, by which the core identifies a peer, or `nobody` for null. */
 export const nodeLabel = (server: NodeId | null): string => (server === null ? 'nobody' : nodeOf(server));
 
 export const roleChangeOf = ({ effects }: Step): RoleChange | undefined =>
@@ -49,8 +54,8 @@ const explanation = (phase: Phase, section: string, what: string, why: string): 
 });
 
 /**
- * Explains a step of an election; null for any other step. `noopIndex` is the index of the new leader's first
- * entry.
+ * Explains a step of an election; null for any other step. `noopIndex` is the log index of the empty entry
+ * that the new leader appends first. The election is complete once that entry is committed.
  */
 export function explain(step: Step, noopIndex: number): StepExplanation | null {
   const { input, before, after } = step;
@@ -69,13 +74,13 @@ function explainRoleChange(
   { node, input, before, after }: Step,
   { role, reason }: RoleChange,
 ): StepExplanation | null {
-  const votes = `${Math.floor(after.voters.length / 2) + 1} of ${after.voters.length}`;
+  const majorityText = `${Math.floor(after.voters.length / 2) + 1} of ${after.voters.length}`;
   const oldLeader = nodeLabel(before.leader);
   if (role === 'leader')
     return explanation(
       'leading',
       '§5.2',
-      `${node} has ${votes} votes, and leads term ${after.term}`,
+      `${node} has ${majorityText} votes, and leads term ${after.term}`,
       `It appends an empty entry, number ${after.log}, and sends it to all. That also tells them who the leader is.`,
     );
   if (reason === 'asked-to-take-over')
@@ -90,7 +95,7 @@ function explainRoleChange(
       'vote',
       '§5.2',
       `${node} can win, so it campaigns in term ${after.term}`,
-      `${votes} would vote for it, itself included. It writes its own vote to disk before it asks the others.`,
+      `${majorityText} would vote for it, itself included. It writes its own vote to disk before it asks the others.`,
     );
   if (role === 'pre-candidate') {
     const harmless = `The question changes no term and no vote.`;
@@ -118,6 +123,7 @@ const STEP_DOWN_REASONS: Partial<Record<RoleChange['reason'], readonly [section:
   removed: ['D §4.2.2', 'Its removal from the cluster is committed.'],
 };
 
+/** Explains a finished disk write by the message that was waiting for it. */
 function explainPersist(step: Step, noopIndex: number): StepExplanation | null {
   const { node, before, after } = step;
   if (sentMessage(step, 'request-vote') !== undefined)
@@ -156,16 +162,19 @@ function explainCommit({ node, before, after }: Step, noopIndex: number): StepEx
       'It can now apply everything up to there.',
     );
   const older = noopIndex - before.commit - 1;
-  const rest =
+  const suffix =
     older === 0 ? '' : ` This also commits the ${older === 1 ? 'entry' : `${older} entries`} before it.`;
   return explanation(
     'leading',
     '§5.4.2',
     `Entry ${noopIndex} is committed, and ${node} serves clients`,
-    `A majority has it on disk, so no later leader can lack it.${rest}`,
+    `A majority has it on disk, so no later leader can lack it.${suffix}`,
   );
 }
 
+/**
+ * Explains a received pre-vote, vote request, or first message from the new leader. Null for other messages.
+ */
 function explainReceive(step: Step, from: string, message: Message): StepExplanation | null {
   const { node, before, after } = step;
   const upToDate = `the log of ${from} is at least as up-to-date as its own`;
@@ -173,14 +182,14 @@ function explainReceive(step: Step, from: string, message: Message): StepExplana
   if (message.kind === 'pre-vote') {
     const answer = sentMessage(step, 'pre-vote-response');
     if (answer === undefined) return null;
-    const yields =
+    const yieldText =
       before.role === 'pre-candidate' && after.role === 'follower' ? ` It lets ${from} go first.` : '';
     if (answer.granted)
       return explanation(
         'pre-vote',
         'D §9.6',
         `${node} would vote for ${from}`,
-        `It hears no leader either, and ${upToDate}.${yields}`,
+        `It hears no leader either, and ${upToDate}.${yieldText}`,
       );
     const refusal = `${node} would not vote for ${from}`;
     if (message.nextTerm <= before.term)
@@ -224,7 +233,7 @@ function explainReceive(step: Step, from: string, message: Message): StepExplana
 
 /** Describes any step by its raw input and effects. */
 export function describeStep(node: string, input: Input, effects: readonly Effect[]): StepExplanation {
-  const fields = (value: object): string =>
+  const formatFields = (value: object): string =>
     Object.entries(value)
       .filter(([name]) => name !== 'kind')
       .map(
@@ -237,8 +246,8 @@ export function describeStep(node: string, input: Input, effects: readonly Effec
   );
   const [what, details] =
     input.kind === 'receive'
-      ? [`${node} receives ${input.message.kind} from ${nodeLabel(input.from)}`, fields(input.message)]
-      : [`${node}: ${input.kind}`, fields(input)];
+      ? [`${node} receives ${input.message.kind} from ${nodeLabel(input.from)}`, formatFields(input.message)]
+      : [`${node}: ${input.kind}`, formatFields(input)];
   return explanation(
     'last-steps',
     '',

@@ -1,3 +1,10 @@
+/*
+ * The HTML page that `conclave replay` writes: a sequence diagram of an election, with a vertical lane for
+ * each node and a row for each step. The rows are rendered here. An inline script draws the lanes and arrows
+ * as SVG, because it needs the rows' positions. The nodes' recordings (the recent inputs of their Raft cores)
+ * are embedded too, so that the page can be replayed again.
+ */
+
 import { createHash } from 'node:crypto';
 import type { Recording } from '../../raft/driver/flight-recorder.ts';
 import type { Phase } from './explain.ts';
@@ -27,10 +34,10 @@ export function renderPage(
   recordings: readonly Recording[],
 ): string {
   const drawing = { lanes, arrows, rows: rows.map(({ lane, role }) => ({ lane, role })) };
-  const script = createHash('sha256').update(SCRIPT).digest('base64');
+  const scriptHash = createHash('sha256').update(SCRIPT).digest('base64');
   return `<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-<meta http-equiv="content-security-policy" content="default-src 'none'; style-src 'unsafe-inline'; script-src 'sha256-${script}'">
+<meta http-equiv="content-security-policy" content="default-src 'none'; style-src 'unsafe-inline'; script-src 'sha256-${scriptHash}'">
 <meta name="referrer" content="no-referrer">
 <title>${escaped(title)}</title>
 <style>${STYLE}</style>
@@ -47,7 +54,7 @@ ${recordingsElement(recordings)}</html>
 }
 
 function renderRow(
-  { phase, section, facts, atMs, what, why, verdict }: Row,
+  { phase, section, facts, atMs, what: title, why, verdict }: Row,
   node: string,
   previousRow: Row | undefined,
 ): string {
@@ -60,7 +67,7 @@ function renderRow(
   const state = facts.map(([text, isNew]) => `<span${isNew ? ' class="new"' : ''}>${escaped(text)}</span>`);
   const verdictHtml = verdict === 'legal' ? '<b class="good">✓ legal</b>' : `<b class="bad">${verdict}</b>`;
   return `${heading}<article><time>${atMs < 0 ? '−' : '+'}${Math.abs(atMs).toFixed(0)} ms</time><div class="lanes"></div><div>
-<h3>${escaped(what)}</h3><p>${escaped(why)}</p><p class="facts"><span>${escaped(node)}:</span>${state.join('')}${citation}${verdictHtml}</p></div></article>`;
+<h3>${escaped(title)}</h3><p>${escaped(why)}</p><p class="facts"><span>${escaped(node)}:</span>${state.join('')}${citation}${verdictHtml}</p></div></article>`;
 }
 
 const STYLE = `
@@ -78,7 +85,14 @@ h3{font-size:1rem;margin:0}article p{margin:.05rem 0;color:var(--soft);font-size
 svg{position:absolute;inset:0;width:100%;height:100%;pointer-events:none;overflow:visible}svg text{font:600 11.5px system-ui,sans-serif;text-anchor:middle;paint-order:stroke;stroke:var(--page);stroke-width:4px;stroke-linejoin:round}
 `;
 
-/** The page's script, which draws the lines and arrows beside the rows. */
+/**
+ * The page's script. It reads the diagram's data from the JSON element with the ID `story`. `draw` measures
+ * the rows (`ys`), and then draws three things:
+ * 1. each node's lane, in segments whose style shows its role (`LINES`: colour, width, dashes);
+ * 2. an arrow for each message, with a head made of two `barb` points, and one label per broadcast;
+ * 3. a circle for each step.
+ * A node without a recording has no steps, so its role is inferred from the leader's messages that it sent.
+ */
 const SCRIPT = `
 const story = JSON.parse(document.getElementById('story').textContent);
 const svg = document.querySelector('svg');

@@ -1,3 +1,9 @@
+/*
+ * Obtains recordings for `conclave replay`: from the running nodes, from a file that a node has saved, or
+ * from an earlier replay page. A recording holds the recent inputs of one node's Raft core, from which its
+ * steps can be reproduced.
+ */
+
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { RECORDING_FORMAT, type Recording } from '../../raft/driver/flight-recorder.ts';
@@ -9,13 +15,17 @@ import { CliError } from '../output.ts';
 const TIMEOUT_MS = 10_000;
 const MAX_BYTES = 2 ** 28;
 
-/** A recording holds the recent inputs of one node's Raft core. */
+/** The recordings of a cluster's nodes. */
 export interface Recordings {
   readonly recordings: readonly Recording[];
   /** For each node without a recording, a sentence with the reason. */
   readonly missing: readonly string[];
 }
 
+/**
+ * A recording's outer structure. Each segment has the core's state at its start and end, and a `tape` of the
+ * encoded inputs between them.
+ */
 const RecordingShape = z.object({
   format: z.literal(RECORDING_FORMAT),
   server: z.string().regex(/^\P{C}+$/u),
@@ -68,11 +78,12 @@ export async function fetchRecordings(options: ClusterOptions): Promise<Recordin
       return kind === 'down' ? 'it is down' : failureReason(error);
     }
   };
+  // Each result is a recording, or a string with the reason why there is none.
   const results = await Promise.all(answers.map(fetchFrom));
   return {
-    recordings: results.filter((one) => typeof one !== 'string'),
-    missing: results.flatMap((one, index) =>
-      typeof one === 'string' ? `No recording of ${answers[index]?.node}: ${one}.` : [],
+    recordings: results.filter((result) => typeof result !== 'string'),
+    missing: results.flatMap((result, index) =>
+      typeof result === 'string' ? `No recording of ${answers[index]?.node}: ${result}.` : [],
     ),
   };
 }
@@ -88,16 +99,17 @@ export const recordingsElement = (recordings: readonly Recording[]): string =>
 
 /** Extracts the recordings from a replay page or from a node's `recording-N.json`. */
 export function parseRecordings(text: string, file: string): readonly Recording[] {
-  const inPage = EMBEDDED_RECORDINGS.exec(text)?.[1];
-  let all: readonly unknown[];
+  const embedded = EMBEDDED_RECORDINGS.exec(text)?.[1];
+  let candidates: readonly unknown[];
   try {
     const unpack = (base64: string): string =>
       gunzipSync(Buffer.from(base64, 'base64'), { maxOutputLength: MAX_BYTES }).toString();
-    all = [JSON.parse(inPage === undefined ? text : unpack(inPage)) as unknown].flat();
+    candidates = [JSON.parse(embedded === undefined ? text : unpack(embedded)) as unknown].flat();
   } catch {
-    all = [null];
+    // `parseRecording` reports this as an invalid recording.
+    candidates = [null];
   }
-  return all.map(parseRecording).map((recording) => {
+  return candidates.map(parseRecording).map((recording) => {
     if (typeof recording === 'string') throw new CliError(`cannot replay ${file}: ${recording}.`);
     return recording;
   });

@@ -1,3 +1,9 @@
+/*
+ * Replays one node's recording, which holds the recent inputs of its Raft core. The core is deterministic, so
+ * running it again on those inputs reproduces each step. A recording consists of segments, each with the
+ * core's state at its start, a tape of inputs, and the state at its end.
+ */
+
 import type { NodeId } from '../../base/ordered-log.ts';
 import {
   observedStateOf,
@@ -15,8 +21,8 @@ import { nodeOf } from '../../raft/driver/node-core.ts';
 import { TapeReader, readRecordedMembership } from '../../raft/driver/tape.ts';
 
 /**
- * One step of a node's core. Its inherited fields use server IDs (`n1@0c1f…`), while `node` is the plain node
- * ID.
+ * One step of a node's core: an input, its effects, and the state before and after. The inherited fields use
+ * server IDs, which add a data folder's ID to the node ID (`n1@0c1f…`). `node` is the plain node ID.
  */
 export interface Step extends CoreStep {
   readonly node: NodeId;
@@ -51,10 +57,7 @@ export interface ReplayedRecording {
   readonly failure: { readonly error: string; readonly input: Input | null } | null;
 }
 
-/**
- * Runs the real Raft core on the recorded inputs. A recording consists of segments, each with a start state,
- * a tape of inputs and an end state.
- */
+/** Runs the real Raft core on the recorded inputs, segment by segment. */
 export function replayRecording(recording: Recording): ReplayedRecording {
   const { server, segments, error } = recording;
   const node = nodeOf(server);
@@ -63,6 +66,7 @@ export function replayRecording(recording: Recording): ReplayedRecording {
   let player: Player | null = null;
   for (const [index, segment] of segments.entries()) {
     try {
+      // A segment that starts in the previous one's end state runs on the same core, and extends its stretch.
       const continues: boolean = player !== null && segments[index - 1]?.end === segment.start;
       if (player === null || !continues) player = new Player(recording, segment);
       const steps = player.play(segment);
@@ -93,6 +97,7 @@ class Player {
     this.#core = restoreCore(start, {
       random: { below: nextRecordedNumber },
       measured: nextRecordedNumber,
+      // `seal` turns a proposal into a log entry. A replay writes nothing, so it needs no encoding.
       seal: (term, index, proposal) => ({ ...proposal, term, index, bytes: proposal.payload }),
       readMembership: readRecordedMembership,
     });
@@ -121,6 +126,7 @@ class Player {
         this.#tape = null;
       }
     }
+    // `copy` serializes the core's state.
     if (this.#core.copy() !== end) throw new Error('the core did not reach the recorded state');
     return steps;
   }

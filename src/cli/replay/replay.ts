@@ -1,3 +1,9 @@
+/*
+ * `conclave replay` shows a cluster's last election. Each node keeps a recording of the recent inputs of its
+ * Raft core. This fetches the recordings, runs the core on them again, checks each step against Raft's rules,
+ * and renders an HTML page.
+ */
+
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
@@ -37,16 +43,16 @@ export async function replayCommand(file: string, options: ReplayOptions): Promi
   if (options.link === true && options.from !== undefined)
     throw new CliError('--link is for the running cluster, and cannot be combined with --from.');
   if (options.link === true) return printLinks(options);
-  const recordings = options.from?.flatMap((path) =>
+  const fromFiles = options.from?.flatMap((path) =>
     parseRecordings(
       withFileErrors('read', path, () => readFileSync(path, 'utf8')),
       path,
     ),
   );
   const { page, title, warnings, violations } = replay(
-    recordings === undefined ? await fetchRecordings(options) : { recordings, missing: [] },
+    fromFiles === undefined ? await fetchRecordings(options) : { recordings: fromFiles, missing: [] },
   );
-  if (file === '-') await new Promise((written) => process.stdout.write(page, written));
+  if (file === '-') await new Promise((resolve) => process.stdout.write(page, resolve));
   else withFileErrors('write', file, () => writeFileSync(file, page));
   for (const line of [...warnings, ...violations]) printError(printable(line));
   if (file !== '-') printLines(printable(`${title} Open ${file} in a browser.`));
@@ -106,23 +112,25 @@ export function replay({ recordings, missing }: Recordings): Replay {
   const violations = checkResult.illegal.map(
     ({ node, why }) => `${node} broke a rule of Raft: ${why}. Please report a bug.`,
   );
-  const story = buildDiagram(replays, checkResult);
-  if (story === null)
+  const diagram = buildDiagram(replays, checkResult);
+  if (diagram === null)
     throw new CliError(printable(['no election is recorded.', ...warnings, ...violations].join(' ')));
   const steps = replays
     .flatMap(({ stretches }) => stretches)
     .reduce((sum, { steps }) => sum + steps.length, 0);
+  // A segment is a part of a recording that ends in a checkpoint. A disagreement is one that was not
+  // reproduced.
   const segments = replays.reduce((sum, { segments }) => sum + segments, 0);
   const reproduced = segments - replays.flatMap(({ disagreements }) => disagreements).length;
   const notes = [
     `The Raft core ran again on ${steps} recorded inputs of ${replays.map(({ node }) => node).join(', ')}. It reached the recorded state at ${reproduced} of ${segments} checkpoints.`,
     `${checkResult.legal.size} of ${steps} steps passed the rules of the Raft paper for elections, replication, reads, snapshots and membership.`,
-    ...story.notes,
+    ...diagram.notes,
     ...warnings,
   ];
   return {
-    page: renderPage(story, { notes, violations }, recordings),
-    title: story.title,
+    page: renderPage(diagram, { notes, violations }, recordings),
+    title: diagram.title,
     warnings,
     violations,
   };

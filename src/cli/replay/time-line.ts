@@ -1,6 +1,7 @@
 /*
  * Merges the recorded steps of several nodes into one timeline. It pairs each received message with its send,
- * and estimates the nodes' clock offsets from those pairs.
+ * and estimates the nodes' clock offsets from those pairs. A step is one input to a node's Raft core, with
+ * its effects. A stretch is a run of one node's consecutive steps.
  */
 
 import type { Message } from '../../raft/core/messages.ts';
@@ -50,15 +51,15 @@ interface EqualMessages {
 }
 
 function groupEqualMessages(stretches: readonly Stretch[]): readonly EqualMessages[] {
-  const all = new Map<string, EqualMessages>();
+  const groups = new Map<string, EqualMessages>();
   const groupOf = (from: NodeId, to: NodeId, message: Message): EqualMessages => {
     const serialized = JSON.stringify(message, (key, value: unknown) =>
       key === 'entries' ? (value as readonly unknown[]).length : value,
     );
     const key = `${from} ${to} ${serialized}`;
-    const known = all.get(key) ?? { from, to, sent: [], arrived: [] };
-    all.set(key, known);
-    return known;
+    const group = groups.get(key) ?? { from, to, sent: [], arrived: [] };
+    groups.set(key, group);
+    return group;
   };
   for (const { node, steps } of stretches)
     for (const step of steps) {
@@ -68,7 +69,7 @@ function groupEqualMessages(stretches: readonly Stretch[]): readonly EqualMessag
       if (input.kind === 'receive')
         groupOf(nodeOf(input.from), node, input.message).arrived.push({ step, message: input.message });
     }
-  return [...all.values()];
+  return [...groups.values()];
 }
 
 /**
@@ -84,12 +85,12 @@ function pairDeliveries(
   const receiverOffset = offsets.get(to);
   const errorMs = (senderOffset?.errorMs ?? 0) + (receiverOffset?.errorMs ?? 0);
   const aheadMs = (receiverOffset?.ms ?? 0) - (senderOffset?.ms ?? 0);
-  let next = 0;
+  let nextSendIndex = 0;
   return arrived.map(({ step, message }) => {
-    const first = sent[next];
-    const isMatch = first !== undefined && first.atMs + aheadMs <= step.atMs + errorMs;
-    if (isMatch) next += 1;
-    return { from, to, message, sent: isMatch ? first : null, arrived: step };
+    const nextSend = sent[nextSendIndex];
+    const isMatch = nextSend !== undefined && nextSend.atMs + aheadMs <= step.atMs + errorMs;
+    if (isMatch) nextSendIndex += 1;
+    return { from, to, message, sent: isMatch ? nextSend : null, arrived: step };
   });
 }
 
@@ -112,11 +113,12 @@ function estimateOffsets(
   for (const { from, to, sent, arrived } of messages) {
     const [send] = sent;
     const [arrival] = arrived;
+    // Use only messages that were sent once and arrived once.
     if (send === undefined || arrival === undefined || sent.length + arrived.length > 2) continue;
     const direction = `${from} ${to}`;
-    const others = delays.get(direction) ?? [];
-    others.push(arrival.step.atMs - send.atMs);
-    delays.set(direction, others);
+    const directionDelays = delays.get(direction) ?? [];
+    directionDelays.push(arrival.step.atMs - send.atMs);
+    delays.set(direction, directionDelays);
   }
   const minDelay = (from: NodeId, to: NodeId): number => {
     const sorted = (delays.get(`${from} ${to}`) ?? []).toSorted((a, b) => a - b);
@@ -131,9 +133,9 @@ function estimateOffsets(
     const candidates = nodes.flatMap((node) =>
       offsets.has(node)
         ? []
-        : [...offsets].map(([known, { ms, errorMs }]) => {
-            const outboundMs = minDelay(known, node);
-            const returnMs = minDelay(node, known);
+        : [...offsets].map(([alignedNode, { ms, errorMs }]) => {
+            const outboundMs = minDelay(alignedNode, node);
+            const returnMs = minDelay(node, alignedNode);
             return {
               node,
               ms: ms + (outboundMs - returnMs) / 2,
@@ -144,18 +146,22 @@ function estimateOffsets(
     const best = candidates.toSorted((a, b) => a.errorMs - b.errorMs)[0];
     if (best === undefined) break;
     const { node, ms, errorMs } = best;
+    // Without messages in both directions, the error is infinite, and the node's own clock is used.
     offsets.set(node, Number.isFinite(errorMs) ? { ms, errorMs } : { ms: 0, errorMs: Infinity });
   }
   return offsets;
 }
 
-/** Sorts the steps by time, but never puts an arrival before its send. */
+/**
+ * Sorts the steps by time, but never puts an arrival before its send. It merges one queue per node, and each
+ * time takes the earliest head that does not wait for a send. The returned times never decrease.
+ */
 function causalOrder(
   stretches: readonly Stretch[],
   deliveries: readonly Delivery[],
   offsets: ReadonlyMap<NodeId, Offset>,
 ): ReadonlyMap<Step, number> {
-  const sentBy = new Map(deliveries.map(({ sent, arrived }) => [arrived, sent]));
+  const sendOf = new Map(deliveries.map(({ sent, arrived }) => [arrived, sent]));
   const queues = [...offsets].map(([id, { ms }]) => ({
     steps: stretches.flatMap(({ node, steps }) => (node === id ? steps : [])),
     offsetMs: ms,
@@ -164,19 +170,19 @@ function causalOrder(
   const ordered = new Map<Step, number>();
   let lastMs = -Infinity;
   for (;;) {
-    const next = queues.flatMap((queue) => {
+    const heads = queues.flatMap((queue) => {
       const step = queue.steps[queue.next];
       if (step === undefined) return [];
-      const cause = sentBy.get(step) ?? null;
+      const cause = sendOf.get(step) ?? null;
       return [
         { queue, step, atMs: step.atMs - queue.offsetMs, waits: cause !== null && !ordered.has(cause) },
       ];
     });
     // If equal messages were paired wrongly, all queues may be waiting. The earliest step then goes first.
-    const first = next.toSorted((a, b) => Number(a.waits) - Number(b.waits) || a.atMs - b.atMs)[0];
-    if (first === undefined) return ordered;
-    first.queue.next += 1;
-    lastMs = Math.max(lastMs, first.atMs);
-    ordered.set(first.step, lastMs);
+    const earliest = heads.toSorted((a, b) => Number(a.waits) - Number(b.waits) || a.atMs - b.atMs)[0];
+    if (earliest === undefined) return ordered;
+    earliest.queue.next += 1;
+    lastMs = Math.max(lastMs, earliest.atMs);
+    ordered.set(earliest.step, lastMs);
   }
 }

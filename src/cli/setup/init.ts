@@ -1,3 +1,9 @@
+/*
+ * `conclave init` prepares a new cluster with one node on each of several machines. It writes the
+ * configuration and the secret, and prints the commands that copy them and start the nodes. With `--start`,
+ * it runs those commands itself, through ssh and systemd.
+ */
+
 import { spawnSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -44,6 +50,7 @@ const PUSH_COMMAND = 'npx --no conclave people push on --contact you@example.com
  * steps.
  */
 export async function initCommand(hosts: readonly string[], options: InitOptions): Promise<number> {
+  // Null unless Conclave was installed with a systemd unit, such as `conclave@`.
   const unit = systemdTemplate();
   if (options.start === true) requireUnit('--start', 'Run init without --start.');
   const folder = folderFor(options);
@@ -76,13 +83,13 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
     clientTls === undefined ? formatAddress(client) : `tls://${formatAddress(clientTls)}`,
   );
   const shown = (file: string): string => shellPath(file, process.cwd());
-  const installed = `Install Conclave on the other machines as it is here${unit === null ? `, in ${process.cwd()}` : ''}.`;
+  const installStep = `Install Conclave on the other machines as it is here${unit === null ? `, in ${process.cwd()}` : ''}.`;
   printLines(
     `Created ${shown(configFile)} and ${shown(secretFile)}, which only you can read. Next:`,
     '',
     ...formatSteps([
       [
-        `${installed} Then copy both files to them:`,
+        `${installStep} Then copy both files to them:`,
         copyCommands(nodes, isCurrentFolder ? [configFile, secretFile] : [folder]),
       ],
       ...(options.cert === undefined || options.key === undefined
@@ -114,8 +121,8 @@ function folderFor({ data }: InitOptions): string {
 }
 
 /**
- * Makes paths absolute. On the command line they are relative to the current folder, but in a configuration
- * they are relative to the file.
+ * Makes paths absolute, unless they start with `~` or a variable. On the command line they are relative to
+ * the current folder, but in a configuration they are relative to the file.
  */
 function withFullPaths({ data, cert, key }: InitOptions): InitOptions {
   const given = Object.entries({ data, cert, key }).flatMap(([name, path]) =>
@@ -131,13 +138,13 @@ function withFullPaths({ data, cert, key }: InitOptions): InitOptions {
 function checkMachines(nodes: readonly NodeConfig[], files: readonly string[]): void {
   const probeCommand = `command -v conclave; ls ${files.map(shellQuote).join(' ')} 2> /dev/null; true`;
   for (const host of nodes.map(({ peer }) => peer.host).filter((host) => !isThisMachine(host))) {
-    const found = ssh(host, probeCommand)?.split('\n');
-    if (found === undefined)
+    const outputLines = ssh(host, probeCommand)?.split('\n');
+    if (outputLines === undefined)
       throw new CliError(`cannot log in to ${host} with ssh. Fix that, or run init without --start.`);
-    const existing = files.find((file) => found.includes(file));
+    const existing = files.find((file) => outputLines.includes(file));
     if (existing !== undefined)
       throw new CliError(`${existing} already exists on ${host}. For a new cluster, move it away.`);
-    if (!found.some((line) => line.endsWith('/conclave')))
+    if (!outputLines.some((line) => line.endsWith('/conclave')))
       throw new CliError(`Conclave is not installed on ${host}. Install it, then run this again.`);
   }
 }
@@ -185,14 +192,14 @@ async function startAll(nodes: readonly NodeConfig[], files: readonly [string, s
 }
 
 /** Warns about an even number of nodes, which needs a larger majority but tolerates no more failures. */
-function evenCountAdvice(nodes: number): readonly string[] {
-  if (nodes % 2 === 1) return [];
+function evenCountAdvice(nodeCount: number): readonly string[] {
+  if (nodeCount % 2 === 1) return [];
   const tolerated =
-    nodes === 2
+    nodeCount === 2
       ? 'no failures, so the chat stops when either machine dies'
-      : `no more failures than ${nodes - 1}`;
+      : `no more failures than ${nodeCount - 1}`;
   return [
-    `${nodes} nodes tolerate ${tolerated}. Consider running init again with ${nodes + 1} machines.`,
+    `${nodeCount} nodes tolerate ${tolerated}. Consider running init again with ${nodeCount + 1} machines.`,
     '',
   ];
 }
@@ -254,7 +261,8 @@ export function configFor(
     nodes: normalizedHosts.map((host, index) => ({
       id: `n${index + 1}`,
       ...Object.fromEntries(endpoints.map((endpoint) => [endpoint, `${host}:${PORTS[endpoint]}`])),
-      // Nodes on loopback addresses share one machine.
+      // The IRC port without TLS is for local clients only. Nodes on loopback addresses share one machine, so
+      // each keeps its own address.
       irc: /^127(\.\d+){3}$|^\[::1\]$/.test(host) ? `${host}:${IRC_PORT}` : `127.0.0.1:${IRC_PORT}`,
     })),
     secretFile: './cluster.secret.json',
@@ -269,7 +277,8 @@ export function configFor(
 export function checkedHost(text: string): string {
   const host = text.replace(/^\[|\]$/g, '').toLowerCase();
   const hasPort = host.includes(':') && isIP(host) === 0;
-  // Normalize a trailing dot and non-ASCII letters to the form used for lookups.
+  // Normalize a trailing dot and non-ASCII letters to the form used for lookups. The parser needs a port, so
+  // add a dummy one.
   const address = parseAddress(correctedAddress(`${formatHost(host)}:1`).text);
   if (!hasPort && address !== undefined) return address.host;
   throw new CliError(`${text}: must be an IP address or a host name, without a port.`);

@@ -1,3 +1,11 @@
+/*
+ * `conclave join HOST` adds this machine to a running cluster, in four steps:
+ * 1. `startNode` copies the configuration and the secret from HOST with ssh, and starts a node under systemd.
+ * 2. `addMember` asks the leader to add that node.
+ * 3. `untilVoter` waits until it has caught up.
+ * 4. `updateRemoteConfig` adds it to the configuration files of the other machines.
+ */
+
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -34,7 +42,7 @@ export interface JoinOptions {
 }
 
 /** Rollback steps, which are run in reverse order. */
-type Undo = (() => unknown)[];
+type RollbackSteps = (() => unknown)[];
 
 const POLL_EVERY_MS = 500;
 const LEADER_TIMEOUT_MS = 15_000;
@@ -48,13 +56,14 @@ const RESUME_ADVICE = 'To continue, run the same command again.';
  * After that, the same command resumes.
  */
 export async function joinCommand(hostArgument: string, options: JoinOptions): Promise<number> {
-  const template = requireUnit('join', 'Without it, run: npx --no conclave node ID --join ADDRESS');
+  const unitTemplate = requireUnit('join', 'Without it, run: npx --no conclave node ID --join ADDRESS');
   const host = checkedHost(hostArgument);
-  const undo: Undo = [];
-  const { file, node } = await startNode(host, template, options, undo).catch((error: unknown) => {
+  const undo: RollbackSteps = [];
+  const { file, node } = await startNode(host, unitTemplate, options, undo).catch((error: unknown) => {
     for (const step of undo.toReversed()) step();
     throw error;
   });
+  // A node that takes over its predecessor's ID has no other member to remove.
   const replacedId = options.replace === node.id ? undefined : options.replace;
   await addMember(node, replacedId, options);
   const cluster = await untilVoter(node.id, replacedId, options);
@@ -62,10 +71,10 @@ export async function joinCommand(hostArgument: string, options: JoinOptions): P
     printError(`conclave: ${node.id} does not vote yet, and keeps trying. ${RESUME_ADVICE}`);
     return EXIT.failed;
   }
-  const others = cluster.members.flatMap(({ id, peer }) =>
+  const otherHosts = cluster.members.flatMap(({ id, peer }) =>
     id === node.id ? [] : (parseAddress(peer)?.host ?? []),
   );
-  const outdated = others.filter((other) => !updateRemoteConfig(other, file, node, replacedId));
+  const outdated = otherHosts.filter((other) => !updateRemoteConfig(other, file, node, replacedId));
   printLines(
     '',
     `${node.id} is a voter${replacedId === undefined ? '' : `, and ${replacedId} has been removed`}: ${judgeCluster(cluster.answers).line}`,
@@ -73,7 +82,7 @@ export async function joinCommand(hostArgument: string, options: JoinOptions): P
     ...(replacedId === undefined
       ? []
       : [
-          `If the old machine still runs or comes back, run there: systemctl disable --now ${template}${replacedId}`,
+          `If the old machine still runs or comes back, run there: systemctl disable --now ${unitTemplate}${replacedId}`,
         ]),
     'If you use a proxy, update its list of nodes.',
   );
@@ -81,26 +90,26 @@ export async function joinCommand(hostArgument: string, options: JoinOptions): P
 }
 
 /** Copies the cluster's files, checks this machine, adds it to its own configuration, and starts its node. */
-async function startNode(host: string, template: string, options: JoinOptions, undo: Undo) {
+async function startNode(host: string, unitTemplate: string, options: JoinOptions, undo: RollbackSteps) {
   const file = configFilePath(options.config, process.cwd());
   copyIfMissing(host, file, 0o644, undo);
   const config = loadConfig(file);
   if (config.secretFile) copyIfMissing(host, config.secretFile, 0o600, undo);
   const cluster = await healthyCluster(options);
   const node = await planNode(host, config, cluster, options);
-  const before = readText(file);
-  const text = withNode(before, node, options.replace);
-  const next = resolveConfig(text, file);
-  const unit = `${template}${node.id}`;
+  const oldText = readText(file);
+  const text = withNode(oldText, node, options.replace);
+  const newConfig = resolveConfig(text, file);
+  const unit = `${unitTemplate}${node.id}`;
   if (!isActive(unit)) {
-    const folder = nodeDataDir(next, node.id);
+    const folder = nodeDataDir(newConfig, node.id);
     if (existsSync(folder))
       throw new CliError(
         `${folder} already exists. If ${node.id} has only stopped, run: systemctl start ${unit}. Otherwise move the folder away, because a node must not start from an old copy.`,
       );
     await preflight(
-      next,
-      next.nodes.filter(({ id }) => id === node.id),
+      newConfig,
+      newConfig.nodes.filter(({ id }) => id === node.id),
     );
     undo.push(() => rmSync(folder, { recursive: true, force: true }));
     undo.push(() => disableUnit(unit));
@@ -112,7 +121,7 @@ async function startNode(host: string, template: string, options: JoinOptions, u
       .map(([key, value]) => `  ${key.padEnd(10)}${value}`),
   );
   replaceFile(file, text);
-  undo.push(() => replaceFile(file, before));
+  undo.push(() => replaceFile(file, oldText));
   if (!systemctl('enable', '--now', unit)) throw new CliError(`${node.id} did not start. ${failureOf(unit)}`);
   return { file, node };
 }
@@ -126,11 +135,11 @@ async function healthyCluster(options: JoinOptions): Promise<ClusterAnswers> {
   const deadlineMs = performance.now() + LEADER_TIMEOUT_MS;
   for (;;) {
     const cluster = await queryCluster(options, credentials);
-    const { healthy, line } = judgeCluster(cluster.answers);
+    const { healthy, line: summary } = judgeCluster(cluster.answers);
     if (healthy) return cluster;
     if (performance.now() > deadlineMs)
       throw new CliError(
-        `the cluster cannot accept a node now (${line}). Start its nodes first. If most have lost their data, run npx --no conclave recover on a machine that still has it.`,
+        `the cluster cannot accept a node now (${summary}). Start its nodes first. If most have lost their data, run npx --no conclave recover on a machine that still has it.`,
       );
     await sleep(POLL_EVERY_MS);
   }
@@ -165,7 +174,7 @@ async function addMember(
 const isUp = (id: string, { answers }: ClusterAnswers): boolean =>
   answers.some(({ node, kind }) => node === id && kind === 'up');
 
-function copyIfMissing(host: string, file: string, mode: number, undo: Undo): void {
+function copyIfMissing(host: string, file: string, mode: number, undo: RollbackSteps): void {
   if (existsSync(file)) return;
   const text = ssh(host, `cat ${shellQuote(file)}`);
   if (text === null)
@@ -191,6 +200,7 @@ export async function planNode(
 ): Promise<NodeConfig> {
   const { replace } = options;
   const address = options.address === undefined ? undefined : checkedHost(options.address);
+  // The entry that the configuration already has for this machine, if any.
   const listed =
     address === undefined
       ? await nodeOfThisMachine(config.nodes)
@@ -199,8 +209,8 @@ export async function planNode(
   const member = cluster.members.find(({ id }) => id === listed?.id);
   if (replace !== undefined && !ids.includes(replace) && member === undefined)
     throw new CliError(`unknown node ${replace} (nodes: ${ids.join(', ')}).`);
-  // This machine already has the address of a member. Unless that is an earlier attempt of this join, it must
-  // be the replaced node, and be down.
+  // This machine already has the address of a member. That is fine if the member is an earlier attempt of
+  // this join. Otherwise it must be the node to replace, and must be down.
   if (member !== undefined && replace !== undefined && ids.includes(replace) && member.replaces !== replace) {
     if (isUp(member.id, cluster))
       throw new CliError(`this machine already runs ${member.id}. Run the command on the new machine.`);
@@ -269,8 +279,9 @@ function stageOf(
   if (ownAnswer?.kind !== 'up') return `Waiting for ${id} (${ownAnswer?.why ?? 'not a member'})`;
   const { standing, waitingFor } = ownAnswer.status;
   if (waitingFor !== null) return `${id} is waiting for ${waitingFor}`;
-  const isVoter = [members, ownAnswer.status.members].every((all) =>
-    all.some((it) => it.id === id && it.role === 'voter'),
+  // Both the cluster and the node itself must list it as a voter.
+  const isVoter = [members, ownAnswer.status.members].every((memberList) =>
+    memberList.some((member) => member.id === id && member.role === 'voter'),
   );
   if (standing !== 'voting' || !isVoter) return `${id} is copying the chat`;
   return members.some((member) => member.id === replacedId) ? `Removing ${replacedId}` : null;
@@ -287,14 +298,14 @@ function updateRemoteConfig(
   replacedId: string | undefined,
 ): boolean {
   const [path, tempPath] = [file, `${file}.new`].map(shellQuote);
-  const before = ssh(host, `cat ${path}`);
-  if (before === null) return false;
+  const oldText = ssh(host, `cat ${path}`);
+  if (oldText === null) return false;
   try {
-    resolveConfig(before, file);
-    const text = withNode(before, node, replacedId);
+    resolveConfig(oldText, file);
+    const text = withNode(oldText, node, replacedId);
     resolveConfig(text, file);
     return (
-      text === before ||
+      text === oldText ||
       ssh(
         host,
         `cp -p --remove-destination ${path} ${tempPath} && cat > ${tempPath} && mv ${tempPath} ${path}`,

@@ -1,4 +1,8 @@
-/* Builds a joining machine's entry in `nodes`: its id, its addresses, and the name in its certificate. */
+/*
+ * Builds the entry in the configuration's `nodes` list for a machine that joins a cluster: its ID, its
+ * addresses, and the host name that its TLS certificate covers. An endpoint is one of a node's listening
+ * addresses, such as `peer` or `https`.
+ */
 
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -25,14 +29,17 @@ const addressesOf = (node: NodeConfig): readonly (readonly [string, Address])[] 
 
 const isLocal = (host: string): boolean => isLoopback(host) || host === 'localhost';
 
-/** Returns the next node ID, such as `n4` after `n1`, `n2` and `n3`. */
+/**
+ * Returns the next node ID, such as `n4` after `n1`, `n2` and `n3`. Its number is above every number in use,
+ * and above the count of IDs.
+ */
 export function nextId(used: readonly string[]): string {
   return `n${Math.max(new Set(used).size, ...used.map((id) => Number(/^n(\d{1,9})$/.exec(id)?.[1] ?? 0))) + 1}`;
 }
 
 /**
- * Copies `template` to another machine's address, with the same ports. Loopback addresses and the URL of a
- * proxy are kept.
+ * Copies a node's entry to another machine's address, with the same ports. The URL of a proxy is kept. So are
+ * loopback addresses, unless the whole node runs on one.
  */
 export function copyNodeTo(template: NodeConfig, id: string, address: string): NodeConfig {
   const moved = withHosts(template, (_endpoint, host) =>
@@ -41,7 +48,10 @@ export function copyNodeTo(template: NodeConfig, id: string, address: string): N
   return { ...moved, id: nodeId(id) };
 }
 
-/** Returns the node with this host name on its TLS ports, except for those that listen on all addresses. */
+/**
+ * Returns the node with this host name on its TLS ports, except for those that listen on all addresses, or on
+ * a loopback address other than the node's own.
+ */
 export const withTlsName = (node: NodeConfig, name: string): NodeConfig =>
   withHosts(node, (endpoint, host) =>
     TLS_ENDPOINTS.has(endpoint) && !isWildcardHost(host) && (!isLocal(host) || host === node.peer.host)
@@ -58,10 +68,11 @@ function withHosts(node: NodeConfig, hostFor: (endpoint: string, host: string) =
   if (node.publicUrl === undefined) return changed;
   const url = new URL(node.publicUrl);
   const endpoint = url.protocol === 'https:' ? 'https' : 'http';
-  const from = node[endpoint];
-  const to = changed[endpoint];
-  if (from === undefined || to === undefined || formatHost(from.host) !== url.hostname) return changed;
-  url.hostname = formatHost(to.host);
+  const oldAddress = node[endpoint];
+  const newAddress = changed[endpoint];
+  if (oldAddress === undefined || newAddress === undefined || formatHost(oldAddress.host) !== url.hostname)
+    return changed;
+  url.hostname = formatHost(newAddress.host);
   return { ...changed, publicUrl: url.origin };
 }
 
@@ -103,10 +114,10 @@ export class OwnCertificate {
 
   /** @throws {CliError} unless it is valid for all of these hosts. */
   requireNames(hosts: readonly string[]): void {
-    const other = hosts.find((host) => !this.#covers(host));
-    if (other !== undefined)
+    const uncovered = hosts.find((host) => !this.#covers(host));
+    if (uncovered !== undefined)
       throw this.#mismatchError(
-        other,
+        uncovered,
         "Install this machine's own certificate, or pass one of its names with --tls-name.",
       );
   }
@@ -117,6 +128,7 @@ export class OwnCertificate {
     );
   }
 
+  /** Returns the certificate's subject alternative names, or else its common name. */
   #names(): readonly string[] {
     const { subjectAltName = '', subject } = this.#certificate;
     const names = Array.from(
@@ -126,9 +138,9 @@ export class OwnCertificate {
     return names.length > 0 ? names : [/^CN=([\w*.-]+)$/m.exec(subject)?.[1] ?? 'no host'];
   }
 
-  #mismatchError(wanted: string, fix: string): CliError {
+  #mismatchError(expectedHost: string, fix: string): CliError {
     return new CliError(
-      `the certificate ${this.#file} is for ${joinWithAnd(this.#names())}, not for ${wanted}, so clients would reject it. ${fix}`,
+      `the certificate ${this.#file} is for ${joinWithAnd(this.#names())}, not for ${expectedHost}, so clients would reject it. ${fix}`,
     );
   }
 }
@@ -147,8 +159,8 @@ export const entryOf = (node: NodeConfig): Readonly<Record<string, string>> => (
 export function withNode(text: string, node: NodeConfig, replaced: string | undefined): string {
   const nodesIn = (json: string) => (parse(json) as { nodes: readonly { id: string }[] }).nodes;
   const indexIn = (json: string, id: string | undefined): number =>
-    nodesIn(json).findIndex((it) => it.id === id);
-  const set = (json: string, index: number, value: unknown): string =>
+    nodesIn(json).findIndex((listed) => listed.id === id);
+  const setNodeAt = (json: string, index: number, value: unknown): string =>
     applyEdits(
       json,
       modify(json, ['nodes', index], value, { formattingOptions: { insertSpaces: true, tabSize: 2 } }),
@@ -159,7 +171,8 @@ export function withNode(text: string, node: NodeConfig, replaced: string | unde
   // appends.
   const added = isDeepStrictEqual(nodesIn(text)[ownIndex], entry)
     ? text
-    : set(text, ownIndex === -1 ? indexIn(text, replaced) : ownIndex, entry);
+    : setNodeAt(text, ownIndex === -1 ? indexIn(text, replaced) : ownIndex, entry);
+  // If the replaced node is still listed, delete it by setting it to undefined.
   const replacedIndex = replaced === node.id ? -1 : indexIn(added, replaced);
-  return replacedIndex === -1 ? added : set(added, replacedIndex, undefined);
+  return replacedIndex === -1 ? added : setNodeAt(added, replacedIndex, undefined);
 }

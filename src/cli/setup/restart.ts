@@ -1,3 +1,9 @@
+/*
+ * `conclave restart` restarts this machine's node through systemd, but only when the cluster can spare it. It
+ * polls until the leader grants a restart permit, which only one node holds at a time. So the command can be
+ * run on all machines at once.
+ */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DO_NOT_RESTART } from '../../node/settings/start-check.ts';
 import { sendAdminRequest, pickNodeAddress, type AdminRequest } from '../api/admin-request.ts';
@@ -42,18 +48,18 @@ export async function restartCommand(
   idArgument: string | undefined,
   options: RestartOptions,
 ): Promise<number> {
-  const template = requireUnit('restart', 'Stop the node and start it again.');
+  const unitTemplate = requireUnit('restart', 'Stop the node and start it again.');
   const id = idArgument === undefined ? await ownId(options) : checkedNodeId(idArgument);
-  const unit = `${template}${id}`;
+  const unit = `${unitTemplate}${id}`;
   const cluster = connectToCluster(options);
-  const startedAt = performance.now();
-  let unblockedSince = startedAt;
+  const startedAtMs = performance.now();
+  let spareSinceMs = startedAtMs;
   let lastPrinted = '';
   for (;;) {
-    const obstacle = await tryGetRestartPermit(id, cluster, performance.now() - unblockedSince);
+    const obstacle = await tryGetRestartPermit(id, cluster, performance.now() - spareSinceMs);
     if (obstacle === null) break;
-    if (obstacle !== NOT_ITS_TURN) unblockedSince = performance.now();
-    if (performance.now() - startedAt > options.wait * 1_000) {
+    if (obstacle !== NOT_ITS_TURN) spareSinceMs = performance.now();
+    if (performance.now() - startedAtMs > options.wait * 1_000) {
       printError(
         `conclave: ${id} was not restarted. ${obstacle}`,
         `To restart it anyway: systemctl restart ${unit}`,
@@ -65,6 +71,7 @@ export async function restartCommand(
     await sleep(POLL_EVERY_MS);
   }
   const hasStarted = systemctl('restart', unit);
+  // Return the permit, whether or not the node has started.
   await cluster.sendToLeader(await cluster.queryNodes(), {
     method: 'DELETE',
     path: `/members/${id}/restart`,
@@ -114,16 +121,18 @@ export async function tryGetRestartPermit(
   const own = before.find(({ node }) => node === id);
   if (own === undefined)
     throw new CliError(`unknown node ${id} (nodes: ${before.map(({ node }) => node).join(', ')}).`);
+  // A node warns if its configuration has changed in a way that would prevent its next start.
   const alarm = own.kind === 'up' ? own.status.alarms.find((it) => it.startsWith(DO_NOT_RESTART)) : undefined;
   if (alarm !== undefined) throw new CliError(`${id}: ${alarm}`);
   const members = membersOf(before);
   // One or two voters can never spare one, and a cluster that has not started has nothing to interrupt.
-  const voters = members.filter(({ role }) => role === 'voter').length;
-  if (voters < 3 && before.some(({ kind }) => kind === 'up')) return null;
+  const voterCount = members.filter(({ role }) => role === 'voter').length;
+  if (voterCount < 3 && before.some(({ kind }) => kind === 'up')) return null;
   const obstacle = neededReason(id, before);
   if (obstacle !== null) return obstacle;
 
   const permit = await cluster.sendToLeader(before, { method: 'POST', path: `/members/${id}/restart` });
+  // An old leader lacks this route, so fall back to staggered restarts.
   if (permit.code === 'not-found') {
     const index = members.findIndex((member) => member.id === id);
     return waitedMs >= index * STAGGER_MS ? null : NOT_ITS_TURN;
@@ -143,8 +152,8 @@ export async function tryGetRestartPermit(
 /** Returns why the chat would stop without this node, or null if it would not. */
 function neededReason(id: string, answers: readonly NodeAnswer[]): string | null {
   const { spare, line } = judgeCluster(answers);
-  const withoutNode = answers.map((it): NodeAnswer =>
-    it.node === id ? { kind: 'down', node: it.node, why: '' } : it,
+  const withoutNode = answers.map((answer): NodeAnswer =>
+    answer.node === id ? { kind: 'down', node: answer.node, why: '' } : answer,
   );
   return spare > 0 || judgeCluster(withoutNode).healthy ? null : `The cluster needs it (${line}).`;
 }

@@ -38,7 +38,7 @@ export function disableUnit(unit: string): void {
  */
 export function failureOf(unit: string): string {
   const { stdout } = spawnSync('journalctl', ['-u', unit, '-o', 'cat', '-n', '10'], { encoding: 'utf8' });
-  const line = (stdout ?? '').split('\n').findLast((it) => it.startsWith('conclave: '));
+  const line = (stdout ?? '').split('\n').findLast((text) => text.startsWith('conclave: '));
   return line?.slice('conclave: '.length) ?? `Read its log: journalctl -u ${unit} -o cat -n 20`;
 }
 
@@ -66,6 +66,7 @@ export async function addressTowards(host: string): Promise<string> {
   const { address, family } = await lookup(host).catch(refuse);
   const socket = createSocket(family === 6 ? 'udp6' : 'udp4');
   try {
+    // Any port will do.
     socket.connect(1, address);
     await once(socket, 'connect').catch(refuse);
     return socket.address().address;
