@@ -1,6 +1,7 @@
 /*
- * The cluster's common wall clock, which timestamps messages, and the warnings about nodes whose own clocks
- * are wrong.
+ * A node's clocks. `CommonClock` is the wall clock that the cluster agrees on, which timestamps messages.
+ * `clockWarnings` and `ClockLog` report nodes whose own clocks differ from it. `sharedClock` is separate: a
+ * precise local clock for ordering the events of several processes on one machine.
  */
 
 import type { Logger } from 'pino';
@@ -35,7 +36,7 @@ const MAX_STALL_MS = 600_000;
 /** How long the median is cached, because every message needs it. */
 const CACHE_MS = 50;
 /** A clock that shows a time before this date is certainly wrong. */
-const EARLIEST_MS = Date.UTC(2026, 0, 1);
+const MIN_PLAUSIBLE_MS = Date.UTC(2026, 0, 1);
 
 /**
  * The clock that timestamps messages. It is the median of the cluster's clocks, so a single wrong clock has
@@ -59,12 +60,14 @@ export class CommonClock {
   }
 
   /**
-   * Records a reading of a peer's clock. A reading from a connection's greeting replaces earlier ones,
+   * Records a reading of a peer's clock, as an offset from the monotonic clock. Peers send one when they
+   * connect (`greeting`), and with their acknowledgements (`receipt`). A greeting replaces earlier readings,
    * because the clock may have been set since.
    */
   recordReading(node: NodeId, wallMs: number, source: 'greeting' | 'receipt'): void {
-    const before = source === 'greeting' ? [] : (this.#readings.get(node) ?? []);
-    this.#readings.set(node, [...before, wallMs - this.#own.monotonicMs()].slice(-MAX_READINGS));
+    const earlierReadings = source === 'greeting' ? [] : (this.#readings.get(node) ?? []);
+    this.#readings.set(node, [...earlierReadings, wallMs - this.#own.monotonicMs()].slice(-MAX_READINGS));
+    // Invalidate the cache.
     this.#cachedMedian.atMs = -Infinity;
   }
 
@@ -104,10 +107,11 @@ export class CommonClock {
     const [lower = 0, upper = lower] = offsets.slice(Math.ceil(offsets.length / 2) - 1);
     // An even number of clocks has two medians. Use the earlier one, unless it precedes the last message.
     const isEven = offsets.length % 2 === 0;
-    const isBehind = nowMs + lower < Math.max(EARLIEST_MS, this.#lastSentMs() - MAX_OFFSET_MS);
+    const isBehind = nowMs + lower < Math.max(MIN_PLAUSIBLE_MS, this.#lastSentMs() - MAX_OFFSET_MS);
     return isEven && isBehind ? upper : lower;
   }
 
+  /** Returns each known clock's offset. A peer's largest reading is its least delayed one. */
   #offsets(): ReadonlyMap<NodeId, number> {
     const others = [...this.#readings].map(([node, readings]) => [node, Math.max(...readings)] as const);
     return new Map([[this.#self, this.#own.wallMs() - this.#own.monotonicMs()], ...others]);
@@ -128,13 +132,11 @@ export function durationText(ms: number): string {
   return `${count} ${unit}${count === 1 ? '' : 's'}`;
 }
 
-/**
- * Returns a warning for each wrong clock. `known` is the number of known clocks, including this node's. Pure.
- */
-export function clockWarnings(errors: readonly ClockError[], known: number): readonly string[] {
+/** Returns a warning for each wrong clock. `knownClocks` includes this node's. Pure. */
+export function clockWarnings(errors: readonly ClockError[], knownClocks: number): readonly string[] {
   return errors.map(({ node, aheadMs }) => {
     const offsetText = `${durationText(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
-    return known > 2
+    return knownClocks > 2
       ? `the clock of ${node} is ${offsetText}. Correct it. Messages are timestamped by the other nodes' clocks`
       : `the clock of ${node} is ${offsetText}${aheadMs > 0 ? ' of' : ''} the other node's clock, which timestamps messages. Correct whichever is wrong`;
   });
@@ -160,10 +162,10 @@ export class ClockLog {
 
   /** Call this periodically. */
   check(): void {
-    const { errors, knownCount: known } = this.#clock;
+    const { errors, knownCount: knownClocks } = this.#clock;
     for (const error of errors) {
       if (!this.#reported.has(error.node))
-        this.#logger.warn({ of: error.node }, clockWarnings([error], known)[0]);
+        this.#logger.warn({ of: error.node }, clockWarnings([error], knownClocks)[0]);
       this.#reported.set(error.node, 0);
     }
     for (const [node, goodChecks] of this.#reported) {
@@ -178,8 +180,9 @@ export class ClockLog {
 
 /**
  * Returns a clock in fractional milliseconds since 1970 that never goes back, and agrees across the processes
- * of a machine. Otherwise a vote could appear to follow its election. `performance.timeOrigin` is
- * milliseconds off in a process that waited for a core at startup.
+ * of a machine. Otherwise their merged events could show a vote after the election that it decided.
+ * `performance.timeOrigin` is not used, because it is milliseconds off in a process that waited for a core at
+ * startup.
  */
 export function sharedClock(wallMs: () => number, monotonicMs: () => number): () => number {
   let originMs = -Infinity;

@@ -7,13 +7,16 @@ import type { ClusterNode } from '../raft/driver/cluster-node.ts';
 const RETRY_MS = 200;
 
 /**
- * Raises a new cluster to the newest version. Every cluster starts at version 1, which any release can read.
- * A cluster created while this process runs has no node with an older release, so its leader raises the
- * version immediately.
+ * Raises a new cluster to the newest version of the data format and the chat's rules. Every cluster starts at
+ * version 1, which any release can read. A cluster created while this process runs has no node with an older
+ * release, so its leader raises the version immediately.
+ * After raising it, that leader applies the conversation limits from its configuration file (`onRaised`). The
+ * other nodes take a change of those limits as the sign that the upgrade is done.
  */
 export class InitialUpgrade {
   readonly #node: Pick<ClusterNode<unknown>, 'core' | 'administer'>;
   readonly #onRaised: () => void;
+  /** Starts as `done`, because there is nothing to do unless `onBootstrap` is called. */
   #phase: 'due' | 'requested' | 'done' = 'done';
   #requestedAtMs = Number.NEGATIVE_INFINITY;
   /**
@@ -35,10 +38,11 @@ export class InitialUpgrade {
   /** Call this whenever the node is active. */
   poll(nowMs: number, machine: ChatMachine): void {
     if (this.#phase !== 'due') return;
-    // Changed limits mean that another leader has raised the version. Doing it again would replace the
-    // operator's limits with those in the file.
+    // Stop if another leader has done the upgrade. Repeating it would replace any limits that an operator has
+    // set since with those in the file.
     const limits = machine.conversations()?.limits ?? this.#seenLimits;
-    if (limits !== this.#seenLimits && !isDeepStrictEqual(limits, this.#seenLimits)) this.#phase = 'done';
+    const haveLimitsChanged = limits !== this.#seenLimits && !isDeepStrictEqual(limits, this.#seenLimits);
+    if (haveLimitsChanged) this.#phase = 'done';
     this.#seenLimits = limits;
     if (this.#phase === 'done' || this.#node.core?.role !== 'leader') return;
     if (nowMs - this.#requestedAtMs < RETRY_MS) return;

@@ -1,4 +1,8 @@
-/* Opens a node's ports for clients, with and without TLS, and chooses the local addresses to listen on. */
+/*
+ * Opens a node's ports for clients, and chooses the local addresses to listen on. Clients speak HTTP, IRC, or
+ * the pipe protocol, which is the chat's own line protocol with fields separated by `|`. TLS is terminated
+ * here, and the decrypted stream is passed to the server for that protocol.
+ */
 
 import { createServer, isIP, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { Logger } from 'pino';
@@ -25,15 +29,15 @@ export function listenHostsFor(
   otherHosts: readonly string[],
   logger: Logger,
 ): (address: Address) => Promise<readonly string[]> {
-  const known = new Map<string, Promise<readonly string[]>>();
+  const cache = new Map<string, Promise<readonly string[]>>();
   const find = async (host: string): Promise<readonly string[]> => {
     const { hosts, notice } = await hostsToListenOn(host, otherHosts);
     if (notice !== null) logger.info(notice);
     return hosts;
   };
   return ({ host }) => {
-    const hosts = known.get(host) ?? find(host);
-    known.set(host, hosts);
+    const hosts = cache.get(host) ?? find(host);
+    cache.set(host, hosts);
     return hosts;
   };
 }
@@ -76,13 +80,15 @@ export async function openTlsListeners(
   parts: TlsListenersParts,
 ): Promise<readonly { close(): Promise<void> }[]> {
   const { settings, self, logger, alarms, pipe, http, irc, listenHosts } = parts;
+  // The settings in force. A reload of the configuration file updates this object in place.
   const config = settings.inForce;
   const { clientTls, https, ircTls } = self;
   const { tls = null } = config;
   if (tls === null || (clientTls ?? https ?? ircTls) === undefined) return [];
   let { certFile } = tls;
-  const advertised = [clientTls, ircTls].flatMap((it) =>
-    it === undefined || isWildcardHost(it.host) ? [] : it.host,
+  // The host names that clients connect to, which the certificate should cover.
+  const hostsToCover = [clientTls, ircTls].flatMap((address) =>
+    address === undefined || isWildcardHost(address.host) ? [] : address.host,
   );
   const certificate = new Certificate(
     tls,
@@ -93,7 +99,7 @@ export async function openTlsListeners(
       },
       onProblem: (sentence) => alarms.file(certFile, sentence),
     },
-    advertised,
+    hostsToCover,
   );
   settings.whenChanged((changed) => {
     if (config.tls === null || config.tls === undefined || !TLS_FILES.some((key) => changed.has(key))) return;
@@ -183,6 +189,7 @@ async function openTlsListener(options: TlsListenerOptions): Promise<TlsListener
     if (handshaking.size > MAX_HANDSHAKES) oldest?.destroy();
     tcp.on('error', () => undefined).once('close', endHandshake);
     const socket = new TLSSocket(tcp, { isServer: true, secureContext: context() });
+    // Announce the socket, so that a simulated network outage can pause it.
     channel(SECURED_SOCKET_CHANNEL).publish({ socket });
     // A failed handshake closes the connection.
     socket.on('error', () => tcp.destroy());
@@ -250,11 +257,11 @@ export async function hostsToListenOn(host: string, otherHosts: readonly string[
 }
 
 async function includesRemoteHost(hosts: readonly string[]): Promise<boolean> {
-  const found = await Promise.all(
+  const addressesPerHost = await Promise.all(
     hosts.map(async (host) => (isIP(host) === 0 ? await lookUp(host) : [{ address: host }])),
   );
   // A name that cannot be resolved here belongs to another machine.
-  return found.some(
+  return addressesPerHost.some(
     (addresses) => addresses.length === 0 || addresses.some(({ address }) => !isLoopback(address)),
   );
 }

@@ -1,6 +1,7 @@
 /*
- * The addresses of the cluster's members. The Raft log is authoritative, and the configuration file is
- * compared with it.
+ * The addresses of the cluster's members, which the Raft log and the configuration file both list. The log is
+ * authoritative. `MembershipMonitor` warns if the file disagrees with it, and the functions around it look up
+ * addresses, with the file as the fallback. An empty address means unknown.
  */
 
 import type { Logger } from 'pino';
@@ -78,6 +79,7 @@ export interface MembershipMonitorParts {
 export class MembershipMonitor {
   readonly #parts: MembershipMonitorParts;
   #disagreement: string | null = null;
+  /** Whether the log has been up to date at any time since the start. */
   #wasCurrent = false;
   #lastLimitsWarning: string | null = null;
   #isRemoved = false;
@@ -164,9 +166,8 @@ const ENDPOINTS = ['peer', 'client', 'http'] as const;
  * Describes the corrections that a configuration file needs; null if there are none. Pure.
  * The file's nodes are compared with `members`, from the log. Its addresses are compared with
  * `reportedAddresses`, which connected nodes report for themselves, so those of disconnected nodes are not
- * checked.
- * Nothing is checked if the log does not list this node, which is a bigger problem, or if the file is
- * `joined.json`, which is expected to be out of date.
+ * checked. Nothing is checked if the log does not list this node, which is a bigger problem. Nor is the copy
+ * of the settings that `--join` has saved (origin `joined`), which is expected to be out of date.
  */
 export function disagreementWith(
   config: Pick<ClusterConfig, 'file' | 'nodes' | 'origin'>,
@@ -215,8 +216,8 @@ function addressMismatches(
 }
 
 /**
- * The members according to the log. The configuration is the fallback while the log has none, and for missing
- * addresses. Pure.
+ * Returns the members for the `/events` stream, according to the log. The configuration is the fallback while
+ * the log has none, and for missing addresses. Pure.
  */
 export function streamMembers(
   members: readonly ClusterMember[],
@@ -239,8 +240,8 @@ export function httpAddressOf(
 ): string | null {
   const member = members.find((candidate) => candidate.id === id);
   const configured = config.nodes.find((node) => node.id === id);
-  const known = member?.http ?? (configured === undefined ? '' : memberAddresses(configured).http);
-  return known === '' ? null : known;
+  const address = member?.http ?? (configured === undefined ? '' : memberAddresses(configured).http);
+  return address === '' ? null : address;
 }
 
 /** The members in the log, or the configured nodes while the log has none. */

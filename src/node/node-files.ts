@@ -1,3 +1,9 @@
+/*
+ * Files that users attach to messages. The replicated log has only their metadata. Their content is stored in
+ * each node's data folder, and is copied between nodes over HTTP. A client needs an upload ticket, which is a
+ * signed token that lets one account upload one file.
+ */
+
 import { createHash, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import type { Worker } from 'node:worker_threads';
@@ -29,6 +35,7 @@ interface NodeFilesParts {
 interface NodeFilesContext {
   readonly views: ChatViews;
   readonly snapshot: () => NodeSnapshot;
+  /** Whether this node has caught up with the log since its start. */
   readonly isCurrent: () => boolean;
   /** This node's URL for browsers; null while it is unknown. */
   readonly site: () => string | null;
@@ -37,7 +44,7 @@ interface NodeFilesContext {
 /** The folder for attached files, inside a node's data folder. Earlier releases ignore subfolders there. */
 export const filesFolder = (nodeFolder: string): string => join(nodeFolder, 'files');
 
-/** Starts the thread that inspects uploaded files. */
+/** Starts the thread that inspects uploaded files, such as to detect their type. */
 export const startInspector = (): Worker => startThread('uploads/file-look');
 
 const WARNING_INTERVAL_MS = 600_000;
@@ -111,10 +118,7 @@ export class NodeFiles implements FileService {
     return randomBytes(32).toString('base64url');
   }
 
-  /**
-   * Issues an upload ticket, a signed token that lets this account upload one file under a new ID. Or returns
-   * the reason for refusing it.
-   */
+  /** Issues an upload ticket under a new file ID, or passes the reason for refusing it to `done`. */
   issueUploadTicket(account: AccountIndex, bytes: number, done: (answer: UploadTicketAnswer) => void): void {
     const key = this.#context?.views.files()?.uploadKey ?? null;
     if (key === null)

@@ -1,3 +1,9 @@
+/*
+ * The keys with which a node authenticates its peers and operators. `NodeKeys` derives them from the
+ * cluster's secret file. A cluster without a secret uses a `FolderKey` on each node instead, for operators
+ * only. In the secret file, `plainPeers` says whether nodes without a secret may connect.
+ */
+
 import { createHmac } from 'node:crypto';
 import type { Logger } from 'pino';
 import { existsSync, mkdirSync } from 'node:fs';
@@ -28,6 +34,7 @@ import type { Alarms } from './monitoring/operator-log.ts';
 class NodeKeys {
   readonly #file: string;
   readonly #watched: WatchedFiles;
+  /** Looks up an operator's name and key by the identity that a connection presents. */
   #findOperator: FindOperator;
   #credentials: readonly Credentials[];
   #status: KeysStatus;
@@ -131,23 +138,23 @@ const peerCredentialsOf = ({ secrets, plainPeers }: ClusterKeys): readonly Crede
   credentialsFor(secrets.map(peerKey), plainPeers);
 
 /**
- * Summarizes the keys for `/status`. `file` is a fingerprint for comparing the secret files of nodes without
- * revealing them.
+ * Summarizes the keys for `/status`. Its field `file` holds a fingerprint, for comparing the secret files of
+ * nodes without revealing them.
  */
 export function keysStatusOf(keys: ClusterKeys): KeysStatus {
   const { secrets, plainPeers, operators } = keys;
   const [newest = ''] = secrets;
   const contents = JSON.stringify([secrets, plainPeers, operators.map(({ name, id }) => [name, id])]);
-  const file = createHmac('sha256', derive(newest, 'file')).update(contents).digest('hex').slice(0, 8);
-  return { file, secrets: secrets.length, plainPeers };
+  const fingerprint = createHmac('sha256', derive(newest, 'file')).update(contents).digest('hex').slice(0, 8);
+  return { file: fingerprint, secrets: secrets.length, plainPeers };
 }
 
 /** How often the key file is checked, because its folder may be deleted while the node runs. */
 const POLL_EVERY_MS = 5_000;
 
 /**
- * The secret that a node keeps in its data folder while its cluster has none. Whoever can read it is accepted
- * as an operator.
+ * The secret that a node keeps in its data folder while its cluster has none. Anyone who can read it is
+ * accepted as an operator, and is logged under a fixed name that stands for a local user.
  */
 export class FolderKey {
   readonly #file: string;
@@ -165,8 +172,8 @@ export class FolderKey {
   }
 
   readonly findOperator: FindOperator = (identity) => {
-    const found = this.#findOperator(identity);
-    return found === null ? null : { ...found, name: AT_THIS_MACHINE };
+    const operator = this.#findOperator(identity);
+    return operator === null ? null : { ...operator, name: AT_THIS_MACHINE };
   };
 
   async close(): Promise<void> {

@@ -1,8 +1,8 @@
 /*
- * Shares password hashing between nodes. A node with a queue of passwords borrows idle threads of the other
- * nodes. It sends a password and a salt, and gets the derived key back.
- * The comparison, the throttle and the login stay with the node that the client is connected to. Requests
- * only travel on encrypted connections.
+ * Shares password hashing (scrypt) between nodes. A node with a queue of passwords borrows idle threads of
+ * the other nodes. It sends a password and a salt, and gets the derived key back. Every response also offers
+ * a number of threads. The comparison, the throttle and the login stay with the node that the client is
+ * connected to. Requests only travel on encrypted connections.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
@@ -65,6 +65,7 @@ interface PeerThreadsOptions {
 
 interface Peer {
   readonly id: NodeId;
+  /** The number of threads in its last offer. */
   offered: number;
   offeredAtMs: number;
   /** Requests that are not answered yet. */
@@ -81,11 +82,13 @@ export class PeerThreads implements RemoteThreads {
     this.#options = options;
   }
 
+  /** Returns how many remote threads are available, and asks for new offers if that is due. */
   count(): number {
     this.#probe();
     return this.#peers.reduce((sum, peer) => sum + this.#threadsOf(peer), 0);
   }
 
+  /** Sends a job to a node with a free thread. Returns false if none can take it. */
   run({ password, salt, keyBytes, cost }: ScryptJob, done: OnKey): boolean {
     if (keyBytes !== HASH_BYTES || !isDeepStrictEqual(cost, SCRYPT_COST)) return false;
     const peer = this.#peers.find((it) => it.pending < this.#threadsOf(it));
@@ -98,6 +101,7 @@ export class PeerThreads implements RemoteThreads {
     return this.#options.nowMs() - offeredAtMs < OFFER_VALID_MS ? offered : 0;
   }
 
+  /** Refreshes the list of peers, and requests an offer from each idle one that has no valid offer. */
   #probe(): void {
     const nowMs = this.#options.nowMs();
     if (nowMs - this.#probedAtMs < PROBE_EVERY_MS) return;

@@ -13,8 +13,10 @@ export interface Release {
 }
 
 /**
- * The format versions differ only in the chat state. Version 2 adds rooms, history and devices, version 3
- * user management and shares, and version 4 reactions, ranks, files and webhooks.
+ * `behaviour` is the newest version of the chat's rules, the code that decides each command. Data format N
+ * goes with version N of the rules, and the formats differ only in the chat's state. Version 2 adds rooms,
+ * history and several devices per user, version 3 user management and shares, and version 4 reactions, ranks,
+ * files and webhooks.
  */
 export const THIS_RELEASE: Release = {
   version: packageJson.version,

@@ -1,3 +1,13 @@
+/*
+ * The centre of a running node. `Replication` creates the Raft node (`ClusterNode`), the chat's state
+ * machine, and the service for clients (`PipeService`, named after the `|` in its line protocol). It then
+ * drives them:
+ * - A tick advances Raft's timers.
+ * - A turn is one batch of work on the event loop, scheduled whenever there is input.
+ * - Periodic work (`#poll`) runs after ticks and turns, so that it needs no timers of its own.
+ * `handOver` and `Halt`, at the end, serve a graceful shutdown and a fatal error.
+ */
+
 import { performance } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import type { Logger } from 'pino';
@@ -59,7 +69,7 @@ interface ReplicationParts {
   readonly maxConnections: () => number;
 }
 
-/** How long a graceful shutdown waits for commands in doubt and for stalled sockets. */
+/** How long a graceful shutdown waits for commands whose outcome is unknown, and for stalled sockets. */
 const CLOSE_TIMEOUT_MS = 2_000;
 const MIN_HAND_OVER_MS = 1_000;
 const MAX_HAND_OVER_MS = 3_000;
@@ -67,13 +77,13 @@ const FAST_POLL_MS = 100;
 const SLOW_POLL_MS = 1_000;
 const READ_RETRY_MS = 500;
 
-/** The settings that determine the address of a client behind a proxy. */
+/**
+ * The settings that determine the address of a client behind a proxy. `strangers` is the section for abuse
+ * limits.
+ */
 const PROXY_SETTINGS = ['strangers.httpProxies', 'strangers.trustedProxies'];
 
-/**
- * Connects a node's Raft, chat state and client service, and drives them with ticks (Raft's timer) and turns
- * (batches of work on the event loop).
- */
+/** Wires a node's components together, and runs them until it stops. */
 export class Replication {
   readonly machine: ChatMachine;
   readonly history: NodeHistory;
@@ -103,7 +113,7 @@ export class Replication {
   #slowPollAtMs = 0;
   #isShuttingDown = false;
   /** The pending call of `#waitUntil`, if any. */
-  #awaited: { readonly condition: () => boolean; readonly resolve: () => void } | null = null;
+  #pendingWait: { readonly condition: () => boolean; readonly resolve: () => void } | null = null;
   /**
    * Whether to check the members after this turn. It is set at startup, on a membership change, and when this
    * node has caught up.
@@ -184,10 +194,12 @@ export class Replication {
           id: self.id,
           folderId: folder.folderId,
           nodes: config.nodes.map(memberAddresses),
+          // A node that joined an existing cluster must never create a new one.
           joining: hasJoined(config, self.id),
           forgotCluster: folder.forgotCluster,
         },
         machine: this.machine,
+        // The first log entry of a new cluster, which sets its limits.
         genesis: encodeGenesis(chatLimits(config, heapBytes)),
         network,
         observer: (event) => this.#observe(event),
@@ -244,7 +256,10 @@ export class Replication {
     return this.#service;
   }
 
-  /** The limits of the whole chat; null while the rules version cannot change them. */
+  /**
+   * The limits of the whole chat; null while the cluster runs a version of the chat's rules that cannot
+   * change them.
+   */
   get chatLimits(): ChatLimits | null {
     return this.machine.rulesVersion < limitChat.sinceVersion ? null : this.machine.limits;
   }
@@ -252,16 +267,18 @@ export class Replication {
   /** Whether this replica applies, within the timeout, everything acknowledged before the call. */
   isCurrentWithin(ms: number): Promise<boolean> {
     return new Promise((resolve) => {
-      let isOver = false;
+      let isSettled = false;
       const settle = (isCurrent: boolean): void => {
-        isOver = true;
+        isSettled = true;
         clearTimeout(timeout);
         clearInterval(retryTimer);
         resolve(isCurrent);
       };
       const requestRead = (): void => {
+        // A linearizable read. The first callback says whether to abandon it, and the second is called on
+        // success.
         this.#service.whenCurrent(
-          () => isOver,
+          () => isSettled,
           () => settle(true),
         );
       };
@@ -314,8 +331,8 @@ export class Replication {
       get isLeader() {
         return node.core?.role === 'leader';
       },
-      // The callback runs in the turn that handles the request, which may not be the next. A former leader
-      // may be waiting for the new one.
+      // The callback runs in the turn that handles the request, which may not be the next one. A null target
+      // lets Raft choose.
       transfer: () =>
         new Promise((resolve) => {
           node.administer({ kind: 'transfer', to: null }, ({ kind }) =>
@@ -341,7 +358,7 @@ export class Replication {
   /** Resolves after the first turn in which the condition holds. */
   #waitUntil(condition: () => boolean): Promise<void> {
     return new Promise((resolve) => {
-      this.#awaited = { condition, resolve };
+      this.#pendingWait = { condition, resolve };
     });
   }
 
@@ -374,6 +391,7 @@ export class Replication {
     this.#parts.shared.poll(settingsReplica(this), nowMs);
     if (nowMs - this.#slowPollAtMs < SLOW_POLL_MS) return;
     this.#slowPollAtMs = nowMs;
+    // Maintenance of the data folder.
     this.#parts.folder.tend();
     this.history.poll(nowMs);
     this.#purge.poll(nowMs);
@@ -391,7 +409,7 @@ export class Replication {
       this.node.turn();
       this.pipe.flush();
     } catch (error) {
-      // An invariant is broken or the log is unreadable, so continuing is unsafe. Or the disk failed during
+      // Continuing is unsafe: an invariant is broken, the log is unreadable, or the disk failed during
       // startup.
       return halt.trigger(error);
     }
@@ -399,8 +417,9 @@ export class Replication {
       this.#shouldCheckMembers = false;
       this.membershipMonitor.check();
     }
-    if (this.#awaited?.condition() === true) this.#awaited.resolve();
+    if (this.#pendingWait?.condition() === true) this.#pendingWait.resolve();
     this.#poll();
+    // This turn may have changed when the next tick is needed.
     this.#ticker?.look();
   }
 

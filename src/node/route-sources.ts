@@ -1,3 +1,9 @@
+/*
+ * The HTTP routes for administration and import know a node only through the interfaces `AdminSource` and
+ * `ImportSource`. This file implements both, mostly by delegating to the node's components. A `limit…` method
+ * submits a command that changes limits, and `operate` submits an operator command, such as a ban.
+ */
+
 import { getHeapStatistics } from 'node:v8';
 import type { Logger } from 'pino';
 import type { ClusterConfig } from '../config/cluster-config.ts';
@@ -16,10 +22,7 @@ import { replayPage } from './monitoring/replay-page.ts';
 import { purgeMessages } from './history/purge-messages.ts';
 import type { ImportSource } from '../transport/http/admin/import-routes.ts';
 
-/**
- * The components of a node from which this file builds the backends of the admin and import HTTP routes.
- * Other services use them too.
- */
+/** The components of a running node. Its other services use them too. */
 export interface NodeParts {
   readonly settings: SettingsFile;
   readonly config: ClusterConfig;
@@ -41,6 +44,7 @@ export function adminSource(parts: NodeParts, openBackup: () => Promise<OpenedBa
   const { node, service } = replication;
   return {
     administer: (request, done) => node.administer(request, done),
+    // The recent inputs of this node's Raft core, for `conclave replay`.
     recording: () => node.recording,
     replayPage: () => replayPage(config),
     httpAddressOf: (id) => httpAddressOf(id, node.snapshot().members, config),
@@ -66,6 +70,7 @@ export function adminSource(parts: NodeParts, openBackup: () => Promise<OpenedBa
       return backup.kind === 'opened' ? backup.file : `Nothing was saved: ${backup.why}.`;
     },
     people: {
+      // The URL of the chat page on this node, and on all nodes.
       page: site,
       pages: () => [...new Set(nodesOfSite().map(({ url }) => url))],
       mail: (to, subject, text) => replication.ssoAndMail.accountMail.send({ to, subject, text }),
@@ -93,7 +98,8 @@ const importSource = ({ replication, files, site }: NodeParts): ImportSource => 
   importBatch: (command, done) => replication.service.nodeCommands.submit(command, done),
   uploadTicket(id, account) {
     const uploadTicket = files.importUploadTicket(id, account);
-    // There is no upload key until the first client has connected.
+    // The key that signs upload tickets is normally created when the first client connects. Create it now, so
+    // that the import's retry succeeds.
     if (uploadTicket === null)
       replication.service.nodeCommands.submit(
         { kind: 'sign-uploads', key: files.makeKey() },

@@ -1,3 +1,9 @@
+/*
+ * Connects single sign-on (SSO) and email to a running node. It creates their components, runs their periodic
+ * work, handles the links in emails, and tests the external services for `conclave doctor`. Their settings
+ * are in the chat's replicated state, which `views` reads.
+ */
+
 import { randomBytes } from 'node:crypto';
 import type { Logger } from 'pino';
 import type { ChatViews } from '../chat/views/chat-views.ts';
@@ -20,6 +26,7 @@ interface SsoAndMailParts {
   /** This node's URL for browsers; null while it is unknown. */
   readonly site: () => string | null;
   readonly submit: (body: ExternalCommand, done: TaskDone) => void;
+  /** The other nodes, with which requests for password resets are shared. */
   readonly peers?: ResetPeers;
 }
 
@@ -38,6 +45,7 @@ export class SsoAndMail {
   readonly logins: SingleSignOn;
   readonly accountMail: AccountMail;
   readonly #mailer: Mailer;
+  /** Emails users about messages that they have missed. It runs only on the leader. */
   readonly #missedMail: MissedMail;
   readonly #parts: SsoAndMailParts;
   #expireAtMs = 0;
@@ -47,12 +55,13 @@ export class SsoAndMail {
   constructor(parts: SsoAndMailParts) {
     this.#parts = parts;
     const { views, site, wallTimeMs, submit } = parts;
-    const key = (): string | null => views.files()?.uploadKey ?? null;
+    const signingKey = (): string | null => views.files()?.uploadKey ?? null;
     const nowMs = wallTimeMs;
+    // Here and for `ProviderClient`, `undefined` selects a parameter's default.
     this.#mailer = new Mailer(undefined, site);
     this.logins = new SingleSignOn({
       provider: () => views.people()?.provider ?? null,
-      key,
+      key: signingKey,
       site,
       client: new ProviderClient(undefined, undefined, wallTimeMs),
       nowMs,
@@ -61,7 +70,7 @@ export class SsoAndMail {
     this.accountMail = new AccountMail({
       views,
       server: () => views.people()?.mailServer ?? null,
-      key,
+      key: signingKey,
       site,
       mailer: this.#mailer,
       nowMs,
@@ -96,11 +105,12 @@ export class SsoAndMail {
   }
 
   /**
-   * Creates the cluster's key for signing login tickets and email links. It is stored as `uploadKey`, because
-   * it also signs upload tickets. Nodes usually create it for the first client, but a browser may request
-   * `/login` earlier.
+   * Creates the cluster's key for signing the tokens in sign-on logins and email links. It is stored as
+   * `uploadKey`, because it also signs the tokens for uploads. Nodes usually create it for the first client,
+   * but a browser may request `/login` earlier.
    */
   #createSigningKey(nowMs: number): void {
+    // Only null means that the key is missing. Undefined means that the cluster cannot store one yet.
     if (this.#parts.views.files()?.uploadKey !== null || nowMs < this.#keyRetryAtMs) return;
     this.#keyRetryAtMs = nowMs + NEXT_BATCH_DELAY_MS;
     const key = randomBytes(32).toString('base64url');
@@ -113,12 +123,13 @@ export class SsoAndMail {
       this.#parts.submit(body, done);
       return;
     }
-    const { mail: before = '', name = '' } = this.#parts.views.people()?.at(body.account) ?? {};
-    const isChanged = before !== '' && before.toLowerCase() !== body.mail.toLowerCase();
+    const { mail: oldAddress = '', name = '' } = this.#parts.views.people()?.at(body.account) ?? {};
+    const isChanged = oldAddress !== '' && oldAddress.toLowerCase() !== body.mail.toLowerCase();
     this.#parts.submit(body, (outcome, result) => {
       // If the command succeeded (`ordered`), notify the old address, because an attacker may have set the
       // new one to reset the password.
-      if (isChanged && result?.kind === 'ordered') this.accountMail.send(addressChangedEmail(before, name));
+      if (isChanged && result?.kind === 'ordered')
+        this.accountMail.send(addressChangedEmail(oldAddress, name));
       done(outcome, result);
     });
   }
@@ -127,26 +138,27 @@ export class SsoAndMail {
    * Returns the confirmation page and the command for an email link, or null if the link is invalid or
    * expired. A `confirm` link confirms an address, and an `end` link unsubscribes.
    */
-  resolveLink(purpose: 'confirm' | 'end', linkToken: string, words: MailTexts) {
+  resolveLink(purpose: 'confirm' | 'end', linkToken: string, texts: MailTexts) {
     if (purpose === 'end') {
       const account = this.accountMail.verifyUnsubscribeTicket(linkToken);
       return account === null
         ? null
         : {
-            confirmText: words.unsubscribePrompt,
-            button: words.unsubscribeButton,
-            doneText: words.unsubscribeDone,
+            confirmText: texts.unsubscribePrompt,
+            button: texts.unsubscribeButton,
+            doneText: texts.unsubscribeDone,
+            // `mailed` records up to which message an account was emailed. The value 0 unsubscribes it.
             body: { kind: 'mailed', account, upTo: 0 } as const,
           };
     }
-    const found = this.accountMail.verifyAddressTicket(linkToken);
-    const name = found === null ? undefined : this.#parts.views.people()?.at(found.account)?.name;
-    if (found === null || name === undefined) return null;
-    const { account, mail } = found;
+    const verified = this.accountMail.verifyAddressTicket(linkToken);
+    const name = verified === null ? undefined : this.#parts.views.people()?.at(verified.account)?.name;
+    if (verified === null || name === undefined) return null;
+    const { account, mail } = verified;
     return {
-      confirmText: fillPlaceholders(words.confirmPrompt, { name, mail }),
-      button: words.confirmButton,
-      doneText: fillPlaceholders(words.confirmDone, { name, mail }),
+      confirmText: fillPlaceholders(texts.confirmPrompt, { name, mail }),
+      button: texts.confirmButton,
+      doneText: fillPlaceholders(texts.confirmDone, { name, mail }),
       body: { kind: 'set-mail', account, mail } as const,
     };
   }
@@ -182,7 +194,7 @@ export class SsoAndMail {
       checks.push(
         Promise.resolve('no mail server is configured. Set one with npx --no conclave people mail'),
       );
-    return (await Promise.all(checks)).filter((it) => it !== null);
+    return (await Promise.all(checks)).filter((problem) => problem !== null);
   }
 
   #warn(reason: string, kind: Warning): void {

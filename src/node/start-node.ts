@@ -1,4 +1,9 @@
-/* Assembles a node. Each component is created here and given its dependencies. */
+/*
+ * Assembles a node. Each component is created here and given its dependencies. `startNode` opens the data
+ * folder, and `openServices` builds everything else, in the stages that its comments name. Everything that
+ * must be closed is added to `resources`, and is closed in reverse order. `pipe` is the server for the chat's
+ * own line protocol.
+ */
 
 import { randomBytes, randomInt } from 'node:crypto';
 import type { Logger } from 'pino';
@@ -101,10 +106,10 @@ export async function startNode(options: StartNodeOptions): Promise<RunningNode>
     onFailure: (error) => halt.trigger(error),
   });
   logRecovered(logger, folder);
-  const watch = new EventLoopWatch();
+  const eventLoopWatch = new EventLoopWatch();
   const resources: Closeable[] = [folder];
   try {
-    return await openServices(options, self, { folder, halt, alarms, watch, resources });
+    return await openServices(options, self, { folder, halt, alarms, watch: eventLoopWatch, resources });
   } catch (error) {
     await closeAll(resources);
     throw error;
@@ -133,32 +138,33 @@ const FEW_CONNECTIONS = 1_000;
 async function openServices(
   { config: initialConfig, logger, release, recentLog = [] }: StartNodeOptions,
   self: NodeConfig,
-  { folder, halt, alarms, watch, resources }: BaseComponents,
+  { folder, halt, alarms, watch: eventLoopWatch, resources }: BaseComponents,
 ): Promise<RunningNode> {
   // Settings, keys and connection limits.
   const settings = new SettingsFile(initialConfig, self.id, logger, alarms);
   resources.push(settings);
   const folderPath = nodeDataDir(initialConfig, self.id);
-  const shared = new SharedSettings({ node: self.id, folder: folderPath, file: settings, logger });
+  const sharedSettings = new SharedSettings({ node: self.id, folder: folderPath, file: settings, logger });
   // This object is updated in place when the file changes.
   const config = settings.inForce;
   const keys = openNodeKeys(config, logger, alarms);
   if (keys !== null) resources.push(keys);
   const peerLog = new PeerLog(logger, alarms);
-  const others = config.nodes.filter(({ id }) => id !== self.id);
-  const filesLimit = openFilesLimit();
-  const bounds = () => connectionBounds(config.limits.connections, filesLimit);
+  const otherNodes = config.nodes.filter(({ id }) => id !== self.id);
+  const maxOpenFiles = openFilesLimit();
+  const connectionLimits = () => connectionBounds(config.limits.connections, maxOpenFiles);
   const warnAboutFileLimit = (): void => {
-    const { clients } = bounds();
+    const { clients } = connectionLimits();
     if (clients < config.limits.connections)
       logger[clients < FEW_CONNECTIONS ? 'warn' : 'debug'](
         `accepting at most ${clients} client connections instead of ${config.limits.connections} (limits.connections), because of the limit on open files (ulimit -n)`,
       );
   };
   warnAboutFileLimit();
-  settings.whenChanged((changed) => {
-    if (changed.has('limits.connections')) warnAboutFileLimit();
-    if (changed.has('strangers.httpProxies')) alarms.proxiesChanged();
+  settings.whenChanged((changedKeys) => {
+    if (changedKeys.has('limits.connections')) warnAboutFileLimit();
+    // `strangers` is the configuration's section for abuse limits.
+    if (changedKeys.has('strangers.httpProxies')) alarms.proxiesChanged();
     if (keys === null) warnIfOpen(config, alarms);
   });
   // Attached files, peer connections and replication.
@@ -172,8 +178,9 @@ async function openServices(
   const links = new PeerLinks({
     self: self.id,
     listenOn: self.peer,
-    peers: others.map(({ id, peer }) => ({ id, address: formatAddress(peer) })),
+    peers: otherNodes.map(({ id, peer }) => ({ id, address: formatAddress(peer) })),
     versions: PEER_PROTOCOL,
+    // A getter, because `links` and `replication` need each other.
     get listener() {
       return replication.node;
     },
@@ -190,7 +197,7 @@ async function openServices(
   });
   const replication: Replication = new Replication({
     settings,
-    shared,
+    shared: sharedSettings,
     self,
     folder,
     folderPath,
@@ -206,8 +213,8 @@ async function openServices(
       send: (...message) => files.peers.sendMessage(...message),
     },
     files,
-    watch,
-    maxConnections: () => bounds().clients,
+    watch: eventLoopWatch,
+    maxConnections: () => connectionLimits().clients,
   });
   resources.push(replication);
   const { node, pipe, service } = replication;
@@ -215,19 +222,20 @@ async function openServices(
 
   // The client port, and the sources of `/status`.
   const listenHosts = listenHostsFor(
-    others.map(({ peer }) => peer.host),
+    otherNodes.map(({ peer }) => peer.host),
     logger,
   );
-  const client = await listenForClients(pipe, self.client, await listenHosts(self.client));
+  const clientAddress = await listenForClients(pipe, self.client, await listenHosts(self.client));
   const folderKey = keys === null ? new FolderKey(folderPath) : null;
   if (folderKey !== null) resources.push(folderKey);
   const disk = new DiskWatch(folderPath);
   resources.push(disk);
   const backupNotes = new BackupNotes(folderPath);
   resources.push(backupNotes);
+  // Both are created further down. The status reads them only when it is requested.
   let certificate: Certificate | undefined;
   let irc: IrcServer | undefined;
-  const source = statusSource({
+  const statusProvider = statusSource({
     version: release.version,
     unit: ownUnit(),
     snapshot: () => node.snapshot(),
@@ -243,7 +251,7 @@ async function openServices(
     membershipMonitor: replication.membershipMonitor,
     unreached: peerLog.unreached,
     folder,
-    watch,
+    watch: eventLoopWatch,
     keys: () => keys?.status ?? null,
     settings: {
       get waiting() {
@@ -261,7 +269,7 @@ async function openServices(
       slowSyncMs: replication.raftCounts.syncs.p99Ms,
       certificateEndsAt: certificate?.expiresAt.toISOString() ?? null,
       certificateDoubt: certificate?.chainWarning ?? null,
-      openFiles: { limit: filesLimit, clients: bounds().clients },
+      openFiles: { limit: maxOpenFiles, clients: connectionLimits().clients },
       backupAt: backupNotes.lastAt,
       backupsKnownSince: backupNotes.since,
       files: files.status,
@@ -303,7 +311,7 @@ async function openServices(
     address: self.http,
     listenHosts: await listenHosts(self.http),
     extraHosts: self.https === undefined ? [] : await listenHosts(self.https),
-    source,
+    source: statusProvider,
     admin: {
       ...adminSource(parts, () => openBackup(replication, folder, backupNotes)),
       recentLog: () => recentLog,
@@ -313,7 +321,7 @@ async function openServices(
       pipe: service.counts,
       irc: ircContext.counts,
       passwordHashes: replication.scrypt.counts,
-      status: () => source.status(),
+      status: () => statusProvider.status(),
       disk,
     }),
     events: replication.events,
@@ -332,7 +340,7 @@ async function openServices(
     mail: replication.ssoAndMail,
     findOperator: (keys ?? folderKey)?.findOperator,
     operatorKeySource: keys === null ? 'folder' : 'secret',
-    maxConnections: bounds().http,
+    maxConnections: connectionLimits().http,
     nodes: nodesOfSite,
     origins: () => [
       ...knownMembers(node.snapshot().members, config).map(({ http }) => `http://${http}`),
@@ -341,7 +349,6 @@ async function openServices(
     pipe,
     irc,
     proxies: {
-      // `strangers` is the configuration's name for the abuse limits.
       get httpProxies() {
         return config.strangers.httpProxies;
       },
@@ -375,7 +382,7 @@ async function openServices(
   if (keys !== null) keys.onCredentialsChanged = () => links.credentialsChanged();
   logger.info(
     { pid: process.pid, config: config.file },
-    `Conclave ${release.version} listens for clients at ${formatAddress(client)}, for HTTP at ${formatAddress(http.address)} and for other nodes at ${formatAddress(links.address)}; its data folder is ${folderPath}`,
+    `Conclave ${release.version} listens for clients at ${formatAddress(clientAddress)}, for HTTP at ${formatAddress(http.address)} and for other nodes at ${formatAddress(links.address)}; its data folder is ${folderPath}`,
   );
   // All ports are open, so start the background work.
   settings.begin();
@@ -386,7 +393,8 @@ async function openServices(
     isCurrent: () => replication.isCurrent,
     site: ownSite,
   });
-  setImmediate(() => watch.begin());
+  // Measure pauses only from now on, so that the start does not count as one.
+  setImmediate(() => eventLoopWatch.begin());
 
   let stopping: Promise<void> | null = null;
   const stop = async (): Promise<void> => {
@@ -396,11 +404,11 @@ async function openServices(
   return {
     addresses: {
       peer: links.address,
-      client,
+      client: clientAddress,
       http: http.address,
       ...(ircAddress === undefined ? {} : { irc: ircAddress }),
     },
-    status: () => source.status(),
+    status: () => statusProvider.status(),
     stop: () => (stopping ??= stop()),
     failed: halt.reason,
   };

@@ -1,3 +1,9 @@
+/*
+ * The types of the live streams behind the cluster page, which shows the nodes and their Raft activity in a
+ * browser. First come the messages of a node's `GET /events`, then those that `conclave up` adds. Section
+ * numbers refer to the Raft paper.
+ */
+
 /**
  * A message of `GET /events`, sent as one JSON object per server-sent event. It shows this node's view. It
  * contains no message text, account name or secret, so it is as public as `/status`.
@@ -118,7 +124,10 @@ export interface Sample {
 
 export interface StreamEntry {
   readonly term: number;
-  /** `noop`, `commands`, `incarnation`, `members` or `version`. */
+  /**
+   * The entry's type: a new leader's `noop`, client `commands`, a node's start or end (`incarnation`), a
+   * change of `members`, or a new data format (`version`).
+   */
   readonly kind: string;
 }
 
@@ -141,6 +150,7 @@ export interface StreamTraffic {
 
 /** Throughput and latency since the previous sample. */
 export interface StreamMeters {
+  /** The length of that period. */
   readonly overMs: number;
   /** Client commands in the entries that were appended on this node. */
   readonly commands: number;

@@ -1,9 +1,14 @@
-/* Assesses how well uploaded files are replicated, for `conclave status` and the cluster page. */
+/*
+ * Assesses how well uploaded files are replicated, for `conclave status` and the cluster page. The log only
+ * lists the files. Their content is copied between nodes separately, so a node may lack some. Each node
+ * reports how many files it knows of (`count`) and how many are `missing` from its disk. Of those, `overdue`
+ * ones are older than a minute, and `lost` ones are on no other node either.
+ */
 
 import type { FilesStatus } from './cluster-events.ts';
 
 /** A node that is up and has its data folder. */
-interface FileHolder {
+interface RunningNode {
   readonly node: string;
   readonly appliedIndex: number;
   /** Null if the node does not report it. */
@@ -28,8 +33,8 @@ export interface Copies {
  * sent and which are still being copied. But once a node lacks older files, recent ones count too, because it
  * may have been in that majority and lost its disk since. This function is pure.
  */
-export function assessCopies(holders: readonly FileHolder[]): Copies {
-  const reports = holders.flatMap(({ node, appliedIndex, files }) =>
+export function assessCopies(nodes: readonly RunningNode[]): Copies {
+  const reports = nodes.flatMap(({ node, appliedIndex, files }) =>
     files === null ? [] : [{ node, appliedIndex, ...files }],
   );
   const [first] = reports;
@@ -37,28 +42,30 @@ export function assessCopies(holders: readonly FileHolder[]): Copies {
     return { spare: null, lacking: [], lost: 0 };
   const newest = reports.reduce((one, other) => (other.appliedIndex > one.appliedIndex ? other : one), first);
   // Counts the files that a lagging node has no record of yet, without those of the last minute.
-  const unknownFilesOf = ({ count }: FilesStatus): number =>
+  const countUnknownFiles = ({ count }: FilesStatus): number =>
     Math.max(0, newest.count - (newest.recent ?? 0) - count);
   // A file that one node has is not lost, even if the others do not know of that copy yet.
   const lost = Math.min(
     Math.max(...reports.map((files) => files.lost ?? 0)),
     ...reports.filter(({ isCatchingUp }) => isCatchingUp !== true).map(({ missing }) => missing),
   );
-  const lackingCount = (files: FilesStatus, missing: number): number =>
-    Math.max(0, missing - lost) + unknownFilesOf(files);
+  // How many files a node lacks that could still be copied to it.
+  const countLacking = (files: FilesStatus, missing: number): number =>
+    Math.max(0, missing - lost) + countUnknownFiles(files);
   // True if all nodes have caught up, and lack only files that are recent or lost.
   const isSettled = reports.every((files) => {
     const { missing, overdue = missing, lost: lostHere = 0 } = files;
-    return files.isCatchingUp !== true && lackingCount(files, Math.min(missing, overdue + lostHere)) === 0;
+    return files.isCatchingUp !== true && countLacking(files, Math.min(missing, overdue + lostHere)) === 0;
   });
   const lacking = isSettled
     ? []
     : reports
-        .filter((files) => files.isCatchingUp === true || lackingCount(files, files.missing) > 0)
+        .filter((files) => files.isCatchingUp === true || countLacking(files, files.missing) > 0)
         .map((files) => ({
           node: files.node,
-          files: files.isCatchingUp === true ? 0 : lackingCount(files, files.missing),
+          files: files.isCatchingUp === true ? 0 : countLacking(files, files.missing),
         }));
+  // All nodes that have every file can fail, except one.
   return { spare: Math.max(0, reports.length - lacking.length - 1), lacking, lost };
 }
 

@@ -1,3 +1,8 @@
+/*
+ * The types of a node's `/status` response. Field names are released and cannot change, so each comment gives
+ * the meaning. "Rules" are the versioned code that decides the chat's commands.
+ */
+
 import type { HistoryStats } from '../chat/views/history-stats.ts';
 import type { FilesStatus } from './cluster-events.ts';
 
@@ -63,7 +68,7 @@ export interface NodeStatus {
    */
   readonly unreached: readonly { readonly node: string; readonly why: string }[];
   readonly peers: readonly PeerStatus[];
-  /** Open pipe connections. */
+  /** Open connections of chat clients. */
   readonly connections: number;
   /** How many of the connections are IRC clients. Absent on older nodes. */
   readonly ircConnections?: number;
@@ -81,7 +86,9 @@ export interface NodeStatus {
    * `alarms` explains the fix.
    */
   readonly folderGone: boolean;
-  /** The longest time in the last minute for which the event loop was blocked, in milliseconds. */
+  /**
+   * The longest time for which the event loop was blocked in the last one to two minutes, in milliseconds.
+   */
   readonly longestPauseMs: number;
   /** What a starting node waits for, as a sentence; null when it waits for nothing. */
   readonly waitingFor: string | null;
@@ -126,7 +133,10 @@ export interface WaitingSetting {
   readonly inFile: string | null;
 }
 
-/** The history of the chat, and this node's history file. In a large chat the figures may be a second old. */
+/**
+ * The size of the chat's history, and of the file in which this node stores old messages. In a large chat the
+ * figures may be a second old.
+ */
 export interface HistoryStatus extends HistoryStats {
   /** The size of the file. It is unlinked, so `df` counts it and `du` does not. */
   readonly fileBytes: number;

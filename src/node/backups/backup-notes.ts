@@ -9,18 +9,21 @@ const FILE = 'backups.json';
 
 const Notes = z.object({ since: z.iso.datetime(), lastAt: z.iso.datetime().nullable() });
 
-/** Records in the data folder when the node last served a backup. */
+/**
+ * Records in the data folder when the node last served a backup, so that `conclave doctor` can warn about a
+ * missing one.
+ */
 export class BackupNotes {
   readonly #folder: string;
   #notes: z.output<typeof Notes>;
-  #written: Promise<void>;
+  #pendingWrites: Promise<void>;
 
   /** @param dataFolder the node's data folder, which must exist. */
   constructor(dataFolder: string) {
     this.#folder = join(dataFolder, NOTES_FOLDER);
-    const found = read(join(this.#folder, FILE));
-    this.#notes = found ?? { since: new Date().toISOString(), lastAt: null };
-    this.#written = found === null ? this.#write() : Promise.resolve();
+    const saved = readNotes(join(this.#folder, FILE));
+    this.#notes = saved ?? { since: new Date().toISOString(), lastAt: null };
+    this.#pendingWrites = saved === null ? this.#write() : Promise.resolve();
   }
 
   /** ISO 8601; null if there was no backup since the record began. */
@@ -36,12 +39,12 @@ export class BackupNotes {
   /** Records a backup at the current time. */
   add(): void {
     this.#notes = { ...this.#notes, lastAt: new Date().toISOString() };
-    this.#written = this.#written.then(() => this.#write());
+    this.#pendingWrites = this.#pendingWrites.then(() => this.#write());
   }
 
   /** Waits for pending writes, whether or not they succeed. */
   close(): Promise<void> {
-    return this.#written;
+    return this.#pendingWrites;
   }
 
   async #write(): Promise<void> {
@@ -65,7 +68,7 @@ export class BackupNotes {
 }
 
 /** Null if the file is missing or corrupt, which starts a new record. */
-function read(file: string): z.output<typeof Notes> | null {
+function readNotes(file: string): z.output<typeof Notes> | null {
   try {
     return Notes.parse(JSON.parse(readFileSync(file, 'utf8')));
   } catch {

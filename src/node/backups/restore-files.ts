@@ -19,20 +19,20 @@ export interface RestoredFiles {
 /**
  * Copies the attached files of a saved chat into a node's data folder. The originals stay in place.
  * @param sourceFolder a folder that has each file under its ID.
- * @param how `linked` uses hard links, which share the disk space and the owner.
+ * @param method `linked` uses hard links, which share the disk space and the owner.
  */
 export async function restoreFiles(
   { machine }: SavedChat,
   sourceFolder: string,
   nodeFolder: string,
-  how: 'linked' | 'copied',
+  method: 'linked' | 'copied',
 ): Promise<RestoredFiles> {
   const files = [...(machine.files()?.all() ?? [])];
   const targetFolder = filesFolder(nodeFolder);
   if (files.length > 0) await mkdir(targetFolder, { recursive: true, mode: 0o700 });
   const missing: string[] = [];
   let problem: string | null = null;
-  const copy = how === 'linked' ? linkOrCopy : copyDurably;
+  const copy = method === 'linked' ? linkOrCopy : copyDurably;
   for (const { id, name, bytes } of files) {
     const source = join(sourceFolder, id);
     try {
@@ -44,7 +44,8 @@ export async function restoreFiles(
     }
   }
   if (files.length > 0) syncFolder(targetFolder);
-  if (files.length > 0 && how === 'copied') adoptTree(targetFolder, nodeFolder);
+  // Give the copies the owner of the node's folder.
+  if (files.length > 0 && method === 'copied') adoptTree(targetFolder, nodeFolder);
   return { copied: files.length - missing.length, missing, problem };
 }
 
@@ -71,11 +72,11 @@ export async function linkOrCopy(source: string, target: string): Promise<void> 
 
 /** Copies to a temporary name, and renames the copy once it is complete and on disk. */
 async function copyDurably(source: string, target: string): Promise<void> {
-  const part = `${target}.part`;
+  const partFile = `${target}.part`;
   try {
-    await copyFile(source, part);
-    publishFile(part, target);
+    await copyFile(source, partFile);
+    publishFile(partFile, target);
   } finally {
-    await rm(part, { force: true });
+    await rm(partFile, { force: true });
   }
 }

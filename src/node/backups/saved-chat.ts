@@ -18,6 +18,7 @@ import { THIS_RELEASE } from '../release.ts';
 /** A chat loaded from a data folder or a backup, without a running node. */
 export interface SavedChat {
   readonly machine: ChatMachine;
+  /** Applies log entries to `machine`, and knows the last one applied. */
   readonly applier: Applier<unknown>;
   /** The index of its last entry. */
   readonly index: number;
@@ -70,6 +71,7 @@ export async function readNodeFolder(path: string): Promise<FolderChat | null> {
     if (contents === null) return null;
     if (lastEntryPosition(contents).index === 0) return null;
     const { entries, snapshot, problem } = contents;
+    // The latest membership entry in the log wins. Without one, the snapshot has the members.
     const payload =
       entries.findLast(({ kind }) => kind === 'members')?.payload ?? snapshot?.stored.meta.members;
     const members = payload === undefined ? [] : decodeMembers(payload).members;
@@ -84,6 +86,7 @@ export type Verification =
 export async function verifyBackup(file: string): Promise<Verification> {
   const path = resolve(file);
   const stored = await withDisk(dirname(path), async (disk) => readSnapshotFile(disk, basename(path)));
+  // A string describes the damage.
   return typeof stored === 'string'
     ? { kind: 'damaged', why: stored }
     : { kind: 'intact', bytes: stored.bytes };
@@ -107,9 +110,8 @@ export async function readBackup(file: string): Promise<SavedChat> {
 /**
  * Bootstraps a cluster of the configured nodes from a saved chat. It writes the data folder of
  * `bootstrapNode`, which must be empty.
- *
- * Clients that number their commands are expired, because their later commands are missing from the chat and
- * must not run twice. Message numbers continue above any that may have been issued since the chat was saved.
+ * The old cluster may have run on after the chat was saved. So the sessions of clients are expired, or a
+ * client could resend a command that had already run there. Message numbers skip all that it may have issued.
  */
 export async function createClusterFrom(
   { machine, applier, atMs }: SavedChat,
@@ -144,7 +146,7 @@ async function load(saved: SavedState): Promise<SavedChat> {
   return { machine, applier, index, atMs: machine.wallTimeAt(clusterTimeMs) };
 }
 
-async function withDisk<Read>(path: string, read: (disk: NodeDisk) => Promise<Read>): Promise<Read> {
+async function withDisk<Result>(path: string, read: (disk: NodeDisk) => Promise<Result>): Promise<Result> {
   const disk = new NodeDisk(path);
   try {
     return await read(disk);

@@ -5,7 +5,10 @@ import { adoptPath } from '../../disk/durable-files.ts';
 
 const WARN_FOR_MS = 7 * 24 * 3_600_000;
 
-/** Records failed reads of the history file in the data folder, so that the node warns after its restart. */
+/**
+ * Records failed reads of the history file, in which a node stores old messages. Such a failure stops the
+ * node, so the record is kept in the data folder, and the node warns about it after its restart.
+ */
 export class HistoryFailures {
   /** The file, which has the time of one failure on each line. */
   readonly #path: string;
@@ -28,7 +31,7 @@ export class HistoryFailures {
   /** Returns a warning about recent failures, unless the operator has deleted the record. */
   warnings(nowMs: number): readonly string[] {
     if (this.#times.length > 0)
-      this.#times = this.#read().filter((at) => nowMs - Date.parse(at) < WARN_FOR_MS);
+      this.#times = this.#read().filter((time) => nowMs - Date.parse(time) < WARN_FOR_MS);
     const { length } = this.#times;
     if (length === 0) return [];
     return [

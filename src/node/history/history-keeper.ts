@@ -1,19 +1,23 @@
+/*
+ * Background work on a node's history file, which stores old ("cold") messages in blocks called slabs.
+ * - A sweep runs periodically, and frees the file's space that the state no longer uses.
+ * - An erasure pass rewrites each slab that contains deleted text.
+ * - In idle time, searches are prepared by computing each slab's search text.
+ */
+
 import type { ColdMessages, PrepareSearch } from '../../chat/state/messages/cold-messages.ts';
 import type { HistoryFile } from '../../disk/history-file.ts';
 
 /**
- * Deleted text is erased by rewriting its slab (a block of messages), once in this many sweeps. The file
- * overwrites the old slab at most seven sweeps later.
+ * An erasure pass starts once in this many sweeps. The file overwrites an old slab at most seven sweeps
+ * later.
  */
 const SWEEPS_BETWEEN_ERASURES = 6;
 const MAX_UNWRITTEN_BYTES = 2 * 2 ** 20;
 
 export interface HistoryKeeperParts {
   readonly file: Pick<HistoryFile, 'retry' | 'sweep' | 'status'>;
-  /**
-   * Returns the cold messages, which are those stored in the history file. It is a function because a
-   * snapshot can replace the state.
-   */
+  /** Returns the messages in the history file. It is a function because a snapshot can replace the state. */
   readonly messages: () => ColdMessages;
   readonly prepare: PrepareSearch;
   readonly sweepEveryMs: number;
@@ -21,11 +25,7 @@ export interface HistoryKeeperParts {
   readonly isSnapshotOpen?: () => boolean;
 }
 
-/**
- * Runs the background work on the history file. It retries writes, erases deleted text, and prepares
- * searches. It works on one slab (a block of messages) at a time. A periodic *sweep* frees the file's space
- * that the state no longer uses.
- */
+/** Schedules that work one slab at a time, and retries failed writes. */
 export class HistoryKeeper {
   readonly #parts: HistoryKeeperParts;
   #sweptAtMs: number | null = null;
@@ -50,9 +50,11 @@ export class HistoryKeeper {
     this.#sweptAtMs ??= nowMs;
     if (nowMs - this.#sweptAtMs >= sweepEveryMs && isSnapshotOpen?.() !== true) {
       this.#sweptAtMs = nowMs;
+      // Mark what is still in use, and then free the rest.
       messages().retain();
       file.sweep();
       this.#sweeps += 1;
+      // Start an erasure pass from the first slab, unless one is running.
       if (this.#sweeps % SWEEPS_BETWEEN_ERASURES === 0) this.#erasedUpTo ??= 0;
     }
     if (!this.#isWorking) this.#work();
@@ -73,6 +75,7 @@ export class HistoryKeeper {
       this.#erasedUpTo = slabNumber;
       this.#work();
     };
+    // Both calls return false if no slab needs them. Otherwise their callback continues with the next slab.
     if (this.#erasedUpTo !== null && messages().eraseAfter(this.#erasedUpTo, onErased)) return true;
     this.#erasedUpTo = null;
     return this.#load === 'idle' && messages().prepareSearch(prepare, () => this.#work());

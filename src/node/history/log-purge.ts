@@ -21,9 +21,10 @@ interface LogPurgeParts {
 }
 
 /**
- * Removes deleted text from the log and the snapshot of a quiet chat, which would otherwise keep it for
- * months. A purge ends the current log segment, takes a snapshot, and removes all ended segments. A node does
- * not remember its last purge, so it purges one to two hours after each start.
+ * Removes deleted text from the Raft log and the snapshot of a quiet chat, which would otherwise keep it for
+ * months. A purge has two steps. First it ends the current segment (one file of the log). Later it takes a
+ * snapshot, and removes all ended segments. A node does not remember its last purge, so it purges one to two
+ * hours after each start.
  */
 export class LogPurge {
   readonly #parts: LogPurgeParts;

@@ -1,3 +1,9 @@
+/*
+ * A node moves old messages out of memory into its history file, in blocks called slabs. The file is only a
+ * cache: it has no name on disk, and is rebuilt from the snapshot and the log at each start. This module
+ * opens it, drives its background work, reports its status, and stops the node if it cannot be read.
+ */
+
 import { join } from 'node:path';
 import type { Worker } from 'node:worker_threads';
 import type { ChatMachine } from '../../chat/chat-machine.ts';
@@ -61,7 +67,7 @@ export class NodeHistory {
   readonly #keeper: HistoryKeeper;
   readonly #thread = new SearchThread();
   #hasFailed = false;
-  #lastMessage = 0;
+  #lastMessageNumber = 0;
   #cachedStats: { readonly key: string; readonly value: HistoryStats | null } | null = null;
 
   constructor(parts: NodeHistoryParts) {
@@ -80,11 +86,11 @@ export class NodeHistory {
   get status(): HistoryStatus | null {
     const machine = this.#parts.machine();
     // Any client can request the status, so the statistics of a large chat are recomputed only once a second,
-    // or when its limits change.
+    // or when its limits change. For a small chat, the cache key differs on every call.
     const { messages } = machine.counts();
-    const period =
+    const cachePeriod =
       messages < LARGE_CHAT_MESSAGES ? performance.now() : Math.floor(performance.now() / SECOND_MS);
-    const key = JSON.stringify([period, machine.limits, machine.conversations()?.limits]);
+    const key = JSON.stringify([cachePeriod, machine.limits, machine.conversations()?.limits]);
     if (this.#cachedStats?.key !== key) this.#cachedStats = { key, value: machine.historyFigures() };
     const { fileBytes, unwrittenBytes, reads, blockingReads } = this.file.status;
     const { unpreparedBytes } = machine.coldMessages;
@@ -95,9 +101,9 @@ export class NodeHistory {
   /** Call this about once a second. */
   poll(nowMs: number): void {
     const { machine, alarms, folderPath } = this.#parts;
-    const last = machine().conversations()?.last ?? 0;
-    this.#keeper.poll(nowMs, last - this.#lastMessage > BUSY_MESSAGES ? 'busy' : 'idle');
-    this.#lastMessage = last;
+    const lastNumber = machine().conversations()?.last ?? 0;
+    this.#keeper.poll(nowMs, lastNumber - this.#lastMessageNumber > BUSY_MESSAGES ? 'busy' : 'idle');
+    this.#lastMessageNumber = lastNumber;
     const { writeError } = this.file.status;
     alarms.history(
       writeError === null
@@ -115,6 +121,7 @@ export class NodeHistory {
   #fail(error: HistoryReadError): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
+    // A poisoned state machine throws this error on every further use.
     this.#parts.machine().poison(error);
     this.#parts.halt(error);
     // Until the process has reported the error and exited, every timer and socket that uses the state throws
@@ -130,11 +137,11 @@ export class NodeHistory {
 class SearchThread {
   #worker: Worker | null = null;
   #idleTimer: NodeJS.Timeout | undefined;
-  #done: ((searchTexts: Uint8Array | null) => void) | null = null;
+  #onPrepared: ((searchTexts: Uint8Array | null) => void) | null = null;
 
   readonly prepare: PrepareSearch = (slab, done) => {
     clearTimeout(this.#idleTimer);
-    this.#done = done;
+    this.#onPrepared = done;
     (this.#worker ??= this.#start()).postMessage(slab, []);
   };
 
@@ -142,7 +149,7 @@ class SearchThread {
     clearTimeout(this.#idleTimer);
     const worker = this.#worker;
     this.#worker = null;
-    this.#done = null;
+    this.#onPrepared = null;
     await worker?.terminate();
   }
 
@@ -154,6 +161,7 @@ class SearchThread {
       .on('message', (searchTexts: Uint8Array) => this.#finish(searchTexts))
       .on('error', () => undefined)
       .once('exit', () => {
+        // Report the slab as failed, unless `close` has ended the thread.
         if (this.#worker !== worker) return;
         this.#worker = null;
         this.#finish(null);
@@ -161,8 +169,8 @@ class SearchThread {
   }
 
   #finish(searchTexts: Uint8Array | null): void {
-    const done = this.#done;
-    this.#done = null;
+    const done = this.#onPrepared;
+    this.#onPrepared = null;
     clearTimeout(this.#idleTimer);
     this.#idleTimer = setTimeout(() => void this.close(), THREAD_IDLE_MS).unref();
     done?.(searchTexts);

@@ -1,3 +1,13 @@
+/*
+ * Carries out an operator's purge of the messages that one account has written. It takes two kinds of
+ * replicated commands: one `PurgeCommand`, which records the purge in the audit log, and then
+ * `RemovalCommand`s, which each list some of the messages. Both have the stored kind `unsay`, and succeed
+ * with the result kind `ordered`.
+ * A conversation's history consists of lines (messages and events). `AuthoredLines` has the account's lines
+ * in one conversation: `waiting` lists the undelivered ones, `received` the others, and `texts` counts those
+ * that are neither events nor deleted.
+ */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runView } from '../../base/run-view.ts';
 import type { OperatorCommand } from '../../chat/operator/index.ts';
@@ -7,12 +17,11 @@ import type { NodeCommands, ExternalCommand, TaskDone } from '../../transport/pi
 import type { Replication } from '../replication.ts';
 import { CATCH_UP_TIMEOUT_MS } from '../../transport/http/timeouts.ts';
 
-/**
- * `unsay` is the stored kind of both the operator's purge command and the removal commands that carry it out.
- */
 type PurgeCommand = Extract<OperatorCommand, { readonly kind: 'unsay' }>;
 type RemovalCommand = Extract<ExternalCommand, { readonly kind: 'unsay' }>;
+/** The line that is added to a conversation to say that messages were removed. */
 type PurgeNotice = RemovalCommand['ended'][number];
+/** How a submitted command ended (`in-doubt` means unknown), and its result. */
 type Outcome = Parameters<TaskDone>;
 
 /**
@@ -45,27 +54,26 @@ export async function purgeMessages(
   purge: PurgeCommand,
 ): Promise<Outcome> {
   if (!(await parts.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return ['refused'];
-  let authored = await findMessages(parts, purge);
-  const found = authored.reduce((sum, { texts }) => sum + texts, 0);
+  let remaining = await findMessages(parts, purge);
+  const foundCount = remaining.reduce((sum, { texts }) => sum + texts, 0);
   const [outcome, purgeResult] = await awaitOutcome((done) =>
-    parts.service.nodeCommands.operate(operatorName, { ...purge, found }, done),
+    parts.service.nodeCommands.operate(operatorName, { ...purge, found: foundCount }, done),
   );
-  // `ordered` is the result kind of a successful operator command.
   if (outcome !== 'done' || purgeResult?.kind !== 'ordered') return [outcome, purgeResult];
   const account = parts.machine.people()?.byName(purgeResult.subject)?.account;
   if (account === undefined) return ['done', purgeResult];
-  let count = 0;
-  for (let round = 1; authored.length > 0 && round <= MAX_ROUNDS; round += 1) {
+  let removedCount = 0;
+  for (let round = 1; remaining.length > 0 && round <= MAX_ROUNDS; round += 1) {
     if (round > 1) await sleep(parts.pauseMs ?? PAUSE_MS);
-    const last = parts.machine.conversations()?.last;
-    for (const command of removalCommands(account, authored, { round, last })) {
+    const newestId = parts.machine.conversations()?.last;
+    for (const command of removalCommands(account, remaining, { round, last: newestId })) {
       const removed = await remove(parts, command);
       if (removed === null) return ['in-doubt'];
-      count += removed;
+      removedCount += removed;
     }
-    authored = await findMessages(parts, purge);
+    remaining = await findMessages(parts, purge);
   }
-  return ['done', { ...purgeResult, count }];
+  return ['done', { ...purgeResult, count: removedCount }];
 }
 
 /**
@@ -97,41 +105,40 @@ async function findMessages(
 /**
  * Splits a purge into commands. Undelivered messages go first, so that no recipient gets them. The rest
  * follow, newest first.
- *
- * Each conversation gets one history line that records the purge, which is listed in the command's `ended`
- * field. It is added by the command that removes the conversation's oldest message. It covers the range from
- * that message to `last`, the chat's newest message. So it includes all removed messages, even if the purge
- * is interrupted and repeated.
+ * Each conversation gets one notice, from the command that removes its oldest message. The notice covers the
+ * range from that message to `newestId`, the chat's newest message. So it includes all removed messages, even
+ * if the purge is interrupted and repeated.
  */
 export function* removalCommands(
   account: AccountIndex,
   authored: readonly AuthoredLines[],
-  { round = 1, last = messageId(0) }: { readonly round?: number; readonly last?: MessageId | undefined },
+  {
+    round = 1,
+    last: newestId = messageId(0),
+  }: { readonly round?: number; readonly last?: MessageId | undefined },
 ): Generator<RemovalCommand> {
   const kind = 'unsay';
   let messages: MessageId[] = [];
-  let ended: PurgeNotice[] = [];
-  // `waiting` lists the undelivered messages, and `received` the others. `texts` counts those that are
-  // neither events nor deleted.
-  for (const group of ['waiting', 'received'] as const) {
+  let notices: PurgeNotice[] = [];
+  for (const deliveryState of ['waiting', 'received'] as const) {
     for (const lines of authored) {
       const { conversation, texts, received } = lines;
-      const ids = lines[group].toReversed();
-      const isLast = group === 'received' || received.length === 0;
+      const ids = lines[deliveryState].toReversed();
+      const isLastGroup = deliveryState === 'received' || received.length === 0;
       for (const [index, id] of ids.entries()) {
         messages.push(id);
-        // Add the history line with the conversation's final ID. A later round that only finds leftovers of
-        // in-flight messages adds no second line.
-        if (isLast && (texts > 0 || round === 1) && index === ids.length - 1) {
-          const first = messageId(Math.min(id, lines.waiting[0] ?? id));
-          ended.push({ conversation, first, last, isSeen: received.length > 0 });
+        // Add the notice with the last of the conversation's IDs. A later round that only finds leftovers of
+        // in-flight messages adds no second notice.
+        if (isLastGroup && (texts > 0 || round === 1) && index === ids.length - 1) {
+          const oldestId = messageId(Math.min(id, lines.waiting[0] ?? id));
+          notices.push({ conversation, first: oldestId, last: newestId, isSeen: received.length > 0 });
         }
         if (messages.length < MAX_REMOVED_PER_COMMAND) continue;
-        yield { kind, account, messages, ended };
+        yield { kind, account, messages, ended: notices };
         messages = [];
-        ended = [];
+        notices = [];
       }
     }
   }
-  if (messages.length > 0) yield { kind, account, messages, ended };
+  if (messages.length > 0) yield { kind, account, messages, ended: notices };
 }

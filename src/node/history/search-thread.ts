@@ -1,6 +1,6 @@
 /*
  * The worker thread that prepares messages for searching. It receives a slab (a block of messages), and posts
- * back its search texts.
+ * back the form of their texts that searches scan.
  */
 
 import { parentPort } from 'node:worker_threads';

@@ -1,3 +1,8 @@
+/*
+ * Counters behind a node's metrics: Raft events, and a histogram of disk sync times with a recent 99th
+ * percentile.
+ */
+
 import type { RaftEvent } from '../../raft/driver/node-status.ts';
 
 /** Counts Raft events for the metrics. The other Raft metrics come from the status. */
@@ -55,7 +60,10 @@ export class SyncTimes {
   /** All syncs since the process began, in seconds. */
   readonly all = new BucketCounts(BOUNDS_SECONDS);
   readonly #nowMs: () => number;
-  /** The counts as they were when the current window began. */
+  /**
+   * A copy of the counts from when the current five-minute window began, and one for the window before.
+   * Subtracting a copy from the current counts gives the syncs since then.
+   */
   #window = { sinceMs: -Infinity, counts: [...this.all.counts] };
   #previousWindow = this.#window;
 
@@ -72,12 +80,13 @@ export class SyncTimes {
   /** The 99th percentile of the syncs in the last five to ten minutes. Null if there were too few. */
   get p99Ms(): number | null {
     this.#rotateWindow();
-    const before = this.#previousWindow.counts;
-    const recent = this.all.counts.map((count, bucket) => count - (before[bucket] ?? 0));
+    const baseline = this.#previousWindow.counts;
+    const recent = this.all.counts.map((count, bucket) => count - (baseline[bucket] ?? 0));
     const total = recent.reduce((sum, count) => sum + count, 0);
     if (total < MIN_SAMPLES) return null;
-    let covered = 0;
-    const bucketIndex = recent.findIndex((count) => (covered += count) >= total * 0.99);
+    // Report the upper bound of the first bucket at which the running total reaches 99%.
+    let runningTotal = 0;
+    const bucketIndex = recent.findIndex((count) => (runningTotal += count) >= total * 0.99);
     return (BOUNDS_SECONDS[bucketIndex] ?? BOUNDS_SECONDS.at(-1) ?? 0) * 1_000;
   }
 

@@ -12,8 +12,9 @@ interface AggregatorParts {
 }
 
 /**
- * Aggregates the Raft events that are too frequent to send individually on `/events`. It exists only while
- * that stream has subscribers.
+ * Aggregates the Raft events that are too frequent to send individually on a node's `/events` stream. The
+ * stream instead sends a periodic sample, which reads and resets `meters` and `traffic`. The aggregator
+ * exists only while the stream has subscribers.
  */
 export class EventAggregator {
   readonly meters: Meters;
@@ -85,7 +86,7 @@ const MAX_PENDING_APPENDS = 1_000;
 
 /** Measures rates, commit latency and disk latency between two samples. */
 class Meters {
-  #begunAtMs: number;
+  #periodStartMs: number;
   #commands = 0;
   #committed = 0;
   #commitIndex: number;
@@ -95,7 +96,7 @@ class Meters {
   #syncLatencies: number[] = [];
 
   constructor(nowMs: number, commitIndex: number) {
-    this.#begunAtMs = nowMs;
+    this.#periodStartMs = nowMs;
     this.#commitIndex = commitIndex;
   }
 
@@ -108,10 +109,10 @@ class Meters {
   committed(index: number, nowMs: number): void {
     this.#committed += Math.max(0, index - this.#commitIndex);
     this.#commitIndex = Math.max(this.#commitIndex, index);
-    const done = this.#pendingAppends.filter((append) => append.index <= index);
-    if (done.length === 0) return;
-    this.#commitLatencies.push(...done.map(({ atMs }) => nowMs - atMs));
-    this.#pendingAppends = this.#pendingAppends.slice(done.length);
+    const nowCommitted = this.#pendingAppends.filter((append) => append.index <= index);
+    if (nowCommitted.length === 0) return;
+    this.#commitLatencies.push(...nowCommitted.map(({ atMs }) => nowMs - atMs));
+    this.#pendingAppends = this.#pendingAppends.slice(nowCommitted.length);
   }
 
   /** Stops timing the pending appends, because this node is no longer the leader. */
@@ -125,22 +126,23 @@ class Meters {
 
   /** Returns the measurements, and resets them. */
   take(nowMs: number): StreamMeters {
-    const taken: StreamMeters = {
-      overMs: roundToTenths(nowMs - this.#begunAtMs),
+    const result: StreamMeters = {
+      overMs: roundToTenths(nowMs - this.#periodStartMs),
       commands: this.#commands,
       committed: this.#committed,
       commitMs: spreadOf(this.#commitLatencies),
       syncMs: spreadOf(this.#syncLatencies),
     };
-    this.#begunAtMs = nowMs;
+    this.#periodStartMs = nowMs;
     this.#commands = 0;
     this.#committed = 0;
     this.#commitLatencies = [];
     this.#syncLatencies = [];
-    return taken;
+    return result;
   }
 }
 
+/** Returns the median and the maximum (`most`); null if there are no values. */
 function spreadOf(values: readonly number[]): Spread | null {
   const sorted = [...values].sort((a, b) => a - b);
   const median = sorted[Math.floor(sorted.length / 2)];
@@ -153,11 +155,11 @@ function spreadOf(values: readonly number[]): Spread | null {
 const roundToTenths = (ms: number): number => Math.round(ms * 10) / 10;
 
 /**
- * Counts the messages sent to each node between two samples. There may be thousands per second, and the page
- * draws only a few.
+ * Counts the messages sent to each node between two samples, by kind (`what`). There may be thousands per
+ * second, and the cluster page animates only a few.
  */
 class Traffic {
-  #counts = new Map<string, { readonly line: StreamTraffic; messages: number; entries: number }>();
+  #counts = new Map<string, Pick<StreamTraffic, 'to' | 'what'> & { messages: number; entries: number }>();
 
   sent(to: string, message: Message): void {
     const what = trafficKind(message);
@@ -165,7 +167,7 @@ class Traffic {
     const key = `${what} ${to}`;
     let count = this.#counts.get(key);
     if (count === undefined) {
-      count = { line: { to, what, messages: 0, entries: 0 }, messages: 0, entries: 0 };
+      count = { to, what, messages: 0, entries: 0 };
       this.#counts.set(key, count);
     }
     count.messages += 1;
@@ -174,13 +176,9 @@ class Traffic {
 
   /** Returns the counts, and resets them. */
   take(): readonly StreamTraffic[] {
-    const taken = [...this.#counts.values()].map(({ line, messages, entries }) => ({
-      ...line,
-      messages,
-      entries,
-    }));
+    const result = [...this.#counts.values()];
     this.#counts = new Map();
-    return taken;
+    return result;
   }
 }
 

@@ -1,3 +1,11 @@
+/*
+ * A node's `/events` stream, which the cluster page (a live view of the cluster in a browser) reads. It has
+ * three kinds of messages:
+ * - `about` describes the node and the cluster's members.
+ * - `happened` reports one infrequent Raft event, such as a vote. Its `what` field has the details.
+ * - `sample` has the node's current state, and measurements since the previous sample.
+ */
+
 import type { Raft } from '../../raft/core/raft.ts';
 import type { RaftEvent } from '../../raft/driver/node-status.ts';
 import type {
@@ -42,9 +50,8 @@ interface ClusterEventsParts {
 const SAMPLE_EVERY_MS = 100;
 
 /**
- * Turns Raft events into the `/events` stream that the cluster page reads. Infrequent events are sent one by
- * one, and are kept for new subscribers. While there are subscribers, it also sends a sample of the node's
- * state ten times a second.
+ * Turns Raft events into the stream's messages. Recent events are kept for new subscribers. Samples are sent
+ * ten times a second while there are subscribers.
  */
 export class ClusterEvents implements EventStream {
   readonly #parts: ClusterEventsParts;
@@ -205,11 +212,11 @@ interface LastActivity {
 }
 
 /** Converts a Raft event to a stream event; null if it is too frequent or irrelevant to the cluster. Pure. */
-function toStreamEvent(event: RaftEvent, last: () => LastActivity): NodeEventDetails | null {
+function toStreamEvent(event: RaftEvent, lastActivity: () => LastActivity): NodeEventDetails | null {
   switch (event.kind) {
     case 'role-changed': {
       const { role, term, leader, reason } = event;
-      return { kind: 'role', role, term, leader, reason, ...last() };
+      return { kind: 'role', role, term, leader, reason, ...lastActivity() };
     }
     case 'sent': {
       const what = voteMessageOf(event.message);
@@ -231,6 +238,7 @@ function toStreamEvent(event: RaftEvent, last: () => LastActivity): NodeEventDet
       return { kind: 'member', member: event.node, what: 'removed' };
     case 'member-promoted':
       return { kind: 'member', member: event.node, what: 'promoted' };
+    // A node's `standing` says whether it votes. It does not while it recovers from lost data.
     case 'recovering':
       return { kind: 'standing', standing: 'recovering' };
     case 'readmitted':
@@ -321,15 +329,15 @@ function buildSample(sources: SampleSources): Sample {
     lastIndex: core.log.lastIndex,
     firstIndex: core.log.firstIndex,
     snapshotIndex: core.snapshot?.index ?? null,
-    logEnd: logEndOf(core),
+    logEnd: logTailOf(core),
     peers: peersOf(core, sources),
   };
 }
 
-function logEndOf({ log }: Raft): readonly StreamEntry[] {
-  const from = Math.max(log.firstIndex, log.lastIndex - LOG_TAIL_LENGTH + 1);
-  return Array.from({ length: log.lastIndex - from + 1 }, (_, index) => {
-    const { term, kind } = log.entryAt(logIndex(from + index));
+function logTailOf({ log }: Raft): readonly StreamEntry[] {
+  const firstIndex = Math.max(log.firstIndex, log.lastIndex - LOG_TAIL_LENGTH + 1);
+  return Array.from({ length: log.lastIndex - firstIndex + 1 }, (_, index) => {
+    const { term, kind } = log.entryAt(logIndex(firstIndex + index));
     return { term, kind };
   });
 }

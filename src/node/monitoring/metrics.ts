@@ -1,4 +1,8 @@
-/* The Prometheus metrics of a node: their definitions, and how `/metrics` renders them. */
+/*
+ * The Prometheus metrics of a node: how `/metrics` renders them, and then their definitions, grouped by
+ * subject. `pipe` is the chat's own line protocol, which its clients speak. A line of history is a message or
+ * an event.
+ */
 
 import { Counter, Gauge, Registry, type Metric } from 'prom-client';
 import type { PipeCounts } from '../../transport/pipe/pipe-service.ts';
@@ -21,10 +25,10 @@ export async function renderMetrics(
     const options = { name, help, registers: [registry] };
     switch (definition.kind) {
       case 'gauge':
-        setPlain(new Gauge<string>(options), registry, name, definition.read(inputs));
+        setUnlabelled(new Gauge<string>(options), registry, name, definition.read(inputs));
         break;
       case 'counter':
-        setPlain(new Counter<string>(options), registry, name, definition.read(inputs));
+        setUnlabelled(new Counter<string>(options), registry, name, definition.read(inputs));
         break;
       case 'labelled-gauge':
         setLabelled(new Gauge<string>({ ...options, labelNames: [definition.label] }), definition, inputs);
@@ -42,13 +46,15 @@ export async function renderMetrics(
   return { type: registry.contentType, text: await registry.metrics() };
 }
 
-/** The part of a Prometheus metric that sets its value. */
+/**
+ * The part of a Prometheus metric that sets its value. Each metric is new and starts at 0, so `inc` sets it.
+ */
 interface Settable {
   inc(labels: Readonly<Record<string, string>>, value: number): void;
   inc(value: number): void;
 }
 
-function setPlain(metric: Settable, registry: Registry, name: string, value: number | null): void {
+function setUnlabelled(metric: Settable, registry: Registry, name: string, value: number | null): void {
   if (value === null) registry.removeSingleMetric(name);
   else metric.inc(value);
 }
@@ -58,7 +64,7 @@ function setLabelled(
   { label, read }: Extract<Definition, { label: string }>,
   inputs: MetricInputs,
 ): void {
-  for (const [value, count] of read(inputs)) metric.inc({ [label]: value }, count);
+  for (const [labelValue, count] of read(inputs)) metric.inc({ [label]: labelValue }, count);
 }
 
 /**
@@ -251,7 +257,8 @@ const CHAT: readonly Definition[] = [
   gauge(
     'conclave_chat_memory_limit_bytes',
     'Memory limit of the chat.',
-    // Before the cluster has started there is no limit yet.
+    // `room` is the status field for memory use. Before the cluster has started, there is no limit and it is
+    // 0.
     ({ status }) => status.room.limitBytes || null,
   ),
   ...(

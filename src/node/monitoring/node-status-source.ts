@@ -1,3 +1,9 @@
+/*
+ * Builds a node's `/status` and its readiness from the node's components. status/node-status.ts documents the
+ * fields. The status ends with `alarms`, the warnings for the operator. Each `…Warning` function below
+ * returns one of them, or an empty list if all is well.
+ */
+
 import { limitChat } from '../../chat/commands/limits.ts';
 import { suspendedWarning } from '../../chat/state/settings-and-hooks.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
@@ -70,10 +76,10 @@ export function statusSource(parts: StatusParts): StatusSource {
 }
 
 function statusOf(parts: StatusParts): NodeStatus {
-  const snapshot = parts.snapshot();
+  const raft = parts.snapshot();
   const { accounts, messages } = parts.views.counts();
   return {
-    node: snapshot.node,
+    node: raft.node,
     version: parts.version,
     nodeJs: process.versions.node,
     pid: process.pid,
@@ -81,28 +87,27 @@ function statusOf(parts: StatusParts): NodeStatus {
     startedAt,
     time: new Date(parts.clock.nowMs()).toISOString(),
     wrongClocks: parts.clock.errors,
-    clusterId: snapshot.clusterId,
-    role: snapshot.clusterId === null ? 'starting' : snapshot.role,
-    standing: snapshot.clusterId === null ? 'starting' : snapshot.standing,
-    doubt: snapshot.doubt,
-    term: snapshot.term,
-    votedFor: snapshot.votedFor,
-    leader: snapshot.leader,
-    commitIndex: snapshot.commitIndex,
-    appliedIndex: snapshot.appliedIndex,
-    lastIndex: snapshot.lastIndex,
-    durableIndex: snapshot.durableIndex,
-    firstIndex: snapshot.firstIndex,
-    snapshot:
-      snapshot.snapshot === null ? null : { ...snapshot.snapshot, at: parts.membershipMonitor.snapshotAt },
-    versions: snapshot.versions,
-    stateHash: snapshot.stateHash,
-    incarnation: snapshot.incarnation,
-    members: snapshot.members,
-    membershipCommitted: snapshot.membershipCommitted,
+    clusterId: raft.clusterId,
+    role: raft.clusterId === null ? 'starting' : raft.role,
+    standing: raft.clusterId === null ? 'starting' : raft.standing,
+    doubt: raft.doubt,
+    term: raft.term,
+    votedFor: raft.votedFor,
+    leader: raft.leader,
+    commitIndex: raft.commitIndex,
+    appliedIndex: raft.appliedIndex,
+    lastIndex: raft.lastIndex,
+    durableIndex: raft.durableIndex,
+    firstIndex: raft.firstIndex,
+    snapshot: raft.snapshot === null ? null : { ...raft.snapshot, at: parts.membershipMonitor.snapshotAt },
+    versions: raft.versions,
+    stateHash: raft.stateHash,
+    incarnation: raft.incarnation,
+    members: raft.members,
+    membershipCommitted: raft.membershipCommitted,
     disagreement: parts.membershipMonitor.disagreement,
     unreached: parts.unreached.list,
-    peers: snapshot.peers.map(({ id, connected, matchIndex, ticksSinceHeard }) => ({
+    peers: raft.peers.map(({ id, connected, matchIndex, ticksSinceHeard }) => ({
       id,
       connected,
       matchIndex,
@@ -113,10 +118,10 @@ function statusOf(parts: StatusParts): NodeStatus {
     accounts,
     messages,
     room: parts.views.memoryUse(),
-    diskFull: snapshot.shortOfRoom.includes(snapshot.node),
+    diskFull: raft.shortOfRoom.includes(raft.node),
     folderGone: parts.folder.isGone(),
     longestPauseMs: parts.watch.longestPauseMs,
-    waitingFor: snapshot.waitingFor,
+    waitingFor: raft.waitingFor,
     setAside: parts.folder.aside(),
     keys: parts.keys(),
     ...(parts.views.integrations()?.isPushDecided === false && { pushUndecided: true }),
@@ -126,13 +131,14 @@ function statusOf(parts: StatusParts): NodeStatus {
       ...parts.alarms.list,
       ...asList(parts.membershipMonitor.ignoredLimits),
       ...asList(parts.settings?.commandHint ?? null),
-      ...removalWarning(snapshot),
-      ...damagedSnapshotWarning(snapshot),
-      ...damagedLogWarning(snapshot),
-      ...snapshot.lagging.map(laggingWarning),
-      ...snapshot.twins,
-      ...fullDiskWarning(snapshot),
-      ...memoryWarning(parts.views, snapshot),
+      ...removalWarning(raft),
+      ...damagedSnapshotWarning(raft),
+      ...damagedLogWarning(raft),
+      ...raft.lagging.map(laggingWarning),
+      // `twins` are warnings that two processes run under the same node ID.
+      ...raft.twins,
+      ...fullDiskWarning(raft),
+      ...memoryWarning(parts.views, raft),
       ...suspensionWarning(parts.views),
       ...pauseWarning(parts),
       ...clockWarnings(parts.clock.errors, parts.clock.knownCount),
@@ -170,14 +176,14 @@ const laggingWarning = (id: string): string =>
  * Warns about other nodes whose disks are full (`shortOfRoom`). The log store reports this node's own disk.
  */
 function fullDiskWarning({ node, shortOfRoom, members }: NodeSnapshot): readonly string[] {
-  const others = shortOfRoom.filter((id) => id !== node);
-  if (others.length === 0) return [];
+  const otherFullNodes = shortOfRoom.filter((id) => id !== node);
+  if (otherFullNodes.length === 0) return [];
   const voters = members.filter(({ role }) => role === 'voter').map(({ id }) => id);
   const withFreeSpace = voters.filter((id) => !shortOfRoom.includes(id)).length;
-  const disks = `${others.length === 1 ? 'the disk' : 'the disks'} of ${joinWithAnd(others)}`;
+  const disks = `${otherFullNodes.length === 1 ? 'the disk' : 'the disks'} of ${joinWithAnd(otherFullNodes)}`;
   return [
     withFreeSpace * 2 > voters.length
-      ? `${disks} ${others.length === 1 ? 'is' : 'are'} full`
+      ? `${disks} ${otherFullNodes.length === 1 ? 'is' : 'are'} full`
       : `the disks of ${joinWithAnd(shortOfRoom)} are full. The cluster is read-only until a majority has free space`,
   ];
 }
@@ -188,6 +194,7 @@ function memoryWarning(views: ChatViews, { versions }: NodeSnapshot): readonly s
   // Before bootstrap there is no limit yet.
   const percent = limitBytes === 0 ? 0 : Math.floor((100 * usedBytes) / limitBytes);
   if (percent < NEARLY_FULL_PERCENT) return [];
+  // `behaviour` is the version of the chat's rules. Older ones have no command that changes the limit.
   const advice =
     versions.behaviour < limitChat.sinceVersion
       ? 'The limit was fixed when the cluster was created. Neither more memory nor limits.stateHeapPercent changes it'
@@ -201,8 +208,8 @@ const wholeMB = (bytes: number): number => Math.floor(bytes / 2 ** 20);
  * Warns while push notifications, webhooks, single sign-on or email are off and await an operator's decision.
  */
 function suspensionWarning(views: ChatViews): readonly string[] {
-  const outside = views.integrations();
-  const text = outside === null ? null : suspendedWarning(outside.undecided);
+  const integrations = views.integrations();
+  const text = integrations === null ? null : suspendedWarning(integrations.undecided);
   return text === null ? [] : [`this chat ${text}`];
 }
 
@@ -221,9 +228,9 @@ function pauseWarning({ watch, electionTimeoutMs }: StatusParts): readonly strin
 /** Reports the files set aside during a repair, because a node never deletes suspect data itself. */
 function setAsideWarning({ files, bytes }: AsideFiles): readonly string[] {
   if (files === 0) return [];
-  const those = files === 1 ? '1 file that was' : `${files} files that were`;
+  const filesText = files === 1 ? '1 file that was' : `${files} files that were`;
   return [
-    `${those} set aside during a repair ${files === 1 ? 'uses' : 'use'} ${(bytes / 1e6).toFixed(1)} MB. Once this node votes again, you can delete aside-* in its data folder`,
+    `${filesText} set aside during a repair ${files === 1 ? 'uses' : 'use'} ${(bytes / 1e6).toFixed(1)} MB. Once this node votes again, you can delete aside-* in its data folder`,
   ];
 }
 
@@ -243,6 +250,7 @@ function readinessOf({
     return { ready: false, why: 'recovering: the others have not readmitted this node yet' };
   if (appliedIndex < commitIndex)
     return { ready: false, why: `catching up: ${appliedIndex} of ${commitIndex} applied` };
+  // A node's incarnation is set once the log records this run of it.
   if (incarnation === null) return { ready: false, why: 'not yet admitted by the cluster' };
   return { ready: true, why: 'a leader is known and this node has caught up' };
 }

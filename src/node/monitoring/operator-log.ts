@@ -1,5 +1,10 @@
 /*
- * What a node logs for its operator: warnings, changes of peer connections, Raft events and refused clients.
+ * What a node logs for its operator. Its parts, in order:
+ * - `Alarms` holds the active warnings, which also appear in `/status`.
+ * - `PeerLog` and `UnreachedPeers` report on the connections to other nodes.
+ * - `RaftLogLines` and `logRecovered` turn Raft's events, and what was found on disk at startup, into log
+ *   lines.
+ * - `reportTo` logs failed logins and refused clients.
  */
 
 import type { Logger } from 'pino';
@@ -12,6 +17,7 @@ import type { Doubt } from '../../raft/storage/folder-identity.ts';
 import type { RecoveredLog } from '../../raft/storage/stores.ts';
 import { quoteInput } from '../../chat/text/visible-text.ts';
 
+/** The warning for each problem with clients. `strangers` is the configuration's section for abuse limits. */
 const CLIENT_WARNINGS: Readonly<Record<Problem, string>> = {
   crowded:
     'the connection limit is reached, so some clients are refused (limits.connections, limits.connectionsPerAddress). To see where they connect from: ss -tn',
@@ -30,20 +36,21 @@ const CLIENT_RECOVERIES: Readonly<Record<Problem, string>> = {
   'wrong-password': 'the rate of wrong passwords is back to normal',
 };
 
-const NO_SECRET =
+const NO_SECRET_WARNING =
   'the cluster is reachable from other machines but has no secret. Anyone who reaches a peer port can pose as a node and read everything, and admin commands through a proxy are refused. To fix this, run npx --no conclave secret new';
 
 const MAX_PROXIES = 4;
 
 /**
  * The active warnings for the operator. Each is logged when it begins and ends, and listed in the status in
- * between.
+ * between. Each method is named after the subject of the warning that it raises or clears.
  */
 export class Alarms {
   readonly #logger: Logger;
+  /** The text of each active warning, by a key for its subject. */
   readonly #active = new Map<string, string>();
-  readonly #proxies = new Set<string>();
-  #ignored: readonly string[] = [];
+  readonly #reportedProxies = new Set<string>();
+  #ignoredSettings: readonly string[] = [];
   #isProxied = false;
 
   constructor(logger: Logger) {
@@ -54,8 +61,8 @@ export class Alarms {
     return [...this.#active.values()];
   }
 
-  disk({ about, state, message }: DiskAlarm): void {
-    const key = about === 'log' ? 'disk' : about;
+  disk({ about: subject, state, message }: DiskAlarm): void {
+    const key = subject === 'log' ? 'disk' : subject;
     if (state === 'begun') this.#raise(key, message);
     else this.#clear(key, message);
   }
@@ -67,9 +74,9 @@ export class Alarms {
   }
 
   /** Updates the warnings about clients. Call it periodically. */
-  clients(has: (problem: Problem) => boolean): void {
+  clients(hasProblem: (problem: Problem) => boolean): void {
     for (const problem of Object.keys(CLIENT_WARNINGS) as Problem[]) {
-      if (has(problem)) this.#raise(problem, CLIENT_WARNINGS[problem]);
+      if (hasProblem(problem)) this.#raise(problem, CLIENT_WARNINGS[problem]);
       else this.#clear(problem, CLIENT_RECOVERIES[problem]);
     }
   }
@@ -90,27 +97,29 @@ export class Alarms {
     else this.#raise(file, problem);
   }
 
-  /** Sets the reason why the node could not restart with its current file. Null clears it. */
+  /** Sets the reason why the node could not restart with its current configuration file. Null clears it. */
   restart(problem: string | null): void {
     if (problem === null) this.#clear('restart', 'this node can be restarted again');
     else this.#raise('restart', problem);
   }
 
-  /** Sets the warnings about edits of the file that have no effect, by the name of the setting. */
+  /**
+   * Sets the warnings about edits of the configuration file that have no effect, by the name of the setting.
+   */
   ignored(warnings: ReadonlyMap<string, string>): void {
-    for (const name of this.#ignored.filter((it) => !warnings.has(it)))
+    for (const name of this.#ignoredSettings.filter((previous) => !warnings.has(previous)))
       this.#clear(`setting ${name}`, `${name} in the file no longer differs, or has been superseded`);
     for (const [name, warning] of warnings) this.#raise(`setting ${name}`, warning);
-    this.#ignored = [...warnings.keys()];
+    this.#ignoredSettings = [...warnings.keys()];
   }
 
   /**
    * Clears the proxy warnings after the trusted proxies changed. Those that still apply will be raised again.
    */
   proxiesChanged(): void {
-    for (const proxy of this.#proxies)
+    for (const proxy of this.#reportedProxies)
       this.#clear(`http-proxy ${proxy}`, `the proxy settings changed; checking ${proxy} again`);
-    this.#proxies.clear();
+    this.#reportedProxies.clear();
   }
 
   /**
@@ -118,7 +127,7 @@ export class Alarms {
    * reachable from other machines.
    */
   withoutSecret(isOpen: boolean): void {
-    if (isOpen) this.#raise('no-secret', NO_SECRET);
+    if (isOpen) this.#raise('no-secret', NO_SECRET_WARNING);
     else if (!this.#isProxied)
       this.#clear('no-secret', 'the cluster is no longer reachable from other machines');
   }
@@ -129,7 +138,7 @@ export class Alarms {
    */
   proxiedWithoutSecret(): void {
     this.#isProxied = true;
-    this.#raise('no-secret', NO_SECRET);
+    this.#raise('no-secret', NO_SECRET_WARNING);
   }
 
   /**
@@ -137,9 +146,9 @@ export class Alarms {
    * the proxy.
    */
   httpProxy(proxy: string, why: string): void {
-    // Any client can pretend to be a proxy.
-    if (this.#proxies.size >= MAX_PROXIES) return;
-    this.#proxies.add(proxy);
+    // Limit these warnings, because any client can pretend to be a proxy.
+    if (this.#reportedProxies.size >= MAX_PROXIES) return;
+    this.#reportedProxies.add(proxy);
     this.#raise(
       `http-proxy ${proxy}`,
       `all clients behind ${proxy} count as one address for limits: it ${why}`,
@@ -168,7 +177,7 @@ export class PeerLog {
   readonly #logger: Logger;
   readonly #alarms: Alarms;
   /** The last reason for refusing each peer. Peers retry, so each reason is warned about only once. */
-  readonly #refused = new Map<NodeId, string>();
+  readonly #lastRefusals = new Map<NodeId, string>();
   readonly unreached: UnreachedPeers;
 
   constructor(logger: Logger, alarms: Alarms) {
@@ -202,7 +211,7 @@ export class PeerLog {
         this.#logRefused(event.peer, event.why);
         return;
       case 'accepted':
-        this.#refused.delete(event.peer);
+        this.#lastRefusals.delete(event.peer);
         this.unreached.onIncoming(event.peer);
         logger.debug({ peer: event.peer }, `accepted a connection from ${event.peer}`);
         return;
@@ -224,10 +233,10 @@ export class PeerLog {
   }
 
   #logRefused(peer: NodeId, why: string): void {
-    const isKnown = this.#refused.get(peer) === why;
-    const isTracked = this.#refused.has(peer) || this.#refused.size < MAX_REFUSED;
-    if (isTracked) this.#refused.set(peer, why);
-    this.#logger[isKnown || !isTracked ? 'debug' : 'warn']({ peer }, `refused ${peer}: ${why}`);
+    const isRepeated = this.#lastRefusals.get(peer) === why;
+    const isTracked = this.#lastRefusals.has(peer) || this.#lastRefusals.size < MAX_REFUSED;
+    if (isTracked) this.#lastRefusals.set(peer, why);
+    this.#logger[isRepeated || !isTracked ? 'debug' : 'warn']({ peer }, `refused ${peer}: ${why}`);
   }
 }
 
@@ -298,11 +307,11 @@ export class UnreachedPeers {
   }
 
   #describe(peer: NodeId, errorsByAddress: ReadonlyMap<string, string>): string {
-    const tries = [...errorsByAddress].map(([address, why]) => `${address} (${why})`).join(' or ');
+    const attemptsText = [...errorsByAddress].map(([address, why]) => `${address} (${why})`).join(' or ');
     const hint = this.#connectedInbound.has(peer)
       ? `, although ${peer} has connected to this node. Compare the peer address of ${peer} in both configurations`
       : '';
-    return `cannot reach ${peer} at ${tries}${hint}`;
+    return `cannot reach ${peer} at ${attemptsText}${hint}`;
   }
 }
 
@@ -349,7 +358,9 @@ export class RaftLogLines {
   }
 }
 
-/** Logs what recovery found in the data folder, such as a torn tail from a crash or a sign of lost data. */
+/**
+ * Logs what recovery found in the data folder: a torn tail from a crash, or a sign of lost data (`doubt`).
+ */
 export function logRecovered(
   logger: Logger,
   { recovered: { tornTail }, doubt }: { readonly recovered: RecoveredLog; readonly doubt: Doubt | null },
@@ -362,8 +373,8 @@ export function logRecovered(
     );
   }
   if (doubt !== null) {
-    const { kind, file, offset, what } = doubt;
-    logger.error({ doubt: kind, file, offset }, what);
+    const { kind, file, offset, what: message } = doubt;
+    logger.error({ doubt: kind, file, offset }, message);
   }
 }
 
@@ -404,6 +415,7 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
         `${event.node} is lagging, and stays a learner until it catches up`,
       );
       return;
+    // Two processes run under the same node ID.
     case 'twins-seen':
       logger.error({ of: event.node }, event.what);
       return;

@@ -1,6 +1,9 @@
 /*
- * Measures the resources of a node's process and machine: event loop pauses, open files, CPU, memory and disk
- * space.
+ * What a node learns from the operating system, for its status and metrics. The parts are independent:
+ * - `EventLoopWatch` measures pauses of the event loop.
+ * - `openFilesLimit` and `connectionBounds` derive connection limits from the limit on open files.
+ * - `ownUnit` finds the process's systemd unit, and `processUsage` its CPU, memory and open files.
+ * - `DiskWatch` samples free disk space, and its trend over a day.
  */
 
 import { performance } from 'node:perf_hooks';
@@ -23,7 +26,8 @@ const WINDOW_MS = 60_000;
 export class EventLoopWatch {
   #measuredAtMs = performance.now();
   #activeMs = activeMs();
-  #window = { sinceMs: this.#measuredAtMs, longestMs: 0, beforeMs: 0 };
+  /** The longest pause in the current one-minute window, and in the previous one. */
+  #window = { sinceMs: this.#measuredAtMs, longestMs: 0, previousLongestMs: 0 };
 
   /**
    * Call this whenever the node has done work. `lateMs` is how late its timer fired because the process was
@@ -37,21 +41,21 @@ export class EventLoopWatch {
     this.#measuredAtMs = nowMs;
     this.#activeMs = activeNowMs;
     if (nowMs - this.#window.sinceMs >= WINDOW_MS)
-      this.#window = { sinceMs: nowMs, longestMs: 0, beforeMs: this.#window.longestMs };
+      this.#window = { sinceMs: nowMs, longestMs: 0, previousLongestMs: this.#window.longestMs };
     if (pauseMs > this.#window.longestMs) this.#window.longestMs = pauseMs;
   }
 
   /** The longest pause in the last one to two minutes, in whole milliseconds. */
   get longestPauseMs(): number {
     this.measure();
-    return Math.round(Math.max(this.#window.beforeMs, this.#window.longestMs));
+    return Math.round(Math.max(this.#window.previousLongestMs, this.#window.longestMs));
   }
 
   /** Resets the measurement, so that startup does not count as a pause. */
   begin(): void {
     this.#measuredAtMs = performance.now();
     this.#activeMs = activeMs();
-    this.#window = { sinceMs: this.#measuredAtMs, longestMs: 0, beforeMs: 0 };
+    this.#window = { sinceMs: this.#measuredAtMs, longestMs: 0, previousLongestMs: 0 };
   }
 }
 
@@ -62,12 +66,12 @@ const activeMs = (): number => performance.eventLoopUtilization().active;
  * File descriptors reserved for the log, snapshots, peers and the process itself. With a low limit, a quarter
  * is reserved.
  */
-const RESERVED_FILES = 512;
+const MAX_RESERVED_FILES = 512;
 /**
  * The limit for HTTP connections, which serve monitors and operators. With a low file limit, they get an
  * eighth of it.
  */
-const HTTP_CONNECTIONS = 512;
+const MAX_HTTP_CONNECTIONS = 512;
 
 /** Connection limits that leave enough file descriptors for the log. */
 interface ConnectionBounds {
@@ -81,9 +85,9 @@ interface ConnectionBounds {
  * @param openFiles the process's limit; null if unlimited or unknown.
  */
 export function connectionBounds(configured: number, openFiles: number | null): ConnectionBounds {
-  if (openFiles === null) return { clients: configured, http: HTTP_CONNECTIONS };
-  const http = Math.min(HTTP_CONNECTIONS, Math.floor(openFiles / 8));
-  const reserved = Math.min(RESERVED_FILES, Math.floor(openFiles / 4));
+  if (openFiles === null) return { clients: configured, http: MAX_HTTP_CONNECTIONS };
+  const http = Math.min(MAX_HTTP_CONNECTIONS, Math.floor(openFiles / 8));
+  const reserved = Math.min(MAX_RESERVED_FILES, Math.floor(openFiles / 4));
   return { clients: Math.min(configured, openFiles - http - reserved), http };
 }
 
@@ -158,13 +162,13 @@ async function openFiles(): Promise<number | null> {
 }
 
 const DISK_SAMPLE_EVERY_MS = 1_000;
-const KEEP_EVERY_MS = 600_000;
+const TREND_INTERVAL_MS = 600_000;
 /**
- * Samples are ignored for this long after a start, because rebuilding the history file would distort the
- * trend.
+ * The trend ignores samples for this long after a start, because a starting node rewrites its file of old
+ * messages, which would look like a filling disk.
  */
 const REBUILDING_MS = 600_000;
-const KEPT_FOR_MS = 24 * 3_600_000;
+const TREND_PERIOD_MS = 24 * 3_600_000;
 
 /** One sample of a disk's space. */
 export interface DiskSample {
@@ -177,8 +181,8 @@ export interface DiskSample {
 /** Samples the free space on a folder's disk once a second. */
 export class DiskWatch {
   readonly #folder: string;
-  readonly #steadyFromMs = performance.now() + REBUILDING_MS;
-  #samples: readonly DiskSample[] = [];
+  readonly #trendStartMs = performance.now() + REBUILDING_MS;
+  #trendSamples: readonly DiskSample[] = [];
   #newest: DiskSample | null = null;
   #timer: NodeJS.Timeout | null = null;
   #state: 'open' | 'closed' = 'open';
@@ -190,7 +194,7 @@ export class DiskWatch {
 
   /** Null while nothing is known. */
   get status(): DiskStatus | null {
-    return this.#newest === null ? null : diskStatusOf(this.#samples, this.#newest);
+    return this.#newest === null ? null : diskStatusOf(this.#trendSamples, this.#newest);
   }
 
   /** Bytes of all files in the folder; null if it cannot be read. */
@@ -214,8 +218,9 @@ export class DiskWatch {
   async #takeSample(): Promise<void> {
     try {
       const sample = { ...diskSpace(this.#folder, await statfs(this.#folder)), atMs: performance.now() };
+      // An infinite size means that the file system does not report one.
       this.#newest = sample.sizeBytes === Infinity ? null : sample;
-      if (sample.atMs >= this.#steadyFromMs) this.#samples = withSample(this.#samples, sample);
+      if (sample.atMs >= this.#trendStartMs) this.#trendSamples = withSample(this.#trendSamples, sample);
     } catch {
       // A missing folder has its own warning.
       this.#newest = null;
@@ -225,14 +230,14 @@ export class DiskWatch {
   }
 }
 
-/** Adds a sample to the history, which keeps one per ten minutes for a day. Pure. */
+/** Adds a sample to those of the trend, which are one per ten minutes for a day. Pure. */
 export function withSample(samples: readonly DiskSample[], sample: DiskSample): readonly DiskSample[] {
   const last = samples.at(-1);
-  if (last !== undefined && sample.atMs - last.atMs < KEEP_EVERY_MS) return samples;
-  return [...samples.filter(({ atMs }) => sample.atMs - atMs <= KEPT_FOR_MS), sample];
+  if (last !== undefined && sample.atMs - last.atMs < TREND_INTERVAL_MS) return samples;
+  return [...samples.filter(({ atMs }) => sample.atMs - atMs <= TREND_PERIOD_MS), sample];
 }
 
-/** The disk's status, with the trend since the oldest sample. Pure. */
+/** The disk's status. `shrunk` is the trend: how far free space has fallen since the oldest sample. Pure. */
 export function diskStatusOf(samples: readonly DiskSample[], newest: DiskSample): DiskStatus {
   const { freeBytes, sizeBytes, atMs } = newest;
   const oldest = samples[0] ?? newest;

@@ -8,8 +8,8 @@ const MAX_LINE_LENGTH = 8_000;
 const savedLogFile = (nodeFolder: string): string => join(nodeFolder, NOTES_FOLDER, 'last-log.jsonl');
 
 /**
- * Whether a log line is at `info` or above, and has no `event` field. Event lines contain clients' names and
- * addresses, and any client can cause any number of them.
+ * Whether a JSON log line is at `info` (level 30) or above, and has no `event` field. Event lines contain
+ * clients' names and addresses, and any client can cause any number of them.
  */
 export const isAboutNode = (line: string): boolean =>
   /^\{"level":[3-6]0,/.test(line) && !line.includes('"event":"');

@@ -6,11 +6,13 @@ const TIMEOUT_MS = 60_000;
 const MAX_BYTES = 64 * 1024 * 1024;
 
 /**
- * Runs `conclave replay` with this node's configuration, and resolves with its page. It runs in a child
- * process, because replaying the recordings would block the node for longer than an election timeout.
+ * Runs `conclave replay` with this node's configuration, and resolves with its HTML page about the last
+ * election. It runs in a child process, because rerunning the nodes' recorded Raft inputs would block the
+ * node for longer than an election timeout.
  */
 export function replayPage({ file, dataDir }: ClusterConfig): Promise<string> {
   const args = [programFile('bin/conclave.js'), 'replay', '-', '--config', file, '--data', dataDir];
+  // An empty `CONCLAVE_KEY` makes the child use this configuration, and not an inherited operator key.
   const options = { timeout: TIMEOUT_MS, maxBuffer: MAX_BYTES, env: { ...process.env, CONCLAVE_KEY: '' } };
   return new Promise((resolve, reject) => {
     execFile(process.execPath, args, options, (error, page, stderr) => {

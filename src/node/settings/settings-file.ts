@@ -1,3 +1,12 @@
+/*
+ * Reloads a running node's configuration file. Three versions of the settings are involved:
+ * - those in the file (`inFile`);
+ * - shared settings, which the cluster stores in its log for all nodes, and which override the file;
+ * - those in effect (`inForce`). A setting that needs a restart is `waiting` until then.
+ * A node that was added with `--join` may have no operator's file. It then runs on a generated `joined.json`.
+ * The functions after the class compute the effective settings and describe differences.
+ */
+
 import { existsSync, statSync } from 'node:fs';
 import type { Logger } from 'pino';
 import { visibleText } from '../../chat/text/visible-text.ts';
@@ -122,15 +131,16 @@ export class SettingsFile {
    */
   begin(): void {
     if (this.#watched === null) return;
-    const saved = savedSettingsFile(nodeDataDir(this.started, this.#self));
+    const savedFile = savedSettingsFile(nodeDataDir(this.started, this.#self));
     this.#timer = setInterval(() => {
-      if (!this.#isSaved || !existsSync(saved)) this.#save();
+      if (!this.#isSaved || !existsSync(savedFile)) this.#save();
       if (this.#bytesToRetry !== null) this.read(this.#bytesToRetry);
       this.#checkRestart();
     }, CHECK_EVERY_MS).unref();
     this.#save();
   }
 
+  /** Warns if the node could not start with the waiting settings. The checks run one at a time. */
   #checkRestart(): void {
     this.#restartCheck = this.#restartCheck.then(async () =>
       this.#alarms.restart(
@@ -166,10 +176,10 @@ export class SettingsFile {
     try {
       fileConfig = reloadConfig(this.inForce, bytes);
       if (!fileConfig.nodes.some(({ id }) => id === this.#self)) throw missingNodeError(file, this.#self);
-      const unusable = movedKeyFileError(this.inForce, fileConfig);
-      if (unusable !== null) {
+      const keyFileError = movedKeyFileError(this.inForce, fileConfig);
+      if (keyFileError !== null) {
         this.#bytesToRetry = bytes;
-        throw unusable;
+        throw keyFileError;
       }
     } catch (error) {
       return this.#alarms.file(file, `${(error as Error).message} ${USES_LAST_VALID}`);
@@ -187,23 +197,24 @@ export class SettingsFile {
   }
 
   /**
-   * Warns about shared settings in the file, which the node ignores. An edit that contradicts the cluster's
-   * value raises a warning for as long as it stays. If the cluster's value changed instead, the operator
-   * meant it, so that is only logged. So is the removal of a key whose value stays in effect.
+   * Reports shared settings in the file that differ from the cluster's, which the node ignores. If the file
+   * was edited, the operator expects an effect, so a warning stays raised. If the cluster's value changed
+   * instead, that was intended, and is only logged.
    */
   #warnAboutIgnored(fileConfig: ClusterConfig): void {
     const shared = this.#shared;
     // No operator writes `joined.json`.
     if (shared === null || fileConfig.origin === 'joined') return this.#alarms.ignored(new Map());
-    const before = ignoredSettings(this.#lastCompared, shared);
-    const current = ignoredSettings(fileConfig, shared);
+    const previouslyIgnored = ignoredSettings(this.#lastCompared, shared);
+    const nowIgnored = ignoredSettings(fileConfig, shared);
     const editWarnings = new Map<string, string>();
     const notes: string[] = [];
-    for (const setting of current.filter(({ inFile, inForce }) => inFile !== inForce)) {
+    for (const setting of nowIgnored.filter(({ inFile, inForce }) => inFile !== inForce)) {
       const { name, inFile, inForce } = setting;
       const warning = ignoredSettingWarning(setting, fileConfig.file);
-      const isUnchanged = before.some((it) => it.name === name && it.inFile === inFile);
+      const isUnchanged = previouslyIgnored.some((other) => other.name === name && other.inFile === inFile);
       const note = `${name} in ${fileConfig.file} is outdated, because the cluster stores ${inForce || 'no value'}. Remove it from the file, or a restore will bring it back`;
+      // Warn if the file was just edited, or if this edit already has a warning.
       if (!isUnchanged || this.#editWarnings.includes(warning)) editWarnings.set(name, warning);
       else notes.push(note);
     }
@@ -214,14 +225,18 @@ export class SettingsFile {
     this.#editWarnings = [...editWarnings.values()];
     this.#loggedNotes = notes;
     if (hadEdits || editWarnings.size > 0) this.#save();
-    for (const { name, inFile, inForce } of before)
-      if (inFile === inForce && current.every((it) => it.name !== name))
+    // Report keys that were removed from the file, although their values stay in effect.
+    for (const { name, inFile, inForce } of previouslyIgnored)
+      if (inFile === inForce && nowIgnored.every((other) => other.name !== name))
         this.#logger.warn(
           { setting: name },
           `${name} was removed from ${fileConfig.file}, but stays ${inForce}, because the cluster stores this setting. To reset it, run npx --no conclave ${settingsArguments([[name, '']])}`,
         );
   }
 
+  /**
+   * Puts into effect what can change at run time, records the rest as waiting, and notifies the listeners.
+   */
   #apply(fileConfig: ClusterConfig): void {
     const next = effectiveConfig(this.inForce, fileConfig, this.#self);
     const changes = differences(this.inForce, next, this.#self);
@@ -231,7 +246,7 @@ export class SettingsFile {
       ({ key }) => !isOtherNodesKey(key, next, this.#self),
     );
     const isNewlyPending = ({ key, inFile }: WaitingSetting): boolean =>
-      !this.#waiting.some((known) => known.key === key && known.inFile === inFile);
+      !this.#waiting.some((pending) => pending.key === key && pending.inFile === inFile);
     const logChanges = (): void => {
       for (const change of changes)
         this.#logger.info({ setting: change.key }, describeChange(change, fileConfig.file));
@@ -243,12 +258,12 @@ export class SettingsFile {
         );
     };
     // A change of `log.level` itself is logged at the more verbose of the two levels.
-    const isLoggedBefore = this.#logger.isLevelEnabled('info');
-    if (isLoggedBefore) logChanges();
+    const logsBeforeApplying = this.#logger.isLevelEnabled('info');
+    if (logsBeforeApplying) logChanges();
     this.#waiting = waiting;
     Object.assign(this.inForce, next);
     if (changes.some(({ key }) => key === 'log.level')) this.#logger.level = next.log.level;
-    if (!isLoggedBefore) logChanges();
+    if (!logsBeforeApplying) logChanges();
     if (changes.length === 0) return;
     const keys = new Set(changes.map(({ key }) => key));
     for (const listener of this.#listeners) listener(keys);
@@ -283,15 +298,16 @@ const ADVERTISED_ENDPOINTS = ['clientTls', 'https'] as const;
 function effectiveConfig(current: ClusterConfig, fileConfig: ClusterConfig, self: NodeId): ClusterConfig {
   const peerLimits = Object.fromEntries(PEER_LIMITS.map((key) => [key, current.limits[key]]));
   const limits = { ...fileConfig.limits, ...peerLimits };
+  // A longer line limit must wait for the restart if such a line would not fit into a frame between nodes.
   if (longestFrame(limits) > limits.peerFrameBytes) limits.lineBytes = current.limits.lineBytes;
-  const { openAccounts, strangers, log, shared } = fileConfig;
+  const { openAccounts, strangers: abuseLimits, log, shared } = fileConfig;
   // Enabling TLS needs a restart, because its ports are opened at startup.
   const tls = current.tls && fileConfig.tls ? fileConfig.tls : (current.tls ?? null);
   return {
     ...current,
     nodes: effectiveNodes(current, fileConfig, self),
     openAccounts,
-    strangers,
+    strangers: abuseLimits,
     log,
     limits,
     tls,
@@ -315,9 +331,10 @@ function effectiveNodes(
     (address) => addressText(own?.[address]) !== addressText(ownInFile?.[address]),
   );
   return fileConfig.nodes.map((node) => {
-    const known = current.nodes.find(({ id }) => id === node.id);
-    if (known === undefined || !(isAddressPending || isOwn(node))) return node;
-    const { publicUrl: _, ...addresses } = known;
+    const runningNode = current.nodes.find(({ id }) => id === node.id);
+    if (runningNode === undefined || !(isAddressPending || isOwn(node))) return node;
+    // Keep the running addresses, but take `publicUrl` from the file, because it needs no restart.
+    const { publicUrl: _, ...addresses } = runningNode;
     return node.publicUrl === undefined ? addresses : { ...addresses, publicUrl: node.publicUrl };
   });
 }
@@ -362,7 +379,7 @@ function flattenSettings(config: ClusterConfig, self: NodeId): ReadonlyMap<strin
       (key) => [`${node.id}.${key}`, addressText(node[key])] as const,
     ),
   ]);
-  const all: readonly (readonly [string, unknown])[] = [
+  const entries: readonly (readonly [string, unknown])[] = [
     ['dataDir', dataDir],
     ['secretFile', secretFile],
     ['tls.certFile', tls?.certFile],
@@ -374,7 +391,7 @@ function flattenSettings(config: ClusterConfig, self: NodeId): ReadonlyMap<strin
     ...nodeSettings,
   ];
   return new Map(
-    all
+    entries
       .filter(([, value]) => value !== undefined && value !== null)
       .map(([key, value]) => [key, visibleText(JSON.stringify(value))]),
   );

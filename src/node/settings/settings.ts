@@ -1,6 +1,9 @@
 /*
- * Converts the configuration into the options of a node's components, and checks its limits against those of
- * the running cluster.
+ * Two uses of a node's configuration:
+ * - It is converted into the options of Raft, of the service for clients (`pipe`), and of a new cluster's
+ *   chat.
+ * - Its limits are compared with those in force in the running cluster, and with the nodes' heap sizes. Most
+ *   limits in the file apply only to a new cluster, and `conclave limits` changes them afterwards.
  */
 
 import type { ChatLimits } from '../../chat/state/records.ts';
@@ -13,6 +16,7 @@ import { MAX_CHUNK_BYTES } from '../../raft/driver/frames.ts';
 import { DEFAULT_PIPE_OPTIONS, type PipeOptions } from '../../transport/pipe/pipe-context.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 
+/** The time limit for each phase of a graceful shutdown. */
 const STOP_PHASE_MS = 1_000;
 /** The maximum size of the entries that are deferred for a follower that the majority does not need. */
 const MAX_DEFERRED_BYTES = 16 * 1_024;
@@ -24,12 +28,12 @@ const SNAPSHOT_TRANSFER_MS = 3_600_000;
 
 /** Converts the configuration to Raft's settings, with milliseconds as ticks. */
 export function raftSettings({ timings, limits, storage }: ClusterConfig): RaftSettings {
-  const ticks = (ms: number): number => Math.max(1, Math.round(ms / timings.tickMs));
+  const toTicks = (ms: number): number => Math.max(1, Math.round(ms / timings.tickMs));
   return {
-    electionTicks: ticks(timings.electionTimeoutMs),
-    heartbeatTicks: ticks(timings.heartbeatMs),
-    silenceTicks: ticks(timings.nodeSilenceMs),
-    stopPhaseTicks: ticks(STOP_PHASE_MS),
+    electionTicks: toTicks(timings.electionTimeoutMs),
+    heartbeatTicks: toTicks(timings.heartbeatMs),
+    silenceTicks: toTicks(timings.nodeSilenceMs),
+    stopPhaseTicks: toTicks(STOP_PHASE_MS),
     maxUncommittedBytes: limits.uncommittedBytes,
     maxAppendBytes: limits.appendBytes,
     maxInflightBytes: limits.inflightBytes,
@@ -38,15 +42,16 @@ export function raftSettings({ timings, limits, storage }: ClusterConfig): RaftS
     splitsEntries: true,
     snapshots: {
       everyLogBytes: storage.snapshotBytes,
+      // For a large state, wait for a quarter of its size in new log, but at most for 3 s of applying.
       logPerSnapshotByte: 1 / 4,
       everyApplyMs: 3_000,
       jitter: 1 / 2,
       trailingBytes: storage.trailingBytes,
       chunkBytes: MAX_CHUNK_BYTES,
       windowBytes: SNAPSHOT_WINDOW_BYTES,
-      resendTicks: ticks(SNAPSHOT_RESEND_MS),
-      stallTicks: ticks(SNAPSHOT_STALL_MS),
-      transferTicks: ticks(SNAPSHOT_TRANSFER_MS),
+      resendTicks: toTicks(SNAPSHOT_RESEND_MS),
+      stallTicks: toTicks(SNAPSHOT_STALL_MS),
+      transferTicks: toTicks(SNAPSHOT_TRANSFER_MS),
     },
     submitter: {
       waitingCommands: 200_000,
@@ -85,6 +90,8 @@ export function pipeOptions(
     maxHeldBytes: Math.min(DEFAULT_PIPE_OPTIONS.maxHeldBytes, heapBytes * OUTPUT_HEAP_SHARE),
     maxConnections,
     connectionsPerAddress: limits.connectionsPerAddress,
+    // Clients on the node's own machine are exempt from the limit per address, unless the operator has set
+    // one.
     ownMachine: limits.connectionsPerAddress === CONNECTIONS_PER_ADDRESS ? 'any-number' : 'as-others',
     clientLimits: abuseLimits,
     // Each node counts wrong passwords separately, and an attacker may try all nodes, so the allowance is
@@ -106,7 +113,10 @@ export const conversationLimits = ({ limits }: ClusterConfig): ConversationLimit
   historyDays: limits.historyDays,
 });
 
-/** Not configurable, because part 2 of the protocol guarantees this number. */
+/**
+ * How many unconfirmed commands a client may have. Not configurable, because the protocol guarantees this
+ * number.
+ */
 const OUTSTANDING_PER_CLIENT = 1_024;
 
 /**
@@ -128,7 +138,10 @@ export function chatLimits({ limits }: ClusterConfig, heapBytes: number): ChatLi
 
 /** Chat limits that are fixed when a cluster is created. */
 const FIXED_LIMITS = ['clientsPerAccount', 'clientsWithoutAccount'] as const;
-/** Chat limits that are fixed until the rules version has a command to change them. */
+/**
+ * Chat limits that are fixed in clusters on an older version of the chat's rules, and changeable on newer
+ * ones.
+ */
 const CHANGEABLE_CHAT_LIMITS = ['mailboxMessages', 'storedMessages', 'accounts'] as const;
 
 /** Limits of conversations, which operators change on the running cluster. */
@@ -165,11 +178,11 @@ export function limitsCommandHint(
 ): string | null {
   const keys = [...CONVERSATION_LIMITS, ...CHANGEABLE_CHAT_LIMITS].filter((key) => {
     const inFile = limits[key];
-    const actual = inForce[key] ?? inFile;
-    // After a restart, `atStart` includes the edit. It then shows only as a value that is not a default and
-    // exceeds the limit in force.
-    const isRaised = inFile !== DEFAULT_LIMITS[key] && inFile !== EARLIER_DEFAULTS[key] && inFile > actual;
-    return inFile !== actual && (inFile !== atStart[key] || isRaised);
+    const current = inForce[key] ?? inFile;
+    // An edit since the start differs from `atStart`. An earlier edit shows only as a value that is not a
+    // default and exceeds the limit in force.
+    const isRaised = inFile !== DEFAULT_LIMITS[key] && inFile !== EARLIER_DEFAULTS[key] && inFile > current;
+    return inFile !== current && (inFile !== atStart[key] || isRaised);
   });
   if (keys.length === 0) return null;
   const changes = keys.map((key) => `${key}=${limits[key]}`).join(' ');
@@ -190,7 +203,7 @@ export function ignoredLimitsWarning(
   const keys = canChange ? FIXED_LIMITS : [...CHANGEABLE_CHAT_LIMITS, ...FIXED_LIMITS];
   const differences = keys
     .filter((key) => limits[key] !== inForce[key])
-    // Earlier releases bootstrapped clusters with a lower default.
+    // Ignore the default of `storedMessages`, because earlier releases created clusters with a lower one.
     .filter((key) => key !== 'storedMessages' || limits[key] !== KEEP_HISTORY.storedMessages)
     .map((key) => `limits.${key} is ${inForce[key]}, not ${limits[key]}`);
   if (differences.length === 0) return null;
@@ -238,8 +251,8 @@ export async function validateMemoryLimit(
     return `every node must hold the chat in memory, but ${joinWithAnd(unanswered)} did not report how much is available. Try again when all nodes are running`;
   const heaps = [
     { id: self, bytes: ownBytes },
-    ...responses.flatMap((it, index) =>
-      it.status === 'fulfilled' ? [{ id: others[index] ?? self, bytes: it.value }] : [],
+    ...responses.flatMap((response, index) =>
+      response.status === 'fulfilled' ? [{ id: others[index] ?? self, bytes: response.value }] : [],
     ),
   ];
   const smallest = heaps.reduce((min, heap) => (heap.bytes < min.bytes ? heap : min));

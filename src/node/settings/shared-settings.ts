@@ -1,3 +1,10 @@
+/*
+ * Shared settings, such as the public URLs and the trusted proxies, are stored in the Raft log for all nodes,
+ * and override each node's configuration file. A cluster starts without them. Its leader then copies them
+ * into the log from its own file, together with the marker key `MOVED_FROM`, whose value is the leader's ID.
+ * Until that key exists, every node uses its file.
+ */
+
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Logger } from 'pino';
@@ -40,17 +47,20 @@ interface SharedSettingsParts {
 
 /** What `SharedSettings` needs from the node's replica. */
 export interface SettingsReplica {
-  /** The shared settings as JSON texts; null before version 6 of the rules. */
+  /**
+   * The stored settings, each as a JSON text; null while the cluster runs a version that cannot store them.
+   */
   readonly stored: ReadonlyMap<string, string> | null;
   /** Whether it has applied all that was committed before this process started. */
   readonly hasCaughtUp: () => boolean;
   readonly isLeader: boolean;
-  /** Submits an operator command. */
+  /** Submits a command that an operator would normally give, here the one that changes settings. */
   readonly operate: (operatorName: string, command: OperatorCommand, done: TaskDone) => void;
 }
 
 export const settingsReplica = ({ machine, node, service }: Replication): SettingsReplica => ({
   stored: machine.people()?.sharedSettings ?? null,
+  // `incarnation` is set once the node has applied the log entry that records this run of it.
   hasCaughtUp: () => node.snapshot().incarnation !== null,
   isLeader: node.core?.role === 'leader',
   operate: (operatorName, command, done) => service.nodeCommands.operate(operatorName, command, done),
@@ -65,29 +75,26 @@ export function settingsSource(
   replication: Replication,
   { rules }: Release,
 ): Pick<AdminSource, 'settings' | 'sharedSettings'> {
-  const stored = (): SharedValues | null => {
+  const currentValues = (): SharedValues | null => {
     const replica = settingsReplica(replication);
     return replica.hasCaughtUp() ? valuesOfStored(replica.stored) : (file.inForce.shared ?? null);
   };
   return {
     settings() {
       const settings = comparedSettings(file.inForce);
-      const shared = stored();
+      const shared = currentValues();
       return { ...(shared === null ? settings : reportWithShared(settings, file.written, shared)) };
     },
     ...(rules.length >= VERSION_WITH_SHARED_SETTINGS && {
       sharedSettings: () => ({
-        stored: stored(),
+        stored: currentValues(),
         nodes: replication.node.snapshot().members.map(({ id }) => id),
       }),
     }),
   };
 }
 
-/**
- * Parses the stored settings; null while they still come from the files. The key `MOVED_FROM` exists once a
- * leader has copied them into the log.
- */
+/** Parses the stored settings; null while they still come from the files. */
 export function valuesOfStored(stored: SettingsReplica['stored']): SharedValues | null {
   if (stored?.has(MOVED_FROM) !== true) return null;
   const texts = [...stored].toSorted(([a], [b]) => (a < b ? -1 : 1));
@@ -103,9 +110,7 @@ function parseOrNull(text: string): unknown {
 }
 
 /**
- * Applies the shared settings, which are stored in the Raft log and override each node's configuration file.
- * If the cluster has none yet, the leader copies them into the log from its file.
- *
+ * Keeps a node's effective settings in step with the stored ones, and copies missing ones into the log.
  * At startup a copy in the data folder is used. Until the node has caught up, its log has older values or
  * none, which might be less restrictive.
  */
@@ -115,7 +120,11 @@ export class SharedSettings {
   /** The JSON of the stored settings that were last applied. Null until the node has caught up. */
   #appliedJson: string | null = null;
   #values: SharedValues | null;
+  /** When to write the copy in the data folder next. Infinity if it is up to date. */
   #saveAtMs = Infinity;
+  /**
+   * The earliest time for the next attempt to copy settings into the log. Infinity while one is in flight.
+   */
   #copyAtMs = 0;
   /** Whether the node has yet to use the cluster's settings for the first time. */
   #awaitsFirstUse: boolean;
@@ -168,6 +177,7 @@ export class SharedSettings {
       // `ordered` is the result kind of a successful operator command.
       const isRefused = outcome === 'done' && result?.kind !== 'ordered';
       this.#copyAtMs = nowMs + (isRefused ? RETRY_AFTER_REFUSAL_MS : COPY_RETRY_MS);
+      // If only this node's own URL was refused, use the cluster's settings without it.
       if (isRefused && !(MOVED_FROM in missing)) this.#awaitsFirstUse = false;
       else if (isRefused)
         logger.warn(

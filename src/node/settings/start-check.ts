@@ -30,21 +30,21 @@ export function tryToListen(address: Address): Promise<void> {
  * Returns an error if `next` changes the secret or certificate path to an unusable file, for example by a
  * typo. Otherwise null.
  */
-export function movedKeyFileError(before: ClusterConfig, next: ClusterConfig): ConfigError | null {
+export function movedKeyFileError(current: ClusterConfig, next: ClusterConfig): ConfigError | null {
   const errorOf = (key: string, check: () => unknown): ConfigError | null => {
     try {
       check();
       return null;
     } catch (cause) {
-      const what = `changed to a file that cannot be used (${(cause as ConfigError).file}). Check its path, permissions and contents.`;
-      return new ConfigError({ file: next.file, key, what }, { cause });
+      const problem = `changed to a file that cannot be used (${(cause as ConfigError).file}). Check its path, permissions and contents.`;
+      return new ConfigError({ file: next.file, key, what: problem }, { cause });
     }
   };
   const { secretFile, tls } = next;
-  const hasSecretMoved = secretFile && before.secretFile && secretFile !== before.secretFile;
+  const hasSecretMoved = secretFile && current.secretFile && secretFile !== current.secretFile;
   const secretError = hasSecretMoved ? errorOf('secretFile', () => readSecretFile(secretFile)) : null;
   const hasTlsMoved =
-    tls && before.tls && (tls.certFile !== before.tls.certFile || tls.keyFile !== before.tls.keyFile);
+    tls && current.tls && (tls.certFile !== current.tls.certFile || tls.keyFile !== current.tls.keyFile);
   return secretError ?? (hasTlsMoved ? errorOf('tls', () => checkCertificate(tls)) : null);
 }
 
@@ -73,6 +73,7 @@ export async function restartAlarm(
       await tryToListen({ host, port: ownPorts.has(port) ? 0 : port });
     return null;
   } catch (error) {
+    // Remove the placeholder port 0 from the address in the message.
     return `${DO_NOT_RESTART}, because it would fail to start: ${(error as Error).message.replace(/^(\S+):0 /, '$1 ')}`;
   }
 }
