@@ -23,7 +23,7 @@ import {
   type Credentials,
 } from '../secrets/cluster-keys.ts';
 import { permissionWarning, parseSecretFile, readSecretBytes } from '../secrets/secret-file.ts';
-import { AT_THIS_MACHINE, isLoopback } from '../transport/http/admin/admin-guard.ts';
+import { LOCAL_OPERATOR_NAME, isLoopback } from '../transport/http/admin/admin-guard.ts';
 import type { KeysStatus } from '../status/node-status.ts';
 import type { Alarms } from './monitoring/operator-log.ts';
 
@@ -173,7 +173,7 @@ export class FolderKey {
 
   readonly findOperator: FindOperator = (identity) => {
     const operator = this.#findOperator(identity);
-    return operator === null ? null : { ...operator, name: AT_THIS_MACHINE };
+    return operator === null ? null : { ...operator, name: LOCAL_OPERATOR_NAME };
   };
 
   async close(): Promise<void> {

@@ -100,7 +100,7 @@ export function operatorKey(secret: string, { name, id }: Pick<Operator, 'name' 
  * Derives the key of a user who can read the secret itself, as on a machine of the cluster. On the wire, such
  * a user is called a `holder`. `user` and `host` are self-reported, and only used for logging.
  */
-export function holderKey(secret: string, user: string, host: string): SharedKey {
+export function secretReaderKey(secret: string, user: string, host: string): SharedKey {
   const sanitize = (text: string): string => text.replace(/[^A-Za-z0-9._-]/g, '-').slice(0, 32) || '-';
   return {
     identity: `conclave holder ${sanitize(user)}@${sanitize(host)} ${secretId(secret)}`,

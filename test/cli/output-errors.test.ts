@@ -8,14 +8,14 @@ import { createServer } from 'node:net';
 import { expect, it } from 'vitest';
 import { explainError } from '../../src/cli/output.ts';
 import { requestHttp } from '../../src/cli/api/query-node.ts';
-import { holderKey, newSecret, credentialsFor } from '../../src/secrets/cluster-keys.ts';
+import { secretReaderKey, newSecret, credentialsFor } from '../../src/secrets/cluster-keys.ts';
 import { BIN } from '../support/command.ts';
 
 it('explains a rejected operator key in a message, with exit code 1', async () => {
   const node = createServer((socket) => socket.on('error', () => undefined).end());
   await new Promise<void>((resolve) => node.listen(0, '127.0.0.1', resolve));
   const address = `127.0.0.1:${(node.address() as { port: number }).port}`;
-  const credentials = credentialsFor([holderKey(newSecret(), 'root', 'oslo')], 'refused');
+  const credentials = credentialsFor([secretReaderKey(newSecret(), 'root', 'oslo')], 'refused');
   const error = await requestHttp(address, '/people', { timeoutMs: 10_000, credentials }).catch(
     (failure: unknown) => failure,
   );

@@ -1,4 +1,4 @@
-import { knownFrom, plantedByUs, shippedBy, type Unobservable } from './mutant.ts';
+import { knownFrom, shippedBy, type Unobservable } from './mutant.ts';
 
 /**
  * Bugs that have no visible effect in Conclave, because another mechanism compensates for them. No test can

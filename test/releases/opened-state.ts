@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import type { ChatResult } from '../../src/chat/state/result.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
-import { isStored, type Entry } from '../../src/raft/core/entry.ts';
+import { isOnlyOnDisk, type Entry } from '../../src/raft/core/entry.ts';
 import { Applier } from '../../src/raft/driver/applier.ts';
 import { replicatedStateHash } from '../../src/raft/driver/node-status.ts';
 import { SnapshotLoader } from '../../src/raft/driver/snapshot-state.ts';
@@ -47,7 +47,7 @@ export async function openState(
     const snapshotIndex = applier.appliedIndex;
     for (const entry of folder.recovered.entries) {
       if (entry.index <= snapshotIndex) continue;
-      applier.apply(isStored(entry) ? await readAgain(folder, entry) : entry, IGNORE_EVENTS);
+      applier.apply(isOnlyOnDisk(entry) ? await readAgain(folder, entry) : entry, IGNORE_EVENTS);
       recordHash();
     }
     return { machine, lastIndex: applier.appliedIndex, hashes, folder, snapshotIndex };

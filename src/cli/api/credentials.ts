@@ -18,7 +18,7 @@ import {
   FOLDER_HOST,
   PLAIN,
   folderKeyFile,
-  holderKey,
+  secretReaderKey,
   readFolderKey,
   credentialsFor,
   type SharedKey,
@@ -128,7 +128,7 @@ function credentialsForSecret(secretFile: string | null, options: StartOptions):
   if (secretFile === null) return credentialsFor(folderKeys(options), 'taken');
   const { secrets, plainPeers } = readSecretFile(secretFile);
   warnAboutPermissions(secretFile);
-  const keys = secrets.map((secret) => holderKey(secret, userName(), hostname()));
+  const keys = secrets.map((secret) => secretReaderKey(secret, userName(), hostname()));
   // Nodes that have not loaded the secret yet still need their folder keys.
   return credentialsFor(plainPeers === 'taken' ? [...keys, ...folderKeys(options)] : keys, plainPeers);
 }
@@ -142,7 +142,7 @@ function folderKeys(options: StartOptions): readonly SharedKey[] {
     const { dataDir } = configToRun(options, process.cwd());
     return readdirSync(dataDir).flatMap((node) => {
       const secret = readFolderKey(folderKeyFile(join(dataDir, node)));
-      return secret === null ? [] : [holderKey(secret, node, FOLDER_HOST)];
+      return secret === null ? [] : [secretReaderKey(secret, node, FOLDER_HOST)];
     });
   } catch {
     // The data folder is missing or unreadable, so there are no keys.

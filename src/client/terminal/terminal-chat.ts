@@ -215,7 +215,7 @@ export async function interactiveChat(
     else showLine(line, where);
     if (where === 'here' && !isOwn) chat.markRead(line.conversation);
     // A `room` event may be a rename.
-    if (line.kind === 'room') void chat.followRoom().then(showPrompt);
+    if (line.kind === 'room') void chat.refreshRoomName().then(showPrompt);
     showPrompt();
   }
 

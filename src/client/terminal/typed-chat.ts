@@ -360,7 +360,7 @@ export class TypedChat {
    * Updates the name of the current room after it was renamed. The old name still finds the room, and its
    * lines carry the new one.
    */
-  followRoom(): Promise<void> {
+  refreshRoomName(): Promise<void> {
     return this.#background.run('room', () => this.#refreshRoomName());
   }
 

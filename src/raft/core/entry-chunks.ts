@@ -94,7 +94,7 @@ export class EntryChunks {
   }
 
   /** Returns the oldest command entry that is still in memory, or null. */
-  oldestCommands(): Entry | null {
+  oldestCommandEntry(): Entry | null {
     for (let index = this.#released + 1; index <= this.#last; index += 1) {
       const entry = this.at(index);
       if (entry?.kind === 'commands') return entry;

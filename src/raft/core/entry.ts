@@ -56,7 +56,7 @@ export const sizeOf = ({ bytes, storedBytes = 0 }: Entry): number =>
   bytes.byteLength === 0 ? storedBytes : bytes.byteLength;
 
 /** Whether the entry's bytes were released from memory, and are only on disk. */
-export const isStored = ({ bytes }: Entry): boolean => bytes.byteLength === 0;
+export const isOnlyOnDisk = ({ bytes }: Entry): boolean => bytes.byteLength === 0;
 
 /** What becomes an entry when a leader appends it. */
 export interface Proposal {

@@ -126,7 +126,7 @@ export class Log implements LogView {
       else high = middle - 1;
     }
     this.#entries.release(low);
-    return this.#entries.oldestCommands();
+    return this.#entries.oldestCommandEntry();
   }
 
   append(entries: readonly Entry[]): void {

@@ -10,7 +10,7 @@ import { appendToOwnLog, needsSnapshot, replicateTo, replicateToAll } from './re
 import { becomeFollower } from './role-change.ts';
 import type { Leader } from './role.ts';
 import type { RaftState } from './state.ts';
-import { furthestAhead } from './transfer.ts';
+import { mostUpToDateVoter } from './transfer.ts';
 import { countResponsive } from './voters.ts';
 
 /**
@@ -76,7 +76,7 @@ export function dropRemovedPeers(state: RaftState, role: Leader): void {
 export function stepDownIfRemoved(state: RaftState, role: Leader): void {
   if (!state.membershipCommitted || state.membership.isVoter(state.id)) return;
   broadcastCommit(state, role);
-  const successor = furthestAhead(state, role);
+  const successor = mostUpToDateVoter(state, role);
   if (successor !== undefined) state.send(successor.id, { kind: 'timeout-now', term: role.term });
   becomeFollower(state, state.term, null, 'removed');
 }

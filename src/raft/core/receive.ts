@@ -19,7 +19,7 @@ import { onReadIndexRequest, onReadIndexResponse } from './reads.ts';
 import { followLeader, onAppendEntries, onHeartbeat } from './replication-follower.ts';
 import { onAppendEntriesAccepted, onAppendEntriesRejected } from './replication-leader.ts';
 import { becomeFollower } from './role-change.ts';
-import { answerStale } from './stale-term.ts';
+import { onStaleMessage } from './stale-term.ts';
 import type { RaftState } from './state.ts';
 
 /**
@@ -38,7 +38,7 @@ export function receive(state: RaftState, from: NodeId, message: Message): void 
     return;
   }
   if (message.term < state.term) {
-    answerStale(state, from, message);
+    onStaleMessage(state, from, message);
     return;
   }
   if (message.term > state.term) adoptHigherTerm(state, from, message);

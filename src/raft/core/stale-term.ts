@@ -10,7 +10,7 @@ import type { RaftState } from './state.ts';
  * because its sender might otherwise wait forever. Stale responses and TimeoutNow are ignored. The exception
  * is a pre-vote response, which counts for its `nextTerm` even if its sender is still in an earlier term.
  */
-export function answerStale(
+export function onStaleMessage(
   state: RaftState,
   from: NodeId,
   message: Exclude<Message, { kind: 'pre-vote' }>,

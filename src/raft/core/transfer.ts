@@ -12,7 +12,7 @@ import type { RaftState } from './state.ts';
 export function startTransfer(state: RaftState, to: NodeId | null): void {
   const { role } = state;
   if (role.kind !== 'leader' || isTransferringTo(role, to)) return;
-  const target = to ?? furthestAhead(state, role)?.id;
+  const target = to ?? mostUpToDateVoter(state, role)?.id;
   if (target === undefined || !isOtherVoter(state, target)) return;
   role.transfer = { wished: to, target, elapsedTicks: 0 };
   continueTransfer(state, role);
@@ -27,7 +27,7 @@ export function continueTransfer(state: RaftState, role: Leader): void {
   if (transfer === null) return;
   const hasWholeLog = (id: NodeId): boolean => role.peers.get(id)?.matchIndex === state.log.lastIndex;
   if (transfer.wished === null && !hasWholeLog(transfer.target))
-    transfer.target = furthestAhead(state, role)?.id ?? transfer.target;
+    transfer.target = mostUpToDateVoter(state, role)?.id ?? transfer.target;
   if (!hasWholeLog(transfer.target)) return;
   state.send(transfer.target, { kind: 'timeout-now', term: role.term });
 }
@@ -50,7 +50,7 @@ function isTransferringTo({ transfer }: Leader, to: NodeId | null): boolean {
 const isOtherVoter = ({ membership }: RaftState, id: NodeId): boolean => membership.otherVoters.includes(id);
 
 /** Returns the reachable voter with the highest `matchIndex`. The most recent response breaks ties. */
-export function furthestAhead(state: RaftState, role: Leader): Peer | undefined {
+export function mostUpToDateVoter(state: RaftState, role: Leader): Peer | undefined {
   const reachable = [...role.peers.values()].filter(
     (peer) => peer.ticksSinceHeard < state.options.electionTicks && isOtherVoter(state, peer.id),
   );

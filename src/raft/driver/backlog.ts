@@ -5,7 +5,7 @@
  */
 
 import { DiskError } from '../../disk/disk.ts';
-import { isStored, type Entry } from '../core/entry.ts';
+import { isOnlyOnDisk, type Entry } from '../core/entry.ts';
 import { NO_INDEX, logIndex, type LogIndex } from '../core/ids.ts';
 import type { Raft } from '../core/raft.ts';
 import { LogEndSessions, type AppliedSessions } from './leader-intake.ts';
@@ -112,12 +112,12 @@ export class Backlog {
     const entries = this.#unapplied(MAX_ENTRIES, maxBytes);
     this.#readBack.dropUpTo(appliedIndex);
     // `isStored` is true for an evicted entry, whose bytes are only on disk.
-    if (!entries.some(isStored)) return entries;
+    if (!entries.some(isOnlyOnDisk)) return entries;
     if (this.#failures >= MAX_READ_ATTEMPTS) throw unreadableEntriesError(appliedIndex);
     const loaded = entries.map((entry) =>
-      isStored(entry) ? (this.#readBack.get(entry.index) ?? entry) : entry,
+      isOnlyOnDisk(entry) ? (this.#readBack.get(entry.index) ?? entry) : entry,
     );
-    const firstMissing = loaded.findIndex(isStored);
+    const firstMissing = loaded.findIndex(isOnlyOnDisk);
     const { lastIndex } = this.#readBack;
     const isWindowHalfEmpty =
       lastIndex - appliedIndex < READ_AHEAD_ENTRIES / 2 &&
@@ -136,7 +136,7 @@ export class Backlog {
     const { store, schedule } = this.#parts;
     if (this.#readState !== 'idle') return;
     const ahead = this.#unapplied(READ_AHEAD_ENTRIES, READ_AHEAD_BYTES);
-    const evicted = ahead.filter(isStored);
+    const evicted = ahead.filter(isOnlyOnDisk);
     const missing = evicted.filter(({ index }) => this.#readBack.get(index) === undefined);
     // Unless the first evicted entry is missing, wait until half of the read-ahead window can be refilled at
     // once.

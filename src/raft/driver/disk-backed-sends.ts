@@ -1,5 +1,5 @@
 import type { NodeId } from '../../base/ordered-log.ts';
-import { isStored, type Entry } from '../core/entry.ts';
+import { isOnlyOnDisk, type Entry } from '../core/entry.ts';
 import type { LogIndex } from '../core/ids.ts';
 import type { AppendEntries, Message } from '../core/messages.ts';
 import type { Raft } from '../core/raft.ts';
@@ -102,7 +102,7 @@ export class DiskBackedSends {
   /** Reads the evicted commands of the queue's first message. */
   #read(to: NodeId, queue: AppendEntries[]): void {
     const [message] = queue;
-    const evicted = message?.entries.filter(isStored) ?? [];
+    const evicted = message?.entries.filter(isOnlyOnDisk) ?? [];
     const lastIndex = evicted.at(-1)?.index ?? 0;
     const { index: neededIndex, ticks } = this.#outstandingReads.get(to) ?? { index: 0, ticks: 0 };
     this.#outstandingReads.set(to, { index: Math.max(neededIndex, lastIndex), ticks });
@@ -150,4 +150,4 @@ export class DiskBackedSends {
 }
 
 /** Whether the message has entries whose commands are only on disk. */
-const needsDiskRead = ({ entries }: AppendEntries): boolean => entries.some(isStored);
+const needsDiskRead = ({ entries }: AppendEntries): boolean => entries.some(isOnlyOnDisk);

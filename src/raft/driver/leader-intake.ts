@@ -9,7 +9,7 @@
  */
 
 import type { NodeId } from '../../base/ordered-log.ts';
-import { isStored, type EntryKind, type Proposal } from '../core/entry.ts';
+import { isOnlyOnDisk, type EntryKind, type Proposal } from '../core/entry.ts';
 import { trimCommandBatch, type BatchFormats, type CommandBatch } from './command-batch.ts';
 import { decodeIncarnation, encodeIncarnation, type IncarnationPayload } from './incarnation-payload.ts';
 import { encodeVersions, type Versions } from './versions.ts';
@@ -269,7 +269,7 @@ export class LogEndSessions implements AppliedSessions {
     const end = Math.min(upTo, this.#scannedIndex + ENTRIES_PER_SLICE);
     for (let index = this.#scannedIndex + 1; index <= end; index += 1) {
       const entry = log.entryAt(logIndex(index));
-      if (isStored(entry)) {
+      if (isOnlyOnDisk(entry)) {
         this.#isBlocked = true;
         return null;
       }

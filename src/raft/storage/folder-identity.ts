@@ -201,7 +201,7 @@ export function identifyFolder(options: FolderOptions): Identity {
   if (!areMajorityWithout(nodeId, configured)) throw found.error;
   const forgotCluster = found.isOfCluster;
   const names = disk.list().filter(isLogOrSnapshot);
-  const asideNumber = nextAside(disk.list());
+  const asideNumber = nextAsideNumber(disk.list());
   for (const name of names) moveAside(disk, asideNumber, found.doubt, name);
   if (disk.list().includes(IDENTITY_FILE))
     copyAside(disk, asideNumber, found.doubt, IDENTITY_FILE, disk.readFile(IDENTITY_FILE));
@@ -354,7 +354,7 @@ export function asideReader(disk: DiskReader, number: number): DiskReader {
 }
 
 /** Returns an unused number for setting files aside. */
-export function nextAside(names: readonly string[]): number {
+export function nextAsideNumber(names: readonly string[]): number {
   return names.reduce((next, name) => Math.max(next, Number(ASIDE_NUMBER.exec(name)?.[1] ?? 0) + 1), 1);
 }
 

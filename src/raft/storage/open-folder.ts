@@ -46,7 +46,7 @@ import {
   isLogOrSnapshot,
   moveAside,
   newFolderId,
-  nextAside,
+  nextAsideNumber,
   readIdentity,
   writeIdentity,
   type Doubt,
@@ -117,7 +117,7 @@ export function openFolder(options: FolderOptions): OpenedFolder {
   const identity = finishSettingAllAside(disk, identifyFolder(options));
   const snapshots = scanSnapshots(disk);
   const result = checkFolder(options, identity, snapshots);
-  const asideNumber = nextAside(disk.list());
+  const asideNumber = nextAsideNumber(disk.list());
   // No acknowledged data is missing, so the folder keeps its ID.
   if (result.kind === 'sound') {
     for (const { name } of snapshots.invalid) moveAside(disk, asideNumber, 'damaged', name);
@@ -236,7 +236,10 @@ function checkFolder(options: FolderOptions, identity: Identity, snapshots: Foun
       `${problemText} Nothing was changed. Restore the log, because a node that has lost its log must not vote as if it were new. ${RECOVERY_ADVICE}`,
     );
   const what = `${file}: ${problemText} ${intactMessage(null, newest)} ${RECOVERY_MESSAGE}`;
-  return { kind: 'doubted', doubt: { kind: 'lost', what, file, offset: 0, aside: nextAside(disk.list()) } };
+  return {
+    kind: 'doubted',
+    doubt: { kind: 'lost', what, file, offset: 0, aside: nextAsideNumber(disk.list()) },
+  };
 }
 
 /** Builds the record of a log problem for identity.json, including the message for the operator. */
@@ -248,7 +251,7 @@ function describeDoubt(
   canOthersRestore: boolean,
 ): StoredDoubt {
   const kind = problem instanceof LogSuspectError ? 'suspect' : 'damaged';
-  const aside = nextAside(disk.list());
+  const aside = nextAsideNumber(disk.list());
   const names = namesSetAsideByTruncation(disk, prefix, { number: aside, reason: kind });
   const setAside = names.length === 0 ? '' : ` Set aside: ${names.join(', ')}.`;
   const unusable = invalid.map(({ name, why }) => ` The snapshot ${name} cannot be used: ${why}.`).join('');
@@ -313,7 +316,7 @@ function openCheckedFolder(
       voters.join() === identity.voters.join() ? 'noted' : writeIfPossible(() => persist({ voters })),
     noteForgotten: (what, log = 'incomplete') => {
       const file = disk.pathOf(IDENTITY_FILE);
-      const aside = nextAside(disk.list());
+      const aside = nextAsideNumber(disk.list());
       // Keep the log if the other nodes are no majority without this one, because they need its data.
       const setsAllAside =
         log === 'useless' && areMajorityWithout(options.nodeId, votersOf(identity, options));
@@ -458,7 +461,9 @@ export function readFolder(disk: DiskReader): FolderContents | null {
   const identity = readIdentity(disk);
   if (identity === null) return null;
   // The candidates are the current files, and each numbered set of files that a repair has set aside.
-  const asides = Array.from({ length: nextAside(disk.list()) - 1 }, (_, at) => asideReader(disk, at + 1));
+  const asides = Array.from({ length: nextAsideNumber(disk.list()) - 1 }, (_, at) =>
+    asideReader(disk, at + 1),
+  );
   const logs = [disk, ...asides.toReversed()].map((reader) => readLog(reader, identity));
   return logs.reduce((latest, log) =>
     endsLater(lastEntryPosition(log), lastEntryPosition(latest)) ? log : latest,

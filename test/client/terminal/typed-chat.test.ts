@@ -199,7 +199,7 @@ describe('TypedChat', () => {
       'device',
     );
     await conversation.enter('/to #den');
-    await conversation.followRoom();
+    await conversation.refreshRoomName();
     expect(conversation.currentConversation).toBe('#hall');
   });
 

@@ -11,7 +11,7 @@ import { PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
 import { NEWEST } from '../../../src/chat/newest-version.ts';
 import { requestHttp } from '../../../src/cli/api/query-node.ts';
 import { formatAddress } from '../../../src/config/address.ts';
-import { holderKey, newSecret, credentialsFor } from '../../../src/secrets/cluster-keys.ts';
+import { secretReaderKey, newSecret, credentialsFor } from '../../../src/secrets/cluster-keys.ts';
 import { buildHttpApp, routesOf, type HttpServerOptions } from '../../../src/transport/http/http-server.ts';
 import { COMMANDS as IRC_COMMANDS } from '../../../src/transport/irc/commands/index.ts';
 import { IS_DEEP } from '../../support/test-depth.ts';
@@ -138,7 +138,7 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
         ...(method === 'GET' && {
           openDestination: () => new Writable({ write: (_bytes, _encoding, done) => done() }),
         }),
-        credentials: credentialsFor([holderKey(secret, 'root', 'localhost')], 'refused'),
+        credentials: credentialsFor([secretReaderKey(secret, 'root', 'localhost')], 'refused'),
         timeoutMs: 120_000,
       });
       return `${reply.status} ${reply.status === 200 || method === 'GET' ? '' : JSON.stringify(reply.json())}`;

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { EntryChunks } from '../../../src/raft/core/entry-chunks.ts';
-import { isStored } from '../../../src/raft/core/entry.ts';
+import { isOnlyOnDisk } from '../../../src/raft/core/entry.ts';
 import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
 import { logIndex, NO_INDEX, term } from '../../../src/raft/core/ids.ts';
 import { Log } from '../../../src/raft/core/log.ts';
@@ -43,7 +43,7 @@ describe('Log', () => {
     const log = new Log(logOf(1, 1, 2, 2, 2));
     const oldest = log.release(logIndex(4), 2 * BYTES_PER_COMMAND);
     expect(oldest?.index).toBe(3);
-    expect([1, 2, 3].map((index) => isStored(log.entryAt(logIndex(index))))).toEqual([true, true, false]);
+    expect([1, 2, 3].map((index) => isOnlyOnDisk(log.entryAt(logIndex(index))))).toEqual([true, true, false]);
     expect(log.bytesInMemory).toBe(3 * BYTES_PER_COMMAND);
     expect(log.bytesBetween(NO_INDEX, logIndex(5))).toBe(5 * BYTES_PER_COMMAND);
     expect([log.findConflict(logOf(1, 1, 2)), log.firstIndexFromTerm(term(2))]).toEqual([null, 3]);

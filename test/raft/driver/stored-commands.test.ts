@@ -4,7 +4,7 @@
  */
 
 import { expect, it, vi } from 'vitest';
-import { isStored } from '../../../src/raft/core/entry.ts';
+import { isOnlyOnDisk } from '../../../src/raft/core/entry.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
 import {
@@ -29,7 +29,7 @@ function commitWithout(cluster: MemoryCluster, absent: TestNode, commands = COMM
 
 const entriesInMemory = ({ node }: TestNode): number => {
   const { log } = node.core!;
-  return log.slice(log.firstIndex, log.lastIndex, Number.MAX_SAFE_INTEGER).filter((one) => !isStored(one))
+  return log.slice(log.firstIndex, log.lastIndex, Number.MAX_SAFE_INTEGER).filter((one) => !isOnlyOnDisk(one))
     .length;
 };
 

@@ -12,7 +12,7 @@ import {
   LogSuspectError,
 } from '../../../src/raft/storage/stores.ts';
 import { newestMark, readHeader } from '../../../src/raft/storage/segments.ts';
-import { isStored, sizeOf, withoutContent } from '../../../src/raft/core/entry.ts';
+import { isOnlyOnDisk, sizeOf, withoutContent } from '../../../src/raft/core/entry.ts';
 import { recoverLog } from '../../../src/raft/storage/recover-log.ts';
 import { segmentOfVersion } from './future-formats.ts';
 import { batchOf, contentsOf, entryOf, FOLDER_ID, LogFixture, hardStateOf } from './log-fixture.ts';
@@ -91,7 +91,7 @@ describe('recoverLog with keptCommands: of-short-log', () => {
     const options = { disk, folderIds: [FOLDER_ID], snapshot: null };
     const all = recoverLog(options).log.entries;
     const { entries } = recoverLog({ ...options, keptCommands: 'of-short-log' }).log;
-    const kept = entries.filter((entry) => !isStored(entry));
+    const kept = entries.filter((entry) => !isOnlyOnDisk(entry));
     expect(entries.map(sizeOf)).toEqual(all.map(sizeOf));
     expect(kept).toEqual(all.slice(-kept.length));
     expect(kept.length).toBeGreaterThan(0);

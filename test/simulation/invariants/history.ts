@@ -1,4 +1,4 @@
-import { isStored, type Entry } from '../../../src/raft/core/entry.ts';
+import { isOnlyOnDisk, type Entry } from '../../../src/raft/core/entry.ts';
 import type { Input } from '../../../src/raft/core/input.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
 import type { Frame } from '../../../src/raft/driver/frames.ts';
@@ -235,7 +235,7 @@ export class History {
       if (index <= core.log.baseIndex) throw this.#beyondCommitted(node, core.log.baseIndex);
       const held = core.log.entryAt(index as Entry['index']);
       // A node may start without the bytes of entries that it has not seen committed.
-      const entry = (isStored(held) ? this.entries.get(index)?.get(held.term)?.entry : undefined) ?? held;
+      const entry = (isOnlyOnDisk(held) ? this.entries.get(index)?.get(held.term)?.entry : undefined) ?? held;
       this.committed.push({ entry, inTerm: core.term, by: node });
       if (entry.kind === 'members')
         this.memberships.push({ index, members: decodeMembers(entry.payload).members });

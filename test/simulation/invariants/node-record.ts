@@ -1,5 +1,5 @@
 import type { HardState, RoleName } from '../../../src/raft/core/effect.ts';
-import { isStored, type Entry } from '../../../src/raft/core/entry.ts';
+import { isOnlyOnDisk, type Entry } from '../../../src/raft/core/entry.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
 import type { Message } from '../../../src/raft/core/messages.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
@@ -245,7 +245,7 @@ export class NodeRecord {
 
 /** The bytes of applied commands leave the core's memory. Such entries are compared by index and term. */
 const isSame = (known: Entry | undefined, entry: Entry): boolean =>
-  known === entry || (isStored(entry) && known?.index === entry.index && known.term === entry.term);
+  known === entry || (isOnlyOnDisk(entry) && known?.index === entry.index && known.term === entry.term);
 
 function replace(list: Entry[], from: number, entries: readonly Entry[]): void {
   list.length = from;

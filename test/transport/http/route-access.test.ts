@@ -12,7 +12,12 @@ import type { FastifyInstance } from 'fastify';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { requestHttp } from '../../../src/cli/api/query-node.ts';
 import type { FileStore } from '../../../src/uploads/file-store.ts';
-import { holderKey, newSecret, operatorFinder, credentialsFor } from '../../../src/secrets/cluster-keys.ts';
+import {
+  secretReaderKey,
+  newSecret,
+  operatorFinder,
+  credentialsFor,
+} from '../../../src/secrets/cluster-keys.ts';
 import type { Admits, Route } from '../../../src/transport/http/admin/admin-guard.ts';
 import {
   buildHttpApp,
@@ -241,7 +246,7 @@ describe('route access over real connections', () => {
   afterAll(() => server.close());
 
   it("admits an operator with the data folder's key to every restricted route", async () => {
-    const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
+    const credentials = credentialsFor([secretReaderKey(secret, 'root', 'oslo')], 'refused');
     for (const route of routes.filter(({ admits }) => admits !== 'anyone')) {
       const method = route.method as 'GET';
       const serverAddress = `127.0.0.1:${server.address.port}`;
@@ -256,7 +261,7 @@ describe('route access over real connections', () => {
   });
 
   it.each(['.', '..'])('routes the user name %s without normalizing the path', async (name) => {
-    const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
+    const credentials = credentialsFor([secretReaderKey(secret, 'root', 'oslo')], 'refused');
     const serverAddress = `127.0.0.1:${server.address.port}`;
     const { status } = await requestHttp(serverAddress, `/people/${name}`, {
       timeoutMs: 10_000,

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { markup } from '../../../src/chat/text/markup.ts';
 import { readRoom } from '../../../src/client/rooms.ts';
 import { conversationsMatching, roomsMatching } from '../../../src/web/chat/navigation/directory.tsx';
-import { queryOf } from '../../../src/web/chat/navigation/search-dialog.tsx';
+import { searchArguments } from '../../../src/web/chat/navigation/search-dialog.tsx';
 import { emptyState, withCommandApplied, type ChatState } from '../../../src/web/chat/model/chat-state.ts';
 import { newConversation, refusalSentence } from '../../../src/web/chat/model/conversation.ts';
 import { conversationName, roomTitle } from '../../../src/web/chat/model/names.ts';
@@ -57,7 +57,7 @@ it.each([
 
 it('the switcher, search, completion and slash commands find a room by its display name', () => {
   expect(conversationsMatching(state, '日本', [])).toEqual(['#room']);
-  expect(queryOf('tea in:büro', state)).toBe('tea|#buro');
+  expect(searchArguments('tea in:büro', state)).toBe('tea|#buro');
   expect(partialWordAt('in #日本', 6)).toMatchObject({ kind: 'room', word: '日本' });
   const read = (text: string) => readSlashCommand(text, 'ben', state);
   expect(read('/join Bu\u0308ro  Süd')).toEqual({

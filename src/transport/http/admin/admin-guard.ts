@@ -30,7 +30,7 @@ type Caller =
   { readonly kind: 'operator'; readonly name: string } | { readonly kind: 'refused'; readonly why: string };
 
 /** The operator name that is logged for a caller who has no key, but is on the node's own machine. */
-export const AT_THIS_MACHINE = 'this machine';
+export const LOCAL_OPERATOR_NAME = 'this machine';
 
 const NEEDS_KEY =
   'This request needs an operator key. Use the conclave command. On a machine of the cluster, ' +
@@ -106,7 +106,7 @@ export class AdminGuard {
     if (!isLoopback(remoteAddress) && remoteAddress !== localAddress) return refused(REMOTE_REFUSED);
     return this.#rules.proxied === 'by a proxy' || isThroughProxy(request.raw)
       ? refused(PROXY_REFUSED)
-      : { kind: 'operator', name: AT_THIS_MACHINE };
+      : { kind: 'operator', name: LOCAL_OPERATOR_NAME };
   }
 }
 

@@ -86,7 +86,7 @@ export function useCompletion(props: CompletionProps): Completion {
 
   const choose = (choice: Choice | undefined): void => {
     if (field.current === null || typedWord === null || choice === undefined) return;
-    const next = completed(text, typedWord, choice.text);
+    const next = applyCompletion(text, typedWord, choice.text);
     typeInto(field.current, typedWord.start, typedWord.end, next.text.slice(typedWord.start, next.caret));
     field.current.setSelectionRange(next.caret, next.caret);
   };
@@ -328,7 +328,7 @@ export function partialWordAt(text: string, caret: number): PartialWord | null {
 }
 
 /** Replaces the typed word with the choice and a space. Returns the new text and caret position. */
-export function completed(
+export function applyCompletion(
   text: string,
   { start, end }: PartialWord,
   choice: string,

@@ -32,7 +32,7 @@ import { plainTextWithNames } from '../model/mentions.ts';
 import {
   captionOf,
   isLineShown,
-  runsOf,
+  groupIntoRows,
   sharesQuote,
   shownText,
   type RowMessages,
@@ -107,7 +107,7 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
     () =>
       isPlaceholder
         ? null
-        : runsOf(lines, firstUnreadHere).map((messages, index, allRows) => (
+        : groupIntoRows(lines, firstUnreadHere).map((messages, index, allRows) => (
             <Row
               key={messages[0].id}
               messages={messages}

@@ -18,7 +18,7 @@ import {
   NOTHING_VISIBLE,
   hasUnreadBefore,
   lastReadId,
-  textsAfter,
+  othersMessagesAfter,
   type VisibleRange,
 } from '../model/reading.ts';
 import { lineBefore, sharesQuote, continuesGroup } from '../model/rows.ts';
@@ -435,7 +435,7 @@ export function useReadPosition(
   }, [conversation.unreadFrom]);
   const { pages } = conversation.excerpt ?? conversation;
   const firstUnread = useMemo(
-    () => (readUpTo === null ? 0 : (textsAfter(conversation, readUpTo, me)[0]?.id ?? 0)),
+    () => (readUpTo === null ? 0 : (othersMessagesAfter(conversation, readUpTo, me)[0]?.id ?? 0)),
     [readUpTo, pages, me],
   );
   return { firstUnread, isKnown };

@@ -25,7 +25,7 @@ import { supports } from '../model/features.ts';
 import type { Page } from '../model/history.ts';
 import { conversationName } from '../model/names.ts';
 import { sharesQuote, continuesGroup } from '../model/rows.ts';
-import { threadNow } from '../model/threads.ts';
+import { currentThreadLines } from '../model/threads.ts';
 import { MuteThread } from '../navigation/activity.tsx';
 import { ReadOnlyNotice } from '../navigation/join-room.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
@@ -66,7 +66,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const { fetchedLines, isLoaded } = useThread(rootId, conversation, state, session);
   const { pages, excerpt } = conversation;
   const lines = useMemo(
-    () => threadNow(fetchedLines, [...(excerpt?.pages ?? []), ...pages]),
+    () => currentThreadLines(fetchedLines, [...(excerpt?.pages ?? []), ...pages]),
     [fetchedLines, pages, excerpt],
   );
   const page = useMemo(

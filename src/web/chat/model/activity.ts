@@ -75,7 +75,7 @@ const MAX_READ_INDIVIDUALLY = 1_000;
  * Marks one message as read, even if it is not loaded yet. Advances `upTo` to just below the oldest unread
  * entry.
  */
-export function withOpened({ lines, downTo, done }: Omit<Activity, 'muted'>, id: number): ReadEntries {
+export function withEntryRead({ lines, downTo, done }: Omit<Activity, 'muted'>, id: number): ReadEntries {
   if (id <= done.upTo || done.also.includes(id)) return done;
   const updated = { ...done, also: [...done.also, id].slice(-MAX_READ_INDIVIDUALLY) };
   // `upTo` must not skip entries that are not loaded yet.

@@ -42,7 +42,7 @@ const distance = (a: Point, b: Point): number => Math.hypot(a.x - b.x, a.y - b.y
  * Follows a pointer, whose positions are fractions of the square's side. If another finger is down, the two
  * also zoom.
  */
-export function dragged(crop: Crop, size: Size, from: Point, to: Point, secondFinger?: Point): Crop {
+export function dragCrop(crop: Crop, size: Size, from: Point, to: Point, secondFinger?: Point): Crop {
   if (secondFinger === undefined) return moveCrop(crop, size, from.x - to.x, from.y - to.y);
   const distanceBefore = distance(from, secondFinger);
   const zoom = distanceBefore === 0 ? crop.zoom : (crop.zoom * distance(to, secondFinger)) / distanceBefore;

@@ -27,7 +27,7 @@ export function withLine(conversation: Conversation, line: ConversationLine): Co
 }
 
 /** Prepends older lines to the newest range. `older` is `more` if still older lines exist. */
-export function withHistory(
+export function withOlderLines(
   conversation: Conversation,
   lines: readonly ConversationLine[],
   older: 'more' | 'nothing',
@@ -99,11 +99,11 @@ export function withExcerpt(
 ): Conversation {
   const pages = paginate(before.lines);
   if (pages.length === 0) return conversation;
-  return withNewer({ ...conversation, excerpt: { pages, older: before.beyond } }, after);
+  return extendExcerptForward({ ...conversation, excerpt: { pages, older: before.beyond } }, after);
 }
 
 /** Prepends older lines to the excerpt. */
-export function withOlder(conversation: Conversation, { lines, beyond }: HistoryRange): Conversation {
+export function extendExcerptBack(conversation: Conversation, { lines, beyond }: HistoryRange): Conversation {
   const { excerpt } = conversation;
   if (excerpt === null) return conversation;
   const first = firstId(excerpt.pages) ?? 0;
@@ -112,7 +112,10 @@ export function withOlder(conversation: Conversation, { lines, beyond }: History
 }
 
 /** Appends newer lines to the excerpt, and merges it with the newest lines once it reaches them. */
-export function withNewer(conversation: Conversation, { lines, beyond }: HistoryRange): Conversation {
+export function extendExcerptForward(
+  conversation: Conversation,
+  { lines, beyond }: HistoryRange,
+): Conversation {
   const { excerpt } = conversation;
   if (excerpt === null) return conversation;
   const last = lastId(excerpt.pages) ?? 0;

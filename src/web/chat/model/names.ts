@@ -128,7 +128,7 @@ export function deriveAccountName(typed: string): AccountNames {
 }
 
 /** Suggests another account name after one was taken: `ann2`, `ann3`, … */
-export const nextAccount = (taken: string): string =>
+export const nextAccountName = (taken: string): string =>
   taken.slice(0, MAX_ACCOUNT_LENGTH - 4).replace(/\d{0,3}$/, (digits) => `${Number(digits || 1) + 1}`);
 
 /** The result of resolving a typed account name or display name. */

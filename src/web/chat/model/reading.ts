@@ -33,7 +33,11 @@ export function lastReadId(conversation: Conversation, me: string): number {
  * Returns the loaded messages from other users after this ID. While an excerpt of older history is shown,
  * only that is searched.
  */
-export const textsAfter = (conversation: Conversation, id: number, me: string): readonly ConversationLine[] =>
+export const othersMessagesAfter = (
+  conversation: Conversation,
+  id: number,
+  me: string,
+): readonly ConversationLine[] =>
   (conversation.excerpt ?? conversation).pages.flatMap(({ lines }) =>
     lines.filter((line) => line.id > id && isCountable(line) && keyOf(line.from) !== keyOf(me)),
   );
@@ -43,7 +47,7 @@ export function hasUnreadBefore(conversation: Conversation, id: number, me: stri
   const { pages, older } = conversation.excerpt ?? conversation;
   const lastRead = lastReadId(conversation, me);
   const oldestLoadedId = firstId(pages) ?? Infinity;
-  const unread = textsAfter(conversation, lastRead, me);
+  const unread = othersMessagesAfter(conversation, lastRead, me);
   if (id < oldestLoadedId || (unread[0]?.id ?? Infinity) < id) return true;
   if (older === 'nothing' || oldestLoadedId <= lastRead) return false;
   // The line at the read mark is not loaded, so unread messages may precede the loaded ones. The cluster's

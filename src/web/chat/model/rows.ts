@@ -89,7 +89,10 @@ export type RowMessages = readonly [WholeMessage, ...WholeMessage[]];
  * files that were sent together without `isContinued`, even if others wrote in between. No row crosses the
  * divider above `firstUnread`.
  */
-export function runsOf(lines: readonly ConversationLine[], firstUnread: number): readonly RowMessages[] {
+export function groupIntoRows(
+  lines: readonly ConversationLine[],
+  firstUnread: number,
+): readonly RowMessages[] {
   const rows: [WholeMessage, ...WholeMessage[]][] = [];
   const lastRowByAuthor = new Map<string, (typeof rows)[number]>();
   for (const line of wholeMessages(lines)) {

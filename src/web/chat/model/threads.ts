@@ -7,7 +7,7 @@ import { isReply, type Page } from './history.ts';
  * @param fetched the thread as the cluster returned it.
  * @param pages the loaded history of its conversation, which has the later changes.
  */
-export function threadNow(
+export function currentThreadLines(
   fetched: readonly ConversationLine[],
   pages: readonly Page[],
 ): readonly ConversationLine[] {

@@ -194,7 +194,7 @@ function resolveAccount(typed: string, { people, account }: SearchState): string
  * that names a known conversation becomes the second argument. `from:` is resolved to an account, and days
  * begin in the user's time zone.
  */
-export function queryOf(typed: string, state: SearchState): string {
+export function searchArguments(typed: string, state: SearchState): string {
   const { conversations } = state;
   let within = '';
   const terms = typed
@@ -232,7 +232,7 @@ export async function search({ state, request }: ChatSession, typed: string, bel
   currentSearch = typed;
   const set = (change: Partial<ChatState>): void => state.change((now) => ({ ...now, ...change }));
   if (typed === '') return set({ found: null });
-  const query = queryOf(typed, state.value);
+  const query = searchArguments(typed, state.value);
   // The request is `search|words|conversation|below`, so an empty conversation field must be added before
   // `below`.
   const pagingFields = below === 0 ? '' : `${query.includes('|') ? '' : '|'}|${below}`;

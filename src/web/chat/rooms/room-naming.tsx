@@ -8,7 +8,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import { fieldReader, type Room } from '../../../client/rooms.ts';
-import { useFirstMessage } from '../composer/early-text.tsx';
+import { useFirstMessage } from '../composer/first-message.tsx';
 import { say, answerText } from '../i18n/say.ts';
 import { withCommandApplied, type ChatState } from '../model/chat-state.ts';
 import { conversationAddress } from '../model/conversation.ts';

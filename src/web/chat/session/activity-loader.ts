@@ -14,7 +14,7 @@ import {
   readEntry,
   withMentionCounts,
   withChange,
-  withOpened,
+  withEntryRead,
   type Activity,
   type Entry,
 } from '../model/activity.ts';
@@ -141,7 +141,7 @@ export class ActivityLoader {
     if (seen.length === 0) return;
     const lines = entriesOf(this.#state.value);
     this.#updateMarks(({ downTo, done }) => ({
-      done: seen.reduce((readSoFar, { id }) => withOpened({ lines, downTo, done: readSoFar }, id), done),
+      done: seen.reduce((readSoFar, { id }) => withEntryRead({ lines, downTo, done: readSoFar }, id), done),
     }));
   }
 

@@ -25,14 +25,14 @@ import {
   lastId,
   unreadIn,
   withExcerpt,
-  withHistory,
-  withNewer,
-  withOlder,
+  withOlderLines,
+  extendExcerptForward,
+  extendExcerptBack,
   type Excerpt,
   type Page,
   type HistoryRange,
 } from '../model/history.ts';
-import { hasUnreadBefore, lastReadId, textsAfter } from '../model/reading.ts';
+import { hasUnreadBefore, lastReadId, othersMessagesAfter } from '../model/reading.ts';
 import type { Store } from './store.ts';
 
 /** Maximum number of direct and group conversations whose last lines are preloaded for the list. */
@@ -221,7 +221,7 @@ export class HistoryLoader {
     this.showNewest(name);
     const conversation = await this.loadUnread(name);
     const me = this.#state.value.account?.name ?? '';
-    return textsAfter(conversation, lastReadId(conversation, me), me)[0]?.id ?? 0;
+    return othersMessagesAfter(conversation, lastReadId(conversation, me), me)[0]?.id ?? 0;
   }
 
   async #loadNewest(name: string, count: number): Promise<void> {
@@ -230,7 +230,7 @@ export class HistoryLoader {
     const from = older === 'more' ? firstId(pages) : undefined;
     const load = (): Promise<HistoryRange | null> => this.#fetchRange(name, 'before', from, count);
     const outcome = await this.#loadAndApply(name, load, (conversation, range) =>
-      withHistory(conversation, range.lines, range.beyond),
+      withOlderLines(conversation, range.lines, range.beyond),
     );
     if (outcome === 'outdated') await this.#loadNewest(name, count);
   }
@@ -245,7 +245,9 @@ export class HistoryLoader {
         name,
         () => this.#fetchRange(name, 'after', last, MAX_LINES),
         (conversation, range) =>
-          lastId(conversation.excerpt?.pages ?? []) === last ? withNewer(conversation, range) : conversation,
+          lastId(conversation.excerpt?.pages ?? []) === last
+            ? extendExcerptForward(conversation, range)
+            : conversation,
       );
     });
   }
@@ -287,7 +289,9 @@ export class HistoryLoader {
       () => this.#fetchRange(name, 'before', first, MAX_LINES),
       // The user may have opened another excerpt since the request.
       (conversation, range) =>
-        firstId(conversation.excerpt?.pages ?? []) === first ? withOlder(conversation, range) : conversation,
+        firstId(conversation.excerpt?.pages ?? []) === first
+          ? extendExcerptBack(conversation, range)
+          : conversation,
     );
   }
 

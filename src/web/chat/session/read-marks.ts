@@ -12,7 +12,7 @@ import { withConversation, type ChatState } from '../model/chat-state.ts';
 import { isForMe, keyOf, loadedLine, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { unreadLines, withRead } from '../model/history.ts';
-import { hasUnreadBefore, textsAfter, type VisibleRange } from '../model/reading.ts';
+import { hasUnreadBefore, othersMessagesAfter, type VisibleRange } from '../model/reading.ts';
 import type { Store } from './store.ts';
 
 /** Moves the account's read marks, and keeps the unread counts in step with them. */
@@ -57,7 +57,7 @@ export class ReadMarks {
     // to the next unseen message, and clears it if there is none (0). In an excerpt of older history, that
     // message may not be loaded, so the marking stays at `last`.
     const nextId =
-      textsAfter(conversation, last, this.#me)[0]?.id ?? (conversation.excerpt === null ? 0 : last);
+      othersMessagesAfter(conversation, last, this.#me)[0]?.id ?? (conversation.excerpt === null ? 0 : last);
     if (nextId === 0) this.#reopened = null;
     this.#moveMark(
       conversation,

@@ -9,7 +9,7 @@ import { expect, it } from 'vitest';
 import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
 import { requestHttp } from '../../../../src/cli/api/query-node.ts';
 import {
-  holderKey,
+  secretReaderKey,
   newSecret,
   operatorFinder,
   credentialsFor,
@@ -31,7 +31,7 @@ it('GET /import answers 503 until the node is up to date', async () => {
     findOperator: operatorFinder({ secrets: [secret], plainPeers: 'refused', operators: [] }),
     maxConnections: 8,
   });
-  const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
+  const credentials = credentialsFor([secretReaderKey(secret, 'root', 'oslo')], 'refused');
   const getImport = () =>
     requestHttp(`127.0.0.1:${server.address.port}`, '/import', { timeoutMs: 10_000, credentials });
   const whileBehind = await getImport();
@@ -93,7 +93,7 @@ it.each([
     findOperator: operatorFinder({ secrets: [secret], plainPeers: 'refused', operators: [] }),
     maxConnections: 8,
   });
-  const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
+  const credentials = credentialsFor([secretReaderKey(secret, 'root', 'oslo')], 'refused');
   const options = { method: 'POST', body, timeoutMs: 10_000, credentials } as const;
   const answer = await requestHttp(`127.0.0.1:${server.address.port}`, path, options);
   await server.close();

@@ -11,7 +11,7 @@ import { connect as connectTls } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { requestHttp } from '../../../../src/cli/api/query-node.ts';
 import {
-  holderKey,
+  secretReaderKey,
   newSecret,
   operatorFinder,
   operatorKey,
@@ -62,7 +62,7 @@ const transfer = (key?: SharedKey) =>
 describe('operator authentication on a node', () => {
   it('accepts commands with an operator key, and logs the operator', async () => {
     expect((await transfer(operatorKey(secret, anna))).status).toBe(200);
-    expect((await transfer(holderKey(secret, 'root', 'oslo'))).status).toBe(200);
+    expect((await transfer(secretReaderKey(secret, 'root', 'oslo'))).status).toBe(200);
     expect(loggedRequests).toEqual(['anna POST /transfer', 'root@oslo POST /transfer']);
   });
 

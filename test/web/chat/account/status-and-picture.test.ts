@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { readPerson } from '../../../../src/client/people.ts';
 import { expiryTime } from '../../../../src/web/chat/account/schedules.tsx';
 import { emptyState } from '../../../../src/web/chat/model/chat-state.ts';
-import { dragged, largestCrop, moveCrop, sideOf } from '../../../../src/web/chat/model/crop.ts';
+import { dragCrop, largestCrop, moveCrop, sideOf } from '../../../../src/web/chat/model/crop.ts';
 import { nextStatusEnd, withoutEndedStatuses } from '../../../../src/web/chat/model/schedules.ts';
 
 it.each([
@@ -37,7 +37,7 @@ it('the crop of a profile picture stays inside the image when it is moved or zoo
 it('dragging one finger moves the crop, and pinching zooms it between 1 and 4', () => {
   const size = { width: 400, height: 200 };
   const drag = (from: number, to: number, other?: { x: number; y: number }) =>
-    dragged(largestCrop(size), size, { x: from, y: 0 }, { x: to, y: 0 }, other);
+    dragCrop(largestCrop(size), size, { x: from, y: 0 }, { x: to, y: 0 }, other);
   const thumb = { x: 0, y: 0 };
   expect(drag(0.25, 0.5)).toEqual({ x: 150, y: 100, zoom: 1 });
   expect(drag(0.25, 0.5, thumb)).toEqual({ x: 187.5, y: 100, zoom: 2 });

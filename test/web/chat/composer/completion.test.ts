@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import {
-  completed,
+  applyCompletion,
   findMentions,
   findOutsiders,
   isPrefixMatch,
@@ -65,11 +65,11 @@ it.each([
 
 it('a completion inserts the chosen name with exactly one space after it', () => {
   const unfinished = partialWordAt('hi @an, you', 6);
-  expect(unfinished && completed('hi @an, you', unfinished, '@anna')).toEqual({
+  expect(unfinished && applyCompletion('hi @an, you', unfinished, '@anna')).toEqual({
     text: 'hi @anna , you',
     caret: 9,
   });
-  expect(unfinished && completed('hi @an you', unfinished, '@anna').text).toBe('hi @anna you');
+  expect(unfinished && applyCompletion('hi @an you', unfinished, '@anna').text).toBe('hi @anna you');
 });
 
 it('findNames matches any part of the account or display name, with prefix matches first', () => {

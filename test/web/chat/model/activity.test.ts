@@ -11,7 +11,7 @@ import {
   initialReadEntries,
   newActivity,
   withMentionCounts,
-  withOpened,
+  withEntryRead,
   type Activity,
   type Entry,
 } from '../../../../src/web/chat/model/activity.ts';
@@ -55,15 +55,15 @@ const idsOf = (lines: readonly ConversationLine[]): readonly number[] => lines.m
 
 it('an entry stays new until it is opened, and opened entries advance the read state', () => {
   expect(idsOf(newActivity(state))).toEqual([30, 10]);
-  const one = withOpened(activity, 20);
+  const one = withEntryRead(activity, 20);
   expect(one).toEqual({ upTo: 9, also: [20] });
-  const two = withOpened({ ...activity, done: one }, 10);
+  const two = withEntryRead({ ...activity, done: one }, 10);
   expect(two).toEqual({ upTo: 29, also: [] });
-  expect(withOpened({ ...activity, done: two }, 30)).toEqual({ upTo: 30, also: [] });
+  expect(withEntryRead({ ...activity, done: two }, 30)).toEqual({ upTo: 30, also: [] });
   // `upTo` stays, because an unknown entry may lie between 30 and 41.
-  expect(withOpened({ ...activity, done: { upTo: 30, also: [] } }, 41)).toEqual({ upTo: 30, also: [41] });
+  expect(withEntryRead({ ...activity, done: { upTo: 30, also: [] } }, 41)).toEqual({ upTo: 30, also: [41] });
   // Older entries that are not loaded stay unread.
-  expect(withOpened({ ...activity, downTo: 10 }, 10)).toEqual({ upTo: 0, also: [10] });
+  expect(withEntryRead({ ...activity, downTo: 10 }, 10)).toEqual({ upTo: 0, also: [10] });
 });
 
 it('the initial read state of Activity follows the read marks of the rooms', () => {

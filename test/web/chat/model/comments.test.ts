@@ -15,9 +15,9 @@ import {
 } from '../../../../src/web/chat/model/chat-state.ts';
 import { furtherFiles } from '../../../../src/web/chat/model/forward.ts';
 import type { Conversation } from '../../../../src/web/chat/model/conversation.ts';
-import { summarizeReplies, withExcerpt, withHistory } from '../../../../src/web/chat/model/history.ts';
-import { runsOf } from '../../../../src/web/chat/model/rows.ts';
-import { threadNow } from '../../../../src/web/chat/model/threads.ts';
+import { summarizeReplies, withExcerpt, withOlderLines } from '../../../../src/web/chat/model/history.ts';
+import { groupIntoRows } from '../../../../src/web/chat/model/rows.ts';
+import { currentThreadLines } from '../../../../src/web/chat/model/threads.ts';
 import { AnnotationLoader } from '../../../../src/web/chat/session/annotation-loader.ts';
 import { HistoryLoader } from '../../../../src/web/chat/session/loaders.ts';
 import { ReadMarks } from '../../../../src/web/chat/session/read-marks.ts';
@@ -46,7 +46,7 @@ const deletion = (id: number, about: number): ConversationLine => line(id, { kin
 function stateAfter(...lines: readonly ConversationLine[]): ChatState {
   const account = { name: 'ann', id: 'ann123' };
   const start = withConversation({ ...emptyState, isLoaded: true, rules: 6, account }, '#g', (conversation) =>
-    withHistory({ ...conversation, last: 10, readUpTo: 10 }, [line(10)], 'more'),
+    withOlderLines({ ...conversation, last: 10, readUpTo: 10 }, [line(10)], 'more'),
   );
   return lines.reduce((state, one) => withNewLine(state, one, 'elsewhere'), start);
 }
@@ -109,7 +109,7 @@ describe('comment', () => {
 
   it('shares its thread with the other replies to a hidden message', () => {
     const { pages } = roomIn(stateAfter(comment(11, 3), comment(12, 4), comment(13, 3)));
-    expect(threadNow([comment(11, 3)], pages).map(({ id }) => id)).toEqual([11, 13]);
+    expect(currentThreadLines([comment(11, 3)], pages).map(({ id }) => id)).toEqual([11, 13]);
   });
 
   it('does not make the room open at an old read mark, even among thousands of comments', async () => {
@@ -136,7 +136,7 @@ describe('message with several files', () => {
   const files = [line(11), continued(12), continued(13)];
   const rows = ({ pages }: Pick<Conversation, 'pages'>) =>
     pages
-      .flatMap(({ lines }) => runsOf(lines, 0))
+      .flatMap(({ lines }) => groupIntoRows(lines, 0))
       .map(([{ id, further = [] }]) => [id, ...further.map((one) => one.id)].join());
 
   it('is one row, and counts as one unread message', () => {
@@ -148,7 +148,7 @@ describe('message with several files', () => {
 
   it('shows all its files in the thread that it starts', () => {
     const { pages } = roomIn(stateAfter(...files, line(14), continued(15), comment(16, 11)));
-    expect(threadNow([line(11)], pages).map(({ id }) => id)).toEqual([11, 12, 13, 16]);
+    expect(currentThreadLines([line(11)], pages).map(({ id }) => id)).toEqual([11, 12, 13, 16]);
   });
 
   it('does not merge into an earlier message after another client deleted its first file', () => {
@@ -160,8 +160,8 @@ describe('message with several files', () => {
 
   it('stays one row when its lines are loaded in two ranges of history', () => {
     const room = { ...roomIn(stateAfter()), pages: [] };
-    const newest = withHistory(room, [continued(13), line(14)], 'more');
-    expect(rows(withHistory(newest, files.slice(0, 2), 'more'))).toEqual(['11,12,13', '14']);
+    const newest = withOlderLines(room, [continued(13), line(14)], 'more');
+    expect(rows(withOlderLines(newest, files.slice(0, 2), 'more'))).toEqual(['11,12,13', '14']);
     const { excerpt } = withExcerpt(
       room,
       { lines: files.slice(0, 1), beyond: 'more' },

@@ -20,10 +20,10 @@ import {
 import {
   withExcerpt,
   withGap,
-  withHistory,
+  withOlderLines,
   withLine,
-  withNewer,
-  withOlder,
+  extendExcerptForward,
+  extendExcerptBack,
   withRead,
   type HistoryRange,
 } from '../../../../src/web/chat/model/history.ts';
@@ -47,19 +47,19 @@ const state: ChatState = { ...emptyState, account: { name: 'ann', id: 'ann123' }
 describe('conversation', () => {
   it('holds each line once and sorted, whatever the order of pushes and history', () => {
     const pushed = [line(7), line(9), line(8), line(9)].reduce(withLine, newConversation('ben'));
-    expect(ids(withHistory(pushed, lines(5, 9), 'more'))).toEqual([5, 6, 7, 8, 9]);
+    expect(ids(withOlderLines(pushed, lines(5, 9), 'more'))).toEqual([5, 6, 7, 8, 9]);
   });
 
   it('keeps its existing pages when older lines are loaded', () => {
-    const first = withHistory(newConversation('ben'), lines(101, 200), 'more');
-    const second = withHistory(first, lines(1, 100), 'nothing');
+    const first = withOlderLines(newConversation('ben'), lines(101, 200), 'more');
+    const second = withOlderLines(first, lines(1, 100), 'nothing');
     expect(second.pages.slice(-first.pages.length)).toEqual(first.pages);
     expect(second.pages.at(-1)).toBe(first.pages.at(-1));
     expect(ids(second)).toEqual(lines(1, 200).map(({ id }) => id));
   });
 
   it('applies an edit or deletion to the original line, and adds no line for it', () => {
-    const conversation = withHistory(newConversation('ben'), lines(1, 3), 'nothing');
+    const conversation = withOlderLines(newConversation('ben'), lines(1, 3), 'nothing');
     const edited = withLine(conversation, line(4, { kind: 'edit', about: 2, text: 'better' }));
     const deleted = withLine(edited, line(5, { kind: 'deletion', about: 3, text: '' }));
     expect(linesOf(deleted).map(({ kind, text }) => `${kind} ${text}`)).toEqual([
@@ -133,18 +133,18 @@ describe('conversation opened at an old message (excerpt)', () => {
   });
   const shown = ({ excerpt, pages }: Conversation): readonly number[] =>
     (excerpt?.pages ?? pages).flatMap((page) => page.lines.map(({ id }) => id));
-  const known = withHistory(newConversation('ben'), lines(901, 1000), 'more');
+  const known = withOlderLines(newConversation('ben'), lines(901, 1000), 'more');
   const opened = withExcerpt(known, range(451, 500), range(501, 550));
 
   it('shows the surrounding lines, and grows in both directions', () => {
-    const read = withNewer(withOlder(opened, range(351, 450)), range(551, 650));
+    const read = extendExcerptForward(extendExcerptBack(opened, range(351, 450)), range(551, 650));
     expect(shown(read)).toEqual(lines(351, 650).map(({ id }) => id));
     // The newest lines are kept beside the excerpt, and new lines are added to them.
     expect(ids(withLine(read, line(1001)))).toEqual(lines(901, 1001).map(({ id }) => id));
   });
 
   it('merges with the newest lines when it reaches them', () => {
-    const joined = withNewer(withNewer(opened, range(551, 850)), range(851, 950));
+    const joined = extendExcerptForward(extendExcerptForward(opened, range(551, 850)), range(851, 950));
     expect(joined.excerpt).toBeNull();
     expect(ids(joined)).toEqual(lines(451, 1000).map(({ id }) => id));
     expect(withExcerpt(newConversation('ben'), range(1, 5, 'nothing'), range(6, 9, 'nothing'))).toMatchObject(
@@ -178,7 +178,7 @@ describe('unconfirmed outgoing message', () => {
   });
 
   it('is not hidden by an older message with the same text', () => {
-    const conversation = withHistory(
+    const conversation = withOlderLines(
       newConversation('ben'),
       [line(1, { from: 'ann', text: 'ok' })],
       'nothing',

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { nextAccount, deriveAccountName } from '../../../../src/web/chat/model/names.ts';
+import { nextAccountName, deriveAccountName } from '../../../../src/web/chat/model/names.ts';
 
 it.each([
   ['anna', 'anna', ''],
@@ -14,7 +14,7 @@ it.each([
 });
 
 it('nextAccount numbers a name that is taken, and shortens a long one', () => {
-  expect(['ann', 'ann2', 'ann9', 'a'.repeat(32)].map(nextAccount)).toEqual([
+  expect(['ann', 'ann2', 'ann9', 'a'.repeat(32)].map(nextAccountName)).toEqual([
     'ann2',
     'ann3',
     'ann10',

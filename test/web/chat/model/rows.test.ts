@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
-import { withHistory, withLine } from '../../../../src/web/chat/model/history.ts';
+import { withOlderLines, withLine } from '../../../../src/web/chat/model/history.ts';
 import { newConversation } from '../../../../src/web/chat/model/conversation.ts';
-import { isLineShown, runsOf, sharesQuote } from '../../../../src/web/chat/model/rows.ts';
+import { isLineShown, groupIntoRows, sharesQuote } from '../../../../src/web/chat/model/rows.ts';
 
 describe('grouping of messages into rows', () => {
   const line = (id: number, more: Partial<ConversationLine> = {}, caption = ''): ConversationLine => ({
@@ -26,7 +26,7 @@ describe('grouping of messages into rows', () => {
     ...more,
   });
   const runs = (lines: readonly ConversationLine[], firstUnread = 0): readonly (readonly number[])[] =>
-    runsOf(lines, firstUnread).map((run) => run.map(({ id }) => id));
+    groupIntoRows(lines, firstUnread).map((run) => run.map(({ id }) => id));
 
   it("groups one sender's consecutive pictures, and splits them at any interruption", () => {
     const { file: _, ...words } = line(5, { text: 'nice' });
@@ -64,7 +64,7 @@ describe('grouping of messages into rows', () => {
   it('keeps a group of pictures on one page, whether it was pushed or loaded from history', () => {
     const lines = Array.from({ length: 83 }, (_, at) => line(at + 1, {}, at >= 39 && at < 45 ? '' : 'words'));
     const arrived = lines.reduce(withLine, newConversation('#den'));
-    for (const { pages } of [arrived, withHistory(newConversation('#den'), lines, 'nothing')])
+    for (const { pages } of [arrived, withOlderLines(newConversation('#den'), lines, 'nothing')])
       expect(pages.flatMap((page) => runs(page.lines)).filter((run) => run.length > 1)).toEqual([
         [39, 40, 41, 42, 43, 44, 45],
       ]);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import { summarizeReplies, type Page } from '../../../../src/web/chat/model/history.ts';
-import { threadNow } from '../../../../src/web/chat/model/threads.ts';
+import { currentThreadLines } from '../../../../src/web/chat/model/threads.ts';
 
 const line = (id: number, about = 0, kind = 'text'): ConversationLine => ({
   id,
@@ -38,7 +38,7 @@ it('summarizeReplies skips a single reply directly below its message, and delete
 it('threadNow applies later edits and replies to a loaded thread', () => {
   const known = [line(3), line(12, 3)];
   const edited = { ...line(12, 3, 'edited'), text: 'better' };
-  const now = threadNow(known, pages(edited, line(13), line(14, 12), line(15, 14)));
+  const now = currentThreadLines(known, pages(edited, line(13), line(14, 12), line(15, 14)));
   expect(now.map(({ id, text }) => [id, text])).toEqual([
     [3, 'line 3'],
     [12, 'better'],
@@ -50,5 +50,7 @@ it('threadNow applies later edits and replies to a loaded thread', () => {
 it('threadNow drops messages that an operator purged', () => {
   const eve = { ...line(12, 3), from: 'eve' };
   const clearing = { ...line(14, 0, 'clearing'), text: 'removed what eve wrote from 1 to 13' };
-  expect(threadNow([line(3), eve], pages(line(13, 3), clearing)).map(({ id }) => id)).toEqual([3, 13]);
+  expect(currentThreadLines([line(3), eve], pages(line(13, 3), clearing)).map(({ id }) => id)).toEqual([
+    3, 13,
+  ]);
 });

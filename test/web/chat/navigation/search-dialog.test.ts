@@ -2,7 +2,11 @@ import { expect, it } from 'vitest';
 import { searchTerms } from '../../../../src/chat/text/search-terms.ts';
 import { readPerson } from '../../../../src/client/people.ts';
 import { emptyState, withConversation } from '../../../../src/web/chat/model/chat-state.ts';
-import { formatSearch, queryOf, parseSearch } from '../../../../src/web/chat/navigation/search-dialog.tsx';
+import {
+  formatSearch,
+  searchArguments,
+  parseSearch,
+} from '../../../../src/web/chat/navigation/search-dialog.tsx';
 
 const state = withConversation(emptyState, '#Lobby', (conversation) => conversation);
 
@@ -25,12 +29,12 @@ it('parseSearch and formatSearch round-trip the filters, and keep invalid ones a
 });
 
 it('queryOf appends a known in: conversation after a |, and keeps an unknown one as a word', () => {
-  expect(queryOf('tea in:#lobby', state)).toBe('tea|#Lobby');
-  expect(queryOf('tea|cake in:#nowhere', state)).toBe('tea cake in:#nowhere');
+  expect(searchArguments('tea in:#lobby', state)).toBe('tea|#Lobby');
+  expect(searchArguments('tea|cake in:#nowhere', state)).toBe('tea cake in:#nowhere');
 });
 
 it('a date filter starts at local midnight', () => {
-  const [, time = ''] = /after:(\S+)/.exec(queryOf('after:2026-3-1', state)) ?? [];
+  const [, time = ''] = /after:(\S+)/.exec(searchArguments('after:2026-3-1', state)) ?? [];
   expect(searchTerms(`after:${time}`).sinceMs).toBe(new Date(2026, 2, 1).getTime());
 });
 
@@ -41,8 +45,10 @@ it('queryOf resolves from:me, partial user names and room names without #', () =
     account: { name: 'Cleo', id: 'Cleo123' },
     people: new Map(people),
   };
-  expect(queryOf('tea in:lobby from:me', known)).toBe('tea from:Cleo|#Lobby');
-  expect(queryOf('in:@bob from:anna from:bob from:bo', known)).toBe('from:anna.muller from:bob from:bo|bob');
+  expect(searchArguments('tea in:lobby from:me', known)).toBe('tea from:Cleo|#Lobby');
+  expect(searchArguments('in:@bob from:anna from:bob from:bo', known)).toBe(
+    'from:anna.muller from:bob from:bo|bob',
+  );
 });
 
 it('searchTerms treats quoted words as one phrase', () => {

@@ -7,7 +7,7 @@ import {
   withConversation,
   type ChatState,
 } from '../../../../src/web/chat/model/chat-state.ts';
-import { withHistory } from '../../../../src/web/chat/model/history.ts';
+import { withOlderLines } from '../../../../src/web/chat/model/history.ts';
 import { AnnotationLoader } from '../../../../src/web/chat/session/annotation-loader.ts';
 import { readNotice } from '../../../../src/web/chat/session/notices.ts';
 import { Store } from '../../../../src/web/chat/session/store.ts';
@@ -35,7 +35,7 @@ const reply = (code: string, text: string, lines: readonly string[] = []): Clien
 it('AnnotationLoader loads reactions, pins and quotes once, and again on reload()', async () => {
   const state = new Store<ChatState>(
     withConversation(empty, '#g', (conversation) =>
-      withHistory(conversation, [line(7), line(8, { about: 7 }), line(9, { about: 2 })], 'nothing'),
+      withOlderLines(conversation, [line(7), line(8, { about: 7 }), line(9, { about: 2 })], 'nothing'),
     ),
   );
   const queries: string[] = [];
@@ -104,7 +104,7 @@ it('readNotice parses notices about reactions, pins and profiles', () => {
 
 it('loadQuote uses a message that is already loaded, without waiting for the node', () => {
   const state = new Store<ChatState>(
-    withConversation(empty, '#g', (conversation) => withHistory(conversation, [line(7)], 'nothing')),
+    withConversation(empty, '#g', (conversation) => withOlderLines(conversation, [line(7)], 'nothing')),
   );
   const annotations = new AnnotationLoader(state, () => Promise.resolve(reply('invalid', '')));
   void annotations.loadQuote(line(8, { about: 7 }));

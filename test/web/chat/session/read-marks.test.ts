@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import { emptyState, withConversation, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
-import { withGap, withHistory } from '../../../../src/web/chat/model/history.ts';
+import { withGap, withOlderLines } from '../../../../src/web/chat/model/history.ts';
 import type { Conversation } from '../../../../src/web/chat/model/conversation.ts';
 import { ReadMarks } from '../../../../src/web/chat/session/read-marks.ts';
 import { Store } from '../../../../src/web/chat/session/store.ts';
@@ -27,7 +27,7 @@ function setUpRoom(
   const state = new Store(
     withConversation(start, '#g', (conversation) =>
       change(
-        withHistory({ ...conversation, last: 30, readUpTo: 10, unread: 20, mentions: 1 }, lines, 'more'),
+        withOlderLines({ ...conversation, last: 30, readUpTo: 10, unread: 20, mentions: 1 }, lines, 'more'),
       ),
     ),
   );
