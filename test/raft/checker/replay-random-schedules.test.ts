@@ -1,7 +1,8 @@
 /*
- * A recording holds the inputs of one node's Raft core, in segments. Recordings of random schedules (with
- * snapshots and membership changes) must replay to the same effects, and the checker behind `conclave replay`
- * must find every step legal.
+ * A recording holds the inputs of one node's Raft core, in segments that can be replayed separately. A
+ * schedule is a list of random numbers, each of which picks the next event in a simulated cluster, such as a
+ * delivery, snapshot or membership change. Recordings of such schedules must replay to the same effects, and
+ * the checker behind `conclave replay` must find every step legal.
  */
 
 import fc from 'fast-check';
@@ -22,10 +23,11 @@ const choices = fc.array(fc.noBias(fc.nat(EVENT_KINDS * 1000)), {
 
 it('replays and accepts recordings of random schedules, whole or one segment at a time', () => {
   const seen = new Set<string>();
-  const check = (list: readonly number[]): void => {
+  const check = (eventChoices: readonly number[]): void => {
     const schedule = new RandomSchedule([n1, n2, n3], [n4, n5]);
     const recorders = () => schedule.cluster.ids.map((id) => schedule.cluster.core(id).recorder);
-    for (const [step, choice] of list.entries()) {
+    for (const [step, choice] of eventChoices.entries()) {
+      // Start a new segment now and then. The interval is arbitrary.
       if (step % 97 === 0) for (const recorder of recorders()) recorder.endSegment();
       schedule.play([choice]);
     }
@@ -42,9 +44,10 @@ it('replays and accepts recordings of random schedules, whole or one segment at 
       expect(replays.flatMap(({ disagreements }) => disagreements)).toEqual([]);
       expect(judgement.illegal.map(({ why }) => why)).toEqual([]);
       for (const { input } of judgement.legal) seen.add(input.kind);
-      if (recordingSet === recordings && buildDiagram(replays, judgement) !== null) seen.add('story');
+      if (recordingSet === recordings && buildDiagram(replays, judgement) !== null) seen.add('diagram');
     }
   };
   fc.assert(fc.property(choices, check), { numRuns: Math.max(randomRuns(120), 15), endOnFailure: true });
-  expect([...seen]).toEqual(expect.arrayContaining(['snapshot-taken', 'story']));
+  // The schedules were not trivial: some took a snapshot, and some could be drawn as a diagram.
+  expect([...seen]).toEqual(expect.arrayContaining(['snapshot-taken', 'diagram']));
 });

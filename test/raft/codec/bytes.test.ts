@@ -13,13 +13,21 @@ describe('ByteWriter and ByteReader', () => {
       fc.string({ unit: 'grapheme' }),
     );
     fc.assert(
-      fc.property(fields, fc.nat({ max: 40 }), ([a, b, c, d, e, f], capacity) => {
-        const bytes = new ByteWriter(capacity).u8(a).u32(b).u64(c).f64(d).bytes(e).string(f).raw(e).finish();
+      fc.property(fields, fc.nat({ max: 40 }), ([u8, u32, u64, f64, blob, text], capacity) => {
+        const bytes = new ByteWriter(capacity)
+          .u8(u8)
+          .u32(u32)
+          .u64(u64)
+          .f64(f64)
+          .bytes(blob)
+          .string(text)
+          .raw(blob)
+          .finish();
         const reader = new ByteReader(bytes);
-        expect([reader.u8(), reader.u32(), reader.u64(), reader.f64()]).toEqual([a, b, c, d]);
-        expect(reader.bytes(1000)).toEqual(e);
-        expect(reader.string(1000)).toBe(f);
-        expect(reader.raw(e.byteLength)).toEqual(e);
+        expect([reader.u8(), reader.u32(), reader.u64(), reader.f64()]).toEqual([u8, u32, u64, f64]);
+        expect(reader.bytes(1000)).toEqual(blob);
+        expect(reader.string(1000)).toBe(text);
+        expect(reader.raw(blob.byteLength)).toEqual(blob);
         reader.end();
       }),
     );

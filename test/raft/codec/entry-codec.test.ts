@@ -1,3 +1,8 @@
+/*
+ * `sealEntry` encodes a log entry, with a checksum, into the bytes that are both stored and sent. The
+ * imported `entry` is a fast-check generator of random entries.
+ */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
@@ -36,10 +41,10 @@ describe('sealEntry and decodeEntry', () => {
 
   it('detect a change to any single byte', () => {
     const intact = sampleEntry().bytes;
-    for (let at = 0; at < intact.byteLength; at += 1) {
+    for (let offset = 0; offset < intact.byteLength; offset += 1) {
       const bytes = intact.slice();
-      bytes[at] = (bytes[at] ?? 0) ^ 0x40;
-      expect(() => decodeEntry(bytes, 0), `byte ${at}`).toThrow(CodecError);
+      bytes[offset] = (bytes[offset] ?? 0) ^ 0x40;
+      expect(() => decodeEntry(bytes, 0), `byte ${offset}`).toThrow(CodecError);
     }
   });
 

@@ -1,3 +1,9 @@
+/*
+ * The wire format of Raft messages. A frame is one encoded message: a byte for its kind (12 is `timeout-now`,
+ * which has no other fields), the term as a little-endian u64, and then its fields. The imported `message` is
+ * a fast-check generator of random messages.
+ */
+
 import { crc32 } from 'node:zlib';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -7,7 +13,7 @@ import { CodecError } from '../../../src/raft/codec/bytes.ts';
 import { decodeMessage, encodeMessage, sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import { message } from './arbitraries.ts';
 
-const kinds: Readonly<Record<Message['kind'], true>> = {
+const ALL_KINDS: Readonly<Record<Message['kind'], true>> = {
   'request-vote': true,
   'request-vote-response': true,
   'pre-vote': true,
@@ -53,7 +59,7 @@ describe('encodeMessage and decodeMessage', () => {
       }),
       { numRuns: 500, seed: 1 },
     );
-    expect([...seen].sort()).toEqual(Object.keys(kinds).sort());
+    expect([...seen].sort()).toEqual(Object.keys(ALL_KINDS).sort());
   });
 
   it('copy entries out of the frame, so that a pooled socket buffer is not kept alive', () => {
@@ -146,12 +152,17 @@ describe('encodeMessage and decodeMessage', () => {
 
 /**
  * Recomputes the first entry's checksum, so that the damage reaches the validation that follows the checksum.
+ * An entry has at least 34 bytes, and starts with its length (4 bytes) and its checksum (4 bytes).
  */
 function repairFirstChecksum(frame: Uint8Array): void {
-  const start = 37;
-  if (frame.byteLength < start + 34) return;
+  const firstEntryOffset = 37;
+  if (frame.byteLength < firstEntryOffset + 34) return;
   const view = new DataView(frame.buffer, frame.byteOffset);
-  const length = Math.min(view.getUint32(start, true), frame.byteLength - start);
+  const length = Math.min(view.getUint32(firstEntryOffset, true), frame.byteLength - firstEntryOffset);
   if (length < 8) return;
-  view.setUint32(start + 4, crc32(frame.subarray(start + 8, start + length)), true);
+  view.setUint32(
+    firstEntryOffset + 4,
+    crc32(frame.subarray(firstEntryOffset + 8, firstEntryOffset + length)),
+    true,
+  );
 }

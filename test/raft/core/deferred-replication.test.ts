@@ -2,6 +2,12 @@
  * To save messages, a leader sends new entries at once only to the followers that formed its last majority.
  * The other followers get them in one batch on the next tick, or as soon as more than `putOffBytes` have
  * accumulated.
+ *
+ * `server.propose()` stands for a command that a follower's client waits for. The input `hurry` reports that
+ * a client of the given follower is waiting.
+ * A `Server` is one Raft core, n1 by default, and its methods return the resulting effects. `disk()`
+ * completes its pending writes.
+ * Builders: `accepted(leader, matchIndex)`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -50,7 +56,7 @@ function leaderWithFastest(
 }
 
 /** Proposes commands from the leader's own clients, so that no follower is waiting for them. */
-const proposeOwn = (server: Server, count = 1): readonly Effect[] =>
+const proposeLocally = (server: Server, count = 1): readonly Effect[] =>
   server.step({
     kind: 'propose',
     proposals: Array.from({ length: count }, () => command()),
@@ -60,31 +66,34 @@ const proposeOwn = (server: Server, count = 1): readonly Effect[] =>
 describe('deferred replication', () => {
   it('sends a follower outside the last majority its entries in one batch on the next tick', () => {
     const server = leaderWithFastest([n1, n2]);
-    expect(entriesSent(proposeOwn(server))).toEqual({ n2: 1 });
+    expect(entriesSent(proposeLocally(server))).toEqual({ n2: 1 });
     acknowledge(server, n1, n2);
     expect(server.core.commitIndex).toBe(server.core.log.lastIndex);
-    expect(entriesSent(proposeOwn(server))).toEqual({ n2: 1 });
+    expect(entriesSent(proposeLocally(server))).toEqual({ n2: 1 });
     expect(server.core.ticksUntilDue).toBe(1);
     expect(entriesSent(server.tick())).toEqual({ n3: 2 });
   });
 
   it('sends to all followers again after each tick, to find the currently fastest majority', () => {
     const server = leaderWithFastest([n1, n2]);
-    expect(entriesSent(proposeOwn(server))).toEqual({ n2: 1 });
+    expect(entriesSent(proposeLocally(server))).toEqual({ n2: 1 });
     expect(entriesSent(server.tick())).toEqual({ n3: 1 });
-    expect(entriesSent(proposeOwn(server))).toEqual({ n2: 1, n3: 1 });
+    expect(entriesSent(proposeLocally(server))).toEqual({ n2: 1, n3: 1 });
     acknowledge(server, n3, n1);
-    expect(entriesSent(proposeOwn(server))).toEqual({ n3: 1 });
+    expect(entriesSent(proposeLocally(server))).toEqual({ n3: 1 });
   });
 
   it('defers nothing while the leader’s disk is slower than its followers’', () => {
     const server = leaderWithFastest([n2, n3]);
-    expect(entriesSent(proposeOwn(server))).toEqual({ n2: 1, n3: 1 });
+    expect(entriesSent(proposeLocally(server))).toEqual({ n2: 1, n3: 1 });
   });
 
   it('sends at once to just enough followers for a majority of five', () => {
-    expect(entriesSent(proposeOwn(leaderWithFastest([n4, n1, n2], FIVE)), FIVE)).toEqual({ n2: 1, n4: 1 });
-    expect(entriesSent(proposeOwn(leaderWithFastest([n5, n3, n2], FIVE)), FIVE)).toEqual({
+    expect(entriesSent(proposeLocally(leaderWithFastest([n4, n1, n2], FIVE)), FIVE)).toEqual({
+      n2: 1,
+      n4: 1,
+    });
+    expect(entriesSent(proposeLocally(leaderWithFastest([n5, n3, n2], FIVE)), FIVE)).toEqual({
       n2: 1,
       n3: 1,
       n5: 1,
@@ -93,8 +102,8 @@ describe('deferred replication', () => {
 
   it('sends deferred entries before the tick once they exceed putOffBytes', () => {
     const server = leaderWithFastest([n1, n2]);
-    expect(entriesSent(proposeOwn(server, 3))).toEqual({ n2: 3 });
-    expect(entriesSent(proposeOwn(server))).toEqual({ n2: 1, n3: 4 });
+    expect(entriesSent(proposeLocally(server, 3))).toEqual({ n2: 3 });
+    expect(entriesSent(proposeLocally(server))).toEqual({ n2: 1, n3: 4 });
   });
 
   it('schedules no extra ticks for an unresponsive follower whose window is full', () => {
@@ -103,10 +112,11 @@ describe('deferred replication', () => {
       maxInflightBytes: 10 * BYTES_PER_COMMAND,
     });
     for (let n = 0; n < 20; n += 1) {
-      proposeOwn(server);
+      proposeLocally(server);
       acknowledge(server, n1, n2);
       server.tick();
     }
+    // Advance to the next heartbeat, which restarts the timer.
     while (server.core.timer.elapsedTicks > 0) expect(entriesSent(server.tick())).toEqual({});
     expect(server.core.ticksUntilDue).toBe(server.core.timer.timeoutTicks);
     const sentUpTo = server.core.peers.find(({ id }) => id === n3)!.nextIndex - 1;
@@ -114,7 +124,7 @@ describe('deferred replication', () => {
   });
 
   it('is off when putOffBytes is 0', () => {
-    expect(entriesSent(proposeOwn(leaderWithFastest([n1, n2], THREE, { putOffBytes: 0 })))).toEqual({
+    expect(entriesSent(proposeLocally(leaderWithFastest([n1, n2], THREE, { putOffBytes: 0 })))).toEqual({
       n2: 1,
       n3: 1,
     });
@@ -125,28 +135,28 @@ describe('flushing of deferred entries', () => {
   it('happens when a client of that follower is waiting', () => {
     const server = leaderWithFastest([n1, n2]);
     expect(entriesSent(server.propose())).toEqual({ n2: 1, n3: 1 });
-    proposeOwn(server);
+    proposeLocally(server);
     expect(entriesSent(server.step({ kind: 'hurry', to: n3 }))).toEqual({ n3: 1 });
   });
 
   it('happens when the follower requests a read index', () => {
     const server = leaderWithFastest([n1, n2]);
-    proposeOwn(server);
+    proposeLocally(server);
     const effects = server.receive(n3, { kind: 'read-index-request', term: server.core.term, id: 1 });
     expect(entriesSent(effects)).toEqual({ n3: 1 });
   });
 
   it('happens when leadership is transferred to the follower', () => {
     const server = leaderWithFastest([n1, n2]);
-    proposeOwn(server);
+    proposeLocally(server);
     expect(entriesSent(server.step({ kind: 'transfer', to: n3 }))).toEqual({ n3: 1 });
   });
 
   it('happens when the leader proposes its own removal, and so stops counting itself', () => {
     const server = leaderWithFastest([n1, n2]);
-    proposeOwn(server);
+    proposeLocally(server);
     expect(entriesSent(change(server, voters(n2, n3)))).toEqual({ n2: 1, n3: 2 });
-    expect(entriesSent(proposeOwn(server))).toEqual({ n2: 1, n3: 1 });
+    expect(entriesSent(proposeLocally(server))).toEqual({ n2: 1, n3: 1 });
   });
 });
 
@@ -157,6 +167,6 @@ it('a follower with waiting clients is sent the commit index before it acknowled
   const { lastIndex } = server.core.log;
   const messages = sent(server.step({ kind: 'hurry', to: n3 }), 'append-entries', n3);
   expect(messages).toMatchObject([{ prevLogIndex: lastIndex, leaderCommit: lastIndex, entries: [] }]);
-  expect(server.step({ kind: 'hurry', to: n3 }), 'it knows').toEqual([]);
+  expect(server.step({ kind: 'hurry', to: n3 }), 'the commit index is not sent twice').toEqual([]);
   expect(acknowledge(server, n3)).toEqual([]);
 });

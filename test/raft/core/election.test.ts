@@ -1,6 +1,12 @@
 /*
  * Tests tagged `script` list the inputs of server n1, its expected effects (`>`) and its expected state
  * (`=`); support/script.ts has the syntax.
+ *
+ * A script's first line is n1's role and stored state, in a cluster of three by default. `n2: …` is a message
+ * from n2, or after `>` to n2. `disk` completes pending writes. `tick 10` is one election timeout. `log=1,2`
+ * lists the terms of the entries.
+ * A `Cluster` connects several cores in memory.
+ * Builders: `logOf(...terms)`.
  */
 
 import { describe, expect, it } from 'vitest';

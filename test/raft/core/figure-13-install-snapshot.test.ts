@@ -2,6 +2,12 @@
  * Figure 13 of the Raft paper. The driver transfers and stores the chunks of a snapshot (steps 2 to 5), and
  * then passes `snapshot-received` to the core. A number in a title is the step of the receiver
  * implementation.
+ *
+ * A `Server` is one Raft core, n1 by default, and its methods return the resulting effects. `disk()`
+ * completes its pending writes.
+ * Builders: `logOf(...terms)`, `entryOf(term, index)`, `membersEntry(term, index, members)`,
+ * `snapshotOf(index, term, members, timeMs)`, `heartbeat(term, commitIndex, readSeq)`,
+ * `appendEntries(term, previous, entries, leaderCommit)`, `requestVote(term, lastEntry)`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -201,7 +207,8 @@ describe('startup from a snapshot', () => {
   });
 
   it('throws if the log does not match the snapshot', () => {
-    const start =
+    // Starts a server whose log holds entries of these terms after the index `base`.
+    const startWith =
       (snapshot: SnapshotMeta | null, base: number, ...terms: readonly number[]) =>
       () =>
         new Server({
@@ -212,11 +219,11 @@ describe('startup from a snapshot', () => {
             log: terms.map((entryTerm, offset) => entryOf(entryTerm, base + 1 + offset)),
           },
         });
-    expect(start(snapshotAt(9, 2), 3, 1, 1)).toThrow(RaftInvariantError);
-    expect(start(snapshotAt(4, 2), 3, 1, 1)).toThrow(/term 2/);
-    expect(start(snapshotAt(4, 1), 6, 1)).toThrow(/beyond the snapshot/);
-    expect(start(null, 6, 1)).toThrow(RaftInvariantError);
-    expect(start(snapshotAt(4, 1), 3, 1, 1)).not.toThrow();
+    expect(startWith(snapshotAt(9, 2), 3, 1, 1)).toThrow(RaftInvariantError);
+    expect(startWith(snapshotAt(4, 2), 3, 1, 1)).toThrow(/term 2/);
+    expect(startWith(snapshotAt(4, 1), 6, 1)).toThrow(/beyond the snapshot/);
+    expect(startWith(null, 6, 1)).toThrow(RaftInvariantError);
+    expect(startWith(snapshotAt(4, 1), 3, 1, 1)).not.toThrow();
   });
 });
 
@@ -238,11 +245,11 @@ describe('alignLogWithSnapshot, after a crash between writing the snapshot and t
   });
 
   it('discards a log that ends before the snapshot or conflicts with it', () => {
-    const after = { index: 9, term: 2 };
+    const snapshotEnd = { index: 9, term: 2 };
     expect(alignLogWithSnapshot(snapshotAt(9, 2), origin, logOf(1, 1))).toEqual({
-      base: after,
+      base: snapshotEnd,
       log: [],
-      reset: after,
+      reset: snapshotEnd,
     });
     expect(alignLogWithSnapshot(snapshotAt(2, 2), origin, logOf(1, 1, 1))).toMatchObject({
       log: [],

@@ -3,6 +3,10 @@
  * implementation. Each `script` lists the inputs of server n1, its expected effects (`>`) and its expected
  * state (`=`); support/script.ts has the syntax. `log=1,1,5` lists the terms of the entries, and `2/3` is the
  * entry of term 2 at index 3.
+ *
+ * A script's first line is n1's role and stored state, in a cluster of three by default. `n2: …` is a message
+ * from n2, or after `>` to n2. `disk` completes pending writes. `tick 10` is one election timeout.
+ * `propose 10,50` proposes commands of those sizes in bytes. An entry is written TERM/INDEX.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -235,6 +239,7 @@ describe('Figure 2, rules for candidates', () => {
   `);
 
   it('randomizes each election timeout between 1 and 2 times electionTicks (§5.2)', () => {
+    // The random extra ticks of the first three timeouts.
     const drawn = [3, 9, 0];
     const below = (bound: number): number => (bound === ELECTION_TICKS ? (drawn.shift() ?? 0) : 0);
     const server = new Server({ options: { random: { below } } });

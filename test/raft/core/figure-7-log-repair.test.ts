@@ -1,3 +1,8 @@
+/*
+ * A `Cluster` connects several cores in memory.
+ * Builders: `logOf(...terms)`.
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { NodeId } from '../../../src/raft/core/ids.ts';
 import { Cluster } from './support/cluster.ts';
@@ -61,6 +66,7 @@ describe('fast backtracking (end of §5.3)', () => {
     };
     cluster.advance(2);
     expect(cluster.terms(n2)).toEqual(cluster.terms(n1));
+    // Going back one entry at a time would take about 60 messages.
     expect(probedIndexes.length).toBeLessThanOrEqual(6);
   });
 });

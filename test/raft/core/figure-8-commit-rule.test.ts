@@ -1,3 +1,12 @@
+/*
+ * Figure 8 of the Raft paper shows that an entry from an earlier term can be overwritten although a majority
+ * has stored it. Its servers S1 to S5 are n1 to n5 here.
+ *
+ * A `Server` is one Raft core, n1 by default, and its methods return the resulting effects. `disk()`
+ * completes its pending writes. A `Cluster` connects several cores in memory.
+ * Builders: `logOf(...terms)`, `accepted(leader, matchIndex)`.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { Cluster, type Envelope } from './support/cluster.ts';
 import { BYTES_PER_COMMAND, logOf } from './support/entries.ts';
@@ -37,6 +46,7 @@ describe('Figure 8, committing entries from previous terms (§5.4.2)', () => {
     const cluster = new Cluster(FIVE, (id) => ({
       term: 3,
       log: logOf(...(id === n5 ? [1, 3] : id === n1 || id === n2 ? [1, 2] : [1])),
+      // S1 and S5 have the shortest election timeouts, and each message carries a single entry.
       options: {
         random: { below: (bound) => (id === n1 || id === n5 ? 0 : bound - 1) },
         maxAppendBytes: BYTES_PER_COMMAND - 1,

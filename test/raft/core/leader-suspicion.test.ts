@@ -2,6 +2,12 @@
  * `leader-suspected` is the driver's hint that the leader's process has died. It lets followers start an
  * election without waiting for the timeout. Tests tagged `script` list the inputs of server n1, its expected
  * effects (`>`) and its expected state (`=`); support/script.ts has the syntax.
+ *
+ * A script's first line is n1's role and stored state, in a cluster of three by default. `n2: …` is a message
+ * from n2, or after `>` to n2. `disk` completes pending writes. `tick 10` is one election timeout. An entry
+ * is written TERM/INDEX.
+ * A `Cluster` connects several cores in memory.
+ * Builders: `heartbeat(term, commitIndex, readSeq)`, `appendEntries(term, previous, entries, leaderCommit)`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -76,6 +82,7 @@ describe('suspecting the leader', () => {
   it('retries a failed pre-vote before the election timeout', () => {
     const server = follower();
     suspect(server);
+    // At least three rounds, each sent to two peers.
     expect(sent(server.tick(ELECTION_TICKS - 1), 'pre-vote').length).toBeGreaterThanOrEqual(2 * 3);
   });
 

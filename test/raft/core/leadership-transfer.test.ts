@@ -2,6 +2,10 @@
  * Tests tagged `script` list the inputs of server n1, its expected effects (`>`) and its expected state
  * (`=`); support/script.ts has the syntax. `transfer n2` names a target, and a bare `transfer` lets the
  * leader choose.
+ *
+ * A script's first line is n1's role and stored state, in a cluster of three by default. `n2: …` is a message
+ * from n2, or after `>` to n2. `disk` completes pending writes.
+ * A `Cluster` connects several cores in memory.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,3 +1,11 @@
+/*
+ * The Raft core's in-memory log. `release(upTo, keepBytes)` frees the payloads of old entries, which then
+ * exist only on disk (`isStored`). `dropUpTo` discards entries entirely, and the last one discarded is the
+ * log's base.
+ *
+ * Builders: `logOf(...terms)`, `entryOf(term, index)`.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { EntryChunks } from '../../../src/raft/core/entry-chunks.ts';
@@ -62,8 +70,17 @@ describe('Log', () => {
 
   it('finds the first and last index of a term', () => {
     const log = new Log(logOf(1, 1, 3, 3, 3, 7));
-    expect([1, 2, 3, 7, 8].map((t) => log.firstIndexFromTerm(term(t)))).toEqual([1, 3, 3, 6, 7]);
-    expect([0, 1, 2, 3, 7, 8].map((t) => log.lastIndexOfTerm(term(t)))).toEqual([null, 2, null, 5, 6, null]);
+    expect([1, 2, 3, 7, 8].map((termNumber) => log.firstIndexFromTerm(term(termNumber)))).toEqual([
+      1, 3, 3, 6, 7,
+    ]);
+    expect([0, 1, 2, 3, 7, 8].map((termNumber) => log.lastIndexOfTerm(term(termNumber)))).toEqual([
+      null,
+      2,
+      null,
+      5,
+      6,
+      null,
+    ]);
   });
 
   it('throws on index gaps and decreasing terms', () => {
@@ -144,8 +161,8 @@ describe('Log after compaction (§7)', () => {
   it('finds the first and last index of a term among the remaining entries', () => {
     const log = new Log(logOf(1, 1, 3, 3, 7));
     log.dropUpTo(logIndex(3));
-    expect([1, 3, 7, 8].map((t) => log.firstIndexFromTerm(term(t)))).toEqual([4, 4, 5, 6]);
-    expect([1, 3, 7].map((t) => log.lastIndexOfTerm(term(t)))).toEqual([null, 4, 5]);
+    expect([1, 3, 7, 8].map((termNumber) => log.firstIndexFromTerm(term(termNumber)))).toEqual([4, 4, 5, 6]);
+    expect([1, 3, 7].map((termNumber) => log.lastIndexOfTerm(term(termNumber)))).toEqual([null, 4, 5]);
     log.dropUpTo(logIndex(4));
     expect(log.lastIndexOfTerm(term(3))).toBe(4);
   });

@@ -1,6 +1,11 @@
 /*
  * A disk can lose writes that it had confirmed, as when it is restored from an old copy. The core throws
  * `DiskForgotError` when a message proves that this has happened.
+ *
+ * A `Server` is one Raft core, n1 by default, and its methods return the resulting effects.
+ * Builders: `logOf(...terms)`, `entryOf(term, index)`, `accepted(leader, matchIndex)`,
+ * `heartbeat(term, commitIndex, readSeq)`, `appendEntries(term, previous, entries, leaderCommit)`,
+ * `heartbeatResponse(leader, readSeq)`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -39,16 +44,16 @@ describe('detection of lost disk writes', () => {
 
   it('throws when the leader’s entry conflicts with one that this server had acknowledged', () => {
     const stored = { log: logOf(1, 1, 1), term: 2 };
-    const probed = new Server(stored);
-    probed.receive(n2, heartbeat(2, 3));
-    expect(diskErrorMessage(() => probed.receive(n2, appendEntries(2, { index: 3, term: 2 })))).toMatch(
+    const probedServer = new Server(stored);
+    probedServer.receive(n2, heartbeat(2, 3));
+    expect(diskErrorMessage(() => probedServer.receive(n2, appendEntries(2, { index: 3, term: 2 })))).toMatch(
       /its entry 3/,
     );
-    const sentTo = new Server(stored);
-    sentTo.receive(n2, heartbeat(2, 3));
+    const overwrittenServer = new Server(stored);
+    overwrittenServer.receive(n2, heartbeat(2, 3));
     const entries = [entryOf(2, 2), entryOf(2, 3)];
     expect(
-      diskErrorMessage(() => sentTo.receive(n2, appendEntries(2, { index: 1, term: 1 }, entries))),
+      diskErrorMessage(() => overwrittenServer.receive(n2, appendEntries(2, { index: 1, term: 1 }, entries))),
     ).toMatch(/its entry 2/);
   });
 
@@ -83,8 +88,8 @@ describe('commitIndex in a heartbeat', () => {
     const server = new Server({ log: logOf(1, 1), term: 2 });
     server.receive(n2, heartbeat(2, 2));
     expect(server.core.commitIndex).toBe(0);
-    const compared = server.receiveDurably(n2, appendEntries(2, { index: 2, term: 1 }));
-    expect(sent(compared, 'append-entries-accepted')).toMatchObject([{ matchIndex: 2 }]);
+    const effects = server.receiveDurably(n2, appendEntries(2, { index: 2, term: 1 }));
+    expect(sent(effects, 'append-entries-accepted')).toMatchObject([{ matchIndex: 2 }]);
     server.receive(n2, heartbeat(2, 2));
     expect(server.core.commitIndex).toBe(2);
   });

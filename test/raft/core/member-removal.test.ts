@@ -1,6 +1,12 @@
 /*
  * `settledLeader()` is n1 as the leader of n1 to n3, with entry 1 committed, so a membership change becomes
  * entry 2. `server.disk()` completes its pending writes.
+ *
+ * A `Server` is one Raft core, n1 by default, and its methods return the resulting effects. A `Cluster`
+ * connects several cores in memory.
+ * Builders: `entryOf(term, index)`, `membersEntry(term, index, members)`,
+ * `snapshotOf(index, term, members, timeMs)`, `accepted(leader, matchIndex)`, `requestVote(term, lastEntry)`,
+ * `preVoteGrant(nextTerm, voterTerm)`.
  */
 
 import { describe, expect, it } from 'vitest';

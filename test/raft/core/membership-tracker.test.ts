@@ -1,3 +1,13 @@
+/*
+ * `MembershipTracker` finds the membership that applies to a server, from its snapshot and its log. `others`
+ * are the members other than n1, and `fallback` is the membership that would apply after a truncation.
+ *
+ * A `Server` is one Raft core, n1 by default, and its methods return the resulting effects.
+ * Builders: `logOf(...terms)`, `entryOf(term, index)`, `membersEntry(term, index, members)`,
+ * `snapshotOf(index, term, members, timeMs)`, `heartbeat(term, commitIndex, readSeq)`,
+ * `appendEntries(term, previous, entries, leaderCommit)`.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { logIndex, NO_INDEX } from '../../../src/raft/core/ids.ts';
 import { Log } from '../../../src/raft/core/log.ts';
@@ -21,37 +31,37 @@ describe('the membership in force (dissertation §4.1)', () => {
   });
 
   it('falls back to the previous one each time its entry is truncated', () => {
-    const cut = newTracker();
-    cut.truncated(logIndex(3));
-    expect(cut.inForce.voters).toEqual([n1, n2]);
-    cut.truncated(logIndex(1));
-    expect(cut.inForce.voters).toEqual([n1]);
-    expect(cut.others).toEqual([]);
+    const tracker = newTracker();
+    tracker.truncated(logIndex(3));
+    expect(tracker.inForce.voters).toEqual([n1, n2]);
+    tracker.truncated(logIndex(1));
+    expect(tracker.inForce.voters).toEqual([n1]);
+    expect(tracker.others).toEqual([]);
   });
 
   it('is the snapshot’s after the log is reset to a snapshot', () => {
-    const reset = newTracker();
-    reset.reset(snapshotOf(9, 2, voters(n4, n5)));
-    reset.truncated(logIndex(10));
-    expect(reset.inForce).toMatchObject({ index: 9, voters: [n4, n5] });
+    const tracker = newTracker();
+    tracker.reset(snapshotOf(9, 2, voters(n4, n5)));
+    tracker.truncated(logIndex(10));
+    expect(tracker.inForce).toMatchObject({ index: 9, voters: [n4, n5] });
   });
 
   it('ignores membership entries that the snapshot covers', () => {
-    const covered = new MembershipTracker(n1, readMembership, snapshotOf(3, 1, voters(n5)), log);
-    expect(covered.inForce.index).toBe(4);
-    covered.truncated(logIndex(4));
-    expect(covered.inForce).toMatchObject({ index: 3, voters: [n5] });
+    const tracker = new MembershipTracker(n1, readMembership, snapshotOf(3, 1, voters(n5)), log);
+    expect(tracker.inForce.index).toBe(4);
+    tracker.truncated(logIndex(4));
+    expect(tracker.inForce).toMatchObject({ index: 3, voters: [n5] });
   });
 
   it('has no fallback once its entry is committed', () => {
-    const settled = newTracker();
-    settled.forgetBefore(logIndex(4));
-    expect([settled.fallback, settled.inForce.index]).toEqual([null, 4]);
+    const tracker = newTracker();
+    tracker.forgetBefore(logIndex(4));
+    expect([tracker.fallback, tracker.inForce.index]).toEqual([null, 4]);
   });
 
   it('is empty without a snapshot or a membership entry', () => {
-    const empty = new MembershipTracker(n1, readMembership, null, new Log([]));
-    expect([empty.inForce.index, empty.inForce.members]).toEqual([NO_INDEX, []]);
+    const tracker = new MembershipTracker(n1, readMembership, null, new Log([]));
+    expect([tracker.inForce.index, tracker.inForce.members]).toEqual([NO_INDEX, []]);
   });
 
   it('changes on a follower as soon as its entry is appended or truncated', () => {

@@ -2,6 +2,9 @@
  * A schedule is a list of random numbers, each of which picks the next event in a simulated cluster, such as
  * a delivery, crash, snapshot or membership change. Raft's safety properties are checked throughout, and
  * `heal` checks that the cluster recovers.
+ *
+ * The signature is `RandomSchedule(voters, joiners, diskLosses)`. By default only as many disks lose their
+ * data as the cluster can survive; 'none' and 'any' change that.
  */
 
 import fc from 'fast-check';
@@ -26,9 +29,9 @@ describe('random schedules with compaction, membership changes and lost disks', 
     ['five voters', FIVE, []],
   ] as const)('stay safe and recover after healing, with %s', (_, initialVoters, joiners) => {
     const seen = { elections: 0, commits: 0, installed: 0, changed: 0 };
-    const check = (list: readonly number[]): void => {
+    const check = (eventChoices: readonly number[]): void => {
       const schedule = new RandomSchedule(initialVoters, joiners);
-      schedule.play(list);
+      schedule.play(eventChoices);
       schedule.heal();
       const { safety } = schedule;
       seen.elections += safety.leaderCount;
@@ -43,9 +46,9 @@ describe('random schedules with compaction, membership changes and lost disks', 
 
   it('stay safe when five voters shrink to one and regrow, and removed members are re-added', () => {
     const seen = { regrown: 0, readded: 0 };
-    const check = (list: readonly number[]): void => {
+    const check = (eventChoices: readonly number[]): void => {
       const schedule = new RandomSchedule(FIVE, [], 'none');
-      schedule.play(list);
+      schedule.play(eventChoices);
       schedule.heal();
       const { sizes, readded } = schedule.resized;
       if (sizes.includes(1) && Math.max(...sizes.slice(sizes.indexOf(1))) >= 3) seen.regrown += 1;
@@ -69,9 +72,9 @@ describe('random schedules with compaction, membership changes and lost disks', 
   it('stay safe, though possibly unavailable, when too many disks lose their data', () => {
     // So many disks are lost that only one schedule in twelve commits anything.
     const seen = { commits: 0 };
-    const check = (list: readonly number[]): void => {
+    const check = (eventChoices: readonly number[]): void => {
       const schedule = new RandomSchedule([n1, n2, n3], [n4, n5], 'any');
-      schedule.play(list);
+      schedule.play(eventChoices);
       schedule.cluster.advance(200);
       schedule.safety.check();
       seen.commits += schedule.safety.committedCount;

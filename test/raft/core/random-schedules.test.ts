@@ -14,6 +14,7 @@ const RUNS = randomRuns(60);
 /** One event of the basic kinds: no compaction, membership change or lost disk. */
 const choice = fc
   .tuple(fc.nat(1_000), fc.nat(BASIC_EVENT_KINDS - 1))
+  // One number encodes both the kind of event and its argument.
   .map(([argument, kind]) => argument * EVENT_KINDS + kind);
 const choices = fc.array(fc.noBias(choice), { minLength: 300, maxLength: 1500, size: 'max' });
 
@@ -24,9 +25,9 @@ describe('random schedules with lost, duplicated and reordered messages, crashes
   ] as const)('stay safe and recover after healing, with %s nodes', (_, ids) => {
     let elections = 0;
     let commits = 0;
-    const check = (list: readonly number[]): void => {
+    const check = (eventChoices: readonly number[]): void => {
       const schedule = new RandomSchedule(ids, []);
-      schedule.play(list);
+      schedule.play(eventChoices);
       elections += schedule.safety.leaderCount;
       commits += schedule.safety.committedCount;
       schedule.heal();

@@ -2,6 +2,11 @@
  * Log replication (§5.3). The leader keeps each follower in a progress state: probe, optimistic or replicate.
  * Tests tagged `script` list the inputs of server n1, its expected effects (`>`) and its expected state
  * (`=`); support/script.ts has the syntax. `2/3` is the entry of term 2 at index 3.
+ *
+ * A script's first line is n1's role and stored state, in a cluster of three by default. `n2: …` is a message
+ * from n2, or after `>` to n2. `disk` completes pending writes. `propose 10,50` proposes commands of those
+ * sizes in bytes. `log=1,2` lists the terms of the entries.
+ * A `Cluster` connects several cores in memory.
  */
 
 import { describe, expect, it } from 'vitest';

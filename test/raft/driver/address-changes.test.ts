@@ -1,6 +1,9 @@
 /*
  * A node may have one peer address in the log and another in the configuration. `places` lists the addresses
  * to try.
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -14,7 +17,7 @@ const movedAddresses = (id: TestNode['id']) => ({
 });
 const addressesInLog = ({ node }: TestNode): readonly string[] =>
   node.snapshot().members.map(({ peer }) => peer);
-const dialsOf = ({ dials }: TestNode, id: string) => dials.find((peer) => peer.id === id);
+const dialTargetOf = ({ dials }: TestNode, id: string) => dials.find((peer) => peer.id === id);
 
 describe('changing node addresses', () => {
   it('dials old and new addresses if all nodes move at once, and records the new ones', () => {
@@ -22,7 +25,11 @@ describe('changing node addresses', () => {
     for (const node of cluster.nodes) cluster.kill(node);
     for (const node of cluster.nodes) node.nodes = cluster.nodes.map(({ id }) => movedAddresses(id));
     cluster.start(cluster.at(0));
-    expect(dialsOf(cluster.at(0), 'n2')).toEqual({ id: 'n2', address: 'n2:1', places: ['n2.new:1', 'n2:1'] });
+    expect(dialTargetOf(cluster.at(0), 'n2')).toEqual({
+      id: 'n2',
+      address: 'n2:1',
+      places: ['n2.new:1', 'n2:1'],
+    });
     cluster.start(cluster.at(1));
     cluster.start(cluster.at(2));
     const newAddresses = ['n1.new:1', 'n2.new:1', 'n3.new:1'];
@@ -43,7 +50,7 @@ describe('changing node addresses', () => {
     expect(
       cluster.runTicks(500, () => cluster.nodes.every((node) => addressesInLog(node)[2] === 'n3.new:1')),
     ).toBe(true);
-    expect(dialsOf(cluster.at(0), 'n3')?.places).toEqual(['n3.new:1', 'n3:1']);
+    expect(dialTargetOf(cluster.at(0), 'n3')?.places).toEqual(['n3.new:1', 'n3:1']);
     expect(addressesInLog(third).slice(0, 2)).toEqual(['n1:1', 'n2:1']);
   });
 

@@ -1,3 +1,14 @@
+/*
+ * Applying committed entries to a slow state machine. One entry holds a batch of commands. With
+ * `splitsEntries`, a node may apply an entry over several turns of the event loop. `derive` is the step of a
+ * snapshot restore that rebuilds derived data.
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. `machine.bodies` are
+ * the commands that a node has applied. A turn is one uninterrupted piece of a node's work on the event loop.
+ * `safeReads` are the confirmed reads.
+ */
+
 import { describe, expect, it, vi } from 'vitest';
 import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
@@ -53,10 +64,10 @@ describe('snapshots with a slow state machine', () => {
       cluster.submit(leader, 'x');
       cluster.runTicks(1);
     }
-    const taken = leader.events.flatMap((it) =>
-      it.kind === 'snapshot-taken' ? it.index - appliedIndex : [],
+    const snapshotIndexes = leader.events.flatMap((event) =>
+      event.kind === 'snapshot-taken' ? event.index - appliedIndex : [],
     );
-    expect(taken).toEqual([100, 200]);
+    expect(snapshotIndexes).toEqual([100, 200]);
   });
 
   it('delays the one after a slow start until the node has served for a while', () => {
@@ -67,17 +78,17 @@ describe('snapshots with a slow state machine', () => {
     }
     const [node, all] = [cluster.at(0), cluster.running];
     const logEnd = node.node.snapshot().appliedIndex;
-    for (const it of all) cluster.kill(it);
-    for (const it of all) cluster.start(it);
+    for (const member of all) cluster.kill(member);
+    for (const member of all) cluster.start(member);
     slowDown(cluster, node);
-    const taken = (): readonly number[] =>
-      node.events.flatMap((it) => (it.kind === 'snapshot-taken' ? it.index : []));
+    const snapshotIndexes = (): readonly number[] =>
+      node.events.flatMap((event) => (event.kind === 'snapshot-taken' ? event.index : []));
     expect(cluster.runTicks(1_000, () => node.node.snapshot().appliedIndex >= logEnd + 2)).toBe(true);
     cluster.runTicks(snapshots.stallTicks / 2);
-    expect(taken()).toEqual([]);
-    expect(cluster.runTicks(1_000, () => taken().length > 0)).toBe(true);
+    expect(snapshotIndexes()).toEqual([]);
+    expect(cluster.runTicks(1_000, () => snapshotIndexes().length > 0)).toBe(true);
     // The two extra entries are the new leader's no-op and the record of this node's restart.
-    expect(taken()[0]).toBeGreaterThanOrEqual(logEnd + 2);
+    expect(snapshotIndexes()[0]).toBeGreaterThanOrEqual(logEnd + 2);
   });
 
   it('spreads a slow `derive` over several event loop turns when loading one', () => {
@@ -87,22 +98,23 @@ describe('snapshots with a slow state machine', () => {
     leader.node.administer({ kind: 'take-snapshot' }, () => undefined);
     cluster.runTicks(1);
     const turn = vi.spyOn(cluster, 'turn');
-    const stepsIn: number[] = [];
+    const turnOfEachStep: number[] = [];
     const beginRestore = Reflect.get(RecordingMachine.prototype, 'beginRestore');
     const restores = vi.spyOn(RecordingMachine.prototype, 'beginRestore').mockImplementation(function (
       this: RecordingMachine,
     ) {
       const derive = (): 'more' | 'done' => {
         cluster.advanceClock(COMMAND_MS);
-        return stepsIn.push(turn.mock.calls.length) < 30 ? 'more' : 'done';
+        return turnOfEachStep.push(turn.mock.calls.length) < 30 ? 'more' : 'done';
       };
       return { ...beginRestore.call(this), derive };
     });
     cluster.restart(leader);
     restores.mockRestore();
     expect(cluster.runTicks(200, () => cluster.isInSync)).toBe(true);
-    expect(stepsIn).toHaveLength(30);
-    expect(new Set(stepsIn).size).toBe(10);
+    expect(turnOfEachStep).toHaveLength(30);
+    // Each turn has time for three steps.
+    expect(new Set(turnOfEachStep).size).toBe(10);
   });
 });
 
@@ -110,14 +122,20 @@ describe('CommandCopies', () => {
   it('keeps copies intact when the source is overwritten and more copies are made', () => {
     const copies = new CommandCopies();
     const lengths = [0, 1, 4_096, 4_097, 70_000, ...Array<number>(40).fill(4_000)];
-    const payloads = lengths.map((length, at) => {
-      const payload = Buffer.alloc(length, at + 1);
-      const entry = sealEntry(term(1), logIndex(at + 1), { kind: 'commands', clusterTimeMs: 0, payload });
+    const payloads = lengths.map((length, position) => {
+      const payload = Buffer.alloc(length, position + 1);
+      const entry = sealEntry(term(1), logIndex(position + 1), {
+        kind: 'commands',
+        clusterTimeMs: 0,
+        payload,
+      });
       const copy = copies.copy({ ...entry, payload });
       payload.fill(0);
       return Buffer.from(copy.payload.buffer, copy.payload.byteOffset, copy.payload.length);
     });
-    expect(payloads.filter((it, at) => !it.equals(Buffer.alloc(lengths[at]!, at + 1)))).toEqual([]);
+    expect(
+      payloads.filter((copy, position) => !copy.equals(Buffer.alloc(lengths[position]!, position + 1))),
+    ).toEqual([]);
   });
 });
 

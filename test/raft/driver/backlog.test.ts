@@ -1,6 +1,11 @@
 /*
  * A node that applies more slowly than the cluster commits has a backlog of unapplied entries. It drops them
  * from memory, and reads them back from disk later.
+ *
+ * `waitingLogBytes` limits the unapplied entries in memory. A read of the log that returns null has failed,
+ * with 'for-now' only temporarily.
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot.
  */
 
 import { expect, it } from 'vitest';
@@ -38,10 +43,10 @@ function slowDown(cluster: MemoryCluster, slow: TestNode): () => void {
     mayTurn = true;
     tick();
   };
-  cluster.turn = (one) => {
-    if (one === slow && !mayTurn) return false;
-    if (one === slow) mayTurn = false;
-    return turn(one);
+  cluster.turn = (member) => {
+    if (member === slow && !mayTurn) return false;
+    if (member === slow) mayTurn = false;
+    return turn(member);
   };
   return () => {
     machine.apply = apply;
@@ -67,7 +72,7 @@ const backlogLength = ({ node }: TestNode): number => node.core!.commitIndex - n
 
 it('a slow follower keeps little of its backlog in memory, and does not delay commits', () => {
   const cluster = startMemoryCluster(3, { settings });
-  const slow = cluster.nodes.find((one) => one !== cluster.leader)!;
+  const slow = cluster.nodes.find((member) => member !== cluster.leader)!;
   const restoreSpeed = slowDown(cluster, slow);
   const peakBytes = commitLoad(cluster, slow);
   expect(backlogLength(slow)).toBeGreaterThan(COMMANDS);
@@ -79,7 +84,7 @@ it('a slow follower keeps little of its backlog in memory, and does not delay co
 
 it('a backlog longer than the read-ahead is applied in order, reading each entry once', () => {
   const cluster = startMemoryCluster(3, { settings });
-  const slow = cluster.nodes.find((one) => one !== cluster.leader)!;
+  const slow = cluster.nodes.find((member) => member !== cluster.leader)!;
   const restoreSpeed = slowDown(cluster, slow);
   const read = slow.log.readEntries.bind(slow.log);
   const indexes: number[] = [];
@@ -93,43 +98,44 @@ it('a backlog longer than the read-ahead is applied in order, reading each entry
   }
   restoreSpeed();
   expect(cluster.runTicks(500, () => cluster.isInSync)).toBe(true);
+  // Enough entries were read back from disk to need more than one read-ahead.
   expect(indexes.length).toBeGreaterThan(2_048);
   expect(new Set(indexes).size).toBe(indexes.length);
 });
 
 it('a node with a long backlog can lead and accept commands before it has caught up', () => {
   const cluster = startMemoryCluster(3, { settings });
-  const slow = cluster.nodes.find((one) => one !== cluster.leader)!;
+  const slow = cluster.nodes.find((member) => member !== cluster.leader)!;
   const restoreSpeed = slowDown(cluster, slow);
   commitLoad(cluster, slow);
-  const other = cluster.nodes.find((one) => one !== slow && one !== cluster.leader)!;
+  const other = cluster.nodes.find((member) => member !== slow && member !== cluster.leader)!;
   cluster.leader!.node.transfer(slow.id);
   expect(cluster.runTicks(50, () => cluster.leader === slow)).toBe(true);
   const id = cluster.submit(other, COMMAND);
   expect(cluster.runTicks(TEST_SETTINGS.electionTicks, () => other.machine.results.has(id))).toBe(true);
   expect(backlogLength(slow)).toBeGreaterThan(COMMANDS);
-  expect(other.node.leader(), 'it was not answered by the next leader').toBe(slow.id);
+  expect(other.node.leader(), 'the slow node still leads').toBe(slow.id);
   restoreSpeed();
   expect(cluster.runTicks(500, () => cluster.isInSync)).toBe(true);
 });
 
 it('a backlog is applied after temporary read failures', () => {
   const cluster = startMemoryCluster(3, { settings });
-  const slow = cluster.nodes.find((one) => one !== cluster.leader)!;
+  const slow = cluster.nodes.find((member) => member !== cluster.leader)!;
   const restoreSpeed = slowDown(cluster, slow);
   const read = slow.log.readEntries.bind(slow.log);
-  let refusals = 10;
+  let failuresLeft = 10;
   slow.log.readEntries = (wanted, done) =>
-    refusals > 0 ? done(((refusals -= 1), null), 'for-now') : read(wanted, done);
+    failuresLeft > 0 ? done(((failuresLeft -= 1), null), 'for-now') : read(wanted, done);
   commitLoad(cluster, slow);
   restoreSpeed();
   expect(cluster.runTicks(500, () => cluster.isInSync)).toBe(true);
-  expect(refusals).toBe(0);
+  expect(failuresLeft).toBe(0);
 });
 
 it('a node stops with a DiskError if its backlog is unreadable', () => {
   const cluster = startMemoryCluster(3, { settings });
-  const slow = cluster.nodes.find((one) => one !== cluster.leader)!;
+  const slow = cluster.nodes.find((member) => member !== cluster.leader)!;
   slowDown(cluster, slow);
   slow.log.readEntries = (_, done) => done(null);
   expect(() => commitLoad(cluster, slow)).toThrow(DiskError);
@@ -138,22 +144,25 @@ it('a node stops with a DiskError if its backlog is unreadable', () => {
 it('a new leader transfers leadership if its backlog left memory during a snapshot load', () => {
   const cluster = startMemoryCluster(3, { settings });
   const leader = cluster.leader!;
-  const [slow, other] = cluster.nodes.filter((one) => one !== leader) as [TestNode, TestNode];
+  const [slow, other] = cluster.nodes.filter((member) => member !== leader) as [TestNode, TestNode];
   cluster.submit(leader, COMMAND);
   cluster.runTicks(5);
   slow.node.administer({ kind: 'take-snapshot' }, () => undefined);
   cluster.runTicks(5);
   const read = slow.snapshots.read.bind(slow.snapshots);
-  const held: (() => void)[] = [];
+  const heldReads: (() => void)[] = [];
   slow.snapshots.read = (stored) => {
     const reader = read(stored);
-    return { next: (done) => void held.push(() => reader.next(done)), close: () => reader.close() };
+    return { next: (done) => void heldReads.push(() => reader.next(done)), close: () => reader.close() };
   };
   cluster.restart(slow);
   commitLoad(cluster, slow);
   expect(slow.node.core!.bytesInMemory).toBeLessThan(settings.waitingLogBytes!);
   const restoreSpeed = slowDown(cluster, slow);
-  expect(cluster.runTicks(50, () => (held.shift()?.(), slow.node.snapshot().appliedIndex > 0))).toBe(true);
+  // Each tick lets one held read of the snapshot proceed.
+  expect(cluster.runTicks(50, () => (heldReads.shift()?.(), slow.node.snapshot().appliedIndex > 0))).toBe(
+    true,
+  );
   leader.node.transfer(slow.id);
   expect(cluster.runTicks(50, () => cluster.leader === slow)).toBe(true);
   const id = cluster.submit(other, COMMAND);
@@ -166,7 +175,7 @@ it('a new leader transfers leadership if its backlog left memory during a snapsh
 
 it('a slow leader snapshots past an unreadable entry only after it has applied that entry', () => {
   const cluster = startMemoryCluster(3, { settings });
-  const [slow, stopped] = cluster.nodes.filter((one) => one !== cluster.leader) as [TestNode, TestNode];
+  const [slow, stopped] = cluster.nodes.filter((member) => member !== cluster.leader) as [TestNode, TestNode];
   const restoreSpeed = slowDown(cluster, slow);
   commitLoad(cluster, slow);
   cluster.kill(stopped);

@@ -1,6 +1,9 @@
 /*
- * `next(commands, bytes)` decides what to do with the commands that wait: send them ('go'), hold them until
- * the batch in flight is applied ('gather'), or hold them for one more input ('next-input').
+ * `BatchPacing` decides when a node sends its waiting commands to the leader. Commands are numbered from 1.
+ * - `next(waitingCommands, waitingBytes)` returns 'go' (send them), 'gather' (hold them until the batch in
+ *   flight is applied) or 'next-input' (hold them until the node has handled one more event).
+ * - `sent(lastSeq, commands)` records a sent batch.
+ * - `applied(seq, waitingCommands)` records that command `seq` was applied while others wait.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -70,6 +73,6 @@ describe('BatchPacing', () => {
     pacing.sent(3, 3);
     pacing.sent(5, 2);
     pacing.resendAfter(3);
-    expect(pacing.next(1, 10), 'the first is still on its way').toBe('gather');
+    expect(pacing.next(1, 10), 'the first batch is still in flight').toBe('gather');
   });
 });

@@ -21,6 +21,7 @@ import { addressesOf } from './support/memory-cluster.ts';
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
 const nodes = [n2, n1, n3];
 const folderOf = (id: NodeId): string => `folder-of-${id}`;
+/** A peer's greeting to n1. A peer without a cluster ID is "empty": it has no cluster data yet. */
 const greeting = (from: NodeId, clusterId: string | null = null, folderId = folderOf(from)): Greeting => ({
   versions: { lowest: 1, highest: 1 },
   reads: { lowest: 1, highest: 1 },
@@ -32,15 +33,17 @@ const greeting = (from: NodeId, clusterId: string | null = null, folderId = fold
   clusterId,
 });
 const noRefusals: ReadonlyMap<NodeId, string> = new Map();
-const self = (id: NodeId, configured: readonly NodeId[] = nodes) => ({
+/** What a node knows about itself. `forgotCluster` means that its folder once held a cluster's data. */
+const ownState = (id: NodeId, configured: readonly NodeId[] = nodes) => ({
   id,
   folderId: folderOf(id),
   nodes: configured.map(addressesOf),
   joining: false,
   forgotCluster: false,
 });
-const greetings = (...all: Greeting[]): Map<NodeId, Greeting> => new Map(all.map((one) => [one.from, one]));
-const members = {
+const greetings = (...all: Greeting[]): Map<NodeId, Greeting> =>
+  new Map(all.map((peer) => [peer.from, peer]));
+const initialMembership = {
   clusterId: 'c1',
   members: nodes.toSorted().map((id) => initialMember(addressesOf(id), folderOf(id))),
   genesis: new Uint8Array(),
@@ -48,23 +51,23 @@ const members = {
 
 describe('cluster bootstrap', () => {
   it('waits for every configured node, and names the missing ones', () => {
-    const decision = decideBootstrap(self(n1), greetings(greeting(n3)), noRefusals);
+    const decision = decideBootstrap(ownState(n1), greetings(greeting(n3)), noRefusals);
     expect(decision).toEqual({ kind: 'wait', for: 'n2 (a first start needs all nodes: n2, n1, n3)' });
   });
 
   it('is done by the first node by name, once all nodes are present and empty', () => {
-    expect(decideBootstrap(self(n1), greetings(greeting(n2), greeting(n3)), noRefusals)).toEqual({
+    expect(decideBootstrap(ownState(n1), greetings(greeting(n2), greeting(n3)), noRefusals)).toEqual({
       kind: 'found',
-      members: members.members,
+      members: initialMembership.members,
     });
-    expect(decideBootstrap(self(n2), greetings(greeting(n1), greeting(n3)), noRefusals)).toEqual({
+    expect(decideBootstrap(ownState(n2), greetings(greeting(n1), greeting(n3)), noRefusals)).toEqual({
       kind: 'wait',
       for: 'n1 to start the cluster',
     });
   });
 
   it('is not repeated when two of three data folders were wiped', () => {
-    const decision = decideBootstrap(self(n1), greetings(greeting(n2), greeting(n3, 'c1')), noRefusals);
+    const decision = decideBootstrap(ownState(n1), greetings(greeting(n2), greeting(n3, 'c1')), noRefusals);
     expect(decision.kind).toBe('wait');
     expect(decision.kind === 'wait' && decision.for).toBe(
       'n3, part of a cluster, to elect a leader that admits this node',
@@ -73,45 +76,47 @@ describe('cluster bootstrap', () => {
 
   it('reports which peer refused this node, and why', () => {
     const refusals = new Map([[n2, 'n1 came with an empty data folder']]);
-    expect(decideBootstrap(self(n1), new Map(), refusals)).toEqual({
+    expect(decideBootstrap(ownState(n1), new Map(), refusals)).toEqual({
       kind: 'wait',
       for: 'n2 to admit this node, which was refused: n1 came with an empty data folder',
     });
   });
 
   it('starts at once for a single node', () => {
-    expect(decideBootstrap(self(n1, [n1]), new Map(), noRefusals)).toEqual({
+    expect(decideBootstrap(ownState(n1, [n1]), new Map(), noRefusals)).toEqual({
       kind: 'found',
       members: [initialMember(addressesOf(n1), folderOf(n1))],
     });
   });
 
   it('is not done by a node that is to join an existing cluster', () => {
-    const joining = { ...self(n1), joining: true };
+    const joining = { ...ownState(n1), joining: true };
     const decision = decideBootstrap(joining, greetings(greeting(n2), greeting(n3)), noRefusals);
     expect(decision).toEqual({ kind: 'wait', for: 'the cluster to admit it' });
   });
 
   it('is neither done nor permitted by a node whose cluster data was set aside', () => {
-    const forgetful = { ...self(n1), forgotCluster: true };
+    const forgetful = { ...ownState(n1), forgotCluster: true };
     const decision = decideBootstrap(forgetful, greetings(greeting(n2), greeting(n3)), noRefusals);
     expect(decision.kind === 'wait' && decision.for).toMatch(
       /^its cluster to admit it: the data folder of n1 held data of a cluster, which was set aside/,
     );
     const refusal = admitToBootstrap(forgetful, greeting(n2));
     expect(refusal.kind === 'refused' && refusal.why).toContain('the data folder of n1 held data');
-    expect(admitToBootstrap(forgetful, greeting(n2, 'c1')).kind, 'a living one').toBe('admitted');
+    expect(admitToBootstrap(forgetful, greeting(n2, 'c1')).kind, 'a peer of a running cluster').toBe(
+      'admitted',
+    );
   });
 
   it('counts a node as an initial member only with its original data folder', () => {
-    expect(isInitialMember(self(n1), members)).toBe(true);
-    expect(isInitialMember({ ...self(n1), folderId: 'emptied' }, members)).toBe(false);
+    expect(isInitialMember(ownState(n1), initialMembership)).toBe(true);
+    expect(isInitialMember({ ...ownState(n1), folderId: 'emptied' }, initialMembership)).toBe(false);
   });
 });
 
 describe('admitToCluster', () => {
-  const admissionFor = (one: Greeting): string => {
-    const admission = admitToCluster('c1', members.members, one);
+  const admissionFor = (peer: Greeting): string => {
+    const admission = admitToCluster('c1', initialMembership.members, peer);
     return admission.kind === 'refused' ? admission.why : 'admitted';
   };
 
@@ -134,8 +139,8 @@ describe('admitToCluster', () => {
 
 describe('a node without a cluster yet', () => {
   const discoverWithFolder = (folderId: string): DiscoveredCluster => {
-    const report = { commitIndex: 40, members: encodeMembers(members) };
-    return discoverCluster({ ...self(n1), folderId }, encodeFrame({ kind: 'cluster', report }));
+    const report = { commitIndex: 40, members: encodeMembers(initialMembership) };
+    return discoverCluster({ ...ownState(n1), folderId }, encodeFrame({ kind: 'cluster', report }));
   };
 
   it('learns from a running cluster that it is a member, with any data folder', () => {
@@ -144,8 +149,8 @@ describe('a node without a cluster yet', () => {
   });
 
   it('admits configured nodes and members of any cluster, but no other empty node', () => {
-    expect(admitToBootstrap(self(n1), greeting(n2)).kind).toBe('admitted');
-    expect(admitToBootstrap(self(n1), greeting(nodeId('n9'), 'c1')).kind).toBe('admitted');
-    expect(admitToBootstrap(self(n1), greeting(nodeId('n9'))).kind).toBe('refused');
+    expect(admitToBootstrap(ownState(n1), greeting(n2)).kind).toBe('admitted');
+    expect(admitToBootstrap(ownState(n1), greeting(nodeId('n9'), 'c1')).kind).toBe('admitted');
+    expect(admitToBootstrap(ownState(n1), greeting(nodeId('n9'))).kind).toBe('refused');
   });
 });

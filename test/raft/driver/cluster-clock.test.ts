@@ -1,10 +1,17 @@
-/* Cluster time is the monotonic clock with which the leader stamps log entries. */
+/*
+ * Cluster time is the monotonic clock with which the leader stamps log entries. `observe(stampMs, localMs)`
+ * shows a node's `ClusterClock` an entry's timestamp, and `stamp(localMs)` returns the timestamp for a new
+ * entry.
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { ClusterClock } from '../../../src/raft/driver/leader-intake.ts';
 import { MemoryCluster, type TestNode } from './support/memory-cluster.ts';
 
-const SILENCE_TICKS = 2_000;
+const IDLE_TICKS = 2_000;
 
 const lastStamp = ({ node }: TestNode): number => node.core!.log.lastClusterTimeMs;
 
@@ -14,18 +21,20 @@ describe('cluster time', () => {
     const cluster = new MemoryCluster(3, { clockStepMs: 1 });
     cluster.connectAll();
     expect(cluster.runTicks(400, () => cluster.leader !== undefined)).toBe(true);
-    const before = cluster.leader!;
-    const firstId = cluster.submit(before, 'before');
-    expect(cluster.runTicks(200, () => before.machine.results.has(firstId))).toBe(true);
-    const from = lastStamp(before);
-    cluster.runTicks(SILENCE_TICKS);
-    expect(lastStamp(before)).toBe(from);
-    before.node.transfer(null);
-    expect(cluster.runTicks(400, () => cluster.leader !== undefined && cluster.leader !== before)).toBe(true);
-    const after = cluster.leader!;
-    const secondId = cluster.submit(after, 'after');
-    expect(cluster.runTicks(200, () => after.machine.results.has(secondId))).toBe(true);
-    expect(lastStamp(after) - from).toBeGreaterThanOrEqual(SILENCE_TICKS);
+    const oldLeader = cluster.leader!;
+    const firstId = cluster.submit(oldLeader, 'before');
+    expect(cluster.runTicks(200, () => oldLeader.machine.results.has(firstId))).toBe(true);
+    const firstStamp = lastStamp(oldLeader);
+    cluster.runTicks(IDLE_TICKS);
+    expect(lastStamp(oldLeader)).toBe(firstStamp);
+    oldLeader.node.transfer(null);
+    expect(cluster.runTicks(400, () => cluster.leader !== undefined && cluster.leader !== oldLeader)).toBe(
+      true,
+    );
+    const newLeader = cluster.leader!;
+    const secondId = cluster.submit(newLeader, 'after');
+    expect(cluster.runTicks(200, () => newLeader.machine.results.has(secondId))).toBe(true);
+    expect(lastStamp(newLeader) - firstStamp).toBeGreaterThanOrEqual(IDLE_TICKS);
   });
 
   it('continues from the newest observed timestamp, and never goes backwards', () => {

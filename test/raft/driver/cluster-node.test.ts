@@ -1,4 +1,14 @@
-/* A turn is one uninterrupted piece of a node's work on the event loop. */
+/*
+ * `ClusterNode` is the driver that connects the Raft core to the network, the disk and the state machine. A
+ * `room` frame reports whether a peer has free disk space; here it only serves as an input whose handling is
+ * easy to observe.
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `incarnation`
+ * numbers its current run, and is null until it accepts commands. `machine.bodies` are the commands that a
+ * node has applied. A turn is one uninterrupted piece of a node's work on the event loop. `safeReads` are the
+ * confirmed reads.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
@@ -11,22 +21,24 @@ const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
 
 describe('ClusterNode input queue', () => {
   it('yields after four milliseconds, and resumes in order in the next turn', () => {
+    // Each clock read takes 3 ms, so a turn has time for two inputs.
     const cluster = startMemoryCluster(3, { clockStepMs: 3 });
-    const one = cluster.at(0);
+    const member = cluster.at(0);
     cluster.settle();
-    const diskReports = () => one.events.flatMap((event) => (event.kind === 'disk-room' ? [event.room] : []));
+    const diskReports = () =>
+      member.events.flatMap((event) => (event.kind === 'disk-room' ? [event.room] : []));
     const reportDisk = (room: 'short' | 'enough') =>
-      cluster.receive(one, n2, encodeFrame({ kind: 'room', room }));
+      cluster.receive(member, n2, encodeFrame({ kind: 'room', room }));
     for (let n = 0; n < 3; n += 1) {
       reportDisk('short');
       reportDisk('enough');
     }
-    expect(cluster.turn(one), 'another turn is asked for').toBe(true);
+    expect(cluster.turn(member), 'another turn is scheduled').toBe(true);
     expect(diskReports()).toEqual(['short', 'enough']);
     reportDisk('short');
     while (diskReports().length < 7) {
       const before = diskReports().length;
-      cluster.turn(one);
+      cluster.turn(member);
       expect(diskReports().length - before).toBeGreaterThan(0);
       expect(diskReports().length - before).toBeLessThanOrEqual(2);
     }
@@ -39,17 +51,18 @@ describe('ClusterNode applying a long log', () => {
     const cluster = startMemoryCluster(1, {
       settings: { ...TEST_SETTINGS, maxUncommittedBytes: 64 << 20 },
     });
-    const one = cluster.at(0);
+    const member = cluster.at(0);
     cluster.autoCompleteDisks = false;
-    for (let n = 0; n < 64; n += 1) one.node.submit(new Uint8Array(60 * 1024));
+    for (let n = 0; n < 64; n += 1) member.node.submit(new Uint8Array(60 * 1024));
     cluster.settle();
-    cluster.completeDisk(one);
-    const before = one.machine.bodies.length;
+    cluster.completeDisk(member);
+    const before = member.machine.bodies.length;
     // The last few commands still wait for their batch to fill.
-    while (one.machine.bodies.length < before + 60) {
-      const appliedSoFar = one.machine.bodies.length;
-      expect(cluster.turn(one), 'another turn is asked for while something is left to apply').toBe(true);
-      expect(one.machine.bodies.length - appliedSoFar).toBeLessThanOrEqual(4);
+    while (member.machine.bodies.length < before + 60) {
+      const appliedSoFar = member.machine.bodies.length;
+      expect(cluster.turn(member), 'another turn is scheduled while entries remain').toBe(true);
+      // Four commands of 60 KiB fit into 256 KiB.
+      expect(member.machine.bodies.length - appliedSoFar).toBeLessThanOrEqual(4);
     }
   });
 });
@@ -68,7 +81,7 @@ describe('ClusterNode validation of frames from peers', () => {
   it.each(Object.entries(badBatches))('rejects a batch that %s', (_what, corrupt) => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
-    const other = cluster.nodes.find((one) => one !== leader)!;
+    const other = cluster.nodes.find((member) => member !== leader)!;
     const incarnation = other.node.snapshot().incarnation!;
     const batch = batchOf(other.id, incarnation, 1, [Uint8Array.of(1), Uint8Array.of(2)]);
     const payload = corrupt(batch.payload, batch.bodyOffset);
@@ -82,12 +95,12 @@ describe('ClusterNode validation of frames from peers', () => {
   it('rejects a batch or an incarnation change sent in the name of another node', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
-    const [one, other] = cluster.nodes.filter((node) => node !== leader);
-    const incarnation = one!.node.snapshot().incarnation!;
+    const [member, other] = cluster.nodes.filter((node) => node !== leader);
+    const incarnation = member!.node.snapshot().incarnation!;
     const lastIndex = leader.node.core!.log.lastIndex;
-    const batch = batchOf(one!.id, incarnation, 1, [Uint8Array.of(1)]);
+    const batch = batchOf(member!.id, incarnation, 1, [Uint8Array.of(1)]);
     cluster.receive(leader, other!.id, encodeFrame({ kind: 'commands', batch }));
-    const payload = { node: one!.id, replaces: incarnation, nonce: ENDED };
+    const payload = { node: member!.id, replaces: incarnation, nonce: ENDED };
     cluster.receive(leader, other!.id, encodeFrame({ kind: 'incarnation', payload }));
     cluster.settle();
     expect(leader.node.core!.log.lastIndex).toBe(lastIndex);
@@ -99,7 +112,7 @@ describe('ClusterNode reads', () => {
   it('fails a read whose index the log of the next leader may never reach', () => {
     const cluster = startMemoryCluster(3);
     const first = cluster.leader!;
-    const reader = cluster.nodes.find((one) => one !== first)!;
+    const reader = cluster.nodes.find((member) => member !== first)!;
     const messageIn = (bytes: Uint8Array) => {
       const frame = decodeFrame(bytes);
       return frame.kind === 'raft' ? frame.message : null;
@@ -127,8 +140,9 @@ describe('ClusterNode reads', () => {
     cluster.settle();
     expect([...reader.machine.safeReads, ...reader.machine.failedReads]).not.toContain(read);
     cluster.shouldDeliver = ({ from, to }) => from !== first.id && to !== first.id;
-    const settled = () => cluster.nodes.some((one) => one !== first && one.node.core?.role === 'leader');
-    expect(cluster.runTicks(100, settled)).toBe(true);
+    const hasNewLeader = () =>
+      cluster.nodes.some((member) => member !== first && member.node.core?.role === 'leader');
+    expect(cluster.runTicks(100, hasNewLeader)).toBe(true);
     expect(reader.machine.failedReads).toContain(read);
   });
 });
@@ -147,7 +161,7 @@ describe('ClusterNode bootstrap with differing node lists', () => {
     cluster.runTicks(100);
     expect(
       misconfigured.events.filter(({ kind }) => kind === 'waiting').length,
-      'it does not say so again and again',
+      'the report is not repeated endlessly',
     ).toBeLessThan(5);
     expect(cluster.leader?.id === n1 || cluster.leader?.id === n3).toBe(true);
   });
@@ -164,11 +178,11 @@ describe('ClusterNode bootstrap with a power failure', () => {
     const others = [cluster.at(1), cluster.at(2)];
     expect(
       others.map(({ pendingIo }) => pendingIo.length),
-      'it is on its way to their disks',
+      'their first write is pending',
     ).toEqual([1, 1]);
-    for (const one of cluster.nodes) cluster.kill(one);
+    for (const member of cluster.nodes) cluster.kill(member);
     cluster.autoCompleteDisks = true;
-    for (const one of cluster.nodes) cluster.start(one);
+    for (const member of cluster.nodes) cluster.start(member);
     expect(cluster.runTicks(200, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
   });
 });

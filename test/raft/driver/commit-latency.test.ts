@@ -1,6 +1,8 @@
 /*
  * No tick passes between a submission and the check of its result, so these tests fail if a result has to
  * wait for a heartbeat.
+ *
+ * The test cluster runs in memory.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -40,7 +42,7 @@ describe('the result of a command', () => {
       const id = cluster.submit(slow, `hello ${n}`);
       settleWith(cluster, [leader, quick]);
       expect(leader.node.core?.commitIndex).toBe(leader.node.core?.log.lastIndex);
-      expect(slow.machine.results.has(id), 'a majority has it, and that is enough').toBe(true);
+      expect(slow.machine.results.has(id), 'a majority has stored the command').toBe(true);
       settleWith(cluster, cluster.nodes);
     }
   });
@@ -57,6 +59,7 @@ describe('the result of a command', () => {
   });
 
   it('arrives before the next tick if the fastest follower hangs and the other was deferred', () => {
+    // With `putOffBytes`, the leader at first sends entries only to the follower that was fastest last time.
     const cluster = startMemoryCluster(3, { settings: { ...TEST_SETTINGS, putOffBytes: 10_000 } });
     const { leader, slow: first, quick: second } = rolesOf(cluster);
     for (const [quickest, other] of [
@@ -90,15 +93,15 @@ describe('the result of a command', () => {
     cluster.submit(leader, 'not for them');
     settleWith(cluster, [leader, quick]);
     // So far, the slow disk has only the first command pending.
-    const earlier = slow.pendingIo;
+    const earlierWrites = slow.pendingIo;
     slow.pendingIo = [];
     const id = cluster.submit(slow, 'hello');
     settleWith(cluster, [leader, quick]);
-    const later = slow.pendingIo;
-    slow.pendingIo = earlier;
+    const laterWrites = slow.pendingIo;
+    slow.pendingIo = earlierWrites;
     cluster.completeDisk(slow);
     settleWith(cluster, []);
-    slow.pendingIo = [...slow.pendingIo, ...later];
+    slow.pendingIo = [...slow.pendingIo, ...laterWrites];
     settleWith(cluster, cluster.nodes);
     expect(slow.machine.results.has(id)).toBe(true);
   });

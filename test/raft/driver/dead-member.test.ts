@@ -1,3 +1,11 @@
+/*
+ * Operations that involve a member which no longer responds.
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `shortOfRoom`
+ * lists the nodes with full disks. `safeReads` are the confirmed reads.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { encodeFrame } from '../../../src/raft/driver/frames.ts';

@@ -1,3 +1,8 @@
+/*
+ * Checks the manual's formula for the disk space that a node needs. `LoneNode` drives a single-node cluster
+ * by hand, and `BoundedMachine(n)` is a state machine whose state stays at about n bytes.
+ */
+
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,16 +16,17 @@ import { validConfigJson } from '../../config/valid-config.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { LoneNode, BoundedMachine } from './support/lone-node.ts';
 
-/**
- * The settings that limit the log on disk. While a node catches up, the first term of `maxLogBytes` counts
- * twice.
- */
+/** The settings that limit the log on disk. */
 interface Storage {
   readonly snapshotBytes: number;
   readonly trailingBytes: number;
   readonly segmentBytes: number;
 }
 
+/**
+ * The upper bound of the log on disk: the log between two snapshots, the part that is kept behind a snapshot,
+ * and three segment files. While a node catches up, the first of these counts twice.
+ */
 const maxLogBytes = ({ snapshotBytes, trailingBytes, segmentBytes }: Storage, snapshotSize = 0): number =>
   Math.max((3 / 8) * snapshotSize, 1.5 * snapshotBytes) + trailingBytes + 3 * segmentBytes;
 
@@ -50,24 +56,24 @@ describe('a node that has written far more than its log limit', () => {
     const events = { onAlarm: () => undefined, onFailure: rethrow };
     const { segmentBytes } = storage;
     const folder = await openRaftFolder({ path, nodeId: 'n1', segmentBytes, configured: ['n1'], ...events });
-    const one = new LoneNode(folder, settingsFor(storage), new BoundedMachine(1_000));
+    const member = new LoneNode(folder, settingsFor(storage), new BoundedMachine(1_000));
     let tickedAtMs = 0;
     const until = async (condition: () => boolean): Promise<void> => {
       while (!condition()) {
         if (performance.now() - tickedAtMs > 10) {
-          one.node.tick();
+          member.node.tick();
           tickedAtMs = performance.now();
         }
-        one.turn();
+        member.turn();
         await new Promise(setImmediate);
       }
     };
-    await until(() => one.acceptsCommands);
+    await until(() => member.acceptsCommands);
     for (let round = 1; round <= 40; round += 1) {
-      for (let n = 0; n < 16; n += 1) one.submit(new Uint8Array(60_000).fill(round));
-      await until(() => one.applied === 16 * round);
+      for (let n = 0; n < 16; n += 1) member.submit(new Uint8Array(60_000).fill(round));
+      await until(() => member.applied === 16 * round);
     }
-    await until(() => one.isIdle && one.logAfterSnapshot < 1.5 * storage.snapshotBytes);
+    await until(() => member.isIdle && member.logAfterSnapshot < 1.5 * storage.snapshotBytes);
     // Closing waits for pending deletions.
     await folder.close();
     expect(logBytesOnDisk()).toBeGreaterThan(storage.trailingBytes);
@@ -93,28 +99,29 @@ describe('a disk of the size that the manual requires', () => {
       onAlarm: (alarm) => alarms.push(alarm),
       onFailure: rethrow,
     });
-    const one = new LoneNode(
+    const member = new LoneNode(
       folder,
       { ...settingsFor(STORAGE), keptLogBytes: 50_000 },
       new BoundedMachine(stateBytes),
     );
     const until = (condition: () => boolean): void => {
       for (let moves = 0; !condition(); moves += 1) {
-        if (moves > 1_000) throw new Error(`nothing moves any more: ${alarms.join()}`);
-        one.node.tick();
-        one.turn();
+        if (moves > 1_000) throw new Error(`no progress: ${alarms.join()}`);
+        member.node.tick();
+        member.turn();
         disk.completeAll();
       }
     };
-    until(() => one.acceptsCommands);
-    const snapshot = stateBytes * 1.1 + 2_000;
-    disk.freeBytes = 2 * snapshot + maxLogBytes(STORAGE, snapshot) - 2 * STORAGE.segmentBytes;
+    until(() => member.acceptsCommands);
+    // Room for two snapshots and the log. The first two segments are on the disk already.
+    const snapshotSize = stateBytes * 1.1 + 2_000;
+    disk.freeBytes = 2 * snapshotSize + maxLogBytes(STORAGE, snapshotSize) - 2 * STORAGE.segmentBytes;
     for (let n = 1; n <= commands; n += 1) {
-      one.submit(new Uint8Array(commandBytes).fill(n));
+      member.submit(new Uint8Array(commandBytes).fill(n));
       // Do not always wait, so that some entries hold several commands.
-      if (n % 3 !== 0) until(() => one.applied === n);
+      if (n % 3 !== 0) until(() => member.applied === n);
     }
-    const taken = one.events.filter(({ kind }) => kind === 'snapshot-taken').length;
+    const taken = member.events.filter(({ kind }) => kind === 'snapshot-taken').length;
     expect({ alarms, taken: taken > 2 }).toEqual({ alarms: [], taken: true });
   });
 });

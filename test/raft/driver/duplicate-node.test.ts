@@ -1,3 +1,10 @@
+/*
+ * Two processes that claim the same node name, which status and events call "twins". A greeting is the first
+ * message on a connection, and names the sender, its data folder and its process.
+ *
+ * The test cluster runs in memory. `node.snapshot()` is a node's status report, not a Raft snapshot.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { Greeting } from '../../../src/raft/driver/peers.ts';
@@ -71,12 +78,12 @@ describe('a second process on a copy of a member’s folder', () => {
   it('replaces the first process, which is then refused until the second goes silent', () => {
     const cluster = startMemoryCluster(3);
     const peer = cluster.leader!;
-    const twin = cluster.nodes.find((node) => node !== peer)!.id;
-    const first = cluster.get(twin).node.greetingFor(peer.id);
+    const duplicatedId = cluster.nodes.find((node) => node !== peer)!.id;
+    const first = cluster.get(duplicatedId).node.greetingFor(peer.id);
     const second: Greeting = { ...first, process: 'f'.repeat(32) };
     const connectDuplicate = (greeting: Greeting): string => {
       const admission = peer.node.admit(greeting);
-      if (admission.kind === 'admitted') peer.node.accepted(twin, greeting);
+      if (admission.kind === 'admitted') peer.node.accepted(duplicatedId, greeting);
       return admission.kind === 'admitted' ? 'admitted' : admission.why;
     };
     expect([connectDuplicate(first), connectDuplicate(second), connectDuplicate(second)]).toEqual([
@@ -87,9 +94,9 @@ describe('a second process on a copy of a member’s folder', () => {
     expect(connectDuplicate(first)).toMatch(/on a copy of the same data folder/);
     expect(connectDuplicate(second)).toBe('admitted');
     expect(peer.node.snapshot().twins).toMatchObject([expect.stringMatching(/on copies of one data folder/)]);
-    cluster.shouldDeliver = ({ from }) => from !== twin;
+    cluster.shouldDeliver = ({ from }) => from !== duplicatedId;
     cluster.runTicks(TEST_SETTINGS.silenceTicks);
-    expect(connectDuplicate(first), 'the other one is silent').toBe('admitted');
+    expect(connectDuplicate(first), 'the second process is silent').toBe('admitted');
   });
 
   it('is not reported when a node merely restarts', () => {

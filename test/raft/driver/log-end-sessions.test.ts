@@ -1,6 +1,8 @@
 /*
  * A session holds the number of a node's last command. A new leader scans its unapplied entries to find the
  * sessions as of the end of its log. `scan` returns null until it is done.
+ *
+ * The signature of the fixture is `batchOf(node, incarnation, firstSeq, commands)`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -41,7 +43,7 @@ describe('LogEndSessions', () => {
     for (; found === null; slices += 1) found = search.scan(log, applied, DEFAULT_SUPPORTED_VERSIONS.batches);
     expect(slices).toBe(3);
     expect(found.get(n1)).toEqual({ incarnation: 1, nonce, lastSeq: COMMANDS });
-    expect(applied.sessions.get(n1).lastSeq, 'what has been applied stays what it is').toBe(0);
+    expect(applied.sessions.get(n1).lastSeq, 'the applied sessions are unchanged').toBe(0);
   });
 
   it('finishes although entries are applied and dropped during the scan', () => {

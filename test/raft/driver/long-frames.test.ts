@@ -1,3 +1,10 @@
+/*
+ * A frame is one message between nodes. A very large one can take longer to arrive than an election timeout,
+ * so the network calls `arriving(from)` while its bytes come in.
+ *
+ * The test cluster runs in memory. `safeReads` are the confirmed reads.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { decodeFrame, mayOvertake } from '../../../src/raft/driver/frames.ts';
 import {
@@ -85,6 +92,7 @@ describe('a frame that takes longer than an election timeout', () => {
       if (to === followers[0]!.id && frame.kind === 'raft') kinds.push(frame.message.kind);
       return false;
     };
+    // A command of 8 MiB.
     cluster.submit(leader, new Uint8Array(8 << 20));
     cluster.settle();
     expect(kinds).toEqual(['heartbeat', 'heartbeat', 'append-entries']);

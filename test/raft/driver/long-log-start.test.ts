@@ -1,4 +1,10 @@
-/* After a start on a long log, all commands are only on disk, including the uncommitted ones. */
+/*
+ * After a start on a long log, all commands are only on disk, including the uncommitted ones.
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `incarnation`
+ * numbers its current run, and is null until it accepts commands.
+ */
 import { expect, it } from 'vitest';
 import { DiskError } from '../../../src/disk/disk.ts';
 import {
@@ -33,6 +39,10 @@ function holdReads({ log }: TestNode): () => void {
   };
 }
 
+/**
+ * Whether the node accepts commands. It does once the cluster has registered its current run (its
+ * incarnation).
+ */
 const serves = ({ node }: TestNode): boolean => node.snapshot().incarnation !== null;
 const allServe = (cluster: MemoryCluster): boolean => cluster.running.every(serves) && cluster.isInSync;
 

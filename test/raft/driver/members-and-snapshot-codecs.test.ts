@@ -1,3 +1,10 @@
+/*
+ * The encodings of a membership entry, of the head of a snapshot, and of the frames that transfer a snapshot.
+ * The head holds the cluster's versions (`writes` for the data format, `behaviour` for the state machine's
+ * rules) and a session for each node, which records its last applied command. `genesis` is the initial data
+ * for the state machine.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';

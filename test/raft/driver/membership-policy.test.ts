@@ -1,6 +1,8 @@
 /*
  * The leader calls `MembershipPolicy.tick` with the current state. It returns the next membership to append
- * to the log, or null for no change.
+ * to the log, or null for no change. The leader then reports `appended()` or `refused(reason)`.
+ * `CatchUpTracker.tick(learner, matchIndex, lastIndex)` follows a learner in rounds. A round ends when the
+ * learner reaches the index at which the leader's log ended when the round began.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -23,13 +25,14 @@ import { addressesOf } from './support/memory-cluster.ts';
 const [n1, n2, n3, n4] = [nodeId('n1'), nodeId('n2'), nodeId('n3'), nodeId('n4')];
 const ELECTION_TICKS = 10;
 const voter = (id: typeof n1): ClusterMember => initialMember(addressesOf(id), `f-${id}`);
+/** n4, which is to be promoted and then to replace n3. */
 const learner: ClusterMember = { ...voter(n4), role: 'learner', promote: true, replaces: n3 };
 const membersOf = (...members: ClusterMember[]): MembersPayload => ({
   clusterId: 'c',
   members,
   genesis: new Uint8Array(),
 });
-const three = membersOf(voter(n1), voter(n2), voter(n3));
+const threeVoters = membersOf(voter(n1), voter(n2), voter(n3));
 const policyInput = (members: MembersPayload, overrides: Partial<PolicyInput> = {}): PolicyInput => ({
   self: n1,
   members,
@@ -46,7 +49,7 @@ const addN4: MembershipRequest = { kind: 'add-member', member: { ...addressesOf(
 describe('MembershipPolicy', () => {
   it('proposes no change in a healthy cluster', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
-    for (let n = 0; n < 30; n += 1) expect(policy.tick(policyInput(three))).toBeNull();
+    for (let n = 0; n < 30; n += 1) expect(policy.tick(policyInput(threeVoters))).toBeNull();
   });
 
   it('demotes a voter that returns with a new data folder, and promotes it once caught up', () => {
@@ -56,11 +59,12 @@ describe('MembershipPolicy', () => {
       [n2, 'new'],
       [n3, 'f-n3'],
     ]);
-    const proposed = policy.tick(policyInput(three, { folders, matchIndexes: new Map([[n3, 100]]) }));
+    const proposed = policy.tick(policyInput(threeVoters, { folders, matchIndexes: new Map([[n3, 100]]) }));
     expect(proposed?.members[1]).toMatchObject({ id: n2, folderId: 'new', role: 'learner', promote: true });
     policy.appended();
     const behind = new Map([[n2, 50]]);
     expect(policy.tick(policyInput(proposed!, { folders, matchIndexes: behind }))).toBeNull();
+    // The promotion may take a second tick.
     const voting =
       policy.tick(policyInput(proposed!, { folders })) ?? policy.tick(policyInput(proposed!, { folders }));
     expect(voting?.members[1]).toMatchObject({ id: n2, folderId: 'new', role: 'voter', promote: false });
@@ -73,7 +77,7 @@ describe('MembershipPolicy', () => {
       [n2, 'new2'],
       [n3, 'new3'],
     ]);
-    expect(rolesIn(policy.tick(policyInput(three, { folders })))).toEqual([
+    expect(rolesIn(policy.tick(policyInput(threeVoters, { folders })))).toEqual([
       'n1 voter',
       'n2 learner',
       'n3 voter',
@@ -82,14 +86,14 @@ describe('MembershipPolicy', () => {
 
   it('records a member’s new address once it has been stable for an election timeout', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
-    const at = (peer: string): Partial<PolicyInput> => ({
+    const n2At = (peer: string): Partial<PolicyInput> => ({
       addresses: new Map([[n2, { ...addressesOf(n2), peer }]]),
     });
     for (let n = 0; n < 30; n += 1)
-      expect(policy.tick(policyInput(three, at(`by-turns:${n % 2}`)))).toBeNull();
+      expect(policy.tick(policyInput(threeVoters, n2At(`by-turns:${n % 2}`)))).toBeNull();
     for (let n = 0; n < ELECTION_TICKS; n += 1)
-      expect(policy.tick(policyInput(three, at('new:1')))).toBeNull();
-    const proposed = policy.tick(policyInput(three, at('new:1')));
+      expect(policy.tick(policyInput(threeVoters, n2At('new:1')))).toBeNull();
+    const proposed = policy.tick(policyInput(threeVoters, n2At('new:1')));
     expect(proposed?.members.map(({ peer }) => peer)).toEqual([
       addressesOf(n1).peer,
       'new:1',
@@ -102,7 +106,7 @@ describe('MembershipPolicy', () => {
     const answers: AdminAnswer[] = [];
     policy.request(addN4, (answer) => answers.push(answer));
     policy.request({ kind: 'remove-member', id: n2 }, (answer) => answers.push(answer));
-    const proposed = policy.tick(policyInput(three));
+    const proposed = policy.tick(policyInput(threeVoters));
     expect(rolesIn(proposed)).toEqual(['n1 voter', 'n2 voter', 'n3 voter', 'n4 learner']);
     policy.appended();
     expect(policy.tick(policyInput(proposed!, { committed: false }))).toBeNull();
@@ -116,10 +120,10 @@ describe('MembershipPolicy', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
     const answers: AdminAnswer[] = [];
     policy.request(addN4, (answer) => answers.push(answer));
-    expect(policy.tick(policyInput(three))).not.toBeNull();
+    expect(policy.tick(policyInput(threeVoters))).not.toBeNull();
     policy.refused('leader-too-new');
-    for (let n = 1; n < ELECTION_TICKS; n += 1) expect(policy.tick(policyInput(three))).toBeNull();
-    expect(policy.tick(policyInput(three))).not.toBeNull();
+    for (let n = 1; n < ELECTION_TICKS; n += 1) expect(policy.tick(policyInput(threeVoters))).toBeNull();
+    expect(policy.tick(policyInput(threeVoters))).not.toBeNull();
     policy.refused('too-few-would-count');
     expect(answers).toMatchObject([
       { kind: 'refused', why: expect.stringContaining('a majority of the remaining voters') },
@@ -130,7 +134,7 @@ describe('MembershipPolicy', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
     const successor: ClusterMember = { ...learner, role: 'voter', promote: false };
     const other: ClusterMember = { ...learner, ...addressesOf(nodeId('n5')), promote: false };
-    const proposed = policy.tick(policyInput(membersOf(...three.members, successor, other)));
+    const proposed = policy.tick(policyInput(membersOf(...threeVoters.members, successor, other)));
     expect(rolesIn(proposed)).toEqual(['n1 voter', 'n2 voter', 'n4 voter', 'n5 learner']);
     expect(proposed?.members.map(({ replaces }) => replaces)).toEqual([null, null, null, null]);
   });
@@ -138,16 +142,16 @@ describe('MembershipPolicy', () => {
   it('clears a pending replacement when the old member is removed directly', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
     policy.request({ kind: 'remove-member', id: n3 }, () => undefined);
-    const proposed = policy.tick(policyInput(membersOf(...three.members, learner)));
+    const proposed = policy.tick(policyInput(membersOf(...threeVoters.members, learner)));
     expect(rolesIn(proposed)).toEqual(['n1 voter', 'n2 voter', 'n4 learner']);
     expect(proposed?.members.map(({ replaces }) => replaces)).toEqual([null, null, null]);
   });
 
   it('promotes a learner that has caught up, and then removes the member it replaces', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
-    const four = membersOf(...three.members, learner);
-    expect(policy.tick(policyInput(four, { matchIndexes: new Map([[n4, 50]]) }))).toBeNull();
-    const promoted = policy.tick(policyInput(four));
+    const withLearner = membersOf(...threeVoters.members, learner);
+    expect(policy.tick(policyInput(withLearner, { matchIndexes: new Map([[n4, 50]]) }))).toBeNull();
+    const promoted = policy.tick(policyInput(withLearner));
     expect(rolesIn(promoted)).toEqual(['n1 voter', 'n2 voter', 'n3 voter', 'n4 voter']);
     policy.appended();
     expect(rolesIn(policy.tick(policyInput(promoted!)))).toEqual(['n1 voter', 'n2 voter', 'n4 voter']);
@@ -157,7 +161,7 @@ describe('MembershipPolicy', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
     const another: ClusterMember = { ...voter(nodeId('n5')), role: 'learner', promote: true };
     const promoted = policy.tick(
-      policyInput(membersOf(...three.members, { ...learner, replaces: null }, another)),
+      policyInput(membersOf(...threeVoters.members, { ...learner, replaces: null }, another)),
     );
     expect(rolesIn(promoted)).toEqual(['n1 voter', 'n2 voter', 'n3 voter', 'n4 voter', 'n5 learner']);
   });
@@ -167,7 +171,7 @@ describe('MembershipPolicy', () => {
     const answers: AdminAnswer[] = [];
     policy.request(addN4, (answer) => answers.push(answer));
     policy.request({ kind: 'remove-member', id: n2 }, (answer) => answers.push(answer));
-    policy.tick(policyInput(three));
+    policy.tick(policyInput(threeVoters));
     policy.appended();
     policy.end(n2);
     expect(answers).toMatchObject([
@@ -180,6 +184,7 @@ describe('MembershipPolicy', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
     const answers: AdminAnswer[] = [];
     for (let n = 0; n < 100; n += 1) policy.request(addN4, (answer) => answers.push(answer));
+    // Of the 100 requests, 64 are queued and not answered yet.
     expect(answers.length).toBe(36);
     expect(answers.every(({ kind }) => kind === 'refused')).toBe(true);
   });
@@ -194,7 +199,7 @@ describe('CatchUpTracker', () => {
     expect(tracker.tick(n2, 100, 140)).toBe('catching-up');
     expect(tracker.tick(n2, 120, 150)).toBe('catching-up');
     expect(tracker.tick(n2, 140, 160)).toBe('caught-up');
-    expect(tracker.tick(n2, 0, 1_000), 'and stays so').toBe('caught-up');
+    expect(tracker.tick(n2, 0, 1_000), 'it stays caught up').toBe('caught-up');
     tracker.forget(n2);
     expect(tracker.tick(n2, 0, 1_000)).toBe('catching-up');
   });
@@ -256,15 +261,15 @@ describe('a learner that never catches up', () => {
 
   it('is reported as lagging and not promoted if the majority would grow', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
-    const four = membersOf(...three.members, learner);
-    expect(lagFor(policy, four, MAX_CATCH_UP_ROUNDS / 2, {})).toBeNull();
-    expect(policy.laggingLearners(four)).toEqual([]);
-    expect(lagFor(policy, four, MAX_CATCH_UP_ROUNDS, {})).toBeNull();
-    expect(policy.laggingLearners(four)).toEqual([n4]);
-    const atTheEnd = policyInput(four, { lastIndex: 100_000, matchIndexes: new Map([[n4, 100_000]]) });
+    const withLearner = membersOf(...threeVoters.members, learner);
+    expect(lagFor(policy, withLearner, MAX_CATCH_UP_ROUNDS / 2, {})).toBeNull();
+    expect(policy.laggingLearners(withLearner)).toEqual([]);
+    expect(lagFor(policy, withLearner, MAX_CATCH_UP_ROUNDS, {})).toBeNull();
+    expect(policy.laggingLearners(withLearner)).toEqual([n4]);
+    const atTheEnd = policyInput(withLearner, { lastIndex: 100_000, matchIndexes: new Map([[n4, 100_000]]) });
     // The round that ends now was too slow to count. The next one is fast.
     const promoted = policy.tick(atTheEnd) ?? policy.tick(atTheEnd);
     expect(rolesIn(promoted)).toContain('n4 voter');
-    expect(policy.laggingLearners(four)).toEqual([]);
+    expect(policy.laggingLearners(withLearner)).toEqual([]);
   });
 });

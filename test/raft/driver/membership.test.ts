@@ -1,3 +1,13 @@
+/*
+ * Adding, removing and replacing nodes through admin requests. A new node starts as a learner, which does not
+ * vote.
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
+ * whether it may vote; `incarnation` numbers its current run, and is null until it accepts commands.
+ * `machine.bodies` are the commands that a node has applied. A voided command will never be applied.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { AdminAnswer, AdminRequest } from '../../../src/raft/driver/membership-policy.ts';
@@ -43,14 +53,14 @@ describe('adding a node', () => {
     const joining = cluster.join('n4');
     cluster.connectAll();
     cluster.runTicks(20);
-    expect(joining.node.snapshot().clusterId, 'nobody lets it in before it was added').toBeNull();
+    expect(joining.node.snapshot().clusterId, 'it is not admitted before it is added').toBeNull();
     expect(joining.node.snapshot().waitingFor).toContain('not a member of this cluster');
 
     const answers = administer(leader, { kind: 'add-member', member: newMember('n4') });
     expect(cluster.runTicks(20, () => answers.length > 0)).toBe(true);
     expect(answers).toMatchObject([{ kind: 'done' }]);
     expect(rolesOf(leader)).toEqual({ n1: 'voter', n2: 'voter', n3: 'voter', n4: 'learner' });
-    const promoted = () => cluster.nodes.every((one) => rolesOf(one)['n4'] === 'voter');
+    const promoted = () => cluster.nodes.every((member) => rolesOf(member)['n4'] === 'voter');
     expect(underLoad(cluster, leader, 300, promoted)).toBe(true);
     expect(
       cluster.runTicks(100, () => cluster.isInSync && joining.node.snapshot().incarnation !== null),
@@ -83,8 +93,8 @@ describe('adding a node', () => {
 
   it('is refused for an existing member, for a peer address in use, and at a follower', () => {
     const cluster = startMemoryCluster(3);
-    const follower = cluster.nodes.find((one) => one !== cluster.leader)!;
-    const twice = administer(cluster.leader!, { kind: 'add-member', member: newMember('n2') });
+    const follower = cluster.nodes.find((member) => member !== cluster.leader)!;
+    const alreadyMember = administer(cluster.leader!, { kind: 'add-member', member: newMember('n2') });
     const peer = addressesOf(nodeId('n2')).peer;
     const sameAddress = administer(cluster.leader!, {
       kind: 'add-member',
@@ -92,12 +102,12 @@ describe('adding a node', () => {
     });
     const atFollower = administer(follower, { kind: 'add-member', member: newMember('n4') });
     expect(
-      cluster.runTicks(30, () => twice.length > 0 && sameAddress.length > 0 && atFollower.length > 0),
+      cluster.runTicks(30, () => alreadyMember.length > 0 && sameAddress.length > 0 && atFollower.length > 0),
     ).toBe(true);
     expect(sameAddress).toMatchObject([
       { kind: 'refused', why: `n2 already uses the peer address ${peer}; give n4 another one` },
     ]);
-    expect(twice).toMatchObject([
+    expect(alreadyMember).toMatchObject([
       { kind: 'refused', why: expect.stringContaining('n2 is already a member') },
     ]);
     expect(atFollower).toEqual([{ kind: 'not-leader', leader: cluster.leader!.id }]);
@@ -108,16 +118,16 @@ describe('removing a node', () => {
   it('marks it as removed, ends its incarnation, and keeps the leader', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
-    const gone = cluster.nodes.find((one) => one !== leader)!;
-    const answers = administer(leader, { kind: 'remove-member', id: gone.id });
+    const removed = cluster.nodes.find((member) => member !== leader)!;
+    const answers = administer(leader, { kind: 'remove-member', id: removed.id });
     expect(cluster.runTicks(50, () => answers.length > 0)).toBe(true);
     expect(answers).toMatchObject([{ kind: 'done' }]);
-    expect(cluster.runTicks(100, () => gone.node.snapshot().removed)).toBe(true);
+    expect(cluster.runTicks(100, () => removed.node.snapshot().removed)).toBe(true);
     const ended = () =>
-      leader.events.some((event) => event.kind === 'incarnation-ended' && event.node === gone.id);
+      leader.events.some((event) => event.kind === 'incarnation-ended' && event.node === removed.id);
     expect(cluster.runTicks(50, ended)).toBe(true);
     cluster.runTicks(200);
-    expect(cluster.leader, 'it disturbs nobody').toBe(leader);
+    expect(cluster.leader, 'the removed node causes no election').toBe(leader);
     cluster.submit(leader, 'after');
     expect(cluster.runTicks(20, () => leader.machine.resultCount === 1)).toBe(true);
   });
@@ -140,13 +150,13 @@ describe('removing a node', () => {
   it('informs a node that was down at the time when it restarts', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
-    const gone = cluster.nodes.find((one) => one !== leader)!;
-    cluster.kill(gone);
-    administer(leader, { kind: 'remove-member', id: gone.id });
+    const removed = cluster.nodes.find((member) => member !== leader)!;
+    cluster.kill(removed);
+    administer(leader, { kind: 'remove-member', id: removed.id });
     cluster.runTicks(50);
-    expect(Object.keys(rolesOf(leader))).not.toContain(gone.id);
-    cluster.start(gone);
-    expect(cluster.runTicks(50, () => gone.node.snapshot().removed)).toBe(true);
+    expect(Object.keys(rolesOf(leader))).not.toContain(removed.id);
+    cluster.start(removed);
+    expect(cluster.runTicks(50, () => removed.node.snapshot().removed)).toBe(true);
     cluster.runTicks(200);
     expect(cluster.leader).toBe(leader);
   });
@@ -155,14 +165,14 @@ describe('removing a node', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const answers = administer(leader, { kind: 'remove-member', id: leader.id });
-    const others = cluster.nodes.filter((one) => one !== leader);
-    const settled = () =>
+    const others = cluster.nodes.filter((member) => member !== leader);
+    const hasNewLeader = () =>
       others.some(({ node }) => node.core?.role === 'leader') && leader.node.core?.role !== 'leader';
-    expect(cluster.runTicks(200, settled)).toBe(true);
+    expect(cluster.runTicks(200, hasNewLeader)).toBe(true);
     expect(answers).toMatchObject([{ kind: 'done' }]);
     const id = cluster.submit(others[0]!, 'after');
     expect(cluster.runTicks(100, () => others[0]!.machine.results.has(id))).toBe(true);
-    expect(rolesOf(others[0]!)).toEqual(Object.fromEntries(others.map((one) => [one.id, 'voter'])));
+    expect(rolesOf(others[0]!)).toEqual(Object.fromEntries(others.map((member) => [member.id, 'voter'])));
   });
 
   it('is refused for the last voter', () => {
@@ -177,7 +187,7 @@ describe('replacing a node', () => {
   it('removes the old node once the new one votes, under load', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
-    const old = cluster.nodes.find((one) => one !== leader)!;
+    const old = cluster.nodes.find((member) => member !== leader)!;
     cluster.kill(old);
     cluster.join('n4');
     cluster.connectAll();
@@ -218,8 +228,8 @@ describe('replacing a node', () => {
       cluster.kill(cluster.get(nodeId(old)));
     }
     expect(cluster.runTicks(200, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
-    expect(cluster.at(3).voters, 'that they vote is noted').toEqual(['n4', 'n5', 'n6']);
+    expect(cluster.at(3).voters, 'its folder records the new voters').toEqual(['n4', 'n5', 'n6']);
     expect(cluster.running.map(({ id }) => id)).toEqual(['n4', 'n5', 'n6']);
-    for (const one of cluster.running) expect(one.machine.bodies).toHaveLength(20);
+    for (const member of cluster.running) expect(member.machine.bodies).toHaveLength(20);
   });
 });

@@ -1,3 +1,5 @@
+/* `metaOf(index, term)` builds the metadata of a snapshot that ends with that entry. */
+
 import { expect, it } from 'vitest';
 import { newestOf } from '../../../src/raft/driver/snapshots.ts';
 import { metaOf } from '../storage/folder-fixture.ts';

@@ -54,7 +54,7 @@ describe('NodeCore', () => {
     core.step({ kind: 'persisted', ticket: persisted!.ticket });
     expect(sent(requestVote(), 'request-vote-response')).toMatchObject([{ granted: true }]);
     peerFolders.set(n2, 'another');
-    expect(sent(requestVote(), 'request-vote-response'), 'it is another one now').toMatchObject([
+    expect(sent(requestVote(), 'request-vote-response'), 'a new folder is a different server').toMatchObject([
       { granted: false },
     ]);
   });

@@ -1,3 +1,10 @@
+/*
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
+ * whether it may vote. A start with 'suspect' removes the last `lost` entries, and the node knows that some
+ * may be missing.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { addressesOf, MemoryCluster, type TestNode } from './support/memory-cluster.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';

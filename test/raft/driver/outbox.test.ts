@@ -1,3 +1,9 @@
+/*
+ * `Outbox` collects the messages of one event loop turn and sends them on `flush`. It holds back heartbeats
+ * that a later message may make unnecessary. A heartbeat with a new `readSeq` starts a round that confirms
+ * reads.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
@@ -36,16 +42,17 @@ class Harness {
   };
 
   /** Returns the kinds of the messages sent since the last call. */
-  taken(): readonly string[] {
+  takeSent(): readonly string[] {
     const sent = this.#sent;
     this.#sent = [];
     return sent;
   }
 
+  /** Adds these messages, flushes the outbox, and returns the kinds of the messages that it sent. */
   turn(...messages: readonly Message[]): readonly string[] {
     for (const message of messages) this.outbox.add(PEER, { kind: 'raft', message });
     this.outbox.flush(this.network);
-    return this.taken();
+    return this.takeSent();
   }
 }
 
@@ -70,7 +77,7 @@ describe('Outbox with a heartbeat that only advances the commit index', () => {
     const harness = afterFirstHeartbeat();
     expect(harness.turn(heartbeat(5))).toEqual([]);
     harness.outbox.release(harness.network, PEER);
-    expect(harness.taken()).toEqual(['heartbeat']);
+    expect(harness.takeSent()).toEqual(['heartbeat']);
   });
 
   it('drops it on forget(), so that a restarted peer never receives it', () => {

@@ -1,6 +1,12 @@
 /*
  * How a cluster limits memory and log growth when it cannot commit, and how it reacts to full disks and
  * unresponsive nodes. In this API, "room" means free disk space.
+ *
+ * A full disk still has a reserve (`reserveBytes`) for the entries of a new leader.
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `shortOfRoom`
+ * lists the nodes with full disks. `safeReads` are the confirmed reads. A voided command will never be
+ * applied.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -41,23 +47,24 @@ const uncommittedBytes = ({ node }: TestNode): number => {
  */
 function flood(cluster: MemoryCluster, ticks: number, accepted: Map<TestNode, number>): void {
   for (let n = 0; n < ticks; n += 1) {
-    for (const one of cluster.running) {
-      while (one.node.submit(COMMAND).kind === 'accepted') accepted.set(one, (accepted.get(one) ?? 0) + 1);
+    for (const member of cluster.running) {
+      while (member.node.submit(COMMAND).kind === 'accepted')
+        accepted.set(member, (accepted.get(member) ?? 0) + 1);
     }
     cluster.runTicks(1);
   }
 }
-const pendingAt = (accepted: Map<TestNode, number>, one: TestNode): number =>
-  (accepted.get(one) ?? 0) -
-  one.machine.resultCount -
-  one.machine.voidedIds.length -
-  one.machine.lostIds.length;
+const pendingAt = (accepted: Map<TestNode, number>, member: TestNode): number =>
+  (accepted.get(member) ?? 0) -
+  member.machine.resultCount -
+  member.machine.voidedIds.length -
+  member.machine.lostIds.length;
 
 describe('a cluster that cannot commit, under full load for ten minutes', () => {
   it('keeps its queues and logs within their limits, and refuses further commands', () => {
     const cluster = startMemoryCluster(3, { settings });
     const accepted = new Map<TestNode, number>();
-    const dead = cluster.nodes.find((one) => one !== cluster.leader)!;
+    const dead = cluster.nodes.find((member) => member !== cluster.leader)!;
     cluster.kill(dead);
     const alive = cluster.running;
     // The two remaining nodes can exchange everything except log entries.
@@ -68,15 +75,18 @@ describe('a cluster that cannot commit, under full load for ten minutes', () => 
       );
     };
     flood(cluster, TICKS_A_MINUTE, accepted);
-    const afterOneMinute = alive.map((one) => [pendingAt(accepted, one), one.node.core!.log.lastIndex]);
+    const afterOneMinute = alive.map((member) => [
+      pendingAt(accepted, member),
+      member.node.core!.log.lastIndex,
+    ]);
     flood(cluster, 9 * TICKS_A_MINUTE, accepted);
-    for (const [index, one] of alive.entries()) {
-      const [open, lastIndex] = afterOneMinute[index]!;
-      expect(uncommittedBytes(one)).toBeLessThanOrEqual(settings.maxUncommittedBytes + 4_096);
-      expect(pendingAt(accepted, one)).toBeLessThanOrEqual(open!);
+    for (const [index, member] of alive.entries()) {
+      const [pendingBefore, lastIndex] = afterOneMinute[index]!;
+      expect(uncommittedBytes(member)).toBeLessThanOrEqual(settings.maxUncommittedBytes + 4_096);
+      expect(pendingAt(accepted, member)).toBeLessThanOrEqual(pendingBefore!);
       // Each leader that cannot commit adds only the no-op of its term.
-      expect(one.node.core!.log.lastIndex - lastIndex!).toBeLessThan(500);
-      expect(one.node.submit(COMMAND)).toEqual({ kind: 'refused', reason: 'full' });
+      expect(member.node.core!.log.lastIndex - lastIndex!).toBeLessThan(500);
+      expect(member.node.submit(COMMAND)).toEqual({ kind: 'refused', reason: 'full' });
     }
     cluster.shouldDeliver = () => true;
     expect(cluster.runTicks(400, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
@@ -88,7 +98,7 @@ describe('a leader whose followers acknowledge no entries', () => {
     const cluster = startMemoryCluster(3, { settings });
     const leader = cluster.leader!;
     const refusals: string[] = [];
-    const stuck = new Set(cluster.nodes.filter((one) => one !== leader));
+    const stuck = new Set(cluster.nodes.filter((member) => member !== leader));
     const accepted = new Map<TestNode, number>();
     cluster.shouldDeliver = ({ from, bytes }) => {
       const frame = decodeFrame(bytes);
@@ -105,7 +115,7 @@ describe('a leader whose followers acknowledge no entries', () => {
     expect(
       cluster.runTicks(
         400,
-        () => cluster.isInSync && cluster.running.every((one) => pendingAt(accepted, one) === 0),
+        () => cluster.isInSync && cluster.running.every((member) => pendingAt(accepted, member) === 0),
       ),
     ).toBe(true);
   });
@@ -115,38 +125,42 @@ describe('a follower that sends messages but makes no progress', () => {
   it('counts as silent if its acknowledged index stays below the commit index', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
-    const mute = cluster.nodes.find((one) => one !== leader)!;
+    const stuckFollower = cluster.nodes.find((member) => member !== leader)!;
     cluster.shouldDeliver = ({ from, bytes }) => {
       const frame = decodeFrame(bytes);
-      return !(from === mute.id && frame.kind === 'raft' && frame.message.kind === 'append-entries-accepted');
+      return !(
+        from === stuckFollower.id &&
+        frame.kind === 'raft' &&
+        frame.message.kind === 'append-entries-accepted'
+      );
     };
     cluster.submit(leader, 'something to follow');
     const isReportedSilent = () =>
-      leader.events.some((event) => event.kind === 'node-silent' && event.node === mute.id);
+      leader.events.some((event) => event.kind === 'node-silent' && event.node === stuckFollower.id);
     expect(cluster.runTicks(TEST_SETTINGS.silenceTicks + 20, isReportedSilent)).toBe(true);
   });
 
   it('counts as silent if it sends only pre-vote requests', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
-    const mute = cluster.nodes.find((one) => one !== leader)!;
+    const stuckFollower = cluster.nodes.find((member) => member !== leader)!;
     // It receives nothing, so it keeps trying to start an election.
-    cluster.shouldDeliver = ({ to }) => to !== mute.id;
+    cluster.shouldDeliver = ({ to }) => to !== stuckFollower.id;
     const isReportedSilent = () =>
-      leader.events.some((event) => event.kind === 'node-silent' && event.node === mute.id);
+      leader.events.some((event) => event.kind === 'node-silent' && event.node === stuckFollower.id);
     expect(cluster.runTicks(TEST_SETTINGS.silenceTicks + 40, isReportedSilent)).toBe(true);
     expect(cluster.leader).toBe(leader);
   });
 });
 
 describe('full disks', () => {
-  const fill = (one: TestNode): void => one.log.fill();
+  const fillDisk = (member: TestNode): void => member.log.fill();
 
   it('a leader with a full disk transfers leadership to a node with free space', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
-    const other = cluster.nodes.find((one) => one !== leader)!;
-    fill(leader);
+    const other = cluster.nodes.find((member) => member !== leader)!;
+    fillDisk(leader);
     const id = cluster.submit(other, 'while it is full');
     expect(cluster.runTicks(200, () => cluster.leader !== leader && cluster.leader !== undefined)).toBe(true);
     expect(cluster.runTicks(200, () => other.machine.results.has(id))).toBe(true);
@@ -160,9 +174,9 @@ describe('full disks', () => {
 
   it('all nodes refuse commands with `no-room`, but serve reads, while a majority is full', () => {
     const cluster = startMemoryCluster(3);
-    const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
-    fill(one);
-    fill(other);
+    const [member, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+    fillDisk(member);
+    fillDisk(other);
     const allReportTwoFull = () =>
       cluster.nodes.every(({ node }) => node.snapshot().shortOfRoom.length === 2);
     expect(cluster.runTicks(100, allReportTwoFull)).toBe(true);
@@ -171,9 +185,9 @@ describe('full disks', () => {
     const read = third.node.read();
     expect(
       cluster.runTicks(100, () => third.machine.safeReads.includes(read)),
-      'it can be read',
+      'reads still succeed',
     ).toBe(true);
-    one.log.makeRoom();
+    member.log.makeRoom();
     expect(cluster.runTicks(100, () => third.node.submit(COMMAND).kind === 'accepted')).toBe(true);
     expect(cluster.runTicks(300, () => third.machine.resultCount > 0)).toBe(true);
   });
@@ -183,8 +197,8 @@ describe('full disks', () => {
       settings: { ...settings, reusesMemory: true, slabBytes: 10_000 },
     });
     const leader = cluster.leader!;
-    const full = cluster.nodes.find((one) => one !== leader)!;
-    fill(full);
+    const full = cluster.nodes.find((member) => member !== leader)!;
+    fillDisk(full);
     full.log.reserveBytes = 0;
     for (let n = 0; n < 50; n += 1) {
       cluster.submit(leader, COMMAND);
@@ -200,11 +214,11 @@ describe('full disks', () => {
     full.events.length = 0;
     cluster.runTicks(ticks);
     expect(sentBytes).toBeLessThan(ticks * COMMAND.byteLength);
-    const memory = new Set<ArrayBufferLike>();
+    const buffers = new Set<ArrayBufferLike>();
     for (const event of full.events)
       if (event.kind === 'received' && event.message.kind === 'append-entries')
-        for (const { bytes } of event.message.entries) memory.add(bytes.buffer);
-    expect(memory.size).toBe(1);
+        for (const { bytes } of event.message.entries) buffers.add(bytes.buffer);
+    expect(buffers.size).toBe(1);
     full.log.makeRoom();
     expect(cluster.runTicks(100, () => cluster.isInSync)).toBe(true);
   });
@@ -230,10 +244,10 @@ describe('full disks', () => {
       cluster.submit(leader, COMMAND);
       cluster.settle();
     }
-    const others = cluster.nodes.filter((one) => one !== leader);
-    for (const one of others) {
-      fill(one);
-      one.log.reserveBytes = reserveBytes;
+    const others = cluster.nodes.filter((member) => member !== leader);
+    for (const member of others) {
+      fillDisk(member);
+      member.log.reserveBytes = reserveBytes;
     }
     // Keep the followers from electing one of themselves.
     cluster.shouldDeliver = ({ from, to, bytes }) =>
@@ -251,31 +265,31 @@ describe('full disks', () => {
 
   it('full followers store a new leader’s older entries in their reserve, so reads succeed', () => {
     const cluster = withFullFollowers(5, Number.MAX_SAFE_INTEGER);
-    const [one] = cluster.nodes.filter((node) => node !== cluster.leader) as [TestNode];
+    const [member] = cluster.nodes.filter((node) => node !== cluster.leader) as [TestNode];
     const { lastIndex } = cluster.leader!.node.core!.log;
-    const read = one.node.read();
-    expect(cluster.runTicks(100, () => one.machine.safeReads.includes(read))).toBe(true);
-    expect(one.node.core!.commitIndex).toBeGreaterThanOrEqual(lastIndex);
+    const read = member.node.read();
+    expect(cluster.runTicks(100, () => member.machine.safeReads.includes(read))).toBe(true);
+    expect(member.node.core!.commitIndex).toBeGreaterThanOrEqual(lastIndex);
     cluster.runTicks(30);
-    expect(one.node.submit(COMMAND)).toEqual({ kind: 'refused', reason: 'no-room' });
+    expect(member.node.submit(COMMAND)).toEqual({ kind: 'refused', reason: 'no-room' });
   });
 
   it('a full follower stores only as many entries as fit in its reserve', () => {
     const cluster = withFullFollowers(5, COMMAND.length - 1);
-    const one = cluster.nodes.find((node) => node !== cluster.leader)!;
-    const before = one.log.entries.length;
+    const member = cluster.nodes.find((node) => node !== cluster.leader)!;
+    const before = member.log.entries.length;
     cluster.runTicks(50);
-    expect(one.log.entries.length).toBe(before);
-    one.log.reserveBytes = COMMAND.length + 500;
+    expect(member.log.entries.length).toBe(before);
+    member.log.reserveBytes = COMMAND.length + 500;
     cluster.runTicks(50);
-    expect(one.log.entries.length).toBe(before + 1);
+    expect(member.log.entries.length).toBe(before + 1);
   });
 
   it('a leader with free space appends no forwarded command while a majority is full', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
-    const others = cluster.nodes.filter((one) => one !== leader);
-    for (const one of others) fill(one);
+    const others = cluster.nodes.filter((member) => member !== leader);
+    for (const member of others) fillDisk(member);
     const [unaware, other] = others as [TestNode, TestNode];
     cluster.shouldDeliver = ({ from, to, bytes }) =>
       !(from === other.id && to === unaware.id && decodeFrame(bytes).kind === 'room');
@@ -288,18 +302,18 @@ describe('full disks', () => {
 
   it('a peer’s full disk is remembered across a reconnect, until the peer restarts', () => {
     const cluster = startMemoryCluster(3);
-    const [one, other] = cluster.nodes as [TestNode, TestNode, TestNode];
-    fill(other);
-    const knows = (): boolean => one.node.snapshot().shortOfRoom.includes(other.id);
-    expect(cluster.runTicks(100, knows)).toBe(true);
-    const greeting = other.node.greetingFor(one.id);
-    one.node.disconnected(other.id, 'it was reset');
-    one.node.connected(other.id, greeting);
+    const [member, other] = cluster.nodes as [TestNode, TestNode, TestNode];
+    fillDisk(other);
+    const isKnownAsFull = (): boolean => member.node.snapshot().shortOfRoom.includes(other.id);
+    expect(cluster.runTicks(100, isKnownAsFull)).toBe(true);
+    const greeting = other.node.greetingFor(member.id);
+    member.node.disconnected(other.id, 'it was reset');
+    member.node.connected(other.id, greeting);
     cluster.runTicks(20);
-    expect(knows(), 'it has no reason to say so again').toBe(true);
+    expect(isKnownAsFull(), 'remembered without a new report').toBe(true);
     other.log.makeRoom();
     cluster.restart(other);
-    expect(knows()).toBe(false);
+    expect(isKnownAsFull()).toBe(false);
   });
 });
 
@@ -342,9 +356,9 @@ describe('a hint that a node is unreachable', () => {
 
   it('starts no election if it is about a follower', () => {
     const cluster = startMemoryCluster(3);
-    const [one, other] = cluster.nodes.filter((node) => node !== cluster.leader) as [TestNode, TestNode];
+    const [member, other] = cluster.nodes.filter((node) => node !== cluster.leader) as [TestNode, TestNode];
     const { term } = cluster.leader!.node.snapshot();
-    one.node.unreachable(other.id);
+    member.node.unreachable(other.id);
     cluster.runTicks(50);
     expect(cluster.leader!.node.snapshot().term).toBe(term);
   });

@@ -1,6 +1,11 @@
 /*
  * An idle node does not wake for every tick. It sleeps until the next tick that matters, and `PassedTicks`
- * counts the ticks that have elapsed meanwhile. The clock starts at 1,000 ms.
+ * counts the ticks that have elapsed meanwhile. `plan(n)` sets the wake-up time (`nextMs`) n ticks ahead.
+ * `takeBeforeMessage(nowMs)` and `takeDue(nowMs)` return the ticks to process when a message arrives and when
+ * the timer fires. The clock starts at 1,000 ms.
+ * `cluster.sleep(ms, until, awakeNodes)` advances the clock, and returns how often each node was woken.
+ *
+ * The test cluster runs in memory. `machine.bodies` are the commands that a node has applied.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -15,14 +20,14 @@ import {
 const TICK_MS = 10;
 
 describe('PassedTicks', () => {
-  const asleep = (ticks: number): PassedTicks => {
+  const sleepingFor = (ticks: number): PassedTicks => {
     const passed = new PassedTicks(TICK_MS, 1_000);
     passed.plan(ticks);
     return passed;
   };
 
   it('counts the elapsed ticks when a message arrives, and keeps its wake-up time', () => {
-    const passed = asleep(8);
+    const passed = sleepingFor(8);
     expect(passed.nextMs).toBe(1_080);
     expect(passed.takeBeforeMessage(1_034)).toBe(3);
     expect(passed.takeBeforeMessage(1_039)).toBe(0);
@@ -31,23 +36,23 @@ describe('PassedTicks', () => {
   });
 
   it('withholds the last planned tick until waiting messages are processed', () => {
-    const passed = asleep(8);
+    const passed = sleepingFor(8);
     expect(passed.takeBeforeMessage(1_085)).toBe(7);
     expect(passed.takeBeforeMessage(1_085)).toBe(0);
     expect(passed.takeDue(1_085)).toBe(1);
   });
 
   it('counts no more than the planned ticks after the process was paused', () => {
-    const passed = asleep(3);
+    const passed = sleepingFor(3);
     expect(passed.takeDue(9_000)).toBe(3);
-    expect(passed.nextMs, 'the next tick is a whole one').toBe(9_010);
+    expect(passed.nextMs, 'the next tick has its full length').toBe(9_010);
     passed.plan(3);
     expect(passed.takeBeforeMessage(20_000)).toBe(2);
     expect(passed.takeDue(20_000)).toBe(1);
   });
 
   it('counts a tick whose timer fired slightly early', () => {
-    expect(asleep(5).takeDue(1_049.2)).toBe(5);
+    expect(sleepingFor(5).takeDue(1_049.2)).toBe(5);
   });
 
   it('counts one tick per call if the tick length is unknown', () => {
@@ -101,6 +106,7 @@ describe('an idle cluster', () => {
       cluster.submit(cluster.leader!, 'hello');
       cluster.sleep(85);
     }
+    // At least 97% of the ticks in 40 sleeps of 85 ms.
     expect(ticks).toBeGreaterThan((0.97 * 40 * 85) / TICK_MS);
     expect(ticks).toBeLessThanOrEqual((40 * 85) / TICK_MS + 1);
   });

@@ -11,9 +11,13 @@ import { PersistBatcher } from '../../../src/raft/driver/persist-batcher.ts';
 
 const entry = (index: number, inTerm: number): Entry =>
   sealEntry(term(inTerm), logIndex(index), { kind: 'noop', clusterTimeMs: 0, payload: new Uint8Array() });
-const persistRequest = (n: number, entries: readonly Entry[], truncateFrom: number | null = null) => ({
+const persistRequest = (
+  writeNumber: number,
+  entries: readonly Entry[],
+  truncateFrom: number | null = null,
+) => ({
   kind: 'persist' as const,
-  ticket: writeSeq(n),
+  ticket: writeSeq(writeNumber),
   hardState: null,
   reset: null,
   truncateFrom: truncateFrom === null ? null : logIndex(truncateFrom),
@@ -26,10 +30,10 @@ describe('PersistBatcher', () => {
     const hardState = { term: term(3), votedFor: null, standing: 'voting' } as const;
     batcher.add(persistRequest(1, [entry(5, 2)]));
     batcher.add({ ...persistRequest(2, [entry(6, 2)]), hardState });
-    const taken = batcher.take();
-    expect(taken?.ticket).toBe(2);
-    expect(taken?.batch.hardState).toEqual(hardState);
-    expect(taken?.batch.entries.map(({ index }) => index)).toEqual([5, 6]);
+    const merged = batcher.take();
+    expect(merged?.ticket).toBe(2);
+    expect(merged?.batch.hardState).toEqual(hardState);
+    expect(merged?.batch.entries.map(({ index }) => index)).toEqual([5, 6]);
     expect(batcher.take()).toBeNull();
   });
 
@@ -37,9 +41,9 @@ describe('PersistBatcher', () => {
     const batcher = new PersistBatcher();
     batcher.add(persistRequest(1, [entry(5, 2), entry(6, 2)]));
     batcher.add(persistRequest(2, [entry(6, 3)], 6));
-    const taken = batcher.take();
-    expect(taken?.batch.truncateFrom).toBeNull();
-    expect(taken?.batch.entries.map(({ index, term }) => [index, term])).toEqual([
+    const merged = batcher.take();
+    expect(merged?.batch.truncateFrom).toBeNull();
+    expect(merged?.batch.entries.map(({ index, term }) => [index, term])).toEqual([
       [5, 2],
       [6, 3],
     ]);
@@ -50,9 +54,9 @@ describe('PersistBatcher', () => {
     batcher.add(persistRequest(1, [entry(8, 2)], 8));
     batcher.add(persistRequest(2, [entry(7, 3)], 7));
     batcher.add(persistRequest(3, [entry(8, 3)]));
-    const taken = batcher.take();
-    expect(taken?.batch.truncateFrom).toBe(7);
-    expect(taken?.batch.entries.map(({ index, term }) => [index, term])).toEqual([
+    const merged = batcher.take();
+    expect(merged?.batch.truncateFrom).toBe(7);
+    expect(merged?.batch.entries.map(({ index, term }) => [index, term])).toEqual([
       [7, 3],
       [8, 3],
     ]);
@@ -65,9 +69,9 @@ describe('PersistBatcher', () => {
     batcher.add({ ...persistRequest(2, []), reset });
     batcher.add(persistRequest(3, [entry(21, 4), entry(22, 4)]));
     batcher.add(persistRequest(4, [entry(22, 5)], 22));
-    const taken = batcher.take();
-    expect(taken?.batch).toMatchObject({ reset, truncateFrom: null });
-    expect(taken?.batch.entries.map(({ index, term }) => [index, term])).toEqual([
+    const merged = batcher.take();
+    expect(merged?.batch).toMatchObject({ reset, truncateFrom: null });
+    expect(merged?.batch.entries.map(({ index, term }) => [index, term])).toEqual([
       [21, 4],
       [22, 5],
     ]);

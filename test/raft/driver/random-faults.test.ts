@@ -1,3 +1,11 @@
+/*
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
+ * whether it may vote. `machine.bodies` are the commands that a node has applied. A start with 'emptied'
+ * wipes the data folder. A start with 'suspect' removes the last `lost` entries, and the node knows that some
+ * may be missing.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import {
@@ -14,7 +22,7 @@ const settings = {
 };
 const STEPS = 60;
 const textsOf = ({ machine }: TestNode): readonly string[] =>
-  machine.bodies.map((one) => Buffer.from(one).toString());
+  machine.bodies.map((body) => Buffer.from(body).toString());
 
 /**
  * Subjects a cluster to seeded random events: kills, lost frames, lost data folders, snapshots and leadership
@@ -30,7 +38,7 @@ class RandomScenario {
    * again.
    */
   readonly #replaced = new Set<TestNode>();
-  #texts = 0;
+  #submittedCount = 0;
 
   constructor(seed: number) {
     // For every third seed the clock runs fast, so that a turn cannot process all pending input.
@@ -40,20 +48,21 @@ class RandomScenario {
 
   step(): void {
     const { cluster } = this;
-    const one = cluster.nodes[this.#random.below(cluster.nodes.length)]!;
+    const target = cluster.nodes[this.#random.below(cluster.nodes.length)]!;
+    // Five of the twelve values submit commands. Each of the others injects a fault, or repairs one.
     const action = this.#random.below(12);
-    if (action < 5) for (let n = this.#random.below(8); n >= 0; n -= 1) this.#submit(one);
-    else if (action === 5) this.#kill(one);
-    else if (action === 6 && !one.isUp) cluster.start(one);
-    else if (action === 7 && this.#othersAreIntact(one)) this.#swapFolder(one);
-    else if (action === 8 && this.#othersAreIntact(one))
-      this.#replace(one, { kind: 'suspect', lost: this.#random.below(6) });
-    else if (action === 9 && one.isUp) one.node.administer({ kind: 'take-snapshot' }, () => undefined);
-    else if (action === 10 && one.isUp) one.node.transfer(null);
+    if (action < 5) for (let n = this.#random.below(8); n >= 0; n -= 1) this.#submit(target);
+    else if (action === 5) this.#kill(target);
+    else if (action === 6 && !target.isUp) cluster.start(target);
+    else if (action === 7 && this.#othersAreIntact(target)) this.#swapFolder(target);
+    else if (action === 8 && this.#othersAreIntact(target))
+      this.#restartWithFolder(target, { kind: 'suspect', lost: this.#random.below(6) });
+    else if (action === 9 && target.isUp) target.node.administer({ kind: 'take-snapshot' }, () => undefined);
+    else if (action === 10 && target.isUp) target.node.transfer(null);
     else if (action === 11 && this.#random.below(4) === 0) this.#powerCut();
-    else if (action === 11) this.#replaceOne();
-    const loss = this.#random.below(3) === 0 ? 30 : 0;
-    cluster.shouldDeliver = () => this.#random.below(100) >= loss;
+    else if (action === 11) this.#replaceRandomMember();
+    const lossPercent = this.#random.below(3) === 0 ? 30 : 0;
+    cluster.shouldDeliver = () => this.#random.below(100) >= lossPercent;
     cluster.runTicks(1 + this.#random.below(15));
     this.#collectAcknowledged();
     this.#compareStateHashes();
@@ -63,7 +72,7 @@ class RandomScenario {
   heal(): boolean {
     const { cluster } = this;
     cluster.shouldDeliver = () => true;
-    for (const one of cluster.nodes) if (!one.isUp) cluster.start(one);
+    for (const target of cluster.nodes) if (!target.isUp) cluster.start(target);
     const isHealthy = () =>
       this.members.length >= 3 &&
       cluster.isInSyncAmong(this.members) &&
@@ -80,7 +89,7 @@ class RandomScenario {
   }
 
   /** Replaces a random member, running or not, with a new node. */
-  #replaceOne(): void {
+  #replaceRandomMember(): void {
     const { cluster, members } = this;
     const old = members[this.#random.below(Math.max(1, members.length))];
     if (old === undefined || cluster.nodes.length > 6 || !members.every((member) => this.#isIntact(member)))
@@ -91,19 +100,19 @@ class RandomScenario {
     cluster.leader?.node.administer({ kind: 'replace-member', old: old.id, member }, () => undefined);
   }
 
-  #submit(one: TestNode): void {
-    if (!one.isUp) return;
-    const text = `text ${(this.#texts += 1)} `.padEnd(100, '.');
-    const answer = one.node.submit(Buffer.from(text));
+  #submit(target: TestNode): void {
+    if (!target.isUp) return;
+    const text = `text ${(this.#submittedCount += 1)} `.padEnd(100, '.');
+    const answer = target.node.submit(Buffer.from(text));
     if (answer.kind === 'refused') return;
-    const waiting = this.#waiting.get(one) ?? new Map<number, string>();
-    this.#waiting.set(one, waiting.set(answer.id, text));
+    const waiting = this.#waiting.get(target) ?? new Map<number, string>();
+    this.#waiting.set(target, waiting.set(answer.id, text));
   }
 
   /** Records the commands acknowledged so far, which must never be lost. */
   #collectAcknowledged(): void {
-    for (const [one, waiting] of this.#waiting) {
-      for (const id of one.machine.results.keys()) {
+    for (const [target, waiting] of this.#waiting) {
+      for (const id of target.machine.results.keys()) {
         const text = waiting.get(id);
         if (text !== undefined) this.acknowledged.add(text);
       }
@@ -121,45 +130,45 @@ class RandomScenario {
   }
 
   /** Unmounts the node's volume, or mounts it again after the node has used another folder. */
-  #swapFolder(one: TestNode): void {
-    this.#replace(one, { kind: one.unmountedFolder === null ? 'emptied' : 'remounted' });
+  #swapFolder(target: TestNode): void {
+    this.#restartWithFolder(target, { kind: target.unmountedFolder === null ? 'emptied' : 'remounted' });
   }
 
   /** Whether the node has the data folder with which the cluster knows it as a voter. */
-  #isIntact(one: TestNode): boolean {
-    if (one.clusterId === null) return false;
-    if (!this.#replaced.has(one)) return true;
+  #isIntact(target: TestNode): boolean {
+    if (target.clusterId === null) return false;
+    if (!this.#replaced.has(target)) return true;
     // A changed folder counts only once all members have converged on a membership that names it.
     const { cluster, members } = this;
-    const known = cluster.leader?.node.snapshot().members.find(({ id }) => id === one.id);
+    const known = cluster.leader?.node.snapshot().members.find(({ id }) => id === target.id);
     const haveConverged = members.every(({ isUp }) => isUp) && cluster.isInSyncAmong(members);
-    if (haveConverged && known?.folderId === one.folderId && known.role === 'voter')
-      this.#replaced.delete(one);
-    return !this.#replaced.has(one);
+    if (haveConverged && known?.folderId === target.folderId && known.role === 'voter')
+      this.#replaced.delete(target);
+    return !this.#replaced.has(target);
   }
 
-  #kill(one: TestNode): void {
-    if (!one.isUp) return;
+  #kill(target: TestNode): void {
+    if (!target.isUp) return;
     this.#collectAcknowledged();
-    this.#waiting.delete(one);
-    this.cluster.kill(one);
+    this.#waiting.delete(target);
+    this.cluster.kill(target);
   }
 
-  #replace(one: TestNode, folder: Parameters<MemoryCluster['start']>[1]): void {
-    this.#kill(one);
-    this.cluster.start(one, folder);
-    this.#replaced.add(one);
+  #restartWithFolder(target: TestNode, folder: Parameters<MemoryCluster['start']>[1]): void {
+    this.#kill(target);
+    this.cluster.start(target, folder);
+    this.#replaced.add(target);
   }
 
   /** Kills and restarts all nodes. Pending writes are lost, and completed ones survive. */
   #powerCut(): void {
-    for (const one of this.cluster.nodes) this.#kill(one);
-    for (const one of this.cluster.nodes) this.cluster.start(one);
+    for (const target of this.cluster.nodes) this.#kill(target);
+    for (const target of this.cluster.nodes) this.cluster.start(target);
   }
 
   /** Safety is guaranteed only if at most one disk has lost data at a time. */
-  #othersAreIntact(one: TestNode): boolean {
-    return this.cluster.nodes.every((other) => other === one || this.#isIntact(other));
+  #othersAreIntact(target: TestNode): boolean {
+    return this.cluster.nodes.every((other) => other === target || this.#isIntact(other));
   }
 }
 
@@ -171,14 +180,14 @@ describe('a cluster with random process, network and disk faults', () => {
   it.each(seeds)('applies every acknowledged command exactly once (seed %i)', (seed) => {
     const scenario = new RandomScenario(seed);
     for (let n = 0; n < STEPS; n += 1) scenario.step();
-    expect(scenario.heal(), 'all are well in the end').toBe(true);
-    for (const one of scenario.members) {
-      const texts = textsOf(one);
-      expect(new Set(texts).size, `twice at ${one.id}`).toBe(texts.length);
+    expect(scenario.heal(), 'the cluster recovers').toBe(true);
+    for (const target of scenario.members) {
+      const texts = textsOf(target);
+      expect(new Set(texts).size, `twice at ${target.id}`).toBe(texts.length);
       const applied = new Set(texts);
       expect(
         [...scenario.acknowledged].filter((text) => !applied.has(text)),
-        `missing at ${one.id}`,
+        `missing at ${target.id}`,
       ).toEqual([]);
     }
   });

@@ -1,3 +1,8 @@
+/*
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `safeReads` are the confirmed reads.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { startMemoryCluster, TEST_SETTINGS } from './support/memory-cluster.ts';
 
@@ -5,7 +10,7 @@ describe('a linearizable read', () => {
   it('times out on a follower that cannot catch up because its disk is full', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
-    const full = cluster.nodes.find((one) => one !== leader)!;
+    const full = cluster.nodes.find((member) => member !== leader)!;
     full.log.fill();
     const id = cluster.submit(leader, 'which the other one has no room for');
     expect(cluster.runTicks(50, () => leader.machine.results.has(id))).toBe(true);
@@ -13,6 +18,6 @@ describe('a linearizable read', () => {
     cluster.runTicks(2 * TEST_SETTINGS.silenceTicks);
     expect(full.machine.safeReads).not.toContain(read);
     expect(full.machine.failedReads).toContain(read);
-    expect(full.node.leader(), 'nothing else ended it').toBe(leader.id);
+    expect(full.node.leader(), 'no leader change failed the read').toBe(leader.id);
   });
 });

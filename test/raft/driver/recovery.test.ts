@@ -1,3 +1,14 @@
+/*
+ * How a cluster recovers when a node's data folder has lost data. Such a folder gets a new ID, and the node
+ * may not vote until the leader has readmitted it and it has caught up.
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
+ * whether it may vote; `doubt` is why it may not. `machine.bodies` are the commands that a node has applied.
+ * A start with 'emptied' wipes the data folder. A start with 'suspect' removes the last `lost` entries, and
+ * the node knows that some may be missing.
+ */
+
 import { describe, expect, it } from 'vitest';
 import {
   startMemoryCluster,
@@ -7,15 +18,15 @@ import {
 } from './support/memory-cluster.ts';
 
 const isVoting = ({ node }: TestNode): boolean => node.snapshot().standing === 'voting';
-const texts = ({ machine }: TestNode): readonly string[] =>
-  machine.bodies.map((one) => Buffer.from(one).toString());
+const appliedTexts = ({ machine }: TestNode): readonly string[] =>
+  machine.bodies.map((body) => Buffer.from(body).toString());
 const followersOf = (cluster: MemoryCluster): [TestNode, TestNode] => {
-  const [one, other] = cluster.nodes.filter((node) => node !== cluster.leader);
-  return [one!, other!];
+  const [first, second] = cluster.nodes.filter((node) => node !== cluster.leader);
+  return [first!, second!];
 };
 
 /** Submits a command to a node, and waits until that node has applied it. */
-function acknowledge(cluster: MemoryCluster, node: TestNode, text: string): void {
+function commitCommand(cluster: MemoryCluster, node: TestNode, text: string): void {
   const id = cluster.submit(node, text);
   if (!cluster.runTicks(200, () => node.machine.results.has(id)))
     throw new Error(`${text} was not acknowledged`);
@@ -24,7 +35,7 @@ function acknowledge(cluster: MemoryCluster, node: TestNode, text: string): void
 describe('a node whose data folder was wiped', () => {
   it('is readmitted with its new folder, gets all data, and votes again', () => {
     const cluster = startMemoryCluster(3);
-    acknowledge(cluster, cluster.leader!, 'before');
+    commitCommand(cluster, cluster.leader!, 'before');
     const [emptied] = followersOf(cluster);
     const folder = emptied.folderId;
     cluster.restart(emptied, { kind: 'emptied' });
@@ -34,40 +45,40 @@ describe('a node whose data folder was wiped', () => {
     const known = cluster.leader!.node.snapshot().members.find(({ id }) => id === emptied.id);
     expect(known?.folderId).not.toBe(folder);
     expect(known?.folderId).toBe(emptied.folderId);
-    expect(texts(emptied)).toEqual(['before']);
-    acknowledge(cluster, emptied, 'after');
+    expect(appliedTexts(emptied)).toEqual(['before']);
+    commitCommand(cluster, emptied, 'after');
   });
 
   it('does not count toward a majority until it is readmitted', () => {
     const cluster = startMemoryCluster(3);
-    acknowledge(cluster, cluster.leader!, 'before');
-    const [emptied, other] = followersOf(cluster);
+    commitCommand(cluster, cluster.leader!, 'before');
+    const [emptied, second] = followersOf(cluster);
     const leader = cluster.leader!;
     cluster.kill(emptied);
-    cluster.kill(other);
+    cluster.kill(second);
     cluster.start(emptied, { kind: 'emptied' });
     cluster.submit(leader, 'in doubt');
     cluster.runTicks(200);
     expect(leader.machine.resultCount).toBe(1);
     expect(cluster.leader).toBeUndefined();
     expect(emptied.node.snapshot().doubt).toContain('cannot vote');
-    cluster.start(other);
+    cluster.start(second);
     expect(
       cluster.runTicks(400, () => isVoting(emptied) && cluster.isInSync && cluster.leader !== undefined),
     ).toBe(true);
-    acknowledge(cluster, emptied, 'after');
+    commitCommand(cluster, emptied, 'after');
   });
 
   it('joins no cluster while most folders are empty, so that an operator can recover', () => {
     const cluster = startMemoryCluster(3);
-    const [one, other, survivor] = cluster.nodes as [TestNode, TestNode, TestNode];
+    const [first, second, survivor] = cluster.nodes as [TestNode, TestNode, TestNode];
     for (const node of cluster.nodes) cluster.kill(node);
     cluster.start(survivor);
-    cluster.start(one, { kind: 'emptied' });
-    cluster.start(other, { kind: 'emptied' });
+    cluster.start(first, { kind: 'emptied' });
+    cluster.start(second, { kind: 'emptied' });
     cluster.runTicks(400);
     expect(survivor.node.snapshot().waitingFor).toContain('an operator');
-    for (const { node, clusterId } of [one, other]) {
+    for (const { node, clusterId } of [first, second]) {
       expect([node.core, clusterId]).toEqual([null, null]);
       expect(node.snapshot().waitingFor).toBe(
         'n3, part of a cluster, to elect a leader that admits this node',
@@ -80,7 +91,7 @@ describe('a node whose data folder was wiped', () => {
     const leader = cluster.leader!;
     const [emptied, lagging] = followersOf(cluster);
     cluster.kill(lagging);
-    for (let n = 0; n < 20; n += 1) acknowledge(cluster, leader, `m${n}`);
+    for (let n = 0; n < 20; n += 1) commitCommand(cluster, leader, `m${n}`);
     cluster.restart(emptied, { kind: 'emptied' });
     cluster.kill(leader);
     cluster.start(lagging);
@@ -91,14 +102,14 @@ describe('a node whose data folder was wiped', () => {
     expect(
       cluster.runTicks(500, () => cluster.leader !== undefined && isVoting(emptied) && cluster.isInSync),
     ).toBe(true);
-    expect(texts(emptied)).toEqual(Array.from({ length: 20 }, (_, n) => `m${n}`));
+    expect(appliedTexts(emptied)).toEqual(Array.from({ length: 20 }, (_, n) => `m${n}`));
   });
 
   it('is readmitted although the start of the log was dropped', () => {
     const cluster = startMemoryCluster(3, {
       settings: { ...TEST_SETTINGS, snapshots: { ...TEST_SETTINGS.snapshots, everyLogBytes: 5_000 } },
     });
-    for (let n = 0; n < 100; n += 1) acknowledge(cluster, cluster.leader!, `m${n}`.padEnd(200));
+    for (let n = 0; n < 100; n += 1) commitCommand(cluster, cluster.leader!, `m${n}`.padEnd(200));
     const [emptied] = followersOf(cluster);
     cluster.restart(emptied, { kind: 'emptied' });
     expect(cluster.runTicks(400, () => isVoting(emptied) && cluster.isInSync)).toBe(true);
@@ -111,7 +122,7 @@ describe('a node that was down while the disks of other nodes were replaced', ()
     const cluster = startMemoryCluster(5);
     const stopped = cluster.nodes.findLast((node) => node !== cluster.leader)!;
     cluster.kill(stopped);
-    for (const node of cluster.nodes.filter((one) => one !== stopped).slice(0, 3)) {
+    for (const node of cluster.nodes.filter((first) => first !== stopped).slice(0, 3)) {
       cluster.restart(node, { kind: 'emptied' });
       expect(
         cluster.runTicks(600, () => isVoting(node) && cluster.isInSync && cluster.leader !== undefined),
@@ -127,18 +138,18 @@ describe('a node that was down while the disks of other nodes were replaced', ()
 describe('two of three nodes with wiped data folders', () => {
   it('do not bootstrap a new cluster, and the third node waits for an operator', () => {
     const cluster = startMemoryCluster(3);
-    acknowledge(cluster, cluster.leader!, 'before');
-    const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
-    cluster.kill(one);
-    cluster.kill(other);
-    cluster.start(one, { kind: 'emptied' });
-    cluster.start(other, { kind: 'emptied' });
+    commitCommand(cluster, cluster.leader!, 'before');
+    const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+    cluster.kill(first);
+    cluster.kill(second);
+    cluster.start(first, { kind: 'emptied' });
+    cluster.start(second, { kind: 'emptied' });
     cluster.runTicks(500);
     expect(cluster.leader).toBeUndefined();
     expect(third.node.snapshot().waitingFor).toMatch(
       /^an operator: n1 and n2 came back with other data folders, and only n3 has the data.*run conclave recover/,
     );
-    for (const emptied of [one, other]) {
+    for (const emptied of [first, second]) {
       expect(emptied.node.snapshot().standing).toBe('recovering');
       expect(emptied.node.snapshot().clusterId).toBe(third.node.snapshot().clusterId);
     }
@@ -146,11 +157,11 @@ describe('two of three nodes with wiped data folders', () => {
 
   it('still elect no leader after all nodes restart', () => {
     const cluster = startMemoryCluster(3);
-    const [one, other] = cluster.nodes as [TestNode, TestNode, TestNode];
-    cluster.kill(one);
-    cluster.kill(other);
-    cluster.start(one, { kind: 'emptied' });
-    cluster.start(other, { kind: 'emptied' });
+    const [first, second] = cluster.nodes as [TestNode, TestNode, TestNode];
+    cluster.kill(first);
+    cluster.kill(second);
+    cluster.start(first, { kind: 'emptied' });
+    cluster.start(second, { kind: 'emptied' });
     cluster.runTicks(100);
     for (const node of cluster.nodes) cluster.kill(node);
     for (const node of cluster.nodes) cluster.start(node);
@@ -162,22 +173,22 @@ describe('two of three nodes with wiped data folders', () => {
 describe('a node whose log may have lost its last entries', () => {
   it('gets them from the leader, and votes again', () => {
     const cluster = startMemoryCluster(3);
-    for (let n = 0; n < 10; n += 1) acknowledge(cluster, cluster.leader!, `m${n}`);
+    for (let n = 0; n < 10; n += 1) commitCommand(cluster, cluster.leader!, `m${n}`);
     const [suspect] = followersOf(cluster);
     cluster.restart(suspect, { kind: 'suspect', lost: 4 });
     expect(suspect.node.snapshot().doubt ?? 'none').toContain('the log ends before its mark');
     expect(cluster.runTicks(200, () => isVoting(suspect) && cluster.isInSync)).toBe(true);
     expect(suspect.node.snapshot().doubt).toBeNull();
-    expect(texts(suspect)).toHaveLength(10);
+    expect(appliedTexts(suspect)).toHaveLength(10);
   });
 
   it('waits for an operator if a second of three nodes is affected, and the third keeps its log', () => {
     const cluster = startMemoryCluster(3);
-    for (let n = 0; n < 10; n += 1) acknowledge(cluster, cluster.leader!, `m${n}`);
-    const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+    for (let n = 0; n < 10; n += 1) commitCommand(cluster, cluster.leader!, `m${n}`);
+    const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];
     for (const node of cluster.nodes) cluster.kill(node);
-    cluster.start(one, { kind: 'suspect', lost: 1 });
-    cluster.start(other, { kind: 'suspect', lost: 1 });
+    cluster.start(first, { kind: 'suspect', lost: 1 });
+    cluster.start(second, { kind: 'suspect', lost: 1 });
     cluster.start(third);
     cluster.runTicks(400);
     expect(cluster.leader).toBeUndefined();
@@ -187,11 +198,11 @@ describe('a node whose log may have lost its last entries', () => {
 
   it('recovers by itself in a single-node cluster', () => {
     const cluster = startMemoryCluster(1);
-    const one = cluster.at(0);
-    acknowledge(cluster, one, 'before');
-    cluster.restart(one, { kind: 'suspect', lost: 0 });
-    expect(cluster.runTicks(100, () => cluster.leader === one && isVoting(one))).toBe(true);
-    acknowledge(cluster, one, 'after');
+    const first = cluster.at(0);
+    commitCommand(cluster, first, 'before');
+    cluster.restart(first, { kind: 'suspect', lost: 0 });
+    expect(cluster.runTicks(100, () => cluster.leader === first && isVoting(first))).toBe(true);
+    commitCommand(cluster, first, 'after');
   });
 
   it('loses no acknowledged command when one peer lags and the leader is killed', () => {
@@ -199,7 +210,7 @@ describe('a node whose log may have lost its last entries', () => {
     const leader = cluster.leader!;
     const [damaged, lagging] = followersOf(cluster);
     cluster.kill(lagging);
-    for (let n = 0; n < 20; n += 1) acknowledge(cluster, leader, `m${n}`);
+    for (let n = 0; n < 20; n += 1) commitCommand(cluster, leader, `m${n}`);
     cluster.restart(damaged, { kind: 'suspect', lost: 7 });
     cluster.kill(leader);
     cluster.start(lagging);
@@ -212,6 +223,6 @@ describe('a node whose log may have lost its last entries', () => {
         () => cluster.leader !== undefined && cluster.nodes.every(isVoting) && cluster.isInSync,
       ),
     ).toBe(true);
-    expect(texts(damaged)).toEqual(Array.from({ length: 20 }, (_, n) => `m${n}`));
+    expect(appliedTexts(damaged)).toEqual(Array.from({ length: 20 }, (_, n) => `m${n}`));
   });
 });

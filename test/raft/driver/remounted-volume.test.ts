@@ -2,6 +2,12 @@
  * A node starts once without its data volume ('emptied'), and rejoins with a new, empty folder. Later the
  * volume is mounted again ('remounted'). That old folder is outdated, because it lacks what the node
  * acknowledged in between.
+ *
+ * The command 'promised' is the acknowledged write that must survive.
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
+ * whether it may vote. `machine.bodies` are the commands that a node has applied. A start with 'suspect'
+ * removes the last `lost` entries, and the node knows that some may be missing.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -16,10 +22,10 @@ import {
 } from './support/memory-cluster.ts';
 
 const isVoting = ({ node }: TestNode): boolean => node.snapshot().standing === 'voting';
-const texts = ({ machine }: TestNode): readonly string[] =>
-  machine.bodies.map((one) => Buffer.from(one).toString());
+const appliedTexts = ({ machine }: TestNode): readonly string[] =>
+  machine.bodies.map((body) => Buffer.from(body).toString());
 
-function acknowledge(cluster: MemoryCluster, node: TestNode, text: string): void {
+function commitCommand(cluster: MemoryCluster, node: TestNode, text: string): void {
   const id = cluster.submit(node, text);
   if (!cluster.runTicks(200, () => node.machine.results.has(id)))
     throw new Error(`${text} was not acknowledged`);
@@ -34,35 +40,35 @@ const isAppendEntries = ({ bytes }: TestFrame): boolean => {
 };
 
 /**
- * Restarts `other` with an empty folder, and commits 'promised' on `one` and `other` while `third` is down.
- * Leaves all three stopped.
+ * Restarts `second` with an empty folder, and commits 'promised' on `first` and `second` while `third` is
+ * down. Leaves all three stopped.
  */
 function commitWithReplacementFolder(
   cluster: MemoryCluster,
-  [one, other, third]: readonly [TestNode, TestNode, TestNode],
+  [first, second, third]: readonly [TestNode, TestNode, TestNode],
 ): void {
-  cluster.restart(other, { kind: 'emptied' });
-  expect(cluster.runTicks(400, () => isVoting(other) && cluster.isInSync)).toBe(true);
+  cluster.restart(second, { kind: 'emptied' });
+  expect(cluster.runTicks(400, () => isVoting(second) && cluster.isInSync)).toBe(true);
   cluster.kill(third);
   expect(cluster.runTicks(400, () => cluster.leader !== undefined)).toBe(true);
-  acknowledge(cluster, one, 'promised');
-  cluster.kill(one);
-  cluster.kill(other);
+  commitCommand(cluster, first, 'promised');
+  cluster.kill(first);
+  cluster.kill(second);
 }
 
 describe('a remounted, outdated data folder', () => {
   it('does not vote until it has the entries that its replacement acknowledged', () => {
     const cluster = startMemoryCluster(3);
-    const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
-    commitWithReplacementFolder(cluster, [one, other, third]);
-    cluster.start(other, { kind: 'remounted' });
+    const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+    commitWithReplacementFolder(cluster, [first, second, third]);
+    cluster.start(second, { kind: 'remounted' });
     cluster.start(third);
     cluster.runTicks(300);
-    expect(cluster.leader, 'neither of the two knows what was promised').toBeUndefined();
-    cluster.start(one);
+    expect(cluster.leader, 'neither has the acknowledged command').toBeUndefined();
+    cluster.start(first);
     expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
-    for (const node of cluster.nodes) expect(texts(node)).toEqual(['promised']);
-    expect(other.events).toContainEqual({
+    for (const node of cluster.nodes) expect(appliedTexts(node)).toEqual(['promised']);
+    expect(second.events).toContainEqual({
       kind: 'recovering',
       why: 'its data folder is outdated: the cluster knows a newer one; this node cannot vote until it has copied the missing data from the others',
     });
@@ -70,52 +76,52 @@ describe('a remounted, outdated data folder', () => {
 
   it('does not vote either if it is an initial member that never received the log', () => {
     const cluster = new MemoryCluster(3);
-    const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
-    cluster.shouldDeliver = ({ to }) => to !== other.id;
+    const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+    cluster.shouldDeliver = ({ to }) => to !== second.id;
     cluster.connectAll();
     expect(cluster.runTicks(400, () => cluster.leader !== undefined)).toBe(true);
-    expect(other.node.core).toBeNull();
+    expect(second.node.core).toBeNull();
     cluster.shouldDeliver = () => true;
-    commitWithReplacementFolder(cluster, [one, other, third]);
-    cluster.start(other, { kind: 'remounted' });
+    commitWithReplacementFolder(cluster, [first, second, third]);
+    cluster.start(second, { kind: 'remounted' });
     cluster.start(third);
     cluster.runTicks(300);
     expect(cluster.leader).toBeUndefined();
-    cluster.start(one);
+    cluster.start(first);
     expect(cluster.runTicks(600, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
-    for (const node of cluster.nodes) expect(texts(node)).toEqual(['promised']);
+    for (const node of cluster.nodes) expect(appliedTexts(node)).toEqual(['promised']);
   });
 });
 
 describe('a remounted folder that receives a snapshot', () => {
   it('does not vote after a crash if the snapshot names its replacement', () => {
     const cluster = startMemoryCluster(3);
-    const one = cluster.leader!;
-    const [other, third] = cluster.nodes.filter((node) => node !== one) as [TestNode, TestNode];
-    cluster.restart(other, { kind: 'emptied' });
+    const first = cluster.leader!;
+    const [second, third] = cluster.nodes.filter((node) => node !== first) as [TestNode, TestNode];
+    cluster.restart(second, { kind: 'emptied' });
     expect(cluster.runTicks(400, isHealthy(cluster))).toBe(true);
     cluster.kill(third);
-    let isTaken = false;
-    one.node.administer({ kind: 'take-snapshot' }, () => (isTaken = true));
-    expect(cluster.runTicks(50, () => isTaken)).toBe(true);
-    acknowledge(cluster, one, 'promised');
+    let hasSnapshot = false;
+    first.node.administer({ kind: 'take-snapshot' }, () => (hasSnapshot = true));
+    expect(cluster.runTicks(50, () => hasSnapshot)).toBe(true);
+    commitCommand(cluster, first, 'promised');
     cluster.shouldDeliver = () => false;
-    cluster.restart(other, { kind: 'remounted' });
+    cluster.restart(second, { kind: 'remounted' });
     cluster.shouldDeliver = () => true;
     // Run until the snapshot is stored, and kill the node before it resets its log.
-    for (let n = 0; n < 5_000 && other.snapshots.newest === null; n += 1)
+    for (let n = 0; n < 5_000 && second.snapshots.newest === null; n += 1)
       if (!cluster.step()) for (const { node } of cluster.running) node.tick();
-    expect([other.snapshots.newest === null, other.log.hardState.standing]).toEqual([false, 'voting']);
-    cluster.kill(other);
-    cluster.kill(one);
-    cluster.start(other);
-    expect(other.node.core?.standing).toBe('recovering');
+    expect([second.snapshots.newest === null, second.log.hardState.standing]).toEqual([false, 'voting']);
+    cluster.kill(second);
+    cluster.kill(first);
+    cluster.start(second);
+    expect(second.node.core?.standing).toBe('recovering');
     cluster.start(third);
     cluster.runTicks(300);
     expect(cluster.leader).toBeUndefined();
-    cluster.start(one);
+    cluster.start(first);
     expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
-    for (const node of cluster.nodes) expect(texts(node)).toEqual(['promised']);
+    for (const node of cluster.nodes) expect(appliedTexts(node)).toEqual(['promised']);
   });
 });
 
@@ -126,21 +132,21 @@ describe('a majority of outdated or suspect folders', () => {
       cluster.restart(node, { kind: 'emptied' });
       expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
     }
-    acknowledge(cluster, cluster.leader!, 'promised');
-    const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
-    const currentFolder = dataFolderOf(other);
-    cluster.kill(one);
-    cluster.kill(other);
-    cluster.start(one, { kind: 'remounted' });
-    cluster.start(other, { kind: 'remounted' });
+    commitCommand(cluster, cluster.leader!, 'promised');
+    const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+    const currentFolder = dataFolderOf(second);
+    cluster.kill(first);
+    cluster.kill(second);
+    cluster.start(first, { kind: 'remounted' });
+    cluster.start(second, { kind: 'remounted' });
     cluster.runTicks(400);
     expect(cluster.leader).toBeUndefined();
     expect(third.node.snapshot().waitingFor).toMatch(/n1 and n2 came back with other data folders.*mount it/);
-    cluster.kill(other);
-    other.unmountedFolder = currentFolder;
-    cluster.start(other, { kind: 'remounted' });
+    cluster.kill(second);
+    second.unmountedFolder = currentFolder;
+    cluster.start(second, { kind: 'remounted' });
     expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
-    for (const node of cluster.nodes) expect(texts(node)).toEqual(['promised']);
+    for (const node of cluster.nodes) expect(appliedTexts(node)).toEqual(['promised']);
   });
 
   // It makes no difference whether the remounted folder is or was suspected of data loss.
@@ -148,32 +154,32 @@ describe('a majority of outdated or suspect folders', () => {
     'elects no leader after a power cut if the remounted folder is %s',
     (condition) => {
       const cluster = startMemoryCluster(3);
-      const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+      const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];
       if (condition === 'in doubt once') {
-        cluster.restart(other, { kind: 'suspect', lost: 0 });
+        cluster.restart(second, { kind: 'suspect', lost: 0 });
         expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
       }
-      cluster.restart(other, { kind: 'emptied' });
+      cluster.restart(second, { kind: 'emptied' });
       expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
       cluster.kill(third);
       expect(cluster.runTicks(400, () => cluster.leader !== undefined)).toBe(true);
-      acknowledge(cluster, one, 'promised');
-      cluster.kill(one);
-      cluster.kill(other);
-      const currentFolder = dataFolderOf(other);
-      cluster.start(one, { kind: 'suspect', lost: 0 });
-      cluster.start(other, { kind: 'remounted' });
-      if (condition === 'in doubt now') cluster.restart(other, { kind: 'suspect', lost: 0 });
+      commitCommand(cluster, first, 'promised');
+      cluster.kill(first);
+      cluster.kill(second);
+      const currentFolder = dataFolderOf(second);
+      cluster.start(first, { kind: 'suspect', lost: 0 });
+      cluster.start(second, { kind: 'remounted' });
+      if (condition === 'in doubt now') cluster.restart(second, { kind: 'suspect', lost: 0 });
       cluster.shouldDeliver = (frame) => frame.to !== third.id || !isAppendEntries(frame);
       cluster.start(third);
       cluster.runTicks(400);
       expect(cluster.leader).toBeUndefined();
-      cluster.kill(other);
-      other.unmountedFolder = currentFolder;
+      cluster.kill(second);
+      second.unmountedFolder = currentFolder;
       cluster.shouldDeliver = () => true;
-      cluster.start(other, { kind: 'remounted' });
+      cluster.start(second, { kind: 'remounted' });
       expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
-      for (const node of cluster.nodes) expect(texts(node)).toEqual(['promised']);
+      for (const node of cluster.nodes) expect(appliedTexts(node)).toEqual(['promised']);
     },
   );
 });
@@ -192,6 +198,7 @@ describe('a power cut on all nodes while one rejoins with another folder', () =>
           expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
           cluster.restart(affected, { kind: 'remounted' });
         }
+        // A moment is a number of whole ticks, plus up to seven single steps.
         cluster.runTicks(Math.floor(moment / 8));
         for (let n = moment % 8; n > 0; n -= 1) cluster.step();
         for (const node of cluster.nodes) cluster.kill(node);

@@ -1,6 +1,9 @@
 /*
  * A follower forwards batches of commands to the leader. If it gets no result, it sends an empty batch as a
  * probe, and resends only what the leader reports missing.
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -17,7 +20,11 @@ function commandsIn({ bytes }: TestFrame): number | null {
   return frame.kind === 'commands' ? frame.batch.count : null;
 }
 
-/** Three nodes. One follower's link to the leader carries `bytesPerTick`. Short Raft messages overtake. */
+/**
+ * Starts three nodes. One follower's link to the leader carries `bytesPerTick`, and short Raft messages
+ * overtake its queue. `link.sent` counts the commands sent over it, and `link.loses` selects the frames to
+ * drop.
+ */
 function withSlowFollower(bytesPerTick: number) {
   const cluster = startMemoryCluster(3, { settings });
   const leader = cluster.leader!;
@@ -40,7 +47,12 @@ function withSlowFollower(bytesPerTick: number) {
     }
   };
   /** Submits commands on the follower, and returns whether they were applied within `ticks`. */
-  const run = (count: number, bytes: number, ticks: number, eachTick = (): void => undefined): boolean => {
+  const submitAndWait = (
+    count: number,
+    bytes: number,
+    ticks: number,
+    eachTick = (): void => undefined,
+  ): boolean => {
     const ids = Array.from({ length: count }, () => cluster.submit(follower, new Uint8Array(bytes)));
     return cluster.runTicks(ticks, () => {
       eachTick();
@@ -48,7 +60,7 @@ function withSlowFollower(bytesPerTick: number) {
       return ids.every((id) => follower.machine.results.has(id));
     });
   };
-  return { leader, link, run };
+  return { leader, link, run: submitAndWait };
 }
 
 const lastIndexOf = ({ node }: TestNode): number => node.core!.log.lastIndex;
@@ -62,22 +74,22 @@ describe('a follower on a slow link', () => {
   ])(
     'sends $count commands of $bytes bytes once at $bytesPerTick bytes per tick',
     ({ count, bytes, bytesPerTick }) => {
-      const { link, run } = withSlowFollower(bytesPerTick);
-      expect(run(count, bytes, 1_000)).toBe(true);
+      const { link, run: submitAndWait } = withSlowFollower(bytesPerTick);
+      expect(submitAndWait(count, bytes, 1_000)).toBe(true);
       expect(link.sent).toBe(count);
-      expect(run(1, 10, 5), 'the next command does not wait behind copies').toBe(true);
+      expect(submitAndWait(1, 10, 5), 'the next command does not wait behind copies').toBe(true);
     },
   );
 
   it('resends only once after a loss, although every later batch is refused', () => {
-    const { link, run } = withSlowFollower(12_500);
+    const { link, run: submitAndWait } = withSlowFollower(12_500);
     link.loses = (frame) => link.sent === 1 && commandsIn(frame) === 1;
-    expect(run(8, 250_000, 1_000)).toBe(true);
+    expect(submitAndWait(8, 250_000, 1_000)).toBe(true);
     expect(link.sent).toBe(2 * 8);
   });
 
   it('resends nothing while the leader refuses commands, and once afterwards', () => {
-    const { leader, link, run } = withSlowFollower(1_250);
+    const { leader, link, run: submitAndWait } = withSlowFollower(1_250);
     leader.log.roomBytes = 0;
     let ticks = 0;
     const makeRoomLater = (): void => {
@@ -86,40 +98,41 @@ describe('a follower on a slow link', () => {
       expect(link.sent).toBe(4);
       leader.log.makeRoom();
     };
-    expect(run(4, 100_000, 1_000, makeRoomLater)).toBe(true);
+    expect(submitAndWait(4, 100_000, 1_000, makeRoomLater)).toBe(true);
     expect(link.sent).toBe(2 * 4);
   });
 });
 
 describe('a probe for lost commands', () => {
   it('makes the follower resend a last batch that was lost, within an election timeout', () => {
-    const { link, run } = withSlowFollower(Infinity);
+    const { link, run: submitAndWait } = withSlowFollower(Infinity);
     link.loses = (frame) => link.sent === 1 && commandsIn(frame) === 1;
-    expect(run(1, 2_000_000, electionTicks + 5)).toBe(true);
+    expect(submitAndWait(1, 2_000_000, electionTicks + 5)).toBe(true);
     expect(link.sent).toBe(2);
   });
 
   it('is retried if it is lost, as is the resent batch', () => {
-    const { link, run } = withSlowFollower(Infinity);
-    const lost = new Set([1, 2, 4]);
+    const { link, run: submitAndWait } = withSlowFollower(Infinity);
+    // The batch, the first probe, and the resent batch are lost.
+    const lostFrameNumbers = new Set([1, 2, 4]);
     let frames = 0;
-    link.loses = (frame) => commandsIn(frame) !== null && lost.has((frames += 1));
-    expect(run(1, 10, 4 * electionTicks)).toBe(true);
+    link.loses = (frame) => commandsIn(frame) !== null && lostFrameNumbers.has((frames += 1));
+    expect(submitAndWait(1, 10, 4 * electionTicks)).toBe(true);
     expect(link.sent).toBe(3);
   });
 
   it('does not delay a later resend if it found nothing lost', () => {
-    const { link, run } = withSlowFollower(25_000);
-    expect(run(1, 2_000_000, 1_000)).toBe(true);
+    const { link, run: submitAndWait } = withSlowFollower(25_000);
+    expect(submitAndWait(1, 2_000_000, 1_000)).toBe(true);
     link.loses = (frame) => link.sent === 2 && commandsIn(frame) === 1;
-    expect(run(1, 2_000_000, electionTicks + 100)).toBe(true);
+    expect(submitAndWait(1, 2_000_000, electionTicks + 100)).toBe(true);
   });
 
   it('adds no entry to the log', () => {
-    const { leader, run } = withSlowFollower(1_250);
+    const { leader, run: submitAndWait } = withSlowFollower(1_250);
     const before = lastIndexOf(leader);
-    expect(run(1, 200_000, 1_000)).toBe(true);
-    expect(run(1, 10, 5)).toBe(true);
+    expect(submitAndWait(1, 200_000, 1_000)).toBe(true);
+    expect(submitAndWait(1, 10, 5)).toBe(true);
     expect(lastIndexOf(leader)).toBe(before + 2);
   });
 });

@@ -1,6 +1,12 @@
 /*
- * `NEXT_PROGRAM` simulates a future release. Once the cluster's version is raised to 2, it writes batches in
- * format 200, and the state machine's results are ten times as large.
+ * `NEXT_PROGRAM` simulates a future release, and a `program` of undefined is the current one. The test state
+ * machine returns the number of commands applied so far. Once the cluster's version is raised to 2, nodes
+ * write batches in format 200 instead of 1 (`writes`), and the results are ten times as large (`behaviour`).
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `incarnation`
+ * numbers its current run, and is null until it accepts commands. A start with 'emptied' wipes the data
+ * folder.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -16,10 +22,12 @@ import {
 
 /** Submits a command through every node, waits until all state hashes match, and returns the results. */
 function submitEverywhere(cluster: MemoryCluster, text: string): readonly number[] {
-  const ids = cluster.running.map((one) => [one, cluster.submit(one, `${text} at ${one.id}`)] as const);
-  const done = () => ids.every(([one, id]) => one.machine.results.has(id)) && cluster.isInSync;
-  if (!cluster.runTicks(400, done)) throw new Error(`${text}: not all was applied alike`);
-  return ids.map(([one, id]) => one.machine.results.get(id)!);
+  const ids = cluster.running.map(
+    (member) => [member, cluster.submit(member, `${text} at ${member.id}`)] as const,
+  );
+  const done = () => ids.every(([member, id]) => member.machine.results.has(id)) && cluster.isInSync;
+  if (!cluster.runTicks(400, done)) throw new Error(`${text}: the nodes did not converge`);
+  return ids.map(([member, id]) => member.machine.results.get(id)!);
 }
 function restartWith(cluster: MemoryCluster, node: TestNode, program: SupportedVersions | undefined): void {
   cluster.kill(node);
@@ -42,28 +50,29 @@ describe('a rolling upgrade', () => {
   it('switches format and rules on all nodes only when the version is raised', () => {
     const cluster = startMemoryCluster(3);
     const results = [...submitEverywhere(cluster, 'old')];
-    for (const one of cluster.nodes) {
+    for (const member of cluster.nodes) {
       const before = raiseVersion(cluster);
       expect(before.kind).not.toBe('not-leader');
-      restartWith(cluster, one, NEXT_PROGRAM);
-      results.push(...submitEverywhere(cluster, `upgraded ${one.id}`));
+      restartWith(cluster, member, NEXT_PROGRAM);
+      results.push(...submitEverywhere(cluster, `upgraded ${member.id}`));
     }
     expect(results.toSorted((a, b) => a - b)).toEqual(Array.from({ length: 12 }, (_, n) => n + 1));
-    for (const one of cluster.nodes) expect([...formatsIn(one)]).toEqual([1]);
+    for (const member of cluster.nodes) expect([...formatsIn(member)]).toEqual([1]);
     expect(raiseVersion(cluster).kind).toBe('done');
     cluster.runTicks(10);
+    // Commands 13 to 15, under the new rules.
     expect(submitEverywhere(cluster, 'new').toSorted((a, b) => a - b)).toEqual([130, 140, 150]);
-    for (const one of cluster.nodes) {
-      expect([...formatsIn(one)]).toEqual([1, 200]);
-      expect(one.node.snapshot().versions).toEqual({ writes: 2, behaviour: 2, highestReadable: 2 });
+    for (const member of cluster.nodes) {
+      expect([...formatsIn(member)]).toEqual([1, 200]);
+      expect(member.node.snapshot().versions).toEqual({ writes: 2, behaviour: 2, highestReadable: 2 });
     }
-    for (const one of cluster.nodes) {
-      cluster.restart(one);
+    for (const member of cluster.nodes) {
+      cluster.restart(member);
       cluster.runTicks(50);
     }
     expect(
       cluster.runTicks(300, () => cluster.leader !== undefined && cluster.isInSync),
-      'old entries by the old rules',
+      'old entries replay under the old rules',
     ).toBe(true);
     submitEverywhere(cluster, 'again');
   });
@@ -71,8 +80,8 @@ describe('a rolling upgrade', () => {
   it('cannot raise the version while a member runs the old release or is unreachable', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
-    const [one, other] = cluster.nodes.filter((node) => node !== leader) as [TestNode, TestNode];
-    restartWith(cluster, one, NEXT_PROGRAM);
+    const [member, other] = cluster.nodes.filter((node) => node !== leader) as [TestNode, TestNode];
+    restartWith(cluster, member, NEXT_PROGRAM);
     restartWith(cluster, leader, NEXT_PROGRAM);
     cluster.leader!.node.transfer(leader.id);
     expect(cluster.runTicks(300, () => leader.node.core?.role === 'leader' && cluster.isInSync)).toBe(true);
@@ -93,7 +102,7 @@ describe('a rolling upgrade', () => {
     const leader = cluster.leader!;
     const others = cluster.nodes.filter((node) => node !== leader);
     expect(raiseVersion(cluster)).toEqual({ kind: 'done', what: 'the cluster writes version 1 already' });
-    for (const one of others) restartWith(cluster, one, NEXT_PROGRAM);
+    for (const member of others) restartWith(cluster, member, NEXT_PROGRAM);
     cluster.leader!.node.transfer(leader.id);
     expect(cluster.runTicks(300, () => leader.node.core?.role === 'leader' && cluster.isInSync)).toBe(true);
     const ids = others.map(({ id }) => id).join(' and ');
@@ -105,23 +114,23 @@ describe('a rolling upgrade', () => {
 
   it('can be rolled back before the version is raised', () => {
     const cluster = startMemoryCluster(3);
-    for (const one of cluster.nodes) restartWith(cluster, one, NEXT_PROGRAM);
+    for (const member of cluster.nodes) restartWith(cluster, member, NEXT_PROGRAM);
     submitEverywhere(cluster, 'upgraded');
-    for (const one of cluster.nodes) restartWith(cluster, one, undefined);
+    for (const member of cluster.nodes) restartWith(cluster, member, undefined);
     submitEverywhere(cluster, 'taken back');
     expect(cluster.at(0).node.snapshot().versions.highestReadable).toBe(1);
   });
 
   it('stops the old release from starting after the version is raised', () => {
     const cluster = startMemoryCluster(3);
-    for (const one of cluster.nodes) restartWith(cluster, one, NEXT_PROGRAM);
+    for (const member of cluster.nodes) restartWith(cluster, member, NEXT_PROGRAM);
     expect(raiseVersion(cluster).kind).toBe('done');
     submitEverywhere(cluster, 'new');
-    const [one] = cluster.nodes as [TestNode];
-    cluster.kill(one);
-    one.program = undefined;
-    expect(() => cluster.start(one)).toThrow(VersionError);
-    expect(() => cluster.start(one)).toThrow(
+    const [member] = cluster.nodes as [TestNode];
+    cluster.kill(member);
+    member.program = undefined;
+    expect(() => cluster.start(member)).toThrow(VersionError);
+    expect(() => cluster.start(member)).toThrow(
       'The cluster writes version 2 (rules 2); this program reads version 1 (rules up to 1)',
     );
   });
@@ -130,30 +139,30 @@ describe('a rolling upgrade', () => {
     const cluster = startMemoryCluster(1, {
       settings: { ...TEST_SETTINGS, snapshots: { ...TEST_SETTINGS.snapshots, everyLogBytes: 1_000 } },
     });
-    const [one] = cluster.nodes as [TestNode];
-    restartWith(cluster, one, NEXT_PROGRAM);
+    const [member] = cluster.nodes as [TestNode];
+    restartWith(cluster, member, NEXT_PROGRAM);
     expect(raiseVersion(cluster).kind).toBe('done');
     for (let n = 0; n < 20; n += 1) submitEverywhere(cluster, `new ${n}`.padEnd(100));
-    expect(one.log.entries.every(({ kind }) => kind !== 'version')).toBe(true);
-    cluster.kill(one);
-    one.program = undefined;
-    expect(() => cluster.start(one)).toThrow(VersionError);
+    expect(member.log.entries.every(({ kind }) => kind !== 'version')).toBe(true);
+    cluster.kill(member);
+    member.program = undefined;
+    expect(() => cluster.start(member)).toThrow(VersionError);
   });
 
   it('passes the raised version to a wiped node through a snapshot', () => {
     const cluster = startMemoryCluster(3, {
       settings: { ...TEST_SETTINGS, snapshots: { ...TEST_SETTINGS.snapshots, everyLogBytes: 1_000 } },
     });
-    for (const one of cluster.nodes) restartWith(cluster, one, NEXT_PROGRAM);
+    for (const member of cluster.nodes) restartWith(cluster, member, NEXT_PROGRAM);
     expect(raiseVersion(cluster).kind).toBe('done');
     cluster.runTicks(5);
-    const late = cluster.nodes.find((one) => one !== cluster.leader)!;
+    const wiped = cluster.nodes.find((member) => member !== cluster.leader)!;
     for (let n = 0; n < 20; n += 1) submitEverywhere(cluster, `new ${n}`.padEnd(100));
-    cluster.restart(late, { kind: 'emptied' });
-    expect(cluster.runTicks(300, () => cluster.isInSync && late.node.snapshot().incarnation !== null)).toBe(
+    cluster.restart(wiped, { kind: 'emptied' });
+    expect(cluster.runTicks(300, () => cluster.isInSync && wiped.node.snapshot().incarnation !== null)).toBe(
       true,
     );
-    expect(late.node.snapshot().versions).toMatchObject({ writes: 2, behaviour: 2 });
+    expect(wiped.node.snapshot().versions).toMatchObject({ writes: 2, behaviour: 2 });
     expect(submitEverywhere(cluster, 'end').every((result) => result % 10 === 0)).toBe(true);
   });
 });

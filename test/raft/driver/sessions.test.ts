@@ -1,6 +1,8 @@
 /*
  * Sessions make each command apply exactly once. Every run of a node (an incarnation) numbers its commands
- * from 1, and the session holds the last number that was applied.
+ * from 1, and the session holds the last number that was applied. `replace` starts the incarnation after the
+ * one in `replaces` (0 for none). Its `nonce` identifies the process, and the nonce `ENDED` means that no
+ * process runs.
  */
 
 import fc from 'fast-check';
@@ -113,6 +115,7 @@ describe('command batch and incarnation payloads', () => {
     ];
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), fc.boolean(), (bytes, hasValidFormat) => {
+        // The first byte is the format. A valid one lets the decoder read further.
         if (hasValidFormat && bytes.length > 0) bytes[0] = 1;
         for (const read of readers) {
           try {

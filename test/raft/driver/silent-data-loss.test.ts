@@ -1,12 +1,20 @@
+/*
+ * A disk loses acknowledged entries and leaves no trace of it, so only the leader can notice.
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
+ * whether it may vote; `doubt` is why it may not. `machine.bodies` are the commands that a node has applied.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { DiskForgotError } from '../../../src/raft/core/errors.ts';
 import { recordDataLoss } from '../../../src/raft/driver/node-core.ts';
 import { startMemoryCluster, type TestNode, type MemoryCluster } from './support/memory-cluster.ts';
 
-const texts = ({ machine }: TestNode): readonly string[] =>
-  machine.bodies.map((one) => Buffer.from(one).toString());
+const appliedTexts = ({ machine }: TestNode): readonly string[] =>
+  machine.bodies.map((body) => Buffer.from(body).toString());
 
-function acknowledge(cluster: MemoryCluster, node: TestNode, text: string): void {
+function commitCommand(cluster: MemoryCluster, node: TestNode, text: string): void {
   const id = cluster.submit(node, text);
   if (!cluster.runTicks(200, () => node.machine.results.has(id)))
     throw new Error(`${text} was not acknowledged`);
@@ -25,10 +33,10 @@ function clusterWithLostEntry(): {
   const cluster = startMemoryCluster(3);
   const leader = cluster.leader!;
   const [forgetful, lagging] = cluster.nodes.filter((node) => node !== leader) as [TestNode, TestNode];
-  acknowledge(cluster, leader, 'before');
+  commitCommand(cluster, leader, 'before');
   cluster.runTicks(20);
   cluster.kill(lagging);
-  acknowledge(cluster, leader, 'paid');
+  commitCommand(cluster, leader, 'paid');
   cluster.runTicks(20);
   cluster.kill(forgetful);
   forgetful.log.cut(1);
@@ -54,8 +62,8 @@ describe('a node whose leader detects that it lost acknowledged entries', () => 
     cluster.start(lagging);
     const isVoting = (): boolean => forgetful.node.snapshot().standing === 'voting';
     expect(cluster.runTicks(200, () => isVoting() && cluster.isInSync)).toBe(true);
-    expect(texts(forgetful)).toEqual(texts(leader));
-    expect(texts(forgetful)).toContain('paid');
+    expect(appliedTexts(forgetful)).toEqual(appliedTexts(leader));
+    expect(appliedTexts(forgetful)).toContain('paid');
   });
 
   it('does not help elect a node that lacks the entries after that leader dies', () => {
@@ -67,9 +75,9 @@ describe('a node whose leader detects that it lost acknowledged entries', () => 
     expect(cluster.runTicks(300, () => cluster.leader !== undefined)).toBe(false);
     cluster.start(leader);
     expect(cluster.runTicks(300, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
-    acknowledge(cluster, cluster.leader!, 'after');
+    commitCommand(cluster, cluster.leader!, 'after');
     cluster.runTicks(20);
-    for (const node of cluster.nodes) expect(texts(node)).toEqual(['before', 'paid', 'after']);
+    for (const node of cluster.nodes) expect(appliedTexts(node)).toEqual(['before', 'paid', 'after']);
   });
 
   it('explains what to do if the loss cannot be recorded in the data folder', () => {

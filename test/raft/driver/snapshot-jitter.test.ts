@@ -1,3 +1,10 @@
+/*
+ * Jitter lengthens each node's snapshot interval by a random share, so that the nodes do not all take their
+ * snapshots at the same time.
+ *
+ * The test cluster runs in memory.
+ */
+
 import { beforeAll, describe, expect, it } from 'vitest';
 import { startMemoryCluster, TEST_SETTINGS } from './support/memory-cluster.ts';
 
@@ -32,6 +39,7 @@ describe('snapshot jitter', () => {
     expect(first.length).toBeGreaterThan(20);
     expect(others).toEqual([first, first]);
     const all = withJitter.flat();
+    // Some indexes still coincide by chance.
     expect(new Set(all).size).toBeGreaterThan(0.7 * all.length);
   });
 
@@ -41,7 +49,7 @@ describe('snapshot jitter', () => {
     for (const jittered of withJitter.map(intervalsBetween)) {
       expect(Math.min(...jittered)).toBeGreaterThanOrEqual(shortest);
       expect(Math.max(...jittered)).toBeLessThanOrEqual(1.5 * shortest + 1);
-      expect(new Set(jittered).size, 'drawn anew each time').toBeGreaterThan(3);
+      expect(new Set(jittered).size, 'the intervals vary').toBeGreaterThan(3);
     }
   });
 });

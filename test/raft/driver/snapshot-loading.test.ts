@@ -1,3 +1,11 @@
+/*
+ * A node that is loading its snapshot takes part in Raft and can be elected, but cannot accept commands yet.
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `incarnation`
+ * numbers its current run, and is null until it accepts commands.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { encodeFrame } from '../../../src/raft/driver/frames.ts';
 import { encodeCommandBatch } from '../../../src/raft/driver/command-batch.ts';
@@ -11,13 +19,13 @@ import {
 } from './support/memory-cluster.ts';
 
 /** A reader that never returns any data. */
-const ENDLESS: SnapshotReader = { next: () => undefined, close: () => undefined };
+const HANGING_READER: SnapshotReader = { next: () => undefined, close: () => undefined };
 
 /** Restarts a follower so that it never finishes loading its snapshot. */
 function startLoading(cluster: MemoryCluster, follower: TestNode): void {
   follower.node.administer({ kind: 'take-snapshot' }, () => undefined);
   cluster.runTicks(5);
-  follower.snapshots.read = () => ENDLESS;
+  follower.snapshots.read = () => HANGING_READER;
   cluster.restart(follower);
   cluster.runTicks(20);
 }
@@ -26,7 +34,7 @@ function startLoading(cluster: MemoryCluster, follower: TestNode): void {
 function loadingFollower(): { cluster: MemoryCluster; leader: TestNode; loading: TestNode } {
   const cluster = startMemoryCluster(3);
   const leader = cluster.leader!;
-  const loading = cluster.nodes.find((one) => one !== leader)!;
+  const loading = cluster.nodes.find((candidate) => candidate !== leader)!;
   cluster.submit(leader, 'before');
   cluster.runTicks(5);
   startLoading(cluster, loading);
@@ -38,7 +46,7 @@ describe('a node that is still loading its snapshot', () => {
     const { cluster, leader, loading } = loadingFollower();
     leader.node.transfer(loading.id);
     expect(cluster.runTicks(50, () => cluster.leader === loading)).toBe(true);
-    const other = cluster.nodes.find((one) => one !== leader && one !== loading)!;
+    const other = cluster.nodes.find((candidate) => candidate !== leader && candidate !== loading)!;
     const id = cluster.submit(other, 'meanwhile');
     expect(cluster.runTicks(4 * TEST_SETTINGS.electionTicks, () => other.machine.results.has(id))).toBe(true);
     expect(cluster.leader).not.toBe(loading);
@@ -52,12 +60,12 @@ describe('a node that is still loading its snapshot', () => {
       cluster.submit(ready, 'before');
       cluster.leader!.node.transfer(ready.id);
       expect(cluster.runTicks(100, () => cluster.leader === ready && cluster.isInSync)).toBe(true);
-      const loading = cluster.nodes.filter((one) => one !== ready);
-      for (const one of loading) startLoading(cluster, one);
-      for (const one of loading) {
-        ready.node.transfer(one.id);
-        expect(cluster.runTicks(50, () => cluster.leader === one)).toBe(true);
-        const { term } = one.node.snapshot();
+      const loading = cluster.nodes.filter((candidate) => candidate !== ready);
+      for (const candidate of loading) startLoading(cluster, candidate);
+      for (const candidate of loading) {
+        ready.node.transfer(candidate.id);
+        expect(cluster.runTicks(50, () => cluster.leader === candidate)).toBe(true);
+        const { term } = candidate.node.snapshot();
         const id = cluster.submit(ready, 'meanwhile');
         expect(cluster.runTicks(2 * TEST_SETTINGS.electionTicks, () => ready.machine.results.has(id))).toBe(
           true,
@@ -98,8 +106,8 @@ describe('a node that is still loading its snapshot', () => {
       const ready = cluster.nodes[readyIndex]!;
       cluster.leader!.node.transfer(ready.id);
       expect(cluster.runTicks(100, () => cluster.leader === ready && cluster.isInSync)).toBe(true);
-      const loading = cluster.nodes.filter((one) => one !== ready);
-      for (const one of loading) startLoading(cluster, one);
+      const loading = cluster.nodes.filter((candidate) => candidate !== ready);
+      for (const candidate of loading) startLoading(cluster, candidate);
       ready.node.transfer(loading[0]!.id);
       expect(cluster.runTicks(50, () => cluster.leader === loading[0])).toBe(true);
       // Nodes that are far behind with applying send commands like these.

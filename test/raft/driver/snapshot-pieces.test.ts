@@ -8,10 +8,10 @@ import { expect, it } from 'vitest';
 import { PieceJoiner, storedPieces } from '../../../src/raft/driver/snapshot-state.ts';
 import { MAX_PIECE_BYTES } from '../../../src/raft/storage/snapshot-file.ts';
 
-const stored = (...pieces: readonly Uint8Array[]): readonly Uint8Array[] =>
+const split = (...pieces: readonly Uint8Array[]): readonly Uint8Array[] =>
   [...storedPieces(pieces.values())].map((piece) => Uint8Array.from(piece));
 
-function joined(pieces: readonly Uint8Array[]): readonly Uint8Array[] {
+function join(pieces: readonly Uint8Array[]): readonly Uint8Array[] {
   const joiner = new PieceJoiner();
   const whole = pieces.flatMap((piece) => joiner.add(piece) ?? []);
   joiner.end();
@@ -25,25 +25,25 @@ const filled = (bytes: number, byte: number): Uint8Array => new Uint8Array(bytes
 
 it('pieces of any size are stored in parts of at most 64 KiB, and are restored unchanged', () => {
   const sizes = [0, 1, MAX_PIECE_BYTES, MAX_PIECE_BYTES + 1, 2 * MAX_PIECE_BYTES, 1_000_000, 5];
-  const pieces = sizes.map((size, at) => filled(size, at + 1));
-  const parts = stored(...pieces);
+  const pieces = sizes.map((size, position) => filled(size, position + 1));
+  const parts = split(...pieces);
   expect(Math.max(...parts.map(({ length }) => length))).toBe(MAX_PIECE_BYTES);
-  expect(joined(parts).map(digest)).toEqual(pieces.map(digest));
+  expect(join(parts).map(digest)).toEqual(pieces.map(digest));
 });
 
 it('small pieces are stored unchanged, so that earlier releases can read them', () => {
   const pieces = [filled(10, 1), filled(0, 0), filled(MAX_PIECE_BYTES, 2)];
-  expect(stored(...pieces)).toEqual(pieces);
+  expect(split(...pieces)).toEqual(pieces);
 });
 
 it('a piece that looks like the header of a large piece is restored unchanged', () => {
-  const [header] = stored(filled(100_000, 1));
-  expect(joined(stored(header!, filled(3, 3)))).toEqual([header, filled(3, 3)]);
+  const [header] = split(filled(100_000, 1));
+  expect(join(split(header!, filled(3, 3)))).toEqual([header, filled(3, 3)]);
 });
 
 it('a truncated or overlong piece, or one that is not a Uint8Array, is rejected', () => {
-  const parts = stored(filled(100_000, 1));
-  expect(() => joined(parts.slice(0, -1))).toThrow('in the middle of a piece');
-  expect(() => joined([...parts.slice(0, -1), filled(MAX_PIECE_BYTES, 1)])).toThrow('longer than');
-  expect(() => stored('text' as never)).toThrow('must yield Uint8Arrays, not "text"');
+  const parts = split(filled(100_000, 1));
+  expect(() => join(parts.slice(0, -1))).toThrow('in the middle of a piece');
+  expect(() => join([...parts.slice(0, -1), filled(MAX_PIECE_BYTES, 1)])).toThrow('longer than');
+  expect(() => split('text' as never)).toThrow('must yield Uint8Arrays, not "text"');
 });

@@ -1,3 +1,10 @@
+/*
+ * A follower receives a snapshot file from its leader in chunks. In these tests, `answers` are its progress
+ * reports to the leader (`received` is a byte count there), the list `received` holds the last index of each
+ * complete snapshot, and `disk()` completes pending writes. `store.receptions` counts the files begun.
+ * `tick(20)` passes one tick, with a timeout of 20 ticks.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
@@ -67,9 +74,10 @@ function createReceiver() {
   return { store, receiver, answers, received, disk, begun: () => begun };
 }
 
-const first = memoryFile(10, 'the first body');
-const other = memoryFile(20, 'another body altogether');
-const chunk = ({ id, bytes }: typeof first, from: number, to = bytes.length, inTerm = 3) => ({
+const firstFile = memoryFile(10, 'the first body');
+const otherFile = memoryFile(20, 'another body altogether');
+/** The bytes `from` to `to` of a file, as sent by the leader of `inTerm`. */
+const chunk = ({ id, bytes }: typeof firstFile, from: number, to = bytes.length, inTerm = 3) => ({
   term: term(inTerm),
   file: id,
   offset: from,
@@ -79,46 +87,46 @@ const chunk = ({ id, bytes }: typeof first, from: number, to = bytes.length, inT
 describe('SnapshotReceiver', () => {
   it('reports a snapshot only once all of it is durable', () => {
     const { receiver, answers, received, disk } = createReceiver();
-    receiver.chunk(n1, chunk(first, 0, 9), leadership);
+    receiver.chunk(n1, chunk(firstFile, 0, 9), leadership);
     expect(answers).toEqual([]);
     disk();
     expect(answers.map((answer) => answer.received)).toEqual([9]);
-    receiver.chunk(n1, chunk(first, 9), leadership);
+    receiver.chunk(n1, chunk(firstFile, 9), leadership);
     expect(received).toEqual([]);
     disk();
     expect(received).toEqual([10]);
-    expect(answers.at(-1)).toEqual({ term: 3, file: first.id, received: first.bytes.length });
+    expect(answers.at(-1)).toEqual({ term: 3, file: firstFile.id, received: firstFile.bytes.length });
   });
 
   it('rejects a chunk from an earlier term at once (Figure 13, rule 1)', () => {
     const { receiver, answers, store } = createReceiver();
-    receiver.chunk(n1, chunk(first, 0, 9, 2), leadership);
-    expect(answers).toEqual([{ term: 3, file: first.id, received: 0 }]);
+    receiver.chunk(n1, chunk(firstFile, 0, 9, 2), leadership);
+    expect(answers).toEqual([{ term: 3, file: firstFile.id, received: 0 }]);
     expect(store.receptions).toBe(0);
   });
 
   it('ignores a chunk from a non-leader, or from a term that the core has not reached', () => {
     const { receiver, store } = createReceiver();
-    receiver.chunk(n2, chunk(first, 0, 9), leadership);
-    receiver.chunk(n1, chunk(first, 0, 9, 4), leadership);
+    receiver.chunk(n2, chunk(firstFile, 0, 9), leadership);
+    receiver.chunk(n1, chunk(firstFile, 0, 9, 4), leadership);
     expect(store.receptions).toBe(0);
   });
 
   it('starts a file only at offset 0 (Figure 13, rule 2)', () => {
     const { receiver, answers, store } = createReceiver();
-    receiver.chunk(n1, chunk(first, 9), leadership);
+    receiver.chunk(n1, chunk(firstFile, 9), leadership);
     expect(store.receptions).toBe(0);
-    expect(answers).toEqual([{ term: 3, file: first.id, received: 0 }]);
+    expect(answers).toEqual([{ term: 3, file: firstFile.id, received: 0 }]);
   });
 
   it('drops a partial file when another one starts, and never mixes their chunks', () => {
     const { receiver, received, disk, store } = createReceiver();
-    receiver.chunk(n1, chunk(first, 0, 9), leadership);
-    receiver.chunk(n1, chunk(other, 9), leadership);
+    receiver.chunk(n1, chunk(firstFile, 0, 9), leadership);
+    receiver.chunk(n1, chunk(otherFile, 9), leadership);
     disk();
-    receiver.chunk(n1, chunk(other, 0), leadership);
+    receiver.chunk(n1, chunk(otherFile, 0), leadership);
     disk();
-    receiver.chunk(n1, chunk(first, 9), leadership);
+    receiver.chunk(n1, chunk(firstFile, 9), leadership);
     disk();
     expect(received).toEqual([20]);
     expect(store.newest?.meta.index).toBe(20);
@@ -126,12 +134,12 @@ describe('SnapshotReceiver', () => {
 
   it('responds to a gap or a duplicate chunk with its current offset', () => {
     const { receiver, answers, received, disk } = createReceiver();
-    receiver.chunk(n1, chunk(first, 0, 9), leadership);
-    receiver.chunk(n1, chunk(first, 20), leadership);
-    receiver.chunk(n1, chunk(first, 0, 9), leadership);
+    receiver.chunk(n1, chunk(firstFile, 0, 9), leadership);
+    receiver.chunk(n1, chunk(firstFile, 20), leadership);
+    receiver.chunk(n1, chunk(firstFile, 0, 9), leadership);
     disk();
     expect(answers.map((answer) => answer.received)).toEqual([0, 0, 9]);
-    receiver.chunk(n1, chunk(first, 9), leadership);
+    receiver.chunk(n1, chunk(firstFile, 9), leadership);
     disk();
     expect(received).toEqual([10]);
   });
@@ -167,9 +175,9 @@ describe('SnapshotReceiver', () => {
 
   it('resumes the same file from a new leader', () => {
     const { receiver, received, disk, store } = createReceiver();
-    receiver.chunk(n1, chunk(first, 0, 9), leadership);
+    receiver.chunk(n1, chunk(firstFile, 0, 9), leadership);
     disk();
-    receiver.chunk(n2, chunk(first, 9, undefined, 4), { term: term(4), leader: n2 });
+    receiver.chunk(n2, chunk(firstFile, 9, undefined, 4), { term: term(4), leader: n2 });
     disk();
     expect(received).toEqual([10]);
     expect(store.receptions).toBe(1);
@@ -177,36 +185,36 @@ describe('SnapshotReceiver', () => {
 
   it('reports a stored snapshot again if it is resent, without rewriting it', () => {
     const { receiver, received, answers, disk, store } = createReceiver();
-    receiver.chunk(n1, chunk(first, 0), leadership);
+    receiver.chunk(n1, chunk(firstFile, 0), leadership);
     disk();
-    receiver.chunk(n1, chunk(first, 0, 9), leadership);
+    receiver.chunk(n1, chunk(firstFile, 0, 9), leadership);
     disk();
     expect(received).toEqual([10, 10]);
-    expect(answers.at(-1)?.received).toBe(first.bytes.length);
+    expect(answers.at(-1)?.received).toBe(firstFile.bytes.length);
     expect(store.receptions).toBe(1);
   });
 
   it('discards a file with a wrong checksum, and starts over', () => {
     const { receiver, received, answers, disk } = createReceiver();
     const corrupted = {
-      ...first,
-      bytes: Uint8Array.from(first.bytes, (byte, index) => (index === 12 ? byte ^ 1 : byte)),
+      ...firstFile,
+      bytes: Uint8Array.from(firstFile.bytes, (byte, index) => (index === 12 ? byte ^ 1 : byte)),
     };
     receiver.chunk(n1, chunk(corrupted, 0), leadership);
     disk();
     expect(received).toEqual([]);
     expect(answers.at(-1)?.received).toBe(0);
-    receiver.chunk(n1, chunk(first, 0), leadership);
+    receiver.chunk(n1, chunk(firstFile, 0), leadership);
     disk();
     expect(received).toEqual([10]);
   });
 
   it('ignores chunks for a while after the disk was full, without responding', () => {
     const { store, receiver, answers, disk } = createReceiver();
-    const begin = (): void => receiver.chunk(n1, chunk(first, 0, 5), leadership);
+    const begin = (): void => receiver.chunk(n1, chunk(firstFile, 0, 5), leadership);
     store.hasRoom = false;
     begin();
-    receiver.chunk(n1, chunk(first, 5, 10), leadership);
+    receiver.chunk(n1, chunk(firstFile, 5, 10), leadership);
     disk();
     answers.length = 0;
     for (let ticks = 0; ticks < 20; ticks += 1) {
@@ -261,9 +269,9 @@ describe('SnapshotReceiver', () => {
     const disk = new SimDisk();
     const folder = new SnapshotFolder(disk, null, () => undefined);
     const announced = diskFile(20, 300_000).id;
-    const first = diskFile(10, 200_000);
-    const reception = folder.receive(first.id);
-    reception.add(first.bytes, () => undefined);
+    const firstFile = diskFile(10, 200_000);
+    const reception = folder.receive(firstFile.id);
+    reception.add(firstFile.bytes, () => undefined);
     disk.completeAll();
     disk.freeBytes = 150_000;
     expect(folder.hasRoomFor(announced)).toBe(true);
@@ -276,7 +284,7 @@ describe('SnapshotReceiver', () => {
 
   it('stops being busy once the leader has stopped sending', () => {
     const { receiver, disk } = createReceiver();
-    receiver.chunk(n1, chunk(first, 0, 9), leadership);
+    receiver.chunk(n1, chunk(firstFile, 0, 9), leadership);
     disk();
     expect(receiver.isBusy).toBe(true);
     for (let n = 0; n < 20; n += 1) receiver.tick(20);

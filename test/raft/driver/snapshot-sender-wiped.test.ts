@@ -1,6 +1,10 @@
 /*
  * The loop varies the step of the snapshot transfer at which the leader loses its data. The receiver's disk
  * writes are held back until after that.
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
+ * whether it may vote. A start with 'emptied' wipes the data folder.
  */
 
 import { expect, it } from 'vitest';
@@ -14,9 +18,10 @@ it('the cluster recovers if a snapshot’s sender is wiped before the receiver h
     cluster.kill(lagging);
     const id = cluster.submit(leader, 'paid');
     expect(cluster.runTicks(200, () => leader.machine.results.has(id))).toBe(true);
-    let taken = false;
-    leader.node.administer({ kind: 'take-snapshot' }, () => (taken = true));
-    expect(cluster.runTicks(50, () => taken)).toBe(true);
+    let hasSnapshot = false;
+    leader.node.administer({ kind: 'take-snapshot' }, () => (hasSnapshot = true));
+    expect(cluster.runTicks(50, () => hasSnapshot)).toBe(true);
+    // Turn off `settle`, so that `start` does not run the whole transfer at once.
     const settle = cluster.settle.bind(cluster);
     cluster.settle = () => undefined;
     cluster.start(lagging);

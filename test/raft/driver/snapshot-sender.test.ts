@@ -1,3 +1,8 @@
+/*
+ * `SnapshotSender` decides which chunk of a snapshot file the leader sends next. `next()` returns null while
+ * there is none to send, and `progress` is the follower's report of how many bytes it has received.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
@@ -79,19 +84,19 @@ describe('SnapshotSender', () => {
         (events) => {
           const sender = createSender();
           let received = 0;
-          const arrives = (): void => {
+          const deliverNextChunk = (): void => {
             const chunk = sender.next();
             if (chunk !== null && chunk.offset === received) received += chunk.bytes;
             sender.progress(progress(received));
           };
           for (const event of events) {
-            if (event === 'chunk') arrives();
+            if (event === 'chunk') deliverNextChunk();
             else if (event === 'lost') sender.next();
             else if (event === 'resend') sender.resend();
             else received = 0;
           }
           for (let n = 0; n < 100 && !sender.isComplete; n += 1) {
-            arrives();
+            deliverNextChunk();
             sender.resend();
           }
           expect(received).toBe(file.bytes);

@@ -1,4 +1,10 @@
-/* `node.snapshot()` returns a node's status. Its `snapshot` field describes the newest Raft snapshot. */
+/*
+ * `node.snapshot()` returns a node's status. Its `snapshot` field describes the newest Raft snapshot.
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `machine.bodies` are the commands that a node has applied. A turn is one uninterrupted
+ * piece of a node's work on the event loop. A voided command will never be applied.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { decodeFrame } from '../../../src/raft/driver/frames.ts';
@@ -18,6 +24,7 @@ const body = (n: number): Uint8Array => Buffer.alloc(4_000, `${n} `);
 const eventsOf = <K extends RaftEvent['kind']>(node: TestNode, kind: K) =>
   node.events.filter((event): event is Extract<RaftEvent, { kind: K }> => event.kind === kind);
 
+/** Submits the commands numbered `from` up to `to`, of 4,000 bytes each. */
 function submitMany(cluster: MemoryCluster, node: TestNode, from: number, to: number): void {
   for (let n = from; n < to; n += 1) {
     cluster.submit(node, body(n));
@@ -30,7 +37,7 @@ function submitMany(cluster: MemoryCluster, node: TestNode, from: number, to: nu
 function laggingFollower(): { cluster: MemoryCluster; leader: TestNode; lagging: TestNode } {
   const cluster = startMemoryCluster(3, { settings });
   const leader = cluster.leader!;
-  const lagging = cluster.nodes.find((one) => one !== leader)!;
+  const lagging = cluster.nodes.find((member) => member !== leader)!;
   cluster.kill(lagging);
   submitMany(cluster, leader, 0, 200);
   expect(leader.node.snapshot().firstIndex).toBeGreaterThan(lagging.log.entries.length + 1);
@@ -43,18 +50,18 @@ function laggingFollower(): { cluster: MemoryCluster; leader: TestNode; lagging:
  */
 function restartedBehind(entries: number): { one: TestNode; lastIndex: number; taken: number } {
   const cluster = startMemoryCluster(1, { settings, clockStepMs: 3 });
-  const one = cluster.at(0);
-  one.snapshots.hasRoom = false;
+  const member = cluster.at(0);
+  member.snapshots.hasRoom = false;
   for (let n = 0; n < entries; n += 1) {
-    cluster.submit(one, Buffer.alloc(1_000, `${n} `));
+    cluster.submit(member, Buffer.alloc(1_000, `${n} `));
     cluster.settle();
   }
-  const { lastIndex } = one.node.snapshot();
-  one.snapshots.hasRoom = true;
-  one.events.length = 0;
-  cluster.restart(one);
-  expect(cluster.runTicks(50, () => eventsOf(one, 'snapshot-taken').length > 0)).toBe(true);
-  return { one, lastIndex, taken: eventsOf(one, 'snapshot-taken')[0]!.index };
+  const { lastIndex } = member.node.snapshot();
+  member.snapshots.hasRoom = true;
+  member.events.length = 0;
+  cluster.restart(member);
+  expect(cluster.runTicks(50, () => eventsOf(member, 'snapshot-taken').length > 0)).toBe(true);
+  return { one: member, lastIndex, taken: eventsOf(member, 'snapshot-taken')[0]!.index };
 }
 
 describe('taking a snapshot', () => {
@@ -62,66 +69,69 @@ describe('taking a snapshot', () => {
     const cluster = startMemoryCluster(3, { settings });
     submitMany(cluster, cluster.leader!, 0, 200);
     cluster.runTicks(10);
-    for (const one of cluster.nodes) {
-      const { snapshot, firstIndex, lastIndex } = one.node.snapshot();
+    for (const member of cluster.nodes) {
+      const { snapshot, firstIndex, lastIndex } = member.node.snapshot();
       expect(snapshot?.index).toBeGreaterThan(0);
       expect(firstIndex).toBeGreaterThan(1);
       expect(firstIndex).toBeLessThanOrEqual(snapshot!.index);
       expect(lastIndex).toBeGreaterThan(firstIndex);
-      expect(one.log.base.index).toBe(firstIndex - 1);
+      expect(member.log.base.index).toBe(firstIndex - 1);
     }
     expect(cluster.isInSync).toBe(true);
   });
 
   it('captures the state at its start, although commands are applied meanwhile', () => {
     const cluster = startMemoryCluster(1, { settings });
-    const one = cluster.at(0);
-    submitMany(cluster, one, 0, 60);
+    const member = cluster.at(0);
+    submitMany(cluster, member, 0, 60);
     cluster.autoCompleteDisks = false;
-    one.node.administer({ kind: 'take-snapshot' }, () => undefined);
+    member.node.administer({ kind: 'take-snapshot' }, () => undefined);
     cluster.settle();
-    const frozenAt = one.node.snapshot().appliedIndex;
+    const frozenAt = member.node.snapshot().appliedIndex;
     for (let n = 0; n < 30; n += 1) {
-      cluster.submit(one, body(n));
-      while (cluster.turn(one));
-      cluster.completeDisk(one);
+      cluster.submit(member, body(n));
+      while (cluster.turn(member));
+      cluster.completeDisk(member);
     }
     cluster.autoCompleteDisks = true;
     cluster.settle();
-    expect(one.node.snapshot().snapshot?.index).toBe(frozenAt);
-    const before = one.node.snapshot();
-    cluster.restart(one);
-    expect(cluster.runTicks(50, () => cluster.leader === one)).toBe(true);
+    expect(member.node.snapshot().snapshot?.index).toBe(frozenAt);
+    const before = member.node.snapshot();
+    cluster.restart(member);
+    expect(cluster.runTicks(50, () => cluster.leader === member)).toBe(true);
     cluster.settle();
-    expect(one.machine.bodies).toHaveLength(90);
-    expect(one.node.snapshot().stateHash.split('-').slice(0, 3)).toEqual(
+    expect(member.machine.bodies).toHaveLength(90);
+    // The first three parts of the hash describe the state machine.
+    expect(member.node.snapshot().stateHash.split('-').slice(0, 3)).toEqual(
       before.stateHash.split('-').slice(0, 3),
     );
   });
 
   it('responds to an admin request only once the snapshot is durable', () => {
     const cluster = startMemoryCluster(1);
-    const one = cluster.at(0);
-    submitMany(cluster, one, 0, 3);
+    const member = cluster.at(0);
+    submitMany(cluster, member, 0, 3);
     const answers: unknown[] = [];
     cluster.autoCompleteDisks = false;
-    one.node.administer({ kind: 'take-snapshot' }, (answer) => answers.push(answer));
+    member.node.administer({ kind: 'take-snapshot' }, (answer) => answers.push(answer));
     cluster.settle();
     expect(answers).toEqual([]);
     cluster.autoCompleteDisks = true;
     cluster.settle();
     expect(answers).toMatchObject([{ kind: 'done' }]);
-    expect(eventsOf(one, 'snapshot-taken')).toHaveLength(1);
+    expect(eventsOf(member, 'snapshot-taken')).toHaveLength(1);
   });
 
   it('waits until a restarted node has caught up', () => {
-    const { one, lastIndex, taken } = restartedBehind(400);
-    expect(eventsOf(one, 'applied').length, 'it took many turns').toBeGreaterThan(100);
+    const { one: member, lastIndex, taken } = restartedBehind(400);
+    expect(eventsOf(member, 'applied').length, 'it took many turns').toBeGreaterThan(100);
+    // Within 64 entries of the end counts as caught up here.
     expect(taken).toBeGreaterThanOrEqual(lastIndex - 64);
   });
 
   it('stops waiting for a restarted node after twice `everyLogBytes`', () => {
     const { lastIndex, taken } = restartedBehind(900);
+    // An entry takes at most 1,100 bytes, including its headers.
     expect(taken).toBeGreaterThan(2 * (settings.snapshots.everyLogBytes / 1_100));
     expect(taken).toBeLessThan(lastIndex - 64);
   });
@@ -131,15 +141,15 @@ describe('taking a snapshot', () => {
     { clock: 'runs fast', clockStepMs: 3, maxWriteBytes: 3 * 64 * 1_024, minWrites: 8 },
   ])('writes in small batches if the clock $clock', ({ clockStepMs, maxWriteBytes, minWrites }) => {
     const cluster = startMemoryCluster(1, { clockStepMs });
-    const one = cluster.at(0);
+    const member = cluster.at(0);
     for (let n = 0; n < 250; n += 1) {
-      cluster.submit(one, body(n));
+      cluster.submit(member, body(n));
       cluster.settle();
     }
-    one.node.administer({ kind: 'take-snapshot' }, () => undefined);
+    member.node.administer({ kind: 'take-snapshot' }, () => undefined);
     cluster.settle();
-    expect(eventsOf(one, 'snapshot-taken')).toHaveLength(1);
-    const { writes } = one.snapshots;
+    expect(eventsOf(member, 'snapshot-taken')).toHaveLength(1);
+    const { writes } = member.snapshots;
     expect(writes.reduce((sum, bytes) => sum + bytes, 0)).toBeGreaterThan(1_000_000);
     expect(Math.max(...writes)).toBeLessThan(maxWriteBytes);
     expect(writes.length).toBeGreaterThan(minWrites);
@@ -147,20 +157,20 @@ describe('taking a snapshot', () => {
 
   it('is retried at intervals while the disk is full, until it succeeds', () => {
     const cluster = startMemoryCluster(1, { settings });
-    const one = cluster.at(0);
-    one.snapshots.hasRoom = false;
-    submitMany(cluster, one, 0, 100);
-    expect(one.node.snapshot().snapshot).toBeNull();
+    const member = cluster.at(0);
+    member.snapshots.hasRoom = false;
+    submitMany(cluster, member, 0, 100);
+    expect(member.node.snapshot().snapshot).toBeNull();
     cluster.runTicks(2 * settings.snapshots.stallTicks);
-    const tried = eventsOf(one, 'snapshot-failed').length;
-    expect(tried).toBeGreaterThan(1);
-    expect(tried, 'not in every turn').toBeLessThan(5);
-    one.snapshots.hasRoom = true;
+    const attempts = eventsOf(member, 'snapshot-failed').length;
+    expect(attempts).toBeGreaterThan(1);
+    expect(attempts, 'not in every turn').toBeLessThan(5);
+    member.snapshots.hasRoom = true;
     expect(
-      cluster.runTicks(settings.snapshots.stallTicks + 1, () => one.node.snapshot().snapshot !== null),
+      cluster.runTicks(settings.snapshots.stallTicks + 1, () => member.node.snapshot().snapshot !== null),
     ).toBe(true);
     cluster.runTicks(2 * settings.snapshots.stallTicks);
-    expect(eventsOf(one, 'snapshot-taken')).toHaveLength(1);
+    expect(eventsOf(member, 'snapshot-taken')).toHaveLength(1);
   });
 });
 
@@ -168,14 +178,14 @@ describe('the snapshot interval with a large state', () => {
   const proportional = { ...settings.snapshots, everyLogBytes: 50_000, logPerSnapshotByte: 1 };
 
   /** Returns the total bytes of all snapshots but the last, and the bytes of all commands. */
-  function written(snapshots: typeof proportional): {
+  function bytesWritten(snapshots: typeof proportional): {
     readonly snapshotBytes: number;
     readonly logBytes: number;
   } {
     const cluster = startMemoryCluster(1, { settings: { ...settings, snapshots } });
-    const one = cluster.at(0);
-    submitMany(cluster, one, 0, 300);
-    const taken = eventsOf(one, 'snapshot-taken').map(({ bytes }) => bytes);
+    const member = cluster.at(0);
+    submitMany(cluster, member, 0, 300);
+    const taken = eventsOf(member, 'snapshot-taken').map(({ bytes }) => bytes);
     expect(taken.length).toBeGreaterThan(2);
     return {
       snapshotBytes: taken.slice(0, -1).reduce((sum, bytes) => sum + bytes, 0),
@@ -184,16 +194,16 @@ describe('the snapshot interval with a large state', () => {
   }
 
   it('grows with the state, so that snapshots write no more bytes than the log', () => {
-    const { snapshotBytes, logBytes } = written(proportional);
+    const { snapshotBytes, logBytes } = bytesWritten(proportional);
     expect(snapshotBytes).toBeLessThanOrEqual(logBytes);
-    const fixedInterval = written({ ...proportional, logPerSnapshotByte: 0 });
+    const fixedInterval = bytesWritten({ ...proportional, logPerSnapshotByte: 0 });
     expect(fixedInterval.snapshotBytes).toBeGreaterThan(2 * fixedInterval.logBytes);
   });
 
   it('also grows after a snapshot from the leader, and after a restart', () => {
     const cluster = startMemoryCluster(3, { settings: { ...settings, snapshots: proportional } });
     const leader = cluster.leader!;
-    const lagging = cluster.nodes.find((one) => one !== leader)!;
+    const lagging = cluster.nodes.find((member) => member !== leader)!;
     cluster.kill(lagging);
     submitMany(cluster, leader, 0, 200);
     leader.node.administer({ kind: 'take-snapshot' }, () => undefined);
@@ -245,19 +255,19 @@ describe('a restarted node', () => {
     const cluster = startMemoryCluster(3, { settings });
     submitMany(cluster, cluster.leader!, 0, 200);
     cluster.runTicks(10);
-    for (const one of cluster.nodes) cluster.kill(one);
-    for (const one of cluster.nodes) cluster.start(one);
+    for (const member of cluster.nodes) cluster.kill(member);
+    for (const member of cluster.nodes) cluster.start(member);
     expect(cluster.runTicks(300, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
-    for (const one of cluster.nodes) {
-      expect(one.machine.bodies).toHaveLength(200);
-      expect(eventsOf(one, 'snapshot-installed')).toHaveLength(1);
+    for (const member of cluster.nodes) {
+      expect(member.machine.bodies).toHaveLength(200);
+      expect(eventsOf(member, 'snapshot-installed')).toHaveLength(1);
     }
   });
 
   it('responds to heartbeats while it loads its snapshot', () => {
     const cluster = startMemoryCluster(3, { settings });
     const leader = cluster.leader!;
-    const other = cluster.nodes.find((one) => one !== leader)!;
+    const other = cluster.nodes.find((member) => member !== leader)!;
     submitMany(cluster, leader, 0, 200);
     cluster.runTicks(10);
     cluster.kill(other);
@@ -265,10 +275,10 @@ describe('a restarted node', () => {
     cluster.start(other);
     for (let n = 0; n < 50; n += 1) {
       cluster.runTicks(1);
-      for (const one of cluster.nodes) if (one !== other) cluster.completeDisk(one);
+      for (const member of cluster.nodes) if (member !== other) cluster.completeDisk(member);
     }
     expect(other.machine.bodies).toHaveLength(0);
-    expect(leader.node.core?.role, 'it is heard all the while').toBe('leader');
+    expect(leader.node.core?.role, 'the leader keeps leading').toBe('leader');
     expect(other.node.leader()).toBe(leader.id);
     cluster.autoCompleteDisks = true;
     expect(cluster.runTicks(50, () => cluster.isInSync)).toBe(true);
@@ -291,12 +301,12 @@ describe('a follower that needs entries which the leader has dropped', () => {
     const { cluster, leader, lagging } = laggingFollower();
     cluster.start(lagging);
     let chunks = 0;
-    const bytes = new Set<number>();
+    const offsets = new Set<number>();
     cluster.shouldDeliver = ({ bytes: frame }) => {
       const decoded = decodeFrame(frame);
       if (decoded.kind === 'snapshot-chunk') {
         chunks += 1;
-        bytes.add(decoded.chunk.offset);
+        offsets.add(decoded.chunk.offset);
       }
       return true;
     };
@@ -307,7 +317,7 @@ describe('a follower that needs entries which the leader has dropped', () => {
     }
     expect(cluster.runTicks(100, () => cluster.isInSync)).toBe(true);
     expect(lagging.snapshots.receptions).toBe(1);
-    expect(chunks, 'something was sent again').toBeGreaterThanOrEqual(bytes.size);
+    expect(chunks, 'chunks sent, including resends').toBeGreaterThanOrEqual(offsets.size);
     expect(lagging.machine.bodies).toHaveLength(200);
   });
 
@@ -375,7 +385,7 @@ describe('pending commands of a follower that installs a snapshot', () => {
     ).toBe(true);
     cluster.runTicks(3);
     // The follower's commands reach the leader, but it receives only heartbeats.
-    const [first, ...others] = cluster.nodes.filter((one) => one !== lagging);
+    const [first, ...others] = cluster.nodes.filter((member) => member !== lagging);
     cluster.shouldDeliver = ({ to, bytes }) => {
       if (to !== lagging.id) return true;
       const frame = decodeFrame(bytes);
@@ -391,7 +401,7 @@ describe('pending commands of a follower that installs a snapshot', () => {
     expect(lagging.machine.incarnationsEnded).toBe(0);
     const again = cluster.submit(lagging, 'after the jump');
     expect(cluster.runTicks(50, () => lagging.machine.results.has(again) && cluster.isInSync)).toBe(true);
-    const texts = others[0]!.machine.bodies.map((one) => Buffer.from(one).toString());
+    const texts = others[0]!.machine.bodies.map((bytes) => Buffer.from(bytes).toString());
     expect(texts.filter((text) => text === 'mine 7')).toHaveLength(1);
     expect(texts.at(-1)).toBe('after the jump');
   });
@@ -402,7 +412,7 @@ describe('pending commands of a follower that installs a snapshot', () => {
     expect(
       cluster.runTicks(300, () => cluster.isInSync && lagging.node.snapshot().incarnation !== null),
     ).toBe(true);
-    const other = cluster.nodes.find((one) => one !== lagging)!;
+    const other = cluster.nodes.find((member) => member !== lagging)!;
     cluster.shouldDeliver = ({ from, to }) => from !== lagging.id && to !== lagging.id;
     const ids = Array.from({ length: 5 }, (_, n) => cluster.submit(lagging, `mine ${n}`));
     cluster.runTicks(TEST_SETTINGS.silenceTicks + 40);

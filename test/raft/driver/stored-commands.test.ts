@@ -1,6 +1,12 @@
 /*
  * Applied commands are dropped from memory beyond `keptLogBytes`. A leader reads them back from disk for a
  * follower that lags.
+ *
+ * A read of the log that returns null has failed. With `reusesMemory`, entries share buffers of `slabBytes`
+ * that are recycled.
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. A start with 'emptied'
+ * wipes the data folder.
  */
 
 import { expect, it, vi } from 'vitest';
@@ -29,15 +35,15 @@ function commitWithout(cluster: MemoryCluster, absent: TestNode, commands = COMM
 
 const entriesInMemory = ({ node }: TestNode): number => {
   const { log } = node.core!;
-  return log.slice(log.firstIndex, log.lastIndex, Number.MAX_SAFE_INTEGER).filter((one) => !isOnlyOnDisk(one))
+  return log.slice(log.firstIndex, log.lastIndex, Number.MAX_SAFE_INTEGER).filter((entry) => !isOnlyOnDisk(entry))
     .length;
 };
 
 it('applied commands leave memory, and a lagging follower gets them from the leader’s disk', () => {
   const cluster = startMemoryCluster(3, { settings });
-  const absent = cluster.nodes.find((one) => one !== cluster.leader)!;
+  const absent = cluster.nodes.find((member) => member !== cluster.leader)!;
   commitWithout(cluster, absent);
-  for (const one of cluster.running) expect(entriesInMemory(one)).toBeLessThan(COMMANDS / 5);
+  for (const member of cluster.running) expect(entriesInMemory(member)).toBeLessThan(COMMANDS / 5);
   cluster.restart(absent);
   expect(cluster.runTicks(400, () => cluster.isInSync)).toBe(true);
   expect(cluster.leader!.events.filter(({ kind }) => kind === 'snapshot-sent')).toEqual([]);
@@ -50,7 +56,7 @@ it('entries other than commands stay intact when the memory around them is reuse
     cluster.submit(cluster.leader!, '1'.padEnd(500, ' '));
     cluster.runTicks(1);
     // Each restart adds an incarnation entry between the commands.
-    if (n % 100 === 50) cluster.restart(cluster.nodes.find((one) => one !== cluster.leader)!);
+    if (n % 100 === 50) cluster.restart(cluster.nodes.find((member) => member !== cluster.leader)!);
   }
   expect(cluster.runTicks(200, () => cluster.isInSync)).toBe(true);
   for (const { node } of cluster.nodes) {
@@ -66,26 +72,27 @@ it('entries other than commands stay intact when the memory around them is reuse
 it('commands still leave memory while a slow read for a follower is pending', () => {
   const cluster = startMemoryCluster(3, { settings: { ...settings, slabBytes: 8_000 } });
   const leader = cluster.leader!;
-  const absent = cluster.nodes.find((one) => one !== leader)!;
+  const absent = cluster.nodes.find((member) => member !== leader)!;
   // The first of these have already left memory, and all fit in one message.
   commitWithout(cluster, absent, 30);
   const read = leader.log.readEntries.bind(leader.log);
-  const held: (() => void)[] = [];
-  leader.log.readEntries = (wanted, done) => void held.push(() => read(wanted, done));
+  const heldReads: (() => void)[] = [];
+  leader.log.readEntries = (wanted, done) => void heldReads.push(() => read(wanted, done));
   cluster.restart(absent);
-  expect(cluster.runTicks(20, () => held.length > 0)).toBe(true);
+  expect(cluster.runTicks(20, () => heldReads.length > 0)).toBe(true);
   for (let n = 0; n < COMMANDS / 3; n += 1) {
     cluster.submit(leader, '1'.padEnd(500, ' '));
     cluster.runTicks(1);
     expect(leader.node.core!.bytesInMemory).toBeLessThan(4 * settings.keptLogBytes!);
   }
-  expect(cluster.runTicks(200, () => (held.shift()?.(), cluster.isInSync))).toBe(true);
+  // Each tick lets one held read proceed.
+  expect(cluster.runTicks(200, () => (heldReads.shift()?.(), cluster.isInSync))).toBe(true);
   expect(absent.events.filter(({ kind }) => kind === 'bad-frame')).toEqual([]);
 });
 
 it('entries reach a follower after a few failed reads', () => {
   const cluster = startMemoryCluster(3, { settings });
-  const absent = cluster.nodes.find((one) => one !== cluster.leader)!;
+  const absent = cluster.nodes.find((member) => member !== cluster.leader)!;
   commitWithout(cluster, absent);
   const { log } = cluster.leader!;
   const read = log.readEntries.bind(log);
@@ -100,19 +107,19 @@ it('entries reach a follower after a few failed reads', () => {
 it('an unreadable entry is reported, and the follower is sent a snapshot instead', () => {
   const cluster = startMemoryCluster(3, { settings });
   const leader = cluster.leader!;
-  const absent = cluster.nodes.find((one) => one !== leader)!;
+  const absent = cluster.nodes.find((member) => member !== leader)!;
   commitWithout(cluster, absent);
-  const bad = leader.node.core!.log.lastIndex - COMMANDS / 2;
+  const unreadableIndex = leader.node.core!.log.lastIndex - COMMANDS / 2;
   const read = leader.log.readEntries.bind(leader.log);
   leader.log.readEntries = (wanted, done) =>
-    wanted.some(({ index }) => index === bad) ? done(null) : read(wanted, done);
+    wanted.some(({ index }) => index === unreadableIndex) ? done(null) : read(wanted, done);
   cluster.restart(absent);
   expect(cluster.runTicks(1_000, () => cluster.isInSync)).toBe(true);
   const eventsOfKind = (kind: string) => leader.events.filter((event) => event.kind === kind);
   expect(eventsOfKind('log-damaged')).toHaveLength(1);
   expect(eventsOfKind('snapshot-sent')).toHaveLength(1);
-  expect(leader.node.core!.log.firstIndex).toBeGreaterThan(bad);
-  expect(leader.node.snapshot().unreadableLogAt).toBeGreaterThanOrEqual(bad);
+  expect(leader.node.core!.log.firstIndex).toBeGreaterThan(unreadableIndex);
+  expect(leader.node.snapshot().unreadableLogAt).toBeGreaterThanOrEqual(unreadableIndex);
   // Later entries are still readable, so no second snapshot is needed.
   commitWithout(cluster, absent);
   cluster.restart(absent);
@@ -123,7 +130,7 @@ it('an unreadable entry is reported, and the follower is sent a snapshot instead
 it('a leader does not use a snapshot beyond its commit index in place of unreadable entries', () => {
   const cluster = startMemoryCluster(3, { settings });
   const leader = cluster.leader!;
-  const absent = cluster.nodes.find((one) => one !== leader)!;
+  const absent = cluster.nodes.find((member) => member !== leader)!;
   commitWithout(cluster, absent);
   // Simulates a snapshot from an earlier leader that arrived after this node was elected.
   const index = logIndex(leader.node.core!.commitIndex + 5);
@@ -144,21 +151,21 @@ it('a leader does not use a snapshot beyond its commit index in place of unreada
 it('entries that are read after the leader’s term has ended are not sent', () => {
   const cluster = startMemoryCluster(3, { settings });
   const oldLeader = cluster.leader!;
-  const absent = cluster.nodes.find((one) => one !== oldLeader)!;
+  const absent = cluster.nodes.find((member) => member !== oldLeader)!;
   commitWithout(cluster, absent);
   // Hold back the reads for the follower until another node leads.
-  const held: (() => void)[] = [];
+  const heldReads: (() => void)[] = [];
   const read = oldLeader.log.readEntries.bind(oldLeader.log);
-  oldLeader.log.readEntries = (wanted, done) => void held.push(() => read(wanted, done));
+  oldLeader.log.readEntries = (wanted, done) => void heldReads.push(() => read(wanted, done));
   cluster.restart(absent);
-  expect(cluster.runTicks(100, () => held.length > 0)).toBe(true);
+  expect(cluster.runTicks(100, () => heldReads.length > 0)).toBe(true);
   const { term } = oldLeader.node.core!;
   oldLeader.node.transfer(null);
   expect(cluster.runTicks(200, () => cluster.leader !== undefined && cluster.leader !== oldLeader)).toBe(
     true,
   );
   oldLeader.events.length = 0;
-  for (const resume of held) resume();
+  for (const resume of heldReads) resume();
   expect(cluster.runTicks(1_000, () => cluster.isInSync)).toBe(true);
   const late = oldLeader.events.filter((event) => event.kind === 'sent' && event.message.term <= term);
   expect(late).toEqual([]);
@@ -167,14 +174,14 @@ it('entries that are read after the leader’s term has ended are not sent', () 
 it('entries that were read for a closed connection are not sent over the next one', () => {
   const cluster = startMemoryCluster(3, { settings });
   const leader = cluster.leader!;
-  const absent = cluster.nodes.find((one) => one !== leader)!;
+  const absent = cluster.nodes.find((member) => member !== leader)!;
   commitWithout(cluster, absent);
-  const held: (() => void)[] = [];
+  const heldReads: (() => void)[] = [];
   const read = leader.log.readEntries.bind(leader.log);
-  leader.log.readEntries = (wanted, done) => void held.push(() => read(wanted, done));
+  leader.log.readEntries = (wanted, done) => void heldReads.push(() => read(wanted, done));
   cluster.restart(absent);
-  expect(cluster.runTicks(100, () => held.length > 0)).toBe(true);
-  const forOldServer = held.splice(0);
+  expect(cluster.runTicks(100, () => heldReads.length > 0)).toBe(true);
+  const forOldServer = heldReads.splice(0);
   cluster.restart(absent, { kind: 'emptied' });
   leader.events.length = 0;
   for (const resume of forOldServer) resume();
@@ -185,18 +192,18 @@ it('entries that were read for a closed connection are not sent over the next on
 it('a deposed leader with a stalled disk catches up after its pending entries are truncated', () => {
   const cluster = startMemoryCluster(3, { settings });
   const oldLeader = cluster.leader!;
-  const submitLarge = (one: TestNode, commands: number): void => {
-    for (let n = 0; n < commands; n += 1) one.node.submit(Buffer.from('1'.padEnd(200_000, ' ')));
+  const submitLarge = (member: TestNode, commands: number): void => {
+    for (let n = 0; n < commands; n += 1) member.node.submit(Buffer.from('1'.padEnd(200_000, ' ')));
   };
   submitLarge(oldLeader, 4);
   expect(cluster.runTicks(100, () => cluster.isInSync)).toBe(true);
   // The leader is partitioned, and accepts commands while its disk is stalled.
   const complete = cluster.completeDisk.bind(cluster);
-  cluster.completeDisk = (one) => one !== oldLeader && complete(one);
+  cluster.completeDisk = (member) => member !== oldLeader && complete(member);
   cluster.shouldDeliver = ({ from, to }) => from !== oldLeader.id && to !== oldLeader.id;
   submitLarge(oldLeader, 4);
   cluster.runTicks(3);
-  const others = cluster.nodes.filter((one) => one !== oldLeader);
+  const others = cluster.nodes.filter((member) => member !== oldLeader);
   expect(cluster.runTicks(200, () => others.some(({ node }) => node.core!.role === 'leader'))).toBe(true);
   const next = others.find(({ node }) => node.core!.role === 'leader')!;
   for (let n = 0; n < 5; n += 1) {

@@ -1,6 +1,8 @@
 /*
  * `Submitter` queues a node's commands, numbers them, and batches them for the leader. `begin` starts an
- * incarnation (a run of the node), within which commands are numbered from 1.
+ * incarnation (a run of the node), within which commands are numbered from 1 (`seq`) when they are first
+ * sent. Submission IDs count from 1 in the order of submission. `applied(seq)` returns the command's
+ * submission ID. The window is the number of commands that may be sent but not yet applied.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -48,8 +50,8 @@ describe('Submitter', () => {
   });
 
   it('batches commands of any length, and skips withdrawn ones', () => {
-    const roomy = { ...limits, waitingCommands: 100, waitingBytes: 1e6, windowCommands: 100 };
-    const submitter = new Submitter(nodeId('n1'), { ...roomy, batchCommands: 100, batchBytes: 1e6 });
+    const highLimits = { ...limits, waitingCommands: 100, waitingBytes: 1e6, windowCommands: 100 };
+    const submitter = new Submitter(nodeId('n1'), { ...highLimits, batchCommands: 100, batchBytes: 1e6 });
     const lengths = [3, 0, 70_000, 5, 60_000, 10_000, 7];
     for (const [index, length] of lengths.entries()) submitter.submit(new Uint8Array(length).fill(index));
     submitter.withdraw(submissionId(4));
@@ -61,6 +63,7 @@ describe('Submitter', () => {
         const body = batch.payload.subarray(start, end);
         found.push([seq, body.length, body.at(0) ?? 1, body.at(-1) ?? 1]);
       });
+    // Number, length, first byte and last byte of each command. The empty one reads as 1.
     expect(found).toEqual([
       [1, 3, 0, 0],
       [2, 0, 1, 1],
@@ -72,8 +75,8 @@ describe('Submitter', () => {
   });
 
   it('keeps commands intact while it reuses the memory of earlier ones', () => {
-    const many = { waitingCommands: 1_000, waitingBytes: 1e9, windowCommands: 500 };
-    const submitter = new Submitter(nodeId('n1'), { ...many, batchCommands: 100, batchBytes: 1e6 });
+    const highLimits = { waitingCommands: 1_000, waitingBytes: 1e9, windowCommands: 500 };
+    const submitter = new Submitter(nodeId('n1'), { ...highLimits, batchCommands: 100, batchBytes: 1e6 });
     submitter.begin(1);
     let submitted = 0;
     let applied = 0;
@@ -151,8 +154,8 @@ describe('Submitter', () => {
   });
 
   it('sends 128 waiting commands although a batch is in flight and the limit is higher', () => {
-    const roomy = { waitingCommands: 1e4, waitingBytes: 1e6, windowCommands: 1e4, batchCommands: 1e4 };
-    const submitter = new Submitter(nodeId('n1'), { ...roomy, batchBytes: 1e6 });
+    const highLimits = { waitingCommands: 1e4, waitingBytes: 1e6, windowCommands: 1e4, batchCommands: 1e4 };
+    const submitter = new Submitter(nodeId('n1'), { ...highLimits, batchBytes: 1e6 });
     submitter.begin(1);
     submitter.submit(command(1));
     nextBatch(submitter);
@@ -251,6 +254,7 @@ describe('Submitter', () => {
       if (submitter.submit(large).kind === 'accepted') accepted += 1;
       while (nextBatch(submitter) !== null);
     }
+    // Two commands are in flight, and two are waiting.
     expect(accepted).toBe(4);
     submitter.applied(1);
     expect(nextBatch(submitter)).toMatchObject({ firstSeq: 3, count: 1 });

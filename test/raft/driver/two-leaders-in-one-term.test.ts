@@ -1,8 +1,18 @@
+/*
+ * Raft assumes that a disk never loses a vote. If one does, two nodes can lead the same term, and the cluster
+ * must still end up with a single log.
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
+ * whether it may vote. `machine.bodies` are the commands that a node has applied. A turn is one uninterrupted
+ * piece of a node's work on the event loop.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { startMemoryCluster, type TestNode, type MemoryCluster } from './support/memory-cluster.ts';
 
-const texts = ({ machine }: TestNode): readonly string[] =>
-  machine.bodies.map((one) => Buffer.from(one).toString());
+const appliedTexts = ({ machine }: TestNode): readonly string[] =>
+  machine.bodies.map((body) => Buffer.from(body).toString());
 
 interface TwoLeaders {
   readonly cluster: MemoryCluster;
@@ -27,8 +37,9 @@ function createTwoLeaders(): TwoLeaders {
   const others = cluster.nodes.filter((node) => node !== second);
   cluster.runTicks(10);
   let isolated = second;
+  // No frame passes between `isolated` and the other nodes.
   cluster.shouldDeliver = ({ from, to }) => (from === isolated.id) === (to === isolated.id);
-  const earlier = new Map(
+  const diskBackups = new Map(
     others.map(({ id, log }) => [id, { hardState: log.hardState, entries: [...log.entries] }]),
   );
   const successor = (): TestNode | undefined => others.find(({ node }) => node.core?.role === 'leader');
@@ -39,7 +50,7 @@ function createTwoLeaders(): TwoLeaders {
   const id = cluster.submit(first, 'paid');
   expect(cluster.runTicks(100, () => first.machine.results.has(id))).toBe(true);
   cluster.kill(voter);
-  Object.assign(voter.log, earlier.get(voter.id));
+  Object.assign(voter.log, diskBackups.get(voter.id));
   isolated = first;
   cluster.start(voter);
   // The first leader gets no ticks meanwhile, or it would step down.
@@ -84,7 +95,7 @@ function healAndExpectConvergence({ cluster, first, second }: TwoLeaders): void 
   cluster.shouldDeliver = () => true;
   runWithRestarts(cluster, 300);
   expect(cluster.runTicks(400, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
-  expect(texts(first)).toEqual(texts(second));
+  expect(appliedTexts(first)).toEqual(appliedTexts(second));
   expect(cluster.nodes.map(({ node }) => node.snapshot().standing)).toEqual(['voting', 'voting', 'voting']);
 }
 
@@ -93,13 +104,13 @@ describe('two leaders in one term, after a disk lost a vote', () => {
     const scenario = createTwoLeaders();
     scenario.cluster.runTicks(15);
     healAndExpectConvergence(scenario);
-    expect(texts(scenario.first)).toEqual(['other']);
+    expect(appliedTexts(scenario.first)).toEqual(['other']);
   });
 
   it('converge if they reconnect while both still lead', () => {
     const scenario = createTwoLeaders();
     healAndExpectConvergence(scenario);
-    expect(texts(scenario.first)).toEqual(['other']);
+    expect(appliedTexts(scenario.first)).toEqual(['other']);
   });
 
   it('converge after the leader that lost the voter restarts', () => {
@@ -107,7 +118,7 @@ describe('two leaders in one term, after a disk lost a vote', () => {
     scenario.cluster.runTicks(15);
     scenario.cluster.restart(scenario.first);
     healAndExpectConvergence(scenario);
-    expect(texts(scenario.first)).toEqual(['other']);
+    expect(appliedTexts(scenario.first)).toEqual(['other']);
   });
 
   it('converge if they reconnect in a later term', () => {
@@ -119,6 +130,6 @@ describe('two leaders in one term, after a disk lost a vote', () => {
       cluster.runTicks(100, () => voter.node.core?.role === 'leader' && voter.node.core.term > term),
     ).toBe(true);
     healAndExpectConvergence(scenario);
-    expect(texts(scenario.first)).toEqual(['other']);
+    expect(appliedTexts(scenario.first)).toEqual(['other']);
   });
 });

@@ -1,6 +1,10 @@
 /*
  * A node whose volume is not mounted starts with a new, empty data folder ('emptied'). The old folder may
  * come back later ('remounted').
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
+ * whether it may vote.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -11,7 +15,7 @@ import {
   type MemoryCluster,
 } from './support/memory-cluster.ts';
 
-function acknowledge(cluster: MemoryCluster, node: TestNode, text: string): void {
+function commitCommand(cluster: MemoryCluster, node: TestNode, text: string): void {
   const id = cluster.submit(node, text);
   if (!cluster.runTicks(200, () => node.machine.results.has(id)))
     throw new Error(`${text} was not acknowledged`);
@@ -23,6 +27,7 @@ interface Scenario {
   /** The node that started without its volume. No frames are delivered to it yet. */
   readonly unmounted: TestNode;
   readonly others: readonly TestNode[];
+  /** The ID of its original data folder. */
   readonly known: string;
 }
 
@@ -30,14 +35,14 @@ function withoutVolume(size: number, settings = TEST_SETTINGS): Scenario {
   const cluster = startMemoryCluster(size, { settings });
   const leader = cluster.leader!;
   const [unmounted, ...others] = cluster.nodes.filter((node) => node !== leader) as [TestNode, ...TestNode[]];
-  acknowledge(cluster, leader, 'paid');
+  commitCommand(cluster, leader, 'paid');
   cluster.runTicks(20);
-  const known = unmounted.folderId;
+  const originalFolderId = unmounted.folderId;
   cluster.kill(unmounted);
   cluster.shouldDeliver = ({ to }) => to !== unmounted.id;
   cluster.start(unmounted, { kind: 'emptied' });
   cluster.runTicks(30);
-  return { cluster, leader, unmounted, others, known };
+  return { cluster, leader, unmounted, others, known: originalFolderId };
 }
 
 const folderInMembership = ({ leader, unmounted }: Scenario): string | undefined =>
@@ -51,35 +56,35 @@ const isHealthy = (cluster: MemoryCluster) => (): boolean =>
 describe('a node that starts without its volume', () => {
   it('keeps its old folder as a voter if the number of voters is odd, so a remount restores it', () => {
     const scenario = withoutVolume(3);
-    const { cluster, unmounted, others, known } = scenario;
-    expect(folderInMembership(scenario)).toBe(known);
+    const { cluster, unmounted, others, known: originalFolderId } = scenario;
+    expect(folderInMembership(scenario)).toBe(originalFolderId);
     cluster.shouldDeliver = () => true;
     cluster.kill(others[0]!);
     cluster.restart(unmounted, { kind: 'remounted' });
     expect(cluster.runTicks(1_000, isHealthy(cluster))).toBe(true);
-    acknowledge(cluster, cluster.leader!, 'after');
+    commitCommand(cluster, cluster.leader!, 'after');
   });
 
   it('loses its old folder’s vote at once if the number of voters is even', () => {
     const scenario = withoutVolume(4);
-    const { cluster, leader, others, known } = scenario;
-    expect(folderInMembership(scenario)).not.toBe(known);
+    const { cluster, leader, others, known: originalFolderId } = scenario;
+    expect(folderInMembership(scenario)).not.toBe(originalFolderId);
     cluster.kill(others[0]!);
     expect(cluster.runTicks(200, () => cluster.leader !== undefined)).toBe(true);
-    acknowledge(cluster, leader, 'two of three voters are there');
+    commitCommand(cluster, leader, 'two of three voters are there');
   });
 
   it('votes with the new folder once that has caught up', () => {
     const scenario = withoutVolume(3);
     const { cluster, leader, unmounted, others } = scenario;
-    let taken = false;
-    leader.node.administer({ kind: 'take-snapshot' }, () => (taken = true));
-    expect(cluster.runTicks(50, () => taken)).toBe(true);
+    let hasSnapshot = false;
+    leader.node.administer({ kind: 'take-snapshot' }, () => (hasSnapshot = true));
+    expect(cluster.runTicks(50, () => hasSnapshot)).toBe(true);
     cluster.shouldDeliver = () => true;
     expect(cluster.runTicks(400, isHealthy(cluster))).toBe(true);
     expect(folderInMembership(scenario)).toBe(unmounted.folderId);
     cluster.kill(others[0]!);
-    acknowledge(cluster, unmounted, 'with the new folder');
+    commitCommand(cluster, unmounted, 'with the new folder');
   });
 
   it('votes with the new folder even if it copies more slowly than the leader writes', () => {

@@ -1,3 +1,13 @@
+/*
+ * A leader keeps only `keptLogBytes` of its log in memory, and reads older entries from disk for followers
+ * that lag. These tests make those reads fail or hang.
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `incarnation`
+ * numbers its current run, and is null until it accepts commands. A turn is one uninterrupted piece of a
+ * node's work on the event loop.
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
 import type { EntriesRead } from '../../../src/raft/storage/log-reader.ts';
@@ -25,11 +35,18 @@ function submitEach(cluster: MemoryCluster, node: TestNode, commands: number): v
   }
 }
 
+/**
+ * Whether the node accepts commands. It does once the cluster has registered its current run (its
+ * incarnation).
+ */
 const serves = ({ node }: TestNode): boolean => node.snapshot().incarnation !== null;
 const stepDowns = ({ events }: TestNode): number =>
   events.filter((event) => event.kind === 'role-changed' && event.reason === 'disk-stalled').length;
 
-/** A minority is down, and lacks committed entries that have left the memory of the others. */
+/**
+ * A minority (`away`) is down, and lacks committed entries that have left the memory of the others. `current`
+ * are the up-to-date followers, and `lastShared` is the last index that all nodes have.
+ */
 function withMinorityBehind(size: number, commands = 50) {
   const cluster = startMemoryCluster(size, { settings });
   const leader = cluster.leader!;

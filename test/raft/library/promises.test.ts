@@ -1,6 +1,8 @@
 /*
  * `PromisedLog` wraps the callback-based log in promises. A rejection has the code NOT_DONE if the command
- * certainly had no effect, and IN_DOUBT if it may still be applied.
+ * certainly had no effect, and IN_DOUBT if it may still be applied. The log reports a command as
+ * `applied(id, index, result)`, `voided` (it will never be applied) or `lost` (its outcome is unknown).
+ * `setLeftOut` reports whether the replica is removed from its cluster.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,10 @@
-/* The options and status reports of the public replica API, tested on a simulated cluster. */
+/*
+ * The options and status reports of the public replica API, tested on a simulated cluster.
+ *
+ * `cluster.until` advances simulated time until a promise settles. `replica.snapshot()` returns the replica's
+ * status, in which `doubt` says why it cannot vote. `ListMachine` returns the number of commands applied so
+ * far. `foundCluster` bootstraps a cluster.
+ */
 
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -10,7 +16,7 @@ import { ListMachine } from '../testing/list-machine.ts';
 const machine = (): ListMachine => new ListMachine();
 const COMMAND = Uint8Array.of(1);
 
-function warnings(): {
+function collectWarnings(): {
   readonly seen: ReplicaWarning[];
   readonly onWarning: (warning: ReplicaWarning) => void;
 } {
@@ -21,14 +27,14 @@ function warnings(): {
 describe('a replica', () => {
   it('calls onLeaderChanged for each change of leader, and updates its counters', async () => {
     const cluster = await TestCluster.start({ machine });
-    const old = cluster.leader!;
-    const id = cluster.running.find((other) => other !== old)!;
+    const oldLeader = cluster.leader!;
+    const id = cluster.running.find((other) => other !== oldLeader)!;
     const leaders: (string | null)[] = [];
     await cluster.restart(id, { onLeaderChanged: (leader) => leaders.push(leader) });
     await cluster.settle();
-    await cluster.crash(old);
+    await cluster.crash(oldLeader);
     await cluster.until(cluster.replica(id).propose(COMMAND));
-    expect(leaders).toEqual([old, null, cluster.leader]);
+    expect(leaders).toEqual([oldLeader, null, cluster.leader]);
     const counters = cluster.replica(id).counters();
     expect(counters).toMatchObject({
       leaderChanges: 2,
@@ -41,23 +47,23 @@ describe('a replica', () => {
   });
 
   it('honors electionTimeoutMs, and warns about a peer with different timeouts', async () => {
-    const { seen, onWarning } = warnings();
+    const { seen, onWarning } = collectWarnings();
     const cluster = await TestCluster.start({
       machine,
       electionTimeoutMs: 2_000,
       heartbeatMs: 100,
       onWarning,
     });
-    const old = cluster.leader!;
-    await cluster.crash(old);
+    const oldLeader = cluster.leader!;
+    await cluster.crash(oldLeader);
     await cluster.advance(1_800);
     expect([cluster.leader, seen]).toEqual([null, []]);
     await cluster.settle();
-    await cluster.restart(old, { heartbeatMs: 200 });
+    await cluster.restart(oldLeader, { heartbeatMs: 200 });
     await cluster.settle();
     expect(seen).toContainEqual({
       code: 'timings-differ',
-      message: expect.stringContaining(`${old} runs with electionTimeoutMs 2000 and heartbeatMs 200`),
+      message: expect.stringContaining(`${oldLeader} runs with electionTimeoutMs 2000 and heartbeatMs 200`),
     });
   });
 
@@ -70,7 +76,7 @@ describe('a replica', () => {
   });
 
   it('warns once if apply() is async', async () => {
-    const { seen, onWarning } = warnings();
+    const { seen, onWarning } = collectWarnings();
     const cluster = await TestCluster.start({
       nodes: ['n1'],
       onWarning,
@@ -96,12 +102,12 @@ describe('a replica', () => {
     ['yields a string', () => ['text']],
     ['is async', async () => [COMMAND]],
   ])('keeps running if takeSnapshot %s, and retries later', async (_, takeSnapshot) => {
-    const { seen, onWarning } = warnings();
+    const { seen, onWarning } = collectWarnings();
     const cluster = await TestCluster.start({ machine, nodes: ['n1'], snapshotEveryBytes: 500, onWarning });
     const replica = cluster.replica('n1');
     Object.assign(cluster.machine('n1'), { takeSnapshot });
-    for (let count = 1; count <= 30; count += 1)
-      expect(await cluster.until(replica.propose(COMMAND))).toBe(count);
+    for (let expectedCount = 1; expectedCount <= 30; expectedCount += 1)
+      expect(await cluster.until(replica.propose(COMMAND))).toBe(expectedCount);
     await expect(cluster.until(replica.takeSnapshot())).rejects.toThrow('takeSnapshot threw');
     expect(seen.map(({ code }) => code)).toEqual(['snapshot-failed']);
     Reflect.deleteProperty(cluster.machine('n1'), 'takeSnapshot');
@@ -135,10 +141,10 @@ describe('a non-voting member', () => {
         .snapshot()
         .members.map(({ role }) => role);
     await cluster.until(cluster.replica('n1').addMember('n2', '', { voter: false }));
-    for (const count of [1, 3]) {
+    for (const expectedCount of [1, 3]) {
       await cluster.restart('n2');
       await cluster.advance(2_000);
-      expect(await cluster.until(cluster.replica('n2').propose(COMMAND))).toBe(count);
+      expect(await cluster.until(cluster.replica('n2').propose(COMMAND))).toBe(expectedCount);
       await cluster.until(cluster.replica('n2').read());
       expect([roles(), cluster.replica('n2').snapshot().doubt]).toEqual([['voter', 'learner'], null]);
       await cluster.wipe('n2');

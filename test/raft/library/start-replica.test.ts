@@ -1,3 +1,10 @@
+/*
+ * `startReplica` on a real data folder, with a network that sends nothing. A rejection has the code NOT_DONE
+ * if the call certainly had no effect, and IN_DOUBT if it may have had one. A recording is a file with the
+ * Raft core's recent inputs, for bug reports. `within(label, promise)` fails the test if the promise takes
+ * too long.
+ */
+
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -67,33 +74,36 @@ describe('replica shutdown', () => {
     const replica = await start();
     await replica.propose(command);
     await replica.kill();
-    expect(await outcomeOf('the proposal is answered', replica.propose(command))).toBe('NOT_DONE');
-    expect(await outcomeOf('the read is answered', replica.read())).toBe('NOT_DONE');
+    expect(await outcomeOf('the proposal settles', replica.propose(command))).toBe('NOT_DONE');
+    expect(await outcomeOf('the read settles', replica.read())).toBe('NOT_DONE');
   });
 
   it('rejects proposals and reads with NOT_DONE after stop()', async () => {
     const replica = await start();
     await replica.stop();
-    expect(await outcomeOf('the proposal is answered', replica.propose(command))).toBe('NOT_DONE');
-    expect(await outcomeOf('the read is answered', replica.read())).toBe('NOT_DONE');
+    expect(await outcomeOf('the proposal settles', replica.propose(command))).toBe('NOT_DONE');
+    expect(await outcomeOf('the read settles', replica.read())).toBe('NOT_DONE');
   });
 
   it('rejects pending and later calls after the state machine throws', async () => {
     const replica = await start({ machine: new ThrowingMachine() });
     const waiting = replica.propose(command);
-    expect(await outcomeOf('the proposal is answered', waiting)).toBe('IN_DOUBT');
-    expect(await within('it says why', replica.failed)).toMatchObject({
+    expect(await outcomeOf('the proposal settles', waiting)).toBe('IN_DOUBT');
+    expect(await within('the failure is reported', replica.failed)).toMatchObject({
       message: 'this machine cannot add',
     });
-    expect(await outcomeOf('the proposal is answered', replica.propose(command))).toBe('NOT_DONE');
-    expect(await outcomeOf('the read is answered', replica.read())).toBe('NOT_DONE');
-    await within('it stops', replica.stop());
+    expect(await outcomeOf('the proposal settles', replica.propose(command))).toBe('NOT_DONE');
+    expect(await outcomeOf('the read settles', replica.read())).toBe('NOT_DONE');
+    await within('the replica stops', replica.stop());
   });
 
   it('allows repeated and concurrent calls of stop() and kill()', async () => {
     const replica = await start();
-    await within('all of them end', Promise.all([replica.stop(), replica.kill(), replica.stop()]));
-    await within('so does one more of each', Promise.all([replica.kill(), replica.stop()]));
+    await within(
+      'the concurrent calls finish',
+      Promise.all([replica.stop(), replica.kill(), replica.stop()]),
+    );
+    await within('the repeated calls finish', Promise.all([replica.kill(), replica.stop()]));
   });
 
   it('releases the data folder when startup fails', async () => {
@@ -123,16 +133,16 @@ describe('the machine option of startReplica', () => {
 
 describe('the network option of startReplica', () => {
   it('is disposed exactly once when the replica shuts down', async () => {
-    let ended = 0;
+    let disposals = 0;
     const network = async () => ({
       send: () => undefined,
       setPeers: () => undefined,
-      [Symbol.asyncDispose]: async () => void (ended += 1),
+      [Symbol.asyncDispose]: async () => void (disposals += 1),
     });
     const replica = await start({ network });
     await replica[Symbol.asyncDispose]();
     await replica.kill();
-    expect(ended).toBe(1);
+    expect(disposals).toBe(1);
   });
 
   it('is rejected without the methods send and setPeers', async () => {
@@ -201,7 +211,8 @@ describe('option validation in startReplica', () => {
 
 describe('a replica that stops with an invariant error', () => {
   it('saves a recording in its folder, keeping the first two and the latest', async () => {
-    for (const [round, number] of [1, 2, 3, 3].entries()) {
+    // The fourth failure overwrites the third file.
+    for (const [round, fileNumber] of [1, 2, 3, 3].entries()) {
       let listener!: PeerNetworkListener;
       const replica = await start({
         network: (given) => ((listener = given), { send: () => undefined, setPeers: () => undefined }),
@@ -211,8 +222,10 @@ describe('a replica that stops with an invariant error', () => {
       const position = { prevLogIndex: logIndex(1), prevLogTerm: term(9), leaderCommit: logIndex(0) };
       const message = { kind: 'append-entries', term: term(100 + round), entries: [], ...position } as const;
       listener.received(nodeId('n2'), [encodeFrame({ kind: 'raft', message })]);
-      const file = join(folder, 'n1', `recording-${number}.json`);
-      expect((await within('it fails', replica.failed)).message).toContain(`Attach ${file} to a bug report`);
+      const file = join(folder, 'n1', `recording-${fileNumber}.json`);
+      expect((await within('the replica fails', replica.failed)).message).toContain(
+        `Attach ${file} to a bug report`,
+      );
       expect(JSON.parse(readFileSync(file, 'utf8')).error).toContain(`leader of term ${100 + round} lacks`);
       await replica.kill();
     }

@@ -1,3 +1,8 @@
+/*
+ * An alarm reports that a write lacks disk space, file descriptors or its folder, or that this is over
+ * ('…-again'). `about` is what could not be written. A "note" is an update of the folder's identity file.
+ */
+
 import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
 import { diskAlarm, reportDiskAlarm, type DiskAlarm } from '../../../src/raft/runtime/raft-folder.ts';

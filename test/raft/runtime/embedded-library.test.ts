@@ -1,6 +1,9 @@
 /*
  * Uses the public Raft library (`startReplica`, `recoverReplica`) as an application would, with a small state
  * machine on real folders.
+ *
+ * `replica.snapshot()` returns the replica's status. NOT_DONE means that a call certainly had no effect.
+ * `pressure` is the used share of the proposal queue.
  */
 
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
@@ -154,19 +157,20 @@ describe('backpressure on a replica that cannot commit', () => {
     const large = new Uint8Array(16 * 1024 * 1024);
     expect(replica.pressure).toBe(0);
     const waiting = [1, 2, 3].map(() => replica.propose(large, { signal: controller.signal }));
+    // 48 MiB are queued, of 64 MiB.
     expect(replica.pressure).toBe(0.75);
     const drained = replica.drained();
     controller.abort();
     await Promise.allSettled(waiting);
-    await within('it is drained', drained);
+    await within('drained() resolves', drained);
     expect(replica.pressure).toBe(0);
   });
 });
 
 describe('a cluster of replicas over TCP', () => {
   it('adds a member, transfers leadership, removes a member and recovers from one folder', async () => {
-    const [one, two, three] = await findFreePorts(3);
-    const addresses = { n1: `127.0.0.1:${one}`, n2: `127.0.0.1:${two}`, n3: `127.0.0.1:${three}` };
+    const [port1, port2, port3] = await findFreePorts(3);
+    const addresses = { n1: `127.0.0.1:${port1}`, n2: `127.0.0.1:${port2}`, n3: `127.0.0.1:${port3}` };
     const pair = { n1: addresses.n1, n2: addresses.n2 };
     const first = { nodes: ['n1', 'n2'], network: tcpNetwork(pair) };
     const stores = [new TextStore(), new TextStore(), new TextStore()] as const;
@@ -190,7 +194,10 @@ describe('a cluster of replicas over TCP', () => {
     await until('n3 leads', () => n3.snapshot().role === 'leader');
     await n3.removeMember('n2');
     const refused = { code: 'NOT_DONE', message: expect.stringContaining('removed from its cluster') };
-    await until('n2 is left alone', () => n2.snapshot().removed && n2.snapshot().leader === null);
+    await until(
+      'n2 is removed and has no leader',
+      () => n2.snapshot().removed && n2.snapshot().leader === null,
+    );
     await expect(n2.propose(encode('lost'))).rejects.toMatchObject(refused);
     await expect(n2.read()).rejects.toMatchObject(refused);
     await n3.read();

@@ -1,3 +1,9 @@
+/*
+ * `openRaftFolder` opens a node's data folder on the real disk. `recovered` is the log that it found there.
+ *
+ * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { openRaftFolder } from '../../../src/raft/index.ts';
 import type { DiskError } from '../../../src/disk/disk.ts';

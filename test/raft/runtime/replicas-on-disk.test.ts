@@ -1,3 +1,8 @@
+/*
+ * Three replicas with real data folders and real timers. `replica.snapshot()` returns a replica's status,
+ * whose `snapshot` field describes its newest Raft snapshot. `machine.bodies` are the applied commands.
+ */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -113,7 +118,7 @@ describe('a cluster of replicas on real data folders', () => {
     for (const id of nodes) await kill(id);
     const again = await Promise.all(nodes.map(start));
     await again[0]!.replica.propose(encode('after'));
-    await until('everything is everywhere', () =>
+    await until('all replicas apply all commands', () =>
       again.every(({ machine }) => machine.bodies.length === 201),
     );
     for (const { events } of again)
@@ -131,11 +136,11 @@ describe('a cluster of replicas on real data folders', () => {
     const emptied = await start('n2');
     // Wait for the event, not the status: an empty replica does not know that it has lost data until the
     // cluster readmits it.
-    await until('it votes again', () => emptied.events.some(({ kind }) => kind === 'readmitted'));
-    await until('it has everything', () => emptied.machine.bodies.length === 200);
+    await until('n2 is readmitted', () => emptied.events.some(({ kind }) => kind === 'readmitted'));
+    await until('n2 applies all commands', () => emptied.machine.bodies.length === 200);
     // With n3 gone, a commit needs n2, which proves that it is a voter again.
     await kill('n3');
-    await until('it has an incarnation', () => emptied.replica.snapshot().incarnation !== null);
+    await until('n2 accepts commands', () => emptied.replica.snapshot().incarnation !== null);
     await emptied.replica.propose(encode('after'));
     expect(emptied.machine.bodies).toHaveLength(201);
   });

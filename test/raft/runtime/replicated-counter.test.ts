@@ -1,3 +1,8 @@
+/*
+ * Runs the example program, in which three replicas add numbers that sum to 55. `countTogether` returns each
+ * replica's total.
+ */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

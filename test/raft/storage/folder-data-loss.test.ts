@@ -1,6 +1,12 @@
 /*
  * A data folder that may have lost acknowledged data reports this in `doubt` when it is opened. It gets a new
  * folder ID, so that Raft treats it as a new server. Unusable files are set aside (renamed), never deleted.
+ *
+ * `noteForgotten` records in identity.json that peers have proved a loss.
+ * `memberFolder(n = 8)` is the data folder of n1 on a simulated disk, with n log entries, two in each segment
+ * file. `fixture.open()` simulates a process start. `disk.crash(keep)` is a power failure, and
+ * `disk.kill(keep)` ends only the process; `keep` selects the unsynced sectors that survive.
+ * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -24,7 +30,10 @@ import {
 import { segmentOfVersion } from './future-formats.ts';
 import { batchOf, entryOf, hardStateOf } from './log-fixture.ts';
 
-/** Each kind of `doubt`, and damage that causes it. */
+/**
+ * Each kind of `doubt`, and damage that causes it: the log ends too early, is corrupt in the middle, is
+ * missing, or belongs to another node.
+ */
 const DAMAGES: readonly (readonly [string, Damage])[] = [
   ['suspect', cutLastBatch],
   ['damaged', flipBitMidLog],
@@ -45,7 +54,7 @@ describe('a data folder that has lost acknowledged data', () => {
 
     fixture.disk.completeAll();
     const again = fixture.open();
-    expect(again.doubt, 'told once').toBeNull();
+    expect(again.doubt, 'reported only once').toBeNull();
     expect(again.folderId).toBe(opened.folderId);
     expect(again.recovered.entries).toEqual(opened.recovered.entries);
     const next = lastRecoveredIndex(again) + 1;
@@ -126,9 +135,7 @@ describe('a data folder that has lost acknowledged data', () => {
     flipBitMidLog(fixture);
     const before = fixture.fileContents();
     expect(fixture.open().doubt).toMatchObject({ kind: 'suspect' });
-    expect(fixture.folder.folderId, 'no log is cut under an identity that may have spoken').not.toBe(
-      folderId,
-    );
+    expect(fixture.folder.folderId, 'the previous ID may have been used').not.toBe(folderId);
     expectNothingDeleted(before, fixture);
   });
 
@@ -148,6 +155,7 @@ describe('a data folder that has lost acknowledged data', () => {
         const fixture = damagedFolder();
         const before = fixture.fileContents();
         const { folderId } = readIdentity(fixture.disk) ?? { folderId: '' };
+        // `offset >> 9` is the sector number, so every other sector survives.
         fixture.disk.cutPowerAt(step, (_file, offset) => (offset === 0 ? survive : (offset >> 9) % 2 === 0));
         expect(() => fixture.open()).toThrow(SimPowerCut);
         fixture.disk.crash(() => survive);
@@ -167,10 +175,10 @@ describe('a data folder that has lost acknowledged data', () => {
       damage(fixture);
       const first = fixture.open();
       for (let step = 0; step < steps; step += 1) fixture.disk.completeNext();
-      const isNoted = readIdentity(fixture.disk)?.doubt === null;
+      const isRepairDurable = readIdentity(fixture.disk)?.doubt === null;
       fixture.disk.crash(() => false);
       const second = fixture.open();
-      expect(second.doubt === null).toBe(isNoted);
+      expect(second.doubt === null).toBe(isRepairDurable);
       // A log that is still empty counts as lost again, and gets another ID. The first ID was never used.
       if (kind !== 'lost') expect(second.folderId).toBe(first.folderId);
       expect(second.recovered.hardState).toEqual(first.recovered.hardState);
@@ -204,6 +212,7 @@ describe('a data folder that has lost acknowledged data', () => {
     const bytes = fixture.disk.readFile(LAST_SEGMENT);
     fixture.disk.plant(
       LAST_SEGMENT,
+      // Records start at byte 4096. Keep half of them.
       bytes.subarray(0, 4096 + Math.floor((endOfRecords(fixture, LAST_SEGMENT) - 4096) / 2)),
     );
     expect(fixture.open().doubt?.kind).toBe('suspect');

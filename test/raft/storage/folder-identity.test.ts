@@ -1,3 +1,10 @@
+/*
+ * identity.json records which node and cluster a data folder belongs to. `doubt` in it is a pending report
+ * that the folder may have lost data, and `forgotCluster` means that it once held a cluster's data.
+ *
+ * `disk.crash(keep)` is a power failure; `keep` selects the unsynced sectors that survive.
+ */
+
 import { crc32 } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { IdentityError, LogFormatError } from '../../../src/raft/storage/stores.ts';
@@ -47,14 +54,14 @@ describe('readIdentity and writeIdentity', () => {
         throw error;
       }
     };
-    const wrong: number[] = [];
+    const undetectedBits: number[] = [];
     for (let bit = 0; bit < 8 * bytes.length; bit += 1) {
       const damaged = bytes.slice();
       damaged[bit >> 3] = (damaged[bit >> 3] ?? 0) ^ (1 << (bit & 7));
       const found = read(damaged);
-      if (found !== 'refused' && JSON.stringify(found) !== JSON.stringify(IDENTITY)) wrong.push(bit);
+      if (found !== 'refused' && JSON.stringify(found) !== JSON.stringify(IDENTITY)) undetectedBits.push(bit);
     }
-    expect(wrong).toEqual([]);
+    expect(undetectedBits).toEqual([]);
   });
 
   it('write the obsolete fields that releases 0.1 and 0.2 require', () => {

@@ -1,3 +1,11 @@
+/*
+ * A node writes a lock file into its data folder at startup, which needs disk space.
+ *
+ * `memberFolder(n = 8)` is the data folder of n1 on a simulated disk, with n log entries, two in each segment
+ * file.
+ * Builders: `metaOf(index, term)`, `takeSnapshot(index, term, pieces)`.
+ */
+
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import type * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -11,14 +19,15 @@ import { temporaryFolder } from './temporary-folder.ts';
 const FIRST_SEGMENT = 'log-0000000001.seg';
 
 /** The disk is full as long as the path `unlessGone` exists. An empty string means that it has space. */
-const isFull = vi.hoisted(() => ({ unlessGone: '' }));
+const fullDisk = vi.hoisted(() => ({ unlessGone: '' }));
 
 // Simulates a full disk, on which a file can be created but stays empty.
 vi.mock('node:fs', async (importOriginal) => {
   const real = await importOriginal<typeof fs>();
   const writeFileSync = (...args: Parameters<typeof real.writeFileSync>): void => {
     const [file] = args;
-    if (isFull.unlessGone === '' || !real.existsSync(isFull.unlessGone)) return real.writeFileSync(...args);
+    if (fullDisk.unlessGone === '' || !real.existsSync(fullDisk.unlessGone))
+      return real.writeFileSync(...args);
     real.writeFileSync(file, '');
     throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' });
   };
@@ -28,7 +37,7 @@ vi.mock('node:fs', async (importOriginal) => {
 describe('locking a data folder on a full disk', () => {
   it('fails with advice to free space, and leaves no lock file', () => {
     const folder = temporaryFolder();
-    isFull.unlessGone = dirname(folder);
+    fullDisk.unlessGone = dirname(folder);
     expect(() => lockFolder(folder)).toThrow(
       expect.objectContaining({
         code: 'no-space',
@@ -43,9 +52,9 @@ describe('locking a data folder on a full disk', () => {
     const members = encodeMembers({ clusterId: CLUSTER_ID, members: [], genesis: new Uint8Array() });
     fixture.takeSnapshot(8, 1, ['a'], { ...metaOf(8, 1), members });
     const path = temporaryFolder();
-    isFull.unlessGone = '';
+    fullDisk.unlessGone = '';
     for (const name of fixture.disk.list()) writeFileSync(join(path, name), fixture.disk.readFile(name));
-    isFull.unlessGone = join(path, FIRST_SEGMENT);
+    fullDisk.unlessGone = join(path, FIRST_SEGMENT);
     const folder = await openRaftFolder({
       path,
       nodeId: 'n1',

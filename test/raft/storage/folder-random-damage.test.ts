@@ -10,13 +10,19 @@ import { positionOf, batchOf, entryOf, hardStateOf } from './log-fixture.ts';
  * Damages a closed data folder at random. Opening it must either recover everything that was acknowledged, or
  * report the loss in `doubt`. It must never invent entries or delete data, and the folder must accept new
  * writes afterwards.
+ *
+ * `memberFolder(n = 8)` is the data folder of n1 on a simulated disk, with n log entries, two in each segment
+ * file. `fixture.open()` simulates a process start. `disk.crash(keep)` is a power failure; `keep` selects the
+ * unsynced sectors that survive.
+ * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`, `positionOf(index, term)`,
+ * `takeSnapshot(index, term, pieces)`.
  */
 
 /**
  * A fully acknowledged folder with votes, a truncation and a snapshot in the middle of its log. `drop` also
  * compacts the log.
  */
-const intactFolder = (drop: boolean): FolderFixture => {
+const intactFolder = (compacts: boolean): FolderFixture => {
   const fixture = memberFolder(6);
   fixture.takeSnapshot(5, 1);
   fixture.append(
@@ -24,7 +30,7 @@ const intactFolder = (drop: boolean): FolderFixture => {
   );
   fixture.appendEntries(7, 11, 2);
   fixture.append(batchOf({ hardState: hardStateOf(3, null) }));
-  if (drop) fixture.folder.store.dropUpTo(positionOf(5, 1).index);
+  if (compacts) fixture.folder.store.dropUpTo(positionOf(5, 1).index);
   fixture.disk.completeAll();
   return fixture;
 };
@@ -93,6 +99,7 @@ const usedBytes = (disk: SimDisk, name: string): number =>
 function flipVersionBit(fixture: FolderFixture): Damage {
   const file = newestSegment(fixture);
   const used = usedBytes(fixture.disk, fixture.disk.list()[file] ?? '');
+  // The version is at byte 8.
   return { kind: 'flip', file, at: Math.ceil((8 / used) * 10_000), bit: 1 };
 }
 
@@ -106,39 +113,44 @@ describe('a randomly damaged data folder', () => {
   it('recovers all acknowledged data or reports the loss, and never deletes data', () => {
     const outcomes = new Set<string>();
     fc.assert(
-      fc.property(fc.boolean(), fc.array(anyDamage, { minLength: 1, maxLength: 3 }), (dropped, damages) => {
-        const folder = dropped ? folders[1] : folders[0];
-        const original = copyOf(folder);
-        const { folderId } = original.open();
-        const expected = payloads(original);
-        const last = lastRecoveredIndex(original.folder);
-        const fixture = copyOf(folder);
-        for (const damage of damages) applyDamage(fixture, damage);
-        const before = fixture.fileContents();
-        const { doubt, recovered } = fixture.open();
-        outcomes.add(doubt?.kind ?? 'sound');
-        const found = payloads(fixture);
-        const known = [...expected.values(), ...formerEntries];
-        for (const bytes of found.values()) expect(known.includes(bytes), 'it was in the log').toBe(true);
-        if (doubt !== null) expect(fixture.folder.folderId, 'it is another server').not.toBe(folderId);
-        // Several damages together can erase both data and all evidence of it, but a single one cannot.
-        else if (damages.length === 1) {
-          expect(lastRecoveredIndex(fixture.folder)).toBe(last);
-          expect(recovered.hardState).toEqual(original.folder.recovered.hardState);
-        }
-        // If no loss was detected, opening may delete leading segments that the snapshot covers.
-        const first = doubt === null ? fixture.disk.list().find((name) => name.startsWith('log-')) : '';
-        const kept = [...before].filter(([name]) => !name.startsWith('log-') || name >= (first ?? ''));
-        expectNothingDeleted(new Map(kept), fixture);
+      fc.property(
+        fc.boolean(),
+        fc.array(anyDamage, { minLength: 1, maxLength: 3 }),
+        (isCompacted, damages) => {
+          const folder = isCompacted ? folders[1] : folders[0];
+          const original = copyOf(folder);
+          const { folderId } = original.open();
+          const expected = payloads(original);
+          const last = lastRecoveredIndex(original.folder);
+          const fixture = copyOf(folder);
+          for (const damage of damages) applyDamage(fixture, damage);
+          const before = fixture.fileContents();
+          const { doubt, recovered } = fixture.open();
+          outcomes.add(doubt?.kind ?? 'sound');
+          const found = payloads(fixture);
+          const known = [...expected.values(), ...formerEntries];
+          for (const bytes of found.values())
+            expect(known.includes(bytes), 'the entry was once in the log').toBe(true);
+          if (doubt !== null) expect(fixture.folder.folderId, 'the folder has a new ID').not.toBe(folderId);
+          // Several damages together can erase both data and all evidence of it, but a single one cannot.
+          else if (damages.length === 1) {
+            expect(lastRecoveredIndex(fixture.folder)).toBe(last);
+            expect(recovered.hardState).toEqual(original.folder.recovered.hardState);
+          }
+          // If no loss was detected, opening may delete leading segments that the snapshot covers.
+          const first = doubt === null ? fixture.disk.list().find((name) => name.startsWith('log-')) : '';
+          const kept = [...before].filter(([name]) => !name.startsWith('log-') || name >= (first ?? ''));
+          expectNothingDeleted(new Map(kept), fixture);
 
-        fixture.disk.completeAll();
-        const next = lastRecoveredIndex(fixture.folder) + 1;
-        fixture.append(batchOf({ hardState: hardStateOf(9, 'n3'), entries: [entryOf(next, 9)] }));
-        expect(fixture.failures).toEqual([]);
-        fixture.disk.crash(() => false);
-        const again = fixture.open();
-        expect([again.doubt, lastRecoveredIndex(again)]).toEqual([null, next]);
-      }),
+          fixture.disk.completeAll();
+          const next = lastRecoveredIndex(fixture.folder) + 1;
+          fixture.append(batchOf({ hardState: hardStateOf(9, 'n3'), entries: [entryOf(next, 9)] }));
+          expect(fixture.failures).toEqual([]);
+          fixture.disk.crash(() => false);
+          const again = fixture.open();
+          expect([again.doubt, lastRecoveredIndex(again)]).toEqual([null, next]);
+        },
+      ),
       {
         // With fewer runs, it can happen that no folder survives its damage.
         numRuns: 300,

@@ -1,6 +1,11 @@
 /*
  * A damaged data folder normally gets a new ID, and its peers refill it. These tests cover the cases in which
  * there are too few peers for that. `doubt` is the folder's report that it may have lost acknowledged data.
+ *
+ * `memberFolder(n = 8)` is the data folder of n1 on a simulated disk, with n log entries, two in each segment
+ * file. `fixture.open()` simulates a process start. `disk.crash(keep)` is a power failure; `keep` selects the
+ * unsynced sectors that survive.
+ * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
  */
 
 import { describe, expect, it } from 'vitest';

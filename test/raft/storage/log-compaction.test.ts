@@ -1,6 +1,11 @@
 /*
  * Deleting segment files of the log once a snapshot covers them, on a simulated disk.
  * `fixture.open(position)` restarts the process with a snapshot that ends at that index and term.
+ *
+ * `fixture.acknowledged` counts the batches confirmed as durable since then. `fixture.states` holds the
+ * expected log at the start and after each batch. `disk.crash(keep)` is a power failure, and
+ * `disk.kill(keep)` ends only the process; `keep` selects the unsynced sectors that survive.
+ * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`, `positionOf(index, term)`.
  */
 
 import * as fc from 'fast-check';
@@ -32,7 +37,7 @@ const longLog = (): LogFixture => {
 const segmentNumbers = (fixture: LogFixture): number[] =>
   fixture.disk.list().map((name) => Number(/^log-(\d+)\.seg$/.exec(name)?.[1]));
 
-const drop = (fixture: LogFixture, index: number): void => {
+const compactUpTo = (fixture: LogFixture, index: number): void => {
   fixture.store.dropUpTo(logIndex(index));
   fixture.disk.completeAll();
 };
@@ -43,9 +48,9 @@ const indexesOf = (fixture: LogFixture): number[] =>
 describe('log compaction on disk', () => {
   it('deletes only leading segments whose entries are all covered by the snapshot', () => {
     const fixture = longLog();
-    drop(fixture, 3);
+    compactUpTo(fixture, 3);
     expect(segmentNumbers(fixture)).toEqual([2, 3, 4, 5]);
-    drop(fixture, 5);
+    compactUpTo(fixture, 5);
     expect(segmentNumbers(fixture)).toEqual([3, 4, 5]);
     fixture.open(positionOf(5, 1));
     expect(fixture.recovered?.base).toEqual(positionOf(4, 1));
@@ -55,7 +60,7 @@ describe('log compaction on disk', () => {
 
   it('never deletes the current segment', () => {
     const fixture = longLog();
-    drop(fixture, 8);
+    compactUpTo(fixture, 8);
     expect(segmentNumbers(fixture)).toEqual([4, 5]);
     fixture.open(positionOf(8, 1));
     fixture.appendDurably(batchOf({ entries: [entryOf(9, 1)] }));
@@ -68,9 +73,10 @@ describe('log compaction on disk', () => {
     fixture.append(batchOf({ entries: [entryOf(9, 1, 'x'.repeat(3000))] }));
     fixture.append(batchOf({ entries: [entryOf(10, 1, 'x'.repeat(3000))] }));
     while (fixture.acknowledged < 9) fixture.disk.completeNext();
+    // Run until segment 6 is about to be written.
     while (!fixture.disk.pending.some(({ kind, file }) => kind === 'write' && file.includes('6')))
       fixture.disk.completeNext();
-    drop(fixture, 9);
+    compactUpTo(fixture, 9);
     fixture.disk.crash(() => false);
     expect(fixture.open(positionOf(9, 1)).hardState).toEqual(hardStateOf(1, 'n1'));
   });
@@ -89,7 +95,7 @@ describe('log compaction on disk', () => {
 
   it('accepts a compacted log at startup only if the snapshot covers the deleted entries', () => {
     const fixture = longLog();
-    drop(fixture, 4);
+    compactUpTo(fixture, 4);
     expect(() => fixture.open(positionOf(3, 1))).toThrow(LogDamagedError);
     expect(() => fixture.open()).toThrow(
       /log-0000000002\.seg at byte 0: the file is missing, though .*newest snapshot reaches entry 0/,
@@ -100,7 +106,7 @@ describe('log compaction on disk', () => {
 
   it('still detects a missing segment in the middle', () => {
     const fixture = longLog();
-    drop(fixture, 2);
+    compactUpTo(fixture, 2);
     fixture.disk.destroy(THIRD);
     expect(() => fixture.open(positionOf(3, 1))).toThrow(
       /log-0000000003\.seg at byte 0: the file is missing/,
@@ -116,7 +122,7 @@ describe('log compaction on disk', () => {
     expect(segmentNumbers(fixture)).toEqual([1, 3, 4, 5]);
     fixture.open(positionOf(5, 1));
     expect(indexesOf(fixture)).toEqual([5, 6, 7, 8]);
-    drop(fixture, 5);
+    compactUpTo(fixture, 5);
     expect(segmentNumbers(fixture)).toEqual([3, 4, 5]);
   });
 
@@ -149,7 +155,7 @@ describe('log compaction on disk', () => {
         entries: [entryOf(4, 2, payload), entryOf(5, 2)],
       }),
     );
-    drop(fixture, 4);
+    compactUpTo(fixture, 4);
     expect(fixture.disk.list()).not.toContain(SECOND);
     const expected = fixture.states.at(-1)?.entries.slice(3);
     const { base } = fixture.open(positionOf(4, 2));
@@ -166,7 +172,7 @@ describe('resetting the log to a snapshot', () => {
     );
     const expected = fixture.states.at(-1);
     expect(contentsOf(fixture.open(positionOf(20, 3)))).toEqual(expected);
-    drop(fixture, 20);
+    compactUpTo(fixture, 20);
     expect(contentsOf(fixture.open(positionOf(20, 3)))).toEqual(expected);
   });
 
@@ -249,10 +255,12 @@ describe('random appends, resets, compactions and kills', () => {
           fixture.disk.kill(keep);
           const found = contentsOf(fixture.open(snapshot));
           const covered = snapshot?.index ?? 0;
-          const after = (entries: readonly string[]): string[] =>
+          const entriesAfterSnapshot = (entries: readonly string[]): string[] =>
             entries.filter((entry) => Number.parseInt(entry, 10) > covered);
-          const wanted = states.slice(acknowledged).map(({ entries }) => after(entries).join('\n'));
-          expect(wanted).toContain(after(found.entries).join('\n'));
+          const allowedLogs = states
+            .slice(acknowledged)
+            .map(({ entries }) => entriesAfterSnapshot(entries).join('\n'));
+          expect(allowedLogs).toContain(entriesAfterSnapshot(found.entries).join('\n'));
           expect(Number(found.base.split('@')[0])).toBeLessThanOrEqual(covered);
           expect(fixture.failures).toEqual([]);
         }

@@ -1,6 +1,12 @@
 /*
  * Property tests that append to a log on a simulated disk, and interrupt it at random. A `kill` ends only the
  * process; a `crash` is a power failure, which also loses unsynced data.
+ *
+ * The step 'mark' writes the marker that records how far the log is durable, and 'complete' finishes one
+ * pending disk operation.
+ * `fixture.open()` simulates a process start. `fixture.states` holds the expected log at the start and after
+ * each batch. `disk.crash(keep)` is a power failure, and `disk.kill(keep)` ends only the process; `keep`
+ * selects the unsynced sectors that survive.
  */
 
 import * as fc from 'fast-check';
@@ -59,7 +65,7 @@ function play({ seed, processRuns, maxPayload }: Scenario): void {
     const { states, acknowledged } = fixture;
     fixture.disk[interruption](() => random.below(8) < survivors);
     fixture.open();
-    expect(states.slice(acknowledged), 'what was found is what some later batch left').toContainEqual(
+    expect(states.slice(acknowledged), 'the log is at or after the last acknowledged batch').toContainEqual(
       fixture.states[0],
     );
     expect(fixture.failures).toEqual([]);

@@ -8,6 +8,12 @@ import { batchOf, contentsOf, entryOf, FOLDER_ID, LogFixture, hardStateOf } from
  * If any single byte of a fully acknowledged log changes, recovery must return exactly the same log or throw.
  * It must never return a shorter or different one. A change in a record is always detected. A change in
  * padding, unused space or one of a segment's two durability marks is harmless.
+ *
+ * A segment file has its header at byte 0, its marks (which record how far it is durable) at 512 and 1024,
+ * and its records from 4096.
+ * `fixture.open()` simulates a process start. `disk.crash(keep)` is a power failure; `keep` selects the
+ * unsynced sectors that survive.
+ * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
  */
 const FILES = ['log-0000000001.seg', 'log-0000000002.seg'] as const;
 
@@ -58,6 +64,7 @@ describe('log recovery after one changed byte', () => {
   it.each(FILES)('returns the same log or throws, for any byte of %s', (name) => {
     const { byteLength } = fixture.disk.readFile(name);
     for (let offset = 0; offset < byteLength; offset += 1) {
+      // The space between the marks and the records is only sampled.
       const unused = offset > 1100 && offset < 4096;
       if (!unused || offset % 64 === 0) outcomeOf(name, offset, 1 << (offset % 8));
     }

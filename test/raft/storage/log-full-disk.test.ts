@@ -2,6 +2,12 @@
  * The log reserves each segment file in advance. `roomBytes` is how many bytes of new commands it can accept,
  * and `reserveBytes` how many it can still accept from a new leader. Part of the last segment is kept for
  * votes, so that elections work on a full disk.
+ *
+ * The alarm 'room-again' ends the alarm 'no-space'.
+ * `fixture.open()` simulates a process start. `fixture.acknowledged` counts the batches confirmed as durable
+ * since then. `fixture.states` holds the expected log at the start and after each batch. `disk.crash(keep)`
+ * is a power failure; `keep` selects the unsynced sectors that survive.
+ * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -86,14 +92,12 @@ describe('the log on a full disk', () => {
     expect(fill(fixture, 10)).toBe(0);
     for (let inTerm = 2; inTerm <= 60; inTerm += 1)
       fixture.appendDurably(batchOf({ hardState: hardStateOf(inTerm, 'n2') }));
-    expect(fixture.acknowledged, 'all of it is durable').toBe(fixture.states.length - 1);
+    expect(fixture.acknowledged, 'every batch is acknowledged').toBe(fixture.states.length - 1);
     const expected = fixture.states.at(-1);
     fixture.disk.crash(() => false);
     fixture.open();
     expect(fixture.states[0]).toEqual(expected);
-    expect(fixture.store.roomBytes, 'until the next segment was tried, the rest of this one').toBeLessThan(
-      SEGMENT_BYTES,
-    );
+    expect(fixture.store.roomBytes, 'only the rest of the current segment').toBeLessThan(SEGMENT_BYTES);
     fixture.disk.completeAll();
     expect(fixture.store.roomBytes).toBe(0);
     fixture.appendDurably(batchOf({ hardState: hardStateOf(61, null) }));
@@ -110,7 +114,7 @@ describe('the log on a full disk', () => {
     fixture.disk.completeAll();
     expect(fixture.alarms).toEqual(['no-space']);
     fixture.appendDurably(batchOf({ hardState: hardStateOf(2, 'n2') }));
-    expect(fixture.acknowledged, 'all of it is durable').toBe(fixture.states.length - 1);
+    expect(fixture.acknowledged, 'every batch is acknowledged').toBe(fixture.states.length - 1);
   });
 
   it('reports the same roomBytes during and after a write', () => {
@@ -137,7 +141,7 @@ describe('the log on a full disk', () => {
     expect(appended).toBeGreaterThan(10);
     for (let inTerm = 2; inTerm <= 60; inTerm += 1)
       fixture.appendDurably(batchOf({ hardState: hardStateOf(inTerm, 'n2') }));
-    expect(fixture.acknowledged, 'all of it is durable').toBe(fixture.states.length - 1);
+    expect(fixture.acknowledged, 'every batch is acknowledged').toBe(fixture.states.length - 1);
   });
 
   it('stays full while it retries reserving a segment', () => {

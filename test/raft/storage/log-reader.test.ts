@@ -1,4 +1,9 @@
-/* Tests `readEntries`, which reads entries back from the log's segment files, here on a simulated disk. */
+/*
+ * Tests `readEntries`, which reads entries back from the log's segment files, here on a simulated disk.
+ *
+ * `fixture.open()` simulates a process start.
+ * Builders: `entryOf(index, term, payload)`, `positionOf(index, term)`.
+ */
 
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
@@ -41,7 +46,7 @@ it('reads entries across segment boundaries, in consecutive calls', () => {
   const fixture = longLog();
   const from = (first: number, count: number) =>
     positions(...Array.from({ length: count }, (_, offset) => [first + offset, 1] as const));
-  expect(fixture.disk.list().filter((name) => name.startsWith('log-')).length).toBeGreaterThan(3);
+  expect(fixture.disk.list().filter((position) => position.startsWith('log-')).length).toBeGreaterThan(3);
   expect(readBack(fixture, from(5, 30))?.map((text) => text.split(' ', 2))).toEqual(
     from(5, 30).map(({ index }) => [`${index}@1`, `${index}`]),
   );
@@ -67,8 +72,8 @@ it('returns the current entry at an index, not the truncated one that it replace
 it('distinguishes permanent read failures from temporary ones', () => {
   const readFailureAt = (fixture: LogFixture, index: number): string => {
     let failure = 'none';
-    fixture.store.readEntries!(positions([index, 1]), (entries, hindrance) => {
-      if (entries === null) failure = hindrance ?? 'for-ever';
+    fixture.store.readEntries!(positions([index, 1]), (entries, cause) => {
+      if (entries === null) failure = cause ?? 'for-ever';
     });
     fixture.disk.completeAll();
     return failure;
@@ -90,14 +95,15 @@ it('returns null for entries that are compacted, missing or damaged', () => {
   fixture.store.dropUpTo(positionOf(40, 1).index);
   fixture.disk.completeAll();
   expect(readBack(fixture, positions([5, 1]))).toBeNull();
-  const name = fixture.disk
+  const position = fixture.disk
     .list()
     .findLast((file) => file.startsWith('log-') && fixture.disk.readFile(file)[5_000] !== 0)!;
-  fixture.disk.overwrite(name, 4_096, new Uint8Array(12_000).fill(7));
+  fixture.disk.overwrite(position, 4_096, new Uint8Array(12_000).fill(7));
   expect(readBack(fixture, positions([59, 1], [60, 1]))).toBeNull();
 });
 
 it('never returns wrong entries during truncations, and always returns retained ones', () => {
+  // `size` is a random number from which each step derives its position and count.
   const step = fc.record({
     kind: fc.constantFrom('append', 'append', 'truncate', 'read', 'disk'),
     size: fc.nat(1_000),
@@ -108,18 +114,19 @@ it('never returns wrong entries during truncations, and always returns retained 
     const terms: number[] = [];
     const durable = new Set<string>();
     let term = 1;
-    let reading = 0;
+    let pendingReads = 0;
     const read = (from: number, count: number): void => {
       const wanted = positions(
         ...terms.map((entryTerm, offset) => [offset + 1, entryTerm] as const).slice(from, from + count),
       );
-      if (!wanted.every((name) => durable.has(`${name.index}@${name.term}`))) return;
-      reading += 1;
+      if (!wanted.every((position) => durable.has(`${position.index}@${position.term}`))) return;
+      pendingReads += 1;
       fixture.store.readEntries!(wanted, (entries) => {
-        reading -= 1;
-        if (entries === null && wanted.some((name) => terms[name.index - 1] !== name.term)) return;
+        pendingReads -= 1;
+        if (entries === null && wanted.some((position) => terms[position.index - 1] !== position.term))
+          return;
         const texts = entries?.map(({ payload }) => Buffer.from(payload).toString());
-        expect(texts).toEqual(wanted.map((name) => textOf(name.index, name.term)));
+        expect(texts).toEqual(wanted.map((position) => textOf(position.index, position.term)));
       });
     };
     for (const { kind, size } of steps) {
@@ -141,7 +148,7 @@ it('never returns wrong entries during truncations, and always returns retained 
     fixture.disk.completeAll();
     for (const from of terms.keys()) read(from, 2);
     fixture.disk.completeAll();
-    expect(reading).toBe(0);
+    expect(pendingReads).toBe(0);
   };
   fc.assert(fc.property(fc.array(fc.noBias(step), { minLength: 40, maxLength: 80 }), check), {
     numRuns: randomRuns(120),
@@ -169,6 +176,7 @@ describe('cached read positions', () => {
 
   it('survive for a slow reader while a fast one reads elsewhere', () => {
     const diskReads = longSegment();
+    // Without a cached position, the segment is scanned from its start.
     expect(diskReads(240)).toBeGreaterThan(10);
     for (let first = 1; first < 200; first += 4) diskReads(first);
     expect(diskReads(244)).toBe(1);

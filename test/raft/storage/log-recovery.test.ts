@@ -2,6 +2,12 @@
  * Opening a log after a crash or damage, on a simulated disk. Each segment has two marks that record how far
  * it is durable. An incomplete batch beyond the mark is a torn tail, which is cut off. A log that ends before
  * its mark is suspect, and one that is broken in the middle is damaged.
+ *
+ * A segment file has its header at byte 0, its marks at 512 and 1024, and its records from 4096.
+ * `fixture.open()` simulates a process start. `fixture.states` holds the expected log at the start and after
+ * each batch. `disk.crash(keep)` is a power failure, and `disk.kill(keep)` ends only the process; `keep`
+ * selects the unsynced sectors that survive.
+ * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -54,14 +60,14 @@ const openError = (fixture: LogFixture): unknown => {
 };
 
 /** A log of three batches, and the offset at which each ends. */
-const threeBatchLog = (): { lab: LogFixture; ends: number[] } => {
+const threeBatchLog = (): { fixture: LogFixture; ends: number[] } => {
   const fixture = new LogFixture();
   fixture.open();
   const ends = [1, 2, 3].map((index) => {
     fixture.appendDurably(batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entryOf(index, 1)] }));
     return endOf(fixture);
   });
-  return { lab: fixture, ends };
+  return { fixture, ends };
 };
 
 /** A log of several segments, two entries in each. */
@@ -101,15 +107,15 @@ describe('recoverLog with keptCommands: of-short-log', () => {
 
 describe('a torn tail', () => {
   /** Kills the process while it writes a fourth batch. `keep` selects the sectors that survive. */
-  const logWithTornBatch = (keep: (offset: number) => boolean): { lab: LogFixture; end: number } => {
-    const { lab: fixture, ends } = threeBatchLog();
+  const logWithTornBatch = (keep: (offset: number) => boolean): { fixture: LogFixture; end: number } => {
+    const { fixture, ends } = threeBatchLog();
     fixture.append(batchOf({ entries: [4, 5, 6].map((index) => entryOf(index, 1, 'y'.repeat(600))) }));
     fixture.disk.kill((_file, offset) => keep(offset));
-    return { lab: fixture, end: ends[2] ?? 0 };
+    return { fixture, end: ends[2] ?? 0 };
   };
 
   it('is cut off and reported when the end of the batch is missing', () => {
-    const { lab: fixture, end } = logWithTornBatch((offset) => offset < 5000);
+    const { fixture, end } = logWithTornBatch((offset) => offset < 5000);
     const recovered = fixture.open();
     expect(recovered.entries).toHaveLength(3);
     expect(recovered.tornTail).toMatchObject({ file: `/sim/${FIRST}`, offset: end });
@@ -117,12 +123,12 @@ describe('a torn tail', () => {
   });
 
   it('is cut off when the start of the batch is missing but its end survived', () => {
-    const { lab: fixture, end } = logWithTornBatch((offset) => offset > 5000);
+    const { fixture, end } = logWithTornBatch((offset) => offset > 5000);
     expect(fixture.open().tornTail).toMatchObject({ offset: end });
   });
 
   it('is cut off when a power failure keeps only part of an unacknowledged batch', () => {
-    const { lab: fixture, ends } = threeBatchLog();
+    const { fixture, ends } = threeBatchLog();
     fixture.append(batchOf({ entries: [entryOf(4, 1, 'y'.repeat(3000))] }));
     while (fixture.disk.pending[0]?.kind === 'write') fixture.disk.completeNext();
     fixture.disk.crash((_file, offset) => offset < 4096 || offset > 6000);
@@ -132,7 +138,7 @@ describe('a torn tail', () => {
   });
 
   it('is reported only at the first start', () => {
-    const { lab: fixture } = logWithTornBatch((offset) => offset < 5000);
+    const { fixture } = logWithTornBatch((offset) => offset < 5000);
     fixture.open();
     expect(fixture.open().tornTail).toBeNull();
     fixture.appendDurably(batchOf({ entries: [entryOf(4, 1)] }));
@@ -140,7 +146,7 @@ describe('a torn tail', () => {
   });
 
   it('is overwritten by the next batch, and its leftover bytes are never read as records', () => {
-    const { lab: fixture } = logWithTornBatch((offset) => offset > 5000);
+    const { fixture } = logWithTornBatch((offset) => offset > 5000);
     fixture.open();
     const recordThatLooksLikeTheNext = entryOf(4, 1, 'y'.repeat(600));
     fixture.appendDurably(batchOf({ entries: [recordThatLooksLikeTheNext] }));
@@ -149,8 +155,10 @@ describe('a torn tail', () => {
   });
 
   it('is never combined with the leftovers of an earlier torn tail', () => {
-    const { lab: fixture, ends } = threeBatchLog();
+    const { fixture, ends } = threeBatchLog();
     const [, , end = 0] = ends;
+    // A sector boundary. The payload is sized so that entry 4 ends there. The first kill keeps only entry 5,
+    // and the second only entry 4.
     const boundary = 6144;
     const payload = 'y'.repeat(boundary - end - 74);
     fixture.append(batchOf({ entries: [entryOf(4, 1, payload), entryOf(5, 1)] }));
@@ -162,22 +170,23 @@ describe('a torn tail', () => {
   });
 
   it('is not reported for a complete batch whose mark was not yet written', () => {
-    const { lab: fixture } = logWithTornBatch(keepAllSectors);
+    const { fixture } = logWithTornBatch(keepAllSectors);
     const recovered = fixture.open();
     expect(recovered.tornTail).toBeNull();
     expect(recovered.entries).toHaveLength(6);
   });
 
   it('is not reported for an intact log', () => {
-    expect(threeBatchLog().lab.open().tornTail).toBeNull();
+    expect(threeBatchLog().fixture.open().tornTail).toBeNull();
   });
 
   it('is cut off after each of ten kills in a row', () => {
-    const { lab: fixture } = threeBatchLog();
+    const { fixture } = threeBatchLog();
     for (let i = 0; i < 10; i += 1) {
       fixture.append(
         batchOf({ entries: [4, 5, 6].map((index) => entryOf(index, 1, 'z'.repeat(300 + 37 * i))) }),
       );
+      // Every third sector of 512 bytes is lost.
       fixture.disk.kill((_file, offset) => (offset >> 9) % 3 !== i % 3);
       expect(fixture.open().entries).toHaveLength(3);
     }
@@ -186,7 +195,7 @@ describe('a torn tail', () => {
 
 describe('a damaged log', () => {
   it('is reported with file and offset when a batch before the last is corrupt', () => {
-    const { lab: fixture, ends } = threeBatchLog();
+    const { fixture, ends } = threeBatchLog();
     flipBit(fixture, (ends[1] ?? 0) - 10);
     const error = openError(fixture);
     expect(error).toBeInstanceOf(LogDamagedError);
@@ -229,13 +238,13 @@ describe('a damaged log', () => {
   });
 
   it('is reported when a segment has records but no header', () => {
-    const { lab: fixture } = threeBatchLog();
+    const { fixture } = threeBatchLog();
     fixture.disk.overwrite(FIRST, 0, new Uint8Array(512));
     expect(openError(fixture)).toMatchObject({ code: 'LOG_DAMAGED', file: `/sim/${FIRST}`, offset: 0 });
   });
 
   it('is reported when a segment is shorter than its header', () => {
-    const { lab: fixture } = threeBatchLog();
+    const { fixture } = threeBatchLog();
     fixture.disk.replaceFile(FIRST, new Uint8Array(100));
     expect(String(openError(fixture))).toMatch(/was cut to 100 bytes/);
   });
@@ -247,7 +256,7 @@ describe('a damaged log', () => {
   });
 
   it('is reported when both marks of a segment are zeroed', () => {
-    const { lab: fixture } = threeBatchLog();
+    const { fixture } = threeBatchLog();
     fixture.disk.overwrite(FIRST, 512, new Uint8Array(1024));
     expect(String(openError(fixture))).toMatch(/the mark of batch 1 cannot be read any more/);
   });
@@ -255,7 +264,7 @@ describe('a damaged log', () => {
 
 describe('a suspect log', () => {
   it('is reported when the last acknowledged batch is missing', () => {
-    const { lab: fixture, ends } = threeBatchLog();
+    const { fixture, ends } = threeBatchLog();
     const [, end = 0, marked = 0] = ends;
     fixture.disk.overwrite(FIRST, end, new Uint8Array(marked - end));
     const error = openError(fixture);
@@ -265,20 +274,20 @@ describe('a suspect log', () => {
   });
 
   it('is reported when the file was truncated within the last batch', () => {
-    const { lab: fixture, ends } = threeBatchLog();
+    const { fixture, ends } = threeBatchLog();
     fixture.disk.replaceFile(FIRST, fixture.disk.readFile(FIRST).subarray(0, (ends[2] ?? 0) - 20));
     expect(openError(fixture)).toMatchObject({ code: 'LOG_SUSPECT', offset: ends[1] });
   });
 
   it('is reported when only a vote is lost', () => {
-    const { lab: fixture, ends } = threeBatchLog();
+    const { fixture, ends } = threeBatchLog();
     fixture.appendDurably(batchOf({ hardState: hardStateOf(2, 'n2') }));
     fixture.disk.overwrite(FIRST, ends[2] ?? 0, new Uint8Array(200));
     expect(openError(fixture)).toBeInstanceOf(LogSuspectError);
   });
 
   it('is reported when an unmarked batch is lost after a restart had recovered it', () => {
-    const { lab: fixture, ends } = threeBatchLog();
+    const { fixture, ends } = threeBatchLog();
     fixture.append(batchOf({ entries: [entryOf(4, 1)] }));
     fixture.disk.kill(keepAllSectors);
     expect(fixture.open().entries).toHaveLength(4);
@@ -289,7 +298,7 @@ describe('a suspect log', () => {
 
 describe('an incompatible log', () => {
   it('is refused if its format version is unknown, naming both versions', () => {
-    const { lab: fixture } = threeBatchLog();
+    const { fixture } = threeBatchLog();
     fixture.disk.overwrite(FIRST, 0, segmentOfVersion(fixture.disk.readFile(FIRST).subarray(0, 512), 7));
     const error = openError(fixture);
     expect(error).toBeInstanceOf(LogFormatError);
@@ -297,7 +306,7 @@ describe('an incompatible log', () => {
   });
 
   it('is refused if a segment belongs to another folder, naming both folder IDs', () => {
-    const { lab: fixture } = threeBatchLog();
+    const { fixture } = threeBatchLog();
     const other = 'f'.repeat(32);
     expect(() => recoverLog({ disk: fixture.disk, folderIds: [other], snapshot: null })).toThrow(
       LogForeignError,

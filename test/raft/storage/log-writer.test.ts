@@ -1,6 +1,14 @@
 /*
  * The log is a series of segment files, each reserved (preallocated) before use. A mark in each segment
  * records how far it is durable. Operations on the simulated disk stay pending until a test completes them.
+ *
+ * `roomBytes` is how many bytes of commands the log can accept, and the alarm 'room-again' ends the alarm
+ * 'no-space'.
+ * `fixture.open()` simulates a process start. `fixture.acknowledged` counts the batches confirmed as durable
+ * since then. `fixture.states` holds the expected log at the start and after each batch. `disk.crash(keep)`
+ * is a power failure, and `disk.kill(keep)` ends only the process; `keep` selects the unsynced sectors that
+ * survive.
+ * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -80,7 +88,7 @@ describe('DiskLogStore', () => {
   it('writes the durability mark on markEnd() or with the next batch, without an extra sync', () => {
     const fixture = logWithOneEntry();
     fixture.store.markEnd();
-    expect(pendingOperations(fixture), 'nothing is new').toEqual([]);
+    expect(pendingOperations(fixture), 'the mark is up to date').toEqual([]);
     fixture.append(batchOf({ entries: [entryOf(2, 1)] }));
     fixture.disk.completeAll();
     fixture.store.markEnd();
@@ -104,6 +112,7 @@ describe('DiskLogStore', () => {
       fixture.disk.completeNext();
       expect([1, 2, 30]).toContain(fixture.acknowledged);
     }
+    // The first batch, and then the other 28 together with the durability mark.
     expect(completed).toEqual(['write', 'sync', 'write', 'write', 'sync']);
     expectSurvivesCrash(fixture);
   });

@@ -2,6 +2,12 @@
  * Snapshot files in a data folder, on a simulated disk. A snapshot consists of metadata and the pieces (byte
  * arrays) that the state machine produced. `doubt` is the folder's report that it may have lost acknowledged
  * data.
+ *
+ * `memberFolder(n = 8)` is the data folder of n1 on a simulated disk, with n log entries, two in each segment
+ * file. `fixture.open()` simulates a process start. `disk.crash(keep)` is a power failure, and
+ * `disk.kill(keep)` ends only the process; `keep` selects the unsynced sectors that survive.
+ * Builders: `entryOf(index, term, payload)`, `positionOf(index, term)`, `metaOf(index, term)`,
+ * `takeSnapshot(index, term, pieces)`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -51,11 +57,11 @@ const receive = (
   fixture: FolderFixture,
   file: SnapshotFileId,
   bytes: Uint8Array,
-  chunk = 7,
+  chunkBytes = 7,
 ): StoredSnapshot | null | 'nothing' => {
   const receiver = fixture.folder.snapshots.receive(file);
-  for (let from = 0; from < bytes.byteLength; from += chunk) {
-    receiver.add(bytes.subarray(from, from + chunk), () => undefined);
+  for (let from = 0; from < bytes.byteLength; from += chunkBytes) {
+    receiver.add(bytes.subarray(from, from + chunkBytes), () => undefined);
     fixture.disk.completeAll();
   }
   let result: StoredSnapshot | null | 'nothing' = 'nothing';
@@ -146,6 +152,7 @@ describe('writing a snapshot', () => {
           }),
         );
         for (let step = 0; step < steps; step += 1) fixture.disk.completeNext();
+        // `offset >> 9` is the sector number, so every other sector survives.
         fixture.disk.crash((_file, offset) => (offset === 0 ? survive : (offset >> 9) % 2 === 0));
         const { snapshots, doubt } = fixture.open();
         expect(doubt).toBeNull();
@@ -174,7 +181,7 @@ describe('writing a snapshot', () => {
       const before = calls;
       writer.abandon();
       fixture.disk.completeAll();
-      expect(calls, 'nothing is called after it').toBe(before);
+      expect(calls, 'no callback runs after abandon()').toBe(before);
       if (fixture.folder.snapshots.newest === null) expect(snapshotFiles(fixture)).toEqual([]);
     }
   });
@@ -192,9 +199,9 @@ describe('snapshot transfer', () => {
     const sender = memberFolder();
     const stored = sender.takeSnapshot(5, 1, ['a', 'b'.repeat(60_000)]);
     const bytes = bytesOf(sender, stored);
-    for (const chunk of [999, 65_536]) {
+    for (const chunkBytes of [999, 65_536]) {
       const fixture = newFolder();
-      expect(receive(fixture, idOf(stored), bytes, chunk)).toEqual(stored);
+      expect(receive(fixture, idOf(stored), bytes, chunkBytes)).toEqual(stored);
       expect(newestPieces(fixture)).toEqual(['a', 'b'.repeat(60_000)]);
       fixture.append(batchOf({ reset: positionOf(5, 1), entries: [entryOf(6, 1)] }));
       fixture.disk.crash(() => false);
@@ -237,6 +244,7 @@ describe('snapshot transfer', () => {
     const sender = memberFolder();
     const stored = sender.takeSnapshot(4, 1);
     const bytes = bytesOf(sender, stored);
+    // Without `removeNow`, this disk removes files only asynchronously.
     const fixture = new FolderFixture(Object.assign(new SimDisk(), { removeNow: undefined }));
     fixture
       .open()
@@ -244,15 +252,15 @@ describe('snapshot transfer', () => {
       .add(bytes.subarray(0, 10), () => undefined);
     fixture.disk.completeAll();
     fixture.disk.kill(() => true);
-    const left = snapshotFiles(fixture);
-    expect(left).toHaveLength(1);
+    const leftovers = snapshotFiles(fixture);
+    expect(leftovers).toHaveLength(1);
     const partial = fixture.open().snapshots.receive(idOf(stored));
     partial.add(bytes, () => undefined);
     // Delay the removal of the leftover file.
     fixture.disk.complete(fixture.disk.pending.findIndex(({ kind }) => kind !== 'remove'));
     expect(snapshotFiles(fixture)).toHaveLength(2);
     fixture.disk.completeAll();
-    expect(snapshotFiles(fixture)).not.toContain(left[0]);
+    expect(snapshotFiles(fixture)).not.toContain(leftovers[0]);
     expect(partial.received).toBe(bytes.length);
   });
 
@@ -263,7 +271,7 @@ describe('snapshot transfer', () => {
     const receiver = fixture.folder.snapshots.receive(idOf(stored));
     expect(receiver.received).toBe(0);
     receiver.add(bytesOf(sender, stored).subarray(0, 30), () => undefined);
-    expect(receiver.received, 'only what the disk has taken').toBe(0);
+    expect(receiver.received, 'pending writes do not count').toBe(0);
     fixture.disk.completeAll();
     expect(receiver.received).toBe(30);
   });
@@ -377,6 +385,7 @@ describe('a damaged snapshot', () => {
     const fixture = memberFolder();
     const stored = fixture.takeSnapshot(5, 1, ['a piece', 'another']);
     const reader = fixture.folder.snapshots.read(stored);
+    // Damages a byte near the end of the file.
     fixture.flip(snapshotFiles(fixture)[0] ?? '', stored.bytes - 22);
     expect(readPieces(fixture, reader)).toEqual(['error io']);
   });

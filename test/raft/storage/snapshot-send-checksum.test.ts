@@ -1,3 +1,11 @@
+/*
+ * A leader verifies a snapshot file's checksum while it reads the file for a follower.
+ *
+ * `memberFolder(n = 8)` is the data folder of n1 on a simulated disk, with n log entries, two in each segment
+ * file.
+ * Builders: `takeSnapshot(index, term, pieces)`.
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { StoredSnapshot } from '../../../src/raft/storage/stores.ts';
 import { memberFolder, type FolderFixture } from './folder-fixture.ts';
@@ -7,11 +15,11 @@ const snapshotFiles = (fixture: FolderFixture): readonly string[] =>
 
 describe('sending a snapshot that was corrupted after it was stored', () => {
   /** Reads the whole file in chunks, as for sending it to a follower. Returns the error messages. */
-  const send = (fixture: FolderFixture, stored: StoredSnapshot, chunk: number): readonly string[] => {
+  const send = (fixture: FolderFixture, stored: StoredSnapshot, chunkBytes: number): readonly string[] => {
     const file = fixture.folder.snapshots.open(stored);
     const errors: string[] = [];
-    for (let from = 0; from < stored.bytes; from += chunk) {
-      file.read(from, Math.min(chunk, stored.bytes - from), (error) => {
+    for (let from = 0; from < stored.bytes; from += chunkBytes) {
+      file.read(from, Math.min(chunkBytes, stored.bytes - from), (error) => {
         if (error !== null) errors.push(error.message);
       });
       fixture.disk.completeAll();
@@ -24,13 +32,13 @@ describe('sending a snapshot that was corrupted after it was stored', () => {
     const fixture = memberFolder();
     const stored = fixture.takeSnapshot(5, 1);
     const [name = ''] = snapshotFiles(fixture);
-    for (const chunk of [1, 3, 7, stored.bytes - 2, stored.bytes])
-      expect(send(fixture, stored, chunk)).toEqual([]);
-    for (let at = 0; at < stored.bytes; at += 1) {
-      fixture.flip(name, at);
-      for (const chunk of [4, 9, stored.bytes])
-        expect(send(fixture, stored, chunk), `byte ${at}`).not.toEqual([]);
-      fixture.flip(name, at);
+    for (const chunkBytes of [1, 3, 7, stored.bytes - 2, stored.bytes])
+      expect(send(fixture, stored, chunkBytes)).toEqual([]);
+    for (let offset = 0; offset < stored.bytes; offset += 1) {
+      fixture.flip(name, offset);
+      for (const chunkBytes of [4, 9, stored.bytes])
+        expect(send(fixture, stored, chunkBytes), `byte ${offset}`).not.toEqual([]);
+      fixture.flip(name, offset);
     }
   });
 

@@ -1,6 +1,12 @@
 /*
  * Opening a data folder whose first write was torn by a power failure. `doubt` is the folder's report that it
  * may have lost acknowledged data.
+ *
+ * The records of a segment file start at byte 4096.
+ * `memberFolder(n = 8)` is the data folder of n1 on a simulated disk, with n log entries, two in each segment
+ * file. `fixture.open()` simulates a process start. `disk.crash(keep)` is a power failure; `keep` selects the
+ * unsynced sectors that survive.
+ * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -22,6 +28,7 @@ describe('a data folder with a torn first batch', () => {
     fixture.folder.store.append(batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entry] }), () => {
       fixture.acknowledged += 1;
     });
+    // The first sync is that of the segment's header. Stop before the second, which is that of the batch.
     let syncs = 0;
     while (syncs < 2) {
       const [first] = fixture.disk.pending;

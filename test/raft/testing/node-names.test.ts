@@ -1,6 +1,9 @@
 /*
  * Log entries can encode node names of up to 255 Latin-1 characters. A node that is configured with another
  * name starts with a warning, and cannot propose commands.
+ *
+ * `cluster.until` advances simulated time until a promise settles. `ListMachine` appends each command's first
+ * byte to `items`.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,3 +1,9 @@
+/*
+ * `TestCluster` is the public test kit: replicas with a simulated network, disks and clock. `until` advances
+ * simulated time until a promise settles or a condition holds. `network.isolate()` without a node ends the
+ * isolation. `ListMachine` appends each command's first byte to `items`.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { DiskError } from '../../../src/raft/index.ts';
 import { TestCluster } from '../../../src/raft/testing/index.ts';
