@@ -1,4 +1,8 @@
-/* A simulated run must depend only on its seed. The digest of a run is a checksum of all its events. */
+/*
+ * A simulated run must depend only on its seed. `drawPlan` generates the settings and faults of a run from
+ * the seed, which also decides the options that are null. The digest of a run is a checksum of all its
+ * events.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { drawPlan } from './faults/draw-plan.ts';
@@ -16,7 +20,7 @@ describe('simulator determinism', () => {
       const [first, again, withListener] = [
         run(planForSeed(seed)),
         run(planForSeed(seed)),
-        run(planForSeed(seed), (it) => events.push(it)),
+        run(planForSeed(seed), (event) => events.push(event)),
       ];
       expect(again.digest).toBe(first.digest);
       expect(withListener.digest).toBe(first.digest);

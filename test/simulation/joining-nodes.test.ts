@@ -2,6 +2,9 @@
  * The `newcomers` fault adds two spare nodes as learners. With `together`, both become ready for promotion at
  * the same moment. With `unheard`, the leader dies after appending a promotion that the promoted node never
  * received. `runAndCheck` fails if the run breaks a Raft invariant or the cluster does not recover.
+ *
+ * `planWithFaults(seed, budget, faults, spareNodes)` builds a run with only these faults. The budget 'within'
+ * means that the cluster must recover.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -2,6 +2,9 @@
  * Random simulated runs. Each seed determines the cluster size, the client workload and the faults. A run
  * fails if it breaks a Raft invariant, disagrees with the reference model of the chat, or does not recover.
  * The budget `within` destroys at most a minority of the disks; `over` destroys more.
+ *
+ * `drawPlan` generates the settings and faults of a run; the seed decides the options that are null, and a
+ * theme focuses the run on one area. `IS_DEEP` is set in the long test run.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -57,6 +60,7 @@ describe('simulated cluster that is upgraded to rooms, history and devices', () 
 });
 
 describe('simulated cluster under version 6 of the chat rules', () => {
+  // The names of the simulator's counters for these features.
   const FEATURES =
     'comment files activity-read mute picture remove-picture invitation display found-as until hours settings revoke-imported';
 

@@ -23,6 +23,7 @@ describe('stored regression cases', () => {
 
   it.each(replayed)('replay without a failure: %s', (file) => {
     const outcome = run(readRegression(join(REGRESSIONS, file)).plan);
+    // The report shows the last 40 events.
     expect(outcome.failure, failureReport(outcome, 40)).toBeNull();
   });
 });

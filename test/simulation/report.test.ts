@@ -1,6 +1,9 @@
 /*
  * What the simulator outputs about a run: HTML and NDJSON traces, and for a failed run a report, a minimal
  * plan and a stored regression case. A plan lists all settings and faults of a run.
+ *
+ * `drawPlan` generates one from a seed. In a plan, `weather` is the behavior of network and clocks, `people`
+ * the number of simulated users, and `drawnWith` the command-line options that generated it.
  */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -22,7 +25,7 @@ const FAILURE = { invariant: 'Election Safety', what: 'two leaders', stack: '' }
 function runWithTrace(): { plan: Plan; recorded: readonly RecordedEvent[]; outcome: Outcome } {
   const recorded: RecordedEvent[] = [];
   const plan = drawPlan(5, { nodes: 3, steps: 3_000, budget: 'within' });
-  return { plan, recorded, outcome: run(plan, (it) => recorded.push(it)) };
+  return { plan, recorded, outcome: run(plan, (event) => recorded.push(event)) };
 }
 
 describe('trace export of a simulated run', () => {
@@ -30,7 +33,7 @@ describe('trace export of a simulated run', () => {
 
   it('htmlTrace embeds the diagram data and loads no external resources', () => {
     const page = htmlTrace(plan, recorded, outcome);
-    expect(page.includes('"stretches":[{'), 'the picture is in the page').toBe(true);
+    expect(page.includes('"stretches":[{'), 'the diagram data is embedded').toBe(true);
     expect(/(src|href)="(https?:)?\/\//.test(page), 'it loads nothing').toBe(false);
   });
 

@@ -4,6 +4,10 @@
  * write, and returns event counters. The budget `within` destroys at most a minority of the disks, and the
  * cluster must recover. `over` may destroy more, and the cluster must then stop instead of giving wrong
  * answers.
+ *
+ * In a fault, `luck` decides its random choices, and `keep` is the percentage of unsynced data that survives.
+ * The counter `doubts` is the number of data folders that reported a possible loss. `IS_DEEP` is set in the
+ * long test run.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,6 +1,10 @@
 /*
  * A one-node cluster has no peer to recover from, so it must not start on a corrupted log. The `misread`
  * fault flips one bit of the log and restores it later. A run fails if any acknowledged data is lost.
+ *
+ * `drawPlan` generates the settings of a run. `birth` is how the cluster's first start goes, and `weather`
+ * how network and clocks behave; both are fault-free here. `refusals` counts refused starts, and `doubts` the
+ * starts that reported a possible data loss.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,6 +1,10 @@
 /*
  * Simulated runs in which reads of log entries fail or hang. `runAndCheck` fails if a run breaks an invariant
  * or the cluster does not recover.
+ *
+ * `planWithFaults(seed, budget, faults)` builds a run with only these faults, and `drawPlan` one with random
+ * faults. The budget 'within' means that the cluster must recover. These tests are part of the long test run
+ * only (`IS_DEEP`).
  */
 
 import { describe, expect, it } from 'vitest';

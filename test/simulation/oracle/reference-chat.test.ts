@@ -1,6 +1,9 @@
 /*
  * `ReferenceChat` is the simple model that the simulator compares the real chat state machine with. For a
  * command that it does not implement, it adopts the real machine's result but still deduplicates retries.
+ *
+ * A request has a number and a fingerprint of its content. `hello` opens a client's session, whose requests
+ * start at `floor`.
  */
 
 import { describe, expect, it } from 'vitest';

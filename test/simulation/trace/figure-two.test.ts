@@ -2,6 +2,9 @@
  * `TraceChecker` checks a trace against Figure 2 of the Raft paper. It must accept the traces of real
  * simulated runs, and reject them once they have been tampered with. README.md in this folder describes the
  * trace format.
+ *
+ * Each line has an event `name`, the node's ID (`nid`), its log length (`log`), and the number of the `step`
+ * that it belongs to. 'Ready' means that the disk has confirmed the write with the number `ticket`.
  */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -22,10 +25,10 @@ import { IS_DEEP, randomRuns } from '../../support/test-depth.ts';
  * snapshots, membership changes and disk damage.
  */
 function writeTrace(seed: number, path: string, scope: 'paper' | 'all' = 'paper'): void {
-  const checkedLines: RecordedEvent[] = [];
+  const events: RecordedEvent[] = [];
   const plan = drawPlan(seed, { nodes: null, steps: 6_000, budget: null, scope });
-  run(plan, (it) => checkedLines.push(it));
-  writeFileSync(path, ndjsonTrace(checkedLines));
+  run(plan, (event) => events.push(event));
+  writeFileSync(path, ndjsonTrace(events));
 }
 
 const parseTrace = (text: string): readonly TraceLine[] =>
