@@ -87,7 +87,7 @@ export const accountBugs: readonly Mutant[] = [
     breaks:
       "Delivered messages still count against the sender's share of undelivered ones, so active senders are refused.",
     file: 'src/chat/state/changes/mailbox.ts',
-    find: '  uncountOnReceipt(state, by, id, head, bytes);\n',
+    find: '  uncountOnReceipt(state, recipient, id, head, bytes);\n',
     replace: '',
     heldBy: OPERATOR_COMMANDS_TEST,
   },
@@ -107,7 +107,7 @@ export const accountBugs: readonly Mutant[] = [
     breaks:
       'Deleting an account leaves the messages held for its clients, so later snapshots cannot be restored.',
     file: 'src/chat/state/changes/mailbox.ts',
-    find: '  for (const [client, number] of holdersOf(state, account)) deliverHeld(state, client, number);\n',
+    find: '  for (const [client, number] of heldBy(state, account)) deliverHeld(state, client, number);\n',
     replace: '',
     heldBy: OPERATOR_COMMANDS_TEST,
   },
@@ -136,8 +136,8 @@ export const accountBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'A PROXY header is trusted from any address, so a client can fake its address and evade the abuse limits.',
-    file: 'src/transport/pipe/admission.ts',
-    find: "if (listener.framing !== 'guess' || !this.#proxies.has(plain)) return false;",
+    file: 'src/transport/pipe/proxy-protocol.ts',
+    find: "if (listener.framing !== 'guess' || !this.#proxies.has(unmapped)) return false;",
     replace: "if (listener.framing !== 'guess') return false;",
     heldBy: ABUSE_LIMITS_TEST,
   },
@@ -176,8 +176,8 @@ export const accountBugs: readonly Mutant[] = [
     breaks:
       'A purge removes the oldest messages first, so after an interruption devices learn of only some removals.',
     file: 'src/node/history/purge-messages.ts',
-    find: 'const ids = lines[group].toReversed();',
-    replace: 'const ids = [...lines[group]];',
+    find: 'const ids = lines[deliveryState].toReversed();',
+    replace: 'const ids = [...lines[deliveryState]];',
     heldBy: PURGE_TEST,
   },
   {

@@ -26,6 +26,6 @@ export const bootstrapBugs: readonly Mutant[] = [
     file: 'src/raft/driver/cluster-node.ts',
     find: '    this.#parts.store.append({ hardState, reset: null, truncateFrom: null, entries }, () => {\n',
     replace:
-      '    const run = (born: () => void): void => {\n      this.#parts.store.append({ hardState, reset: null, truncateFrom: null, entries }, () => undefined);\n      born();\n    };\n    run(() => {\n',
+      '    const components = (born: () => void): void => {\n      this.#parts.store.append({ hardState, reset: null, truncateFrom: null, entries }, () => undefined);\n      born();\n    };\n    components(() => {\n',
   },
 ];

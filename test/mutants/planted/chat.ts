@@ -92,9 +92,9 @@ export const chatBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Discarded results stay in the incremental state hash, so the hash no longer matches the state.',
     file: 'src/chat/state/changes/accounts.ts',
-    find: '    client.results.delete(number);\n    state.hash.remove(resultFact(key, number, remembered));\n',
+    find: '    client.results.delete(number);\n    state.hash.remove(resultFact(key, number, storedResult));\n',
     replace:
-      "    client.results.delete(number);\n    if (remembered.fingerprint === '') state.hash.remove(resultFact(key, number, remembered));\n",
+      "    client.results.delete(number);\n    if (storedResult.fingerprint === '') state.hash.remove(resultFact(key, number, storedResult));\n",
   },
   {
     name: 'acknowledged-when-logged-out',

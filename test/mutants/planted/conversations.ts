@@ -12,8 +12,8 @@ export const conversationBugs: readonly Mutant[] = [
     breaks:
       "A reconnecting device's feed starts at the newest line, so the device misses what was posted meanwhile.",
     file: 'src/transport/pipe/feeds.ts',
-    find: 'feedFrom(account.index, receivedUpTo, ',
-    replace: 'feedFrom(account.index, views.last, ',
+    find: 'newFeed(account.index, receivedUpTo, ',
+    replace: 'newFeed(account.index, views.last, ',
   },
   {
     name: 'page-of-lines-cut-short',
@@ -103,8 +103,8 @@ export const conversationBugs: readonly Mutant[] = [
     breaks:
       'Messages that a device has received return to the mailbox when another connection closes, and arrive twice.',
     file: 'src/chat/state/changes/mailbox.ts',
-    find: 'const back = ids.filter((id) => id > receivedUpTo);',
-    replace: 'const back = ids;',
+    find: 'const returning = ids.filter((id) => id > receivedUpTo);',
+    replace: 'const returning = ids;',
     heldBy: HISTORY_AND_DEVICES_TEST,
   },
   {
@@ -160,8 +160,8 @@ export const conversationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'History that could be trimmed counts fully against the limits, so new messages are refused.',
     file: 'src/chat/rules/limits.ts',
-    find: 'count < limit || (history.messages > 0 && count < limit * (1 + HISTORY_OVERSHOOT));',
-    replace: 'count < limit;',
+    find: 'amount < limit || (history.messages > 0 && amount < limit * (1 + HISTORY_OVERSHOOT));',
+    replace: 'amount < limit;',
     heldBy: HISTORY_AND_DEVICES_TEST,
   },
   {

@@ -29,7 +29,7 @@ export const durabilityBugs: readonly Mutant[] = [
     breaks:
       'A truncation does not lower the durable index, so the replacement entries count as durable before they are written.',
     file: 'src/raft/core/durability.ts',
-    find: '    if (this.#durableIndex > kept) this.#durableIndex = kept;\n',
+    find: '    if (this.#durableIndex > maxIndex) this.#durableIndex = maxIndex;\n',
     replace: '',
   },
   {
@@ -37,7 +37,7 @@ export const durabilityBugs: readonly Mutant[] = [
     origin: shippedBy('etcd', '#1690; cockroach #124440'),
     breaks: 'The completion of a write from before a truncation marks the replacement entries as durable.',
     file: 'src/raft/core/durability.ts',
-    find: '    for (const write of this.#open) if (write.upTo > kept) write.upTo = kept;\n',
+    find: '    for (const write of this.#pending) if (write.upTo > maxIndex) write.upTo = maxIndex;\n',
     replace: '',
   },
   {
@@ -45,8 +45,8 @@ export const durabilityBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'The completion of one disk write marks all pending writes as durable.',
     file: 'src/raft/core/durability.ts',
-    find: '    this.#confirmed = upTo;\n',
-    replace: '    this.#confirmed = this.#issued;\n',
+    find: '    this.#lastConfirmed = seq;\n',
+    replace: '    this.#lastConfirmed = this.#lastIssued;\n',
   },
   {
     name: 'gate-outlives-its-term',

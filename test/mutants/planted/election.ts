@@ -164,8 +164,8 @@ export const electionBugs: readonly Mutant[] = [
     breaks:
       'A node that was paused counts the whole pause toward its election timeout, so it suspects a healthy leader.',
     file: 'src/raft/driver/passed-ticks.ts',
-    find: 'Math.max(1, Math.min(passed, this.#plannedTicks));',
-    replace: 'Math.max(1, passed);',
+    find: 'Math.max(1, Math.min(elapsedTicks, this.#plannedTicks));',
+    replace: 'Math.max(1, elapsedTicks);',
     heldBy: 'test/raft/driver/passed-ticks.test.ts',
   },
   {
@@ -174,8 +174,8 @@ export const electionBugs: readonly Mutant[] = [
     breaks:
       'A node handles the tick that ends its election timeout before a heartbeat that has already arrived.',
     file: 'src/raft/driver/passed-ticks.ts',
-    find: 'Math.max(0, Math.min(passed, this.#plannedTicks - 1));',
-    replace: 'Math.max(0, Math.min(passed, this.#plannedTicks));',
+    find: 'Math.max(0, Math.min(elapsedTicks, this.#plannedTicks - 1));',
+    replace: 'Math.max(0, Math.min(elapsedTicks, this.#plannedTicks));',
     heldBy: 'test/raft/driver/passed-ticks.test.ts',
   },
   {

@@ -10,7 +10,7 @@ export const historyBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Page checksums are not verified, so corrupt bytes from one disk make that replica diverge.',
     file: HISTORY_FILE_SOURCE,
-    find: 'if (crc32(bytes.subarray(at, at + size)) !== checksums[page])',
+    find: 'if (crc32(bytes.subarray(at, at + pageBytes)) !== checksums[page])',
     replace: 'if (checksums[page] === undefined)',
   },
   {
@@ -89,7 +89,7 @@ export const historyBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Deleted text is not overwritten with zeros, so it stays in the history file.',
     file: 'src/chat/state/messages/message-slab.ts',
-    find: '.fill(0, at + HEAD_BYTES, next);',
+    find: '.fill(0, at + HEADER_BYTES, next);',
     replace: ';',
     heldBy: COLD_MESSAGES_TEST,
   },

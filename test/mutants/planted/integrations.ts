@@ -60,7 +60,7 @@ export const integrationBugs: readonly Mutant[] = [
     breaks:
       'Two accounts can confirm the same email address, so password reset links can be for the wrong account.',
     file: 'src/chat/commands/mail.ts',
-    find: "    if (others.length > 0) return refuse('mail-taken', mail);\n",
+    find: "    if (otherOwners.length > 0) return refuse('mail-taken', mail);\n",
     replace: '',
   },
   {
@@ -78,7 +78,7 @@ export const integrationBugs: readonly Mutant[] = [
     breaks:
       'Unsubscribing is ignored if the user is online or was just reminded, so reminder emails keep coming.',
     file: 'src/chat/commands/mail.ts',
-    find: 'if (hasNoAddress || (upTo !== 0 && isNeedless))',
-    replace: 'if (hasNoAddress || isNeedless)',
+    find: 'if (hasNoAddress || (upTo !== 0 && isOnlineOrMailed))',
+    replace: 'if (hasNoAddress || isOnlineOrMailed)',
   },
 ];

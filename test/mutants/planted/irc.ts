@@ -30,8 +30,8 @@ export const ircBugs: readonly Mutant[] = [
     breaks:
       'The replay of missed lines ignores what was already sent, so a client that reuses an old device gets lines twice.',
     file: 'src/transport/irc/feed.ts',
-    find: 'const seen = Math.max(after, this.#sentUpTo);',
-    replace: 'const seen = after;',
+    find: 'const sentUpTo = Math.max(after, this.#sentUpTo);',
+    replace: 'const sentUpTo = after;',
     heldBy: RECONNECTS_TEST,
   },
 ];

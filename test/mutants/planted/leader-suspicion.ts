@@ -10,9 +10,9 @@ export const leaderSuspicionBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A node that suspects its leader votes again in the same term, so the term can have two leaders.',
     file: 'src/raft/core/election.ts',
-    find: '  const free = state.votedFor === null && state.leader === null;\n',
+    find: '  const isVoteAvailable = state.votedFor === null && state.leader === null;\n',
     replace:
-      '  const free = (state.votedFor === null && state.leader === null) || state.suspectedLeader !== null;\n',
+      '  const isVoteAvailable = (state.votedFor === null && state.leader === null) || state.suspectedLeader !== null;\n',
   },
   {
     name: 'hint-forgets-the-log',
@@ -20,9 +20,9 @@ export const leaderSuspicionBugs: readonly Mutant[] = [
     breaks:
       'A node that suspects its leader votes without comparing logs, so a candidate with a stale log can win.',
     file: 'src/raft/core/election.ts',
-    find: '    (free || state.votedFor === from) &&\n    state.log.isOutdatedOrEqualTo(message.lastLogTerm, message.lastLogIndex);',
+    find: '    (isVoteAvailable || state.votedFor === from) &&\n    state.log.isOutdatedOrEqualTo(message.lastLogTerm, message.lastLogIndex);',
     replace:
-      '    (free || state.votedFor === from) &&\n    (state.suspectedLeader !== null || state.log.isOutdatedOrEqualTo(message.lastLogTerm, message.lastLogIndex));',
+      '    (isVoteAvailable || state.votedFor === from) &&\n    (state.suspectedLeader !== null || state.log.isOutdatedOrEqualTo(message.lastLogTerm, message.lastLogIndex));',
   },
   {
     name: 'hint-raises-the-term',

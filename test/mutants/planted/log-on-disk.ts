@@ -78,9 +78,9 @@ export const logOnDiskBugs: readonly Mutant[] = [
     breaks:
       'New records are written after a torn tail instead of over it, so the next recovery cannot reach them.',
     file: 'src/raft/storage/recover-log.ts',
-    find: '    return { segment: { ...segmentTo(reading.end), cutTo }, mark, reading, dataEnd };',
+    find: '    return { segment: { ...segmentEndingAt(reading.end), cutTo }, mark, reading, dataEnd };',
     replace:
-      '    return { segment: { ...segmentTo(Math.ceil(dataEnd / 8) * 8), cutTo }, mark, reading, dataEnd };',
+      '    return { segment: { ...segmentEndingAt(Math.ceil(dataEnd / 8) * 8), cutTo }, mark, reading, dataEnd };',
   },
   {
     name: 'half-a-batch-taken',
@@ -166,8 +166,8 @@ export const logOnDiskBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Commands evicted from memory are not read back from disk, so followers receive them empty.',
     file: 'src/raft/driver/disk-backed-sends.ts',
-    find: 'entries.some(isStored);',
-    replace: 'entries.some(isStored) && entries.length < 0;',
+    find: 'entries.some(isOnlyOnDisk);',
+    replace: 'entries.some(isOnlyOnDisk) && entries.length < 0;',
     heldBy: 'test/raft/driver/stored-commands.test.ts',
   },
   {
@@ -228,7 +228,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     breaks:
       'A truncation does not update the index of older segments, so new entries are looked up in the wrong segment.',
     file: 'src/raft/storage/log-writer.ts',
-    find: '      for (const { drops } of group) for (const record of drops) this.#older.apply(record);\n',
+    find: '      for (const { drops } of group) for (const record of drops) this.#olderSegments.apply(record);\n',
     replace: '',
     heldBy: 'test/raft/storage/log-reader.test.ts',
   },

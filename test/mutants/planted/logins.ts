@@ -13,8 +13,9 @@ export const loginBugs: readonly Mutant[] = [
     breaks:
       'An app password may create new credentials, so a thief can make a login that survives its revocation.',
     file: 'src/chat/rules/logins.ts',
-    find: "appOf(source) === '' ? null : refuse('only-logs-in', appOf(source));",
-    replace: "appOf(source) === appOf(source) ? null : refuse('only-logs-in', appOf(source));",
+    find: "appPasswordOf(source) === '' ? null : refuse('only-logs-in', appPasswordOf(source));",
+    replace:
+      "appPasswordOf(source) === appPasswordOf(source) ? null : refuse('only-logs-in', appPasswordOf(source));",
     heldBy: APP_PASSWORDS_TEST,
   },
   {
@@ -23,8 +24,8 @@ export const loginBugs: readonly Mutant[] = [
     breaks:
       'An app password is not recorded on a client that was already logged in, so the client keeps full rights.',
     file: 'src/chat/rules/logins.ts',
-    find: "app === (source.login === account ? appOf(source) : '') ?",
-    replace: 'app === appOf(source) || source.login === account ?',
+    find: "app === (source.login === account ? appPasswordOf(source) : '')\n    ?",
+    replace: 'app === appPasswordOf(source) || source.login === account ?',
     heldBy: APP_PASSWORDS_TEST,
   },
   {
@@ -111,8 +112,8 @@ export const loginBugs: readonly Mutant[] = [
     breaks:
       "A login ticket is not bound to its browser tab, so a link with another user's ticket logs the reader in as that user.",
     file: 'src/transport/sso/single-sign-on.ts',
-    find: 'found === null || found.for !== hashOf(code)',
-    replace: 'found === null',
+    find: 'payload === null || payload.for !== hashOf(code)',
+    replace: 'payload === null',
     heldBy: SSO_TRANSPORT_TEST,
   },
   {
@@ -140,7 +141,7 @@ export const loginBugs: readonly Mutant[] = [
     breaks:
       'Unverified email addresses from the identity provider are trusted, so a user can take over another account.',
     file: 'src/transport/sso/claims.ts',
-    find: "mail === 'trusted' || DIFFERENCES.verifiedValue.variants.some((it) => it === flag)",
+    find: "mail === 'trusted' || DIFFERENCES.verifiedValue.variants.some((value) => value === flag)",
     replace: 'true',
     heldBy: SSO_TRANSPORT_TEST,
   },

@@ -49,7 +49,7 @@ export const messageMetadataBugs: readonly Mutant[] = [
       'An edit is not recorded in the metadata, so a blocked user can get through by editing an old room message.',
     file: 'src/chat/commands/edit.ts',
     find: 'edit: state.nextMessage,',
-    replace: 'edit: before.edit,',
+    replace: 'edit: oldMetadata.edit,',
     heldBy: METADATA_TEST,
   },
   {
@@ -58,7 +58,7 @@ export const messageMetadataBugs: readonly Mutant[] = [
     breaks:
       "Eviction ignores each sender's share, so a user who uploads many files evicts the files of all others.",
     file: 'src/chat/state/message-metadata.ts',
-    find: 'isOverShare ? files.oldestOf(sender) : files.oldest;',
+    find: 'isOverQuota ? files.oldestOf(sender) : files.oldest;',
     replace: 'files.oldest;',
     heldBy: METADATA_TEST,
   },

@@ -95,8 +95,8 @@ export const moderationAndImportBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'An import ignores the space left for files, so it evicts files that users uploaded earlier.',
     file: 'src/chat/commands/import-batch.ts',
-    find: 'const isKept = isNew && file.bytes <= spaceForFiles;',
-    replace: 'const isKept = isNew;',
+    find: 'const keepsFile = isNew && file.bytes <= spaceForFiles;',
+    replace: 'const keepsFile = isNew;',
     heldBy: IMPORT_PRESERVES_MESSAGES_TEST,
   },
   {
@@ -105,7 +105,7 @@ export const moderationAndImportBugs: readonly Mutant[] = [
     breaks:
       'Undoing an import also removes conversations that users have posted in since, with their messages.',
     file: 'src/chat/commands/undo-import.ts',
-    find: ' || hasLocalPosts(state, index)) continue;',
+    find: ' || hasPostsSinceImport(state, index)) continue;',
     replace: ') continue;',
     heldBy: IMPORT_PRESERVES_MESSAGES_TEST,
   },

@@ -39,8 +39,8 @@ export const clientBugs: readonly Mutant[] = [
     breaks:
       'The client checks the wrong set for duplicates, so it shows a message twice if it is pushed again after a reconnect.',
     file: 'src/client/shown-messages.ts',
-    find: 'const known = this.#shown.has(id);',
-    replace: 'const known = this.#acknowledgeable.has(id);',
+    find: 'const wasShown = this.#shown.has(id);',
+    replace: 'const wasShown = this.#acknowledgeable.has(id);',
   },
   {
     name: 'shown-not-saved',

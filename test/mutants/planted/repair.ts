@@ -55,7 +55,7 @@ export const repairBugs: readonly Mutant[] = [
     breaks:
       "A bit flip in a segment's format version looks like a newer format, so the node refuses to repair the log.",
     file: 'src/raft/storage/segments.ts',
-    find: 'isKnown ? 0 : crc32(bytes.subarray(...VERSION_RANGE))',
+    find: 'isKnown ? 0 : crc32(bytes.subarray(...VERSION_BYTES))',
     replace: '0',
     heldBy: 'test/raft/storage/folder-random-damage.test.ts',
   },
@@ -83,18 +83,18 @@ export const repairBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Repair discards the bytes that it cuts from a damaged log instead of saving a copy.',
     file: 'src/raft/storage/open-folder.ts',
-    find: '    copyAside(disk, number, why, segment.name, rest.file.subarray(0, rest.end));\n',
+    find: '    copyAside(disk, number, reason, segment.name, lastSegment.file.subarray(0, lastSegment.end));\n',
     replace:
-      '    if (rest.end < 0) copyAside(disk, number, why, segment.name, rest.file.subarray(0, rest.end));\n',
+      '    if (lastSegment.end < 0) copyAside(disk, number, reason, segment.name, lastSegment.file.subarray(0, lastSegment.end));\n',
   },
   {
     name: 'segments-behind-damage-deleted',
     origin: plantedByUs,
     breaks: 'Repair deletes the segments after a damaged one instead of moving them aside.',
     file: 'src/raft/storage/open-folder.ts',
-    find: '    moveAside(disk, number, why, segmentFileName(sequence));\n',
+    find: '    moveAside(disk, number, reason, segmentFileName(sequence));\n',
     replace:
-      '    moveAside(disk, number, why, segmentFileName(sequence)),\n      disk.remove(asideName(number, why, segmentFileName(sequence)));\n',
+      '    moveAside(disk, number, reason, segmentFileName(sequence)),\n      disk.remove(asideName(number, reason, segmentFileName(sequence)));\n',
   },
   {
     name: 'cut-not-made',
@@ -102,8 +102,8 @@ export const repairBugs: readonly Mutant[] = [
     breaks:
       'Repair does not zero the rest of a damaged segment, so old bytes remain where new records are written.',
     file: 'src/raft/storage/open-folder.ts',
-    find: 'for (let at = segment.position; at < rest.end; at += ZEROS_BYTES)',
-    replace: 'for (let at = rest.end; at < rest.end; at += ZEROS_BYTES)',
+    find: 'for (let at = segment.position; at < lastSegment.end; at += ZERO_BLOCK_BYTES)',
+    replace: 'for (let at = lastSegment.end; at < lastSegment.end; at += ZERO_BLOCK_BYTES)',
   },
   {
     name: 'identity-taken-as-it-is',
@@ -121,8 +121,8 @@ export const repairBugs: readonly Mutant[] = [
     breaks:
       'Recovery falls back on an older segment mark if the newest is unreadable, so lost entries can go unnoticed.',
     file: 'src/raft/storage/recover-log.ts',
-    find: '    if ((mark?.batch ?? 0) < mustBeMarked) {',
-    replace: '    if ((mark?.batch ?? 0) < 0 * mustBeMarked) {',
+    find: '    if ((mark?.batch ?? 0) < minMarkedBatch) {',
+    replace: '    if ((mark?.batch ?? 0) < 0 * minMarkedBatch) {',
   },
   {
     name: 'damage-taken-for-torn-tail',

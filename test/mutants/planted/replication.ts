@@ -200,8 +200,8 @@ export const replicationBugs: readonly Mutant[] = [
     breaks:
       'A leader stamps entries with its own clock even if that is behind, so cluster time can go backward.',
     file: 'src/raft/core/replication-leader.ts',
-    find: 'clusterTimeMs = Math.max(clusterTimeMs, wantedMs);',
-    replace: 'clusterTimeMs = wantedMs;',
+    find: 'clusterTimeMs = Math.max(clusterTimeMs, proposedMs);',
+    replace: 'clusterTimeMs = proposedMs;',
   },
   {
     name: 'deposed-leader-sends-on',
@@ -218,7 +218,7 @@ export const replicationBugs: readonly Mutant[] = [
     origin: shippedBy('Conclave', '0.4.0'),
     breaks: 'A leader never reports an unreadable entry, so a follower that needs it stays behind forever.',
     file: 'src/raft/driver/disk-backed-sends.ts',
-    find: '    if (times >= MAX_READ_ATTEMPTS) this.#onUnreadable(last.index);\n',
+    find: '    if (failureCount >= MAX_READ_ATTEMPTS) this.#onUnreadable(last.index);\n',
     replace: '',
     heldBy: 'test/raft/driver/stored-commands.test.ts',
   },
@@ -248,8 +248,8 @@ export const replicationBugs: readonly Mutant[] = [
     breaks:
       'A leader that stepped down over stalled reads campaigns at once, and wins again with its longer log.',
     file: 'src/raft/core/leader.ts',
-    find: 'const ABSTAIN_TIMEOUTS = 4;',
-    replace: 'const ABSTAIN_TIMEOUTS = 0;',
+    find: 'const EXTRA_TIMEOUTS_AFTER_STALL = 4;',
+    replace: 'const EXTRA_TIMEOUTS_AFTER_STALL = 0;',
     heldBy: 'test/raft/core/stalled-log-reads.test.ts',
   },
   {
@@ -268,7 +268,7 @@ export const replicationBugs: readonly Mutant[] = [
     breaks:
       'Used read positions stay cached, so one follower evicts those of all others, which must rescan their segments.',
     file: 'src/raft/storage/log-reader.ts',
-    find: '    if (used !== -1) this.#positions.splice(used, 1);\n',
+    find: '    if (previous !== -1) this.#positions.splice(previous, 1);\n',
     replace: '',
     heldBy: 'test/raft/storage/log-reader.test.ts',
   },
@@ -278,8 +278,8 @@ export const replicationBugs: readonly Mutant[] = [
     breaks:
       'A leader stores membership entries in recycled command memory, so the membership is overwritten later.',
     file: 'src/raft/codec/entries-and-messages.ts',
-    find: "seal(proposal.kind === 'commands' ? memory : ownEntries, term, index, proposal);",
-    replace: 'seal(memory, term, index, proposal);',
+    find: "encodeEntry(proposal.kind === 'commands' ? memory : ownEntries, term, index, proposal);",
+    replace: 'encodeEntry(memory, term, index, proposal);',
     heldBy: 'test/raft/driver/stored-commands.test.ts',
   },
   {

@@ -8,8 +8,8 @@ export const resourceLimitBugs: readonly Mutant[] = [
     breaks:
       'A leader accepts all commands that arrive in one turn, so its uncommitted bytes exceed the limit.',
     file: 'src/raft/driver/leader-duties.ts',
-    find: 'return before > 0 && before + payload.length > settings.maxUncommittedBytes;',
-    replace: 'return before > settings.maxUncommittedBytes * 1e9 && payload.length > 0;',
+    find: 'return uncommittedBytes > 0 && uncommittedBytes + payload.length > settings.maxUncommittedBytes;',
+    replace: 'return uncommittedBytes > settings.maxUncommittedBytes * 1e9 && payload.length > 0;',
   },
   {
     name: 'inflight-unbounded',

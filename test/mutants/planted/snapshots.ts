@@ -85,8 +85,8 @@ export const snapshotBugs: readonly Mutant[] = [
     origin: shippedBy('openraft', '#511'),
     breaks: 'A follower treats a compacted previous entry as a conflict, so it rejects a valid append.',
     file: 'src/raft/core/replication-follower.ts',
-    find: 'const isCovered = prevLogIndex < state.log.baseIndex;',
-    replace: 'const isCovered = false;',
+    find: 'const isInSnapshot = prevLogIndex < state.log.baseIndex;',
+    replace: 'const isInSnapshot = false;',
   },
   {
     name: 'entry-inside-snapshot-is-conflict',
@@ -137,8 +137,8 @@ export const snapshotBugs: readonly Mutant[] = [
     breaks:
       'A leader compacts entries that follow a snapshot in transit, so the follower needs another snapshot afterward.',
     file: 'src/raft/driver/snapshot-transfer.ts',
-    find: 'return Math.min(wanted, ...sent, ...matched);',
-    replace: 'return Math.min(wanted);',
+    find: 'return Math.min(limit, ...snapshotIndexes, ...matchIndexes);',
+    replace: 'return Math.min(limit);',
   },
   {
     name: 'snapshot-progress-never-left',
@@ -174,8 +174,8 @@ export const snapshotBugs: readonly Mutant[] = [
     breaks:
       'A follower does not pause after failing to store a snapshot, so it refills its disk as fast as chunks arrive.',
     file: 'src/raft/driver/snapshot-transfer.ts',
-    find: 'if (this.#ticksSinceFailure !== null || this.#hasNoRoomFor(chunk)) return;',
-    replace: 'if (this.#hasNoRoomFor(chunk)) return;',
+    find: 'if (this.#ticksSinceFailure !== null || this.#refuseIfDiskFull(chunk)) return;',
+    replace: 'if (this.#refuseIfDiskFull(chunk)) return;',
     heldBy: 'test/raft/driver/snapshot-receiver.test.ts',
   },
   {
@@ -184,9 +184,9 @@ export const snapshotBugs: readonly Mutant[] = [
     breaks:
       'A leader does not rewind when a follower loses the start of a snapshot, so the transfer never completes.',
     file: 'src/raft/driver/snapshot-transfer.ts',
-    find: '    if (received < this.#received) this.#sent = received;\n    this.#received = received;\n',
+    find: '    if (received < this.#ackedBytes) this.#sentBytes = received;\n    this.#ackedBytes = received;\n',
     replace:
-      '    if (received < this.#received) this.#ticksStalled = 0;\n    this.#received = Math.max(this.#received, received);\n',
+      '    if (received < this.#ackedBytes) this.#ticksStalled = 0;\n    this.#ackedBytes = Math.max(this.#ackedBytes, received);\n',
   },
   {
     name: 'own-command-behind-the-jump-lost',
@@ -231,9 +231,9 @@ export const snapshotBugs: readonly Mutant[] = [
     origin: shippedBy('dragonboat', '#94'),
     breaks: 'A learner that restores a snapshot treats itself as a voter.',
     file: 'src/raft/core/membership-tracker.ts',
-    find: 'this.#add(snapshot.index, this.#read(snapshot.members));',
+    find: 'this.#add(snapshot.index, this.#readMembership(snapshot.members));',
     replace:
-      "this.#add(snapshot.index, { members: this.#read(snapshot.members).members.map((one) => (one.id === this.#self ? { ...one, role: 'voter' as const } : one)) });",
+      "this.#add(snapshot.index, { members: this.#readMembership(snapshot.members).members.map((one) => (one.id === this.#self ? { ...one, role: 'voter' as const } : one)) });",
     heldBy: 'test/raft/core/learners.test.ts',
   },
 ];

@@ -12,8 +12,8 @@ export const uploadBugs: readonly Mutant[] = [
     breaks:
       'An upload is confirmed before a majority stores the file, so the failure of one node can lose it.',
     file: FILE_KEEPER_SOURCE,
-    find: 'if (stored * 2 > voters.length)',
-    replace: 'if (stored * 3 >= voters.length)',
+    find: 'if (storedCount * 2 > voters.length)',
+    replace: 'if (storedCount * 3 >= voters.length)',
     heldBy: REPLICATION_TEST,
   },
   {
@@ -91,8 +91,8 @@ export const uploadBugs: readonly Mutant[] = [
     breaks:
       'An upload returns without waiting for replication, so an acknowledged message can lose its file with one node.',
     file: 'src/uploads/file-store.ts',
-    find: "return (await settled) === 'safe' ? upload : null;",
-    replace: 'void settled;\n    return upload;',
+    find: "return (await replicated) === 'safe' ? upload : null;",
+    replace: 'void replicated;\n    return upload;',
     heldBy: FILE_STORE_TEST,
   },
   {

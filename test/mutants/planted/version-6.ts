@@ -62,7 +62,7 @@ export const version6Bugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'The read mark of Activity can decrease, so a slow device moves it back.',
     file: 'src/chat/commands/activity-marks.ts',
-    find: 'messageId(Math.max(before.readUpTo, id))',
+    find: 'messageId(Math.max(marks.readUpTo, id))',
     replace: 'id',
     heldBy: MESSAGES_TEST,
   },
@@ -92,8 +92,8 @@ export const version6Bugs: readonly Mutant[] = [
     breaks:
       'The limit is off by one, so a user can create more sign-up invitations than the operator allows.',
     file: 'src/chat/commands/invitation.ts',
-    find: 'own.length >= limit',
-    replace: 'own.length > limit',
+    find: 'ownInvitations.length >= limit',
+    replace: 'ownInvitations.length > limit',
     heldBy: 'test/chat/people/user-invitations.test.ts',
   },
   {

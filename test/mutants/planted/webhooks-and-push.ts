@@ -37,8 +37,8 @@ export const webhookAndPushBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Webhooks have no rate limit, so a runaway script can flood a room.',
     file: 'src/chat/state/settings-and-hooks.ts',
-    find: 'return after - nowMs > MAX_BURST * POST_INTERVAL_MS ? null : after;',
-    replace: 'return after;',
+    find: 'return nextBusyUntilMs - nowMs > MAX_BURST * POST_INTERVAL_MS ? null : nextBusyUntilMs;',
+    replace: 'return nextBusyUntilMs;',
     heldBy: WEBHOOKS_AND_PUSH_TEST,
   },
   {
