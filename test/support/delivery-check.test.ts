@@ -6,7 +6,7 @@ import { SendOutcomes, type TestSender } from './senders.ts';
 function fakeSender(
   name: string,
   acknowledged: readonly number[],
-  doubtful: readonly number[] = [],
+  inDoubt: readonly number[] = [],
 ): TestSender {
   const outcomes = new SendOutcomes();
   const message = (count: number): { to: string; text: string } => ({
@@ -14,11 +14,12 @@ function fakeSender(
     text: `${name} ${count}`,
   });
   outcomes.acknowledged.push(...acknowledged.map(message));
-  outcomes.inDoubt.push(...doubtful.map(message));
+  outcomes.inDoubt.push(...inDoubt.map(message));
   const idle = (): void => undefined;
   return { name, outcomes, run: () => Promise.resolve(), stop: idle, pause: idle, resume: idle };
 }
 
+/** The messages with these sequence numbers, as the recipient got them. */
 const received = (from: string, ...counts: readonly number[]) =>
   counts.map((count, index) => ({ id: index + 1, from, time: '', text: `${from} ${count}` }));
 
@@ -34,7 +35,7 @@ describe('checkDelivery', () => {
     expect(checkDelivery([fakeSender('ann', [1, 2, 3, 4])], 'wayne', messages)).toEqual({
       ...NO_PROBLEMS,
       lost: ['ann 4'],
-      doubled: ['ann 3'],
+      duplicated: ['ann 3'],
       invented: ['ann 9'],
       outOfOrder: ['ann 2'],
     });
