@@ -1,3 +1,9 @@
+/*
+ * Tests the chat page in a real browser, against a real three-node cluster.
+ *
+ * Protocol: `1|NAME` creates an account and logs in. A password may follow the name.
+ */
+
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { connect } from 'node:net';
@@ -47,8 +53,8 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     return person;
   };
   const untilShows = (person: Person, text: string): Promise<unknown> =>
-    until(`${person.name} reads ${text}`, async () =>
-      (await person.messages()).some((one) => one.startsWith(text)),
+    until(`${person.name} sees ${text}`, async () =>
+      (await person.messages()).some((item) => item.startsWith(text)),
     );
 
   /** Sends an admin request to n1, and returns the message of its response. */
@@ -130,17 +136,17 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     await ann.send('before');
     await untilShows(ben, 'before');
 
-    const changes = await ann.recordConnectionStates();
+    const connectionStates = await ann.recordConnectionStates();
     const killed = cluster.kill(leader);
     for (const text of ['one', 'two', 'three']) await ann.send(text);
     await killed;
     await ben.send('four');
     // Between these two states, the page may also report that its new node waits for a leader.
     await until('the page has reconnected', async () => {
-      const seen = await changes();
+      const seen = await connectionStates();
       return seen.includes('moving') && seen.at(-1) === 'connected';
     });
-    await until('all is delivered', async () => {
+    await until('all messages are delivered', async () => {
       const texts = await ann.messages();
       return texts.length === 5 && texts.filter((text) => text.endsWith('(delivered)')).length === 4;
     });
@@ -169,7 +175,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       const carl = await signUp('carl');
       await carl.openConversation('carl');
       await carl.send('first');
-      await until('it is saved', async () =>
+      await until('the message is saved', async () =>
         (await carl.messages()).join().match(/first \((saved|delivered)\)/),
       );
       await cluster.kill('n2');
@@ -177,11 +183,13 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await carl.send('unsent');
       await carl.page.getByRole('textbox', { name: /^Message to/ }).fill('half a sen');
       await carl.page.reload();
-      await until('it is still there', async () => (await carl.messages()).includes('unsent (sending)'));
+      await until('the unsent message is shown', async () =>
+        (await carl.messages()).includes('unsent (sending)'),
+      );
       expect(await carl.page.getByRole('textbox', { name: /^Message to/ }).inputValue()).toBe('half a sen');
       cluster.start('n2');
       cluster.start('n3');
-      await until('it is sent, once', async () => {
+      await until('the message is sent once', async () => {
         const texts = (await carl.messages()).map((text) => text.replace('(delivered)', '(saved)'));
         return texts.join() === 'first (saved),unsent (saved)';
       });
@@ -203,11 +211,11 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     for (const device of devices) await device.openConversation('dora');
     for (const [index, device] of devices.entries()) {
       await device.send(`from device ${index}`);
-      for (const one of devices) await untilShows(one, `from device ${index}`);
+      for (const item of devices) await untilShows(item, `from device ${index}`);
     }
     await dora.page.getByRole('textbox', { name: /^Message to/ }).press('ArrowUp');
     await dora.send('changed');
-    for (const one of devices) await untilShows(one, 'changed');
+    for (const item of devices) await untilShows(item, 'changed');
     // A device shows its own edit before it is saved, and receipts reach the nodes one after another.
     const agreed = await until('all devices show the same', async () => {
       const [first = [], ...others] = await Promise.all(devices.map((device) => device.messages()));
@@ -246,8 +254,10 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
           const worker = await navigator.serviceWorker.getRegistration();
           // Without the lock, getNotifications() can make Chromium lose a notification that is just being
           // shown.
-          const all = async () => (await worker?.getNotifications()) ?? [];
-          return (await navigator.locks.request('conclave-notifications', all)).map(({ body }) => body);
+          const listNotifications = async () => (await worker?.getNotifications()) ?? [];
+          return (await navigator.locks.request('conclave-notifications', listNotifications)).map(
+            ({ body }) => body,
+          );
         });
       await nora.openConversation(otto.name);
       await nora.send('hello');
@@ -256,7 +266,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await nora.page.getByRole('textbox', { name: /^Message to/ }).press('ArrowUp');
       await nora.page.getByRole('button', { name: 'Delete it' }).click();
       await nora.page.getByRole('button', { name: 'Delete', exact: true }).click();
-      await until('one is gone', async () => (await notifications()).join() === 'hello');
+      await until('one notification is left', async () => (await notifications()).join() === 'hello');
       expect(await otto.page.content()).not.toContain('hunter2');
       expect(await otto.page.title()).toBe('(1) Conclave');
       const phone = await Person.open(cluster, 'n3', otto.name, browser);
@@ -292,7 +302,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await gus.page.getByRole('searchbox').fill('line 5000');
       await gus.page.getByRole('region', { name: 'Search results' }).getByText('line 5000').click();
       const found = gus.page.getByText('line 5000', { exact: true }).last();
-      await until('it is shown', () => found.isVisible());
+      await until('the message is visible', () => found.isVisible());
       const top = (): Promise<number> => found.evaluate((row) => row.getBoundingClientRect().top);
       const before = await top();
       await until('the surrounding messages are loaded', async () => {
@@ -336,9 +346,10 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     async () => {
       const jan = await Person.open(cluster, 'n1', 'jan', browser);
       await jan.createAccount('forgotten');
-      const [secret = ''] = /\w{4}-\w{4}-\w{4}/.exec(await adminRequest('/people/jan/password')) ?? [];
+      const [oneTimePassword = ''] =
+        /\w{4}-\w{4}-\w{4}/.exec(await adminRequest('/people/jan/password')) ?? [];
       await jan.page.getByText('An operator has signed you out.').waitFor();
-      await jan.page.getByLabel('Password').fill(secret);
+      await jan.page.getByLabel('Password').fill(oneTimePassword);
       await jan.page.getByRole('button', { name: 'Sign in' }).last().click();
       await jan.page.getByLabel('New password').fill('my|own');
       await jan.page.getByRole('button', { name: 'Save and sign in' }).click();
@@ -381,8 +392,8 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     'discovers a node that joins, and connects to it when all others are unreachable',
     async () => {
       const mia = await signUp('mia');
-      const watching = await Person.open(cluster, 'n2', 'nobody', browser);
-      await watching.page.goto(new URL('/cluster', watching.page.url()).href);
+      const clusterViewer = await Person.open(cluster, 'n2', 'nobody', browser);
+      await clusterViewer.page.goto(new URL('/cluster', clusterViewer.page.url()).href);
       // Make n2 and n3 unreachable for Mia's page.
       for (const id of ['n2', 'n3'])
         await mia.page.routeWebSocket(new RegExp(`:${cluster.node(id).http.port}/`), (socket) =>
@@ -395,7 +406,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
         n4.start('--join', formatAddress(cluster.node('n2').http), ...n4.addresses);
         await n4.untilMember('voter');
         await within('the page starts the worker that connects to n4', workerStarted);
-        await watching.page.getByRole('article', { name: 'n4' }).getByText('follower').first().waitFor();
+        await clusterViewer.page.getByRole('article', { name: 'n4' }).getByText('follower').first().waitFor();
         await cluster.kill('n1');
         await mia.page.locator('.link-line[data-node="n4"]').waitFor({ state: 'attached' });
         await mia.openConversation('mia');
@@ -465,9 +476,9 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       const late = await Person.open(cluster, 'n1', 'Late', browser);
       await late.page.getByLabel('Name').fill('Late');
       await late.page.getByLabel('Password').fill('a password of its own');
-      const others = Array.from({ length: 40 }, (_, at) => {
+      const others = Array.from({ length: 40 }, (_, index) => {
         const socket = connect({ ...cluster.node('n1').client });
-        socket.write(`1|early${at}|a password of ${at}\n`);
+        socket.write(`1|early${index}|a password of ${index}\n`);
         return socket.resume();
       });
       await late.page.getByRole('button', { name: 'Create account' }).click();

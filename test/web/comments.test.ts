@@ -1,4 +1,10 @@
-/* Browser tests of comments (replies that appear only in their thread) and of messages with several files. */
+/*
+ * Browser tests of comments (replies that appear only in their thread) and of messages with several files.
+ * Activity is the page's list of mentions and thread replies.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message. An
+ * account's ID is its name plus 123.
+ */
 
 import type { Browser, BrowserContextOptions, Locator } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
@@ -26,7 +32,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
   () => {
     let cluster: RealCluster;
     let browser: Browser;
-    let scenes = 0;
+    let roomCount = 0;
     beforeAll(async () => {
       [cluster, browser] = await Promise.all([
         RealCluster.launch({ nodes: 1 }),
@@ -43,18 +49,18 @@ describe.skipIf(chromium === null || !IS_DEEP)(
 
     /**
      * Opens a raw connection. The returned function sends commands, and resolves with the lines of their
-     * replies.
+     * replies. It tags each command with `#x`. A reply consists of `#x|+|…` lines and a final `#x|ok|…`.
      */
     async function connectRaw(): Promise<(...commands: readonly string[]) => Promise<readonly string[]>> {
       const client = await cluster.connect('n1');
       return async (...commands) => {
         client.write(commands.map((command) => `#x|${command}\n`).join(''));
         const replies: string[] = [];
-        for (let left = commands.length; left > 0;) {
+        for (let pending = commands.length; pending > 0;) {
           const line = await client.nextLine();
           if (!line.startsWith('#x|')) continue;
           if (!/^#x\|(ok|\+)\|/.test(line)) throw new Error(line);
-          if (line.startsWith('#x|ok|')) left -= 1;
+          if (line.startsWith('#x|ok|')) pending -= 1;
           replies.push(line.replace(/^#x\|[^|]+\|/, ''));
         }
         return replies;
@@ -62,31 +68,31 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     }
 
     /** Opens the page for a new user, in a new room where another user has posted a first message. */
-    async function scene(options: BrowserContextOptions = {}) {
-      scenes += 1;
-      const [name, room] = [`user${scenes}`, `#room${scenes}`];
+    async function setUpRoom(options: BrowserContextOptions = {}) {
+      roomCount += 1;
+      const [name, room] = [`user${roomCount}`, `#room${roomCount}`];
       const user = await Person.open(cluster, 'n1', name, browser, options);
       await user.createAccount();
       const { page } = user;
       await page.locator('[data-conversation="#general"]').waitFor();
       // The link to Activity appears when the page has finished loading.
       await page.locator('a[href$="/activity"]').waitFor({ state: 'attached' });
-      const [other, own] = [await connectRaw(), await connectRaw()];
-      await other(`1|other${scenes}`, `create|${room}`);
-      await own(`0|${name}123`, `join|${room}`);
-      const chatOf = async (client: typeof own) =>
+      const [asOther, asUser] = [await connectRaw(), await connectRaw()];
+      await asOther(`1|other${roomCount}`, `create|${room}`);
+      await asUser(`0|${name}123`, `join|${room}`);
+      const chatOf = async (client: typeof asUser) =>
         readChat((await client('chats')).find((line) => line.startsWith(`${room}|`)) ?? '');
       /** Sends commands as the other user, and resolves with the ID of the room's last line. */
       const write = async (...commands: readonly string[]): Promise<number> => {
-        await other(...commands);
-        return (await chatOf(other)).last;
+        await asOther(...commands);
+        return (await chatOf(asOther)).last;
       };
       const firstMessage = await write(`3|${room}|Who has the stove?`);
       await user.openConversation(room);
       const [main, thread] = [page.locator('.conversation:not(.thread)'), page.locator('.thread')];
       await savedMessage(main, 'the stove').waitFor();
       await main.getByText('2 members').waitFor();
-      const use = async (row: Locator, item: string): Promise<void> => {
+      const chooseFromMenu = async (row: Locator, item: string): Promise<void> => {
         await row.press('Enter');
         await page.getByRole('dialog').getByRole('button', { name: item, exact: true }).click();
       };
@@ -100,22 +106,23 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         page,
         name,
         room,
-        other,
-        own,
+        asOther,
+        asUser,
         chatOf,
         write,
         firstMessage,
         main,
         thread,
-        use,
+        chooseFromMenu,
         field,
         reply,
       };
     }
 
     it('a reply stays in its thread, unless it is also sent to the room', async () => {
-      const { user, page, room, other, chatOf, main, thread, use, field, reply } = await scene();
-      await use(savedMessage(main, 'the stove'), 'Reply');
+      const { user, page, room, asOther, chatOf, main, thread, chooseFromMenu, field, reply } =
+        await setUpRoom();
+      await chooseFromMenu(savedMessage(main, 'the stove'), 'Reply');
       await until(
         'the field has the focus',
         async () => (await thread.locator('textarea:focus').count()) > 0,
@@ -126,19 +133,19 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await thread.getByRole('button', { name: 'Delete it' }).waitFor();
       await reply('I had it');
       await savedMessage(thread, 'I had it').getByText('edited').waitFor();
-      expect((await chatOf(other)).unread).toBe(0);
+      expect((await chatOf(asOther)).unread).toBe(0);
       const alsoSendToRoom = page.getByLabel(`Also send to ${room}`);
       await alsoSendToRoom.check();
       await reply('It is in the cellar');
       await savedMessage(main, 'the cellar').waitFor();
       expect(await alsoSendToRoom.isChecked()).toBe(false);
       expect(await savedMessage(main, 'I had it').count()).toBe(0);
-      expect((await chatOf(other)).unread).toBe(1);
+      expect((await chatOf(asOther)).unread).toBe(1);
       expect(user.errors).toEqual([]);
     });
 
     it('a mention in a comment notifies a user who has the room open, and Activity opens it', async () => {
-      const { user, page, name, write, firstMessage, main, thread } = await scene({
+      const { user, page, name, write, firstMessage, main, thread } = await setUpRoom({
         permissions: ['notifications'],
       });
       await user.openSettings('Notifications');
@@ -149,8 +156,8 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       const notifications = (): Promise<string> =>
         page.evaluate(async () => {
           const worker = await navigator.serviceWorker.getRegistration();
-          const all = async () => (await worker?.getNotifications()) ?? [];
-          return (await navigator.locks.request('conclave-notifications', all))
+          const listNotifications = async () => (await worker?.getNotifications()) ?? [];
+          return (await navigator.locks.request('conclave-notifications', listNotifications))
             .map(({ body }) => body)
             .join();
         });
@@ -160,7 +167,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await page.getByRole('link', { name: /^Activity 1\b/ }).click();
       await page.locator('.activity .entry').click();
       await savedMessage(thread, 'anybody?').waitFor();
-      await until('it is read', async () => (await page.title()) === 'Conclave');
+      await until('the mention is read', async () => (await page.title()) === 'Conclave');
       await until('the notification is withdrawn', async () => (await notifications()) === '');
       expect(user.errors).toEqual([]);
     });
@@ -168,7 +175,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     it.each(['comment', 'reply'])(
       'on a phone, Back returns to Activity from the thread of a %s',
       async (kind) => {
-        const { user, page, name, write, firstMessage, thread } = await scene(PHONE);
+        const { user, page, name, write, firstMessage, thread } = await setUpRoom(PHONE);
         await write(`${kind}|${firstMessage}|you, @${name}?`);
         await page.evaluate(() => (location.hash = '/activity'));
         await page.locator('.activity .entry').click();
@@ -180,9 +187,9 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     );
 
     it('search and pins open an old comment in its thread, which follows edits and deletions', async () => {
-      const { user, page, room, write, firstMessage, main, thread } = await scene();
+      const { user, page, room, write, firstMessage, main, thread } = await setUpRoom();
       const id = await write(`comment|${firstMessage}|behind the paraffin`);
-      await write(`pin|${id}`, ...Array.from({ length: 300 }, (_, at) => `3|${room}|line ${at}`));
+      await write(`pin|${id}`, ...Array.from({ length: 300 }, (_, index) => `3|${room}|line ${index}`));
       await user.send('enough');
       await savedMessage(main, 'enough').waitFor();
       await page.reload();
@@ -207,7 +214,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     });
 
     it('a room with thousands of comments loads them in bounded steps', async () => {
-      const { user, page, name, room, write, firstMessage, main } = await scene();
+      const { user, page, name, room, write, firstMessage, main } = await setUpRoom();
       await user.openConversation(name);
       for (let round = 0; round < 5; round += 1)
         await write(...Array.from({ length: 450 }, () => `comment|${firstMessage}|more`));
@@ -223,8 +230,8 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     });
 
     it('a reply that is written offline after a reload stays in its thread', async () => {
-      const { user, page, room, main, thread, use, reply } = await scene(PHONE);
-      await use(savedMessage(main, 'the stove'), 'Reply');
+      const { user, page, room, main, thread, chooseFromMenu, reply } = await setUpRoom(PHONE);
+      await chooseFromMenu(savedMessage(main, 'the stove'), 'Reply');
       await page.getByLabel(`Also send to ${room}`).waitFor();
       let isCut = true;
       await page.routeWebSocket(/pipe/, (socket) => void (isCut ? socket.close() : socket.connectToServer()));
@@ -240,7 +247,8 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     });
 
     it('several files and words are one message to edit, save and delete, also in a thread', async () => {
-      const { user, page, name, room, other, chatOf, main, thread, use, reply } = await scene();
+      const { user, page, name, room, asOther, chatOf, main, thread, chooseFromMenu, reply } =
+        await setUpRoom();
       const attach = async (where: Locator): Promise<void> => {
         await where.locator('input[type=file]').setInputFiles(FILES);
         await where.locator('.attached li.ready').nth(1).waitFor();
@@ -249,14 +257,14 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await user.send('The way up');
       const message = savedMessage(main, 'The way');
       await message.getByText('route.txt').waitFor();
-      expect((await chatOf(other)).unread).toBe(1);
+      expect((await chatOf(asOther)).unread).toBe(1);
       await main.getByRole('textbox').press('ArrowUp');
       await main.getByRole('button', { name: 'Delete it' }).waitFor();
       await user.send('The way down');
       await message.getByText('edited').waitFor();
       expect(await message.locator('.tile').count()).toBe(2);
 
-      await use(message, 'Reply');
+      await chooseFromMenu(message, 'Reply');
       await attach(thread);
       await reply('Another route');
       await savedMessage(thread, 'Another route').getByText('route.txt').waitFor();
@@ -265,12 +273,12 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await thread.waitFor({ state: 'detached' });
       await message.getByRole('button', { name: /^1 reply/ }).waitFor();
 
-      await use(message, 'Save to your notes');
+      await chooseFromMenu(message, 'Save to your notes');
       await page.getByRole('dialog').waitFor({ state: 'detached' });
       await user.openConversation(name);
       for (const part of ['.picture', 'a.file']) await main.locator(`.message[data-id] ${part}`).waitFor();
       await user.openConversation(room);
-      await use(message, 'Delete');
+      await chooseFromMenu(message, 'Delete');
       await page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true }).click();
       await main.locator('.text.deleted').waitFor();
       expect(await main.locator('.file, .picture').count()).toBe(0);

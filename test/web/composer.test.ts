@@ -1,3 +1,9 @@
+/*
+ * Browser tests of the composer, the field in which a user writes messages.
+ *
+ * Protocol: `1|NAME` creates an account and logs in.
+ */
+
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
@@ -9,6 +15,7 @@ import { Person } from './person.ts';
 
 const chromium = findChromium();
 const composerOf = ({ page }: Person) => page.getByRole('textbox', { name: /^Message to/ });
+/** The messages with this text that the cluster has confirmed. Only those have an ID. */
 const savedMessage = ({ page }: Person, text: string) => page.locator('.message[data-id]', { hasText: text });
 
 describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs Chromium)', () => {
@@ -40,7 +47,10 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     const first = await signUp('ann');
     await composerOf(first).fill('only once');
     const second = await Person.open(cluster, 'n1', 'ann', first.page.context());
-    await until('the draft is there', async () => (await composerOf(second).inputValue()) === 'only once');
+    await until(
+      'the second tab shows the draft',
+      async () => (await composerOf(second).inputValue()) === 'only once',
+    );
     await composerOf(second).press('Enter');
     await until('the draft is gone', async () => (await composerOf(first).inputValue()) === '');
   });
@@ -65,6 +75,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
       await page.keyboard.press('Enter');
       await page.getByRole('button', { name: `Remove ${name}` }).waitFor();
     }
+    // Freezes the node, so that the conversation is still being created while Emil types.
     cluster.signal('n1', 'SIGSTOP');
     await page.keyboard.press('Enter');
     await page.keyboard.type('Hi you two\nshall we ');
@@ -99,7 +110,10 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     await savedMessage(jon, '/giphy cats').waitFor();
     await jon.send('/join #nowhere');
     await page.getByRole('status').getByText('#nowhere').waitFor();
-    await until('the command is back', async () => (await composerOf(jon).inputValue()) === '/join #nowhere');
+    await until(
+      'the command is back in the field',
+      async () => (await composerOf(jon).inputValue()) === '/join #nowhere',
+    );
     await jon.send('/msg @ben a secret');
     await page.getByRole('region', { name: 'Conversation with ben' }).getByText('a secret').waitFor();
     await jon.openConversation('#general');
@@ -161,6 +175,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     const ida = await signUp('ida');
     await ida.send('lunch at 12');
     await savedMessage(ida, 'lunch at 12').waitFor();
+    // Imitates a browser's translation, which replaces each text node with a <font> element.
     const translated = await ida.page.evaluate(() => {
       const walker = document.createTreeWalker(document.querySelector('#page') as Node, NodeFilter.SHOW_TEXT);
       const texts: Text[] = [];

@@ -1,3 +1,11 @@
+/*
+ * Runs the same session of a user (Ann) in Chromium, Firefox and WebKit, through a common driver. Within a
+ * browser, the tests run in order. All browsers share one cluster, so names and texts include the browser's
+ * name. Other users connect over raw TCP, and `welcome` joins the rooms for new users.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
+ */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +22,7 @@ import { findChromium, findFirefox, findWebKit, startChromium } from './browsers
 import { WebKitBrowser } from './browsers/web-kit.ts';
 
 const [chromium, firefox, webKit] = [findChromium(), findFirefox(), findWebKit()];
-const UNREAD = 130;
+const UNREAD_COUNT = 130;
 
 interface BrowserSpec {
   readonly name: string;
@@ -67,7 +75,7 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
 
   for (const { name, isInstalled, start } of BROWSERS)
     describe.skipIf(!isInstalled)(`${name} (skipped if not installed)`, () => {
-      const other = `ben.${name.toLowerCase()}`;
+      const benName = `ben.${name.toLowerCase()}`;
       let ann: BrowserUser;
       beforeAll(async () => {
         const [port = 0] = await cluster.ports.take(1);
@@ -76,7 +84,10 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
       });
       afterAll(() => ann?.driver.close());
 
-      /** Whether the picture of the last message with this text has loaded. */
+      /**
+       * Whether the picture of the last message with this text has loaded. The test picture is 48 pixels
+       * wide.
+       */
       const hasPicture = (text: string): Promise<boolean> =>
         ann.driver.run((wanted) => {
           const rows = [...document.querySelectorAll<HTMLElement>('.message')];
@@ -85,7 +96,7 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
         }, text);
 
       it('signs up, sends a message, replies, reacts and edits', async () => {
-        const friend = await createBen(other);
+        const friend = await createBen(benName);
         await ann.focusField('Name');
         await ann.driver.type(`Ann ${name}`);
         await ann.click('Create account');
@@ -105,7 +116,7 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
         await until('the thread is closed', () =>
           ann.driver.run(() => !document.querySelector('.thread'), null),
         );
-        await ann.untilVisible(`Ben Yılmaz ${other}`, '.message .quote');
+        await ann.untilVisible(`Ben Yılmaz ${benName}`, '.message .quote');
         await ann.chooseFromMessageMenu(keyMessage, '👍');
         await ann.untilMessageContains(keyMessage, '👍 1');
         await until('the field has the focus again', async () => {
@@ -137,7 +148,7 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
         await ann.click('About this room');
         await ann.click('People');
         await ann.focusField('Invite people');
-        await ann.driver.type(`ben yilmaz ${other}`);
+        await ann.driver.type(`ben yilmaz ${benName}`);
         await ann.driver.press('Enter');
         await ann.untilVisible('Done.', 'dialog');
         await ann.driver.press('Escape');
@@ -146,17 +157,17 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
       it('sends a picture, and keeps a draft across a reload', async () => {
         await ann.driver.chooseFile('input[type=file]', join(folder, 'hut.png'));
         await ann.sendMessage(`the hut of ${name}`);
-        await until('the picture is there', () => hasPicture(`the hut of ${name}`));
+        await until('the picture has loaded', () => hasPicture(`the hut of ${name}`));
         await ann.driver.type('half a sen');
         await ann.driver.open(`http://${formatAddress(cluster.node('n1').http)}/`);
-        await until('it is there', async () => (await ann.composerText()) === 'half a sen');
+        await until('the draft is restored', async () => (await ann.composerText()) === 'half a sen');
         await ann.driver.type('tence');
         await ann.driver.press('Enter');
         await ann.untilVisible('half a sentence', '.message .text');
       });
 
       it('starts a group conversation, and replies there with a picture', async () => {
-        const [third, fourth] = [`${other}.3`, `${other}.4`];
+        const [third, fourth] = [`${benName}.3`, `${benName}.4`];
         const friend = await createBen(third);
         await createBen(fourth);
         await ann.click('New message');
@@ -176,28 +187,31 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
         await ann.chooseFromMessageMenu('Where is the hut?', 'Reply');
         await ann.driver.chooseFile('input[type=file]', join(folder, 'hut.png'));
         await ann.sendMessage(`here, says ${name}`);
-        await until('the picture is there', () => hasPicture(`here, says ${name}`));
+        await until('the picture has loaded', () => hasPicture(`here, says ${name}`));
         await ann.untilVisible('Where is the hut?', '.message .quote');
       });
 
       it('opens a room at the first unread message, and jumps to the end', async () => {
-        const friend = await createBen(`${other}.2`);
-        for (let line = 1; line <= UNREAD; line += 1) await friend.ask(`3|#general|news ${line} of ${name}`);
+        const friend = await createBen(`${benName}.2`);
+        for (let line = 1; line <= UNREAD_COUNT; line += 1)
+          await friend.ask(`3|#general|news ${line} of ${name}`);
         await ann.openConversation('#general');
         await ann.untilVisible('New', '.day.unread');
-        await ann.untilVisible(`${UNREAD} new`, '.to-end');
+        await ann.untilVisible(`${UNREAD_COUNT} new`, '.to-end');
         const isInViewport = (text: string): Promise<boolean> =>
           ann.driver.run((wanted) => {
             const view = document.querySelector('.scroller')?.getBoundingClientRect();
             const row = [...document.querySelectorAll('.message .text')].find(
-              (it) => it.textContent === wanted,
+              (element) => element.textContent === wanted,
             );
-            const at = row?.getBoundingClientRect();
-            return view !== undefined && at !== undefined && at.top >= view.top && at.bottom <= view.bottom;
+            const box = row?.getBoundingClientRect();
+            return (
+              view !== undefined && box !== undefined && box.top >= view.top && box.bottom <= view.bottom
+            );
           }, text);
         expect(await isInViewport(`news 1 of ${name}`)).toBe(true);
         await ann.driver.click('.to-end');
-        await until('the end is there', () => isInViewport(`news ${UNREAD} of ${name}`));
+        await until('the last message is visible', () => isInViewport(`news ${UNREAD_COUNT} of ${name}`));
       });
 
       it('sends messages and files after the node that served the page has died', async () => {
@@ -206,7 +220,7 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
         await ann.sendMessage(`Is anybody there, asks ${name}?`);
         await ann.driver.chooseFile('input[type=file]', join(folder, 'hut.png'));
         await ann.sendMessage(`the hut of ${name}`);
-        await until('the picture is there', () => hasPicture(`the hut of ${name}`));
+        await until('the picture has loaded', () => hasPicture(`the hut of ${name}`));
         cluster.start('n1');
         await cluster.untilVoting('n1');
       });

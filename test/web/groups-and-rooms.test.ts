@@ -1,3 +1,10 @@
+/*
+ * Browser tests of group conversations (private chats between several users, whose internal room names
+ * contain a ~), and of changes to rooms.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
+ */
+
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { LineClient } from '../support/line-client.ts';
@@ -59,9 +66,9 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
     await page.getByRole('searchbox').fill('');
     await ben.ask(`3|${conversation}|Where have you been?`);
 
-    const asked = page.locator('.message', { hasText: 'Where have' });
-    await asked.hover();
-    await asked.getByRole('button', { name: 'Reply' }).click();
+    const question = page.locator('.message', { hasText: 'Where have' });
+    await question.hover();
+    await question.getByRole('button', { name: 'Reply' }).click();
     await page.locator('input[type=file]').setInputFiles(pictures('hut.png', 'lake.png'));
     await page.locator('.attached li.ready').nth(1).waitFor();
     await ann.send('At the lake');
@@ -165,12 +172,12 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
 
       await dora.openConversation('#general');
       await ben.ask('3|dora|four');
-      const news = page.getByRole('link', { name: /^Ben Yılmaz.* 1 unread/ });
-      await news.waitFor();
+      const unreadEntry = page.getByRole('link', { name: /^Ben Yılmaz.* 1 unread/ });
+      await unreadEntry.waitFor();
       await dora.openSettings('Notifications');
       await page.getByRole('button', { name: 'Mark all messages as read' }).click();
       await page.keyboard.press('Escape');
-      await news.waitFor({ state: 'detached' });
+      await unreadEntry.waitFor({ state: 'detached' });
       expect(dora.errors).toEqual([]);
     },
   );

@@ -22,7 +22,9 @@ describe.skipIf(chromium === null)('message text on the chat page (skipped witho
     await cluster?.remove();
   });
   const untilShows = (text: string): Promise<unknown> =>
-    until(`the page shows ${text}`, async () => (await ann.messages()).some((one) => one.startsWith(text)));
+    until(`the page shows ${text}`, async () =>
+      (await ann.messages()).some((message) => message.startsWith(text)),
+    );
 
   it('Enter after a smiley sends the smiley instead of completing an emoji', async () => {
     const field = ann.page.getByRole('textbox', { name: /^Message to/ });
@@ -40,6 +42,7 @@ describe.skipIf(chromium === null)('message text on the chat page (skipped witho
   });
 
   it('a message that fails to render is shown as plain text, without affecting the others', async () => {
+    // Breaks the rendering of quotes and of links.
     await ann.page.evaluate(() => {
       const create = document.createElementNS.bind(document) as (space: string, name: string) => Element;
       const failing = (space: string, name: string): Element => {

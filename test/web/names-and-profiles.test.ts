@@ -1,3 +1,11 @@
+/*
+ * Browser tests of the features that came with version 6 of the chat rules: display names of rooms, profile
+ * pictures, expiring statuses, quiet hours and invitations by users. `PushService` is a fake push service,
+ * and a `Phone` can decrypt its notifications.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
+ */
+
 import { fileURLToPath } from 'node:url';
 import type { Browser, BrowserContextOptions, Locator } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
@@ -12,7 +20,7 @@ import { LATITUDE, withPhoneExif } from './media-bytes.ts';
 import { Person } from './person.ts';
 
 const chromium = findChromium();
-const AUTHORITY = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
+const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 const HOUR_MS = 3_600_000;
 const ZONE = 'Asia/Kolkata';
 
@@ -26,7 +34,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     let service: PushService;
     let ben: LineClient;
     beforeAll(async () => {
-      process.env['NODE_EXTRA_CA_CERTS'] = AUTHORITY;
+      process.env['NODE_EXTRA_CA_CERTS'] = CA_FILE;
       service = await PushService.open();
       [cluster, browser] = await Promise.all([
         RealCluster.launch({ nodes: 1 }),
@@ -108,7 +116,9 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       const field = mia.page.getByRole('textbox', { name: 'Message to #Sales Leads' });
       await mia.send('/msg #Sales Leads is typed out');
       await mia.page.getByRole('status').getByText('can mean #sales or #leads').waitFor();
-      await until('the command is back', async () => (await field.inputValue()).endsWith('is typed out'));
+      await until('the command is back in the field', async () =>
+        (await field.inputValue()).endsWith('is typed out'),
+      );
       await field.clear();
       await field.pressSequentially('/msg #Sales');
       await mia.page.getByRole('option', { name: '#Sales Leads' }).click();
@@ -159,6 +169,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await choose(Buffer.from('not a picture'));
       await page.getByText('This browser can’t read the file as a picture.').waitFor();
       await choose(withPhoneExif(Buffer.from(photo, 'base64')));
+      // Moves the picture up, so that the crop shows its lower, blue half.
       for (let step = 0; step < 12; step += 1) await page.locator('.cropper canvas').press('ArrowUp');
       await button(dora, 'Use this picture').click();
 
@@ -194,13 +205,13 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       };
       await fay.page.getByLabel('Status', { exact: true }).fill('At lunch');
       await fay.page.getByLabel('Clear status').selectOption('In 30 minutes');
-      const end = await save();
-      expect(end).toBeDefined();
+      const expiry = await save();
+      expect(expiry).toBeDefined();
       await fay.page.keyboard.press('Escape');
       await fay.page.locator('dialog').waitFor({ state: 'detached' });
       await fay.openSettings('You');
       await fay.page.getByLabel('Status', { exact: true }).fill('At dinner');
-      expect(await save()).toBe(end);
+      expect(await save()).toBe(expiry);
       await gus.page.getByRole('button', { name: 'About fay' }).click();
       await gus.page.getByText(/At dinner \(until /).waitFor();
       await context.clock.fastForward(HOUR_MS);
@@ -217,7 +228,9 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         const client = await cluster.connect('n1');
         await client.ask(`1|${name}`);
         const subscribe = `push|${service.addressOf(name)}|${phone.key}|${phone.auth}`;
-        await until('the phone is known', async () => (await client.ask(subscribe)).includes('is told of'));
+        await until('the subscription is stored', async () =>
+          (await client.ask(subscribe)).includes('is told of'),
+        );
         await client.ask('join|#kuche');
         client.end();
       }
@@ -245,6 +258,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
 
     it('hides these features if the cluster does not announce version 6 of the rules', async () => {
       const context = await browser.newContext();
+      // Removes the notice with the rules version from the node's output.
       await context.routeWebSocket(/\/pipe$/, (socket) => {
         socket
           .connectToServer()

@@ -1,3 +1,11 @@
+/*
+ * Browser tests of finding, joining and creating conversations. Ben prepares rooms and messages over a raw
+ * connection. His command `talk` starts a group conversation, and `outsiders` lists those who are invited to
+ * a room or banned from it.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
+ */
+
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { LineClient } from '../support/line-client.ts';
@@ -9,6 +17,7 @@ import { Person } from './person.ts';
 
 const chromium = findChromium();
 const composerOf = ({ page }: Person) => page.getByRole('textbox', { name: /^Message to/ });
+/** The messages with this text that the cluster has confirmed. Only those have an ID. */
 const savedMessage = ({ page }: Person, text: string) => page.locator('.message[data-id]', { hasText: text });
 const button = ({ page }: Person, name: string) => page.getByRole('button', { name, exact: true });
 
@@ -58,6 +67,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
       } finally {
         cluster.signal('n1', 'SIGCONT');
       }
+      // #attic is private, so the page cannot see that it exists, and creating it fails.
       if (room === '#attic') break;
       await savedMessage(ann, 'hello').waitFor();
       expect(await composerOf(ann).inputValue()).toBe('and then');
@@ -112,17 +122,17 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
   it('returns to the previous conversation, finds others by name, and searches with Ctrl+K', async () => {
     const gus = await signUp('gus');
     const { page } = gus;
-    const go = async (typed: string): Promise<void> => {
+    const switchTo = async (typed: string): Promise<void> => {
       await page.keyboard.press('Control+k');
       await page.keyboard.type(`${typed}\n`);
     };
-    await go('yilm');
+    await switchTo('yilm');
     await page.keyboard.type('hi\n');
     await page.getByRole('region', { name: 'Conversation with Ben Yılmaz' }).waitFor();
     await savedMessage(gus, 'hi').waitFor();
-    await go('');
+    await switchTo('');
     await page.locator('[data-conversation="#general"]').waitFor();
-    for (const words of ['coffee', '"gas stove"']) await go(words);
+    for (const words of ['coffee', '"gas stove"']) await switchTo(words);
     const results = page.getByRole('region', { name: 'Search results' });
     await results.locator('mark').waitFor();
     expect(await results.locator('mark').allTextContents()).toEqual(['gas stove']);

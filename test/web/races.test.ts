@@ -1,3 +1,5 @@
+/* Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message. */
+
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { IS_DEEP } from '../support/test-depth.ts';
@@ -33,6 +35,10 @@ describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chro
     await tab.page.getByRole('navigation').waitFor();
     return tab;
   }
+  /**
+   * The tab's device: the client identity that the browser stores, and that only one tab may use at a time. A
+   * new tab asks the others over a BroadcastChannel which devices are in use.
+   */
   const deviceOf = ({ page }: Person): Promise<string | null> =>
     page.evaluate(() => sessionStorage.getItem('conclave.own'));
 
@@ -116,21 +122,22 @@ describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chro
     // Holds the last of the timers that repeat the scroll to the divider (`SETTLING_MS`).
     const held = await page.evaluateHandle(() => {
       const callbacks: (() => void)[] = [];
-      const start = setTimeout;
+      const realSetTimeout = setTimeout;
       const hold = (callback: () => void, ms?: number): unknown =>
-        ms === 500 ? -callbacks.push(callback) : start(callback, ms);
+        ms === 500 ? -callbacks.push(callback) : realSetTimeout(callback, ms);
       Object.assign(globalThis, { setTimeout: hold });
       return callbacks;
     });
     await eva.openConversation('writer');
     await page.locator('.day.unread').waitFor();
     await page.waitForFunction((callbacks) => callbacks.length > 0, held);
-    writer.write(Array.from({ length: 60 }, (_, at) => `3|eva|line ${at + 1}\n`).join(''));
+    writer.write(Array.from({ length: 60 }, (_, index) => `3|eva|line ${index + 1}\n`).join(''));
     await page.locator('.message').getByText('line 60', { exact: true }).waitFor();
     const scrollTop = await held.evaluate((callbacks) => {
       for (const callback of callbacks) callback();
       return document.querySelector('.scroller')?.scrollTop;
     });
+    // The list is laid out in reverse, so 0 is its end.
     expect(scrollTop).toBe(0);
   });
 });

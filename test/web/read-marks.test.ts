@@ -1,3 +1,12 @@
+/*
+ * Browser tests of read marks: the page may mark a message as read only if it was on the screen. The title
+ * shows "(1)" for a mention, and "•" for other unread messages. Activity is the list of mentions and thread
+ * replies.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message. An
+ * account's ID is its name plus 123.
+ */
+
 import type { Browser, BrowserContextOptions } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { readChat, type Chat } from '../../src/client/rooms.ts';
@@ -10,12 +19,12 @@ import { Person } from './person.ts';
 const chromium = findChromium();
 const PHONE = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
 const lines = (count: number, text = 'line'): readonly string[] =>
-  Array.from({ length: count }, (_, at) => `${text} ${at + 1}`);
+  Array.from({ length: count }, (_, index) => `${text} ${index + 1}`);
 
 describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
-  let scenes = 0;
+  let roomCount = 0;
   beforeAll(async () => {
     [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
   });
@@ -29,18 +38,18 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
 
   /**
    * Opens a raw connection. The returned function sends commands, and resolves with the lines of their
-   * replies.
+   * replies. It tags each command with `#x`. A reply consists of `#x|+|…` lines and a final `#x|ok|…`.
    */
   async function connectRaw(): Promise<(...commands: readonly string[]) => Promise<readonly string[]>> {
     const client = await cluster.connect('n1');
     return async (...commands) => {
       client.write(commands.map((command) => `#x|${command}\n`).join(''));
       const replies: string[] = [];
-      for (let left = commands.length; left > 0;) {
+      for (let pending = commands.length; pending > 0;) {
         const line = await client.nextLine();
         if (!line.startsWith('#x|')) continue;
         if (!/^#x\|(ok|\+)\|/.test(line)) throw new Error(line);
-        if (line.startsWith('#x|ok|')) left -= 1;
+        if (line.startsWith('#x|ok|')) pending -= 1;
         replies.push(line.replace(/^#x\|[^|]+\|/, ''));
       }
       return replies;
@@ -51,24 +60,25 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
    * Creates a reader and a room in which another user writes. The reader's page starts in a different
    * conversation.
    */
-  async function scene(options: BrowserContextOptions = {}) {
-    scenes += 1;
-    const [name, room] = [`reader${scenes}`, `#room${scenes}`];
+  async function setUpRoom(options: BrowserContextOptions = {}) {
+    roomCount += 1;
+    const [name, room] = [`reader${roomCount}`, `#room${roomCount}`];
     const reader = await Person.open(cluster, 'n1', name, browser, options);
     await reader.createAccount();
     await reader.openConversation(name);
-    const [writer, own] = [await connectRaw(), await connectRaw()];
-    await writer(`1|writer${scenes}`, `create|${room}`);
-    await own(`0|${name}123`, `join|${room}`);
+    const [writer, asReader] = [await connectRaw(), await connectRaw()];
+    await writer(`1|writer${roomCount}`, `create|${room}`);
+    await asReader(`0|${name}123`, `join|${room}`);
     const { page } = reader;
+    /** The reader's read state of the room, as the cluster stores it. */
     const stored = async (): Promise<Chat> =>
-      readChat((await own('chats')).find((line) => line.startsWith(`${room}|`)) ?? '');
+      readChat((await asReader('chats')).find((line) => line.startsWith(`${room}|`)) ?? '');
     return {
       reader,
       page,
       name,
       room,
-      own,
+      asReader,
       writer,
       stored,
       /** Sends messages as the other user, and resolves with the ID of the last one. */
@@ -80,6 +90,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
         await page.evaluate((hash) => void (location.hash = hash), `${encodeURIComponent(room)}/${id}`);
         await page.locator(`.message[data-id="${id}"]`).waitFor();
       },
+      /** The button that appears when unread messages lie above the screen. */
       skipped: page.getByRole('button', { name: 'First new message' }),
       untilUnread: (count: number) =>
         until(`${count} are unread`, async () => (await stored()).unread === count),
@@ -89,7 +100,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
        */
       leave: async (): Promise<void> => {
         await reader.openConversation(name);
-        const note = `note ${(await own('chats')).length} ${Math.random()}`;
+        const note = `note ${(await asReader('chats')).length} ${Math.random()}`;
         await reader.send(note);
         await page.locator('.message[data-id]', { hasText: note }).waitFor();
       },
@@ -97,9 +108,9 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
   }
 
   it('opening a link to a message does not move the read mark or clear an older mention', async () => {
-    const { reader, page, name, own, room, write, stored, open, skipped, leave } = await scene();
+    const { reader, page, name, asReader, room, write, stored, open, skipped, leave } = await setUpRoom();
     const old = await write('the needle');
-    await own(`read|${room}|${await write(...lines(150, 'old'))}`);
+    await asReader(`read|${room}|${await write(...lines(150, 'old'))}`);
     await write(`hello @${name}`);
     const recent = await write(...lines(130));
     const before = await stored();
@@ -112,12 +123,13 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await open(recent);
     await skipped.waitFor();
     await leave();
+    // The node counts at most 100 unread messages.
     expect(await stored()).toMatchObject({ readUpTo: before.readUpTo, unread: 100, mentions: 1 });
     expect(reader.errors).toEqual([]);
   });
 
   it('scrolling marks passed messages as read, and clears a mention from the title and Activity', async () => {
-    const { reader, page, name, room, write, stored, skipped, untilUnread } = await scene();
+    const { reader, page, name, room, write, stored, skipped, untilUnread } = await setUpRoom();
     await write(`hello @${name}`, ...lines(90));
     await page.getByRole('link', { name: /^Activity.*1/ }).waitFor();
     await reader.openConversation(room);
@@ -126,7 +138,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await page.mouse.wheel(0, -30);
     await until('the mention is read', async () => (await page.title()) === '• Conclave');
     await page.getByRole('link', { name: 'Activity', exact: true }).waitFor();
-    await until('a part is read', async () => (await stored()).unread < 91);
+    await until('some messages are read', async () => (await stored()).unread < 91);
     expect((await stored()).unread).toBeGreaterThan(40);
     await page.getByRole('button', { name: /^\d+ new$/ }).click();
     await skipped.click();
@@ -140,7 +152,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
   });
 
   it('replies in a thread share one row in Activity, which can open and mute the thread', async () => {
-    const { reader, page, room, writer } = await scene();
+    const { reader, page, room, writer } = await setUpRoom();
     await reader.openConversation(room);
     await reader.send('who has the stove?');
     const first = await page.locator('.message[data-id]', { hasText: 'stove' }).getAttribute('data-id');
@@ -162,7 +174,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
   });
 
   it('messages that arrive behind a dialog stay unread', async () => {
-    const { reader, page, room, write, stored, skipped, untilUnread } = await scene();
+    const { reader, page, room, write, stored, skipped, untilUnread } = await setUpRoom();
     await write('hello');
     await reader.openConversation(room);
     await untilUnread(0);
@@ -177,7 +189,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
   });
 
   it.each([80, 1_100])('%i messages that arrive after a reconnect stay unread', async (count) => {
-    const { reader, page, room, write, stored, skipped, untilUnread } = await scene();
+    const { reader, page, room, write, stored, skipped, untilUnread } = await setUpRoom();
     let isCut = false;
     const cuts: (() => unknown)[] = [];
     await page.routeWebSocket(/pipe/, (socket) => {
@@ -205,7 +217,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
   });
 
   it('replying in a thread that covers the room on a phone marks nothing in the room as read', async () => {
-    const { reader, page, room, write, writer, stored, untilUnread } = await scene(PHONE);
+    const { reader, page, room, write, writer, stored, untilUnread } = await setUpRoom(PHONE);
     const firstMessage = await write('who has the stove?');
     await writer(`reply|${firstMessage}|anybody?`, `reply|${firstMessage}|please`);
     await reader.openConversation(room);
@@ -215,18 +227,18 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await write(...lines(3));
     await page.getByRole('button', { name: 'Send', exact: true }).tap();
     await page.locator('.thread .message[data-id]', { hasText: 'I do' }).waitFor();
-    await until('the title shows them', async () => (await page.title()) === '• Conclave');
+    await until('the title shows unread messages', async () => (await page.title()) === '• Conclave');
     expect((await stored()).unread).toBe(3);
     await page.goBack();
     await untilUnread(0);
   });
 
   it('messages marked as unread stay unread until they are on the screen again', async () => {
-    const { reader, page, room, own, write, stored, open, leave, untilUnread } = await scene();
+    const { reader, page, room, asReader, write, stored, open, leave, untilUnread } = await setUpRoom();
     const first = await write('from here');
     const last = await write(...lines(70));
-    await own(`read|${room}|${last}`, `unread|${first}`);
-    await until('the title shows them', async () => (await page.title()) === '• Conclave');
+    await asReader(`read|${room}|${last}`, `unread|${first}`);
+    await until('the title shows unread messages', async () => (await page.title()) === '• Conclave');
     await open(last);
     await leave();
     expect(await stored()).toMatchObject({ unread: 71, unreadFrom: first });
@@ -234,13 +246,13 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await page.locator('.day.unread').waitFor();
     await page.mouse.move(700, 300);
     await page.mouse.wheel(0, 100);
-    await until('a part is read', async () => (await stored()).unreadFrom > first);
+    await until('some messages are read', async () => (await stored()).unreadFrom > first);
     await page.mouse.wheel(0, 10_000);
     await untilUnread(0);
   });
 
   it('signing out ends the login in all tabs, and removes the account from browser storage', async () => {
-    const { reader, page, name, room, write } = await scene();
+    const { reader, page, name, room, write } = await setUpRoom();
     await write(`hello @${name}`);
     const tab = async (): Promise<Person> => {
       const other = await Person.open(cluster, 'n1', name, page.context());
@@ -255,7 +267,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await page.getByRole('button', { name: 'Sign out' }).click();
     await page.getByRole('button', { name: 'Sign out' }).last().click();
     const next = await Promise.all(
-      [page, open.page].map((it) => it.locator('.sign-in .card').waitFor()),
+      [page, open.page].map((tabPage) => tabPage.locator('.sign-in .card').waitFor()),
     ).then(() => Person.open(cluster, 'n1', 'next', page.context()));
     expect(await next.page.getByLabel('Name').inputValue()).toBe('');
     const storedData = await page.evaluate(() => JSON.stringify([localStorage, sessionStorage]));

@@ -1,11 +1,15 @@
+/* Tests the chat page's service worker, which caches the page for outages and handles notifications. */
+
 import { readFileSync } from 'node:fs';
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
 
 const SOURCE = readFileSync(new URL('../../src/web/static/service-worker.js', import.meta.url), 'utf8');
 const ORIGIN = 'http://localhost:8001';
+/** The HTML of a chat page. The service worker recognizes it by the meta tag. */
 const PAGE = '<meta name="conclave-nodes" content="[]" /><script src="/assets/chat-1.js"></script>';
 
+/** 'nothing' means that the network request fails. */
 type NetworkResponse = Response | 'nothing';
 interface Tab {
   readonly id: string;
@@ -43,14 +47,14 @@ class FakeBrowser {
             ...tab,
             postMessage: ({
               kind,
-              address: shown = '',
+              address: url = '',
             }: {
               readonly kind: string;
               readonly address?: string;
-            }) => void this.actions.push(`${tab.id} ${kind}s ${shown}`.trim()),
+            }) => void this.actions.push(`${tab.id} ${kind}s ${url}`.trim()),
             focus: async () => void this.actions.push(`${tab.id} comes to the front`),
           })),
-        openWindow: async (shown: string) => void this.actions.push(`a new tab shows ${shown}`),
+        openWindow: async (url: string) => void this.actions.push(`a new tab shows ${url}`),
       },
     };
     const fetch = async (): Promise<Response> => {
@@ -125,7 +129,8 @@ it('limits the cache to 40 files, and keeps those that the cached page uses', as
   expect([...browser.cached.keys()]).toContain(`${ORIGIN}/assets/chat-1.js`);
 });
 
-const DATA = { address: '/#ann/17', client: 'b' };
+/** The data of a notification: the URL of its message, and the ID of the tab that requested it. */
+const NOTIFICATION_DATA = { address: '/#ann/17', client: 'b' };
 const tab = (id: string, path = '/'): Tab => ({ id, url: ORIGIN + path });
 
 it.each([
@@ -139,7 +144,7 @@ it.each([
 ])('a click on a notification opens its message in %s', async (_where, tabs, actions) => {
   const browser = new FakeBrowser();
   browser.tabs = tabs;
-  expect(await browser.clickNotification(DATA)).toEqual(['the notification closes', ...actions]);
+  expect(await browser.clickNotification(NOTIFICATION_DATA)).toEqual(['the notification closes', ...actions]);
 });
 
 it("shows a notification that a tab requests, and records the tab's ID in it", async () => {
@@ -147,7 +152,7 @@ it("shows a notification that a tab requests, and records the tab's ID in it", a
   const data = { kind: 'tell', title: 'ann', options: { data: { address: '/#ann/17' } } };
   await browser.dispatch('message', { data, source: { id: 'b' } });
   await browser.dispatch('message', { data: null });
-  expect(browser.actions).toEqual([`shows ann ${JSON.stringify(DATA)}`]);
+  expect(browser.actions).toEqual([`shows ann ${JSON.stringify(NOTIFICATION_DATA)}`]);
 });
 
 it("shows a room's display name in a push notification, and links to its real name", async () => {

@@ -1,3 +1,11 @@
+/*
+ * Tests single sign-on and emailed links in a browser. Three nodes run behind one proxy, with a real OpenID
+ * provider and a mail server in this process.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in. An account's ID is its name plus 123. A
+ * password may follow the name or ID.
+ */
+
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,8 +23,8 @@ import { until, within } from '../support/until.ts';
 import { findChromium, startChromium } from './browsers/installed-browsers.ts';
 
 const chromium = findChromium();
-const AUTHORITY = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
-const hasIrssi = ['tmux', 'irssi'].every((it) => spawnSync('which', [it]).status === 0);
+const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
+const hasIrssi = ['tmux', 'irssi'].every((program) => spawnSync('which', [program]).status === 0);
 const DAY_MS = 86_400_000;
 
 describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password reset in the browser', () => {
@@ -39,7 +47,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
       irc: true,
     });
     cleanups.push(() => cluster.remove());
-    process.env['NODE_EXTRA_CA_CERTS'] = AUTHORITY;
+    process.env['NODE_EXTRA_CA_CERTS'] = CA_FILE;
     for (const id of cluster.ids) cluster.start(id);
     ports.release();
     const proxy = await proxyTo(
@@ -103,14 +111,14 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
     return opened;
   }
 
-  const button = (name: string, on = page) => on.getByRole('button', { name, exact: true });
-  const openAccount = async (on = page): Promise<void> => {
-    await on.getByRole('button', { name: /^Your account/ }).click();
-    await on.getByRole('tab', { name: 'Account' }).click();
+  const button = (name: string, tab = page) => tab.getByRole('button', { name, exact: true });
+  const openAccount = async (tab = page): Promise<void> => {
+    await tab.getByRole('button', { name: /^Your account/ }).click();
+    await tab.getByRole('tab', { name: 'Account' }).click();
   };
   const emailedLink = async (to: string, pattern: RegExp): Promise<string> =>
     until(`a link has come to ${to}`, async () => {
-      const email = mail.mails.findLast((it) => it.to.includes(to));
+      const email = mail.mails.findLast((sent) => sent.to.includes(to));
       return pattern.exec(email?.text ?? '')?.[0];
     });
 
@@ -175,10 +183,10 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
   });
 
   it('confirms an email address, and resets a forgotten password by an emailed link', async () => {
-    const maker = await cluster.connect('n2');
+    const setup = await cluster.connect('n2');
     // A busy node may refuse to hash the password.
     await until('bob exists', async () =>
-      /Success|different username/.test(await maker.ask('1|bob|forgotten')),
+      /Success|different username/.test(await setup.ask('1|bob|forgotten')),
     );
     const bobsPage = await newPage();
     await button('Sign in', bobsPage).first().click();
@@ -190,10 +198,10 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
     await bobsPage.getByLabel('Email address').fill('bob@example.com');
     await button('Save', bobsPage).click();
     await bobsPage.getByText('Open the link that was sent to bob@example.com').waitFor();
-    const confirm = await bobsPage.context().newPage();
-    await confirm.goto(await emailedLink('bob@example.com', /http\S+confirm\S+/));
-    await button('Confirm', confirm).click();
-    await confirm.getByText('Emails for bob now go to bob@example.com.').waitFor();
+    const confirmationPage = await bobsPage.context().newPage();
+    await confirmationPage.goto(await emailedLink('bob@example.com', /http\S+confirm\S+/));
+    await button('Confirm', confirmationPage).click();
+    await confirmationPage.getByText('Emails for bob now go to bob@example.com.').waitFor();
 
     const other = await newPage();
     await button('Sign in', other).first().click();

@@ -1,3 +1,9 @@
+/*
+ * Browser tests of the thread panel, the sidebar and the search form.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
+ */
+
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { IS_DEEP } from '../support/test-depth.ts';
@@ -63,18 +69,20 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await thread.waitFor({ state: 'detached' });
       await ben.page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
 
-      const list = ann.page.getByRole('button', { name: /^3 replies/ });
-      await list.focus();
+      const repliesButton = ann.page.getByRole('button', { name: /^3 replies/ });
+      await repliesButton.focus();
       await ann.page.keyboard.press('Enter');
       const field = ann.page.getByRole('textbox', { name: 'Your reply' });
-      await until('the field has the focus', () => field.evaluate((it) => it === document.activeElement));
+      await until('the field has the focus', () =>
+        field.evaluate((element) => element === document.activeElement),
+      );
       await ann.page.keyboard.type('@b');
       await ann.page.getByRole('option', { name: /ben/ }).waitFor();
       await field.fill('');
       // Beside an open thread the room is narrow, and the toolbar of a long message must stay clickable.
-      const long = ann.page.locator('.conversation:not(.thread) .message', { hasText: 'so long' });
-      await long.hover();
-      await long.getByRole('button', { name: 'More' }).click({ trial: true });
+      const longMessage = ann.page.locator('.conversation:not(.thread) .message', { hasText: 'so long' });
+      await longMessage.hover();
+      await longMessage.getByRole('button', { name: 'More' }).click({ trial: true });
       await ann.page.keyboard.press('Escape');
       await ann.page.keyboard.press('Escape');
       await field.waitFor({ state: 'detached' });
@@ -104,10 +112,11 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await emil.createAccount();
       const others = await cluster.connect('n1');
       await others.ask('1|gus');
+      // `talk` starts a group conversation. Nine of them make the sidebar longer than the window.
       for (let index = 0; index < 9; index += 1)
         for (const line of [`1|fay${index}`, 'talk|emil,gus']) await others.ask(line);
       const entries = emil.page.locator('nav a.entry');
-      await until('all are listed', async () => (await entries.count()) > 9);
+      await until('all conversations are listed', async () => (await entries.count()) > 9);
       await entries.last().click();
       await others.ask('1|hal');
       await others.ask('3|emil|Good morning');
@@ -115,7 +124,9 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await emil.page.reload();
       await emil.page.locator('a.entry[aria-current]').waitFor();
       await emil.page.getByRole('heading', { name: 'For you' }).waitFor();
-      expect(await emil.page.locator('.sidebar .list').evaluate((list) => list.scrollTop)).toBe(0);
+      expect(
+        await emil.page.locator('.sidebar .list').evaluate((repliesButton) => repliesButton.scrollTop),
+      ).toBe(0);
       expect(emil.errors).toEqual([]);
     });
 

@@ -1,3 +1,10 @@
+/*
+ * Browser tests of webhooks and Web Push. `PushService` is a fake push service that collects the
+ * notifications in `notices`, and a `Phone` holds the keys that decrypt them.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
+ */
+
 import { fileURLToPath } from 'node:url';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -12,7 +19,7 @@ import { findChromium, startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 
 const chromium = findChromium();
-const AUTHORITY = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
+const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 
 describe.skipIf(chromium === null)('webhooks and push notifications (skipped without Chromium)', () => {
   let cluster: RealCluster;
@@ -23,7 +30,7 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
 
   beforeAll(async () => {
     // Make the nodes trust the certificate of the fake push service.
-    process.env['NODE_EXTRA_CA_CERTS'] = AUTHORITY;
+    process.env['NODE_EXTRA_CA_CERTS'] = CA_FILE;
     service = await PushService.open();
     [cluster, browser] = await Promise.all([
       RealCluster.launch({ nodes: IS_DEEP ? 3 : 1 }),
@@ -62,7 +69,8 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
     await page.getByText('None yet.').waitFor();
     expect((await fetch(address, { method: 'POST', body: 'x' })).status).toBe(404);
     await page.keyboard.press('Escape');
-    await until('the message is there', async () => (await ann.messages()).includes('the build is red'));
+    await until('the message is shown', async () => (await ann.messages()).includes('the build is red'));
+    // The account's name, followed by the badge "bot".
     expect(await page.locator('.author').last().textContent()).toBe('nightly-build-botbot');
     expect(ann.errors).toEqual([]);
   });
@@ -75,7 +83,10 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
     // Fake the PushManager, because tests cannot reach a real push service.
     await context.addInitScript(
       ({ endpoint, keys }) => {
-        const manager = PushManager.prototype as unknown as Record<string, (it?: object) => Promise<unknown>>;
+        const manager = PushManager.prototype as unknown as Record<
+          string,
+          (options?: object) => Promise<unknown>
+        >;
         const subscription = (key: string): object => {
           const base64 = key.replaceAll('-', '+').replaceAll('_', '/');
           const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
@@ -116,6 +127,7 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
         },
         [name, value] as const,
       );
+    // The page subscribes again if the subscription is missing, or is for another server key.
     const serverKey = await swapStoredValue('subscribed', null);
     for (const staleKey of [null, `${serverKey?.slice(0, -1)}A`]) {
       if (staleKey !== null) await swapStoredValue('subscribed', staleKey);
@@ -125,22 +137,24 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
         async () => (await bob.page.evaluate(() => localStorage.getItem('subscribed'))) === serverKey,
       );
     }
+    // If that fails, the page shows a warning, and the user can subscribe by hand.
     await swapStoredValue('push service', 'gone');
     await swapStoredValue('subscribed', null);
     await bob.page.reload();
     await bob.page.getByRole('button', { name: /^Your browser has stopped push notifications/ }).click();
     await bob.page.getByRole('tab', { name: 'Notifications' }).click();
-    const again = bob.page.getByRole('button', { name: 'Notify me while the page is closed' });
-    await again.waitFor();
+    const subscribeButton = bob.page.getByRole('button', { name: 'Notify me while the page is closed' });
+    await subscribeButton.waitFor();
     await swapStoredValue('push service', '');
-    await again.click();
+    await subscribeButton.click();
     await bob.page.getByRole('button', { name: 'Stop notifying me' }).waitFor();
 
+    // Leaves the page. DevTools then hands the notification from the fake service to the service worker.
     const devTools = await context.newCDPSession(bob.page);
     const registered = new Promise<string>((resolve) => {
       devTools.on('ServiceWorker.workerRegistrationUpdated', ({ registrations }) => {
-        const [one] = registrations;
-        if (one !== undefined) resolve(one.registrationId);
+        const [first] = registrations;
+        if (first !== undefined) resolve(first.registrationId);
       });
     });
     await devTools.send('ServiceWorker.enable');
@@ -152,7 +166,10 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
     await until('bob is offline', async () =>
       /mailbox|delivered to/.test(await cleo.ask('3|bob|are you there?')),
     );
-    const [notice] = await until('the service has it', () => service.notices.length > 0 && service.notices);
+    const [notice] = await until(
+      'the push service has a notification',
+      () => service.notices.length > 0 && service.notices,
+    );
     const payload = phone.read(notice!.body);
     expect(payload).toMatchObject({
       account: 'bob',
@@ -168,15 +185,19 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
       data: JSON.stringify(payload),
     });
     await bob.page.goto(`${origin}/icon.svg`);
-    const shown = await until('the browser shows it', () =>
+    const shown = await until('the browser shows the notification', () =>
       bob.page.evaluate(async () => {
         const worker = await navigator.serviceWorker.getRegistration('/');
         // Without the lock, getNotifications() can make Chromium lose a notification that is just being
         // shown.
-        const all = async () => (await worker?.getNotifications()) ?? [];
-        const [one] = await navigator.locks.request('conclave-notifications', all);
+        const listNotifications = async () => (await worker?.getNotifications()) ?? [];
+        const [first] = await navigator.locks.request('conclave-notifications', listNotifications);
         return (
-          one && { title: one.title, body: one.body, address: (one.data as { address: string }).address }
+          first && {
+            title: first.title,
+            body: first.body,
+            address: (first.data as { address: string }).address,
+          }
         );
       }),
     );

@@ -14,13 +14,14 @@ import { partialWordAt } from '../../../src/web/chat/composer/completion.tsx';
 import { displayNameText } from '../../../src/web/chat/i18n/room-events.ts';
 import { Team } from '../../transport/pipe/version-6/team.ts';
 
+/** Each room's name and display name ('' for none). */
 const ROOMS = { '#buro': 'Büro', '#buro-sud': 'Büro Süd', '#room': '日本語', '#c': 'C++ (alt)', '#den': '' };
 const state: ChatState = {
   ...emptyState,
   rooms: new Map(
-    Object.entries(ROOMS).map(([name, shown]) => [
+    Object.entries(ROOMS).map(([name, displayed]) => [
       name,
-      readRoom(`${name}|display=${encodeURIComponent(shown)}|`),
+      readRoom(`${name}|display=${encodeURIComponent(displayed)}|`),
     ]),
   ),
   conversations: new Map(Object.keys(ROOMS).map((name) => [name, newConversation(name)])),
@@ -33,9 +34,11 @@ it.each([
   ['Москва', '#Москва'],
   ['IT отдел', '#IT отдел'],
   ['🎉 2027', '#🎉 2027'],
+  // Cyrillic or full-width letters can imitate another room's name, so the real name is added.
   ['gener\u0430l', '#gener\u0430l (#x)'],
   ['\u043e\u0440\u0455', '#\u043e\u0440\u0455 (#x)'],
   ['ｏｐｓ', '#ｏｐｓ (#x)'],
+  // Right-to-left text is wrapped in bidi isolates.
   ['مكتب', '#\u2068مكتب\u2069'],
 ])('a room with the display name %j is shown as %s', (displayName, title) => {
   expect(roomTitle({ name: '#x', displayName })).toBe(title);
@@ -49,10 +52,10 @@ it.each([
   ['#Büros a#Büro `#Büro`', '<#B>üros a#Büro code'],
 ])('room names in %j are linked as %s', (text, linked) => {
   const parts = roomLinker(state.rooms.values())(markup(text));
-  const shown = parts.map((it) =>
-    it.type === 'room' ? `<${it.name}>` : it.type === 'words' ? it.text : it.type,
+  const displayed = parts.map((part) =>
+    part.type === 'room' ? `<${part.name}>` : part.type === 'words' ? part.text : part.type,
   );
-  expect(shown.join('')).toBe(linked);
+  expect(displayed.join('')).toBe(linked);
 });
 
 it('the switcher, search, completion and slash commands find a room by its display name', () => {
@@ -70,8 +73,8 @@ it('the switcher, search, completion and slash commands find a room by its displ
 });
 
 it('a refusal names a room by its display name', () => {
-  const shown = (name: string): string => conversationName(state, name);
-  expect(refusalSentence('[you are banned from #room]', shown)).toBe('You are banned from #日本語.');
+  const displayed = (name: string): string => conversationName(state, name);
+  expect(refusalSentence('[you are banned from #room]', displayed)).toBe('You are banned from #日本語.');
 });
 
 it('a new display name is shown at once, and a rename clears it', () => {
@@ -83,6 +86,7 @@ it('a new display name is shown at once, and a rename clears it', () => {
 });
 
 it('history lines about a changed display name are shown as sentences', () => {
+  // A real chat state machine, with ann in #hall.
   const team = new Team();
   for (const name of ['Große Halle', '']) team.ann.send(`room|#hall|display|${name}`);
   const texts = team.request(team.ann, 'history|#hall').map((line) => line.split('|').at(-1) ?? '');
@@ -107,7 +111,7 @@ it.each([
     '#dev-ops||',
     '#dev|role=member|',
   ].map(readRoom);
-  const many = { ...emptyState, rooms: new Map(rooms.map((room) => [room.name, room])) };
-  expect(conversationsMatching(many, query, [])[0]).toBe(name);
-  expect(roomsMatching(many, query)[0]?.name).toBe(name);
+  const withRooms = { ...emptyState, rooms: new Map(rooms.map((room) => [room.name, room])) };
+  expect(conversationsMatching(withRooms, query, [])[0]).toBe(name);
+  expect(roomsMatching(withRooms, query)[0]?.name).toBe(name);
 });

@@ -1,3 +1,10 @@
+/*
+ * Drives the page that shows a cluster's nodes, in a real browser. The tests share one cluster, which
+ * `conclave up` runs.
+ *
+ * Protocol: `2` lists accounts.
+ */
+
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { Browser, Page } from 'playwright-core';
@@ -18,25 +25,25 @@ let up: Command;
 let browser: Browser;
 /** The page that `conclave up` serves, with buttons that kill, pause and cut off nodes. */
 let page: Page;
-let problems: string[];
+let pageErrors: string[];
 
 async function open(url: string): Promise<Page> {
   const context = await browser.newContext();
   const opened = await context.newPage();
   opened.setDefaultTimeout(TIMEOUT_MS);
-  opened.on('pageerror', (error) => problems.push(String(error.stack)));
+  opened.on('pageerror', (error) => pageErrors.push(String(error.stack)));
   await opened.goto(url);
   return opened;
 }
 
 /** The leader that the page's heading names, or undefined if it names none. */
-async function leaderOn(shown: Page): Promise<string | undefined> {
-  return /^leader (\S+),/.exec((await shown.locator('h1').textContent()) ?? '')?.[1];
+async function leaderOn(tab: Page): Promise<string | undefined> {
+  return /^leader (\S+),/.exec((await tab.locator('h1').textContent()) ?? '')?.[1];
 }
 
-const untilLeader = (shown: Page, excluded = ''): Promise<string> =>
+const untilLeader = (tab: Page, excluded = ''): Promise<string> =>
   until(`the page names a leader other than "${excluded}"`, async () => {
-    const shownLeader = await leaderOn(shown);
+    const shownLeader = await leaderOn(tab);
     return shownLeader === excluded ? undefined : shownLeader;
   });
 
@@ -59,7 +66,7 @@ const settledLeader = (): Promise<string> =>
 
 describe.skipIf(chromium === null)('cluster page in Chromium', () => {
   beforeAll(async () => {
-    problems = [];
+    pageErrors = [];
     cluster = await RealCluster.prepare();
     up = new Command(['up'], cluster.folder);
     browser = await startChromium(chromium ?? '');
@@ -77,16 +84,16 @@ describe.skipIf(chromium === null)('cluster page in Chromium', () => {
   });
 
   it('kills the leader, shows the steps of the failover, and restarts the killed node', async () => {
-    const old = await settledLeader();
-    const pid = (await cluster.status(old))?.pid;
-    await press('Kill', old);
-    const next = await untilLeader(page, old);
-    expect(await cluster.status(old)).toBeUndefined();
-    expect((await cluster.status(next))?.role).toBe('leader');
-    await untilBadge(old, 'down');
+    const oldLeader = await settledLeader();
+    const pid = (await cluster.status(oldLeader))?.pid;
+    await press('Kill', oldLeader);
+    const newLeader = await untilLeader(page, oldLeader);
+    expect(await cluster.status(oldLeader)).toBeUndefined();
+    expect((await cluster.status(newLeader))?.role).toBe('leader');
+    await untilBadge(oldLeader, 'down');
     const card = page.getByRole('region', { name: 'Failovers' }).getByRole('article');
-    await card.getByText(`${old} died, ${next} leads`).waitFor();
-    await card.getByText(`${next} has the votes of a majority`).waitFor();
+    await card.getByText(`${oldLeader} died, ${newLeader} leads`).waitFor();
+    await card.getByText(`${newLeader} has the votes of a majority`).waitFor();
     await card.getByText('clients get responses again').waitFor();
 
     const opening = page.waitForEvent('popup');
@@ -96,58 +103,61 @@ describe.skipIf(chromium === null)('cluster page in Chromium', () => {
     await steps.locator('svg circle').first().waitFor();
     await steps.close();
 
-    await press('Bring back', old);
-    await untilBadge(old, 'follower');
-    expect((await cluster.status(old))?.pid).not.toBe(pid);
+    await press('Bring back', oldLeader);
+    await untilBadge(oldLeader, 'follower');
+    expect((await cluster.status(oldLeader))?.pid).not.toBe(pid);
   });
 
   it.runIf(IS_DEEP)(
     'pauses the leader, which stops responding and is a follower after it resumes',
     async () => {
-      const old = await settledLeader();
-      await press('Pause', old);
-      await untilBadge(old, 'paused');
-      await untilLeader(page, old);
-      expect(await cluster.status(old)).toBeUndefined();
-      await press('Resume', old);
-      await untilBadge(old, 'follower');
+      const oldLeader = await settledLeader();
+      await press('Pause', oldLeader);
+      await untilBadge(oldLeader, 'paused');
+      await untilLeader(page, oldLeader);
+      expect(await cluster.status(oldLeader)).toBeUndefined();
+      await press('Resume', oldLeader);
+      await untilBadge(oldLeader, 'follower');
     },
   );
 
   it.runIf(IS_DEEP)(
     'cuts off the leader, which steps down and replies to its clients only once reconnected',
     async () => {
-      const old = await settledLeader();
-      const client = await cluster.connect(old);
-      await press('Cut off', old);
-      await untilBadge(old, 'cut off');
-      const next = await untilLeader(page, old);
-      await until(`${old} has given up leading`, async () => (await cluster.status(old))?.leader === null);
-      expect((await cluster.status(next))?.leader).toBe(next);
+      const oldLeader = await settledLeader();
+      const client = await cluster.connect(oldLeader);
+      await press('Cut off', oldLeader);
+      await untilBadge(oldLeader, 'cut off');
+      const newLeader = await untilLeader(page, oldLeader);
+      await until(
+        `${oldLeader} has given up leading`,
+        async () => (await cluster.status(oldLeader))?.leader === null,
+      );
+      expect((await cluster.status(newLeader))?.leader).toBe(newLeader);
       let answer: string | undefined;
-      const asked = client.ask('2').then((line) => {
+      const replied = client.ask('2').then((line) => {
         answer = line;
       });
       // A round trip to another node gives the old leader enough time to reply.
-      await (await cluster.connect(next)).ask('2');
+      await (await cluster.connect(newLeader)).ask('2');
       expect(answer).toBeUndefined();
-      await press('Reconnect', old);
-      await asked;
-      await untilBadge(old, 'follower');
+      await press('Reconnect', oldLeader);
+      await replied;
+      await untilBadge(oldLeader, 'follower');
     },
   );
 
   it.runIf(IS_DEEP)('keeps working and shows the new leader when the node that served it dies', async () => {
     const server = await settledLeader();
-    const watching = await open(`http://${formatAddress(cluster.node(server).http)}/cluster`);
-    expect(await watching.getByRole('button', { name: /Kill/ }).count()).toBe(0);
+    const nodePage = await open(`http://${formatAddress(cluster.node(server).http)}/cluster`);
+    expect(await nodePage.getByRole('button', { name: /Kill/ }).count()).toBe(0);
     const { pid = 0 } = (await cluster.status(server)) ?? {};
     process.kill(pid, 'SIGKILL');
     await until('both pages name the same new leader', async () => {
-      const [here, there] = await Promise.all([leaderOn(watching), leaderOn(page)]);
+      const [here, there] = await Promise.all([leaderOn(nodePage), leaderOn(page)]);
       return here !== undefined && here !== server && here === there;
     });
-    await watching.close();
+    await nodePage.close();
     await press('Bring back', server);
     await untilBadge(server, 'follower');
   });
@@ -183,6 +193,6 @@ describe.skipIf(chromium === null)('cluster page in Chromium', () => {
   );
 
   it('threw no page errors during the tests above', () => {
-    expect(problems).toEqual([]);
+    expect(pageErrors).toEqual([]);
   });
 });

@@ -1,3 +1,8 @@
+/*
+ * Tests the expiry of a user's status, and the cropping of a profile picture. A crop is a square, given by
+ * its center (`x`, `y`, in pixels) and its zoom. Moves and finger positions are fractions of its side.
+ */
+
 import { expect, it } from 'vitest';
 import { readPerson } from '../../../../src/client/people.ts';
 import { expiryTime } from '../../../../src/web/chat/account/schedules.tsx';
@@ -10,13 +15,21 @@ it.each([
   ['afterToday', 31, new Date(2027, 0, 1)],
   ['afterThisWeek', 21, new Date(2026, 11, 28)],
   ['afterThisWeek', 27, new Date(2026, 11, 28)],
-] as const)('a status with the expiry %s, set at noon on December %i, expires at %s', (end, day, time) => {
-  expect(expiryTime(end, '', new Date(2026, 11, day, 12))).toBe(time.toISOString());
+] as const)('a status with the expiry %s, set at noon on December %i, expires at %s', (expiry, day, time) => {
+  expect(expiryTime(expiry, '', new Date(2026, 11, day, 12))).toBe(time.toISOString());
 });
 
 it('statuses are cleared in order of expiry, and those without an expiry stay', () => {
-  const lines = ['ann|until=2026-12-21T13:00Z||lunch|', 'ben|until=2026-12-21T12:00Z||call|', 'cem|||here|'];
-  let state = { ...emptyState, people: new Map(lines.map(readPerson).map((it) => [it.name, it])) };
+  // Profiles as the server sends them. The fields include the expiry (`until`) and the status text.
+  const profiles = [
+    'ann|until=2026-12-21T13:00Z||lunch|',
+    'ben|until=2026-12-21T12:00Z||call|',
+    'cem|||here|',
+  ];
+  let state = {
+    ...emptyState,
+    people: new Map(profiles.map(readPerson).map((person) => [person.name, person])),
+  };
   const expire = (): readonly string[] => {
     state = { ...state, people: new Map(withoutEndedStatuses(state, nextStatusEnd(state.people)).people) };
     return [...state.people.values()].map(({ status }) => status);
@@ -36,12 +49,12 @@ it('the crop of a profile picture stays inside the image when it is moved or zoo
 
 it('dragging one finger moves the crop, and pinching zooms it between 1 and 4', () => {
   const size = { width: 400, height: 200 };
-  const drag = (from: number, to: number, other?: { x: number; y: number }) =>
-    dragCrop(largestCrop(size), size, { x: from, y: 0 }, { x: to, y: 0 }, other);
-  const thumb = { x: 0, y: 0 };
+  const drag = (from: number, to: number, secondFinger?: { x: number; y: number }) =>
+    dragCrop(largestCrop(size), size, { x: from, y: 0 }, { x: to, y: 0 }, secondFinger);
+  const secondFinger = { x: 0, y: 0 };
   expect(drag(0.25, 0.5)).toEqual({ x: 150, y: 100, zoom: 1 });
-  expect(drag(0.25, 0.5, thumb)).toEqual({ x: 187.5, y: 100, zoom: 2 });
-  expect(drag(0.01, 1, thumb).zoom).toBe(4);
-  expect(drag(0.5, 0, thumb).zoom).toBe(1);
-  expect(drag(0, 0, thumb)).toEqual(largestCrop(size));
+  expect(drag(0.25, 0.5, secondFinger)).toEqual({ x: 187.5, y: 100, zoom: 2 });
+  expect(drag(0.01, 1, secondFinger).zoom).toBe(4);
+  expect(drag(0.5, 0, secondFinger).zoom).toBe(1);
+  expect(drag(0, 0, secondFinger)).toEqual(largestCrop(size));
 });

@@ -1,3 +1,8 @@
+/*
+ * Tests autocompletion in the message composer: finding the partial @name, #room or :emoji before the caret,
+ * and the suggestions for it.
+ */
+
 import { expect, it } from 'vitest';
 import {
   applyCompletion,
@@ -59,17 +64,17 @@ it.each([
   ['meet @', ['ann', ''], false],
   ['@5', ['x5', ''], false],
 ])('isPrefixMatch of %s against the names %j is %s', (typed, names, isMatch) => {
-  const unfinished = partialWordAt(typed, typed.length);
-  expect(unfinished !== null && isPrefixMatch(unfinished, names)).toBe(isMatch);
+  const partialWord = partialWordAt(typed, typed.length);
+  expect(partialWord !== null && isPrefixMatch(partialWord, names)).toBe(isMatch);
 });
 
 it('a completion inserts the chosen name with exactly one space after it', () => {
-  const unfinished = partialWordAt('hi @an, you', 6);
-  expect(unfinished && applyCompletion('hi @an, you', unfinished, '@anna')).toEqual({
+  const partialWord = partialWordAt('hi @an, you', 6);
+  expect(partialWord && applyCompletion('hi @an, you', partialWord, '@anna')).toEqual({
     text: 'hi @anna , you',
     caret: 9,
   });
-  expect(unfinished && applyCompletion('hi @an you', unfinished, '@anna').text).toBe('hi @anna you');
+  expect(partialWord && applyCompletion('hi @an you', partialWord, '@anna').text).toBe('hi @anna you');
 });
 
 it('findNames matches any part of the account or display name, with prefix matches first', () => {
@@ -99,7 +104,9 @@ it('findOutsiders suggests non-members except bots, but only once the members ar
   const state: ChatState = {
     ...emptyState,
     account: { name: 'ann', id: 'ann123' },
-    people: new Map(['ann', 'Anton', 'anke', 'alerts', 'ben'].map((it) => [it.toLowerCase(), person(it)])),
+    people: new Map(
+      ['ann', 'Anton', 'anke', 'alerts', 'ben'].map((name) => [name.toLowerCase(), person(name)]),
+    ),
     rooms: new Map([
       ['#den', readRoom('#den|members=2|')],
       ['#alone', readRoom('#alone|members=1|')],
@@ -110,5 +117,6 @@ it('findOutsiders suggests non-members except bots, but only once the members ar
   expect(found('#den', 'anton', 'all')).toEqual(['anke']);
   expect(found('#alone', 'all')).toEqual(['Anton', 'anke']);
   expect(found('anke', 'anke')).toEqual(['Anton']);
+  // In these cases the given members are fewer than the conversation has, so they are still loading.
   expect([found('#den'), found('#den', 'all'), found('anke')]).toEqual([[], [], []]);
 });

@@ -1,3 +1,5 @@
+/* Tests emoji search and `:code:` expansion, with the real emoji data that the build generates. */
+
 import { expect, it } from 'vitest';
 import {
   findEmoji,
@@ -28,9 +30,8 @@ it('findEmoji matches German labels and keywords, and still matches the English 
   expect(found('konfettib')[0]).toBe('🎉');
   expect(found('tada')).toEqual(['🎉']);
   expect(found('juhu')).toContain('🎉');
-  const untranslated = german.flatMap(({ all: some }) =>
-    some.filter(({ label: called, names }) => called === names[0]),
-  );
+  // A label that equals the English code has no translation.
+  const untranslated = german.flatMap((group) => group.all.filter(({ label, names }) => label === names[0]));
   expect(untranslated.map(({ emoji }) => emoji)).toEqual(['🕉️']);
 });
 
@@ -47,11 +48,11 @@ it.each([
 
 it('RecentEmoji lists the most recently used emoji first, without duplicates', () => {
   const recentEmoji = new RecentEmoji(new MemoryStorage());
-  const first = recentEmoji.last;
+  const defaults = recentEmoji.last;
   recentEmoji.use('🦉');
   recentEmoji.use('👍');
   expect(recentEmoji.last.slice(0, 2)).toEqual(['👍', '🦉']);
-  expect(recentEmoji.last).toHaveLength(first.length + 1);
+  expect(recentEmoji.last).toHaveLength(defaults.length + 1);
 });
 
 it.each([

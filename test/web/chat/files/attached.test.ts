@@ -1,3 +1,5 @@
+/* `currentFile` picks the attachment to scroll into view. 'on-its-way' means uploading. */
+
 import { expect, it } from 'vitest';
 import { currentFile } from '../../../../src/web/chat/files/attached.tsx';
 

@@ -1,6 +1,12 @@
 /*
  * Tests that unsent input survives failures and reloads: attached files, their captions, queued messages and
  * drafts.
+ * Each file is uploaded with a ticket from `upload|BYTES`, and then posted with `file|TO|FILE_ID|CAPTION`, or
+ * as a reply with `answer|MESSAGE_ID|FILE_ID|CAPTION`. From version 6 of the chat rules on, `files|…` posts
+ * several at once. In an outgoing message, `about` is the ID of the message that it replies to (0 for none),
+ * and `changes` the ID of the one that it edits.
+ *
+ * Protocol: `3|TO|TEXT` sends a message.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -13,6 +19,7 @@ import { Drafts } from '../../../../src/web/chat/session/drafts.ts';
 import { MemoryStorage } from '../../../../src/web/chat/session/device-storage.ts';
 import { until } from '../../../support/until.ts';
 
+/** A node's reply to the command `line`. */
 const reply = (line: string, code: string, text = ''): ClientReply => ({
   ticket: null,
   number: 1,
@@ -56,6 +63,7 @@ class FakeComposer {
     },
   );
 
+  /** Attaches small files with these names. Only 'film' exceeds `maxBytes`. */
   attach(...names: readonly string[]): void {
     this.files.add(
       'ben',
@@ -72,6 +80,7 @@ class FakeComposer {
     return this.files.waiting.value.get('ben') ?? [];
   }
 
+  /** Each attachment as "name state caption". The state 'on-its-way' means uploading. */
   get states(): readonly string[] {
     return this.attached.map(({ name, caption, state }) => `${name} ${state.kind} ${caption}`.trim());
   }
@@ -82,12 +91,13 @@ class FakeComposer {
 }
 
 describe('files of one message', () => {
+  /** Sends three files with the caption "all". The upload of the second fails, so nothing is posted yet. */
   async function afterFailedUpload(): Promise<FakeComposer> {
     const composer = new FakeComposer();
     composer.attach('one', 'two', 'three');
     composer.files.send('ben', 'all');
     for (const [index, name] of ['one', 'two', 'three'].entries()) {
-      await until(`${name} is on its way`, async () => composer.uploads.length > index);
+      await until(`${name} is uploading`, async () => composer.uploads.length > index);
       if (name === 'two') composer.uploads[index]?.fail(new Error('The connection was lost.'));
       else composer.uploads[index]?.done(name);
     }
@@ -99,7 +109,7 @@ describe('files of one message', () => {
   it('are posted in order once the retry of a failed upload succeeds', async () => {
     const composer = await afterFailedUpload();
     composer.files.retry('ben', composer.attached[1] as Attachment);
-    await until('it is on its way again', async () => composer.uploads.length === 4);
+    await until('the upload has restarted', async () => composer.uploads.length === 4);
     composer.uploads[3]?.done('two');
     await composer.until([]);
     expect(composer.posted).toEqual(['file|ben|one|all', 'file|ben|two|', 'file|ben|three|']);
@@ -136,7 +146,8 @@ describe('files of one message', () => {
 });
 
 describe('several files under version 6 of the rules', () => {
-  async function sent(
+  /** Sends the files with the caption "look", and finishes their uploads. */
+  async function sendFiles(
     names: readonly string[],
     replyTarget: ReplyTarget | null = null,
     refusal = '',
@@ -147,9 +158,9 @@ describe('several files under version 6 of the rules', () => {
     await upload(composer, names);
     return composer;
   }
-  async function upload(composer: FakeComposer, names: readonly string[], before = 0): Promise<void> {
+  async function upload(composer: FakeComposer, names: readonly string[], earlierUploads = 0): Promise<void> {
     for (const [index, name] of names.entries())
-      (await until(`${name} is on its way`, () => composer.uploads[before + index])).done(name);
+      (await until(`${name} is uploading`, () => composer.uploads[earlierUploads + index])).done(name);
   }
 
   it.each<[string, ReplyTarget | null, readonly string[]]>([
@@ -160,14 +171,14 @@ describe('several files under version 6 of the rules', () => {
   ])(
     'are posted with one command per ten files (files %s, reply target %j)',
     async (names, replyTarget, commands) => {
-      const composer = await sent(names.split(''), replyTarget);
+      const composer = await sendFiles(names.split(''), replyTarget);
       await composer.until([]);
       expect(composer.posted).toEqual(commands);
     },
   );
 
   it('are kept with their caption if the message is refused, and one retry sends them all', async () => {
-    const composer = await sent(['a', 'b'], null, '[ben has blocked you]');
+    const composer = await sendFiles(['a', 'b'], null, '[ben has blocked you]');
     await composer.until(['a failed look', 'b failed']);
     expect(composer.afterReload).toBe('look');
     composer.refusal = '';
@@ -204,7 +215,7 @@ describe('caption of attached files', () => {
     await composer.until(['one on-its-way both', 'two waiting', 'three ready']);
     composer.files.send('ben', 'another');
     for (const [index, name] of ['one', 'two', 'three'].entries()) {
-      await until(`${name} is uploaded`, async () => composer.uploads.length > index);
+      await until(`${name} is uploading`, async () => composer.uploads.length > index);
       composer.uploads[index]?.done(name);
     }
     await composer.until([]);
@@ -217,7 +228,7 @@ describe('caption of attached files', () => {
     composer.attach('one', 'two');
     composer.files.send('ben', 'both', { id: 17, to: 'ben' });
     for (const [index, name] of ['one', 'two'].entries()) {
-      await until(`${name} is uploaded`, async () => composer.uploads.length > index);
+      await until(`${name} is uploading`, async () => composer.uploads.length > index);
       composer.uploads[index]?.done(name);
     }
     await composer.until([]);
@@ -243,13 +254,13 @@ describe('caption of attached files', () => {
     const composer = new FakeComposer();
     composer.attach('one');
     composer.files.send('ben', 'look');
-    await until('it is on its way', async () => composer.uploads.length === 1);
+    await until('the upload has started', async () => composer.uploads.length === 1);
     composer.uploads[0]?.fail(new Error('The connection broke.'));
     await composer.until(['one failed look']);
     expect(composer.afterReload).toBe('look');
     const [one] = composer.attached;
     if (one !== undefined) composer.files.retry('ben', one);
-    await until('it is on its way again', async () => composer.uploads.length === 2);
+    await until('the upload has restarted', async () => composer.uploads.length === 2);
     composer.refusal = '[ben has blocked you]';
     composer.uploads[1]?.done('id');
     await composer.until(['one failed look']);
@@ -265,7 +276,7 @@ describe('caption of attached files', () => {
     composer.maxBytes = 10_000;
     composer.attach('film');
     composer.files.send('ben', 'look');
-    await until('it is on its way', async () => composer.uploads.length === 1);
+    await until('the upload has started', async () => composer.uploads.length === 1);
     expect(composer.states.at(-1)).toBe('film on-its-way look');
   });
 });
@@ -285,14 +296,14 @@ it('refusedBy recovers the text of a refused message, reply, edit or caption', (
 });
 
 it('queued edits and captions are restored after a reload', () => {
-  const change = { to: 'ben', text: 'a\tb', about: 0, changes: 17 };
-  const saved = { unanswered: [{ number: 3, line: formatSendLine(change) }], waiting: ['file|ben|id|look'] };
+  const edit = { to: 'ben', text: 'a\tb', about: 0, changes: 17 };
+  const saved = { unanswered: [{ number: 3, line: formatSendLine(edit) }], waiting: ['file|ben|id|look'] };
   const state = { ...saved, version: 1, clientId: '', nextNumber: 4, shown: [], login: null } as const;
-  const look = { to: 'ben', text: 'look', about: 0 };
-  expect(outgoingOf(state, { 17: 'ben' })).toEqual([change, look]);
-  expect(outgoingOf(state, { 17: 'ben' }, new Set(['file|ben|id|look']))).toEqual([change]);
+  const captionMessage = { to: 'ben', text: 'look', about: 0 };
+  expect(outgoingOf(state, { 17: 'ben' })).toEqual([edit, captionMessage]);
+  expect(outgoingOf(state, { 17: 'ben' }, new Set(['file|ben|id|look']))).toEqual([edit]);
   const answer = { ...state, unanswered: [], waiting: ['answer|17|id|look'] };
-  expect(outgoingOf(answer, { 17: 'ben' })).toEqual([{ ...look, about: 17 }]);
+  expect(outgoingOf(answer, { 17: 'ben' })).toEqual([{ ...captionMessage, about: 17 }]);
 });
 
 it('a draft, its reply target and an unfinished edit survive a room rename and a reload', () => {
@@ -302,14 +313,14 @@ it('a draft, its reply target and an unfinished edit survive a room rename and a
   drafts.saveReply('#hut', 17);
   drafts.saveEdit('#hut', { id: 18, text: 'better' });
   drafts.move('#hut', '#cabin');
-  const later = new Drafts(storage, 'Ann');
-  expect([later.of('#cabin'), later.replyIn('#cabin'), later.editIn('#cabin')]).toEqual([
+  const reloaded = new Drafts(storage, 'Ann');
+  expect([reloaded.of('#cabin'), reloaded.replyIn('#cabin'), reloaded.editIn('#cabin')]).toEqual([
     'text',
     17,
     { id: 18, text: 'better' },
   ]);
-  expect([later.of('#hut'), later.replyIn('#hut'), later.editIn('#hut')]).toEqual(['', 0, null]);
-  later.forget();
+  expect([reloaded.of('#hut'), reloaded.replyIn('#hut'), reloaded.editIn('#hut')]).toEqual(['', 0, null]);
+  reloaded.forget();
   expect(storage.length).toBe(0);
 });
 

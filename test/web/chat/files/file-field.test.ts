@@ -2,6 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { pasteFiles } from '../../../../src/web/chat/files/file-field.tsx';
 
 describe('pasteFiles', () => {
+  /**
+   * Pastes a clipboard with these texts (by MIME type) and file names. Returns the names of the attached
+   * files.
+   */
   const paste = (texts: Readonly<Record<string, string>>, files: readonly string[]): readonly string[] => {
     const attached: string[] = [];
     const clipboardData = {
@@ -10,9 +14,10 @@ describe('pasteFiles', () => {
       getData: (type: string) => texts[type] ?? '',
     };
     const event = { clipboardData, preventDefault: () => undefined } as unknown as ClipboardEvent;
-    pasteFiles(event, (all) => attached.push(...all.map(({ name }) => name)));
+    pasteFiles(event, (pasted) => attached.push(...pasted.map(({ name }) => name)));
     return attached;
   };
+  // Columns: title, texts on the clipboard, files on the clipboard, files that get attached.
   it.each([
     ['attaches a screenshot', {}, ['image.png'], ['image.png']],
     [

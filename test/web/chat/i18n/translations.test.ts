@@ -1,3 +1,9 @@
+/*
+ * Checks the page's translations against its English texts. `say` translates a text, given by its key or by
+ * its English wording (which starts with a capital letter). `answers` are the translations of a node's
+ * refusals, by reason.
+ */
+
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
@@ -35,10 +41,10 @@ it.each(Object.entries(LANGUAGES))(
   },
 );
 
-const PAGE = join(import.meta.dirname, '../../../../src/web/chat');
-const source = readdirSync(PAGE, { recursive: true, encoding: 'utf8' })
+const PAGE_FOLDER = join(import.meta.dirname, '../../../../src/web/chat');
+const source = readdirSync(PAGE_FOLDER, { recursive: true, encoding: 'utf8' })
   .filter((name) => /\.tsx?$/.test(name))
-  .map((name) => readFileSync(join(PAGE, name), 'utf8'))
+  .map((name) => readFileSync(join(PAGE_FOLDER, name), 'utf8'))
   .join('\n');
 /** The English texts that the source passes to `say` directly, instead of by key. */
 const inlineTexts = new Set(
@@ -67,9 +73,12 @@ it.each(Object.entries(LANGUAGES))(
 
 it.each(Object.entries(LANGUAGES))(
   'each translated refusal has the same placeholders as the English one (%s)',
-  (_, { answers: own }) => {
+  (_, { answers: translated }) => {
     for (const [reason, text] of Object.entries(englishAnswers))
-      expect([reason, placeholdersOf(own[reason as 'banned'])]).toEqual([reason, placeholdersOf(text)]);
+      expect([reason, placeholdersOf(translated[reason as 'banned'])]).toEqual([
+        reason,
+        placeholdersOf(text),
+      ]);
   },
 );
 
@@ -93,11 +102,11 @@ it("a known refusal is shown in the page's wording, and an unknown one in the no
 });
 
 it('a refusal shows users by display name, but repeats a typed name unchanged', () => {
-  const shown = (): string => 'Ben Yılmaz';
-  expect(refusalSentence('[ben has blocked you, nothing was sent]', shown)).toBe(
+  const displayNameOf = (): string => 'Ben Yılmaz';
+  expect(refusalSentence('[ben has blocked you, nothing was sent]', displayNameOf)).toBe(
     'Ben Yılmaz has blocked you.',
   );
-  expect(refusalSentence('[ben is the name of another account]', shown)).toBe(
+  expect(refusalSentence('[ben is the name of another account]', displayNameOf)).toBe(
     'ben is the name of another account.',
   );
 });

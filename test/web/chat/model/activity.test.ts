@@ -1,6 +1,7 @@
 /*
  * Tests Activity, the list of a user's mentions and thread replies. Its read state `done` covers all IDs up
- * to `upTo`, and those in `also`.
+ * to `upTo`, and those in `also`. `downTo` is the ID below which entries may not be loaded yet (0 if all
+ * are), and `muted` lists muted threads. A room's own read mark is `readUpTo`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -26,6 +27,7 @@ import { ActivityLoader } from '../../../../src/web/chat/session/activity-loader
 import { MemoryStorage } from '../../../../src/web/chat/session/device-storage.ts';
 import { Store } from '../../../../src/web/chat/session/store.ts';
 
+/** An entry for ben's reply in the thread of message 1. */
 const line = (id: number, conversation = '#g'): Entry => ({
   id,
   thread: 1,
@@ -46,20 +48,23 @@ const activity: Activity = {
 const state = [
   { name: '#g', unread: 5, readUpTo: 9 },
   { name: '#quiet', unread: 5, readUpTo: 9, notify: 'none' as const },
-].reduce<ChatState>((before, it) => withConversation(before, it.name, (room) => ({ ...room, ...it })), {
-  ...emptyState,
-  account: { name: 'ann', id: 'ann123' },
-  activity,
-});
+].reduce<ChatState>(
+  (before, values) => withConversation(before, values.name, (room) => ({ ...room, ...values })),
+  {
+    ...emptyState,
+    account: { name: 'ann', id: 'ann123' },
+    activity,
+  },
+);
 const idsOf = (lines: readonly ConversationLine[]): readonly number[] => lines.map(({ id }) => id);
 
 it('an entry stays new until it is opened, and opened entries advance the read state', () => {
   expect(idsOf(newActivity(state))).toEqual([30, 10]);
-  const one = withEntryRead(activity, 20);
-  expect(one).toEqual({ upTo: 9, also: [20] });
-  const two = withEntryRead({ ...activity, done: one }, 10);
-  expect(two).toEqual({ upTo: 29, also: [] });
-  expect(withEntryRead({ ...activity, done: two }, 30)).toEqual({ upTo: 30, also: [] });
+  const oneOpened = withEntryRead(activity, 20);
+  expect(oneOpened).toEqual({ upTo: 9, also: [20] });
+  const twoOpened = withEntryRead({ ...activity, done: oneOpened }, 10);
+  expect(twoOpened).toEqual({ upTo: 29, also: [] });
+  expect(withEntryRead({ ...activity, done: twoOpened }, 30)).toEqual({ upTo: 30, also: [] });
   // `upTo` stays, because an unknown entry may lie between 30 and 41.
   expect(withEntryRead({ ...activity, done: { upTo: 30, also: [] } }, 41)).toEqual({ upTo: 30, also: [41] });
   // Older entries that are not loaded stay unread.
@@ -90,7 +95,7 @@ it('a muted thread counts only its mentions', () => {
   );
   expect(idsOf(newActivity(muted))).toEqual([40]);
   expect(unreadTotals(withMentionCounts(muted)).alerts).toBe(1);
-  expect(lines.map((it) => isForMe(muted, it))).toEqual([true, false, false, false]);
+  expect(lines.map((entry) => isForMe(muted, entry))).toEqual([true, false, false, false]);
 });
 
 it('replies are grouped by thread and sorted by the newest, and a mention gets its own row', () => {
@@ -99,14 +104,20 @@ it('replies are grouped by thread and sorted by the newest, and a mention gets i
 });
 
 describe('ActivityLoader', () => {
-  const fields = (id: number): string => `${id}|#g|ben|2026-12-21T02:00:00.000Z|text|1|line ${id}`;
+  /** Ben's reply with this ID, as the node sends it. In a listing, the thread's ID comes before it. */
+  const entryFields = (id: number): string => `${id}|#g|ben|2026-12-21T02:00:00.000Z|text|1|line ${id}`;
   type Reply = Pick<ClientReply, 'code' | 'lines' | 'text'>;
+  /** A complete reply to the `activity` query, with these entries. */
   const listing = (...ids: readonly number[]): Reply => ({
     code: 'ok',
-    lines: ids.map((id) => `1|${fields(id)}`),
+    lines: ids.map((id) => `1|${entryFields(id)}`),
     text: 'end',
   });
 
+  /**
+   * Creates a loader, and loads Activity once. `answer` plays the node. `marks` is the read state that the
+   * cluster stores, as `upTo|also|muted`. Leave it out for a cluster that stores none.
+   */
   async function start(answer: (line: string) => Reply, storage = new MemoryStorage(), marks?: string) {
     const store = new Store<ChatState>({ ...state, activity: null });
     const requests: string[] = [];
@@ -117,12 +128,12 @@ describe('ActivityLoader', () => {
     const loader = new ActivityLoader(store, ask, storage);
     if (marks !== undefined) loader.onMarks(marks);
     await loader.load();
-    return { loader, asked: requests, storage, unread: () => idsOf(newActivity(store.value)) };
+    return { loader, requests, storage, unread: () => idsOf(newActivity(store.value)) };
   }
 
   it('adds pushed entries without a query, and reloads after an empty push', async () => {
-    const { loader, asked: requests, unread } = await start(() => listing(10));
-    loader.onEntry(`1|${fields(20)}`);
+    const { loader, requests, unread } = await start(() => listing(10));
+    loader.onEntry(`1|${entryFields(20)}`);
     loader.onLine(line(20));
     loader.onLine(line(21));
     await loader.isLoaded;
@@ -133,12 +144,12 @@ describe('ActivityLoader', () => {
   });
 
   it('keeps an entry that is pushed while a load is in flight', async () => {
-    let meanwhile = (): void => undefined;
+    let duringLoad = (): void => undefined;
     const { loader, unread } = await start(() => {
-      meanwhile();
+      duringLoad();
       return listing(10);
     });
-    meanwhile = () => loader.onEntry(`1|${fields(20)}`);
+    duringLoad = () => loader.onEntry(`1|${entryFields(20)}`);
     await loader.load();
     expect(unread()).toEqual([20, 10]);
   });
@@ -147,7 +158,7 @@ describe('ActivityLoader', () => {
     const store = new Store<ChatState>({ ...state, activity: null });
     const ask = (line: string): Promise<ClientReply> => {
       store.change((before) => withConversation(before, '#g', (room) => ({ ...room, readUpTo: 11 })));
-      const lines = [`1|${fields(10).replace('|text|', '|text+thread|')}`];
+      const lines = [`1|${entryFields(10).replace('|text|', '|text+thread|')}`];
       return Promise.resolve({ ticket: null, number: null, line, ...listing(), lines });
     };
     const loader = new ActivityLoader(store, ask, new MemoryStorage());
@@ -158,8 +169,10 @@ describe('ActivityLoader', () => {
 
   it('reloads after each thread reply if the node is too old to push entries', async () => {
     const ids = [10];
-    const { loader, unread } = await start((requests) =>
-      requests === 'activity' ? { ...listing(), lines: ids.map(fields) } : { ...listing(), code: 'invalid' },
+    const { loader, unread } = await start((request) =>
+      request === 'activity'
+        ? { ...listing(), lines: ids.map(entryFields) }
+        : { ...listing(), code: 'invalid' },
     );
     ids.unshift(20);
     loader.onLine(line(20));
@@ -182,24 +195,22 @@ describe('ActivityLoader', () => {
     const later = await start(() => listing(30, 20, 10), storage);
     expect(later.unread()).toEqual([30, 10]);
     later.loader.onMarks('0||');
-    expect(later.asked.slice(1)).toEqual(['activity-read|9', 'activity-read|20|only', 'mute|7|yes']);
+    expect(later.requests.slice(1)).toEqual(['activity-read|9', 'activity-read|20|only', 'mute|7|yes']);
     expect(storage.length).toBe(0);
   });
 
   it('follows the read marks of other devices, and sends only its own changes', async () => {
-    const {
-      loader,
-      asked: requests,
-      storage,
-      unread,
-    } = await start(() => listing(30, 20, 5), undefined, '4|20|');
+    const { loader, requests, storage, unread } = await start(() => listing(30, 20, 5), undefined, '4|20|');
     // Entry 5 is unread by Activity's own mark, although the room is read up to 9.
     expect(unread()).toEqual([30, 5]);
     loader.onMarks('5|20|1');
     expect(unread()).toEqual([]);
     loader.mute(1, false);
     loader.readAll();
-    expect(requests.filter((it) => it !== 'activity|watch')).toEqual(['mute|1|no', 'activity-read|30']);
+    expect(requests.filter((request) => request !== 'activity|watch')).toEqual([
+      'mute|1|no',
+      'activity-read|30',
+    ]);
     expect(storage.length).toBe(0);
   });
 });

@@ -1,3 +1,11 @@
+/*
+ * Tests how the page's state follows changes to rooms. `withCommandApplied` applies the effect of one of the
+ * user's own successful commands. The user is Ann.
+ *
+ * A line is one entry of a conversation's history, such as a message, an edit or a join. A new line is 'seen'
+ * if the user has its conversation open, and otherwise arrives 'elsewhere'.
+ */
+
 import { expect, it } from 'vitest';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import {
@@ -21,13 +29,13 @@ const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLin
 });
 
 it('a renamed room keeps its history and settings, whether this or another user renamed it', () => {
-  const known = withNewLine(withCommandApplied(state, 'create|#den|all'), line(1), 'seen');
+  const withRoom = withNewLine(withCommandApplied(state, 'create|#den|all'), line(1), 'seen');
   const byOthers = withNewLine(
-    known,
+    withRoom,
     line(2, { conversation: '#hall', kind: 'room', text: 'renamed #den to #hall' }),
     'seen',
   );
-  for (const renamed of [byOthers, withCommandApplied(known, 'room|#den|name|#hall')]) {
+  for (const renamed of [byOthers, withCommandApplied(withRoom, 'room|#den|name|#hall')]) {
     expect(renamed.conversations.has('#den')).toBe(false);
     expect(renamed.conversations.get('#hall')?.pages[0]?.lines[0]?.id).toBe(1);
     expect(renamed.rooms.get('#hall')).toMatchObject({ name: '#hall', past: 'shown' });
@@ -36,11 +44,12 @@ it('a renamed room keeps its history and settings, whether this or another user 
 });
 
 it("unreadTotals counts alerts by each conversation's notification level", () => {
+  // An ordinary room message, a mention, and a direct message. By default, the last two are alerts.
   const withUnread = [
     line(1),
     line(2, { text: '@ann!' }),
     line(3, { conversation: 'ben', from: 'ben' }),
-  ].reduce((now, one) => withNewLine(now, one, 'elsewhere'), state);
+  ].reduce((before, next) => withNewLine(before, next, 'elsewhere'), state);
   expect(unreadTotals(withUnread)).toEqual({ alerts: 2, others: 1 });
   expect(unreadTotals(withCommandApplied(withUnread, 'notify|#den|none'))).toEqual({ alerts: 1, others: 0 });
   expect(unreadTotals(withCommandApplied(withUnread, 'notify|#den|all'))).toEqual({ alerts: 3, others: 0 });

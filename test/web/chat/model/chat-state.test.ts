@@ -1,3 +1,11 @@
+/*
+ * Tests unread counts and room settings in the page's state, for the user Ann. `withChats` applies the node's
+ * list of conversations, and `withCommandApplied` the effect of one of her own successful commands.
+ *
+ * A line is one entry of a conversation's history, such as a message, an edit or a join. A new line is 'seen'
+ * if the user has its conversation open.
+ */
+
 import { expect, it } from 'vitest';
 import { readChat, readRoom, type Chat } from '../../../../src/client/rooms.ts';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
@@ -20,13 +28,17 @@ const line = (id: number, from: string): ConversationLine => ({
   about: 0,
   text: `line ${id}`,
 });
+/**
+ * The room #g as the node lists it. `read` is the read mark, and `marked` the line from which it was marked
+ * as unread.
+ */
 const chat = (fields: string): Chat =>
   readChat(`#g|last=14;at=2026-12-21T02:00:00.000Z;received=0;${fields}`);
 const roomIn = ({ conversations }: ChatState): Conversation | undefined => conversations.get('#g');
 
 it('"mark as unread" also counts lines before the user\'s own message, until it is cleared', () => {
   const lines = [line(11, 'ben'), line(12, 'ben'), line(13, 'ann'), line(14, 'ben')];
-  const read = lines.reduce<ChatState>((state, one) => withNewLine(state, one, 'seen'), {
+  const read = lines.reduce<ChatState>((state, next) => withNewLine(state, next, 'seen'), {
     ...emptyState,
     account: { name: 'ann', id: 'ann123' },
   });

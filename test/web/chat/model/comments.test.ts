@@ -1,6 +1,9 @@
 /*
  * Tests comments (replies that appear only in their thread) and messages with several files (one line for
  * each file).
+ *
+ * A line is one entry of a conversation's history, such as a message, an edit or a join. 'elsewhere' means
+ * that the user is not looking at the conversation when it arrives.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -35,8 +38,11 @@ const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLin
   text: `line ${id}`,
   ...more,
 });
+/** A comment with this ID, on the message with the ID `about`. */
 const comment = (id: number, about: number): ConversationLine => line(id, { about, isComment: true });
+/** A further file of the message before it. */
 const continued = (id: number): ConversationLine => line(id, { isContinued: true });
+/** The line that deletes the message with the ID `about`. */
 const deletion = (id: number, about: number): ConversationLine => line(id, { kind: 'deletion', about });
 
 /**
@@ -48,7 +54,7 @@ function stateAfter(...lines: readonly ConversationLine[]): ChatState {
   const start = withConversation({ ...emptyState, isLoaded: true, rules: 6, account }, '#g', (conversation) =>
     withOlderLines({ ...conversation, last: 10, readUpTo: 10 }, [line(10)], 'more'),
   );
-  return lines.reduce((state, one) => withNewLine(state, one, 'elsewhere'), start);
+  return lines.reduce((state, next) => withNewLine(state, next, 'elsewhere'), start);
 }
 const roomIn = ({ conversations }: ChatState): Conversation => conversations.get('#g') as Conversation;
 
@@ -61,7 +67,7 @@ function fakeNode(lines: (request: string) => readonly string[] | null, text = '
     const code = found === null ? 'not-found' : 'ok';
     return { ticket: null, number: null, line: request, code, lines: found ?? [], text };
   };
-  return { asked: requests, ask };
+  return { requests, ask };
 }
 
 describe('comment', () => {
@@ -73,17 +79,19 @@ describe('comment', () => {
   });
 
   it("does not keep the room's read mark from advancing", () => {
-    const { asked: requests, ask } = fakeNode(() => []);
+    const { requests, ask } = fakeNode(() => []);
     const marks = new ReadMarks(new Store(stateAfter(comment(11, 10), line(12))), ask, async () => undefined);
     marks.markRead('#g', { first: 12, from: 12, last: 12, isAtEnd: true });
     expect(requests).toEqual(['read|#g|12']);
   });
 
   it('stays new in Activity although the room is read', () => {
+    // Activity, the list of mentions and thread replies, counts IDs up to `upTo` as read.
     expect(initialReadEntries(stateAfter(), [comment(9, 5)])).toEqual({ upTo: 8, also: [] });
   });
 
   it('is read in Activity at the first visit if the room is read, as after an import', () => {
+    // The last argument marks the first visit.
     expect(initialReadEntries(stateAfter(), [comment(9, 5)], 0, true)).toEqual({ upTo: 9, also: [] });
     expect(initialReadEntries(stateAfter(), [], 0, true)).toEqual({ upTo: 1, also: [] });
   });
@@ -97,7 +105,8 @@ describe('comment', () => {
   });
 
   it('resolves to the first message of its thread that the user can see', async () => {
-    const { asked: requests, ask } = fakeNode((request) =>
+    const { requests, ask } = fakeNode((request) =>
+      // Message 5 replies to message 3, which the user may not see.
       request === 'show|5' ? [`5|#g|ben|${TIME}|text|3|five`] : null,
     );
     const state = new Store(stateAfter(comment(11, 10)));
@@ -113,9 +122,10 @@ describe('comment', () => {
   });
 
   it('does not make the room open at an old read mark, even among thousands of comments', async () => {
-    const { asked: requests, ask } = fakeNode((request) => {
+    const { requests, ask } = fakeNode((request) => {
+      // Each query returns 100 lines. Only the newest (9000) is an ordinary message; the rest are comments.
       const below = Number(/before\|(\d+)/.exec(request)?.[1] ?? 9_001);
-      return Array.from({ length: 100 }, (_, at) => below - 100 + at).map(
+      return Array.from({ length: 100 }, (_, index) => below - 100 + index).map(
         (id) => `${id}|#g|ben|${TIME}|${id === 9_000 ? 'text|0' : 'text+thread|10'}|words`,
       );
     }, 'more');
@@ -128,16 +138,18 @@ describe('comment', () => {
     }));
     const room = await new HistoryLoader(new Store(state), ask).loadUnread('#g');
     expect(room).toMatchObject({ excerpt: null, unread: 1 });
+    // The loader gives up after 1,000 lines.
     expect(requests).toHaveLength(10);
   });
 });
 
 describe('message with several files', () => {
   const files = [line(11), continued(12), continued(13)];
+  /** The line IDs of each row on the screen, such as '11,12,13' for a message with three files. */
   const rows = ({ pages }: Pick<Conversation, 'pages'>) =>
     pages
       .flatMap(({ lines }) => groupIntoRows(lines, 0))
-      .map(([{ id, further = [] }]) => [id, ...further.map((one) => one.id)].join());
+      .map(([{ id, further = [] }]) => [id, ...further.map((file) => file.id)].join());
 
   it('is one row, and counts as one unread message', () => {
     const state = stateAfter(...files, line(14), continued(15));

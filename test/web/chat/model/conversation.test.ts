@@ -1,3 +1,12 @@
+/*
+ * Tests the page's model of a conversation, mostly Ann's direct messages with ben. Loaded lines are kept in
+ * pages. With a range of history, 'more' or 'nothing' says whether further lines exist beyond it.
+ *
+ * A line is one entry of a conversation's history, such as a message, an edit or a join. Its `about` is the
+ * ID of the message that it replies to, edits or deletes (0 for none). A new line is 'seen' if the user has
+ * its conversation open, and otherwise arrives 'elsewhere'.
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import {
@@ -71,7 +80,7 @@ describe('conversation', () => {
   });
 
   it("drops a user's purged messages, also from quotes and search results, and shows the purge", () => {
-    const flood = [
+    const mixedLines = [
       line(2, { from: 'Eve' }),
       line(3),
       line(4, { from: 'eve', about: 3 }),
@@ -81,12 +90,13 @@ describe('conversation', () => {
       [2, line(2, { from: 'eve' })],
       [3, line(3)],
     ]);
-    const before = flood.reduce<ChatState>((all, one) => withNewLine(all, one, 'seen'), {
+    const before = mixedLines.reduce<ChatState>((before, next) => withNewLine(before, next, 'seen'), {
       ...state,
       quoted,
-      found: flood,
+      found: mixedLines,
     });
     const text = 'removed what eve wrote from 2 to 4';
+    // A purge is a line of the kind 'clearing', whose text names the user and the range of IDs.
     const after = withNewLine(before, line(6, { from: 'an operator', kind: 'clearing', text }), 'seen');
     const conversation = after.conversations.get('ben')!;
     expect(ids(conversation)).toEqual([3, 5, 6]);
@@ -131,16 +141,16 @@ describe('conversation opened at an old message (excerpt)', () => {
     lines: lines(first, last),
     beyond,
   });
-  const shown = ({ excerpt, pages }: Conversation): readonly number[] =>
+  const shownIds = ({ excerpt, pages }: Conversation): readonly number[] =>
     (excerpt?.pages ?? pages).flatMap((page) => page.lines.map(({ id }) => id));
   const known = withOlderLines(newConversation('ben'), lines(901, 1000), 'more');
   const opened = withExcerpt(known, range(451, 500), range(501, 550));
 
   it('shows the surrounding lines, and grows in both directions', () => {
-    const read = extendExcerptForward(extendExcerptBack(opened, range(351, 450)), range(551, 650));
-    expect(shown(read)).toEqual(lines(351, 650).map(({ id }) => id));
+    const extended = extendExcerptForward(extendExcerptBack(opened, range(351, 450)), range(551, 650));
+    expect(shownIds(extended)).toEqual(lines(351, 650).map(({ id }) => id));
     // The newest lines are kept beside the excerpt, and new lines are added to them.
-    expect(ids(withLine(read, line(1001)))).toEqual(lines(901, 1001).map(({ id }) => id));
+    expect(ids(withLine(extended, line(1001)))).toEqual(lines(901, 1001).map(({ id }) => id));
   });
 
   it('merges with the newest lines when it reaches them', () => {
@@ -193,7 +203,7 @@ describe('unconfirmed outgoing message', () => {
 
 /** Applies lines that arrive while Ann is in another conversation. */
 const receive = (known: ChatState, ...received: readonly ConversationLine[]): ChatState =>
-  received.reduce((before, one) => withNewLine(before, one, 'elsewhere'), known);
+  received.reduce((before, next) => withNewLine(before, next, 'elsewhere'), known);
 const conversationIn = ({ conversations }: ChatState, name: string): Conversation =>
   conversations.get(name) ?? newConversation(name);
 
@@ -249,6 +259,10 @@ describe('edited, deleted and hidden messages', () => {
 });
 
 describe('stale reply to the `chats` query', () => {
+  /**
+   * The conversation with ben as the `chats` query lists it. The last argument of `withChats` is the state
+   * when the query was sent.
+   */
   const chat = (more: Partial<Chat>): Chat => ({
     name: 'ben',
     last: 5,
@@ -273,8 +287,8 @@ describe('stale reply to the `chats` query', () => {
   });
 
   it('does not undo a read mark that was set after the query', () => {
-    const read = withRead(conversationIn(withChats(state, [chat({})], state), 'ben'), 5, 'ann');
-    const known = { ...state, conversations: new Map([['ben', read]]) };
+    const extended = withRead(conversationIn(withChats(state, [chat({})], state), 'ben'), 5, 'ann');
+    const known = { ...state, conversations: new Map([['ben', extended]]) };
     expect(conversationIn(withChats(known, [chat({})], known), 'ben')).toMatchObject({
       readUpTo: 5,
       unread: 0,

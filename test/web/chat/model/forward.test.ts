@@ -1,3 +1,8 @@
+/*
+ * Forwarding sends a new message that quotes the original. Here Ann forwards ben's message 17 from the
+ * private room #secret. A file appears in a message's text as its URL.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { parseFileText, parseAllFiles } from '../../../../src/chat/text/file-address.ts';
 import { mentions } from '../../../../src/chat/text/mentions.ts';
@@ -19,6 +24,7 @@ describe('forwarded message', () => {
     ]),
     rooms: new Map([['#secret', { ...readRoom(''), name: '#secret', entry: 'invited', talk: null }]]),
   };
+  /** Returns the text that forwarding a message with this text would send. */
   const forward = (text: string, to = '#hall', comment = ''): string =>
     forwardedText(
       state,
@@ -49,6 +55,7 @@ describe('forwarded message', () => {
 
   it('shows mentioned users by display name, without notifying them', () => {
     const text = forward('@Eva and @sly, not `@eva`');
+    // An invisible word joiner (U+2060) keeps a quoted @name from counting as a mention.
     expect(text.replaceAll('\u2060', '')).toContain('> @Eva Roth and @Sly @all, not `@eva`');
     expect(['eva', 'sly', 'cleo'].filter((name) => mentions(text, name))).toEqual([]);
   });
@@ -69,15 +76,15 @@ describe('forwarded message', () => {
   /** Forwards a message with these files, and returns the texts that would be sent. */
   function forwardFiles(names: readonly string[], caption: string, comment = ''): readonly string[] {
     const origin = 'https://chat.example.com';
-    const lines = names.map((name, at): ConversationLine => ({
-      id: 17 + at,
+    const lines = names.map((name, index): ConversationLine => ({
+      id: 17 + index,
       conversation: '#secret',
       from: 'ben',
       time: '2026-03-01T12:00:00Z',
       kind: 'text',
       about: 0,
-      text: `${at === 0 ? `${caption} ` : ''}/files/${String(at).repeat(32)}/${encodeURIComponent(name)}?bytes=5`,
-      ...(at > 0 && { isContinued: true }),
+      text: `${index === 0 ? `${caption} ` : ''}/files/${String(index).repeat(32)}/${encodeURIComponent(name)}?bytes=5`,
+      ...(index > 0 && { isContinued: true }),
     }));
     const loaded = { ...state, quoted: new Map(lines.map((line) => [line.id, line])) };
     return lines
@@ -100,7 +107,7 @@ describe('forwarded message', () => {
   });
 
   it('is split into several messages if the file names exceed the size of a command', () => {
-    const names = Array.from({ length: 10 }, (_, at) => `${'好'.repeat(95)}${at}.pdf`);
+    const names = Array.from({ length: 10 }, (_, index) => `${'好'.repeat(95)}${index}.pdf`);
     const texts = forwardFiles(names, 'a'.repeat(7_000), '好'.repeat(MAX_COMMENT));
     expect(texts.flatMap(namesIn)).toEqual(names);
     for (const text of texts)

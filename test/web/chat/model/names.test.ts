@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { nextAccountName, deriveAccountName } from '../../../../src/web/chat/model/names.ts';
 
+// Columns: typed name, account name ('' if none can be derived), display name ('' if none is needed).
 it.each([
   ['anna', 'anna', ''],
   ['Anna Müller', 'anna.muller', 'Anna Müller'],

@@ -1,3 +1,8 @@
+/*
+ * A room has a name for links and commands, and may have a free-form display name. `roomName` makes a valid
+ * name from typed text. `suggestedName` derives one from a display name, or returns '' if it cannot.
+ */
+
 import { expect, it } from 'vitest';
 import { roomName, suggestedName } from '../../../../src/web/chat/model/room-name.ts';
 

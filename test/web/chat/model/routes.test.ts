@@ -1,3 +1,8 @@
+/*
+ * `parseRoute` reads the URL fragment of the chat page. It names a conversation, and optionally the ID of a
+ * line (a message) in it.
+ */
+
 import { expect, it } from 'vitest';
 import {
   lineAddress,
@@ -23,6 +28,7 @@ it.each([
   '',
   '#',
   '#invitation=w3nd-8kfa-m2xq',
+  // An encoded | or newline must not get into a command.
   '#ann%7Csend%20this%20instead',
   '#ann%0A5%7Cann123',
   '#%E0%A4%A',

@@ -1,3 +1,10 @@
+/*
+ * Tests which lines of a conversation share a row on the screen.
+ *
+ * A line is one entry of a conversation's history, such as a message, an edit or a join. Its `about` is the
+ * ID of the message that it replies to, edits or deletes (0 for none).
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import { withOlderLines, withLine } from '../../../../src/web/chat/model/history.ts';
@@ -5,6 +12,7 @@ import { newConversation } from '../../../../src/web/chat/model/conversation.ts'
 import { isLineShown, groupIntoRows, sharesQuote } from '../../../../src/web/chat/model/rows.ts';
 
 describe('grouping of messages into rows', () => {
+  /** A message from ann with one picture. */
   const line = (id: number, more: Partial<ConversationLine> = {}, caption = ''): ConversationLine => ({
     id,
     conversation: '#den',
@@ -25,27 +33,28 @@ describe('grouping of messages into rows', () => {
     },
     ...more,
   });
-  const runs = (lines: readonly ConversationLine[], firstUnread = 0): readonly (readonly number[])[] =>
+  /** The line IDs of each row. The "New" divider is above the line `firstUnread` (0 for none). */
+  const rowIds = (lines: readonly ConversationLine[], firstUnread = 0): readonly (readonly number[])[] =>
     groupIntoRows(lines, firstUnread).map((run) => run.map(({ id }) => id));
 
   it("groups one sender's consecutive pictures, and splits them at any interruption", () => {
-    const { file: _, ...words } = line(5, { text: 'nice' });
+    const { file: _, ...textOnly } = line(5, { text: 'nice' });
     const lines = [
       line(1, {}, 'the hut'),
       line(2),
       line(3),
       line(4),
-      words,
+      textOnly,
       line(6),
       line(7, { from: 'ben' }),
     ];
-    expect(runs(lines)).toEqual([[1, 2, 3, 4], [5], [6], [7]]);
-    expect(runs(lines, 3)).toEqual([[1, 2], [3, 4], [5], [6], [7]]);
-    expect(runs([line(1), line(2, {}, 'the lake'), line(3)])).toEqual([[1], [2, 3]]);
-    expect(runs([line(1), line(2, { about: 9 }), line(3, { about: 9 })])).toEqual([[1], [2, 3]]);
-    expect(runs([line(1), line(2, { kind: 'deleted', text: '' }), line(3)])).toEqual([[1], [2], [3]]);
-    expect(runs([line(1), line(2, { time: '2026-01-31T12:06:00.000Z' })])).toEqual([[1], [2]]);
-    expect(runs([])).toEqual([]);
+    expect(rowIds(lines)).toEqual([[1, 2, 3, 4], [5], [6], [7]]);
+    expect(rowIds(lines, 3)).toEqual([[1, 2], [3, 4], [5], [6], [7]]);
+    expect(rowIds([line(1), line(2, {}, 'the lake'), line(3)])).toEqual([[1], [2, 3]]);
+    expect(rowIds([line(1), line(2, { about: 9 }), line(3, { about: 9 })])).toEqual([[1], [2, 3]]);
+    expect(rowIds([line(1), line(2, { kind: 'deleted', text: '' }), line(3)])).toEqual([[1], [2], [3]]);
+    expect(rowIds([line(1), line(2, { time: '2026-01-31T12:06:00.000Z' })])).toEqual([[1], [2]]);
+    expect(rowIds([])).toEqual([]);
   });
 
   it("groups files of any type that were sent together, even across another user's message", () => {
@@ -55,22 +64,26 @@ describe('grouping of messages into rows', () => {
     };
     const later = { time: '2026-01-31T12:01:00.000Z' };
     const ben = line(2, { from: 'ben' });
-    expect(runs([line(1, {}, 'the hut'), ben, pdf(3), line(4)])).toEqual([[1, 3, 4], [2]]);
-    expect(runs([line(1), ben, line(3, later)])).toEqual([[1], [2], [3]]);
-    expect(runs([line(1), ben, line(3)], 2)).toEqual([[1], [2], [3]]);
-    expect(runs([pdf(1), pdf(2, later)])).toEqual([[1], [2]]);
+    expect(rowIds([line(1, {}, 'the hut'), ben, pdf(3), line(4)])).toEqual([[1, 3, 4], [2]]);
+    expect(rowIds([line(1), ben, line(3, later)])).toEqual([[1], [2], [3]]);
+    expect(rowIds([line(1), ben, line(3)], 2)).toEqual([[1], [2], [3]]);
+    expect(rowIds([pdf(1), pdf(2, later)])).toEqual([[1], [2]]);
   });
 
   it('keeps a group of pictures on one page, whether it was pushed or loaded from history', () => {
-    const lines = Array.from({ length: 83 }, (_, at) => line(at + 1, {}, at >= 39 && at < 45 ? '' : 'words'));
+    // Lines 40 to 45 have no caption, so they join the picture of line 39, across the usual page boundary.
+    const lines = Array.from({ length: 83 }, (_, index) =>
+      line(index + 1, {}, index >= 39 && index < 45 ? '' : 'words'),
+    );
     const arrived = lines.reduce(withLine, newConversation('#den'));
     for (const { pages } of [arrived, withOlderLines(newConversation('#den'), lines, 'nothing')])
-      expect(pages.flatMap((page) => runs(page.lines)).filter((run) => run.length > 1)).toEqual([
+      expect(pages.flatMap((page) => rowIds(page.lines)).filter((run) => run.length > 1)).toEqual([
         [39, 40, 41, 42, 43, 44, 45],
       ]);
   });
 
   it('lets consecutive replies to one message share a quote', () => {
+    // The arguments are the line above a reply, and the ID of the message that the reply answers.
     expect(sharesQuote(line(2, { about: 1 }), 1)).toBe(true);
     expect(sharesQuote(line(3, { about: 2 }), 1)).toBe(false);
     expect(sharesQuote(line(2, { about: 1, kind: 'deleted' }), 1)).toBe(false);
@@ -78,11 +91,12 @@ describe('grouping of messages into rows', () => {
   });
 
   it('shows a deleted message only if it has replies, or for a day if an operator deleted it', () => {
-    const own = line(1, { kind: 'deleted' });
-    const sentMs = Date.parse(own.time);
-    expect(isLineShown(own, new Map(), sentMs)).toBe(false);
-    expect(isLineShown(own, new Map([[1, { count: 2, time: own.time }]]), sentMs)).toBe(true);
-    expect(isLineShown({ ...own, text: 'ben' }, new Map(), sentMs + 3_600_000)).toBe(true);
-    expect(isLineShown({ ...own, text: 'ben' }, new Map(), sentMs + 25 * 3_600_000)).toBe(false);
+    const deleted = line(1, { kind: 'deleted' });
+    const sentMs = Date.parse(deleted.time);
+    expect(isLineShown(deleted, new Map(), sentMs)).toBe(false);
+    expect(isLineShown(deleted, new Map([[1, { count: 2, time: deleted.time }]]), sentMs)).toBe(true);
+    // The text of a deleted message names the operator who deleted it.
+    expect(isLineShown({ ...deleted, text: 'ben' }, new Map(), sentMs + 3_600_000)).toBe(true);
+    expect(isLineShown({ ...deleted, text: 'ben' }, new Map(), sentMs + 25 * 3_600_000)).toBe(false);
   });
 });

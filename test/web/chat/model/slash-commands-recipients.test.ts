@@ -1,3 +1,8 @@
+/*
+ * Display names can contain spaces, so a slash command must work out where its recipient ends. `ROOMS` and
+ * `PEOPLE` map each name to its display name ('' for none).
+ */
+
 import { describe, expect, it } from 'vitest';
 import { readPerson } from '../../../../src/client/people.ts';
 import { readRoom } from '../../../../src/client/rooms.ts';
@@ -20,6 +25,7 @@ const known = {
     Object.entries(PEOPLE).map(([name, displayName]) => [name, { ...readPerson(`${name}||`), displayName }]),
   ),
 };
+/** Parses a command that is typed in the room #den. */
 const read = (text: string) => readSlashCommand(text, '#den', known);
 
 describe('/msg', () => {
@@ -48,6 +54,7 @@ describe('/msg', () => {
 
   it('looks up names only at the start of a long text', () => {
     const text = 'a '.repeat(500_000).trim();
+    // Counts scans of the room list as a measure of work. Trying every word would take 500,000.
     let lookups = 0;
     const rooms = new Map(known.rooms);
     rooms.values = () => ((lookups += 1), known.rooms.values());

@@ -1,3 +1,8 @@
+/*
+ * `readSlashCommand(text, conversation)` parses what is typed in the composer. The kind 'send' holds protocol
+ * commands for the node, 'post' a text for this conversation, and 'message' a text for another one.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { fromIrc } from '../../../../src/transport/irc/irc-line.ts';
 import { readSlashCommand } from '../../../../src/web/chat/model/slash-commands.ts';

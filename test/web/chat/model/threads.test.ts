@@ -1,8 +1,16 @@
+/*
+ * `summarizeReplies` computes the "3 replies" link below a message. `threadNow` brings a loaded thread up to
+ * date with the conversation's lines.
+ *
+ * A line is one entry of a conversation's history, such as a message, an edit or a join.
+ */
+
 import { expect, it } from 'vitest';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import { summarizeReplies, type Page } from '../../../../src/web/chat/model/history.ts';
 import { currentThreadLines } from '../../../../src/web/chat/model/threads.ts';
 
+/** A message from mia with this ID. It replies to the message with the ID `about`, unless that is 0. */
 const line = (id: number, about = 0, kind = 'text'): ConversationLine => ({
   id,
   time: `2026-12-21T02:00:${id}.000Z`,
@@ -12,8 +20,9 @@ const line = (id: number, about = 0, kind = 'text'): ConversationLine => ({
   about,
   text: `line ${id}`,
 });
+/** A conversation's loaded history, with one page for each line. */
 const pages = (...lines: readonly ConversationLine[]): readonly Page[] =>
-  lines.map((one) => ({ key: one.id, lines: [one] }));
+  lines.map((entry) => ({ key: entry.id, lines: [entry] }));
 
 it('summarizeReplies counts nested replies for the first message of the thread', () => {
   const all = pages(line(11), line(12, 11), line(13), line(14, 12), line(15, 14, 'edited'), line(16, 13));
@@ -36,9 +45,9 @@ it('summarizeReplies skips a single reply directly below its message, and delete
 });
 
 it('threadNow applies later edits and replies to a loaded thread', () => {
-  const known = [line(3), line(12, 3)];
+  const loadedThread = [line(3), line(12, 3)];
   const edited = { ...line(12, 3, 'edited'), text: 'better' };
-  const now = currentThreadLines(known, pages(edited, line(13), line(14, 12), line(15, 14)));
+  const now = currentThreadLines(loadedThread, pages(edited, line(13), line(14, 12), line(15, 14)));
   expect(now.map(({ id, text }) => [id, text])).toEqual([
     [3, 'line 3'],
     [12, 'better'],
@@ -49,8 +58,8 @@ it('threadNow applies later edits and replies to a loaded thread', () => {
 
 it('threadNow drops messages that an operator purged', () => {
   const eve = { ...line(12, 3), from: 'eve' };
-  const clearing = { ...line(14, 0, 'clearing'), text: 'removed what eve wrote from 1 to 13' };
-  expect(currentThreadLines([line(3), eve], pages(line(13, 3), clearing)).map(({ id }) => id)).toEqual([
+  const purge = { ...line(14, 0, 'clearing'), text: 'removed what eve wrote from 1 to 13' };
+  expect(currentThreadLines([line(3), eve], pages(line(13, 3), purge)).map(({ id }) => id)).toEqual([
     3, 13,
   ]);
 });

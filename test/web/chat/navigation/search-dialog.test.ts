@@ -1,3 +1,8 @@
+/*
+ * `parseSearch` and `formatSearch` convert between a typed search and the fields of the search form.
+ * `queryOf` turns it into the query for the node, which parses it with `searchTerms`.
+ */
+
 import { expect, it } from 'vitest';
 import { searchTerms } from '../../../../src/chat/text/search-terms.ts';
 import { readPerson } from '../../../../src/client/people.ts';
@@ -12,8 +17,8 @@ const state = withConversation(emptyState, '#Lobby', (conversation) => conversat
 
 it('parseSearch and formatSearch round-trip the filters, and keep invalid ones as words', () => {
   const typed = 'green tea from:ann in:#lobby after:2026-03-01 before:2026-04-01 has:file';
-  const wanted = parseSearch(typed);
-  expect(wanted).toEqual({
+  const filters = parseSearch(typed);
+  expect(filters).toEqual({
     words: 'green tea',
     from: 'ann',
     within: '#lobby',
@@ -21,7 +26,7 @@ it('parseSearch and formatSearch round-trip the filters, and keep invalid ones a
     before: '2026-04-01',
     hasFile: true,
   });
-  expect(formatSearch(wanted)).toBe(typed);
+  expect(formatSearch(filters)).toBe(typed);
   expect(parseSearch('has:tea after:noon a:b in:')).toEqual({
     ...parseSearch(''),
     words: 'has:tea after:noon a:b in:',

@@ -1,3 +1,12 @@
+/*
+ * Annotations are what the page loads in addition to a room's history: reactions, pins and quoted messages.
+ * The user is Ann.
+ *
+ * A line is one entry of a conversation's history, such as a message, an edit or a join. Its `about` is the
+ * ID of the message that it replies to, edits or deletes (0 for none). A new line is 'seen' if the user has
+ * its conversation open, and otherwise arrives 'elsewhere'.
+ */
+
 import { expect, it } from 'vitest';
 import type { ClientReply } from '../../../../src/client/client-types.ts';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
@@ -22,7 +31,8 @@ const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLin
   text: `line ${id}`,
   ...more,
 });
-const empty: ChatState = { ...emptyState, rules: 4, account: { name: 'ann', id: 'ann123' } };
+const initial: ChatState = { ...emptyState, rules: 4, account: { name: 'ann', id: 'ann123' } };
+/** A node's reply to a query. `text` is 'end', or `more|CURSOR` if there is a further page. */
 const reply = (code: string, text: string, lines: readonly string[] = []): ClientReply => ({
   ticket: null,
   number: null,
@@ -34,11 +44,12 @@ const reply = (code: string, text: string, lines: readonly string[] = []): Clien
 
 it('AnnotationLoader loads reactions, pins and quotes once, and again on reload()', async () => {
   const state = new Store<ChatState>(
-    withConversation(empty, '#g', (conversation) =>
+    withConversation(initial, '#g', (conversation) =>
       withOlderLines(conversation, [line(7), line(8, { about: 7 }), line(9, { about: 2 })], 'nothing'),
     ),
   );
   const queries: string[] = [];
+  // The reactions to lines 7 to 9 come in two pages. Message 2, which line 9 quotes, no longer exists.
   const replies: Readonly<Record<string, ClientReply>> = {
     'pins|#g': reply('ok', 'end', ['7|#g|mia|2026-12-21T02:00:00.000Z|text|0|line 7']),
     'reactions|#g|7|9': reply('ok', 'more|8', ['7|👍 2 ann,ben']),
@@ -54,7 +65,7 @@ it('AnnotationLoader loads reactions, pins and quotes once, and again on reload(
   await expect.poll(() => state.value.quoted.size).toBe(2);
   const conversation = state.value.conversations.get('#g');
   expect(
-    [...(conversation?.reactions ?? [])].map(([id, all]) => [id, all.map(({ emoji }) => emoji)]),
+    [...(conversation?.reactions ?? [])].map(([id, reactions]) => [id, reactions.map(({ emoji }) => emoji)]),
   ).toEqual([
     [7, ['👍']],
     [9, ['🎉', '👍']],
@@ -70,7 +81,7 @@ it('AnnotationLoader loads reactions, pins and quotes once, and again on reload(
 });
 
 it('a quote follows edits and deletions of its message', () => {
-  const state = { ...empty, quoted: new Map([[7, line(7)]]) };
+  const state = { ...initial, quoted: new Map([[7, line(7)]]) };
   const edited = withNewLine(state, line(8, { kind: 'edit', about: 7, text: 'better' }), 'seen');
   expect(edited.quoted.get(7)).toMatchObject({ kind: 'edited', text: 'better' });
   const deleted = withNewLine(edited, line(9, { kind: 'deletion', about: 7, text: '' }), 'seen');
@@ -78,14 +89,14 @@ it('a quote follows edits and deletions of its message', () => {
 });
 
 it('mentions, @all and replies to the user count as mentions until the user writes', () => {
-  const mine = withNewLine(empty, line(1, { from: 'ann' }), 'seen');
+  const afterOwnMessage = withNewLine(initial, line(1, { from: 'ann' }), 'seen');
   const received = [
     line(2),
     line(3, { text: 'ask @Ann.' }),
     line(4, { text: '@all: lunch' }),
     line(5, { about: 1 }),
     line(6, { text: '@anna' }),
-  ].reduce((state, one) => withNewLine(state, one, 'elsewhere'), mine);
+  ].reduce((state, next) => withNewLine(state, next, 'elsewhere'), afterOwnMessage);
   expect(received.conversations.get('#g')).toMatchObject({ unread: 5, mentions: 3 });
   const answered = withNewLine(received, line(7, { from: 'ann' }), 'seen');
   expect(answered.conversations.get('#g')).toMatchObject({ unread: 0, mentions: 0 });
@@ -104,7 +115,7 @@ it('readNotice parses notices about reactions, pins and profiles', () => {
 
 it('loadQuote uses a message that is already loaded, without waiting for the node', () => {
   const state = new Store<ChatState>(
-    withConversation(empty, '#g', (conversation) => withOlderLines(conversation, [line(7)], 'nothing')),
+    withConversation(initial, '#g', (conversation) => withOlderLines(conversation, [line(7)], 'nothing')),
   );
   const annotations = new AnnotationLoader(state, () => Promise.resolve(reply('invalid', '')));
   void annotations.loadQuote(line(8, { about: 7 }));

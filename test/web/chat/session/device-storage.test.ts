@@ -1,5 +1,9 @@
 /*
  * A device is a client identity that the browser stores with its unsent messages. One tab at a time holds it.
+ * The last argument of `save` maps the IDs of replied-to messages to their conversations.
+ *
+ * Protocol: `0|ID` logs in, `3|TO|TEXT` sends a message. An account's ID is its name plus 123. A password may
+ * follow the ID.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -14,6 +18,9 @@ import {
 import { messagesOf } from '../../../../src/web/chat/session/connection.ts';
 
 const ann = { name: 'ann', id: 'ann123' };
+/**
+ * A client's state with sent (`unanswered`) and queued (`waiting`) commands. Some of them contain passwords.
+ */
 const saved: SavedState = {
   version: 1,
   clientId: 'c'.repeat(32),

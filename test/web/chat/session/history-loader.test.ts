@@ -1,3 +1,10 @@
+/*
+ * Tests HistoryLoader, which loads a conversation's lines (its messages and events) in pages of 100. A
+ * reply's text is 'more' if further lines exist, and otherwise 'end'.
+ * An excerpt is a range around an old message, shown instead of the newest lines. A gap is a reconnect after
+ * which lines may be missing. `older` says whether earlier lines exist, and `readUpTo` is the read mark.
+ */
+
 import { expect, it } from 'vitest';
 import type { ClientReply } from '../../../../src/client/client-types.ts';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
@@ -141,41 +148,43 @@ it('loadUnread gives up after 1,000 lines, and opens an excerpt at the read mark
   const ids = (first: number, last: number): readonly number[] =>
     Array.from({ length: last - first + 1 }, (_, index) => first + index);
   const loaded = harness.loader.loadUnread('#g');
+  // Replies with ten pages, from the newest backwards.
   for (let last = 9_000; last > 8_000; last -= 100)
     await harness.reply('ok', 'more', ...ids(last - 99, last));
   await harness.reply('ok', 'more', ...ids(1, 50));
   await harness.reply('ok', 'more', ...ids(51, 100));
   const { excerpt } = await loaded;
   expect(excerpt?.pages.flatMap(({ lines }) => lines.map(({ id }) => id))).toEqual(ids(1, 100));
+  // Ten pages, and one query on each side of the read mark.
   expect(harness.queries).toHaveLength(12);
 });
 
 const idRange = (first: number, last: number): readonly number[] =>
   Array.from({ length: last - first + 1 }, (_, index) => first + index);
-const shownIn = ({ pages, excerpt }: Conversation): readonly number[] =>
+const shownIds = ({ pages, excerpt }: Conversation): readonly number[] =>
   (excerpt?.pages ?? pages).flatMap(({ lines }) => lines.map(({ id }) => id));
 
 it('shows each line once when a jump races with loading the newest lines', async () => {
-  // The view requests the newest lines at the same time.
-  const early = new LoaderHarness();
-  void early.loader.loadOlder('#g');
-  void early.loader.open('#g', 950);
-  await early.reply('ok', 'more', ...idRange(901, 1_000));
-  await early.reply('ok', 'more', ...idRange(876, 950));
-  await early.reply('ok', 'end', ...idRange(951, 1_000));
-  expect(shownIn(early.conversation)).toEqual(idRange(901, 1_000));
+  // First order: the newest lines are requested before the jump. The second harness reverses that.
+  const newestFirst = new LoaderHarness();
+  void newestFirst.loader.loadOlder('#g');
+  void newestFirst.loader.open('#g', 950);
+  await newestFirst.reply('ok', 'more', ...idRange(901, 1_000));
+  await newestFirst.reply('ok', 'more', ...idRange(876, 950));
+  await newestFirst.reply('ok', 'end', ...idRange(951, 1_000));
+  expect(shownIds(newestFirst.conversation)).toEqual(idRange(901, 1_000));
 
-  const late = new LoaderHarness();
-  void late.loader.open('#g', 950);
-  void late.loader.loadOlder('#g');
-  await late.reply('ok', 'more', ...idRange(901, 950));
-  await late.reply('ok', 'more', ...idRange(901, 1_000));
-  await late.reply('ok', 'more', ...idRange(951, 990));
-  void late.loader.loadNewer('#g');
-  await late.reply('ok', 'end', ...idRange(991, 1_000));
-  expect(late.conversation.excerpt).toBeNull();
-  expect(shownIn(late.conversation)).toEqual(idRange(901, 1_000));
-  const keys = late.conversation.pages.map(({ key }) => key);
+  const jumpFirst = new LoaderHarness();
+  void jumpFirst.loader.open('#g', 950);
+  void jumpFirst.loader.loadOlder('#g');
+  await jumpFirst.reply('ok', 'more', ...idRange(901, 950));
+  await jumpFirst.reply('ok', 'more', ...idRange(901, 1_000));
+  await jumpFirst.reply('ok', 'more', ...idRange(951, 990));
+  void jumpFirst.loader.loadNewer('#g');
+  await jumpFirst.reply('ok', 'end', ...idRange(991, 1_000));
+  expect(jumpFirst.conversation.excerpt).toBeNull();
+  expect(shownIds(jumpFirst.conversation)).toEqual(idRange(901, 1_000));
+  const keys = jumpFirst.conversation.pages.map(({ key }) => key);
   expect(new Set(keys).size).toBe(keys.length);
 });
 
@@ -187,7 +196,7 @@ it('stays at an opened message, however many unread lines follow it', async () =
   await harness.reply('ok', 'more', ...idRange(8_901, 9_000));
   await harness.reply('ok', 'end', ...idRange(1, 50));
   await harness.reply('ok', 'more', ...idRange(51, 100));
-  expect(shownIn(harness.conversation)).toEqual(idRange(1, 100));
+  expect(shownIds(harness.conversation)).toEqual(idRange(1, 100));
   expect(harness.queries).toHaveLength(3);
 });
 
@@ -211,5 +220,5 @@ it('loads both ends of an excerpt concurrently', async () => {
   void harness.loader.loadNewer('#g');
   await harness.reply('ok', 'more', ...idRange(351, 450));
   await harness.reply('ok', 'more', ...idRange(551, 650));
-  expect(shownIn(harness.conversation)).toEqual(idRange(351, 650));
+  expect(shownIds(harness.conversation)).toEqual(idRange(351, 650));
 });

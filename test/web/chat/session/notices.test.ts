@@ -1,3 +1,8 @@
+/*
+ * `troubleOf` turns a node's refusal into the problem that the page shows. The refusals here come from the
+ * server's own functions, so a change of their wording fails this test.
+ */
+
 import { expect, it } from 'vitest';
 import { inDoubtReply, nothingDone, busyReply } from '../../../../src/chat/protocol/replies.ts';
 import type { OrderedLog } from '../../../../src/base/ordered-log.ts';
@@ -9,16 +14,17 @@ import {
 } from '../../../../src/transport/pipe/failure-reasons.ts';
 import { troubleOf } from '../../../../src/web/chat/session/notices.ts';
 
-const log = (leader: string | null) => ({ leader: () => leader }) as unknown as OrderedLog;
+/** A replicated log that only knows its leader. */
+const logWithLeader = (leader: string | null) => ({ leader: () => leader }) as unknown as OrderedLog;
 
 it.each([
   ['a leader was lost a moment ago', nothingDone(NODE_CUT_OFF), { kind: 'electing' }],
   [
     'there has been no leader for a long time',
-    nothingDone(noAnswerIn(5_000, log(null))),
+    nothingDone(noAnswerIn(5_000, logWithLeader(null))),
     { kind: 'too-few' },
   ],
-  ['the leader finds no majority', inDoubtReply(noAnswerIn(5_000, log('n1'))), { kind: 'too-few' }],
+  ['the leader finds no majority', inDoubtReply(noAnswerIn(5_000, logWithLeader('n1'))), { kind: 'too-few' }],
   [
     'disks are full',
     nothingDone(refusedBecause({ kind: 'refused', reason: 'no-room' })),

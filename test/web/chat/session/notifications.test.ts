@@ -1,3 +1,11 @@
+/*
+ * Tests the Notifier, which shows and closes the browser's notifications for new messages.
+ *
+ * A line is one entry of a conversation's history, such as a message, an edit or a join. Its `about` is the
+ * ID of the message that it replies to, edits or deletes (0 for none). 'elsewhere' means that the user is not
+ * looking at the conversation when it arrives.
+ */
+
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import {
@@ -73,9 +81,9 @@ class FakeBrowser implements NotificationDisplay {
   }
 
   async receive(...lines: readonly ConversationLine[]): Promise<void> {
-    const notified = lines.map((one) => {
-      this.state.change((state) => withNewLine(state, one, 'elsewhere'));
-      return this.notifier.onLine(one);
+    const notified = lines.map((next) => {
+      this.state.change((state) => withNewLine(state, next, 'elsewhere'));
+      return this.notifier.onLine(next);
     });
     await Promise.all(notified);
   }
@@ -94,41 +102,41 @@ async function browserWithNotifications(): Promise<FakeBrowser> {
 }
 
 it('a notification links to its message, follows edits, and closes on deletion', async () => {
-  const ann = await browserWithNotifications();
-  await ann.receive(line(1), line(2));
-  expect((await ann.shown())[1]?.data?.address).toBe('/#%23den/2');
-  await ann.receive(line(3, { kind: 'edit', about: 1, text: 'better' }));
-  expect(await ann.texts()).toEqual(['ben in #den: better', 'ben in #den: text 2']);
-  await ann.receive(line(4, { kind: 'deletion', about: 1, text: '' }));
-  expect(await ann.texts()).toEqual(['ben in #den: text 2']);
+  const browser = await browserWithNotifications();
+  await browser.receive(line(1), line(2));
+  expect((await browser.shown())[1]?.data?.address).toBe('/#%23den/2');
+  await browser.receive(line(3, { kind: 'edit', about: 1, text: 'better' }));
+  expect(await browser.texts()).toEqual(['ben in #den: better', 'ben in #den: text 2']);
+  await browser.receive(line(4, { kind: 'deletion', about: 1, text: '' }));
+  expect(await browser.texts()).toEqual(['ben in #den: text 2']);
 });
 
 it('a purge closes only the notifications of the purged messages', async () => {
-  const ann = await browserWithNotifications();
-  await ann.receive(line(1), line(2, { from: 'eve' }), line(3));
+  const browser = await browserWithNotifications();
+  await browser.receive(line(1), line(2, { from: 'eve' }), line(3));
   const text = 'removed what eve wrote from 1 to 3';
-  await ann.receive(line(4, { from: 'an operator', kind: 'clearing', text }));
-  expect(await ann.texts()).toEqual(['ben in #den: text 1', 'ben in #den: text 3']);
+  await browser.receive(line(4, { from: 'an operator', kind: 'clearing', text }));
+  expect(await browser.texts()).toEqual(['ben in #den: text 1', 'ben in #den: text 3']);
 });
 
 it('reading on another device closes the notifications up to the read mark', async () => {
-  const ann = await browserWithNotifications();
-  await ann.receive(line(1), line(2));
-  ann.state.change((state) =>
+  const browser = await browserWithNotifications();
+  await browser.receive(line(1), line(2));
+  browser.state.change((state) =>
     withConversation(state, '#den', (conversation) => withRead(conversation, 1, 'Ann')),
   );
-  expect(await ann.texts()).toEqual(['ben in #den: text 2']);
+  expect(await browser.texts()).toEqual(['ben in #den: text 2']);
 });
 
 it('a message that is read or deleted immediately causes no notification', async () => {
-  const ann = await browserWithNotifications();
-  await ann.receive(line(1), line(2, { kind: 'deletion', about: 1, text: '' }));
-  const notified = ann.receive(line(3));
-  ann.state.change((state) =>
+  const browser = await browserWithNotifications();
+  await browser.receive(line(1), line(2, { kind: 'deletion', about: 1, text: '' }));
+  const notified = browser.receive(line(3));
+  browser.state.change((state) =>
     withConversation(state, '#den', (conversation) => withRead(conversation, 3, 'Ann')),
   );
   await notified;
-  expect(await ann.texts()).toEqual([]);
+  expect(await browser.texts()).toEqual([]);
 });
 
 it.each([
@@ -136,45 +144,46 @@ it.each([
   ['is signed out', () => emptyState],
   ['switches accounts', () => ({ ...emptyState, account: { name: 'Ben', id: 'Ben123' } })],
 ])('all notifications close when the user %s', async (_title, change) => {
-  const ann = await browserWithNotifications();
-  await ann.receive(line(1));
-  ann.state.change(change);
-  expect(await ann.texts()).toEqual([]);
+  const browser = await browserWithNotifications();
+  await browser.receive(line(1));
+  browser.state.change(change);
+  expect(await browser.texts()).toEqual([]);
 });
 
 it('"do not disturb" set on another device suppresses notifications', async () => {
-  const ann = await browserWithNotifications();
-  ann.quietUntil = new Date(Date.now() + 3_600_000).toISOString();
-  await ann.receive(line(1));
-  expect(await ann.texts()).toEqual([]);
-  ann.quietUntil = '';
-  await ann.receive(line(2));
-  expect(await ann.texts()).toEqual(['ben in #den: text 2']);
+  const browser = await browserWithNotifications();
+  browser.quietUntil = new Date(Date.now() + 3_600_000).toISOString();
+  await browser.receive(line(1));
+  expect(await browser.texts()).toEqual([]);
+  browser.quietUntil = '';
+  await browser.receive(line(2));
+  expect(await browser.texts()).toEqual(['ben in #den: text 2']);
 });
 
 it("notifications pause during the daily quiet hours, and use the room's display name", async () => {
-  const ann = await browserWithNotifications();
+  const browser = await browserWithNotifications();
   const inHours = (hours: number): string =>
     new Date(Date.now() + hours * 3_600_000).toISOString().slice(11, 16);
-  const quiet = (from: number, to: number): void =>
-    ann.state.change((state) => ({ ...state, quietHours: `${inHours(from)}-${inHours(to)} UTC` }));
-  ann.state.change((state) => withCommandApplied(state, 'room|#den|display|Höhle'));
-  quiet(-1, 1);
-  await ann.receive(line(1));
-  expect(await ann.texts()).toEqual([]);
-  quiet(1, -1);
-  await ann.receive(line(2));
-  expect(await ann.texts()).toEqual(['ben in #Höhle: text 2']);
+  const setQuietHours = (from: number, to: number): void =>
+    browser.state.change((state) => ({ ...state, quietHours: `${inHours(from)}-${inHours(to)} UTC` }));
+  browser.state.change((state) => withCommandApplied(state, 'room|#den|display|Höhle'));
+  setQuietHours(-1, 1);
+  await browser.receive(line(1));
+  expect(await browser.texts()).toEqual([]);
+  setQuietHours(1, -1);
+  await browser.receive(line(2));
+  expect(await browser.texts()).toEqual(['ben in #Höhle: text 2']);
 });
 
 it("notifications follow the room's notification level", async () => {
-  const ann = await browserWithNotifications();
+  const browser = await browserWithNotifications();
   const notificationsAtLevel = async (level: string): Promise<readonly string[]> => {
-    ann.state.change((state) => withCommandApplied(state, `notify|#den|${level}`));
-    const first = 10 * (ann.state.value.conversations.get('#den')?.last ?? 0) + 1;
-    await ann.receive(line(first), line(first + 1, { text: 'and @ann' }));
-    const texts = await ann.texts();
-    await ann.notifier.forget('ann');
+    browser.state.change((state) => withCommandApplied(state, `notify|#den|${level}`));
+    // Any ID above those of the earlier calls will do.
+    const first = 10 * (browser.state.value.conversations.get('#den')?.last ?? 0) + 1;
+    await browser.receive(line(first), line(first + 1, { text: 'and @ann' }));
+    const texts = await browser.texts();
+    await browser.notifier.forget('ann');
     return texts;
   };
   expect(await notificationsAtLevel('none')).toEqual([]);

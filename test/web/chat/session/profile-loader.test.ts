@@ -1,3 +1,9 @@
+/*
+ * ProfileLoader loads users' profiles with the `people` query. A profile line starts with
+ * `name|attributes|display name|status`, and a reply ends with 'end' or `more|CURSOR`. `rules` is the version
+ * of the chat rules that the cluster is known to run: at least 4 if it supports this query, and 0 if unknown.
+ */
+
 import { expect, it } from 'vitest';
 import type { ClientReply } from '../../../../src/client/client-types.ts';
 import { emptyState, withConversation, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
@@ -28,7 +34,7 @@ it('ProfileLoader loads all pages of users, and queries an unknown name only onc
   });
   await profiles.load();
   await profiles.ensure(['mia', 'Zoe', 'zoe']);
-  expect([...store.value.people.values()].map((one) => one.displayName)).toEqual(['Mia Q.', '', 'Zoë']);
+  expect([...store.value.people.values()].map((person) => person.displayName)).toEqual(['Mia Q.', '', 'Zoë']);
   expect(queries).toEqual(Object.keys(replies));
   expect(store.value.rules).toBe(4);
 });
@@ -47,6 +53,7 @@ it('a profile that changes just before the page subscribes to changes is up to d
     Promise.resolve({ ticket: null, number: null, line: '', code: 'ok', lines, text: '' });
   const profiles = new ProfileLoader(store, () => answer([`mia|online=yes;bot=no||${status}|`]));
   const ask = (query: string): Promise<ClientReply> => {
+    // `who|on` subscribes to changes.
     if (query === 'who|on') status = 'awake';
     return answer([]);
   };
@@ -56,10 +63,10 @@ it('a profile that changes just before the page subscribes to changes is up to d
 
 it('ProfileLoader loads profiles again if a reconnect happened during the first load', async () => {
   const store = new Store(state);
-  const waiting: ((status: string) => void)[] = [];
+  const pendingReplies: ((status: string) => void)[] = [];
   const ask = (): Promise<ClientReply> =>
     new Promise((resolve) => {
-      waiting.push((status) =>
+      pendingReplies.push((status) =>
         resolve({
           ticket: null,
           number: null,
@@ -73,10 +80,10 @@ it('ProfileLoader loads profiles again if a reconnect happened during the first 
   const profiles = new ProfileLoader(store, ask);
   const early = profiles.load();
   profiles.expire();
-  waiting[0]?.('asleep');
+  pendingReplies[0]?.('asleep');
   await early;
   const late = profiles.load();
-  waiting[1]?.('awake');
+  pendingReplies[1]?.('awake');
   await late;
   expect(store.value.people.get('mia')?.status).toBe('awake');
 });

@@ -1,3 +1,13 @@
+/*
+ * A read mark is the ID of the last line that the user has read in a conversation. The page moves it with
+ * `read|ROOM|ID`, but never past lines that were not on the screen. `unreadFrom` is the line from which the
+ * user marked the room as unread.
+ * `see(from, last)` reports these lines as visible, and `sent` collects the resulting commands.
+ *
+ * A line is one entry of a conversation's history, such as a message, an edit or a join. Its `about` is the
+ * ID of the message that it replies to, edits or deletes (0 for none).
+ */
+
 import { expect, it } from 'vitest';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import { emptyState, withConversation, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
@@ -16,7 +26,7 @@ const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLin
   text: id === 12 ? 'hello @ann' : `line ${id}`,
   ...more,
 });
-const LINES = Array.from({ length: 21 }, (_, at) => line(10 + at));
+const LINES = Array.from({ length: 21 }, (_, index) => line(10 + index));
 
 /** Ann has read #g up to line 10. Lines 11 to 30 are unread, and 12 mentions her. */
 function setUpRoom(
@@ -73,7 +83,7 @@ it.each<[string, ReturnType<typeof setUpRoom>, number]>([
 });
 
 it('"mark as unread" moves to the first line that has not been on the screen', async () => {
-  const { marks, see, sent, conversation } = setUpRoom((it) => ({ ...it, unreadFrom: 11 }));
+  const { marks, see, sent, conversation } = setUpRoom((room) => ({ ...room, unreadFrom: 11 }));
   marks.onNotice('#g', 30);
   expect(conversation().unread).toBe(20);
   marks.setOpen(conversation());

@@ -1,3 +1,5 @@
+/* Browsers report the key code 229 for keys that an input method editor (IME) handles. 13 is Enter. */
+
 import { expect, it } from 'vitest';
 import { isImeKey } from '../../../../src/web/chat/ui/elements.tsx';
 

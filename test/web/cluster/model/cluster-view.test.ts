@@ -1,3 +1,9 @@
+/*
+ * The cluster page builds its view from one event stream for each node. `FAILOVER` is a recording of these
+ * streams from a real three-node cluster whose leader was killed, and `viewOf` replays messages into a view.
+ * A stream starts with an 'about' message, which describes the node and lists the members.
+ */
+
 import { expect, it } from 'vitest';
 import { applyMessage, type PageMessage } from '../../../../src/web/cluster/model/cluster-view.ts';
 import { FAILOVER, RECORDING_END_MS, sampleWith, viewOf } from '../recorded-failover.ts';
@@ -20,6 +26,7 @@ it('corrects the order of events for a node whose clock is an hour ahead', () =>
   const skewed = FAILOVER.map((message) =>
     message.node === 'n2' ? { ...message, atMs: message.atMs + HOUR_MS } : message,
   );
+  // The messages still arrive at their true times, from which the page estimates the clock's offset.
   const arrival = new Map(skewed.map((message, index) => [message, FAILOVER[index]?.atMs ?? 0]));
   const { events } = viewOf(skewed, (message) => arrival.get(message as (typeof skewed)[number]) ?? 0);
   const expectedKeys = viewOf(FAILOVER).events.map(({ key }) => key);
@@ -28,12 +35,15 @@ it('corrects the order of events for a node whose clock is an hour ahead', () =>
 
 it('drops a removed node, and adds one that joined', () => {
   const view = viewOf(FAILOVER);
-  const about = FAILOVER.find(({ kind }) => kind === 'about') as Extract<PageMessage, { kind: 'about' }>;
+  const aboutMessage = FAILOVER.find(({ kind }) => kind === 'about') as Extract<
+    PageMessage,
+    { kind: 'about' }
+  >;
   const members = [
-    ...about.members.filter(({ id }) => id !== 'n3'),
+    ...aboutMessage.members.filter(({ id }) => id !== 'n3'),
     { id: 'n10', role: 'learner', http: '192.0.2.14:8001' } as const,
   ];
-  const changed = applyMessage(view, { ...about, members }, RECORDING_END_MS);
+  const changed = applyMessage(view, { ...aboutMessage, members }, RECORDING_END_MS);
   expect(changed.nodes.map(({ id }) => id)).toEqual(['n1', 'n2', 'n10']);
   expect(applyMessage(changed, sampleWith({ node: 'n3' }), RECORDING_END_MS)).toEqual(changed);
   // The page keeps retrying the removed node's stream.

@@ -1,3 +1,9 @@
+/*
+ * Tests how the cluster page finds failovers in the nodes' events. `FAILOVER` is a recording from a real
+ * cluster in which n1, the leader of term 4, was killed. `viewOf` replays messages into the page's view. An
+ * 'about' message describes a node's process, and a 'happened' message carries one event in `what`.
+ */
+
 import { expect, it } from 'vitest';
 import { failoversIn, leaderTermsIn, stepsOf } from '../../../../src/web/cluster/model/failovers.ts';
 import type { PageMessage } from '../../../../src/web/cluster/model/cluster-view.ts';
@@ -46,6 +52,7 @@ it("an outage counts from the leader's death, even if the next leader started mu
   const diedAtMs = FAILOVER.findLast(({ kind, node }) => kind === 'happened' && node === 'n1')!.atMs + 4_000;
   const before = FAILOVER.filter(({ kind, atMs }) => kind === 'about' || atMs < diedAtMs);
   const about = FAILOVER.find(({ kind, node }) => kind === 'about' && node === 'n2');
+  /** The message for a node's event number `seq`, `afterMs` after the leader's death. */
   const happened = (
     node: string,
     seq: number,
@@ -62,6 +69,7 @@ it("an outage counts from the leader's death, even if the next leader started mu
     ...before,
     happened('n3', 90, 5, { kind: 'peer', peer: 'n1', what: 'disconnected' }),
     happened('n3', 91, 150, { kind: 'role', role: 'pre-candidate', reason: 'leader-lost' }),
+    // n2 comes back as a new process.
     { ...(about as Extract<PageMessage, { kind: 'about' }>), pid: 99 },
     happened('n2', 1, OUTAGE_MS, { kind: 'role', role: 'pre-candidate', reason: 'election-timeout' }),
     happened('n2', 2, OUTAGE_MS + 50, {
@@ -74,6 +82,7 @@ it("an outage counts from the leader's death, even if the next leader started mu
     happened('n2', 3, OUTAGE_MS + 93, { kind: 'first-commit', term: 5, index: 17 }),
   ]);
   const [failover] = failoversIn(outage);
+  // From the broken connection (at 5 ms) to the first commit (at `OUTAGE_MS` + 93).
   expect(Math.round(failover!.recoveredMs! - failover!.lastHeardMs)).toBe(OUTAGE_MS + 88);
 });
 

@@ -1,19 +1,26 @@
+/*
+ * The guide is the tutorial on the cluster page of `conclave up`. It tells the user which node to kill or
+ * restore next. The verdict is the page's summary of the cluster's health.
+ */
+
 import { expect, it } from 'vitest';
 import type { ProcessState } from '../../../../src/status/cluster-events.ts';
 import { guideText, stageAfter, type GuideStage } from '../../../../src/web/cluster/model/guide.ts';
 import { summarizeHealth } from '../../../../src/web/cluster/model/verdict.ts';
 import { FAILOVER, RECORDING_END_MS, sampleWith, viewOf } from '../recorded-failover.ts';
 
-const ABOUT = FAILOVER.filter(({ kind }) => kind === 'about');
+/** The messages that describe the three nodes, from a recording of a real cluster. */
+const NODE_DESCRIPTIONS = FAILOVER.filter(({ kind }) => kind === 'about');
 
 /** The page's view and verdict when n1, n2 and n3 are in these states. n2 leads if it runs, otherwise n3. */
 function pageWith(...states: readonly ProcessState[]) {
   const leader = states[1] === 'running' ? 'n2' : 'n3';
   const ids = ['n1', 'n2', 'n3'];
   const pidOf = (id: string): number =>
-    ABOUT.flatMap((about) => (about.kind === 'about' && about.node === id ? about.pid : []))[0] ?? 0;
+    NODE_DESCRIPTIONS.flatMap((about) => (about.kind === 'about' && about.node === id ? about.pid : []))[0] ??
+    0;
   const view = viewOf([
-    ...ABOUT,
+    ...NODE_DESCRIPTIONS,
     ...ids.map((node) => sampleWith({ node, leader, role: node === leader ? 'leader' : 'follower' })),
     { kind: 'controls', nodes: ids.map((id, index) => ({ id, pid: pidOf(id), state: states[index]! })) },
   ]);

@@ -1,16 +1,23 @@
+/*
+ * Tests the headline of the cluster page. A sample is a node's periodic status message. By default,
+ * `sampleWith` gives a healthy follower of n2 in term 5. The current time is always `RECORDING_END_MS`.
+ */
+
 import { expect, it } from 'vitest';
 import { presenceOf, type PageMessage } from '../../../../src/web/cluster/model/cluster-view.ts';
 import { summarizeHealth } from '../../../../src/web/cluster/model/verdict.ts';
 import { FAILOVER, RECORDING_END_MS, sampleWith, viewOf } from '../recorded-failover.ts';
 
-const ABOUT = FAILOVER.filter(({ kind }) => kind === 'about');
+/** The messages that describe the three nodes, from a recording of a real cluster. */
+const NODE_DESCRIPTIONS = FAILOVER.filter(({ kind }) => kind === 'about');
 const n1 = sampleWith({ node: 'n1' });
 const n2 = sampleWith({ node: 'n2', role: 'leader' });
 const n3 = sampleWith({ node: 'n3' });
+/** The message that the page has lost its stream from this node. */
 const down = (node: string): PageMessage => ({ kind: 'link', node, state: 'closed' });
 /** The page's headline after these messages. `ledAtMs` is when the cluster last had a leader. */
 const headline = (messages: readonly PageMessage[], ledAtMs: number | null = RECORDING_END_MS - 40): string =>
-  summarizeHealth(viewOf([...ABOUT, ...messages]), ledAtMs, RECORDING_END_MS).text;
+  summarizeHealth(viewOf([...NODE_DESCRIPTIONS, ...messages]), ledAtMs, RECORDING_END_MS).text;
 
 it('summarizeHealth reports the leader and fault tolerance, an election, or a lost majority', () => {
   expect(headline([n1, n2, n3])).toBe('leader n2, term 5, can lose 1 more node');
@@ -26,13 +33,13 @@ it('summarizeHealth reports the leader and fault tolerance, an election, or a lo
 it('a node that still lacks files does not count towards fault tolerance', () => {
   const complete = { count: 5_000, bytes: 2e9, missing: 0, overdue: 0, lost: 0, recent: 0 };
   const incomplete = { ...complete, missing: 1_203, overdue: 1_203 };
-  const files = [incomplete, complete, incomplete].map((held, index) =>
-    sampleWith({ node: `n${index + 1}`, role: index === 1 ? 'leader' : 'follower', files: held }),
+  const samples = [incomplete, complete, incomplete].map((fileCounts, index) =>
+    sampleWith({ node: `n${index + 1}`, role: index === 1 ? 'leader' : 'follower', files: fileCounts }),
   );
-  expect(headline(files)).toBe(
+  expect(headline(samples)).toBe(
     "leader n2, term 5, can't lose another node: n1 still lacks 1,203 files, n3 still lacks 1,203 files",
   );
-  expect(headline([n1, ...files.slice(1)])).toBe(
+  expect(headline([n1, ...samples.slice(1)])).toBe(
     "leader n2, term 5, can't lose another node: n3 still lacks 1,203 files",
   );
 });
@@ -48,14 +55,14 @@ it('a node that is recovering or cut off does not count towards fault tolerance'
   expect(headline([n1, n2, sampleWith({ node: 'n3', standing: 'recovering' })])).toBe(
     "leader n2, term 5, can't lose another node",
   );
-  const { pid } = ABOUT.find(({ node }) => node === 'n3') as { pid: number };
+  const { pid } = NODE_DESCRIPTIONS.find(({ node }) => node === 'n3') as { pid: number };
   expect(headline([n1, n2, n3, { kind: 'controls', nodes: [{ id: 'n3', pid, state: 'cut-off' }] }])).toBe(
     "leader n2, term 5, can't lose another node",
   );
 });
 
 it('silence from all nodes is blamed on the browser or its machine, not on the nodes', () => {
-  const stale = viewOf([...ABOUT, n1, n2, n3], () => RECORDING_END_MS - 5_000);
+  const stale = viewOf([...NODE_DESCRIPTIONS, n1, n2, n3], () => RECORDING_END_MS - 5_000);
   expect(summarizeHealth(stale, null, RECORDING_END_MS).text).toBe(
     'no response from any node for 5.0 s. Is this machine busy?',
   );
@@ -63,7 +70,7 @@ it('silence from all nodes is blamed on the browser or its machine, not on the n
   expect(
     summarizeHealth({ ...stale, awakeSinceMs: RECORDING_END_MS - 100 }, null, RECORDING_END_MS).kind,
   ).toBe('led');
-  const unreachable = viewOf([...ABOUT, n1, n2, n3, down('n1'), down('n2'), down('n3')]);
+  const unreachable = viewOf([...NODE_DESCRIPTIONS, n1, n2, n3, down('n1'), down('n2'), down('n3')]);
   expect(summarizeHealth(unreachable, null, RECORDING_END_MS).text).toBe(
     'no node can be reached from this browser',
   );
@@ -71,7 +78,7 @@ it('silence from all nodes is blamed on the browser or its machine, not on the n
 
 it('a restarted node is shown as starting until its first sample', () => {
   const view = viewOf([
-    ...ABOUT,
+    ...NODE_DESCRIPTIONS,
     n1,
     down('n1'),
     { kind: 'controls', nodes: [{ id: 'n1', pid: 99, state: 'running' }] },
