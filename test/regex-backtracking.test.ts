@@ -25,12 +25,12 @@ interface AstNode {
 
 /** Returns a file's regex literals. `JSON.stringify` only serves to visit every node of the syntax tree. */
 function patternsIn(file: string): readonly Pattern[] {
-  const found: Pattern[] = [];
+  const result: Pattern[] = [];
   JSON.stringify(parseSync(file, readFileSync(file, 'utf8')).program, (_, node: AstNode | null) => {
-    if (node?.type === 'Literal' && node.regex !== undefined) found.push({ ...node.regex, file });
+    if (node?.type === 'Literal' && node.regex !== undefined) result.push({ ...node.regex, file });
     return typeof node === 'bigint' ? 0 : node;
   });
-  return found;
+  return result;
 }
 
 it('no regular expression on untrusted input can backtrack catastrophically (ReDoS)', () => {
@@ -40,14 +40,15 @@ it('no regular expression on untrusted input can backtrack catastrophically (ReD
       .map((name) => join(SOURCE, folder, name)),
   );
   const patterns = new Map(
-    files.flatMap(patternsIn).map((it) => [`/${it.pattern}/${it.flags}`, it] as const),
+    files.flatMap(patternsIn).map((regex) => [`/${regex.pattern}/${regex.flags}`, regex] as const),
   );
   expect(patterns.size).toBeGreaterThan(200);
+  // The check is slow, so an ordinary run samples every 40th pattern.
   const sample = [...patterns].filter((_, index) => IS_DEEP || index % 40 === 0);
   const slow = sample.flatMap(([literal, { pattern, flags, file }]) => {
-    const found = checkSync(pattern, flags, { timeout: 60_000 });
-    const example = found.status === 'vulnerable' ? `, as with ${found.attack.pattern}` : '';
-    return found.status === 'safe' ? [] : [`${file}: ${literal} is ${found.status}${example}`];
+    const result = checkSync(pattern, flags, { timeout: 60_000 });
+    const example = result.status === 'vulnerable' ? `, as with ${result.attack.pattern}` : '';
+    return result.status === 'safe' ? [] : [`${file}: ${literal} is ${result.status}${example}`];
   });
   expect(slow).toEqual([]);
 });

@@ -1,3 +1,8 @@
+/*
+ * Checks the files in deploy/ without deploying them: the systemd unit, the wrapper script and the container
+ * files.
+ */
+
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -57,10 +62,11 @@ describe('deploy/conclave wrapper script', () => {
     expect(read('conclave')).toContain(`exec ${program} "$@"`);
     const [, file = ''] = /^Environment=CONCLAVE_CONFIG=(.*)$/m.exec(read('conclave@.service')) ?? [];
     expect(read('conclave')).toContain(`:-${file}}`);
-    const script = read('conclave').replace(
-      `exec ${program} "$@"`,
-      'echo "$CONCLAVE_CONFIG" "$CONCLAVE_COMMAND" "$CONCLAVE_UNIT" "$@"',
-    );
+    /* Runs the wrapper with `echo` in place of the program, to see the variables that it exports. */ const script =
+      read('conclave').replace(
+        `exec ${program} "$@"`,
+        'echo "$CONCLAVE_CONFIG" "$CONCLAVE_COMMAND" "$CONCLAVE_UNIT" "$@"',
+      );
     const { stdout } = spawnSync('sh', ['-c', script, 'conclave', 'status'], { encoding: 'utf8', env: {} });
     expect(stdout).toBe(`${file} conclave conclave@ status\n`);
   });

@@ -1,3 +1,9 @@
+/*
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `2|PATTERN` lists accounts, `3|TO|TEXT`
+ * sends a message, `4|ID` reads the mailbox, `5|ID` deletes an account. An account's ID is its name plus 123.
+ * A password may follow the name or ID.
+ */
+
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
@@ -26,7 +32,7 @@ const NODE = 'n1';
 let cluster: RealCluster;
 let ann: LineClient;
 let bob: LineClient;
-let before: { readonly leader: string; readonly term: number | undefined; readonly memoryMb: number };
+let baseline: { readonly leader: string; readonly term: number | undefined; readonly memoryMb: number };
 const openClients: RawClient[] = [];
 /** HTTP connections that send half a request during setup. A test near the end checks that they timed out. */
 let unfinishedRequests: readonly RawClient[];
@@ -36,6 +42,7 @@ beforeAll(async () => {
     // Long timeouts, so that a busy machine causes no election.
     timings: { electionTimeoutMs: 6_000, nodeSilenceMs: 20_000, commandTimeoutMs: 20_000 },
     limits: { mailboxMessages: 300, storedMessages: 3_000, connectionsPerAddress: 400 },
+    // `strangers` is the configuration key of the abuse limits.
     strangers: { accountsPerHour: 10, trustedProxies: ['127.0.0.99'] },
     secret: newSecret(),
   });
@@ -50,13 +57,16 @@ beforeAll(async () => {
   });
 });
 
-/** Connects the two ordinary users to different nodes, and records the baseline for `afterEach`. */
-async function connectAnnAndBob(asAnn: string, asBob: string): Promise<void> {
+/**
+ * Connects the two ordinary users to different nodes, and records the baseline for `afterEach`. The arguments
+ * are their sign-up or login commands, without the password.
+ */
+async function connectAnnAndBob(annCommand: string, bobCommand: string): Promise<void> {
   ann = await cluster.connect(NODE);
   bob = await cluster.connect('n2');
-  await ann.ask(`${asAnn}|secret of ann`);
-  await bob.ask(`${asBob}|secret of bob`);
-  before = await measureCluster();
+  await ann.ask(`${annCommand}|secret of ann`);
+  await bob.ask(`${bobCommand}|secret of bob`);
+  baseline = await measureCluster();
 }
 
 afterAll(() => cluster?.remove());
@@ -67,10 +77,10 @@ afterEach(async () => {
   expect(await bob.nextLine()).toBe('ann: still here?');
   const after = await measureCluster();
   expect({ leader: after.leader, term: after.term }, 'the same node leads').toEqual({
-    leader: before.leader,
-    term: before.term,
+    leader: baseline.leader,
+    term: baseline.term,
   });
-  expect(after.memoryMb - before.memoryMb, 'megabytes more than before').toBeLessThan(MAX_GROWTH_MB);
+  expect(after.memoryMb - baseline.memoryMb, 'megabytes more than before').toBeLessThan(MAX_GROWTH_MB);
   for (const id of cluster.ids) expect(cluster.process(id).hasExited, `${id} has ended`).toBe(false);
 });
 
@@ -121,7 +131,8 @@ describe.runIf(IS_DEEP)('oversized and excessive input', () => {
   it('answers a burst of empty lines on many connections', async () => {
     const clients = rawClients(60);
     for (const client of clients) client.write('\n'.repeat(2_000));
-    await until('all are answered', async () => clients.every(({ lines }) => lines === 2_001));
+    // Line counts in this file include the greeting.
+    await until('every command has a reply', async () => clients.every(({ lines }) => lines === 2_001));
   });
 
   it('serves other clients while many do not read their replies', async () => {
@@ -137,7 +148,7 @@ describe.runIf(IS_DEEP)('oversized and excessive input', () => {
     const client = rawClient();
     client.write('2|nobody\n'.repeat(20_000));
     expect(await (await cluster.connect(NODE)).ask('2|bob')).toBe('Account matched: bob');
-    await until('all are answered', async () => client.lines === 20_001);
+    await until('every command has a reply', async () => client.lines === 20_001);
   });
 });
 
@@ -146,10 +157,10 @@ describe.runIf(IS_DEEP)('large output', () => {
     const clients = rawClients(100);
     for (const [index, client] of clients.entries())
       for (let n = 0; n < 20; n += 1) client.write(`1|${`of-many-${index}-${n}-`.padEnd(32, 'x')}\n`);
-    await until('all accounts are made', async () => clients.every(({ lines }) => lines === 21));
+    await until('all accounts are created', async () => clients.every(({ lines }) => lines === 21));
     for (const client of clients) client.write('2\n');
     expect(await (await cluster.connect(NODE)).ask('2|ann')).toBe('Account matched: ann');
-    await until('all have the list', async () =>
+    await until('all clients have the account list', async () =>
       clients.every(({ lines, bytes }) => lines === 22 && bytes > 2_000 * 32),
     );
   });
@@ -205,7 +216,7 @@ describe.runIf(IS_DEEP)('quotas', () => {
 
   it.runIf(hasOtherAddresses)('limits the connections from one address', async () => {
     const clients = rawClients(401, OTHER_ADDRESS);
-    await until('one was refused', async () =>
+    await until('one connection was refused', async () =>
       clients.some(({ tail }) => tail.includes('your address has 400 connections to this node already')),
     );
     expect(
@@ -269,6 +280,7 @@ describe('malicious and malformed text', () => {
 
   it('refuses look-alike names, and treats __proto__ and its like as ordinary names', async () => {
     const client = await cluster.connect(NODE);
+    // The first name starts with a Cyrillic letter.
     for (const name of ['аnn', 'ann\u{200b}', 'an\u{301}n', 'a b', '']) {
       expect(await client.ask(`1|${name}|secret`), name).toContain('Please give a valid input');
     }
@@ -317,7 +329,8 @@ describe('malicious and malformed text', () => {
     const client = rawClient();
     for (const line of malformed) client.write(`${line}\n`);
     client.write(Uint8Array.of(0xff, 0xfe, 0x0a));
-    await until('each is answered', async () => client.lines === malformed.length + 2);
+    // The two extra lines are the greeting and the reply to the invalid UTF-8.
+    await until('every line has a reply', async () => client.lines === malformed.length + 2);
     expect((await cluster.status(NODE))?.accounts).toBe(accounts);
   });
 
@@ -355,40 +368,45 @@ describe('peer port', () => {
 
 describe('HTTP port', () => {
   const host = (): string => `127.0.0.1:${cluster.node(NODE).http.port}`;
-  const badRequests: readonly (readonly [string, (at: string) => string, string])[] = [
+  const badRequests: readonly (readonly [string, (hostHeader: string) => string, string])[] = [
     ['an unknown Host header', () => 'GET /status HTTP/1.1\r\nhost: evil.example\r\n\r\n', ' 421 '],
-    ['path traversal', (at) => `GET /../../etc/passwd HTTP/1.1\r\nhost: ${at}\r\n\r\n`, ' 404 '],
+    [
+      'path traversal',
+      (hostHeader) => `GET /../../etc/passwd HTTP/1.1\r\nhost: ${hostHeader}\r\n\r\n`,
+      ' 404 ',
+    ],
     [
       'percent-encoded path traversal',
-      (at) => `GET /%2e%2e%2fetc%2fpasswd HTTP/1.1\r\nhost: ${at}\r\n\r\n`,
+      (hostHeader) => `GET /%2e%2e%2fetc%2fpasswd HTTP/1.1\r\nhost: ${hostHeader}\r\n\r\n`,
       ' 404 ',
     ],
     [
       'oversized headers',
-      (at) => `GET / HTTP/1.1\r\nhost: ${at}\r\nx: ${'x'.repeat(100_000)}\r\n\r\n`,
+      (hostHeader) => `GET / HTTP/1.1\r\nhost: ${hostHeader}\r\nx: ${'x'.repeat(100_000)}\r\n\r\n`,
       ' 431 ',
     ],
     [
       'both Content-Length and Transfer-Encoding',
-      (at) =>
-        `POST /transfer HTTP/1.1\r\nhost: ${at}\r\ncontent-length: 2\r\ntransfer-encoding: chunked\r\n\r\n{}`,
+      (hostHeader) =>
+        `POST /transfer HTTP/1.1\r\nhost: ${hostHeader}\r\ncontent-length: 2\r\ntransfer-encoding: chunked\r\n\r\n{}`,
       ' 400 ',
     ],
     [
       'a cross-origin DELETE',
-      (at) => `DELETE /people/ann HTTP/1.1\r\nhost: ${at}\r\norigin: http://evil.example\r\n\r\n`,
+      (hostHeader) =>
+        `DELETE /people/ann HTTP/1.1\r\nhost: ${hostHeader}\r\norigin: http://evil.example\r\n\r\n`,
       ' 403 ',
     ],
     [
       'a cross-origin form post',
-      (at) =>
-        `POST /transfer HTTP/1.1\r\nhost: ${at}\r\norigin: null\r\ncontent-type: text/plain\r\ncontent-length: 2\r\n\r\n{}`,
+      (hostHeader) =>
+        `POST /transfer HTTP/1.1\r\nhost: ${hostHeader}\r\norigin: null\r\ncontent-type: text/plain\r\ncontent-length: 2\r\n\r\n{}`,
       ' 403 ',
     ],
     [
       'a cross-origin WebSocket',
-      (at) =>
-        `GET /pipe HTTP/1.1\r\nhost: ${at}\r\norigin: http://evil.example\r\nconnection: upgrade\r\nupgrade: websocket\r\nsec-websocket-version: 13\r\nsec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n`,
+      (hostHeader) =>
+        `GET /pipe HTTP/1.1\r\nhost: ${hostHeader}\r\norigin: http://evil.example\r\nconnection: upgrade\r\nupgrade: websocket\r\nsec-websocket-version: 13\r\nsec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n`,
       ' 403 ',
     ],
   ];
@@ -399,7 +417,7 @@ describe('HTTP port', () => {
   });
 
   it('closes a connection whose request stays incomplete', () =>
-    until('they are closed', () => unfinishedRequests.every(({ isOver }) => isOver)));
+    until('the connections are closed', () => unfinishedRequests.every(({ isOver }) => isOver)));
 
   it('closes a connection that pipelines 1,000 requests', async () => {
     const client = rawHttpClient();

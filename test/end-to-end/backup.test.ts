@@ -1,6 +1,9 @@
 /*
  * Tests `conclave backup`, `recover` and `restore` on real nodes. The tests share one cluster and one backup
  * file, and run in order.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `2` lists accounts, `3|TO|TEXT` sends a
+ * message, `4|ID` reads the mailbox. An account's ID is its name plus 123.
  */
 
 import {
@@ -24,6 +27,7 @@ import { until } from '../support/until.ts';
 import { statusWith } from '../transport/http/stub-status.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 
+/** A client that registers with `hello` before the backup, and numbers its requests (`#1|…`). */
 const CLIENT_ID = 'Zk3nq8w1RtY5uIoP7aSdF2';
 const BACKUP = 'chat.backup';
 /** The nodes whose disks are lost permanently. */
@@ -40,7 +44,10 @@ beforeAll(async () => {
   await ann.ask('1|ann');
   await ann.ask('1|wayne');
   await ann.ask('0|ann123');
-  await until('rooms are in force', async () => (await ann.ask('create|#lobby')) === '[you created #lobby]');
+  await until(
+    'the cluster supports rooms',
+    async () => (await ann.ask('create|#lobby')) === '[you created #lobby]',
+  );
   await ann.ask('3|wayne|before the backup');
   const client = await cluster.connect('n2');
   await client.ask(`hello|${CLIENT_ID}|1`);
@@ -53,13 +60,13 @@ afterAll(async () => {
 
 /** Checks that the accounts and messages are back, and that the old cluster's client IDs have expired. */
 async function expectRestoredChat(target: RealCluster, id: string, accounts: string): Promise<void> {
-  const guest = await target.connect(id);
-  await until(`${id} has all accounts`, async () => (await guest.ask('2')) === accounts);
-  await guest.ask('0|wayne123');
-  expect((await guest.askAll('4|wayne123')).join()).toContain('before the backup');
+  const connection = await target.connect(id);
+  await until(`${id} has all accounts`, async () => (await connection.ask('2')) === accounts);
+  await connection.ask('0|wayne123');
+  expect((await connection.askAll('4|wayne123')).join()).toContain('before the backup');
   // Message IDs jump ahead. Devices may have seen IDs after the backup, and would hide a new message that
   // reused one.
-  expect(await guest.ask('#a|3|wayne|after it')).toMatch(/^#a\|\+\|id=[1-9]\d{8,};/);
+  expect(await connection.ask('#a|3|wayne|after it')).toMatch(/^#a\|\+\|id=[1-9]\d{8,};/);
   const client = await target.connect(id);
   expect(await client.ask(`hello|${CLIENT_ID}|2`)).toMatch(/^!hello\|expired\|/);
   expect(await client.ask('#2|1|eve')).toMatch(/^#2\|expired\|/);
@@ -69,7 +76,7 @@ it("conclave backup saves a running cluster's chat, and --verify reports the con
   const saved = await conclave(cluster, 'backup', BACKUP);
   expect(saved).toMatchObject({ code: 0, stderr: '' });
   const file = join(cluster.folder, BACKUP);
-  expect(statSync(file).mode & 0o077).toBe(0);
+  expect(statSync(file).mode & 0o077).toBe(0); // Only the owner has access.
   expect(readdirSync(cluster.folder).filter((name) => name.startsWith(BACKUP))).toEqual([BACKUP]);
   const checked = await Command.run(['backup', '--verify', BACKUP], cluster.folder);
   expect(checked.stdout).toMatch(
@@ -78,15 +85,15 @@ it("conclave backup saves a running cluster's chat, and --verify reports the con
 });
 
 it('a node keeps the time of its last backup across a restart', async () => {
-  const backupsOf = async (): Promise<readonly unknown[]> =>
+  const backupTimes = async (): Promise<readonly unknown[]> =>
     Promise.all(cluster.ids.map(async (id) => (await cluster.status(id))?.backupAt));
-  const before = await backupsOf();
+  const before = await backupTimes();
   expect(before.filter((at) => typeof at === 'string')).toHaveLength(1);
   const id = cluster.ids[before.findIndex((at) => typeof at === 'string')] ?? '';
   expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
   cluster.start(id);
   await cluster.untilNodeReady(id);
-  expect(await backupsOf()).toEqual(before);
+  expect(await backupTimes()).toEqual(before);
 });
 
 describe('conclave backup when a node fails', () => {
@@ -173,11 +180,13 @@ it('conclave backup rejects a damaged backup, and does not overwrite it', async 
   const offset = bytes.length >> 1;
   bytes[offset] = (bytes[offset] ?? 0) ^ 1;
   writeFileSync(join(cluster.folder, 'rotten'), bytes);
-  const rotten = await Command.run(['backup', '--verify', 'rotten'], cluster.folder);
-  expect(rotten).toMatchObject({ code: 2, stdout: '' });
-  expect(rotten.stderr).toMatch(/rotten is not a backup, or is damaged: it.* does not match its checksum\./);
-  const over = await conclave(cluster, 'backup', 'rotten');
-  expect(over).toMatchObject({ code: 2, stdout: '' });
+  const verified = await Command.run(['backup', '--verify', 'rotten'], cluster.folder);
+  expect(verified).toMatchObject({ code: 2, stdout: '' });
+  expect(verified.stderr).toMatch(
+    /rotten is not a backup, or is damaged: it.* does not match its checksum\./,
+  );
+  const overwriting = await conclave(cluster, 'backup', 'rotten');
+  expect(overwriting).toMatchObject({ code: 2, stdout: '' });
   expect(readFileSync(join(cluster.folder, 'rotten'))).toEqual(bytes);
 });
 
@@ -231,8 +240,10 @@ describe('recovery after two of three nodes have lost their data', () => {
     await expectRestoredChat(cluster, 'n1', 'Showing all accounts: ann,wayne,mason,late');
     // The new cluster tolerates the loss of a node.
     await cluster.kill('n3');
-    const guest = await cluster.connect('n2');
-    await until('the others go on', async () => (await guest.ask('1|new')).startsWith('Success'));
+    const connection = await cluster.connect('n2');
+    await until('the other nodes accept a write', async () =>
+      (await connection.ask('1|new')).startsWith('Success'),
+    );
   });
 });
 

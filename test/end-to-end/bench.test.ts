@@ -1,3 +1,5 @@
+/* Runs `conclave bench` against one shared cluster. The last test kills its majority. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LoadResult } from '../../src/cli/local/bench.ts';
 import { ChatLoad } from '../../src/cli/local/chat-load.ts';
@@ -55,6 +57,7 @@ describe.runIf(IS_DEEP)('conclave bench', () => {
   });
 
   it('gives its accounts a password if the cluster requires one', async () => {
+    // `openAccounts` says from where accounts without a password may be used.
     expect((await Command.run(['settings', 'openAccounts=nowhere'], cluster.folder)).code).toBe(0);
     await cluster.hashesAtOneIndex();
     const { code, stderr } = await bench('--seconds', '1', '--in-flight', '1', '--online');
@@ -74,7 +77,7 @@ describe.runIf(IS_DEEP)('conclave bench', () => {
 
   it('refuses to run when there is no leader', async () => {
     for (const id of cluster.ids.slice(1)) await cluster.kill(id);
-    await until('the last one follows nobody', async () => (await cluster.status('n1'))?.leader === null);
+    await until('the last node has no leader', async () => (await cluster.status('n1'))?.leader === null);
     const { code, stderr } = await bench('--seconds', '1');
     expect(code).toBe(2);
     expect(stderr).toMatch(/^conclave: the cluster in .* is not ready for a benchmark: /);

@@ -1,3 +1,10 @@
+/*
+ * Runs `conclave chat`, `status` and `demo` against real nodes.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `2|PATTERN` lists accounts, `3|TO|TEXT`
+ * sends a message. An account's ID is its name plus 123.
+ */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Command, type CommandResult } from '../support/command.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
@@ -81,7 +88,7 @@ describe('conclave chat and status while nodes fail', () => {
     const victim = await cluster.leader();
     await cluster.kill(victim);
     const [survivor = ''] = cluster.ids.filter((id) => !cluster.process(id).hasExited);
-    await until('the last one follows nobody', async () => (await cluster.status(survivor))?.leader === null);
+    await until('the last node has no leader', async () => (await cluster.status(survivor))?.leader === null);
     const result = await run(['status']);
     expect(result.code).toBe(1);
     expect(result.stdout).toMatch(/^down: no majority, 1 of 3 nodes up, need 2 \(missing: n., n.\)$/m);

@@ -1,3 +1,11 @@
+/*
+ * Stops or kills all three nodes, restarts them, and checks that the chat's data is still there.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `2|PATTERN` lists accounts, `3|TO|TEXT`
+ * sends a message, `4|ID` reads the mailbox, `5|ID` deletes an account. An account's ID is its name plus 123.
+ * A password may follow the name or ID.
+ */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -32,6 +40,7 @@ async function createData(suffix: string): Promise<void> {
   expect(await three.ask(`5|${eve}123`)).toBe('Your account has been deleted');
 }
 
+/** Checks that everything from `createData` is there, and that all nodes have the same state. */
 async function expectData(suffix: string): Promise<void> {
   const [wayne, mason] = [`wayne-${suffix}`, `mason-${suffix}`];
   const client = await cluster.connect('n3');

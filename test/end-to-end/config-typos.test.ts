@@ -1,3 +1,5 @@
+/* Protocol: `1|NAME` creates an account and logs in. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
@@ -5,7 +7,8 @@ import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
 import { Command } from '../support/command.ts';
 
 it('node and up start with the last valid settings, and status and doctor report the typo once', async () => {
-  // Under rules version 5, `openAccounts` comes from the file, so its effect shows which settings are in use.
+  // Under version 5 of the chat rules, `openAccounts` comes from the file. With "nowhere", new accounts need
+  // a password, which shows whether the last valid settings are in use.
   const cluster = await launchWithVersion5Rules({ secret: newSecret() });
   onTestFinished(() => cluster.remove());
   const { file } = cluster.config;
@@ -14,6 +17,7 @@ it('node and up start with the last valid settings, and status and doctor report
   await cluster.untilLogged('n1', 'nowhere');
   await cluster.killAll();
 
+  // First typo: a missing comma.
   writeFileSync(file, valid.replace('"nowhere",', '"everywhere"'));
   cluster.start('n1');
   await cluster.untilReady();
@@ -25,12 +29,14 @@ it('node and up start with the last valid settings, and status and doctor report
   }
   await cluster.killAll();
 
+  // Second typo: a wrong data folder. Here the node must refuse to start.
   writeFileSync(file, JSON.stringify({ ...(JSON.parse(valid) as object), dataDir: './dtaa' }));
   expect(await Command.run(['node', 'n1'], cluster.folder)).toMatchObject({
     code: 2,
     stderr: expect.stringMatching(/dtaa\/n1 does not exist, and n1 has data in .* Correct dataDir/) as string,
   });
 
+  // Third typo: a secret file that does not exist.
   writeFileSync(file, valid.replace('cluster.secret', 'cluster.secrt'));
   const up = new Command(['up'], cluster.folder);
   onTestFinished(async () => {

@@ -1,4 +1,11 @@
-/* Kills n2, damages its Raft log on disk, and checks how it recovers after a restart. */
+/*
+ * Kills n2 (the victim), damages its Raft log on disk, and checks how it recovers after a restart. The log
+ * consists of batches of records. A torn tail is a last batch that a crash left half written. The durable
+ * mark records how far the log was synced. A node that finds other damage logs its kind as `doubt`.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `2` lists accounts, `3|TO|TEXT` sends a
+ * message, `4|ID` reads the mailbox. An account's ID is its name plus 123.
+ */
 
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -45,8 +52,9 @@ async function killVictim(): Promise<number> {
   return cluster.linesOf(VICTIM).length;
 }
 
-async function expectMessages(at: string, last: number): Promise<void> {
-  const client = await cluster.connect(at);
+/** Reads wayne's mailbox through the node, and expects the messages 1 to `last`. This empties the mailbox. */
+async function expectMessages(node: string, last: number): Promise<void> {
+  const client = await cluster.connect(node);
   await client.ask('0|wayne123');
   expect(await client.ask('4|wayne123')).toBe('undelivered message for user ID wayne123: ');
   for (let count = 1; count <= last; count += 1)
@@ -155,7 +163,7 @@ describe('log damage that a crash cannot cause', () => {
       cluster.start(VICTIM);
       cluster.signal('n3', 'SIGCONT');
       await cluster.untilLogged(VICTIM, 'recovering: ', logStart);
-      await until('both have heard that nobody leads', async () => {
+      await until('both nodes report no leader', async () => {
         const both = await Promise.all([VICTIM, 'n3'].map((id) => cluster.status(id)));
         return both.every((status) => status !== undefined && status.leader === null);
       });

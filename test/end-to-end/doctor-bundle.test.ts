@@ -1,6 +1,9 @@
 /*
  * The support bundle must not leak private data. Every name, password and message here contains PLANTED, so
  * that a leak is easy to find.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message. An
+ * account's ID is its name plus 123. A password may follow the name or ID.
  */
 
 import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
@@ -25,20 +28,24 @@ async function conclave(...args: readonly string[]): Promise<string> {
   return stdout;
 }
 
-/** Writes a bundle, and checks its text and its unpacked recordings. */
-async function bundle(variables: Readonly<Record<string, string>> = {}): Promise<string> {
+/**
+ * Writes a bundle, and checks that no private data is in its text or in its recordings (the Raft events of
+ * recent elections, which it holds in packed form). Returns the text.
+ */
+async function writeBundle(variables: Readonly<Record<string, string>> = {}): Promise<string> {
   expect((await Command.run(['doctor', '--bundle'], cluster.folder, '', variables)).code).toBe(0);
   const text = readFileSync(join(cluster.folder, 'conclave-bundle.txt'), 'utf8');
-  const all = text + (text.includes('<script') ? JSON.stringify(parseRecordings(text, 'bundle')) : '');
-  expect(all).not.toMatch(/planted/i);
-  for (const it of secrets) expect(all).not.toContain(it);
+  const searchedText =
+    text + (text.includes('<script') ? JSON.stringify(parseRecordings(text, 'bundle')) : '');
+  expect(searchedText).not.toMatch(/planted/i);
+  for (const value of secrets) expect(searchedText).not.toContain(value);
   expect(text).toContain(`Node.js ${process.version}`);
   return text;
 }
 
 describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
   beforeAll(async () => {
-    // A password may take long on a busy machine.
+    // A password check may take long on a busy machine.
     cluster = await RealCluster.launch({ secret, timings: { commandTimeoutMs: 60_000 } });
     const ann = await cluster.connect('n1');
     expect(await ann.ask('1|PLANTEDann|PLANTED-password')).toContain('Success');
@@ -51,13 +58,14 @@ describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
       method: 'POST',
       body: '{"text":PLANTED',
     });
+    // The webhook's code and the one-time password from the reset are secrets too.
     secrets.push(hook, /\w{4}-\w{4}-\w{4}/.exec(await conclave('people', 'reset', 'PLANTEDann'))?.[0] ?? '');
   });
 
   afterAll(() => cluster?.remove());
 
   it('contains the settings, logs and last election of a running cluster', async () => {
-    const text = await bundle();
+    const text = await writeBundle();
     expect(text).toMatch(/== n2: log, from the running node ==\n[^=]*\d{4}-\S+Z info /);
     expect(text).toMatch(/== n3: settings ==[^=]*"electionTimeoutMs"[^=]*"historyDays"/);
     expect(await conclave('replay', '--from', 'conclave-bundle.txt')).toContain('replay.html');
@@ -69,7 +77,7 @@ describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
       (JSON.parse(readFileSync(join(cluster.folder, 'bob-laptop.key.json'), 'utf8')) as { key: string }).key,
     );
     await conclave('people', 'add', 'Bob');
-    await until('ban names the key', async () =>
+    await until('the output of ban names the key', async () =>
       (await conclave('people', 'ban', 'bob', 'PLANTED reason')).includes('keys revoke bob-laptop'),
     );
     expect(await conclave('people', 'ban', 'PLANTEDann')).not.toContain('revoke');
@@ -80,10 +88,12 @@ describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
     const file = join(cluster.folder, 'conclave-bundle.txt');
     writeFileSync(file, '');
     chmodSync(file, 0o644);
-    expect(await bundle()).toContain('Also create a bundle on the machine of n3');
+    expect(await writeBundle()).toContain('Also create a bundle on the machine of n3');
     expect(statSync(file).mode & 0o777).toBe(0o600);
     await cluster.killAll('SIGTERM');
-    expect(await bundle()).toMatch(/down: no majority[^]*== n1: log, from its last exit[^]*info +stopped/);
+    expect(await writeBundle()).toMatch(
+      /down: no majority[^]*== n1: log, from its last exit[^]*info +stopped/,
+    );
     const bin = join(cluster.folder, 'bin');
     mkdirSync(bin);
     const journal = [
@@ -94,7 +104,7 @@ describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
     writeFileSync(join(bin, 'journalctl'), `#!/bin/sh\ncat <<'END'\n${journal.join('\n')}\nEND\n`, {
       mode: 0o755,
     });
-    const text = await bundle({ CONCLAVE_UNIT: 'conclave@', PATH: `${bin}:${process.env['PATH']}` });
+    const text = await writeBundle({ CONCLAVE_UNIT: 'conclave@', PATH: `${bin}:${process.env['PATH']}` });
     expect(text).toContain('== n3: log, from the journal ==\nconclave: cannot read [removed]\n');
   });
 
@@ -106,6 +116,6 @@ describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
   ])('does not quote %s from the configuration', async (_, start) => {
     const valid = readFileSync(cluster.config.file, 'utf8');
     writeFileSync(cluster.config.file, valid.replace('{', start));
-    await bundle().finally(() => writeFileSync(cluster.config.file, valid));
+    await writeBundle().finally(() => writeFileSync(cluster.config.file, valid));
   });
 });

@@ -1,3 +1,5 @@
+/* Protocol: `2` lists accounts. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -45,14 +47,14 @@ describe('a second process with the same node ID', () => {
       const cluster = clusterToRemove;
       second = await startSecond(cluster);
       await second.untilPrinted(/refuses this node: another process runs as n3/);
-      await until('the others say so', async () => {
+      await until('n1 and n2 warn of the duplicate', async () => {
         const statuses = await Promise.all(['n1', 'n2'].map((id) => cluster.status(id)));
-        return statuses.every((it) =>
-          it?.alarms.some((alarm) => alarm.startsWith('two processes run as n3')),
+        return statuses.every((status) =>
+          status?.alarms.some((alarm) => alarm.startsWith('two processes run as n3')),
         );
       });
       const client = await cluster.connect('n3');
-      await until('n3 serves', async () => !(await client.ask('2')).includes('unavailable'));
+      await until('n3 serves clients', async () => !(await client.ask('2')).includes('unavailable'));
       const { standing } = (await cluster.status('n3')) ?? {};
       expect(standing).toBe('voting');
     },

@@ -1,3 +1,8 @@
+/*
+ * Uploaded files are stored outside the Raft log, in each node's `files` folder. These tests delete data
+ * folders, and check that every node gets all files back.
+ */
+
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -49,17 +54,17 @@ describe('uploaded files after data loss', () => {
       await cluster.kill('n2');
       rmSync(cluster.dataDir('n2'), { recursive: true });
       cluster.start('n2');
-      const missing: number[] = [];
+      const missingCounts: number[] = [];
       await until('nothing is missing at n2', async () => {
         const { standing, files } = (await cluster.status('n2')) ?? {};
         if (standing !== 'voting' || files === undefined) return false;
-        if (files.missing !== missing.at(-1)) missing.push(files.missing);
+        if (files.missing !== missingCounts.at(-1)) missingCounts.push(files.missing);
         return files.count === SIZES.length && files.missing === 0;
       });
       expect(checksumsAt('n2')).toEqual(sent);
-      const counted = missing.slice(missing.indexOf(Math.max(...missing)));
-      expect(counted[0]).toBeGreaterThan(0);
-      expect(counted).toEqual(counted.toSorted((a, b) => b - a));
+      const countsFromPeak = missingCounts.slice(missingCounts.indexOf(Math.max(...missingCounts)));
+      expect(countsFromPeak[0]).toBeGreaterThan(0);
+      expect(countsFromPeak).toEqual(countsFromPeak.toSorted((a, b) => b - a));
     },
   );
 
@@ -82,8 +87,8 @@ describe('uploaded files after data loss', () => {
     await cluster.killAll();
     for (const node of ['n1', 'n3']) rmSync(cluster.dataDir(node), { recursive: true });
     const config = ['--config', cluster.config.file];
-    const asked = await Command.run(['recover', ...config], cluster.folder);
-    const suggestedArgs = /\S+conclave\.js (recover n2 --yes.*)/.exec(asked.stdout)?.[1]?.split(' ') ?? [];
+    const dryRun = await Command.run(['recover', ...config], cluster.folder);
+    const suggestedArgs = /\S+conclave\.js (recover n2 --yes.*)/.exec(dryRun.stdout)?.[1]?.split(' ') ?? [];
     const recovered = await Command.run([...suggestedArgs], cluster.folder);
     expect(recovered).toMatchObject({ code: 0, stderr: '' });
     expect(recovered.stdout).toContain(`It includes ${SIZES.length} files.`);
@@ -92,7 +97,7 @@ describe('uploaded files after data loss', () => {
       await cluster.untilVoting(node);
       await untilNodeHasFiles(node, sent);
     }
-    const saved = await Command.run(['status', ...config], cluster.folder);
-    expect(saved.stdout).not.toContain('fetches');
+    const status = await Command.run(['status', ...config], cluster.folder);
+    expect(status.stdout).not.toContain('fetches');
   });
 });

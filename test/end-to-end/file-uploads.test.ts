@@ -1,3 +1,12 @@
+/*
+ * Uploads files to a real cluster. Sending a file takes three steps: `upload|BYTES` returns an upload ticket,
+ * an HTTP POST with that ticket stores the bytes, and `file|ROOM|ID|CAPTION` posts the message. `delete|ID`
+ * deletes a message. The tests share one cluster, and run in order.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in. An account's ID is its name plus 123. A
+ * password may follow the name or ID.
+ */
+
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -47,7 +56,7 @@ describe('uploaded files', () => {
     body: Buffer<ArrayBuffer> | ReadableStream,
     length = 'length' in body ? body.length : 0,
   ): Promise<Response> => {
-    const reply = await until('there is a key for tickets', async () => {
+    const reply = await until('the node issues an upload ticket', async () => {
       const line = await client.ask(`upload|${length}`);
       return line.includes('ticket=') ? line : undefined;
     });
@@ -60,20 +69,20 @@ describe('uploaded files', () => {
     });
   };
   const download = async (node: string, path: string): Promise<Buffer | undefined> => {
-    const answer = await fetch(site(node) + path);
-    return answer.ok ? Buffer.from(await answer.arrayBuffer()) : undefined;
+    const response = await fetch(site(node) + path);
+    return response.ok ? Buffer.from(await response.arrayBuffer()) : undefined;
   };
 
   beforeAll(async () => {
     cluster = await RealCluster.launch({ secret: newSecret() });
     const ann = await cluster.connect('n1');
-    await until('there is an account', async () =>
+    await until('the account exists', async () =>
       /^Success|already exists/.test(await ann.ask('1|ann|secret words')),
     );
     await until('ann is logged in', async () =>
       (await ann.ask('0|ann123|secret words')).endsWith('is now logged in'),
     );
-    await until('there is a room', async () =>
+    await until('the room exists', async () =>
       /you created|already a room/.test(await ann.ask('create|#hall')),
     );
   });
@@ -82,23 +91,26 @@ describe('uploaded files', () => {
   it('are served by every node, and deleted with their message', async () => {
     const ann = await login('n1');
     const name = 'صورة 🐱.png';
-    const answer = await upload(ann, 'n1', name, PIXEL);
-    const file = (await answer.json()) as Uploaded;
+    const response = await upload(ann, 'n1', name, PIXEL);
+    const file = (await response.json()) as Uploaded;
     expect(file).toMatchObject({ name, type: 'image/png', bytes: PIXEL.length, width: 1, height: 1 });
     expect(await download('n1', file.path)).toBeUndefined();
 
     expect(await ann.ask(`file|#hall|${file.id}|look`)).toBe('[sent to #hall]');
     for (const node of cluster.ids)
-      expect(await until(`${node} has it`, () => download(node, file.path))).toEqual(PIXEL);
+      expect(await until(`${node} serves the file`, () => download(node, file.path))).toEqual(PIXEL);
     const historyLine = (await ann.askAll('history|#hall')).find((line) => line.includes('look')) ?? '';
     expect(historyLine).toContain(`look ${name} (${PIXEL.length} bytes) ${site('n1')}${file.path}`);
     expect(await ann.ask(`file|#hall|${file.id}|again`)).toContain('was sent already');
 
     await ann.ask(`delete|${/^\[(\d+)/.exec(historyLine)?.[1]}`);
     for (const node of cluster.ids) {
-      await until(`${node} has removed it`, async () => (await download(node, file.path)) === undefined);
-      await until(`${node} has no bytes of it`, async () =>
-        readdirSync(join(cluster.dataDir(node), 'files')).every((it) => !it.startsWith(file.id)),
+      await until(
+        `${node} no longer serves the file`,
+        async () => (await download(node, file.path)) === undefined,
+      );
+      await until(`${node} has deleted the file`, async () =>
+        readdirSync(join(cluster.dataDir(node), 'files')).every((fileName) => !fileName.startsWith(file.id)),
       );
     }
   });
@@ -110,11 +122,14 @@ describe('uploaded files', () => {
       fetch(`${site(node)}/files?name=invoice.txt&ticket=${uploadTicket}`, { method: 'POST', body });
     const file = (await (await post('n1', 'invoice')).json()) as Uploaded;
     await ann.ask(`file|#hall|${file.id}|`);
-    for (const node of cluster.ids) await until(`${node} has it`, () => download(node, file.path));
+    for (const node of cluster.ids) await until(`${node} serves the file`, () => download(node, file.path));
     const historyLine = (await ann.askAll('history|#hall')).find((line) => line.includes(file.id)) ?? '';
     await ann.ask(`delete|${/^\[(\d+)/.exec(historyLine)?.[1]}`);
     for (const node of cluster.ids) {
-      await until(`${node} has removed it`, async () => (await download(node, file.path)) === undefined);
+      await until(
+        `${node} no longer serves the file`,
+        async () => (await download(node, file.path)) === undefined,
+      );
       expect(await (await post(node, 'forgery')).json()).toMatchObject({ code: 'sent-already' });
     }
     expect(await ann.ask(`file|#hall|${file.id}|`)).toContain('uploaded no file');
@@ -122,6 +137,7 @@ describe('uploaded files', () => {
 
   it('do not hang a node if a malformed image makes the size parser loop forever', async () => {
     const ann = await login('n1');
+    // An ICNS icon whose first entry has the length 0.
     const icon = Buffer.from('69636e730000001049434e2300000000', 'hex');
     const file = await (await upload(ann, 'n1', 'a.icns', icon)).json();
     expect(file).toMatchObject({ type: 'image/icns', width: null });
@@ -173,16 +189,16 @@ describe('uploaded files', () => {
     const bytes = randomBytes(2_000_000);
     const line = new ReadableStream({
       async pull(controller) {
-        const at = sent;
+        const start = sent;
         sent += MEGABIT_PER_SECOND / 10;
         await sleep(100);
-        controller.enqueue(bytes.subarray(at, sent));
+        controller.enqueue(bytes.subarray(start, sent));
         if (sent >= bytes.length) controller.close();
       },
     });
     let sent = 0;
-    const answer = await upload(ann, 'n2', 'slow.bin', line, bytes.length);
-    expect(await answer.json()).toMatchObject({ bytes: bytes.length });
+    const response = await upload(ann, 'n2', 'slow.bin', line, bytes.length);
+    expect(await response.json()).toMatchObject({ bytes: bytes.length });
   });
 
   it('survive the death of the receiving node right after the upload is confirmed', async () => {
@@ -194,11 +210,13 @@ describe('uploaded files', () => {
     const elsewhere = await login('n1');
     // Retries, because the killed node may have been the leader.
     const reply = await until('there is a leader', async () => {
-      const answer = await elsewhere.ask(`file|#hall|${file.id}|`);
-      return answer.includes('nothing was done') ? undefined : answer;
+      const response = await elsewhere.ask(`file|#hall|${file.id}|`);
+      return response.includes('nothing was done') ? undefined : response;
     });
     expect(reply).toBe('[sent to #hall]');
     for (const node of ['n1', 'n2'])
-      expect((await until(`${node} has it`, () => download(node, file.path)))?.equals(bytes)).toBe(true);
+      expect((await until(`${node} serves the file`, () => download(node, file.path)))?.equals(bytes)).toBe(
+        true,
+      );
   });
 });

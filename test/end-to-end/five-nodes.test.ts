@@ -1,3 +1,5 @@
+/* Protocol: `1|NAME` creates an account and logs in, `2` lists accounts, `3|TO|TEXT` sends a message. */
+
 import { afterEach, describe, expect, it } from 'vitest';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -14,7 +16,7 @@ describe.runIf(IS_DEEP)('a five-node cluster', () => {
     const cluster = await RealCluster.launch({ nodes: 5, timings: { commandTimeoutMs: 30_000 } });
     clusterToRemove = cluster;
     const leader = await cluster.leader();
-    const [other = '', ...survivors] = cluster.others(leader);
+    const [follower = '', ...survivors] = cluster.others(leader);
     const [first = '', second = ''] = survivors;
     const wayne = await cluster.connect(first);
     const mason = await cluster.connect(second);
@@ -23,7 +25,7 @@ describe.runIf(IS_DEEP)('a five-node cluster', () => {
     expect(await mason.ask('3|wayne|before')).toBe('Sender mason sends a new message before to wayne');
     expect(await wayne.nextLine()).toBe('mason: before');
 
-    await Promise.all([cluster.kill(leader), cluster.kill(other)]);
+    await Promise.all([cluster.kill(leader), cluster.kill(follower)]);
     expect(await mason.ask('3|wayne|after')).toBe('Sender mason sends a new message after to wayne');
     expect(await wayne.nextLine()).toBe('mason: after');
     expect(await wayne.ask('3|mason|still here')).toBe(
@@ -32,12 +34,12 @@ describe.runIf(IS_DEEP)('a five-node cluster', () => {
     expect(await mason.nextLine()).toBe('wayne: still here');
 
     cluster.start(leader);
-    cluster.start(other);
+    cluster.start(follower);
     await cluster.untilReady();
     const hashes = await cluster.hashesAtOneIndex();
     expect(hashes).toHaveLength(5);
     expect(new Set(hashes).size).toBe(1);
-    const back = await cluster.connect(leader);
-    expect(await back.ask('2')).toBe('Showing all accounts: wayne,mason');
+    const onOldLeader = await cluster.connect(leader);
+    expect(await onOldLeader.ask('2')).toBe('Showing all accounts: wayne,mason');
   });
 });

@@ -1,3 +1,8 @@
+/*
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message, `4|ID`
+ * reads the mailbox. An account's ID is its name plus 123.
+ */
+
 import { afterEach, describe, expect, it } from 'vitest';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -37,9 +42,9 @@ describe.runIf(IS_DEEP)('a node frozen by SIGSTOP', () => {
     cluster.signal(frozen, 'SIGCONT');
     await wayne.untilEnd();
     await cluster.untilReady();
-    const again = await cluster.connect(frozen);
-    expect(await again.ask('0|wayne123')).toBe('user : wayne is now logged in');
-    const mailbox = await again.askAll('4|wayne123');
+    const reconnected = await cluster.connect(frozen);
+    expect(await reconnected.ask('0|wayne123')).toBe('user : wayne is now logged in');
+    const mailbox = await reconnected.askAll('4|wayne123');
     // The first message may arrive twice, if the node froze before its delivery was recorded. The protocol
     // allows that.
     expect(mailbox.filter((line) => line !== 'mason sends: hi')).toEqual([

@@ -1,6 +1,8 @@
 /*
  * n1 bootstraps a one-node cluster, which n2 and n3 then join. n1's configuration still lists only n1, so
  * after losing data it must not bootstrap a second cluster.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `2` lists accounts.
  */
 
 import { readdirSync, rmSync } from 'node:fs';
@@ -31,8 +33,8 @@ afterAll(async () => {
 
 /** Creates an account, then lets n2 and n3 join as voters. */
 async function addTwoNodes(): Promise<void> {
-  const person = await cluster.connect('n1');
-  await person.ask('1|wayne');
+  const client = await cluster.connect('n1');
+  await client.ask('1|wayne');
   for (const id of ['n2', 'n3']) {
     const other = await ExtraNode.prepare(cluster, id);
     others = [...others, other];
@@ -41,13 +43,14 @@ async function addTwoNodes(): Promise<void> {
   }
   // The others may commit n3's promotion before n1 has stored it. With the older membership, n1 could not be
   // repaired.
-  await until('n1 has noted who votes', () => storedVoters(cluster.dataDir('n1')).includes('n3'));
+  await until('n1 has stored n3 as a voter', () => storedVoters(cluster.dataDir('n1')).includes('n3'));
 }
 
-async function expectToServe(): Promise<void> {
+/** Checks that n1 votes, has the account from before, and belongs to the three-node cluster. */
+async function expectN1Recovered(): Promise<void> {
   await cluster.untilVoting('n1');
-  const guest = await cluster.connect('n1');
-  await until('n1 knows what there was', async () => (await guest.ask('2')).includes('wayne'));
+  const client = await cluster.connect('n1');
+  await until('n1 has the account again', async () => (await client.ask('2')).includes('wayne'));
   expect((await cluster.status('n1'))?.members.map(({ id }) => id).toSorted()).toEqual(['n1', 'n2', 'n3']);
 }
 
@@ -60,7 +63,7 @@ it.runIf(IS_DEEP)(
     overwrite(path, batches[1]?.start ?? 0, GARBAGE);
     cluster.start('n1');
     await cluster.untilLogged('n1', 'The log is damaged');
-    await expectToServe();
+    await expectN1Recovered();
   },
 );
 
@@ -70,9 +73,9 @@ it.runIf(IS_DEEP)(
     await cluster.kill('n1');
     const folder = cluster.dataDir('n1');
     rmSync(folder, { recursive: true });
-    const at = others.map(({ http }) => formatAddress(http))[0] ?? '';
+    const joinAddress = others.map(({ http }) => formatAddress(http))[0] ?? '';
     const joining = new Command(
-      ['node', 'n1', '--config', cluster.config.file, '--join', at],
+      ['node', 'n1', '--config', cluster.config.file, '--join', joinAddress],
       cluster.folder,
     );
     try {
@@ -86,6 +89,6 @@ it.runIf(IS_DEEP)(
     for (const name of readdirSync(folder))
       if (name !== 'joined.json') rmSync(join(folder, name), { recursive: true });
     cluster.start('n1');
-    await expectToServe();
+    await expectN1Recovered();
   },
 );

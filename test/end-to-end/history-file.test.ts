@@ -1,6 +1,9 @@
 /*
  * Nodes move old messages from memory to a history file. These tests share one cluster, run in order, and
  * inject disk faults with faulty-history.js.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message. An
+ * account's ID is its name plus 123.
  */
 
 import { rmSync, writeFileSync } from 'node:fs';
@@ -12,11 +15,11 @@ import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
-const PROGRAM = join(import.meta.dirname, 'faulty-history.js');
+const FAULTY_PROGRAM = join(import.meta.dirname, 'faulty-history.js');
 /** At 8,000 characters each, this many messages exceed what a node keeps in memory by a third. */
 const LINES = 2_800;
 
-/** Sends a request, and returns the lines of its reply. */
+/** Sends a request with the tag `#q`, and returns the lines of its reply, which carry the same tag. */
 async function ask(client: LineClient, request: string): Promise<readonly string[]> {
   return (await client.askAll(`#q|${request}`)).filter((line) => line.startsWith('#q|'));
 }
@@ -36,20 +39,20 @@ describe.runIf(IS_DEEP)('history file', () => {
   }
 
   /**
-   * Pages through the search results for "needle", and returns the first line that is not a request for more.
+   * Searches for "needle", following `more` replies to older pages. Returns the first other line of a reply.
    */
   async function findNeedle(id: string): Promise<string> {
     const ann = await logInAnn(id);
-    for (let below = ''; ;) {
-      const [line = ''] = await ask(ann, `search|needle||${below}`);
+    for (let cursor = ''; ;) {
+      const [line = ''] = await ask(ann, `search|needle||${cursor}`);
       if (!line.startsWith('#q|ok|more|')) return line;
-      below = line.split('|')[3]!;
+      cursor = line.split('|')[3]!;
     }
   }
 
   beforeAll(async () => {
     cluster = await RealCluster.prepare();
-    for (const id of cluster.ids) cluster.start(id, PROGRAM);
+    for (const id of cluster.ids) cluster.start(id, FAULTY_PROGRAM);
     await cluster.untilReady();
     await until('the limits are set', async () => (await conclave('limits')).includes('historyDays=36500'));
     writeFileSync(faultFile('n2', 'full'), '');
@@ -57,6 +60,7 @@ describe.runIf(IS_DEEP)('history file', () => {
     for (const request of ['1|ann', 'create|#tea', '3|#tea|the needle']) await ask(ann, request);
     needleId = (await ask(ann, 'search|needle'))[0]!.split('|')[2]!;
     for (let line = 0; line < LINES; line++) ann.send(`3|#tea|${line} ${'x'.repeat(8_000)}`);
+    // This reply comes only after all messages above have been processed.
     await ask(ann, 'chats');
   });
 
@@ -66,7 +70,7 @@ describe.runIf(IS_DEEP)('history file', () => {
     await until('n2 warns', async () => (await cluster.status('n2'))?.alarms.join().includes('history file'));
     expect(await findNeedle('n2')).toContain('the needle');
     rmSync(faultFile('n2', 'full'));
-    await until('n2 has written them, and prepared searches in its thread', async () => {
+    await until('n2 has written and indexed the old messages', async () => {
       const { history, alarms = [] } = (await cluster.status('n2')) ?? {};
       return (
         history?.unwrittenBytes === 0 && history.unpreparedBytes === 0 && !alarms.join().includes('history')
@@ -89,7 +93,7 @@ describe.runIf(IS_DEEP)('history file', () => {
       /history file \(wrong checksum.*start the node again/,
     );
     rmSync(faultFile('n3', 'damaged'));
-    cluster.start('n3', PROGRAM);
+    cluster.start('n3', FAULTY_PROGRAM);
     await cluster.untilVoting('n3');
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
     expect(await findNeedle('n3')).toContain('the new needle');
@@ -108,14 +112,14 @@ describe.runIf(IS_DEEP)('history file', () => {
       return history?.unwrittenBytes === 0 && history.unpreparedBytes === 0;
     });
     const ann = await logInAnn('n3');
-    const logged = cluster.linesOf('n3').length;
+    const logStart = cluster.linesOf('n3').length;
     writeFileSync(faultFile('n3', 'damaged'), '');
     for (let search = 0; search < 20; search++) ann.send(`search|${search} xxx`);
     expect(await cluster.untilEnded('n3')).toMatchObject({ code: 1 });
     expect(cluster.process('n3').failure?.sentence).toMatch(/history file \(wrong checksum/);
-    expect(cluster.linesOf('n3').slice(logged).join('\n')).not.toMatch(/^\s+at /m);
+    expect(cluster.linesOf('n3').slice(logStart).join('\n')).not.toMatch(/^\s+at /m);
     rmSync(faultFile('n3', 'damaged'));
-    cluster.start('n3', PROGRAM);
+    cluster.start('n3', FAULTY_PROGRAM);
     await cluster.untilVoting('n3');
     expect(await conclave('doctor')).toContain('n3: this node stopped 2 times');
   });

@@ -1,3 +1,8 @@
+/*
+ * Runs `conclave import` and `export` on real nodes. `slackWith` builds a small Slack export with two
+ * messages in #general, plus the given files. Without `--yes`, an import only prints its plan.
+ */
+
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -8,13 +13,13 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 
 let cluster: RealCluster;
-let workplace: ScratchFolder;
+let scratch: ScratchFolder;
 beforeAll(async () => {
   cluster = await RealCluster.launch();
-  workplace = new ScratchFolder();
+  scratch = new ScratchFolder();
 });
 afterAll(async () => {
-  workplace.remove();
+  scratch.remove();
   await cluster.remove();
 });
 
@@ -38,19 +43,19 @@ const extraMessages = (text: string): Contents => ({
 it.runIf(IS_DEEP)(
   'imports a Slack export and a later one, exports the chat, and undoes the import',
   async () => {
-    const path = await workplace.zip('slack.zip', slackWith());
+    const path = await scratch.zip('slack.zip', slackWith());
     expect(await conclave('import', path)).toMatch(/2 messages[^]*Nothing was changed/);
     expect(await conclave('import', path, '--yes')).toMatch(/Imported 2 messages\.\nCreated 2 accounts/);
     expect(readFileSync(join(cluster.folder, 'welcome.csv'), 'utf8')).toMatch(
       /^\ufeffmail,.*\nann@example\.org,.*,ann,/,
     );
 
-    const later = await workplace.zip('later.zip', slackWith(extraMessages('a week later')));
+    const later = await scratch.zip('later.zip', slackWith(extraMessages('a week later')));
     expect(await conclave('import', later, '--yes')).toMatch(
       /^Imported 2 messages\.\n2 messages were already here\./,
     );
 
-    const [backup, out] = [join(workplace.folder, 'a.backup'), join(workplace.folder, 'out.zip')];
+    const [backup, out] = [join(scratch.folder, 'a.backup'), join(scratch.folder, 'out.zip')];
     await conclave('backup', backup);
     expect(await conclave('export', backup, out)).toMatch(/2 people, 1 room, 4 messages/);
     expect(await conclave('import', out, '--same', 'ann,ben')).toMatch(/^Conclave, .*: 2 people, 1 room/);
@@ -81,9 +86,9 @@ async function newerExport(target: RealCluster, name: string): Promise<string> {
     })),
     'channels.json': [{ id: 'C7', name: 'layoffs', creator: 'uma', ...channel }],
   });
-  const open = await workplace.zip(`${name}-open.zip`, workspace({ members: ['uma', 'vic'] }));
+  const open = await scratch.zip(`${name}-open.zip`, workspace({ members: ['uma', 'vic'] }));
   await conclaveOn(target, 'import', open, '--yes');
-  return workplace.zip(
+  return scratch.zip(
     `${name}-closed.zip`,
     workspace({ members: ['uma'], is_private: true }, { deleted: true }),
   );

@@ -1,3 +1,8 @@
+/*
+ * The CLI must not trust a server, or send it commands, unless the server proves that it has the cluster's
+ * secret.
+ */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -53,9 +58,10 @@ afterEach(() => {
   receivedRequests.length = 0;
 });
 
-function configure(more: object, file = 'cluster.config.json'): void {
+/** Writes a configuration whose only node has the impostor's HTTP address. */
+function configure(extraSettings: object, file = 'cluster.config.json'): void {
   const nodes = [{ id: 'n1', peer: '127.0.0.1:7001', client: '127.0.0.1:6666', http: impostorAddress }];
-  writeFileSync(join(folder, file), JSON.stringify({ nodes, ...more }));
+  writeFileSync(join(folder, file), JSON.stringify({ nodes, ...extraSettings }));
 }
 
 const conclave = (...args: readonly string[]): Promise<CommandResult> => Command.run(args, folder);
@@ -71,8 +77,10 @@ describe("a server that poses as a node without the cluster's secret", () => {
     'bench --seconds 1',
     'recover',
     'node n4 --join THERE',
-  ])('gets no request from conclave %s, and is not trusted', async (words) => {
-    const { code, stdout, stderr } = await conclave(...words.replace('THERE', impostorAddress).split(' '));
+  ])('gets no request from conclave %s, and is not trusted', async (commandLine) => {
+    const { code, stdout, stderr } = await conclave(
+      ...commandLine.replace('THERE', impostorAddress).split(' '),
+    );
     expect(code).not.toBe(0);
     expect(`${stdout}${stderr}`).not.toMatch(/leader n1|historyDays=365/);
     expect(receivedRequests).toEqual([]);

@@ -1,3 +1,5 @@
+/* Runs `conclave init` in an empty folder, and starts a node from the files that it creates. */
+
 import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -31,6 +33,7 @@ it('conclave init creates a working cluster whose operator commands require its 
   const again = await Command.run(['init', '127.0.0.1'], folder);
   expect([again.code, again.stderr]).toEqual([2, expect.stringContaining('already exists')]);
 
+  // Replaces the default ports with free ones.
   const file = join(folder, 'cluster.config.json');
   const [peer, client, http] = await ports.take(3);
   const text = readFileSync(file, 'utf8')
@@ -46,9 +49,10 @@ it('conclave init creates a working cluster whose operator commands require its 
     stdout: expect.stringMatching(/^n1: took a snapshot of \d+ bytes/),
   });
   expect((await Command.run(['snapshot', 'n7'], folder)).stderr).toContain('unknown node n7');
-  const plain = await fetch(`http://127.0.0.1:${http}/snapshot`, { method: 'POST' });
-  expect(plain.status).toBe(403);
+  const withoutKey = await fetch(`http://127.0.0.1:${http}/snapshot`, { method: 'POST' });
+  expect(withoutKey.status).toBe(403);
 
+  // A lost secret file cannot simply be replaced while a node uses the secret.
   rmSync(join(folder, 'cluster.secret.json'));
   const replaced = await Command.run(['secret', 'new'], folder);
   expect([replaced.code, replaced.stderr]).toEqual([
@@ -67,12 +71,17 @@ it("conclave init leaves a trial cluster's data alone, and uses a folder of its 
 });
 
 it('a node warns if it has no secret and a peer is on another machine', async () => {
-  const taken = (await ports.take(4)).values();
-  const at = (host: string): string => `${host}:${taken.next().value}`;
+  const freePorts = (await ports.take(4)).values();
+  const nextAddress = (host: string): string => `${host}:${freePorts.next().value}`;
   const nodes = [
-    { id: 'n1', peer: at('127.0.0.1'), client: at('127.0.0.1'), http: at('127.0.0.1') },
+    {
+      id: 'n1',
+      peer: nextAddress('127.0.0.1'),
+      client: nextAddress('127.0.0.1'),
+      http: nextAddress('127.0.0.1'),
+    },
     // The node treats this name as remote, but names under `.localhost` resolve to this machine.
-    { id: 'n2', peer: at('n2.localhost'), client: 'n2.localhost:1', http: 'n2.localhost:2' },
+    { id: 'n2', peer: nextAddress('n2.localhost'), client: 'n2.localhost:1', http: 'n2.localhost:2' },
   ];
   writeFileSync(join(folder, 'cluster.config.json'), JSON.stringify({ nodes }));
   node.command = new Command(['node', 'n1'], folder);

@@ -1,6 +1,9 @@
 /*
  * Runs real IRC software (irssi, WeeChat, HexChat, Limnoria, ZNC) through a proxy in front of a cluster, and
  * kills the node that it is connected to.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message. An
+ * account's ID is its name plus 123. A password may follow the name or ID.
  */
 
 import { spawn, spawnSync } from 'node:child_process';
@@ -17,7 +20,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { IrcClient } from '../transport/irc/irc-harness.ts';
 import { until, within } from '../support/until.ts';
 
-const LINES = 20;
+const MESSAGE_COUNT = 20;
 const PASSWORD = 'password-of-zoe';
 
 interface IrcProgram {
@@ -63,7 +66,7 @@ const IRC_CLIENTS: readonly IrcProgram[] = [
     shownOn: 'Xvfb',
     prepare: (folder, port) => {
       const settings = { gui_slist_skip: 1, irc_nick1: 'zoe', irc_logging: 1, irc_logmask: 'room.log' };
-      const lines = Object.entries({ ...settings, net_reconnect_delay: 1 }).map((it) => it.join(' = '));
+      const lines = Object.entries({ ...settings, net_reconnect_delay: 1 }).map((pair) => pair.join(' = '));
       writeFileSync(join(folder, 'hexchat.conf'), `${lines.join('\n')}\n`);
       // F=25 connects automatically, and L=6 logs in with SASL.
       const network = ['N=c', 'L=6', 'F=25', 'I=zoe', 'U=zoe', `P=${PASSWORD}`, `S=127.0.0.1/${port}`];
@@ -74,11 +77,11 @@ const IRC_CLIENTS: readonly IrcProgram[] = [
 ];
 
 const isInstalled = (name: string): boolean => spawnSync('which', [name]).status === 0;
-const missing = ['tmux', 'Xvfb', 'supybot', 'znc', ...IRC_CLIENTS.map(({ name }) => name)].filter(
+const missingPrograms = ['tmux', 'Xvfb', 'supybot', 'znc', ...IRC_CLIENTS.map(({ name }) => name)].filter(
   (name) => !isInstalled(name),
 );
-if (IS_DEEP && missing.length > 0)
-  console.warn(`No ${missing.join(' and no ')}: the tests that need it are left out.`);
+if (IS_DEEP && missingPrograms.length > 0)
+  console.warn(`No ${missingPrograms.join(' and no ')}: the tests that need it are left out.`);
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
@@ -113,9 +116,10 @@ function tryRemove(folder: string): true | undefined {
 
 /**
  * Waits until zoe's client has acknowledged ann's direct message. Nothing up to that message is sent again.
+ * The `chats` query lists the last and the last received message ID of each conversation.
  */
 const untilReceived = (ann: LineClient): Promise<true> =>
-  until('zoe has confirmed', async () => {
+  until('zoe has acknowledged the message', async () => {
     let chats = await ann.ask('#1|chats');
     while (!chats.includes('#1|ok|')) chats += await ann.nextLine();
     const [, last, received] = /zoe\|last=(\d+);.*?received=(\d+)/.exec(chats) ?? [];
@@ -123,19 +127,21 @@ const untilReceived = (ann: LineClient): Promise<true> =>
   });
 
 it.each(
-  IRC_CLIENTS.filter(({ name, shownOn = 'tmux' }) => ![name, shownOn].some((it) => missing.includes(it))),
+  IRC_CLIENTS.filter(
+    ({ name, shownOn = 'tmux' }) => ![name, shownOn].some((program) => missingPrograms.includes(program)),
+  ),
 )(
   '$name shows every message exactly once when its node dies mid-conversation',
   { skip: !IS_DEEP },
   async ({ name, prepare, shownOn }) => {
     const cluster = await RealCluster.launch({ irc: true, timings: { commandTimeoutMs: 30_000 } });
     cleanups.push(() => cluster.remove());
-    const [home = '', other = ''] = cluster.ids;
-    const owner = await cluster.connect(other);
-    await owner.ask(`1|zoe|${PASSWORD}`);
-    await owner.ask(`0|zoe123|${PASSWORD}`);
-    await owner.ask('create|#lobby');
-    await owner.ask('bye');
+    const [firstNode = '', other = ''] = cluster.ids;
+    const zoeSetup = await cluster.connect(other);
+    await zoeSetup.ask(`1|zoe|${PASSWORD}`);
+    await zoeSetup.ask(`0|zoe123|${PASSWORD}`);
+    await zoeSetup.ask('create|#lobby');
+    await zoeSetup.ask('bye');
     const ann = await cluster.connect(other);
     await ann.ask('1|ann');
     await ann.ask('0|ann123');
@@ -144,34 +150,32 @@ it.each(
     const folder = mkdtempSync(join(tmpdir(), 'conclave-irc-'));
     cleanups.push(() => until(`${name} has ended, and writes nothing more`, () => tryRemove(folder)));
     const port = await startProxy(cluster.ids.map((id) => cluster.node(id).irc?.port ?? 0));
-    const tmux = (...words: readonly string[]): number | null =>
-      spawnSync('tmux', ['-S', join(folder, 'tmux'), ...words], { stdio: 'ignore' }).status;
-    const [command = '', ...words] = prepare(folder, port);
+    const tmux = (...args: readonly string[]): number | null =>
+      spawnSync('tmux', ['-S', join(folder, 'tmux'), ...args], { stdio: 'ignore' }).status;
+    const [command = '', ...args] = prepare(folder, port);
     if (shownOn === undefined) {
-      expect(tmux('-f', '/dev/null', 'new-session', '-d', '-x', '120', '-y', '40', command, ...words)).toBe(
-        0,
-      );
+      expect(tmux('-f', '/dev/null', 'new-session', '-d', '-x', '120', '-y', '40', command, ...args)).toBe(0);
       cleanups.push(() => tmux('kill-server'));
     } else {
       const display = await openDisplay(shownOn);
-      run(folder, command, [...words, `--display=${display}`]);
+      run(folder, command, [...args, `--display=${display}`]);
     }
-    const { http } = cluster.node(home);
-    await until(`${name} is in`, async () => {
+    const { http } = cluster.node(firstNode);
+    await until(`${name} has logged in`, async () => {
       const metrics = await fetch(`http://${http.host}:${http.port}/metrics`);
       return (await metrics.text()).includes('conclave_irc_logins_total{result="ok"} 1');
     });
 
-    for (let number = 1; number <= LINES; number += 1) {
+    for (let number = 1; number <= MESSAGE_COUNT; number += 1) {
       await ann.ask(`3|#lobby|line ${number}`);
-      if (number === LINES / 2) {
+      if (number === MESSAGE_COUNT / 2) {
         await ann.ask('3|zoe|in private');
         await untilReceived(ann);
-        await cluster.kill(home);
+        await cluster.kill(firstNode);
       }
     }
-    await until(`${name} shows the rest`, () => loggedLineNumbers(folder).includes(LINES));
-    expect(loggedLineNumbers(folder)).toEqual(Array.from({ length: LINES }, (_, index) => index + 1));
+    await until(`${name} shows the rest`, () => loggedLineNumbers(folder).includes(MESSAGE_COUNT));
+    expect(loggedLineNumbers(folder)).toEqual(Array.from({ length: MESSAGE_COUNT }, (_, index) => index + 1));
   },
 );
 
@@ -180,13 +184,13 @@ const NOBODY_UID = 65_534;
 /**
  * Runs a program until the test ends. Root runs it as the user `nobody`, because some programs refuse root.
  */
-function run(folder: string, command: string, words: readonly string[]): void {
+function run(folder: string, command: string, args: readonly string[]): void {
   const isRoot = process.getuid?.() === 0;
   const all = readdirSync(folder, { recursive: true, encoding: 'utf8' });
   if (isRoot) for (const name of ['', ...all]) chownSync(join(folder, name), NOBODY_UID, NOBODY_UID);
   const env = { ...process.env, HOME: folder };
-  const as = isRoot ? { uid: NOBODY_UID, gid: NOBODY_UID } : {};
-  const child = spawn(command, words, { cwd: folder, stdio: 'ignore', env, ...as });
+  const identity = isRoot ? { uid: NOBODY_UID, gid: NOBODY_UID } : {};
+  const child = spawn(command, args, { cwd: folder, stdio: 'ignore', env, ...identity });
   cleanups.push(async () => {
     const ended = new Promise((resolve) => child.once('exit', resolve));
     if (child.exitCode === null && child.signalCode === null && child.kill('SIGKILL')) await ended;
@@ -213,16 +217,16 @@ async function roomForZoe(): Promise<{
   readonly ann: LineClient;
   readonly folder: string;
   readonly port: number;
-  readonly loggedIn: (nodeIndex: number) => Promise<unknown>;
-  readonly killHome: () => Promise<unknown>;
+  readonly untilLoggedIn: (nodeIndex: number) => Promise<unknown>;
+  readonly killFirstNode: () => Promise<unknown>;
 }> {
   const cluster = await RealCluster.launch({ irc: true, timings: { commandTimeoutMs: 30_000 } });
   cleanups.push(() => cluster.remove());
-  const [home = '', , other = ''] = cluster.ids;
-  const owner = await cluster.connect(other);
-  await owner.ask(`1|zoe|${PASSWORD}`);
-  await owner.ask('create|#lobby');
-  await owner.ask('bye');
+  const [firstNode = '', , other = ''] = cluster.ids;
+  const zoeSetup = await cluster.connect(other);
+  await zoeSetup.ask(`1|zoe|${PASSWORD}`);
+  await zoeSetup.ask('create|#lobby');
+  await zoeSetup.ask('bye');
   const ann = await cluster.connect(other);
   await ann.ask('1|ann');
   await ann.ask('join|#lobby');
@@ -232,13 +236,13 @@ async function roomForZoe(): Promise<{
     ann,
     folder,
     port: await startProxy(cluster.ids.map((id) => cluster.node(id).irc?.port ?? 0)),
-    loggedIn: (nodeIndex) =>
-      until('the program is in', async () => {
+    untilLoggedIn: (nodeIndex) =>
+      until('the program has logged in', async () => {
         const { http } = cluster.node(cluster.ids[nodeIndex] ?? '');
         const metrics = await fetch(`http://${http.host}:${http.port}/metrics`);
         return (await metrics.text()).includes('conclave_irc_logins_total{result="ok"} 1');
       }),
-    killHome: () => cluster.kill(home),
+    killFirstNode: () => cluster.kill(firstNode),
   };
 }
 
@@ -246,7 +250,7 @@ it(
   'the bot Limnoria answers each command once, before and after its node dies',
   { skip: !IS_DEEP || !isInstalled('supybot') },
   async () => {
-    const { ann, folder, port, loggedIn, killHome } = await roomForZoe();
+    const { ann, folder, port, untilLoggedIn, killFirstNode } = await roomForZoe();
     const settings = {
       nick: 'zoe',
       networks: 'c',
@@ -262,7 +266,7 @@ it(
     const lines = Object.entries(settings).map(([name, value]) => `supybot.${name}: ${value}\n`);
     writeFileSync(join(folder, 'bot.conf'), lines.join(''));
     run(folder, 'supybot', [join(folder, 'bot.conf')]);
-    await loggedIn(0);
+    await untilLoggedIn(0);
     const answers: string[] = [];
     const ask = async (): Promise<void> => {
       ann.send('3|#lobby|@ping');
@@ -273,8 +277,8 @@ it(
       }
     };
     await ask();
-    await killHome();
-    await loggedIn(1);
+    await killFirstNode();
+    await untilLoggedIn(1);
     await ask();
     expect(answers).toHaveLength(2);
   },
@@ -284,7 +288,7 @@ it(
   'the bouncer ZNC relays every message exactly once when its node dies',
   { skip: !IS_DEEP || !isInstalled('znc') },
   async () => {
-    const { ann, folder, port, loggedIn, killHome } = await roomForZoe();
+    const { ann, folder, port, untilLoggedIn, killFirstNode } = await roomForZoe();
     const zncPort = await freePort();
     const server = `\t<Network c>\n\t\tServer = 127.0.0.1 ${port} ${PASSWORD}\n\t</Network>\n`;
     const user = `<User zoe>\n\tNick = zoe\n\tPass = plain#through-znc\n${server}</User>\n`;
@@ -295,7 +299,7 @@ it(
       `Version = 1.8.2\nConnectDelay = 1\nServerThrottle = 1\n${listener}${user}`,
     );
     run(folder, 'znc', ['--foreground', '--datadir', folder]);
-    await loggedIn(0);
+    await untilLoggedIn(0);
     const zoe = await IrcClient.connect(zncPort);
     cleanups.push(() => zoe.drop());
     zoe.send('PASS zoe/c:through-znc', 'NICK zoe', 'USER zoe 0 * :zoe');
@@ -304,9 +308,9 @@ it(
     await zoe.until(/ PRIVMSG #lobby :line 1$/);
     await ann.ask('3|zoe|in private');
     await untilReceived(ann);
-    await killHome();
+    await killFirstNode();
     ann.send('3|#lobby|line 2');
-    await loggedIn(1);
+    await untilLoggedIn(1);
     ann.send('3|#lobby|line 3');
     await zoe.until(/ PRIVMSG #lobby :.*line 3$/);
     const shown = zoe.lines.flatMap((line) => / PRIVMSG #lobby :.*(line \d)$/.exec(line)?.[1] ?? []);

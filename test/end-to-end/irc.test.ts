@@ -1,3 +1,10 @@
+/*
+ * Connects IRC clients (the irc-framework library) to different nodes of a real cluster.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in. An account's ID is its name plus 123. A
+ * password may follow the name or ID.
+ */
+
 import irc from 'irc-framework';
 import { afterEach, expect, it } from 'vitest';
 import type { LineClient } from '../support/line-client.ts';
@@ -5,7 +12,7 @@ import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
-const LINES = 20;
+const MESSAGE_COUNT = 20;
 
 type IrcClient = InstanceType<typeof irc.Client>;
 
@@ -54,17 +61,17 @@ async function connect(
 it('an IRC client that changes nodes gets each message once, and others see no quit or join', async () => {
   const cluster = await RealCluster.launch({ irc: true, timings: { commandTimeoutMs: 30_000 } });
   clusterToRemove = cluster;
-  const [home = '', other = '', third = ''] = cluster.ids;
-  const owner = await cluster.connect(other);
+  const [first = '', second = '', third = ''] = cluster.ids;
+  const owner = await cluster.connect(second);
   await owner.ask('1|zoe|password of zoe');
   // Otherwise this connection would receive zoe's messages.
   await owner.ask('bye');
 
   const received: string[] = [];
   const login = { nick: 'zoe', password: 'password of zoe', received };
-  const zoe = await connect(cluster, home, login);
+  const zoe = await connect(cluster, first, login);
   await joinLobby(zoe);
-  const ann = await connect(cluster, other, { nick: 'ann' });
+  const ann = await connect(cluster, second, { nick: 'ann' });
   const presenceEvents: string[] = [];
   await joinLobby(ann);
   for (const event of ['quit', 'part', 'join'] as const)
@@ -73,15 +80,19 @@ it('an IRC client that changes nodes gets each message once, and others see no q
   const say = (from: number, to: number): void => {
     for (let index = from; index < to; index += 1) ann.say('#lobby', `line ${index}`);
   };
-  say(0, LINES / 2);
+  say(0, MESSAGE_COUNT / 2);
   ann.say('zoe', 'in private');
   await untilReceived(await cluster.connect(third));
-  await cluster.kill(home);
-  say(LINES / 2, LINES);
+  await cluster.kill(first);
+  say(MESSAGE_COUNT / 2, MESSAGE_COUNT);
   await connect(cluster, third, login);
-  await until('zoe has received the rest', async () => received.length > LINES || undefined);
-  const lines = Array.from({ length: LINES }, (_, index) => `line ${index}`);
-  expect(received).toEqual([...lines.slice(0, LINES / 2), 'in private', ...lines.slice(LINES / 2)]);
+  await until('zoe has received the rest', async () => received.length > MESSAGE_COUNT || undefined);
+  const lines = Array.from({ length: MESSAGE_COUNT }, (_, index) => `line ${index}`);
+  expect(received).toEqual([
+    ...lines.slice(0, MESSAGE_COUNT / 2),
+    'in private',
+    ...lines.slice(MESSAGE_COUNT / 2),
+  ]);
   expect(presenceEvents).toEqual([]);
 });
 
@@ -91,25 +102,25 @@ it('IRC clients see the reasons for KICK, PART and QUIT from other nodes', { ski
   const [first = '', second = '', third = ''] = cluster.ids;
   const owner = await connect(cluster, first, { nick: 'ann' });
   await joinLobby(owner);
-  const [bob, reader] = [
+  const [bob, eve] = [
     await connect(cluster, second, { nick: 'bob' }),
     await connect(cluster, third, { nick: 'eve' }),
   ];
-  for (const client of [bob, reader]) await joinLobby(client);
+  for (const client of [bob, eve]) await joinLobby(client);
   const reasons: string[] = [];
   for (const event of ['kick', 'part', 'quit'] as const)
-    reader.on(event, ({ message }: { message: string }) => reasons.push(message));
+    eve.on(event, ({ message }: { message: string }) => reasons.push(message));
   // A node ignores JOIN until it has applied the departure itself, which may be later than on eve's node.
   let departures = 0;
   for (const event of ['kick', 'part'] as const) bob.on(event, () => (departures += 1));
   owner.raw('KICK #lobby bob :enough for today');
-  await until('both know that bob is out', async () => reasons.length === 1 && departures === 1);
+  await until('bob and eve have seen the kick', async () => reasons.length === 1 && departures === 1);
   await joinLobby(bob);
   bob.part('#lobby', 'I do not like it here');
-  await until('both know that bob has left', async () => reasons.length === 2 && departures === 2);
+  await until('bob and eve have seen the part', async () => reasons.length === 2 && departures === 2);
   await joinLobby(bob);
   bob.quit('see you');
-  await until('eve knows that bob is gone', async () => reasons.length === 3 || undefined);
+  await until('eve has seen the quit', async () => reasons.length === 3 || undefined);
   expect(reasons).toEqual(['enough for today', 'I do not like it here', 'Quit: see you']);
 });
 
@@ -121,10 +132,13 @@ async function joinLobby(client: IrcClient): Promise<void> {
   await until('the client is in #lobby', async () => hasJoined);
 }
 
-/** Waits until zoe's client has acknowledged ann's direct message, so that it is not sent again. */
+/**
+ * Waits until zoe's client has acknowledged ann's direct message, so that it is not sent again. The `chats`
+ * query lists the last and the last received message ID of each conversation.
+ */
 async function untilReceived(ann: LineClient): Promise<void> {
   await ann.ask('0|ann123');
-  await until('zoe has confirmed', async () => {
+  await until('zoe has acknowledged the message', async () => {
     const chat = await ann.ask('#1|chats');
     // Skips to the end of the reply.
     if (!chat.includes('|ok|')) while (!(await ann.nextLine()).includes('|ok|'));

@@ -1,3 +1,11 @@
+/*
+ * Kills the leader again and again while six clients send messages, and then compares what was acknowledged
+ * with what arrived. A `NumberedSender` uses the client library, which retries and fails over. A
+ * `PlainSender` acts like a user with `nc`.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in. An account's ID is its name plus 123.
+ */
+
 import { afterEach, describe, expect, it } from 'vitest';
 import { createCommandClient, type CommandClient } from '../../src/client/create-client.ts';
 import type { PushedMessage } from '../../src/client/server-line.ts';
@@ -71,6 +79,7 @@ describe('kill -9 of the leader under load', () => {
       ['listener', listener],
       ['sleeper', sleeper],
     ] as const) {
+      // A final message marks the end. Texts must end in a rising sequence number, hence the large one.
       const last = { to: name, text: `${name} may go 1000000` };
       await numbered[0]?.send(last);
       await until(`${name} has read everything`, () => received.some(({ text }) => text === last.text));

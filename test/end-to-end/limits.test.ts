@@ -1,3 +1,10 @@
+/*
+ * Tests `conclave limits`, which shows and changes the cluster's storage limits. Lowering `historyDays` or
+ * `historyLines` deletes messages, so the command asks first.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
+ */
+
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -9,20 +16,21 @@ import { until } from '../support/until.ts';
 
 let cluster: RealCluster;
 
-const limits = (...words: readonly string[]): Promise<CommandResult> =>
-  Command.run(['limits', ...words], cluster.folder);
+const limits = (...args: readonly string[]): Promise<CommandResult> =>
+  Command.run(['limits', ...args], cluster.folder);
 const currentLimits = async (): Promise<string> => (await limits()).stdout;
+/** Waits until a new cluster's leader has stored the initial limits, which keep history for 100 years. */
 const untilLimitsAreSet = (): Promise<unknown> =>
   until('the limits are set', async () => (await currentLimits()).includes('historyDays=36500'));
 
 /** Runs `conclave limits` on a fake terminal, where the operator answers the prompt with `typed`. */
-async function onTerminal(typed: string, ...words: readonly string[]): Promise<CommandResult> {
+async function onTerminal(typed: string, ...args: readonly string[]): Promise<CommandResult> {
   const keyboard = Object.assign(Readable.from([typed]), { isTTY: true });
   const stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(keyboard as typeof process.stdin);
   const { isTTY } = process.stdout;
   process.stdout.isTTY = true;
   try {
-    return await limits(...words);
+    return await limits(...args);
   } finally {
     process.stdout.isTTY = isTTY;
     stdin.mockRestore();
@@ -35,6 +43,7 @@ describe('conclave limits', () => {
     await untilLimitsAreSet();
     const ann = await cluster.connect('n1');
     for (const request of ['1|ann', 'create|#tea']) await ann.askAll(`#q|${request}`);
+    // With the line that records the room's creation, the history has 200 lines.
     for (let line = 1; line < 200; line++) ann.send(`3|#tea|line ${line}`);
     await ann.askAll('#q|chats');
     ann.destroy();

@@ -1,3 +1,10 @@
+/*
+ * Deletes or swaps the data folder of a stopped node. Membership is tied to the folder's ID, so a node with
+ * another folder may vote only after the cluster has admitted it again.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `2` lists accounts.
+ */
+
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -5,7 +12,7 @@ import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
-const NOT_DONE = /^The service is unavailable, nothing was done: /;
+const UNAVAILABLE = /^The service is unavailable, nothing was done: /;
 
 let clusterToRemove: RealCluster | undefined;
 
@@ -32,7 +39,7 @@ async function expectMajorityWith(cluster: RealCluster, repaired: string, other:
   });
   const client = await cluster.connect(repaired);
   await until(
-    'the healed node answers',
+    'the repaired node answers',
     async () => (await client.ask('2')) === 'Showing all accounts: wayne,mason',
   );
   expect(await client.ask('1|eve')).toBe('Success New Account Creation! Your new Account ID: eve123');
@@ -46,9 +53,9 @@ describe('a node that lost its data folder', () => {
     await cluster.kill('n2');
     rmSync(cluster.dataDir('n2'), { recursive: true });
     await cluster.leader();
-    const guest = await cluster.connect('n3');
-    await until('n3 serves', async () => /wayne/.test(await guest.ask('2')));
-    expect(await guest.ask('1|mason')).toBe('Success New Account Creation! Your new Account ID: mason123');
+    const onN3 = await cluster.connect('n3');
+    await until('n3 serves clients', async () => /wayne/.test(await onN3.ask('2')));
+    expect(await onN3.ask('1|mason')).toBe('Success New Account Creation! Your new Account ID: mason123');
     const folderBefore = (await cluster.status('n1'))?.members.find(({ id }) => id === 'n2')?.folderId;
 
     cluster.start('n2');
@@ -75,7 +82,7 @@ describe('a node that lost its data folder', () => {
     cluster.start('n2');
     await cluster.untilLogged('n2', 'waiting for its cluster to admit it');
     // n2 runs on n3's folder, so n1 and n2 must not form a majority.
-    expect(await (await cluster.connect('n1')).ask('2')).toMatch(NOT_DONE);
+    expect(await (await cluster.connect('n1')).ask('2')).toMatch(UNAVAILABLE);
     cluster.start('n3');
     await cluster.untilVoting('n2');
     await expectMajorityWith(cluster, 'n2', 'n1');
@@ -92,11 +99,11 @@ describe('a node that lost its data folder', () => {
       const emptied = ['n1', 'n2'];
       for (const id of emptied) rmSync(cluster.dataDir(id), { recursive: true });
       cluster.startAll();
-      await until('n3 says that it alone remembers', async () =>
+      await until('n3 reports that only it has the data', async () =>
         (await cluster.status('n3'))?.waitingFor?.includes('only n3 has the data of this cluster'),
       );
       for (const id of cluster.ids) {
-        expect(await (await cluster.connect(id)).ask('2')).toMatch(NOT_DONE);
+        expect(await (await cluster.connect(id)).ask('2')).toMatch(UNAVAILABLE);
         expect((await cluster.status(id))?.accounts).toBe(0);
         expect(cluster.linesOf(id).filter((line) => line.includes('the cluster has started'))).toHaveLength(
           1,

@@ -1,3 +1,10 @@
+/*
+ * Adds, removes and replaces nodes of a running cluster. An `ExtraNode` is a process that the cluster's
+ * configuration file does not list.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in. An account's ID is its name plus 123.
+ */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import { createCommandClient } from '../../src/client/create-client.ts';
@@ -33,8 +40,8 @@ function conclave(...args: readonly string[]): Promise<CommandResult> {
 
 describe('joining and removing a node', () => {
   it('copies the state to the new node, promotes it, notifies clients, and survives a restart', async () => {
-    const person = await cluster.connect('n1');
-    await person.ask('1|wayne');
+    const user = await cluster.connect('n1');
+    await user.ask('1|wayne');
     const client = await cluster.connect('n2');
     await client.ask('hello|Zk3nq8w1RtY5uIoP7aSdF2|1');
 
@@ -57,7 +64,7 @@ describe('joining and removing a node', () => {
 
     const removed = await conclave('members', 'remove', 'n4');
     expect([removed.code, removed.stderr]).toEqual([0, '']);
-    await until('n1 knows three members', async () => (await cluster.status('n1'))?.members.length === 3);
+    await until('n1 lists three members', async () => (await cluster.status('n1'))?.members.length === 3);
     await n4.kill();
   });
 
@@ -65,8 +72,8 @@ describe('joining and removing a node', () => {
     const unknown = await conclave('members', 'remove', 'n9');
     expect([unknown.code, unknown.stdout]).toEqual([1, '']);
     expect(unknown.stderr).toContain('n9 is not a member of this cluster');
-    const noId = await conclave('members', 'remove', 'N 9');
-    expect(noId.stderr).toContain('invalid node id "N 9"');
+    const invalidId = await conclave('members', 'remove', 'N 9');
+    expect(invalidId.stderr).toContain('invalid node id "N 9"');
     const unreachable = await conclave('node', 'n4', '--join', formatAddress(n4.http));
     expect(unreachable.code).toBe(1);
     expect(unreachable.stderr).toContain(`--join ${formatAddress(n4.http)}: `);
@@ -95,7 +102,7 @@ describe.runIf(IS_DEEP)('replacing a node under load', () => {
     // No address flags are needed, because `members replace` has stored them.
     n5.start('--join', formatAddress(cluster.node('n1').http));
     await n5.untilMember('voter');
-    await until('n3 is no member any more', async () => {
+    await until('n3 is no longer a member', async () => {
       const { members = [] } = (await n5.status()) ?? {};
       return members.length === 3 && members.every(({ id }) => id !== 'n3');
     });
@@ -104,15 +111,15 @@ describe.runIf(IS_DEEP)('replacing a node under load', () => {
     await Promise.all(running);
 
     const received: PushedMessage[] = [];
-    const sleeper = createCommandClient({
+    const recipient = createCommandClient({
       nodes: [{ id: 'n5', ...n5.client }],
       onMessage: (message) => received.push(message),
     });
-    await sleeper.send('0|sleeper123');
+    await recipient.send('0|sleeper123');
     const sent = senders.reduce((sum, { outcomes }) => sum + outcomes.acknowledged.length, 0);
-    await until('the sleeper has read everything', () => received.length >= sent);
+    await until('all messages have arrived', () => received.length >= sent);
     expect(checkDelivery(senders, 'sleeper', received)).toEqual(NO_PROBLEMS);
-    await sleeper.close();
+    await recipient.close();
     await Promise.all(senders.map((sender) => sender.close()));
   });
 });

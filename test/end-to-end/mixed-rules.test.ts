@@ -1,3 +1,11 @@
+/*
+ * The chat rules (the commands of the replicated state machine) have a version, which `/status` reports as
+ * `versions.behaviour`. A cluster stays at its version until all nodes support a newer one and
+ * `conclave upgrade` is run. `conclave people unsay` purges a user's messages.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
+ */
+
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { COMMANDS, QUERIES } from '../../src/chat/commands/index.ts';
@@ -36,14 +44,14 @@ describe.runIf(IS_DEEP)('a cluster in which one node supports newer rules', () =
   afterAll(() => cluster?.remove());
 
   const untilRules = (version: number): Promise<unknown> =>
-    until(`the cluster goes by version ${version}`, async () => {
-      const all = await Promise.all(cluster.ids.map((id) => cluster.status(id)));
-      return all.every((status) => status?.versions.behaviour === version);
+    until(`the cluster uses rules version ${version}`, async () => {
+      const statuses = await Promise.all(cluster.ids.map((id) => cluster.status(id)));
+      return statuses.every((status) => status?.versions.behaviour === version);
     });
 
   const post = async (id: string, path: string, body: object) => {
-    const at = formatAddress(cluster.node(id).http);
-    const reply = await requestHttp(at, path, { method: 'POST', body: { ...body }, timeoutMs: 20_000 });
+    const address = formatAddress(cluster.node(id).http);
+    const reply = await requestHttp(address, path, { method: 'POST', body: { ...body }, timeoutMs: 20_000 });
     return { status: reply.status, message: String((reply.json() as { message?: unknown }).message) };
   };
 
@@ -59,10 +67,10 @@ describe.runIf(IS_DEEP)('a cluster in which one node supports newer rules', () =
       ({ sinceVersion }) => sinceVersion > OLD_RULES_VERSION,
     );
     for (const id of cluster.ids) {
-      const person = await cluster.connect(id);
-      await person.ask(`1|visitor-at-${id}`);
+      const visitor = await cluster.connect(id);
+      await visitor.ask(`1|visitor-at-${id}`);
       for (const { protocol } of newRequests)
-        expect(await person.ask(protocol.syntax), `${id}: ${protocol.syntax}`).toContain(
+        expect(await visitor.ask(protocol.syntax), `${id}: ${protocol.syntax}`).toContain(
           `"${commandWordOf(protocol.syntax)}" is no command`,
         );
     }

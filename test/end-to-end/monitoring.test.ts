@@ -1,3 +1,11 @@
+/*
+ * Tests the Prometheus metrics and `conclave doctor` on one shared cluster. It uses TLS, so that the
+ * certificate metrics exist.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message. An
+ * account's ID is its name plus 123. A password may follow the name or ID.
+ */
+
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -53,8 +61,8 @@ describe('GET /metrics', () => {
     ]);
     const names = [...(await reply.text()).matchAll(/^# TYPE (\S+) /gm)].map(([, name]) => name);
     // This metric appears only after the first backup.
-    const known = METRICS.filter(({ name }) => name !== 'conclave_backup_last_timestamp_seconds');
-    expect(names).toEqual(known.map(({ name }) => name));
+    const expected = METRICS.filter(({ name }) => name !== 'conclave_backup_last_timestamp_seconds');
+    expect(names).toEqual(expected.map(({ name }) => name));
   });
 
   it('counts commands and connections without revealing names, texts or passwords', async () => {
@@ -97,8 +105,8 @@ describe('conclave doctor', () => {
 
   it('names a node that is down and the command to start it, also with --ask', async () => {
     await cluster.kill('n3');
-    const at = formatAddress(cluster.node('n1').http);
-    for (const args of [[], ['--ask', at]]) {
+    const address = formatAddress(cluster.node('n1').http);
+    for (const args of [[], ['--ask', address]]) {
       const { code, stdout } = await doctor(...args);
       expect(code).toBe(1);
       expect(stdout).toMatch(

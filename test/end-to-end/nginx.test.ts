@@ -16,7 +16,7 @@ const hasNginx = spawnSync('nginx', ['-v']).status === 0;
 if (IS_DEEP && !hasNginx) console.warn('No nginx: its tests are left out.');
 
 const manual = readFileSync(new URL('../../docs/web.md', import.meta.url), 'utf8');
-const [location = '', httpBlock = ''] = Array.from(
+const [locationBlock = '', httpBlock = ''] = Array.from(
   manual.matchAll(/```nginx\n(.*?)```/gs),
   ([, block = '']) => block,
 );
@@ -32,14 +32,15 @@ beforeAll(async () => {
   [port = 0] = await cluster.ports.take(1);
   folder = mkdtempSync(join(tmpdir(), 'conclave-nginx-'));
   const http = formatAddress(cluster.node('n1').http);
+  // Points the first upstream server at the test's node, and removes the others.
   const [, ...others] = httpBlock.match(/server \S+;/g) ?? [];
   const upstream = others
     .reduce((text, line) => text.replace(line, ''), httpBlock)
     .replace(/server \S+;/, `server ${http};`);
   const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
-    (it) => `${it}_temp_path ${folder}/${it};`,
+    (kind) => `${kind}_temp_path ${folder}/${kind};`,
   );
-  const server = `server { listen 127.0.0.1:${port}; ${location} }`;
+  const server = `server { listen 127.0.0.1:${port}; ${locationBlock} }`;
   writeFileSync(
     join(folder, 'nginx.conf'),
     `pid ${folder}/pid; error_log stderr; daemon off; events {}\nhttp { access_log off; ${paths.join(' ')}\n${upstream}\n${server} }\n`,
@@ -59,9 +60,9 @@ afterAll(async () => {
   if (folder !== '') rmSync(folder, { recursive: true, force: true });
 });
 
-const isServing = (at: number): Promise<true | undefined> =>
+const isServing = (nginxPort: number): Promise<true | undefined> =>
   new Promise((resolve) => {
-    get({ host: '127.0.0.1', port: at, path: '/', agent: false }, (reply) => {
+    get({ host: '127.0.0.1', port: nginxPort, path: '/', agent: false }, (reply) => {
       reply.resume();
       resolve(reply.statusCode === 200 ? true : undefined);
     }).on('error', () => resolve(undefined));
@@ -83,9 +84,9 @@ async function firstMessage(path: string, protocol: string | undefined, origin: 
 it.skipIf(!IS_DEEP || !hasNginx)(
   "the manual's nginx configuration passes chat and IRC WebSockets, except cross-origin ones",
   async () => {
-    const own = 'http://127.0.0.1';
-    expect(await firstMessage('/irc', 'text.ircv3.net', own)).toMatch(/ CAP \* LS /);
-    expect(await firstMessage('/pipe', undefined, own)).toMatch(/Conclave|Welcome|chat/i);
+    const ownOrigin = 'http://127.0.0.1';
+    expect(await firstMessage('/irc', 'text.ircv3.net', ownOrigin)).toMatch(/ CAP \* LS /);
+    expect(await firstMessage('/pipe', undefined, ownOrigin)).toMatch(/Conclave|Welcome|chat/i);
     expect(await firstMessage('/irc', 'text.ircv3.net', 'http://elsewhere.example')).toContain('403');
   },
 );

@@ -1,3 +1,12 @@
+/*
+ * Kills two of three nodes, and checks the replies of the survivor. A plain command is a bare line, which
+ * fails if there is no leader. The client library sends numbered commands, which it retries and the cluster
+ * applies only once. The tests share one cluster.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `2` lists accounts, `3|TO|TEXT` sends a message, `4|ID`
+ * reads the mailbox. An account's ID is its name plus 123.
+ */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createCommandClient, type CommandClient } from '../../src/client/create-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -32,9 +41,10 @@ describe('a cluster without a majority', () => {
     expect(await plain.ask('3|ann|later')).toBe("message from bob has been delivered to ann's mailbox");
     const [, ...mailbox] = await plain.askAll('4|ann123');
     expect(mailbox.at(-1)).toBe('bob sends: later');
-    const before = mailbox.slice(0, -1);
-    if (before.length > 0) {
-      expect(before).toEqual(['bob sends: taken?']);
+    const earlierMessages = mailbox.slice(0, -1);
+    // The first message may or may not have been committed. If it was, the reply must have allowed for that.
+    if (earlierMessages.length > 0) {
+      expect(earlierMessages).toEqual(['bob sends: taken?']);
       expect(reply).toContain('the command may still be carried out');
     }
   });
@@ -42,9 +52,9 @@ describe('a cluster without a majority', () => {
   it('refuses plain commands, then resumes and applies a pending numbered command once', async () => {
     const survivor = await cluster.follower();
     const dead = cluster.others(survivor);
-    const person = await cluster.connect(survivor);
-    await person.ask('1|wayne');
-    await person.ask('bye');
+    const offlineUser = await cluster.connect(survivor);
+    await offlineUser.ask('1|wayne');
+    await offlineUser.ask('bye');
     const plain = await cluster.connect(survivor);
     await plain.ask('1|mason');
     client = createCommandClient({
@@ -54,7 +64,7 @@ describe('a cluster without a majority', () => {
     await client.send('1|program');
 
     await Promise.all(dead.map((id) => cluster.kill(id)));
-    await until('the survivor follows nobody', async () => (await cluster.status(survivor))?.leader === null);
+    await until('the survivor has no leader', async () => (await cluster.status(survivor))?.leader === null);
     const numbered = client.send('3|wayne|numbered');
     for (const command of ['1|late', '3|wayne|lost', '2', '4|mason123']) {
       expect(await plain.ask(command)).toMatch(/^The service is unavailable, nothing was done: no leader/);

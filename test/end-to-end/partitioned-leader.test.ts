@@ -1,3 +1,5 @@
+/* Protocol: `1|NAME` creates an account and logs in, `2` lists accounts. */
+
 import { once } from 'node:events';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
@@ -18,7 +20,7 @@ async function webClient(id: string): Promise<{ readonly socket: WebSocket; read
   const received: string[] = [];
   socket.on('message', (data: Buffer) => received.push(data.toString('utf8')));
   await once(socket, 'open');
-  await until('the greeting is there', () => received.length > 0);
+  await until('the greeting has arrived', () => received.length > 0);
   received.length = 0;
   return { socket, received };
 }
@@ -29,14 +31,14 @@ describe('a leader whose network is turned off', () => {
     async (peers) => {
       cluster = await RealCluster.prepare();
       if (peers === 'encrypted') {
-        const made = await Command.run(['secret', 'new', '--config', cluster.config.file], cluster.folder);
-        expect([made.code, made.stderr]).toEqual([0, '']);
+        const result = await Command.run(['secret', 'new', '--config', cluster.config.file], cluster.folder);
+        expect([result.code, result.stderr]).toEqual([0, '']);
       }
       cluster.startAll();
       await cluster.untilReady();
       const oldLeader = await cluster.leader();
       const term = (await cluster.status(oldLeader))?.term ?? 0;
-      const pipe = await cluster.connect(oldLeader);
+      const tcpClient = await cluster.connect(oldLeader);
       const web = await webClient(oldLeader);
 
       cluster.process(oldLeader).send({ kind: 'network', state: 'off' });
@@ -49,7 +51,7 @@ describe('a leader whose network is turned off', () => {
         async () => (await cluster.status(oldLeader))?.leader === null,
       );
       const answers: string[] = [];
-      const asked = pipe.ask('2').then((answer) => answers.push(answer));
+      const replied = tcpClient.ask('2').then((answer) => answers.push(answer));
       web.socket.send('2\n');
       // A round trip to the new leader gives the old one enough time to reply, if it could.
       await (await cluster.connect(newLeader)).ask('1|ann');
@@ -63,7 +65,7 @@ describe('a leader whose network is turned off', () => {
       late.on('error', () => undefined);
 
       cluster.process(oldLeader).send({ kind: 'network', state: 'on' });
-      await asked;
+      await replied;
       await until(
         `${oldLeader} follows ${newLeader}`,
         async () => (await cluster.status(oldLeader))?.leader === newLeader,

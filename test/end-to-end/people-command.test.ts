@@ -1,3 +1,12 @@
+/*
+ * Tests `conclave people`, the operator's command for accounts. A device is one logged-in client of an
+ * account, and the journal is the audit log. A login with a one-time password has the new password as a
+ * further field.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message, `4|ID`
+ * reads the mailbox. An account's ID is its name plus 123. A password may follow the name or ID.
+ */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createCommandClient } from '../../src/client/create-client.ts';
 import { Command, type CommandResult } from '../support/command.ts';
@@ -11,7 +20,7 @@ let cluster: RealCluster;
 beforeAll(async () => {
   // A password check may take long on a busy machine.
   cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 60_000 } });
-  await until('the cluster knows people', async () => (await people('registration')).code === 0);
+  await until('the cluster supports conclave people', async () => (await people('registration')).code === 0);
 });
 
 afterAll(() => cluster?.remove());
@@ -26,6 +35,7 @@ async function peopleOutput(...args: readonly string[]): Promise<string> {
   return stdout;
 }
 
+/** Extracts the one-time password or invitation code from a command's output. */
 const codeIn = (text: string): string =>
   /[a-z2-9]{4}-[a-z2-9]{4}-[a-z2-9]{4}/.exec(text)?.[0] ?? 'there is none';
 
@@ -44,25 +54,25 @@ describe('conclave people', () => {
     await sendCommand('1|ann|forgotten');
     const devices = await Promise.all(
       cluster.ids.map(async (id) => {
-        const told: string[] = [];
+        const notices: string[] = [];
         const client = createCommandClient({
           nodes: cluster.clientNodes(id),
           as: 'device',
-          onNotice: (name, text) => told.push(`${name} ${text}`),
+          onNotice: (name, text) => notices.push(`${name} ${text}`),
         });
         await client.send('0|ann123|forgotten');
-        return { client, told };
+        return { client, notices };
       }),
     );
-    const secret = codeIn(await peopleOutput('reset', 'ann'));
-    for (const { told } of devices)
-      await until('the device is logged out', async () => told.includes('logged-out operator'));
+    const oneTimePassword = codeIn(await peopleOutput('reset', 'ann'));
+    for (const { notices } of devices)
+      await until('the device is logged out', async () => notices.includes('logged-out operator'));
     expect(await sendCommand('0|ann123|forgotten')).toContain('is not recognized');
-    expect(await sendCommand(`0|ann123|${secret}`, 'n2')).toContain(
+    expect(await sendCommand(`0|ann123|${oneTimePassword}`, 'n2')).toContain(
       'this password only lets you choose your own',
     );
-    expect(await sendCommand(`0|ann123|${secret}|my|own`, 'n3')).toBe(loggedInReply('ann'));
-    expect(await sendCommand(`0|ann123|${secret}|another`)).toContain('is not recognized');
+    expect(await sendCommand(`0|ann123|${oneTimePassword}|my|own`, 'n3')).toBe(loggedInReply('ann'));
+    expect(await sendCommand(`0|ann123|${oneTimePassword}|another`)).toContain('is not recognized');
     // A device can log in with the new password too.
     await devices[0]?.client.send('0|ann123|my|own');
     for (const { client } of devices) await client.close();
@@ -118,9 +128,9 @@ describe('conclave people', () => {
     await zoe.ask('3|#zoe-room|in the room');
     await zoe.ask('3|zoe|a note to myself');
     const lines = (await peopleOutput('export', 'zoe')).trim().split('\n');
-    const read = lines.map((line) => JSON.parse(line) as Record<string, unknown>);
-    expect(read[0]).toMatchObject({ kind: 'account', name: 'zoe', password: 'own' });
-    expect(read.filter(({ type }) => type === 'text').map(({ text }) => text)).toEqual([
+    const records = lines.map((line) => JSON.parse(line) as Record<string, unknown>);
+    expect(records[0]).toMatchObject({ kind: 'account', name: 'zoe', password: 'own' });
+    expect(records.filter(({ type }) => type === 'text').map(({ text }) => text)).toEqual([
       'in the room',
       'a note to myself',
     ]);
@@ -143,8 +153,8 @@ describe('conclave people', () => {
     expect(await sendCommand('1|moritz|secret')).toContain(
       'only the operators of this server create accounts',
     );
-    const secret = codeIn(await peopleOutput('add', 'moritz'));
-    expect(await sendCommand(`0|moritz123|${secret}|mine`)).toBe(loggedInReply('moritz'));
+    const oneTimePassword = codeIn(await peopleOutput('add', 'moritz'));
+    expect(await sendCommand(`0|moritz123|${oneTimePassword}|mine`)).toBe(loggedInReply('moritz'));
     await peopleOutput('registration', 'open');
     expect(await sendCommand('1|lena|secret')).toContain('Success');
   });

@@ -1,6 +1,9 @@
 /*
  * Checks the examples in our README against a real cluster. Also replays the two sessions in the README of
  * the predecessor, the chat server whose protocol Conclave stays compatible with.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `2|PATTERN` lists accounts, `3|TO|TEXT` sends a message,
+ * `4|ID` reads the mailbox, `5|ID` deletes an account. An account's ID is its name plus 123.
  */
 
 import { readFileSync } from 'node:fs';
@@ -107,8 +110,8 @@ const originalClient: ClientStyle = {
 };
 
 async function removeWayne(): Promise<void> {
-  const cleaner = await cluster.connect('n1');
-  expect(await cleaner.ask('5|wayne123')).toBe('Your account has been deleted');
+  const client = await cluster.connect('n1');
+  expect(await client.ask('5|wayne123')).toBe('Your account has been deleted');
 }
 
 /** Replays both sessions, and checks that each user sees exactly the README's text. */
@@ -130,12 +133,12 @@ async function replayPredecessorSessions(
     screens[person].push('bye');
     style.leave(clients[person]);
     expect(await clients[person].untilEnd()).toEqual(style.farewell);
-    expect(visible(screens[person])).toEqual(visible(PREDECESSOR[person].split('\n')));
+    expect(visibleLines(screens[person])).toEqual(visibleLines(PREDECESSOR[person].split('\n')));
   }
 }
 
 /** Drops trailing spaces and empty lines. */
-function visible(screen: readonly string[]): readonly string[] {
+function visibleLines(screen: readonly string[]): readonly string[] {
   return screen.map((line) => line.trimEnd()).filter((line) => line !== '');
 }
 

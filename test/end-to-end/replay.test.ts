@@ -1,3 +1,8 @@
+/*
+ * Nodes record the Raft events of recent elections. `conclave replay` collects these recordings, and writes a
+ * page that shows the last election step by step.
+ */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -16,7 +21,7 @@ async function conclave(...args: readonly string[]): Promise<CommandResult> {
   return { ...(await command.ended), stdout: command.stdout, stderr: command.stderr };
 }
 
-const read = (name: string): string => readFileSync(join(cluster.folder, name), 'utf8');
+const readPage = (name: string): string => readFileSync(join(cluster.folder, name), 'utf8');
 
 describe('conclave replay', () => {
   it('shows the election after the leader is killed, and can rebuild it from the saved page', async () => {
@@ -29,14 +34,16 @@ describe('conclave replay', () => {
       code: 0,
       stderr: expect.stringContaining(`No recording of ${old}: it is down.`),
     });
-    expect(read('replay.html')).toMatch(
+    // The backreferences require that all checkpoints matched and all steps passed ("N of N").
+    expect(readPage('replay.html')).toMatch(
       /has 2 of 3 votes[^]*at (\d+) of \1 checkpoints[^]*>(\d+) of \2 steps passed/,
     );
     const links = await conclave('replay', '--link');
     expect(links).toMatchObject({ code: 0, stderr: expect.stringContaining(`No link for ${old}`) });
-    const [one = '', other = ''] = links.stdout.match(/http\S+/g) ?? [];
-    const cookie = (await fetch(one, { redirect: 'manual' })).headers.get('set-cookie')!.split(';')[0]!;
-    const served = await fetch(new URL('/replay', other), { headers: { cookie } });
+    const [firstLink = '', secondLink = ''] = links.stdout.match(/http\S+/g) ?? [];
+    // The cookie from one node's link also opens the page on another node.
+    const cookie = (await fetch(firstLink, { redirect: 'manual' })).headers.get('set-cookie')!.split(';')[0]!;
+    const served = await fetch(new URL('/replay', secondLink), { headers: { cookie } });
     expect(await served.text()).toContain('has 2 of 3 votes');
     await cluster.killAll();
     const again = await conclave('replay', 'again.html', '--from', 'replay.html');
@@ -67,7 +74,7 @@ describe('conclave replay', () => {
         code: 0,
         stdout: expect.stringMatching(/^n1 handed over to n2 in \d+ ms/),
       });
-      expect(read('replay.html')).toContain('n1 votes for n2');
+      expect(readPage('replay.html')).toContain('n1 votes for n2');
     },
   );
 });

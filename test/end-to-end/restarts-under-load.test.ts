@@ -1,3 +1,8 @@
+/*
+ * Restarts nodes while clients keep sending messages (`ClusterUnderLoad`). `untilProgress` waits until new
+ * messages are acknowledged again.
+ */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Command } from '../support/command.ts';
 import { ClusterUnderLoad } from '../support/cluster-under-load.ts';
@@ -35,6 +40,7 @@ describe.runIf(IS_DEEP)('a cluster under load', () => {
     const { cluster } = load;
     const leader = await cluster.leader();
     await cluster.kill(leader, 'SIGTERM');
+    // The old leader's log must have these four messages, in this order.
     const positions = ['elected leader', 'stopping', 'following ', 'closing connections'].map((text) =>
       cluster.linesOf(leader).findLastIndex((line) => line.includes(`"msg":"${text}`)),
     );
@@ -58,7 +64,7 @@ describe.runIf(IS_DEEP)('a cluster under load', () => {
     const { cluster } = load;
     await cluster.kill('n3');
     const { lastIndex = 0 } = (await cluster.status('n1')) ?? {};
-    await until('both others have dropped what n3 would need', async () => {
+    await until('n1 and n2 have deleted the entries that n3 needs', async () => {
       const statuses = await Promise.all(['n1', 'n2'].map((id) => cluster.status(id)));
       return statuses.every((status) => status !== undefined && status.firstIndex > lastIndex + 1);
     });

@@ -20,7 +20,7 @@ import { statusWith } from '../transport/http/stub-status.ts';
 import { adminSourceWith } from '../transport/http/admin/stub-admin-source.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
-const [location = '', httpBlock = ''] = Array.from(
+const [locationBlock = '', httpBlock = ''] = Array.from(
   read('docs/web.md').matchAll(/```nginx\n(.*?)```/gs),
   ([, settings = '']) => settings,
 );
@@ -36,6 +36,7 @@ interface Proxy {
   /** Returns the documented configuration, with test addresses and without certificates. */
   readonly config: (port: number, node: number, folder: string) => string;
   readonly args: (file: string, folder: string) => readonly string[];
+  /** The argument that prints the proxy's version. It shows whether the proxy is installed. */
   readonly version: string;
 }
 
@@ -44,12 +45,12 @@ const PROXIES: readonly Proxy[] = [
     name: 'nginx',
     config: (port, node, folder) => {
       const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
-        (it) => `${it}_temp_path ${folder}/${it};`,
+        (kind) => `${kind}_temp_path ${folder}/${kind};`,
       );
       const nodes = httpBlock
         .replace('192.0.2.11:8001', `127.0.0.1:${node}`)
         .replaceAll(/ +server 192.*\n/g, '');
-      const server = `server { listen 127.0.0.1:${port}; ${location} }`;
+      const server = `server { listen 127.0.0.1:${port}; ${locationBlock} }`;
       return `pid ${folder}/pid; error_log stderr; daemon off; events {}\nhttp { access_log off; ${paths.join(' ')}\n${nodes}\n${server} }\n`;
     },
     args: (file, folder) => ['-p', folder, '-c', file],
@@ -146,11 +147,11 @@ describe.runIf(IS_DEEP)('documented proxy configurations', () => {
         account: 1,
         untilMs: Date.now() + 600_000,
       });
-      const [found, uploaded] = await Promise.all([
+      const [download, uploaded] = await Promise.all([
         fetch(`${site}/files/${file.id}/${file.name}`),
         fetch(`${site}/files?name=a&ticket=${uploadTicket}`, { method: 'POST', body: UPLOAD }),
       ]);
-      expect([found.status, await found.text()]).toEqual([200, 'found']);
+      expect([download.status, await download.text()]).toEqual([200, 'found']);
       expect([uploaded.status, await uploaded.json()]).toEqual([
         200,
         expect.objectContaining({ bytes: UPLOAD.length }),

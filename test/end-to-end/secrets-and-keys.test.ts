@@ -1,3 +1,9 @@
+/*
+ * The cluster secret encrypts the traffic between nodes, and authenticates operators. `conclave secret new`
+ * adds a secret, and `secret finish` drops the old one (or unencrypted traffic) once all nodes have the new
+ * one. An operator key lets one person run commands without the secret.
+ */
+
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -40,8 +46,8 @@ const post = (id: string, path: string): Promise<Response> =>
 // The tests share one cluster, which starts without a secret and is under load. They run in order.
 describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
   it('adopts a first secret node by node under load', async () => {
-    const made = await conclave('secret', 'new');
-    expect([made.code, made.stderr]).toEqual([0, '']);
+    const created = await conclave('secret', 'new');
+    expect([created.code, created.stderr]).toEqual([0, '']);
     for (const id of load.cluster.ids) {
       expect(await load.cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
       load.cluster.start(id);
@@ -72,7 +78,7 @@ describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
     const transfer = (): Promise<CommandResult> => Command.run(['transfer'], elsewhere, '', key);
 
     await until('all nodes know the key', async () => (await transfer()).code === 0);
-    await until('the log says who it was', () =>
+    await until('the log names the operator', () =>
       load.cluster.ids.some((id) =>
         load.cluster
           .linesOf(id)
@@ -81,7 +87,7 @@ describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
     );
 
     expect((await conclave('keys', 'revoke', 'anna')).code).toBe(0);
-    await until('no node takes the key', async () => (await transfer()).code !== 0);
+    await until('the key is rejected', async () => (await transfer()).code !== 0);
     expect((await transfer()).stderr).toContain("rejected this command's key");
   });
 
@@ -90,8 +96,11 @@ describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
     const n4 = await ExtraNode.prepare(load.cluster, 'n4');
     const elsewhere = mkdtempSync(`${load.cluster.folder}-elsewhere-`);
     try {
-      const without = await Command.run(['node', 'n4', ...join, ...n4.addresses], elsewhere);
-      expect([without.code, without.stderr]).toEqual([2, expect.stringContaining('cluster.secret.json')]);
+      const withoutSecret = await Command.run(['node', 'n4', ...join, ...n4.addresses], elsewhere);
+      expect([withoutSecret.code, withoutSecret.stderr]).toEqual([
+        2,
+        expect.stringContaining('cluster.secret.json'),
+      ]);
       n4.start(...join, ...n4.addresses);
       await n4.untilMember('voter');
       await n4.kill('SIGTERM');

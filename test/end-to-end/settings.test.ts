@@ -1,6 +1,11 @@
 /*
- * Changes settings while a node runs. Under rules version 5 they come from its configuration file. From
- * version 6 on, the cluster stores the shared ones.
+ * Changes settings while a node runs. Under version 5 of the chat rules, they come from its configuration
+ * file. From version 6 on, the cluster stores the shared ones (those that are the same for all nodes).
+ * `strangers` is the key of the abuse limits, and `openAccounts` says from where accounts without a password
+ * may be used.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `2|PATTERN` lists accounts. An account's
+ * ID is its name plus 123. A password may follow the name or ID.
  */
 
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -42,6 +47,9 @@ function useNodeWithRules(version: number): void {
   afterAll(() => cluster?.remove());
 }
 
+/**
+ * Waits until n1 has logged each message after the line `logStart`. Its log is JSON, so quotes are escaped.
+ */
 async function untilLogged(logStart: number, logMessages: readonly string[]): Promise<void> {
   for (const message of logMessages)
     await cluster.untilLogged('n1', JSON.stringify(message).slice(1, -1), logStart);
@@ -147,7 +155,8 @@ describe.runIf(IS_DEEP).each([
       { strangers: { trustedProxies: ['127.0.0.0/8'] } },
       'strangers.commandsPerSecond changed from 1 to 10000',
     );
-    await until('everything is answered', async () => proxied.lines >= 1_005);
+    // The greeting, four replies from above, and 1,000 more.
+    await until('every command has a reply', async () => proxied.lines >= 1_005);
     proxied.write('1|lee|secret of lee\n');
     await proxied.untilReceived('Your new Account ID: lee123');
     proxied.destroy();
@@ -186,9 +195,9 @@ describe.runIf(IS_DEEP)('conclave status after the configuration file changes', 
       `restart n1: timings.tickMs changed from 10 to 20. On the machine of n1: stop it, then ${BIN} node n1\n`,
     );
     await editFile({ openAccounts: 'perhaps' }, 'The last valid settings are in use.');
-    const fault = /openAccounts in .*: must be one of .*, not "perhaps"\. The last valid settings/;
-    const asked = await Command.run(['status'], cluster.folder);
-    expect([asked.stdout, asked.stderr]).toEqual([expect.stringMatching(fault), '']);
+    const expectedError = /openAccounts in .*: must be one of .*, not "perhaps"\. The last valid settings/;
+    const status = await Command.run(['status'], cluster.folder);
+    expect([status.stdout, status.stderr]).toEqual([expect.stringMatching(expectedError), '']);
     expect((await Command.run(['doctor'], cluster.folder)).stdout).toMatch(/^n1: openAccounts in /m);
     await editFile({}, 'is valid again');
     expect((await Command.run(['status'], cluster.folder)).stdout).not.toMatch(/openAccounts|restart/);

@@ -1,5 +1,10 @@
 /*
  * Tests single sign-on and email on real nodes, with an identity provider and a mail server in this process.
+ * After the provider's callback, a node gives the browser a short-lived login ticket, which
+ * `vouch|TICKET|CODE` exchanges for a login.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in. An account's ID is its name plus 123. A
+ * password may follow the name or ID.
  */
 
 import { writeFileSync } from 'node:fs';
@@ -16,7 +21,7 @@ import { until, within } from '../support/until.ts';
 
 /** The random code that ties a login to the browser tab that started it. */
 const TAB_CODE = 'the-code-of-a-tab';
-const AUTHORITY = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
+const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 
 let cluster: RealCluster;
 let provider: CertifiedProvider;
@@ -25,10 +30,10 @@ let mail: TestMailServer;
 beforeAll(async () => {
   if (!IS_DEEP) return;
   cluster = await RealCluster.prepare();
-  process.env['NODE_EXTRA_CA_CERTS'] = AUTHORITY;
+  process.env['NODE_EXTRA_CA_CERTS'] = CA_FILE;
   for (const id of cluster.ids) cluster.start(id);
   await cluster.untilReady();
-  provider = await CertifiedProvider.open(cluster.ids.map((id) => `${siteOf(id)}/login/done`));
+  provider = await CertifiedProvider.open(cluster.ids.map((id) => `${urlOf(id)}/login/done`));
   mail = await TestMailServer.open('hush');
 });
 
@@ -40,7 +45,7 @@ afterAll(async () => {
   await cluster.remove();
 });
 
-const siteOf = (id: string): string => {
+const urlOf = (id: string): string => {
   const { host, port } = cluster.node(id).http;
   return `http://${host}:${port}`;
 };
@@ -76,16 +81,16 @@ test.runIf(IS_DEEP)(
     const [first, second] = [await cluster.leader(), await cluster.follower()];
     const browser = new LoginBrowser(provider.ca);
     const providerUrl = await until('all nodes know the provider', async () => {
-      const answer = await browser.open(`${siteOf(first)}/login?for=${hashOf(TAB_CODE)}`);
+      const answer = await browser.open(`${urlOf(first)}/login?for=${hashOf(TAB_CODE)}`);
       return answer.headers.location;
     });
-    const callbackUrl = await browser.visit(providerUrl, siteOf(first));
+    const callbackUrl = await browser.visit(providerUrl, urlOf(first));
     await cluster.kill(first);
     await cluster.leader();
     // Copies the cookie, as if a proxy served all nodes under one host name.
-    const cookie = browser.cookies.get(`${new URL(siteOf(first)).host} conclave-login`) ?? '';
-    browser.cookies.set(`${new URL(siteOf(second)).host} conclave-login`, cookie);
-    const done = await browser.open(callbackUrl.replace(siteOf(first), siteOf(second)));
+    const cookie = browser.cookies.get(`${new URL(urlOf(first)).host} conclave-login`) ?? '';
+    browser.cookies.set(`${new URL(urlOf(second)).host} conclave-login`, cookie);
+    const done = await browser.open(callbackUrl.replace(urlOf(first), urlOf(second)));
     const [, loginTicket = ''] = /^\/#entry=(.+)$/.exec(done.headers.location ?? '') ?? [];
     const [third = ''] = cluster.others(first).filter((id) => id !== second);
     expect(await sendCommand(third, `vouch|${loginTicket}|${TAB_CODE}`)).toMatch(

@@ -1,3 +1,11 @@
+/*
+ * Tests the TLS ports for chat, HTTPS and IRC on one shared cluster. The test certificates are named `first`
+ * and `second`, and a test CA has signed both.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `2` lists accounts, `3|TO|TEXT` sends a message. A
+ * password may follow the name.
+ */
+
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { tmpdir } from 'node:os';
@@ -14,9 +22,9 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until, within } from '../support/until.ts';
 
 const certificates = fileURLToPath(new URL('../support/certificates/', import.meta.url));
-const authority = join(certificates, 'authority.pem');
-const ca = readFileSync(authority);
-const trustTestCa = { NODE_EXTRA_CA_CERTS: authority };
+const caFile = join(certificates, 'authority.pem');
+const ca = readFileSync(caFile);
+const trustTestCa = { NODE_EXTRA_CA_CERTS: caFile };
 
 let folder: string;
 let cluster: RealCluster;
@@ -57,7 +65,7 @@ async function sendOverTls(
     socket.on('error', reject);
   });
   socket.write(input);
-  await Promise.race([failed, until(`${id} says ${expected}`, () => received.includes(expected))]);
+  await Promise.race([failed, until(`${id} sends ${expected}`, () => received.includes(expected))]);
   return { socket, received: () => received };
 }
 
@@ -99,7 +107,7 @@ describe('chat clients with TLS', () => {
       command.type('/list');
       try {
         await until(
-          'it says why',
+          'the client prints the reason',
           () => command.stderr.includes('it') && /certificate|TLS/.test(command.stderr),
         );
         return command.stderr;
@@ -125,7 +133,7 @@ describe('chat clients with TLS', () => {
     const first = new Promise<string>((resolve, reject) => {
       socket.on('message', (data) => resolve((data as Buffer).toString())).on('error', reject);
     });
-    expect(await within('the node greets', first)).toContain(GREETING);
+    expect(await within('the greeting arrives', first)).toContain(GREETING);
     socket.terminate();
   });
 });
@@ -143,22 +151,22 @@ describe('IRC clients with TLS', () => {
     // irc-framework cannot be given our test CA at run time, so a second connection verifies the certificate.
     const account = { account: 'iris', password: 'the password of iris' };
     client.connect({ host: '127.0.0.1', port, tls: true, rejectUnauthorized: false, nick: 'iris', account });
-    expect(await within('she is in the room', room)).toBe('#garden');
+    expect(await within('iris has joined the room', room)).toBe('#garden');
     client.quit();
 
-    const strict = connect({ host: '127.0.0.1', port, ca });
+    const verifying = connect({ host: '127.0.0.1', port, ca });
     const answer = new Promise<string>((resolve, reject) => {
-      strict.on('data', (data: Buffer) => resolve(data.toString())).on('error', reject);
+      verifying.on('data', (data: Buffer) => resolve(data.toString())).on('error', reject);
     });
-    strict.write('CAP LS 302\r\n');
+    verifying.write('CAP LS 302\r\n');
     expect(await within('the node answers', answer)).toMatch(/ CAP \* LS /);
-    strict.destroy();
+    verifying.destroy();
   });
 });
 
 describe('certificate reloading', () => {
   it('switches to a renewed certificate without disturbing old or new connections', async () => {
-    const before = await sendOverTls('n3', '1|mason\n', 'mason123');
+    const oldConnection = await sendOverTls('n3', '1|mason\n', 'mason123');
     const seen = new Set<string>();
     const connecting = until('the second certificate is shown', async () => {
       const { socket } = await sendOverTls('n3', '2\n', 'mason');
@@ -170,9 +178,11 @@ describe('certificate reloading', () => {
     installCertificate('second');
     await connecting;
     expect([...seen].at(-1)).toBe('second');
-    before.socket.write('3|mason|still there\n');
-    await until('the older connection is answered', () => before.received().includes('mason: still there'));
-    before.socket.destroy();
+    oldConnection.socket.write('3|mason|still there\n');
+    await until('the older connection is answered', () =>
+      oldConnection.received().includes('mason: still there'),
+    );
+    oldConnection.socket.destroy();
   });
 
   it.runIf(IS_DEEP)('follows a change of the file names in the configuration', async () => {
@@ -180,10 +190,10 @@ describe('certificate reloading', () => {
     for (const name of ['cert.pem', 'key.pem'])
       copyFileSync(join(folder, name), join(folder, `moved-${name}`));
     const changeTo = async (text: string, certFile: string): Promise<void> => {
-      const since = cluster.ids.map((id) => cluster.linesOf(id).length);
+      const logStarts = cluster.ids.map((id) => cluster.linesOf(id).length);
       writeFileSync(cluster.config.file, text);
-      for (const [at, id] of cluster.ids.entries())
-        await cluster.untilLogged(id, `reloaded the certificate ${join(folder, certFile)}`, since[at]);
+      for (const [index, id] of cluster.ids.entries())
+        await cluster.untilLogged(id, `reloaded the certificate ${join(folder, certFile)}`, logStarts[index]);
     };
     await changeTo(
       config.replace('cert.pem', 'moved-cert.pem').replace('key.pem', 'moved-key.pem'),
@@ -200,10 +210,10 @@ describe('certificate reloading', () => {
     // On a busy machine, there may also be a warning about the disk.
     const hasCertificateWarning = async (): Promise<boolean | undefined> =>
       (await cluster.status('n2'))?.alarms.some((alarm) => alarm.includes('is not a PEM certificate'));
-    await until('status says so', hasCertificateWarning);
+    await until('the status has the warning', hasCertificateWarning);
     const { socket } = await sendOverTls('n2', '2\n', 'mason');
     socket.destroy();
     installCertificate('second');
-    await until('status has nothing to say of it', async () => (await hasCertificateWarning()) === false);
+    await until('the warning is gone', async () => (await hasCertificateWarning()) === false);
   });
 });

@@ -1,3 +1,9 @@
+/*
+ * Tests `conclave up`, which runs all nodes of the configuration as its child processes.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `2` lists accounts.
+ */
+
 import { mkdirSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
@@ -88,12 +94,12 @@ describe('conclave up', () => {
   });
 
   it('does not restart a killed node, and prints a command that does', async () => {
-    const [, second = 0] = nodePids(first);
-    process.kill(second, 'SIGKILL');
+    const [, n2Pid = 0] = nodePids(first);
+    process.kill(n2Pid, 'SIGKILL');
     const [, line = ''] = await first.untilPrinted(
       /n2 \| to restart it: cd \S+ && \S+\/(conclave\.js node n2.*)/,
     );
-    expect(first.stdout).toContain(`n2 | process ${second} was killed by SIGKILL`);
+    expect(first.stdout).toContain(`n2 | process ${n2Pid} was killed by SIGKILL`);
     expect(await cluster.status('n2')).toBeUndefined();
 
     const [, ...args] = line.split(' ');
@@ -135,7 +141,7 @@ describe('conclave up', () => {
       const before = await up();
       const n4 = await ExtraNode.prepare(cluster, 'n4');
       n4.start('--join', formatAddress(cluster.node('n1').http), '--replace', 'n3', ...n4.addresses);
-      await until('n4 has the place of n3', async () => {
+      await until('n4 has replaced n3', async () => {
         const { members = [] } = (await n4.status()) ?? {};
         return members.length === 3 && members.every(({ id, role }) => id !== 'n3' && role === 'voter');
       });
@@ -183,7 +189,7 @@ describe('conclave up in a fresh folder', () => {
       const pids = nodePids(command);
       command.kill();
       // Retries, because the nodes are still writing to the folder.
-      await until('the data are gone', () => {
+      await until('the data folder is deleted', () => {
         try {
           rmSync(join(cluster.folder, 'data'), { recursive: true, force: true });
           return true;
@@ -200,9 +206,9 @@ describe('conclave up in a fresh folder', () => {
   it('exits with 2 if a port is in use, and names the file and the key in one line', async () => {
     cluster = await RealCluster.prepare();
     const { host, port } = cluster.node('n2').client;
-    const busy = createServer();
-    server = busy;
-    await new Promise<void>((resolve) => busy.listen({ host, port }, () => resolve()));
+    const portBlocker = createServer();
+    server = portBlocker;
+    await new Promise<void>((resolve) => portBlocker.listen({ host, port }, () => resolve()));
     const { code, stdout, stderr } = await Command.run(['up'], cluster.folder);
     expect(code).toBe(2);
     expect(stdout).toBe('');

@@ -1,6 +1,8 @@
 /*
  * Starts each stored release (test/releases) on its own stored data, and upgrades it to the current version
  * under load.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
  */
 
 import { join } from 'node:path';
@@ -23,6 +25,10 @@ import { expectStoredData } from '../releases/expect-stored-data.ts';
 import { contentsOf, RELEASES, unpackData, unpackProgram } from '../releases/stored-release.ts';
 
 const LISTENER = 'listener';
+/**
+ * A module that is preloaded into the nodes. It redirects the peer addresses in the stored data to this
+ * test's ports.
+ */
 const MOVED_PEERS = new URL('../releases/moved-peers.js', import.meta.url).href;
 
 /** The stored releases, except the current version. */
@@ -39,11 +45,11 @@ describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version
   beforeAll(async () => {
     cluster = await RealCluster.prepare();
     unpackData(version, cluster.folder);
-    const old = unpackProgram(version, join(cluster.folder, 'old'));
+    const oldProgram = unpackProgram(version, join(cluster.folder, 'old'));
     const moved = contents.nodes.map(({ id, peer }) => [peer, cluster.node(id).peer]);
     vi.stubEnv('NODE_OPTIONS', `--import ${MOVED_PEERS}`);
     vi.stubEnv('MOVED_PEERS', JSON.stringify(Object.fromEntries(moved)));
-    for (const id of cluster.ids) cluster.start(id, old);
+    for (const id of cluster.ids) cluster.start(id, oldProgram);
     await cluster.untilReady();
     listener = createCommandClient({
       nodes: cluster.clientNodes('n2'),
@@ -95,10 +101,10 @@ describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version
    * change.
    */
   async function activateNewestVersion(): Promise<void> {
-    const written = `the cluster writes version ${THIS_RELEASE.program.reads.highest}`;
-    await until(written, async () => {
+    const successText = `the cluster writes version ${THIS_RELEASE.program.reads.highest}`;
+    await until(successText, async () => {
       const { stdout } = await Command.run(['upgrade', '--config', cluster.config.file], cluster.folder);
-      return stdout.startsWith(written);
+      return stdout.startsWith(successText);
     });
     await untilNextAcknowledged([numberedSender, plainSender]);
   }
@@ -111,15 +117,17 @@ describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version
     await transferLeadership('n1');
     await upgrade('n2');
     await upgrade('n3');
-    const early = await cluster.connect('n1');
+    // Until `conclave upgrade` is run, the cluster keeps the old release's rules, which may lack `password`.
+    const client = await cluster.connect('n1');
     const supportsPasswordChange =
       ((await cluster.status('n1'))?.versions.behaviour ?? 0) >= VERSION_WITH_PEOPLE;
-    expect(await early.ask('password|old|new')).toContain(
+    expect(await client.ask('password|old|new')).toContain(
       supportsPasswordChange ? 'Please create or login your account first' : '"password" is no command',
     );
     await activateNewestVersion();
     for (const sender of senders) sender.stop();
     await Promise.all(running);
+    // A final message marks the end. Texts must end in a rising sequence number, hence the large one.
     const last = { to: LISTENER, text: 'program-1 1000000' };
     await numberedSender.send(last);
     await until('everything has been read', () => received.some(({ text }) => text === last.text));

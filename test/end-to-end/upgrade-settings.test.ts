@@ -1,3 +1,9 @@
+/*
+ * Up to release 0.5.1 (version 5 of the chat rules), each node reads all settings from its own file. The
+ * upgrade moves the shared ones into the cluster. `strangers.wrongPasswords`, an abuse limit, serves as the
+ * example.
+ */
+
 import { afterAll, describe, expect, it } from 'vitest';
 import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
 import { Command } from '../support/command.ts';

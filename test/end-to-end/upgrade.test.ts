@@ -1,6 +1,10 @@
 /*
- * Upgrades a loaded cluster from the current version to a made-up next release (next-version/). Only the next
+ * Upgrades a cluster under load from the current version to a made-up next release (next-version/). The rules
+ * are the versioned behavior of the chat's state machine, which `/status` calls `behaviour`. Only the next
  * rules redirect messages for `OLD_NAME` to `NEW_NAME`, so such a message shows which rules a node applies.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message, `4|ID` reads the mailbox.
+ * An account's ID is its name plus 123.
  */
 
 import { rmSync } from 'node:fs';
@@ -49,11 +53,11 @@ afterAll(() => load.remove());
  * Repeats a command until it gives this exit code and text. On a busy machine, leaders change and nodes time
  * out.
  */
-async function expectAnswer(args: readonly string[], code: number, text: string): Promise<void> {
+async function expectCommandResult(args: readonly string[], code: number, text: string): Promise<void> {
   let answer = { code: -1 as number | null, printed: '' };
   const asExpected = async (): Promise<boolean> => {
-    const end = await Command.run([...args, '--config', cluster.config.file], cluster.folder);
-    answer = { code: end.code, printed: `${end.stdout}${end.stderr}` };
+    const result = await Command.run([...args, '--config', cluster.config.file], cluster.folder);
+    answer = { code: result.code, printed: `${result.stdout}${result.stderr}` };
     return answer.code === code && answer.printed.includes(text);
   };
   await until(`conclave ${args.join(' ')} says: ${text}`, asExpected).catch(() => undefined);
@@ -62,7 +66,7 @@ async function expectAnswer(args: readonly string[], code: number, text: string)
 
 /** Pauses the load first, because saturated nodes may not answer the status request in time. */
 function expectStatus(text: string): Promise<void> {
-  return load.whilePaused(() => expectAnswer(['status'], 0, text));
+  return load.whilePaused(() => expectCommandResult(['status'], 0, text));
 }
 
 /**
@@ -96,13 +100,13 @@ async function expectTooOld(id: string): Promise<void> {
 }
 
 async function makeLeader(id: string): Promise<void> {
-  await expectAnswer(['transfer', id], 0, id);
+  await expectCommandResult(['transfer', id], 0, id);
   await until(`${id} leads`, async () => (await cluster.status(id))?.role === 'leader');
 }
 
 /** Waits for a node's status, which a busy node may be slow to return. */
 function statusOf(id: string) {
-  return until(`${id} tells its status`, () => cluster.status(id));
+  return until(`${id} returns its status`, () => cluster.status(id));
 }
 
 function allVersions() {
@@ -135,7 +139,7 @@ class RulesProbe {
 
   async write(): Promise<'refused' | 'redirected'> {
     const line = `3|${OLD_NAME}|${this.outcomes.length}`;
-    const reply = await until('it is known what became of a message', async () => {
+    const reply = await until('the message has a definite outcome', async () => {
       const answer = await this.#client.ask(line);
       return answer.includes('nothing was done') ? undefined : answer;
     });
@@ -147,7 +151,7 @@ class RulesProbe {
   }
 
   async writeUntilRedirected(): Promise<void> {
-    await until('the next rules hold', async () => (await this.write()) === 'redirected');
+    await until('the next rules apply', async () => (await this.write()) === 'redirected');
   }
 
   /** The lines that this probe should have left in the mailbox of `NEW_NAME`. */
@@ -168,13 +172,13 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
 
   it('refuses to activate the new version until all nodes support it, and reports progress', async () => {
     await makeLeader('n3');
-    await expectAnswer(
+    await expectCommandResult(
       ['upgrade'],
       1,
       `n1 runs a newer program, which reads version ${NEXT}; the leader, n3, reads only up to version ${CURRENT}: upgrade n3 first`,
     );
     await makeLeader('n1');
-    await expectAnswer(
+    await expectCommandResult(
       ['upgrade'],
       1,
       `n2 and n3 run programs that do not read version ${NEXT}: upgrade there first`,
@@ -186,7 +190,11 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
     await restartWith('n2', nextProgram);
     await cluster.kill('n3', 'SIGTERM');
     await cluster.leader();
-    await expectAnswer(['upgrade'], 1, 'n3 cannot be reached, so the versions supported there are unknown');
+    await expectCommandResult(
+      ['upgrade'],
+      1,
+      'n3 cannot be reached, so the versions supported there are unknown',
+    );
     await startWithNextProgram('n3');
     const versions = { writes: CURRENT, behaviour: CURRENT, highestReadable: NEXT };
     expect(await allVersions()).toEqual([versions, versions, versions]);
@@ -199,14 +207,14 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
       `all nodes support data format ${NEXT}, but still use format ${CURRENT}. To switch, run ${BIN} upgrade`,
     );
     const probing = Promise.all(probes.map((probe) => probe.writeUntilRedirected()));
-    await expectAnswer(['upgrade'], 0, `the cluster writes version ${NEXT}`);
+    await expectCommandResult(['upgrade'], 0, `the cluster writes version ${NEXT}`);
     await probing;
     const versions = { writes: NEXT, behaviour: NEXT, highestReadable: NEXT };
     expect(await allVersions()).toEqual([versions, versions, versions]);
     for (const probe of probes) expect(await probe.write()).toBe('redirected');
     await load.untilProgress();
     await load.expectEqualStates();
-    await expectAnswer(['upgrade'], 0, `the cluster writes version ${NEXT} already`);
+    await expectCommandResult(['upgrade'], 0, `the cluster writes version ${NEXT} already`);
   });
 
   it('replays old entries under the old rules after a restart', async () => {
@@ -226,7 +234,7 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
     await cluster.untilVoting('n3');
 
     const at = formatAddress(cluster.node('n1').http);
-    await expectAnswer(
+    await expectCommandResult(
       ['node', 'n4', '--join', at],
       2,
       `n4 cannot join: the cluster uses data format ${NEXT}, but this version supports versions 1 to ${CURRENT}. Install the version that the other nodes run.`,

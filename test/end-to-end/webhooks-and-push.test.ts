@@ -1,3 +1,10 @@
+/*
+ * Tests incoming webhooks and Web Push on one shared cluster. `PushService` is a fake push service that
+ * collects the notifications in `notices`. `phone` stands for a subscribed browser, and can decrypt them.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
+ */
+
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -12,7 +19,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until, within } from '../support/until.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 
-const AUTHORITY = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
+const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 
 let cluster: RealCluster;
 let ann: LineClient;
@@ -20,12 +27,12 @@ let service: PushService;
 
 beforeAll(async () => {
   // Makes the nodes trust the test push service's certificate.
-  process.env['NODE_EXTRA_CA_CERTS'] = AUTHORITY;
+  process.env['NODE_EXTRA_CA_CERTS'] = CA_FILE;
   service = await PushService.open();
   cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 60_000 } });
   ann = await cluster.connect('n1');
   await ann.ask('1|ann');
-  await until('the cluster knows rooms', async () => (await ann.ask('create|#ops')).includes('#ops'));
+  await until('the cluster supports rooms', async () => (await ann.ask('create|#ops')).includes('#ops'));
 });
 
 afterAll(async () => {
@@ -43,7 +50,7 @@ const people = async (...args: readonly string[]): Promise<string> => {
 /** Returns the next line on ann's connection that contains the text. */
 const untilAnnReceives = (text: string): Promise<string> =>
   within(
-    `ann reads of ${text}`,
+    `ann receives ${text}`,
     (async () => {
       let line = await ann.nextLine();
       while (!line.includes(text)) line = await ann.nextLine();
@@ -90,7 +97,7 @@ describe('webhooks', () => {
 const ALERTMANAGERS = ['alertmanager', 'prometheus-alertmanager'];
 const isInstalled = (program: string): boolean => spawnSync(program, ['--version']).status === 0;
 const alertmanager = ALERTMANAGERS.find(isInstalled);
-const hasBoth = alertmanager !== undefined && isInstalled('prometheus');
+const hasPrometheusAndAlertmanager = alertmanager !== undefined && isInstalled('prometheus');
 
 describe('Prometheus and Alertmanager', () => {
   const children: ChildProcess[] = [];
@@ -106,14 +113,14 @@ describe('Prometheus and Alertmanager', () => {
     }
   });
 
-  it.runIf(hasBoth)(
+  it.runIf(hasPrometheusAndAlertmanager)(
     'post an alert to a room when a node dies (skipped unless both are installed)',
     async () => {
       const path = await createWebhook('alerts');
       const [alertmanagerPort = 0, prometheusPort = 0] = await cluster.ports.take(2);
-      const file = (name: string, content: string): void =>
+      const writeConfig = (name: string, content: string): void =>
         writeFileSync(join(cluster.folder, name), content);
-      file(
+      writeConfig(
         'alertmanager.yml',
         `route: { receiver: chat, group_by: ['...'], group_wait: 0s }
 receivers:
@@ -128,8 +135,8 @@ receivers:
         fileURLToPath(new URL('../../monitoring/alerts.yml', import.meta.url)),
         'utf8',
       );
-      file('alerts.yml', rules.replaceAll(/for: \w+/g, 'for: 0s'));
-      file(
+      writeConfig('alerts.yml', rules.replaceAll(/for: \w+/g, 'for: 0s'));
+      writeConfig(
         'prometheus.yml',
         `global: { scrape_interval: 1s, evaluation_interval: 1s }
 rule_files: [alerts.yml]
@@ -185,7 +192,7 @@ describe('push notifications', () => {
     const rob = await cluster.connect('n2');
     await rob.ask('1|rob');
     const subscribe = `push|${service.addressOf('rob')}|${phone.key}|${phone.auth}`;
-    await until('the browser is known', async () =>
+    await until('the subscription is stored', async () =>
       (await rob.ask(subscribe)).includes('is told of messages'),
     );
 
@@ -204,7 +211,7 @@ describe('push notifications', () => {
     expect(chats).toMatch(/^\[dora, 1 unread/);
     rob.destroy();
     await until('rob is offline', async () => (await cleo.ask('3|rob|told')).includes('mailbox'));
-    await until('the service has a notice', () => service.notices.length > 0);
+    await until('the push service has a notification', () => service.notices.length > 0);
     expect(phone.read(service.notices[0]!.body)).toMatchObject({ from: 'cleo', text: 'told' });
   });
 
@@ -212,40 +219,42 @@ describe('push notifications', () => {
     await people('hook', 'ops', 'banned');
     await people('ban', 'banned-bot', 'too loud');
     const path = await createWebhook('nightly');
-    const file = join(cluster.folder, 'night.backup');
-    await conclave(cluster, 'backup', file);
-    const copy = await RealCluster.prepare({ nodes: 1 });
+    const writeConfig = join(cluster.folder, 'night.backup');
+    await conclave(cluster, 'backup', writeConfig);
+    const restored = await RealCluster.prepare({ nodes: 1 });
     try {
-      expect(await conclave(copy, 'restore', file)).toContain(
+      expect(await conclave(restored, 'restore', writeConfig)).toContain(
         'In case this is a rehearsal, push notifications are off',
       );
-      copy.startAll();
-      await copy.untilVoting('n1');
-      expect(await conclave(copy, 'status')).toContain('conclave.js people push on');
-      const guest = await copy.connect('n1');
-      await guest.ask('1|gus');
-      await guest.ask('3|rob|a rehearsal');
-      const postThere = async (): Promise<readonly [number, string]> => {
-        const http = formatAddress(copy.node('n1').http);
+      restored.startAll();
+      await restored.untilVoting('n1');
+      expect(await conclave(restored, 'status')).toContain('conclave.js people push on');
+      const gus = await restored.connect('n1');
+      await gus.ask('1|gus');
+      await gus.ask('3|rob|a rehearsal');
+      const postToRestored = async (): Promise<readonly [number, string]> => {
+        const http = formatAddress(restored.node('n1').http);
         const reply = await fetch(`http://${http}${path}`, { method: 'POST', body: 'no backup' });
         return [reply.status, await reply.text()];
       };
-      expect(await postThere()).toEqual([503, expect.stringContaining('restored from a backup')]);
+      expect(await postToRestored()).toEqual([503, expect.stringContaining('restored from a backup')]);
 
-      expect(await conclave(copy, 'people', 'hooks', 'on')).toContain('banned-bot is still banned');
-      expect(await postThere()).toEqual([200, 'ok']);
-      await conclave(copy, 'people', 'push', 'on');
-      expect(await conclave(copy, 'status')).not.toContain('rehearsal');
-      await guest.ask('3|rob|for real');
-      const read = (): readonly unknown[] => service.notices.map(({ body }) => phone.read(body));
-      await until('rob is told', () => read().some((it) => JSON.stringify(it).includes('for real')));
-      expect(JSON.stringify(read())).not.toContain('a rehearsal');
+      expect(await conclave(restored, 'people', 'hooks', 'on')).toContain('banned-bot is still banned');
+      expect(await postToRestored()).toEqual([200, 'ok']);
+      await conclave(restored, 'people', 'push', 'on');
+      expect(await conclave(restored, 'status')).not.toContain('rehearsal');
+      await gus.ask('3|rob|for real');
+      const payloads = (): readonly unknown[] => service.notices.map(({ body }) => phone.read(body));
+      await until('rob is notified', () =>
+        payloads().some((payload) => JSON.stringify(payload).includes('for real')),
+      );
+      expect(JSON.stringify(payloads())).not.toContain('a rehearsal');
 
-      await conclave(copy, 'people', 'hooks', 'off');
-      expect((await postThere())[0]).toBe(403);
-      expect(await conclave(copy, 'people', 'hooks')).toMatch(/nightly .* disabled: webhooks are off/);
+      await conclave(restored, 'people', 'hooks', 'off');
+      expect((await postToRestored())[0]).toBe(403);
+      expect(await conclave(restored, 'people', 'hooks')).toMatch(/nightly .* disabled: webhooks are off/);
     } finally {
-      await copy.remove();
+      await restored.remove();
     }
   });
 });

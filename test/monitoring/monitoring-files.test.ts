@@ -1,3 +1,8 @@
+/*
+ * Checks the Prometheus configuration, the alert rules and the Grafana dashboard in monitoring/.
+ * `expressions` holds the PromQL queries of the alerts and of the dashboard's panels.
+ */
+
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { parser } from '@prometheus-io/lezer-promql';

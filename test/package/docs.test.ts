@@ -1,3 +1,5 @@
+/* Checks the links and a few conventions of the Markdown documentation. */
+
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -69,9 +71,10 @@ it('docs/operating.md keeps the anchors of the former single-page manual', () =>
 });
 
 it('each problem in docs/trouble.md ends with how to tell that it is over', () => {
-  const [, ...troubles] = readFileSync(join(ROOT, 'docs/trouble.md'), 'utf8').split(/^## /m);
-  const withoutEnding = troubles
-    .filter((trouble) => !trouble.trimEnd().split('\n').at(-1)?.startsWith('**It is over** when'))
-    .map((trouble) => trouble.split('\n')[0]);
+  const [, ...sections] = readFileSync(join(ROOT, 'docs/trouble.md'), 'utf8').split(/^## /m);
+  const withoutEnding = sections
+    .filter((section) => !section.trimEnd().split('\n').at(-1)?.startsWith('**It is over** when'))
+    .map((section) => section.split('\n')[0]);
+  // "Warnings" is a list, not a single problem.
   expect(withoutEnding).toEqual(['Warnings']);
 });

@@ -27,8 +27,8 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true }));
 
 it('the TypeScript examples in docs/embedding.md compile with the documented tsconfig', () => {
-  const [settings] = codeBlocks('json');
-  writeFileSync(join(folder, 'tsconfig.json'), settings!);
+  const [tsconfig] = codeBlocks('json');
+  writeFileSync(join(folder, 'tsconfig.json'), tsconfig!);
   const programs = codeBlocks('ts');
   expect(programs.length).toBeGreaterThanOrEqual(3);
   for (const [index, program] of programs.entries())

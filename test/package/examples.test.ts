@@ -1,3 +1,9 @@
+/*
+ * Runs the example programs in examples/ and in the docs, unchanged except for addresses. `serveChat` starts
+ * a chat server for a test. `as: 'device'` makes a client that receives all events of its account, and
+ * `about` is the ID of the message that a reply answers.
+ */
+
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -57,7 +63,7 @@ describe('examples', () => {
     const chat = await serveChat();
     const page = readFileSync(join(repository, 'docs/client.md'), 'utf8');
     const programs = [...page.matchAll(/```js\n(.*?)```/gs)].map(([, program = '']) => program);
-    const program = (programs.find((one) => one.includes('greeter')) ?? '').replace(
+    const program = (programs.find((source) => source.includes('greeter')) ?? '').replace(
       '127.0.0.1:6666',
       chat.address,
     );
@@ -69,7 +75,7 @@ describe('examples', () => {
     run(join(folder, 'greeter.js'));
     const ann = createClient({ nodes: [chat.address], as: 'device' });
     await ann.createAccount('ann');
-    await until('there is a room', () =>
+    await until('the room exists', () =>
       ann.joinRoom('#lobby').then(
         () => true,
         () => false,

@@ -66,17 +66,17 @@ it('the launcher ignores the build after a source file was changed or deleted', 
 });
 
 it('the launcher ignores the build if its manifest or one of its files is truncated', () => {
-  const current = readFileSync(inClone('dist/current.json'));
+  const manifest = readFileSync(inClone('dist/current.json'));
   writeFileSync(inClone('dist/current.json'), '{"sources":');
   expect(usesBuild()).toBe(false);
-  writeFileSync(inClone('dist/current.json'), current);
+  writeFileSync(inClone('dist/current.json'), manifest);
   // Take the file name from the manifest, because dist/ may also hold files of earlier builds.
-  const { files } = JSON.parse(String(current)) as { files: readonly string[] };
-  const part = inClone(files.find((name) => name.includes('/start-node')) ?? '');
-  const whole = readFileSync(part);
-  truncateSync(part, 100);
+  const { files } = JSON.parse(String(manifest)) as { files: readonly string[] };
+  const chunkFile = inClone(files.find((name) => name.includes('/start-node')) ?? '');
+  const chunkBytes = readFileSync(chunkFile);
+  truncateSync(chunkFile, 100);
   expect(usesBuild()).toBe(false);
-  writeFileSync(part, whole);
+  writeFileSync(chunkFile, chunkBytes);
   expect(usesBuild()).toBe(true);
 });
 
@@ -89,6 +89,7 @@ it.runIf(IS_DEEP)(
     expect(usesBuild()).toBe(true);
     expect(sharedChunks()).toEqual(expect.arrayContaining([...before]));
     const countAfterRebuild = sharedChunks().length;
+    // Backdates the chunk that the rebuild has replaced, so that the next build deletes it.
     utimesSync(inClone(`dist/shared/${before.find((name) => name.startsWith('up-'))}`), 0, 0);
     expect(run('bin/build.js').status).toBe(0);
     expect(sharedChunks()).toHaveLength(countAfterRebuild - 1);

@@ -16,8 +16,11 @@ const config = JSON.parse(readFileSync(join(ROOT, '.oxlintrc.json'), 'utf8')) as
 
 /** The layers of `src/chat` from the bottom up. Each may import only those before it. */
 const CHAT_LAYERS = ['text', 'schema', 'state', 'rules', 'views', 'operator', 'commands'];
-const aboveInChat = (layer: string): string[] => [
-  ...[...CHAT_LAYERS.slice(CHAT_LAYERS.indexOf(layer) + 1), 'snapshot', 'protocol'].map((it) => `chat/${it}`),
+/** The modules that a layer of `src/chat` must not import. */
+const forbiddenInChat = (layer: string): string[] => [
+  ...[...CHAT_LAYERS.slice(CHAT_LAYERS.indexOf(layer) + 1), 'snapshot', 'protocol'].map(
+    (name) => `chat/${name}`,
+  ),
   'chat/versions.ts',
   'chat/chat-machine.ts',
   'raft',
@@ -26,7 +29,7 @@ const aboveInChat = (layer: string): string[] => [
 const SERVER = ['raft', 'transport', 'node', 'cli', 'config'];
 const NOT_IN_BROWSERS = [...SERVER, 'disk', 'uploads', 'secrets', 'import-export', 'chat/state', 'node:fs'];
 const COMPONENTS = ['account', 'composer', 'files', 'messages', 'navigation', 'rooms', 'ui', 'page.tsx'].map(
-  (it) => `web/chat/${it}`,
+  (name) => `web/chat/${name}`,
 );
 
 /** For each folder of `src`, the folders, files and built-in modules that it must not import. */
@@ -40,8 +43,8 @@ const FORBIDDEN: Record<string, string[]> = {
   raft: ['chat', 'transport', 'client', 'node', 'cli', 'config'],
   'raft/core': ['raft/driver', 'raft/storage', 'chat', 'node:fs'],
   chat: [...SERVER, 'client', 'node:fs'],
-  'chat/bytes': aboveInChat('text'),
-  ...Object.fromEntries(CHAT_LAYERS.map((layer) => [`chat/${layer}`, aboveInChat(layer)])),
+  'chat/bytes': forbiddenInChat('text'),
+  ...Object.fromEntries(CHAT_LAYERS.map((layer) => [`chat/${layer}`, forbiddenInChat(layer)])),
   transport: ['node', 'cli'],
   client: ['node', 'cli'],
   web: NOT_IN_BROWSERS,
@@ -56,7 +59,9 @@ function lintImports(folder: string, imports: Record<string, string[]>): Map<str
   for (const [layer, targets] of Object.entries(imports)) {
     const file = join(folder, 'src', layer, 'example.ts');
     mkdirSync(dirname(file), { recursive: true });
-    const lines = targets.map((target, at) => `export * as m${at} from '${specifier(layer, target)}';\n`);
+    const lines = targets.map(
+      (target, index) => `export * as m${index} from '${specifier(layer, target)}';\n`,
+    );
     writeFileSync(file, lines.join(''));
   }
   const oxlint = join(ROOT, 'node_modules/.bin/oxlint');

@@ -1,3 +1,5 @@
+/* Packs the npm package, installs it in an empty folder, and uses its CLI and its libraries from there. */
+
 import { execFileSync } from 'node:child_process';
 import {
   cpSync,
@@ -21,7 +23,7 @@ import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
-const page = readFileSync(join(repository, 'docs/embedding.md'), 'utf8');
+const embeddingDocs = readFileSync(join(repository, 'docs/embedding.md'), 'utf8');
 
 /** Provides only the folder, the configuration and the ports. The installed package starts the processes. */
 let cluster: RealCluster;
@@ -32,7 +34,8 @@ const run = (command: string, ...args: readonly string[]): string =>
   execFileSync(command, args, { cwd: cluster.folder, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
 
 const node = (...args: readonly string[]): string => run(process.execPath, ...args);
-const clients = (): readonly string[] => cluster.ids.map((id) => formatAddress(cluster.node(id).client));
+const clientAddresses = (): readonly string[] =>
+  cluster.ids.map((id) => formatAddress(cluster.node(id).client));
 const write = (name: string, text: string): void => writeFileSync(join(cluster.folder, name), text);
 
 /**
@@ -47,7 +50,7 @@ beforeAll(async () => {
       cpSync(join(repository, name), join(clone, name), { recursive: true });
   symlinkSync(join(repository, 'node_modules'), join(clone, 'node_modules'));
   execFileSync('npm', ['pack', '--silent', '--pack-destination', cluster.folder], { cwd: clone });
-  const [, initCommand = ''] = /^ +(npm init .*?) +#/m.exec(page) ?? [];
+  const [, initCommand = ''] = /^ +(npm init .*?) +#/m.exec(embeddingDocs) ?? [];
   run('sh', '-c', initCommand);
   const [packed = ''] = readdirSync(cluster.folder).filter((name) => name.endsWith('.tgz'));
   // The package has no dependencies to download.
@@ -108,10 +111,11 @@ describe('npm package, installed in an empty folder', () => {
     const audited = Object.entries(packages)
       .filter(([, { dev }]) => dev !== true)
       .map(([path, { version }]) => `${path.split('node_modules/').at(-1)} ${version}`);
+    // The file starts with the list of bundled packages, which ends at a line of dashes.
     const [list = ''] = readFileSync(join(clone, 'dist/LICENSES.txt'), 'utf8').split('-'.repeat(72));
-    const contained = [...list.matchAll(/^ {2}(\S+ \S+) /gm)].map(([, title]) => title);
-    expect(contained.length).toBeGreaterThan(Object.keys(packageJson.dependencies).length);
-    expect(audited).toEqual(expect.arrayContaining(contained));
+    const bundled = [...list.matchAll(/^ {2}(\S+ \S+) /gm)].map(([, title]) => title);
+    expect(bundled.length).toBeGreaterThan(Object.keys(packageJson.dependencies).length);
+    expect(audited).toEqual(expect.arrayContaining(bundled));
   });
 
   it('works in a plain JavaScript program', () => {
@@ -127,11 +131,11 @@ describe('npm package, installed in an empty folder', () => {
        }
        await client.close();`,
     );
-    expect(node('talk.js', ...clients())).toBe('ann says hello\n');
+    expect(node('talk.js', ...clientAddresses())).toBe('ann says hello\n');
   });
 
   it.runIf(IS_DEEP)('works in a strict TypeScript program with the options of docs/embedding.md', () => {
-    const [, options = ''] = /```json\n([^`]*)```/.exec(page) ?? [];
+    const [, options = ''] = /```json\n([^`]*)```/.exec(embeddingDocs) ?? [];
     write('tsconfig.json', options);
     write(
       'list.ts',
@@ -151,7 +155,7 @@ describe('npm package, installed in an empty folder', () => {
       join(cluster.folder, 'node_modules/@types/node'),
     );
     expect(node(join(repository, 'node_modules/typescript/bin/tsc'))).toBe('');
-    expect(node('list.js', ...clients())).toBe('ben function\n');
+    expect(node('list.js', ...clientAddresses())).toBe('ben function\n');
     expect(node('counter.js', 'counter-data')).toContain('55, 55, 55');
   });
 

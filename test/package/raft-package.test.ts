@@ -1,3 +1,5 @@
+/* Packs the Raft library as its own npm package, installs it, and runs the examples of its README. */
+
 import { execFileSync } from 'node:child_process';
 import {
   mkdirSync,

@@ -1,6 +1,12 @@
 /*
  * Checks the table under "Single sign-on" in SECURITY.md. Each row is a login attempt, which runs here
- * against a fake identity provider.
+ * against a fake identity provider and a simulated chat cluster (`PipeHarness`; `settle` runs its pending
+ * work).
+ * After the provider's callback, the browser gets a short-lived login ticket. `vouch|TICKET|CODE` exchanges
+ * it for a login.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in. An account's ID is its name plus 123. A
+ * password may follow the name or ID.
  */
 
 import { readFileSync } from 'node:fs';
@@ -16,6 +22,7 @@ import { PipeHarness, type SimulatedConnection } from '../transport/pipe/pipe-ha
 
 const SITE = 'https://chat.example.com';
 const DAY_MS = 86_400_000;
+/** The random code that ties a login to the browser tab that started it. */
 const TAB_CODE = 'the-code-of-a-tab';
 
 let provider: ConfigurableProvider;
@@ -63,6 +70,10 @@ beforeEach(async () => {
 });
 afterEach(() => provider.close());
 
+/**
+ * The operator command that turns single sign-on on, for logins of 30 days. `only` is a required claim, or ''
+ * for none.
+ */
 const enableSso = (only: string): OperatorCommand => ({
   kind: 'login',
   login: 'on',
@@ -92,10 +103,13 @@ async function visitProvider(claims: object = {}, code = TAB_CODE): Promise<Logi
   for (const name of Object.keys(provider.claims)) delete provider.claims[name];
   Object.assign(provider.claims, { sub: '42', preferred_username: 'ann' }, claims);
   const { url, cookie } = await logins.begin(hashOf(code));
-  const back = await new LoginBrowser(provider.ca).visit(url, SITE);
-  return { query: new URL(back).search.slice(1), cookie };
+  const callbackUrl = await new LoginBrowser(provider.ca).visit(url, SITE);
+  return { query: new URL(callbackUrl).search.slice(1), cookie };
 }
 
+/**
+ * Handles the provider's callback. Returns the login ticket, or an invalid one if the callback is rejected.
+ */
 const finishLogin = async ({ query, cookie }: Login): Promise<string> =>
   logins.finish(query, cookie).catch(() => 'no.ticket');
 
@@ -110,7 +124,7 @@ function logInWithTicket(
     /^user : (\S+) is now|new Account ID: (\S+)123$/
       .exec(answer)
       ?.slice(1)
-      .find((it) => it !== undefined) ?? null
+      .find((name) => name !== undefined) ?? null
   );
 }
 
@@ -154,12 +168,12 @@ const SCENARIOS: Readonly<Record<string, () => Promise<string | null>>> = {
     const eve = chat.connect();
     eve.send('1|eve|secret');
     eve.send('mail|boss@example.com');
-    const { account, mail: given } = accountMail.verifyAddressTicket(
+    const { account, mail: address } = accountMail.verifyAddressTicket(
       /ticket=(\S+)/.exec(emails.pop() ?? '')?.[1] ?? '',
     )!;
-    chat.n1.service.nodeCommands.submit({ kind: 'set-mail', account, mail: given }, () => undefined);
+    chat.n1.service.nodeCommands.submit({ kind: 'set-mail', account, mail: address }, () => undefined);
     chat.settle();
-    expect(chat.cluster.machine.people()?.withMail(given)?.name).toBe('eve');
+    expect(chat.cluster.machine.people()?.withMail(address)?.name).toBe('eve');
     const mail = { email: 'boss@example.com', email_verified: true };
     return (await logInBySso({ ...mail, preferred_username: 'boss' })) === 'boss' ? 'new' : null;
   },
@@ -177,6 +191,7 @@ const SCENARIOS: Readonly<Record<string, () => Promise<string | null>>> = {
     ann.send('1|ann|secret');
     logInWithTicket(await finishLogin(await visitProvider()), TAB_CODE, ann);
     chat.cluster.timeMs = 30 * DAY_MS;
+    // Any command lets the cluster notice that the time has passed.
     chat.n1.service.nodeCommands.submit({ kind: 'rest' }, () => undefined);
     chat.settle();
     expect(ann.read().join()).toContain('logged out');
@@ -225,16 +240,18 @@ const SCENARIOS: Readonly<Record<string, () => Promise<string | null>>> = {
     const [again = ''] = chat.connect().send(`0|ann123|${used}|a third`);
     nowMs += 3_600_000;
     const [late = ''] = chat.connect().send(`0|ann123|${old}|a third`);
-    return [again, late].some((it) => it.startsWith('user : ')) ? 'yes' : null;
+    return [again, late].some((reply) => reply.startsWith('user : ')) ? 'yes' : null;
   },
 };
 
+/** For each outcome of a scenario, the text that the table's result column must have. */
 const EXPECTED_CELLS: Readonly<Record<string, RegExp>> = {
   yes: /^yes$/,
   new: /^yes, with a new account$/,
   once: /^yes, once$/,
 };
 
+/** The rows of the table, without its header. */
 const TABLE = readFileSync(join(import.meta.dirname, '../../SECURITY.md'), 'utf8')
   .split('## Single sign-on\n')[1]!
   .split('\n## ')[0]!

@@ -1,3 +1,9 @@
+/*
+ * Release 0.4.0 never deleted log segments, so its log could fill the disk. The current code must still open
+ * such a folder. `doubt` is null if it finds no sign of damage, and `roomBytes` is the space left for the
+ * log.
+ */
+
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

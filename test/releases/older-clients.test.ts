@@ -1,3 +1,8 @@
+/*
+ * Runs the terminal clients of stored releases against the current server. `first` is the user of 0.1.0, and
+ * `third` the user of 0.3.0.
+ */
+
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';

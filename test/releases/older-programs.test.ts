@@ -25,9 +25,9 @@ function compileProgram(name: string): string {
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(ROOT, join(folder, 'node_modules/conclave'));
   symlinkSync(join(ROOT, 'node_modules/@types'), join(folder, 'node_modules/@types'));
-  const [, settings = ''] =
+  const [, tsconfig = ''] =
     /```json\n([^`]*)```/.exec(readFileSync(join(ROOT, 'docs/embedding.md'), 'utf8')) ?? [];
-  writeFileSync(join(folder, 'tsconfig.json'), settings);
+  writeFileSync(join(folder, 'tsconfig.json'), tsconfig);
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   copyFileSync(fileURLToPath(new URL(`programs/${name}.ts`, import.meta.url)), join(folder, `${name}.ts`));
   try {
@@ -38,7 +38,10 @@ function compileProgram(name: string): string {
   return folder;
 }
 
-/** The expected output was recorded on a 0.4.1 cluster. */
+/**
+ * The expected output was recorded on a 0.4.1 cluster. programs/for-0.4.1.ts shows which call gives each
+ * value.
+ */
 it('a program written for the 0.4.1 API still compiles, and gives the same output', () => {
   const folder = compileProgram('for-0.4.1');
   const nodes = cluster.ids.map((id) => formatAddress(cluster.node(id).client));

@@ -1,6 +1,10 @@
 /*
  * The current code must read the data folders of every stored release. `contents` holds the hashes and
- * replies that the release gave when it was recorded.
+ * replies that the release gave when it was recorded. `OpenedChat` serves the chat protocol from a loaded
+ * state. A folder's `doubt` is null if it shows no sign of damage.
+ *
+ * Protocol: `0|ID` logs in, `4|ID` reads the mailbox. An account's ID is its name plus 123. A password may
+ * follow the ID.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -58,18 +62,19 @@ describe.each(RELEASES)('data stored by release %s', (version) => {
 
   it('has readable member lists on the nodes that joined', () => {
     const joined = ids.flatMap((id) => loadJoined(dataDir, nodeId(id))?.nodes.map((node) => node.id) ?? []);
+    // n1 bootstrapped the cluster. n2 stored the list n1, n2, and n3 stored all three.
     expect(joined).toEqual(['n1', 'n2', 'n1', 'n2', 'n3']);
   });
 
   it('lets a saved chat client resend its unanswered message', async () => {
-    const { state, to, owes } = contents.chat;
+    const { state, to, owes: expectedLine } = contents.chat;
     const { clientId, unanswered } = parseSavedState(state)!;
     const chat = new OpenedChat(states[0]!.machine, ids);
-    const dialogue = chat.connect();
+    const connection = chat.connect();
     for (const { number, line } of unanswered) {
-      expect(await dialogue.askTagged(`#hello|hello|${clientId}|${number}`)).toEqual(['#hello|ok|Hello']);
-      expect((await dialogue.askTagged(`#${number}|${line}`)).at(-1)).toMatch(/^#\d+\|ok\|/);
+      expect(await connection.askTagged(`#hello|hello|${clientId}|${number}`)).toEqual(['#hello|ok|Hello']);
+      expect((await connection.askTagged(`#${number}|${line}`)).at(-1)).toMatch(/^#\d+\|ok\|/);
     }
-    expect((await chat.connect().ask(`4|${to}123`)).at(-1)).toBe(owes);
+    expect((await chat.connect().ask(`4|${to}123`)).at(-1)).toBe(expectedLine);
   });
 });

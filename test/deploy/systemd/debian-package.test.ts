@@ -1,3 +1,11 @@
+/*
+ * Builds the Debian package and operates it as an administrator would, on four test machines that each run a
+ * real systemd (a `Lab`). The tests run in order, from installation to the replacement of a machine.
+ * `machine.run` runs a shell command that must succeed. `machine.attempt` returns the exit code and output.
+ *
+ * Protocol: `2` lists accounts.
+ */
+
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -62,7 +70,8 @@ const certificateFor = (address: string): string => `
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=chat -addext subjectAltName=IP:${address} -keyout ${TLS}/key.pem -out ${TLS}/cert.pem
   chown -R conclave ${TLS}`;
 
-const property = (machine: Machine, node: string, name: string): Promise<string> =>
+/** Returns a property of the node's systemd unit, such as `MainPID`. */
+const unitProperty = (machine: Machine, node: string, name: string): Promise<string> =>
   machine.run(`systemctl show --value --property=${name} conclave@${node}`);
 
 const untilLogged = (machine: Machine, options: string, text: string): Promise<boolean> =>
@@ -84,7 +93,7 @@ const untilFaultTolerant = (machine = m1): Promise<boolean> =>
     (await machine.attempt('conclave status')).output.includes('can lose 1 more'),
   );
 
-const cluster = (): readonly (readonly [Machine, string])[] => [
+const nodeMachines = (): readonly (readonly [Machine, string])[] => [
   [m1, 'n1'],
   [m2, 'n2'],
   [m3, 'n3'],
@@ -93,12 +102,12 @@ const cluster = (): readonly (readonly [Machine, string])[] => [
 const leader = (): Promise<readonly [Machine, string]> =>
   until('there is a leader', async () => {
     const { leader } = await statusOf(m1);
-    return cluster().find(([, node]) => node === leader);
+    return nodeMachines().find(([, node]) => node === leader);
   });
 
 /** Checks that every message sent before, during and after the action arrives once and in order. */
 async function whileChatting(action: () => Promise<unknown>): Promise<void> {
-  const nodes = cluster().map(([{ address }]) => `${address}:6666`);
+  const nodes = nodeMachines().map(([{ address }]) => `${address}:6666`);
   const chatter = spare.start(
     `/usr/lib/conclave/node /srv/shared/chatter.mjs /usr/lib/conclave/dist/client/index.js chat${++chatCount} ${nodes.join(' ')}`,
   );
@@ -165,8 +174,8 @@ describe.runIf(skipReason === null)(
 
     it("init --start starts three nodes that run as their own user, with the package's Node.js", async () => {
       expect(await m1.run(init())).toContain('can lose 1 more');
-      for (const [machine, node] of cluster()) {
-        const process = `/proc/${await property(machine, node, 'MainPID')}`;
+      for (const [machine, node] of nodeMachines()) {
+        const process = `/proc/${await unitProperty(machine, node, 'MainPID')}`;
         expect(await machine.run(`stat -c %U ${process}; readlink ${process}/exe`)).toBe(
           'conclave\n/usr/lib/conclave/node',
         );
@@ -180,26 +189,30 @@ describe.runIf(skipReason === null)(
         await m2.run(`systemctl restart conclave@n2; ${statusCommand(m2)}`),
       ) as NodeStatus;
       expect(after.standing).toBe('voting');
+      // A node's incarnation number grows with each start.
       expect(after.incarnation).toBeGreaterThan(before.incarnation ?? 0);
     });
 
     it('systemctl restart fails if the secret is unreadable, and systemd does not retry', async () => {
       await m2.run('chown root /etc/conclave/cluster.secret.json');
       expect((await m2.attempt('systemctl restart conclave@n2')).code).toBe(1);
-      await until('the unit has failed', async () => (await property(m2, 'n2', 'ActiveState')) === 'failed');
-      expect(await property(m2, 'n2', 'ExecMainStatus')).toBe('2');
+      await until(
+        'the unit has failed',
+        async () => (await unitProperty(m2, 'n2', 'ActiveState')) === 'failed',
+      );
+      expect(await unitProperty(m2, 'n2', 'ExecMainStatus')).toBe('2');
       await untilLogged(m2, '-p err', 'conclave: /etc/conclave/cluster.secret.json');
       await m2.run('chown conclave /etc/conclave/cluster.secret.json');
     });
 
     it('conclave restart leaves a node running while another one is down', async () => {
-      const before = await property(m1, 'n1', 'InvocationID');
+      const before = await unitProperty(m1, 'n1', 'InvocationID');
       const { code, output } = await m1.attempt('conclave restart --wait 1');
       expect([code, output]).toEqual([
         1,
         expect.stringContaining('n1 was not restarted. The cluster needs it'),
       ]);
-      expect(await property(m1, 'n1', 'InvocationID')).toBe(before);
+      expect(await unitProperty(m1, 'n1', 'InvocationID')).toBe(before);
     });
 
     it('systemctl start fails if a port is in use, and systemd retries until it is free', async () => {
@@ -212,11 +225,11 @@ describe.runIf(skipReason === null)(
     it('restarts a killed leader without losing a message', () =>
       whileChatting(async () => {
         const [machine, node] = await leader();
-        const before = await property(machine, node, 'InvocationID');
+        const before = await unitProperty(machine, node, 'InvocationID');
         await machine.run(`systemctl kill --kill-whom=main --signal=KILL conclave@${node}`);
         await until(
           'systemd has restarted it',
-          async () => ![before, ''].includes(await property(machine, node, 'InvocationID')),
+          async () => ![before, ''].includes(await unitProperty(machine, node, 'InvocationID')),
         );
       }));
 
@@ -226,11 +239,11 @@ describe.runIf(skipReason === null)(
     it('the watchdog gets keep-alives, and restarts a frozen node', async () => {
       const dropIn = '/etc/systemd/system/conclave@n3.service.d';
       const restart = 'systemctl daemon-reload; systemctl restart conclave@n3';
-      const lastKeepAlive = (): Promise<string> => property(m3, 'n3', 'WatchdogTimestampMonotonic');
-      await until('n3 is active', async () => (await property(m3, 'n3', 'ActiveState')) === 'active');
-      const [invocation, first] = [await property(m3, 'n3', 'InvocationID'), await lastKeepAlive()];
+      const lastKeepAlive = (): Promise<string> => unitProperty(m3, 'n3', 'WatchdogTimestampMonotonic');
+      await until('n3 is active', async () => (await unitProperty(m3, 'n3', 'ActiveState')) === 'active');
+      const [invocation, first] = [await unitProperty(m3, 'n3', 'InvocationID'), await lastKeepAlive()];
       await until('a keep-alive arrives', async () => (await lastKeepAlive()) !== first);
-      expect(await property(m3, 'n3', 'InvocationID')).toBe(invocation);
+      expect(await unitProperty(m3, 'n3', 'InvocationID')).toBe(invocation);
 
       await m3.run(
         `mkdir ${dropIn}; printf '[Service]\\nWatchdogSec=3\\n' > ${dropIn}/short.conf; ${restart}`,
@@ -249,28 +262,29 @@ describe.runIf(skipReason === null)(
       await untilFaultTolerant();
       const transfers = async (): Promise<number> => {
         const logs = await Promise.all(
-          cluster().map(([machine]) => machine.run('journalctl --sync; journalctl -o cat -t conclave')),
+          nodeMachines().map(([machine]) => machine.run('journalctl --sync; journalctl -o cat -t conclave')),
         );
         return logs.join('').split('POST /transfer').length - 1;
       };
       const [termBefore, transfersBefore] = [(await statusOf(m1)).term, await transfers()];
       await whileChatting(() =>
-        Promise.all(cluster().map(([machine]) => machine.run(`${INSTALL}/next.deb`))),
+        Promise.all(nodeMachines().map(([machine]) => machine.run(`${INSTALL}/next.deb`))),
       );
 
       const downtimes: (readonly [number, number])[] = [];
-      for (const [machine, node] of cluster()) {
+      for (const [machine, node] of nodeMachines()) {
         // The old process would run a deleted file.
-        expect(await machine.run(`readlink /proc/${await property(machine, node, 'MainPID')}/exe`)).toBe(
+        expect(await machine.run(`readlink /proc/${await unitProperty(machine, node, 'MainPID')}/exe`)).toBe(
           '/usr/lib/conclave/node',
         );
         const at = async (name: string): Promise<number> =>
-          Number(await property(machine, node, `${name}TimestampMonotonic`));
+          Number(await unitProperty(machine, node, `${name}TimestampMonotonic`));
         downtimes.push([await at('ActiveExit'), await at('ActiveEnter')]);
       }
       downtimes.sort(([a], [b]) => a - b);
       const overlaps = downtimes.filter(([from], index) => from < (downtimes[index - 1]?.[1] ?? 0));
-      // A busy machine causes elections, and a restart permit ends with its term.
+      // The leader lets one node restart at a time by granting a permit, which ends with its term or after
+      // `PERMIT_MS`. So downtimes may overlap if a busy machine caused an election or a very slow restart.
       const elections = (await statusOf(m1)).term - termBefore - ((await transfers()) - transfersBefore);
       const hasOutlastedPermit = downtimes.some(([from, to]) => to - from > (PERMIT_MS * 1_000) / 2);
       if (elections <= 0 && !hasOutlastedPermit) expect(overlaps).toEqual([]);
@@ -278,11 +292,14 @@ describe.runIf(skipReason === null)(
 
     it('an upgrade starts a node that has failed', async () => {
       await m2.attempt('chown root /etc/conclave/cluster.secret.json; systemctl restart conclave@n2');
-      await until('the unit has failed', async () => (await property(m2, 'n2', 'ActiveState')) === 'failed');
+      await until(
+        'the unit has failed',
+        async () => (await unitProperty(m2, 'n2', 'ActiveState')) === 'failed',
+      );
       await m2.run(
         'chown conclave /etc/conclave/cluster.secret.json; /var/lib/dpkg/info/conclave.postinst configure 0.5.3',
       );
-      expect(await property(m2, 'n2', 'ActiveState')).toBe('active');
+      expect(await unitProperty(m2, 'n2', 'ActiveState')).toBe('active');
     });
 
     it('apt remove stops the node and keeps its data, and installing again starts it', async () => {
@@ -290,9 +307,9 @@ describe.runIf(skipReason === null)(
         (await statusOf(m2)).members.find(({ id }) => id === 'n2')?.folderId;
       const before = await folderOf();
       await m2.run('apt-get remove -y conclave; test -d /var/lib/conclave/n2');
-      expect(await property(m2, 'n2', 'MainPID')).toBe('0');
+      expect(await unitProperty(m2, 'n2', 'MainPID')).toBe('0');
       await m2.run(`${INSTALL}/current.deb`);
-      expect(await property(m2, 'n2', 'ActiveState')).toBe('active');
+      expect(await unitProperty(m2, 'n2', 'ActiveState')).toBe('active');
       expect(await folderOf()).toBe(before);
     });
 

@@ -1,6 +1,9 @@
 /*
  * Rehearses the manual's two procedures for lost data. The commands come from its text, so a wrong step fails
- * here.
+ * here. A `Site` is a set of simulated machines on this computer, each with its own folder and host name.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message. An
+ * account's ID is its name plus 123. A password may follow the name or ID.
  */
 
 import { existsSync, rmSync } from 'node:fs';
@@ -14,9 +17,12 @@ import { sectionOf, stepsOf, type Step } from './manual-steps.ts';
 const IDS = ['n1', 'n2', 'n3'] as const;
 const RECOVERY = 'trouble.md#most-nodes-have-lost-their-data';
 const RESTORE = 'running.md#restoring-a-backup';
-/** The configuration files set this value, and `conclave settings` then overrides it with `SUPERSEDED`. */
-const IN_FILES = { strangers: { wrongPasswords: 7 } };
-const SUPERSEDED = 'strangers.wrongPasswords=4';
+/**
+ * The configuration files set this abuse limit to 7, and `conclave settings` then overrides it with
+ * `OVERRIDE`.
+ */
+const FILE_SETTINGS = { strangers: { wrongPasswords: 7 } };
+const OVERRIDE = 'strangers.wrongPasswords=4';
 
 let site: Site;
 /** The current machines of n1, n2 and n3, which the manual calls 192.0.2.11 to 192.0.2.13. */
@@ -52,8 +58,10 @@ async function asAnn(machine: Machine, command: string): Promise<string> {
 
 const untilAllHave = (text: string): Promise<unknown> =>
   Promise.all(
-    machines.map((it) =>
-      until(`${it.host} has "${text}"`, async () => (await asAnn(it, 'history|#lobby')).includes(text)),
+    machines.map((machine) =>
+      until(`${machine.host} has "${text}"`, async () =>
+        (await asAnn(machine, 'history|#lobby')).includes(text),
+      ),
     ),
   );
 
@@ -64,8 +72,8 @@ async function post(text: string): Promise<void> {
 
 /** Destroys the machines of these nodes, and returns new, empty ones with other addresses. */
 async function replaceMachines(...ids: readonly string[]): Promise<readonly Machine[]> {
-  await Promise.all(machines.filter(({ id }) => ids.includes(id)).map((it) => it.destroy()));
-  machines = machines.map((it) => (ids.includes(it.id) ? site.addMachine(it.id) : it));
+  await Promise.all(machines.filter(({ id }) => ids.includes(id)).map((machine) => machine.destroy()));
+  machines = machines.map((machine) => (ids.includes(machine.id) ? site.addMachine(machine.id) : machine));
   return machines.filter(({ id }) => ids.includes(id));
 }
 
@@ -80,18 +88,23 @@ interface Situation {
 }
 
 /** Follows the steps of a section, and resolves with all that its commands printed. */
-async function follow(link: string, situation: Situation): Promise<string> {
+async function followSection(link: string, situation: Situation): Promise<string> {
   let printed = '';
   for (const step of stepsOf(link).filter(({ prose }) => !situation.skip.test(prose))) {
     const output = await followStep(step, situation, printed);
     // Counts and times differ from the manual's example.
-    const shape = (text: string): string => text.replace(/\b\d[\d,]*/g, '0');
-    for (const line of step.output.filter((it) => it !== '…')) expect(shape(output)).toContain(shape(line));
+    const maskNumbers = (text: string): string => text.replace(/\b\d[\d,]*/g, '0');
+    for (const line of step.output.filter((text) => text !== '…'))
+      expect(maskNumbers(output)).toContain(maskNumbers(line));
     printed += output;
   }
   return printed;
 }
 
+/**
+ * Runs one step of the manual on the machines that its prose names, and returns the output. The manual's node
+ * IDs, addresses and paths are replaced by those of the test. `printed` is the output of the earlier steps.
+ */
 async function followStep(step: Step, { here, others = [] }: Situation, printed: string): Promise<string> {
   const { prose, commands } = step;
   if (/addresses.* into `cluster\.config\.json`/.test(prose))
@@ -105,8 +118,8 @@ async function followStep(step: Step, { here, others = [] }: Situation, printed:
       : null;
   let output = '';
   for (const machine of targets ?? [here])
-    for (const written of commands) {
-      const command = written
+    for (const documented of commands) {
+      const command = documented
         .replace(/\bn\d\b/g, (id) => (targets === null ? id : machine.id))
         .replace(/192\.0\.2\.1(\d)/g, (_, n: string) => (step.isBorrowed ? here : machines[+n - 1]!).host)
         .replaceAll('/mnt/backups', site.backups)
@@ -129,7 +142,7 @@ async function expectWorkingChat(): Promise<void> {
   await untilStatusSays(verdict);
   await untilAllHave('before the backup');
   await post('after the repair');
-  for (const machine of machines) expect(await machine.run('conclave settings')).toContain(`${SUPERSEDED}\n`);
+  for (const machine of machines) expect(await machine.run('conclave settings')).toContain(`${OVERRIDE}\n`);
 }
 
 describe.runIf(IS_DEEP)('recovery procedures in the manual', () => {
@@ -137,10 +150,13 @@ describe.runIf(IS_DEEP)('recovery procedures in the manual', () => {
     site = await Site.open();
     machines = IDS.map((id) => site.addMachine(id));
     const first = machines[0]!;
-    await copyNewFiles(await first.run(`conclave init ${machines.map((it) => it.host).join(' ')}`), IN_FILES);
-    await Promise.all(machines.map((it) => it.systemctl(['start', `conclave@${it.id}`])));
+    await copyNewFiles(
+      await first.run(`conclave init ${machines.map((machine) => machine.host).join(' ')}`),
+      FILE_SETTINGS,
+    );
+    await Promise.all(machines.map((machine) => machine.systemctl(['start', `conclave@${machine.id}`])));
     await untilStatusSays('can lose 1 more');
-    await untilDone(`conclave settings ${SUPERSEDED}`);
+    await untilDone(`conclave settings ${OVERRIDE}`);
     const client = await first.connect();
     for (const name of ['ann', 'bob']) await client.ask(`1|${name}|secret of ${name}`);
     client.destroy();
@@ -155,7 +171,7 @@ describe.runIf(IS_DEEP)('recovery procedures in the manual', () => {
   describe('Most nodes have lost their data', () => {
     it('recovers the chat with two new machines', async () => {
       const others = await replaceMachines('n1', 'n2');
-      await follow(RECOVERY, { here: machines[2]!, others, skip: /old machine/ });
+      await followSection(RECOVERY, { here: machines[2]!, others, skip: /old machine/ });
       await expectWorkingChat();
       await untilAllHave('after the backup');
       expect(existsSync(join(machines[2]!.root, 'var/lib/conclave/n3.old-1'))).toBe(true);
@@ -168,7 +184,7 @@ describe.runIf(IS_DEEP)('recovery procedures in the manual', () => {
         rmSync(join(machine.root, 'var/lib/conclave', machine.id), { recursive: true });
       }
       for (const machine of others) await machine.systemctl(['start', `conclave@${machine.id}`]);
-      await follow(RECOVERY, { here: machines[2]!, others, skip: /new machine/ });
+      await followSection(RECOVERY, { here: machines[2]!, others, skip: /new machine/ });
       await expectWorkingChat();
       await untilAllHave('after the backup');
     });
@@ -176,7 +192,7 @@ describe.runIf(IS_DEEP)('recovery procedures in the manual', () => {
 
   describe('Restoring a backup', () => {
     it('restores the chat on the running machines, including a setting that the files override', async () => {
-      const printed = await follow(RESTORE, { here: machines[0]!, skip: /If the machines are new/ });
+      const printed = await followSection(RESTORE, { here: machines[0]!, skip: /If the machines are new/ });
       expect(printed).toContain('strangers.wrongPasswords is now 7 (backup: 4)');
       await expectWorkingChat();
       expect(await asAnn(machines[1]!, 'history|#lobby')).not.toContain('after the backup');
@@ -185,7 +201,7 @@ describe.runIf(IS_DEEP)('recovery procedures in the manual', () => {
     it('restores the chat on three new machines', async () => {
       await replaceMachines(...IDS);
       const skip = /If the cluster still runs|that has data|If `restore` replaced/;
-      expect(await follow(RESTORE, { here: machines[0]!, skip })).not.toContain('(backup: ');
+      expect(await followSection(RESTORE, { here: machines[0]!, skip })).not.toContain('(backup: ');
       await expectWorkingChat();
     });
   });

@@ -1,7 +1,10 @@
 /*
  * No request may block a node's event loop for long. This runs every command and route against a chat near
- * its limits, and measures the longest turn (one uninterrupted piece of work). A step is one such scenario.
- * An actor is one of three identical accounts that run the steps.
+ * its limits, and measures the longest turn (one uninterrupted piece of work), which the node writes to
+ * `PauseNotes`.
+ * A step is one such scenario. An actor is one of three identical accounts that run the steps. A flooder is a
+ * client that sends many commands at once, over IRC or over the pipe protocol (the chat's own line protocol).
+ * Landmarks are the IDs and names in the prepared chat that steps refer to.
  */
 
 import { Writable } from 'node:stream';
@@ -75,8 +78,8 @@ describe('coverage of the worst-case steps', () => {
     const app = buildHttpApp(options as HttpServerOptions);
     await app.ready();
     const routes = routesOf(app).flatMap(({ method, url }) => (method === 'HEAD' ? [] : `${method} ${url}`));
-    const covered = Object.keys({ ...HTTP_STEPS, ...VERSION_6_STEPS, ...DELETION_STEPS }).filter((it) =>
-      /^[A-Z]+ /.test(it),
+    const covered = Object.keys({ ...HTTP_STEPS, ...VERSION_6_STEPS, ...DELETION_STEPS }).filter((title) =>
+      /^[A-Z]+ /.test(title),
     );
     expect(covered.sort()).toEqual(routes.sort());
   });
@@ -86,7 +89,9 @@ describe('coverage of the worst-case steps', () => {
  * The older steps whose cost grows with an account's conversations or blocks. They also run in the largest
  * chat.
  */
-const GROWING = new Set('hello login chats rooms activity history block unblock profile talk'.split(' '));
+const GROWING_STEPS = new Set(
+  'hello login chats rooms activity history block unblock profile talk'.split(' '),
+);
 
 describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'] as const)(
   `in the %s chat, no turn takes more than ${LONGEST_TURN_MS} ms`,
@@ -115,7 +120,7 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
       cluster.start('n1');
       await cluster.untilReady();
       const { client } = cluster.node('n1');
-      for (const name of times(AUDIENCE, (at) => person(400 + at))) {
+      for (const name of times(AUDIENCE, (index) => person(400 + index))) {
         const listener = await new PipeFlooder(client).asDevice(name);
         await listener.send(['who|on']);
         longLived.push(listener);
@@ -165,31 +170,38 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
      */
     async function longestTurnOf(
       { run, expects }: Step,
-      number: number,
+      attemptNumber: number,
       needsDevice: boolean,
     ): Promise<number> {
       const { client } = cluster.node('n1');
       const opened: { close(): void }[] = [];
-      const keep = <It extends { close(): void }>(it: It, among = opened): It => (among.push(it), it);
-      const round = number % ACTORS.length;
-      const name = ACTORS[round]!;
-      if (needsDevice) devices[round] ??= await keep(new PipeFlooder(client), longLived).asDevice(name);
+      const closeLater = <T extends { close(): void }>(connection: T, list = opened): T => (
+        list.push(connection),
+        connection
+      );
+      const actorIndex = attemptNumber % ACTORS.length;
+      const name = ACTORS[actorIndex]!;
+      if (needsDevice)
+        devices[actorIndex] ??= await closeLater(new PipeFlooder(client), longLived).asDevice(name);
       const notedBefore = notes.read().length;
       const answers = await run({
         ...landmarks,
-        number,
-        round,
+        number: attemptNumber,
+        round: actorIndex,
         site: `http://${formatAddress(cluster.node('n1').http)}`,
         servers,
         name,
-        device: devices[round]!,
-        connect: () => keep(new PipeFlooder(client)),
+        device: devices[actorIndex]!,
+        connect: () => closeLater(new PipeFlooder(client)),
         http,
         get,
         post,
       });
-      expect(answers.find((it) => expects.test(it)) ?? answers.slice(0, 3).join('\n')).toMatch(expects);
+      expect(answers.find((answer) => expects.test(answer)) ?? answers.slice(0, 3).join('\n')).toMatch(
+        expects,
+      );
       for (const connection of opened) connection.close();
+      // A round trip on another connection waits for the work that the step left behind.
       await (longLived[0] as PipeFlooder).send(['welcome', 'blocked']);
       return Math.max(
         0,
@@ -244,7 +256,7 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
     });
 
     if (size === 'largest') {
-      const growing = Object.entries(PIPE_STEPS).filter(([title]) => GROWING.has(title));
+      const growing = Object.entries(PIPE_STEPS).filter(([title]) => GROWING_STEPS.has(title));
       const steps = [...Object.entries(VERSION_6_STEPS), ...growing, ...Object.entries(DELETION_STEPS)];
       it.each(steps)('%s', (title, step) => check(title, step));
       return;
@@ -269,8 +281,11 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
     it.each(Object.entries(EXTERNAL_SERVICE_STEPS))('%s', (title, step) => check(title, step));
 
     it('detects a deliberately slow command of 60 ms', async () => {
-      const planted: Step = { run: (it) => it.connect().send(['planted-slow-command']), expects: /^invalid/ };
-      expect(await bestOf('the planted command', planted)).toBeGreaterThan(LONGEST_TURN_MS);
+      const slowStep: Step = {
+        run: (attempt) => attempt.connect().send(['planted-slow-command']),
+        expects: /^invalid/,
+      };
+      expect(await bestOf('the planted command', slowStep)).toBeGreaterThan(LONGEST_TURN_MS);
     });
   },
 );
