@@ -11,7 +11,7 @@ describe('isAbortSignal and whenAborted', () => {
     const controller = new AbortController();
     let calls = 0;
     whenAborted(controller.signal, () => (calls += 1));
-    whenAborted(controller.signal, () => (calls += 100))();
+    whenAborted(controller.signal, () => (calls += 100))(); // Calling the result removes the listener.
     whenAborted(undefined, () => (calls += 100));
     controller.abort();
     expect(calls).toBe(1);

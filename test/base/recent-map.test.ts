@@ -7,9 +7,9 @@ describe('RecentMap', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 5 }), fc.array(fc.nat({ max: 9 })), (limit, keys) => {
         const map = new RecentMap<number, number>(limit);
-        for (const [at, key] of keys.entries()) map.set(key, at);
-        const last = [...new Set(keys.toReversed())].slice(0, limit).toReversed();
-        expect([...map]).toEqual(last.map((key) => [key, keys.lastIndexOf(key)]));
+        for (const [index, key] of keys.entries()) map.set(key, index);
+        const newestKeys = [...new Set(keys.toReversed())].slice(0, limit).toReversed();
+        expect([...map]).toEqual(newestKeys.map((key) => [key, keys.lastIndexOf(key)]));
       }),
     );
   });

@@ -11,6 +11,7 @@ const PIECE_BYTES = 400_000;
 it('freeBefore() empties the pieces of older slabs and leaves the given piece intact', () => {
   const memory = new ReusedSlabs();
   const pieces = Array.from({ length: 20 }, (_, at) => memory.copy(new Uint8Array(PIECE_BYTES).fill(at)));
+  /** The newest piece. It is filled with its index, 19. */
   const kept = pieces.at(-1)!;
   const freed = pieces.filter(({ buffer }) => buffer !== kept.buffer);
   memory.freeBefore(kept);

@@ -1,10 +1,16 @@
+/*
+ * `SlabAllocator` cuts byte arrays ("pieces") from large shared buffers ("slabs"). Each piece starts at a
+ * multiple of 8 bytes, so one of 100 bytes is followed by 4 bytes of padding.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SlabAllocator } from '../../src/base/memory.ts';
 
+/** Pieces above this size get a buffer of their own. */
 const LARGE = 64 * 1024;
 
-const end = ({ byteOffset, byteLength }: Uint8Array): number => byteOffset + byteLength;
+const endOffset = ({ byteOffset, byteLength }: Uint8Array): number => byteOffset + byteLength;
 
 describe('SlabAllocator', () => {
   it('returns zeroed, aligned pieces that do not overlap (property)', () => {
@@ -29,7 +35,7 @@ describe('SlabAllocator', () => {
     const allocator = new SlabAllocator();
     const [first, second] = [allocator.cut(100), allocator.cut(8)];
     expect(second.buffer).toBe(first.buffer);
-    expect(second.byteOffset).toBe(end(first) + 4);
+    expect(second.byteOffset).toBe(endOffset(first) + 4);
   });
 
   it('allocates a large piece separately, and then continues in the same slab', () => {

@@ -22,8 +22,8 @@ describe('uncounted memory', () => {
     // Earlier allocations may have put the counted share above a quarter, so allocate until it is back there.
     while (!isCounted(allocateUncounted(1_024)));
     const pieces = Array.from({ length: 4_000 }, (_, i) => allocateUncounted(i % 2 === 0 ? 4_096 : 1_024));
-    const bytesOf = (some: readonly Uint8Array[]): number =>
-      some.reduce((sum, { byteLength }) => sum + byteLength, 0);
+    const bytesOf = (arrays: readonly Uint8Array[]): number =>
+      arrays.reduce((sum, { byteLength }) => sum + byteLength, 0);
     const share = bytesOf(pieces.filter(isCounted)) / bytesOf(pieces);
     expect(share).toBeGreaterThan(0.24);
     expect(share).toBeLessThan(0.26);
@@ -41,11 +41,11 @@ describe('uncounted memory', () => {
           [4, 12],
           [1, 1],
         ] as const) {
-          const to = allocateUncounted(40_000).fill(0xa5);
-          copy(source.subarray(from, from + length), to, at);
+          const target = allocateUncounted(40_000).fill(0xa5);
+          copy(source.subarray(from, from + length), target, at);
           const expected = new Uint8Array(40_000).fill(0xa5);
           expected.set(source.subarray(from, from + length), at);
-          expect(Buffer.compare(to, expected), `${length} bytes from ${from} to ${at}`).toBe(0);
+          expect(Buffer.compare(target, expected), `${length} bytes from ${from} to ${at}`).toBe(0);
         }
     },
   );
