@@ -1,6 +1,10 @@
 /*
- * Creating, logging in to and deleting accounts. In the pipe protocol, an account's login ID is its name
- * followed by "123".
+ * Creating, logging in to and deleting accounts. An account's login ID is its name followed by "123".
+ *
+ * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
+ * `createUser` returns a logged-in connection. Its optional arguments are the node and a password hash. A
+ * direct message is "in flight" from its push to a connection until `delivered(n)` confirms the first n. For
+ * an offline account it waits in the mailbox (state `kept`), which `collect` fetches.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -109,7 +113,7 @@ describe('login', () => {
     expect(chat.view(connection)?.account?.name).toBe('Mason');
   });
 
-  it('does not match Unicode letters that look like ASCII ones', () => {
+  it('does not match Unicode letters that look like ASCII ones, such as the Kelvin sign', () => {
     const chat = new Chat();
     chat.createUser('kim');
     expect(chat.do(chat.connect(), login('\u212Aim123')).kind).toBe('not-recognized');

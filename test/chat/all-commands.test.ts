@@ -1,6 +1,10 @@
 /*
- * Fuzzes two replicas with commands of every kind, corrupted commands, changes of the rules version, and
- * snapshots.
+ * Fuzzes two replicas of the chat's state machine with commands of every kind, corrupted commands and
+ * snapshots, and compares their results and state hashes.
+ *
+ * The rules that decide commands have numbered versions, and `behaviourChanged(n)` upgrades to version n.
+ * `NEXT` is the next, unreleased version. Each run upgrades twice, at random steps. At the other steps it
+ * passes 0, which changes nothing.
  */
 
 import * as fc from 'fast-check';
@@ -61,15 +65,24 @@ function maybeCorrupted(
   return { index: 0, node, incarnation, clusterTimeMs: chat.nowMs, ...byteRange(bytes) };
 }
 
+/** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
 const NODE = { node: n1, number: 0 };
 
-/** Undoes all imports, deletes all accounts, and runs the incremental cleanup to its end. */
+/**
+ * Undoes all imports (`unbring`), deletes all accounts, and runs the incremental cleanup commands (`depart`
+ * and `trim`) until nothing is left to do.
+ */
 function deleteAllAccounts(chat: Chat): void {
   const origins = chat.machine
     .exportViews()
     .facts()
     .rooms.map(({ origin }) => origin);
-  chat.do(NODE, { kind: 'unbring', operator: 'root', from: '', origins: origins.filter((it) => it !== '') });
+  chat.do(NODE, {
+    kind: 'unbring',
+    operator: 'root',
+    from: '',
+    origins: origins.filter((origin) => origin !== ''),
+  });
   for (const name of chat.names())
     chat.do(NODE, { kind: 'operate', operator: 'root', command: { kind: 'delete', name } });
   for (let at = 0; at < SMALL_LIMITS.storedMessages; at += 1) {
@@ -81,6 +94,7 @@ function deleteAllAccounts(chat: Chat): void {
 /** Kinds of records that belong to no account, and so survive the deletion of all accounts. */
 const GLOBAL_RECORD_KINDS: readonly number[] = [Setting.item, AuditEntry.item, Invitation.item];
 
+/** Counts the data that is left in the state. The first byte of a serialized record is its kind. */
 function remainingData(machine: ChatMachine) {
   const { conversations, tables } = machine.freeze();
   const writer = new ByteWriter();
@@ -99,36 +113,36 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
     fc.property(fc.nat(), (seed) => {
       const random = seededRandom(seed);
       const chat = new Chat(SMALL_LIMITS, new ChatMachine({ rules: NEXT_RULES }));
-      let other = new Chat(SMALL_LIMITS, new ChatMachine({ rules: NEXT_RULES }));
+      let replica = new Chat(SMALL_LIMITS, new ChatMachine({ rules: NEXT_RULES }));
       const commands = new AllCommands(chat, random, NODE_COMMANDS);
       const [firstUpgradeStep, lastUpgradeStep] = [random.below(100), 100 + random.below(200)];
       for (let at = 0; at < STEPS; at += 1) {
         const version =
           at === firstUpgradeStep ? 1 + random.below(NEXT - 1) : at === lastUpgradeStep ? NEXT : 0;
-        for (const { machine } of [chat, other]) machine.behaviourChanged(version);
+        for (const { machine } of [chat, replica]) machine.behaviourChanged(version);
         const step = commands.next();
         const result = applyStep(chat, step);
-        expect(applyStep(other, step), JSON.stringify(step)).toEqual(result);
-        expect(other.machine.stateHash(), JSON.stringify(step)).toBe(chat.machine.stateHash());
+        expect(applyStep(replica, step), JSON.stringify(step)).toEqual(result);
+        expect(replica.machine.stateHash(), JSON.stringify(step)).toBe(chat.machine.stateHash());
         const corrupted = maybeCorrupted(chat, step, random);
         if (corrupted !== null) {
           const hex = Buffer.from(corrupted.bytes).toString('hex');
-          expect(other.machine.apply(corrupted), hex).toEqual(chat.machine.apply(corrupted));
-          expect(other.machine.stateHash(), hex).toBe(chat.machine.stateHash());
+          expect(replica.machine.apply(corrupted), hex).toEqual(chat.machine.apply(corrupted));
+          expect(replica.machine.stateHash(), hex).toBe(chat.machine.stateHash());
         }
         if (random.below(100) > 0) continue;
         expectHashAndSize(chat.machine);
         // Replace the second replica with one that is restored from a snapshot.
-        other = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
-        expect(other.machine.memoryUse()).toEqual(chat.machine.memoryUse());
-        expect(other.machine.counts()).toEqual(chat.machine.counts());
+        replica = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
+        expect(replica.machine.memoryUse()).toEqual(chat.machine.memoryUse());
+        expect(replica.machine.counts()).toEqual(chat.machine.counts());
         if (random.below(4) > 0) continue;
-        for (const { machine } of [chat, other]) {
+        for (const { machine } of [chat, replica]) {
           machine.expireClients();
           machine.skipMessageNumbers(100);
           machine.suspendIntegrations();
         }
-        expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
+        expect(replica.machine.stateHash()).toBe(chat.machine.stateHash());
       }
       expectHashAndSize(chat.machine);
       deleteAllAccounts(chat);

@@ -1,3 +1,13 @@
+/*
+ * `ChatMachine` is the chat's replicated state machine. `Chat` drives the state machine without Raft:
+ * `chat.do(connection, command)` applies one command, and `createUser` returns a logged-in connection.
+ *
+ * An incarnation is one run of a node: nodes start at 1, and `chat.restart` begins the next. The genesis
+ * bytes hold the limits that a cluster starts with. A client is a connection that sent
+ * `hello(secret, floor)`, and numbers its commands (`doNumbered`). The result `noted` carries no reply, and
+ * the command `found` creates a room.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { encodeCommand } from '../../src/chat/command-codec.ts';
@@ -87,36 +97,36 @@ describe('ChatMachine', () => {
   it('has a 16-digit hex state hash that changes with every kind of command', () => {
     const chat = new Chat();
     const seen = new Set([new Chat({ accounts: 7 }).machine.stateHash()]);
-    const expectNew = () => {
+    const expectNewHash = () => {
       const hash = chat.machine.stateHash();
       expect(hash).toMatch(/^[0-9a-f]{16}$/);
       expect(chat.machine.recomputeHash()).toBe(hash);
       expect(seen).not.toContain(hash);
       seen.add(hash);
     };
-    expectNew();
+    expectNewHash();
     const ann = chat.createUser('ann');
-    expectNew();
+    expectNewHash();
     chat.do(ann, send('ann', 'x'));
-    expectNew();
+    expectNewHash();
     chat.do(ann, delivered(1));
-    expectNew();
+    expectNewHash();
     chat.do(ann, logout);
-    expectNew();
+    expectNewHash();
     chat.do(ann, hello('k'));
-    expectNew();
+    expectNewHash();
     chat.doNumbered(ann, 1, login('ann123'));
-    expectNew();
+    expectNewHash();
     chat.doNumbered(ann, 2, deleteAccount('ann123'));
-    expectNew();
+    expectNewHash();
     chat.restart(n2);
-    expectNew();
+    expectNewHash();
   });
 
   it('hashes the order in which clients were used, because it decides evictions', () => {
-    const hashAfter = (...order: readonly number[]) => {
+    const hashAfter = (...connectionNumbers: readonly number[]) => {
       const chat = new Chat();
-      for (const number of order) chat.do({ node: n1, number }, hello(`k${number}`));
+      for (const number of connectionNumbers) chat.do({ node: n1, number }, hello(`k${number}`));
       return chat.machine.stateHash();
     };
     expect(hashAfter(1, 2)).toBe(hashAfter(1, 2));

@@ -1,6 +1,16 @@
 /*
- * Delivery of direct messages to clients. A client is a connection that sent `hello`: it numbers its requests
- * and acknowledges messages explicitly.
+ * Delivery of direct messages to clients. A client is a connection that sent `hello(secret, floor)`: it
+ * numbers its requests, and acknowledges messages by ID. Its floor is the lowest request number whose reply
+ * it may still need.
+ *
+ * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
+ * `createUser` returns a logged-in connection. `doNumbered(connection, number, command)` adds a request
+ * number, and `loggedInClient(chat, secret, name)` uses up number 1. An account's login ID is its name
+ * followed by "123".
+ *
+ * A message waits in the mailbox (state `kept`) until it is pushed or fetched with `collect`. It is then in
+ * flight, and its ordinal is its position among the messages sent to that connection. `delivered(n)` only
+ * reports that the first n were written to the socket. `logout` closes the connection.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -44,7 +54,9 @@ describe('message delivery to a client', () => {
     const bot = chat.connectClient('k');
     chat.doNumbered(bot, 1, login('bot123'));
     chat.do(ann, send('bot', '3'));
-    expect(chat.inFlight(bot).map((it) => [it.ordinal, it.by, it.message.text])).toEqual([
+    expect(
+      chat.inFlight(bot).map((delivery) => [delivery.ordinal, delivery.by, delivery.message.text]),
+    ).toEqual([
       [1, 'push', '1'],
       [2, 'push', '2'],
       [3, 'push', '3'],
@@ -58,9 +70,9 @@ describe('message delivery to a client', () => {
     chat.do(ann, send('bot', '1'));
     chat.do(bot, logout);
     expect(chat.do(ann, send('bot', '2'))).toMatchObject({ state: 'kept' });
-    const back = chat.connectClient('k');
-    expect(chat.view(back)?.account?.name).toBe('bot');
-    expect(chat.inFlight(back).map((it) => it.message.id)).toEqual([1, 2]);
+    const reconnected = chat.connectClient('k');
+    expect(chat.view(reconnected)?.account?.name).toBe('bot');
+    expect(chat.inFlight(reconnected).map((delivery) => delivery.message.id)).toEqual([1, 2]);
   });
 
   it('keeps the client logged in when its node restarts', () => {
@@ -124,7 +136,7 @@ describe('message delivery to a client', () => {
 });
 
 describe('messages that a client collects', () => {
-  function collected(chat: Chat) {
+  function collectTwoMessages(chat: Chat) {
     const ann = chat.createUser('ann');
     chat.do(chat.createUser('bob'), logout);
     chat.do(ann, send('bob', '1'));
@@ -136,7 +148,7 @@ describe('messages that a client collects', () => {
 
   it('are returned again for the same request number until the floor passes it', () => {
     const chat = new Chat();
-    const { bot, result } = collected(chat);
+    const { bot, result } = collectTwoMessages(chat);
     expect(textsOf(result)).toEqual(['1', '2']);
     expect(chat.inFlight(bot)).toEqual([]);
     chat.do(bot, logout);
@@ -149,7 +161,7 @@ describe('messages that a client collects', () => {
 
   it('count toward the mailbox limit, and block account deletion', () => {
     const chat = new Chat({ mailboxMessages: 2 });
-    const { ann, bot } = collected(chat);
+    const { ann, bot } = collectTwoMessages(chat);
     expect(chat.do(ann, send('bob', '3')).kind).toBe('mailbox-full');
     expect(chat.do(ann, deleteAccount('bob123')).kind).toBe('mailbox-not-empty');
     expect(chat.doNumbered(bot, 2, deleteAccount('bob123')).kind).toBe('mailbox-not-empty');
@@ -159,7 +171,7 @@ describe('messages that a client collects', () => {
 
   it('return to the mailbox when the client is evicted', () => {
     const chat = new Chat({ clientsWithoutAccount: 1 });
-    const { ann, bot } = collected(chat);
+    const { ann, bot } = collectTwoMessages(chat);
     chat.do(bot, logout);
     chat.connectClient('other');
     expect(textsOf(chat.do(ann, collect('bob123')))).toEqual(['1', '2']);

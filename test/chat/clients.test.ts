@@ -1,6 +1,13 @@
 /*
- * A connection that sends `hello` becomes a client, which keeps its identity across connections. It numbers
- * its commands so that each runs once. Its floor is the lowest number whose reply it may still need.
+ * A connection that sends `hello(secret, floor)` becomes a client, which keeps its identity across
+ * connections. It numbers its commands so that each runs once. Its floor is the lowest number whose reply it
+ * may still need. An evicted client may leave a marker, so that it is not mistaken for a new one.
+ *
+ * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
+ * `createUser` returns a logged-in connection. `doNumbered(connection, number, command, fingerprint?)` adds a
+ * request number; the fingerprint identifies a repeated command. `loggedInClient(chat, secret, name)` creates
+ * an account with request number 1, and `logout` closes a connection. An account's login ID is its name
+ * followed by "123". A message's ordinal is its position among those sent to one connection.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -46,7 +53,9 @@ describe('hello', () => {
     chat.do(connection, hello('k'));
     expect(chat.view(connection)).toMatchObject({ account: null, loggedOutBecause: null });
     chat.doNumbered(connection, 1, login('ann123'));
-    expect(chat.inFlight(connection).map((it) => [it.ordinal, it.message.text])).toEqual([[2, 'unread']]);
+    expect(chat.inFlight(connection).map((delivery) => [delivery.ordinal, delivery.message.text])).toEqual([
+      [2, 'unread'],
+    ]);
   });
 
   it('moves the login and unacknowledged messages to a new connection, with ordinals from 1', () => {
@@ -59,7 +68,9 @@ describe('hello', () => {
     expect(chat.view(old)).toMatchObject({ client: 'replaced', account: null });
     expect(chat.textsInFlight(old)).toEqual([]);
     expect(chat.view(next)).toMatchObject({ client: 'current', account: { name: 'bot' } });
-    expect(chat.inFlight(next).map((it) => [it.ordinal, it.by, it.message.text])).toEqual([
+    expect(
+      chat.inFlight(next).map((delivery) => [delivery.ordinal, delivery.by, delivery.message.text]),
+    ).toEqual([
       [1, 'push', '2'],
       [2, 'push', '3'],
     ]);
@@ -81,7 +92,7 @@ describe('hello', () => {
     chat.doNumbered(connection, 2, send('bot', 'x'));
     chat.do(connection, hello('k', 3));
     chat.do(connection, hello('k', 1));
-    expect(chat.inFlight(connection).map((it) => it.ordinal)).toEqual([1]);
+    expect(chat.inFlight(connection).map((delivery) => delivery.ordinal)).toEqual([1]);
     expect(chat.doNumbered(connection, 2, send('bot', 'x'))).toEqual({ kind: 'below-floor', floor: 3 });
   });
 

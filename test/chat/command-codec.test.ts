@@ -1,3 +1,8 @@
+/*
+ * The binary encoding of chat commands in the Raft log, and of the genesis: the limits that a cluster starts
+ * with. `plainly` turns a decoded command into a plain object that `toEqual` can compare.
+ */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeCommand, decodeGenesis, encodeCommand, encodeGenesis } from '../../src/chat/command-codec.ts';
@@ -12,6 +17,7 @@ const text = fc.oneof(
   fc.string({ unit: 'binary', maxLength: 400 }),
   fc.constant('\uFEFFwith a mark'),
 );
+/** The codec packs a string of 32 hexadecimal digits, so generate those as well as arbitrary text. */
 const digest = fc.oneof(
   fc.string({ unit: fc.constantFrom('0', '5', '9', 'a', 'f'), minLength: 32, maxLength: 32 }),
   text,
@@ -50,8 +56,8 @@ const command: fc.Arbitrary<ChatCommand> = fc.record({
 describe('encodeCommand and decodeCommand', () => {
   it('round-trip any command', () => {
     fc.assert(
-      fc.property(command, (it) => {
-        expect(plainly(decodeCommand(encodeCommand(it)))).toEqual(it);
+      fc.property(command, (original) => {
+        expect(plainly(decodeCommand(encodeCommand(original)))).toEqual(original);
       }),
     );
   });
@@ -62,11 +68,11 @@ describe('encodeCommand and decodeCommand', () => {
         command,
         fc.uint8Array({ maxLength: 9 }),
         fc.uint8Array({ maxLength: 9 }),
-        (it, before, after) => {
-          const bytes = encodeCommand(it);
+        (original, before, after) => {
+          const bytes = encodeCommand(original);
           const end = before.length + bytes.length;
           const buffer = Uint8Array.of(...before, ...bytes, ...after);
-          expect(plainly(decodeCommand(buffer, before.length, end))).toEqual(it);
+          expect(plainly(decodeCommand(buffer, before.length, end))).toEqual(original);
           expect(decodeCommand(buffer, before.length, end - 1)).toBeNull();
         },
       ),
@@ -75,9 +81,9 @@ describe('encodeCommand and decodeCommand', () => {
 
   it('decode truncated or overlong bytes as null', () => {
     fc.assert(
-      fc.property(command, fc.nat(), (it, at) => {
-        const bytes = encodeCommand(it);
-        expect(decodeCommand(bytes.subarray(0, at % bytes.length))).toBeNull();
+      fc.property(command, fc.nat(), (original, cutAt) => {
+        const bytes = encodeCommand(original);
+        expect(decodeCommand(bytes.subarray(0, cutAt % bytes.length))).toBeNull();
         expect(decodeCommand(Uint8Array.of(...bytes, 0))).toBeNull();
       }),
     );
@@ -86,8 +92,8 @@ describe('encodeCommand and decodeCommand', () => {
   it('decode arbitrary bytes as null or a valid command, and never throw', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
-        const found = plainly(decodeCommand(bytes));
-        if (found !== null) expect(plainly(decodeCommand(encodeCommand(found)))).toEqual(found);
+        const decoded = plainly(decodeCommand(bytes));
+        if (decoded !== null) expect(plainly(decodeCommand(encodeCommand(decoded)))).toEqual(decoded);
       }),
     );
     expect(decodeCommand(Uint8Array.of(2, 3, 1))).toBeNull();
@@ -100,13 +106,13 @@ describe('encodeCommand and decodeCommand', () => {
       request: null,
       body: send('wayne', 'hello there'),
     });
-    expect(bytes.length).toBe(1 + 1 + 1 + 6 + 6 + 12);
+    expect(bytes.length).toBe(1 + 1 + 1 + 6 + 6 + 12); // format, kind, connection, recipient, time, text
   });
 
   it('throw RangeError for a negative, fractional, NaN or unsafe number', () => {
     for (const wrong of [-1, 0.5, Number.NaN, 2 ** 53]) {
-      const it = { connection: connectionNumber(wrong), request: null, body: send('a', 'b') };
-      expect(() => encodeCommand(it)).toThrow(RangeError);
+      const original = { connection: connectionNumber(wrong), request: null, body: send('a', 'b') };
+      expect(() => encodeCommand(original)).toThrow(RangeError);
     }
   });
 });

@@ -1,6 +1,11 @@
 /*
- * Direct messages on plain connections. A message is either kept in the recipient's mailbox, or in flight
- * until `delivered` confirms it.
+ * Direct messages on plain connections, which have not sent `hello`. A message is either kept in the
+ * recipient's mailbox, which `collect` fetches, or in flight to a connection. Its ordinal is its position
+ * among the messages sent to that connection, and `delivered(n)` confirms those up to ordinal n.
+ *
+ * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
+ * `createUser` returns a logged-in connection. Its optional arguments are the node and a password hash. An
+ * account's login ID is its name followed by "123". `noted` is the result of a command that needs no reply.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -114,7 +119,9 @@ describe('collecting a mailbox', () => {
     const result = chat.do(ann, collect('ANN123'));
     expect(result).toMatchObject({ kind: 'collected', id: 'Ann123', upTo: 3 });
     expect(textsOf(result)).toEqual(['one', 'two']);
-    expect(chat.inFlight(ann).map((it) => [it.ordinal, it.by, it.message.text])).toEqual([
+    expect(
+      chat.inFlight(ann).map((delivery) => [delivery.ordinal, delivery.by, delivery.message.text]),
+    ).toEqual([
       [1, 'push', 'three'],
       [2, 'collect', 'one'],
       [3, 'collect', 'two'],
@@ -212,8 +219,8 @@ describe('message delivery', () => {
       chat.do(ann, send('ann', String(i)));
       if (i > 50) chat.do(ann, delivered(i - 50));
     }
-    const some = chat.view(ann)?.inFlightAfter(160, 3) ?? [];
-    expect(some.map((it) => [it.ordinal, it.message.text])).toEqual([
+    const page = chat.view(ann)?.inFlightAfter(160, 3) ?? [];
+    expect(page.map((delivery) => [delivery.ordinal, delivery.message.text])).toEqual([
       [161, '161'],
       [162, '162'],
       [163, '163'],

@@ -1,3 +1,10 @@
+/*
+ * From version 6 of the chat's rules on, the text of stored messages can move to a file, so only their index
+ * counts toward the memory limit (`stateBytes`). `behaviourChanged(n)` upgrades to version n.
+ *
+ * The command `found` creates a room, and `bring` imports a batch of lines from another chat.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
@@ -66,6 +73,10 @@ describe('message text in history', () => {
       file: null,
       isPinned: false,
     } as const;
+    /**
+     * Imports 100 lines. They are 1 ms apart, so `after`, the time of the last imported line, is also their
+     * count.
+     */
     const importBatch = (after: number) =>
       chat.do(node, {
         kind: 'bring',

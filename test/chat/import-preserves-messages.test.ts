@@ -1,6 +1,10 @@
 /*
- * Interleaves random imports with random user commands. In the log, `bring` imports a batch, `bring-people`
- * imports users, `unbring` undoes an import, and `unsay` purges messages.
+ * Interleaves random imports from another chat with random user commands, and checks that no import changes
+ * the users' own ("native") messages. `AllCommands` generates the commands; its last argument lists the kinds
+ * that the node itself may submit, on connection number 0.
+ *
+ * In the log, `bring` imports a batch, `bring-people` imports users, `unbring` undoes an import, and `unsay`
+ * purges messages. `operate` runs an operator command, and `ordered` is the result of a successful one.
  */
 
 import * as fc from 'fast-check';
@@ -22,7 +26,7 @@ const IMPORTS = new Set(['bring', 'bring-people', 'unbring']);
 /** The node commands to mix in. The set is small, so that each occurs often. */
 const NODE_COMMANDS = new Set(['unsay', 'operate']);
 /** Commands that change limits are skipped, so that no message is trimmed for lack of space. */
-const LIMITING = new Set(['configure', 'limit-chat', 'limit-files']);
+const LIMIT_COMMANDS = new Set(['configure', 'limit-chat', 'limit-files']);
 /** Kinds of event lines, which an import may remove. */
 const EVENT_KINDS = new Set(['joined', 'left', 'topic', 'owner', 'room']);
 
@@ -59,11 +63,11 @@ function nativeMessages(
     )
       lines.push(line);
   }
-  return new Map(lines.sort((a, b) => a.id - b.id).map((it) => [it.id, state.text(it.id) ?? it]));
+  return new Map(lines.sort((a, b) => a.id - b.id).map((line) => [line.id, state.text(line.id) ?? line]));
 }
 
 it('importing and undoing an import never change messages that users wrote', () => {
-  let undone = 0;
+  let undoneConversations = 0;
   fc.assert(
     fc.property(fc.nat(), (seed) => {
       const random = seededRandom(seed);
@@ -71,31 +75,32 @@ it('importing and undoing an import never change messages that users wrote', () 
       chat.machine.behaviourChanged(NEXT);
       chat.do(NODE, { kind: 'clock', wallTimeMs: 1.7e12 });
       chat.do(NODE, { kind: 'limit-files', file: 30, inAll: 60, ofSender: 60 });
-      const others = new AllCommands(chat, random, NODE_COMMANDS);
+      const otherCommands = new AllCommands(chat, random, NODE_COMMANDS);
       const imports = new AllCommands(chat, random, IMPORTS);
       const imported = new Set<MessageId>();
       for (let at = 0; at < STEPS; at += 1) {
-        const step = random.below(4) === 0 ? nextOf(imports, IMPORTS) : others.next();
+        const step = random.below(4) === 0 ? nextOf(imports, IMPORTS) : otherCommands.next();
         const kind = kindOf(step);
-        if (LIMITING.has(kind)) continue;
+        if (LIMIT_COMMANDS.has(kind)) continue;
         if (!IMPORTS.has(kind)) {
           applyStep(chat, step);
           continue;
         }
         const before = nativeMessages(chat.machine, imported);
-        const last = chat.machine.freeze().messages.length;
+        /** The highest message ID so far. Any ID above it after this step belongs to an imported line. */
+        const lastIdBefore = chat.machine.freeze().messages.length;
         const result = applyStep(chat, step);
-        for (let id = last + 1; id <= chat.machine.freeze().messages.length; id += 1)
+        for (let id = lastIdBefore + 1; id <= chat.machine.freeze().messages.length; id += 1)
           imported.add(messageId(id));
         // Trim now, in case the import exceeded a limit.
         chat.do(NODE, { kind: 'trim' });
         expect(nativeMessages(chat.machine, imported), JSON.stringify(step)).toEqual(before);
         if (kind !== 'unbring') continue;
-        if (result?.kind === 'ordered') undone += result.count;
+        if (result?.kind === 'ordered') undoneConversations += result.count;
         expect(copyOf(chat.machine, NEXT_RULES).memoryUse()).toEqual(chat.machine.memoryUse());
       }
     }),
     { numRuns: randomRuns(24), endOnFailure: true },
   );
-  expect(undone).toBeGreaterThan(0);
+  expect(undoneConversations).toBeGreaterThan(0);
 });

@@ -1,3 +1,10 @@
+/*
+ * `limit-chat` changes the limits of a running chat; null leaves a limit unchanged. The node submits it
+ * itself, on connection number 0, and `noted` means success. `Chat` drives the state machine without Raft:
+ * `chat.do(connection, command)` applies one command, and `createUser` returns a logged-in connection.
+ * `copyOf` copies a machine through a snapshot.
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { chatWithNextRules, logout, n1, send, type Chat } from './harness.ts';
@@ -38,6 +45,7 @@ describe('the limit-chat command', () => {
     chat.do(chat.createUser('bob'), logout);
     for (let i = 0; i < 3; i += 1) chat.do(ann, send('bob', 'hi'));
     const before = chat.machine.stateHash();
+    /** Each limit that is too low, with the current usage that the refusal reports. */
     const refusals: readonly (readonly [Partial<Limits>, number])[] = [
       [{ accounts: 1 }, 2],
       [{ storedMessages: 2 }, 3],

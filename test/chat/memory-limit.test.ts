@@ -1,6 +1,11 @@
 /*
- * The chat's memory limit, `stateBytes`. `machine.room()` reports memory use, and has nothing to do with chat
- * rooms.
+ * The chat's memory limit, `stateBytes`. Above it lies a reserve for clients, which are connections that sent
+ * `hello(secret, floor)` and number their requests. A client's results stay in memory until it raises its
+ * floor, the lowest request number whose reply it may still need.
+ *
+ * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
+ * `createUser` returns a logged-in connection. `doNumbered` adds a request number. `delivered(n)` and
+ * `acknowledge(id)` confirm messages, which frees them. An account's login ID is its name followed by "123".
  */
 
 import * as fc from 'fast-check';
@@ -61,15 +66,15 @@ describe('memory accounting', () => {
 
   it('returns to about its initial value when the chat is emptied', () => {
     const chat = new Chat();
-    const empty = chat.machine.memoryUse().usedBytes;
+    const emptyBytes = chat.machine.memoryUse().usedBytes;
     const ann = chat.createUser('ann');
     for (let i = 0; i < 90; i++) chat.do(ann, send('ann', TEXT));
-    expect(chat.machine.memoryUse().usedBytes).toBeGreaterThan(empty + 90 * TEXT.length);
+    expect(chat.machine.memoryUse().usedBytes).toBeGreaterThan(emptyBytes + 90 * TEXT.length);
     chat.do(ann, delivered(90));
     chat.do(ann, deleteAccount('ann123'));
     chat.do(ann, logout);
     // The chunks for the next message and the next account stay allocated.
-    expect(chat.machine.memoryUse().usedBytes).toBeLessThan(empty + 5_000);
+    expect(chat.machine.memoryUse().usedBytes).toBeLessThan(emptyBytes + 5_000);
   });
 
   it('counts at least two bytes for a non-ASCII letter', () => {
@@ -135,18 +140,18 @@ describe('a chat at its memory limit', () => {
     chat.do(ann, send('bot', TEXT));
     fill(chat, ann, 'ann');
     expect(chat.do(chat.connect(), hello('new'))).toEqual({ kind: 'hello' });
-    const last = fillReserve(chat, bot);
+    const lastNumber = fillReserve(chat, bot);
     expect(chat.machine.memoryUse().usedBytes).toBeGreaterThanOrEqual(LIMIT + RESERVE);
     expect(chat.do(chat.connect(), hello('newer'))).toEqual(FULL);
     const before = chat.machine.memoryUse().usedBytes;
-    for (let number = last + 1; number < last + 20; number++) {
+    for (let number = lastNumber + 1; number < lastNumber + 20; number++) {
       expect(chat.doNumbered(bot, number, collect('nobody123'))).toEqual(FULL);
     }
     expect(chat.machine.memoryUse().usedBytes).toBe(before);
     // These still work: a command that frees more than it uses, a repeated request, and raising the floor.
-    expect(chat.doNumbered(bot, last + 1, acknowledge(1))).toEqual({ kind: 'acknowledged' });
-    expect(chat.doNumbered(bot, last, collect('nobody123')).kind).toBe('no-account');
-    expect(chat.do(bot, hello('k', last + 2))).toEqual({ kind: 'hello' });
+    expect(chat.doNumbered(bot, lastNumber + 1, acknowledge(1))).toEqual({ kind: 'acknowledged' });
+    expect(chat.doNumbered(bot, lastNumber, collect('nobody123')).kind).toBe('no-account');
+    expect(chat.do(bot, hello('k', lastNumber + 2))).toEqual({ kind: 'hello' });
     expect(chat.machine.memoryUse().usedBytes).toBeLessThan(before - RESERVE / 2);
   });
 });

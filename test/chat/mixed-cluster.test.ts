@@ -16,14 +16,17 @@ import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
 import { Chat, loggedInClient, n1, type TestConnection } from './harness.ts';
 
 /*
- * During a rolling upgrade, the cluster uses the rules that its oldest nodes know. Those nodes cannot decode
- * newer commands and ignore them, so newer nodes must ignore them too.
+ * The rules that decide commands have numbered versions. During a rolling upgrade, the cluster uses the
+ * version that its oldest nodes know. Those nodes cannot decode newer commands and ignore them, so newer
+ * nodes must ignore them too, with the result `unreadable`. `behaviourChanged(n)` upgrades to version n.
+ *
  * The cases are generated from the declarations, so a new command, operator command or field is covered
- * automatically.
+ * automatically. Example commands are made by decoding bytes. `Chat` drives the state machine directly, and
+ * `PipeHarness` runs a node that speaks the pipe protocol.
  */
 
 /** The oldest version of the rules from which a rolling upgrade is possible. */
-const OLDEST = 4;
+const OLDEST_VERSION = 4;
 
 const COMMANDS_IN_LOG = LOGGED_COMMANDS as readonly unknown[] as readonly Command<CommandBody>[];
 
@@ -65,15 +68,17 @@ function exampleWithExtension(
     const bytes = Array.from({ length: 1 + random.below(16) }, () =>
       random.below(2) === 0 ? 0 : random.below(10),
     );
-    // Optional fields come last, each after its code, so try a few such endings.
-    for (const end of [[], [2, 1], [3, 1, 97]]) {
-      const body = tryDecode((reader) => codec.read(reader), [...bytes, ...end]);
+    // Optional fields come last, each after its code. So also try the endings "field 2 is 1" and "field 3 is
+    // the text 'a'".
+    for (const ending of [[], [2, 1], [3, 1, 97]]) {
+      const body = tryDecode((reader) => codec.read(reader), [...bytes, ...ending]);
       if (body !== null && extension.isUsedBy(body)) return body;
     }
   }
   throw new Error(`Found no bytes that use the extension of ${kind}.`);
 }
 
+/** An arbitrary operator command of this kind. Its code is its position in `AUDIT_KINDS`. */
 const operatorCommandOf = (kind: OperatorCommand['kind']): CommandBody => ({
   kind: 'operate',
   operator: 'root',
@@ -81,31 +86,31 @@ const operatorCommandOf = (kind: OperatorCommand['kind']): CommandBody => ({
 });
 
 const isNodeCommand = (kind: string): boolean =>
-  COMMANDS_IN_LOG.some((it) => it.kind === kind && it.sender === 'node');
+  COMMANDS_IN_LOG.some((command) => command.kind === kind && command.sender === 'node');
 
 /** Something that a version of the rules added, with an example command. */
 type Addition = readonly [since: number, what: string, body: CommandBody];
 
 const ADDITIONS: readonly Addition[] = [
-  ...COMMANDS_IN_LOG.filter(({ sinceVersion }) => sinceVersion > OLDEST).map((it): Addition => [
-    it.sinceVersion,
-    `the command ${it.kind}`,
-    exampleOf(it),
+  ...COMMANDS_IN_LOG.filter(({ sinceVersion }) => sinceVersion > OLDEST_VERSION).map((command): Addition => [
+    command.sinceVersion,
+    `the command ${command.kind}`,
+    exampleOf(command),
   ]),
   ...Object.values(OPERATOR_COMMANDS)
-    .filter(({ sinceVersion }) => sinceVersion > OLDEST)
+    .filter(({ sinceVersion }) => sinceVersion > OLDEST_VERSION)
     .map(({ sinceVersion, kind }): Addition => [
       sinceVersion,
       `the operator command ${kind}`,
       operatorCommandOf(kind),
     ]),
-  ...COMMANDS_IN_LOG.flatMap((it) =>
-    it.extensions
-      .filter(({ sinceVersion }) => sinceVersion > OLDEST)
+  ...COMMANDS_IN_LOG.flatMap((command) =>
+    command.extensions
+      .filter(({ sinceVersion }) => sinceVersion > OLDEST_VERSION)
       .map((extension): Addition => [
         extension.sinceVersion,
-        `a new field or value of ${it.kind}`,
-        exampleWithExtension(it, extension),
+        `a new field or value of ${command.kind}`,
+        exampleWithExtension(command, extension),
       ]),
   ),
 ];
@@ -141,7 +146,7 @@ describe.each(ADDITIONS)('added in rules version %i: %s', (since, _what, body) =
 });
 
 const NEW_REQUESTS = [...COMMANDS, ...QUERIES]
-  .filter(({ sinceVersion }) => sinceVersion > OLDEST)
+  .filter(({ sinceVersion }) => sinceVersion > OLDEST_VERSION)
   .map(({ sinceVersion, protocol }) => ({
     since: sinceVersion,
     line: protocol.syntax,

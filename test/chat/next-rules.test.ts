@@ -1,3 +1,9 @@
+/*
+ * The rules that decide chat commands have numbered versions. `RULES` lists the released ones, up to
+ * `NEWEST`. Tests can use `NEXT_RULES`, which adds the unreleased version `NEXT`. `behaviourChanged(n)`
+ * upgrades a machine to version n, and `copyOf` copies one through a snapshot.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { LOGGED_COMMANDS } from '../../src/chat/commands/index.ts';
@@ -14,10 +20,10 @@ describe('the next, unreleased version of the rules', () => {
     expect(() => new Chat().machine.behaviourChanged(NEXT)).toThrowError(
       'start this node with a newer program',
     );
-    const later = [...LOGGED_COMMANDS, ...Object.values(OPERATOR_COMMANDS)].filter(
+    const tooNew = [...LOGGED_COMMANDS, ...Object.values(OPERATOR_COMMANDS)].filter(
       ({ sinceVersion }) => sinceVersion > NEXT,
     );
-    expect(later).toEqual([]);
+    expect(tooNew).toEqual([]);
   });
 
   it('writes snapshot format 8 like version 6, while version 5 keeps format 7', () => {

@@ -1,3 +1,12 @@
+/*
+ * Property tests of `ChatMachine`, the chat's replicated state machine, on random logs of account and mailbox
+ * commands. `Chat` drives it without Raft, and `applyStep` runs one step of a log.
+ *
+ * A client is a connection that sent `hello`. It numbers its commands, and the machine stores their results
+ * until the client raises its floor, the lowest number whose reply it may still need. A frozen state is the
+ * immutable view that a snapshot is written from.
+ */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ChatResult } from '../../src/chat/state/result.ts';
@@ -14,6 +23,7 @@ const RUNS = { numRuns: randomRuns(100) };
 
 /** The results that a repeated request may get instead of its stored result. */
 const NOT_EXECUTED = new Set(['below-floor', 'replaced', 'expired', 'not-a-client']);
+/** The results that the machine does not store for a numbered command. */
 const NEVER_REMEMBERED = new Set([...NOT_EXECUTED, 'conflict', 'too-many-outstanding', 'check-again']);
 
 describe('ChatMachine on random logs', () => {
@@ -49,12 +59,12 @@ describe('ChatMachine on random logs', () => {
 
   it('never changes a frozen state', () => {
     fc.assert(
-      fc.property(randomLog, fc.nat(100), (log, at) => {
+      fc.property(randomLog, fc.nat(100), (log, freezeAt) => {
         const chat = new Chat(TIGHT_LIMITS);
-        for (const step of fitted(chat, log.slice(0, at))) applyStep(chat, step);
+        for (const step of fitted(chat, log.slice(0, freezeAt))) applyStep(chat, step);
         const hash = chat.machine.stateHash();
         const frozen = chat.machine.freeze();
-        for (const step of fitted(chat, log.slice(at))) applyStep(chat, step);
+        for (const step of fitted(chat, log.slice(freezeAt))) applyStep(chat, step);
         expect(recomputeHash(frozen)).toBe(hash);
       }),
       RUNS,
@@ -75,10 +85,10 @@ describe('ChatMachine on random logs', () => {
           expect(arrived).toEqual(result?.kind === 'sent' && changed ? [result.id] : []);
           for (const [id, location] of before) {
             const now = after.get(id);
-            if (now === undefined) expect(mayDeliver(step, result)).toBe(true);
+            if (now === undefined) expect(mayRemoveMessage(step, result)).toBe(true);
             else expect(now.account).toBe(location.account);
           }
-          if (result?.kind === 'collected' && changed) expectOwn(chat, result, before);
+          if (result?.kind === 'collected' && changed) expectCollectedFromOwnMailbox(chat, result, before);
           before = after;
         }
       }),
@@ -90,19 +100,19 @@ describe('ChatMachine on random logs', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
         const chat = new Chat(TIGHT_LIMITS);
-        const answered = new Map<string, ChatResult>();
+        const storedResults = new Map<string, ChatResult>();
         for (const step of fitted(chat, log)) {
           const key = numberedKey(chat, step);
-          const first = key === null ? undefined : answered.get(key);
+          const firstResult = key === null ? undefined : storedResults.get(key);
           const before = chat.machine.stateHash();
           const result = applyStep(chat, step);
-          if (key !== null && result !== null && first !== undefined) {
-            if (!NOT_EXECUTED.has(result.kind)) expect(result).toEqual(first);
+          if (key !== null && result !== null && firstResult !== undefined) {
+            if (!NOT_EXECUTED.has(result.kind)) expect(result).toEqual(firstResult);
             expect(chat.machine.stateHash()).toBe(before);
           } else if (key !== null && result !== null && !NEVER_REMEMBERED.has(result.kind)) {
-            answered.set(key, result);
+            storedResults.set(key, result);
           }
-          dropEvictedClients(chat, answered);
+          dropEvictedClients(chat, storedResults);
         }
       }),
       RUNS,
@@ -132,9 +142,10 @@ describe('ChatMachine on random logs', () => {
       fc.property(
         fc.oneof(
           fc.uint8Array({ maxLength: 60 }),
+          // Bytes with a valid start: format 1, then a command's code, whose top bit marks it as numbered.
           fc
             .tuple(fc.integer({ min: 1, max: 9 }), fc.boolean(), fc.uint8Array({ maxLength: 60 }))
-            .map(([kind, request, rest]) => Uint8Array.of(1, kind | (request ? 0x80 : 0), ...rest)),
+            .map(([kind, isNumbered, rest]) => Uint8Array.of(1, kind | (isNumbered ? 0x80 : 0), ...rest)),
         ),
         (body) => {
           chat.machine.apply({ index: 1, node: n1, incarnation: 1, clusterTimeMs: 0, ...byteRange(body) });
@@ -146,7 +157,10 @@ describe('ChatMachine on random logs', () => {
   });
 });
 
-/** Fits the steps lazily, so that each sees the state after the one before. */
+/**
+ * Adapts each generated step to the current state. It is lazy, so that each sees the state after the one
+ * before.
+ */
 function* fitted(chat: Chat, log: readonly RawStep[]): Generator<Step> {
   const fitter = new StepFitter(chat);
   for (const raw of log) {
@@ -159,7 +173,7 @@ function* fitted(chat: Chat, log: readonly RawStep[]): Generator<Step> {
  * Only these may remove a message: `delivered`, `acknowledge`, a `hello` that raises the floor, and account
  * deletion.
  */
-function mayDeliver(step: Step, result: ChatResult | null): boolean {
+function mayRemoveMessage(step: Step, result: ChatResult | null): boolean {
   if (step.kind !== 'command') return false;
   const { kind } = step.body;
   return kind === 'delivered' || kind === 'acknowledge' || kind === 'hello' || result?.kind === 'deleted';
@@ -169,7 +183,7 @@ function mayDeliver(step: Step, result: ChatResult | null): boolean {
  * Asserts that collected messages belong to the current account with that ID, and not to an earlier one of
  * the same name.
  */
-function expectOwn(
+function expectCollectedFromOwnMailbox(
   chat: Chat,
   { id, messages }: Extract<ChatResult, { kind: 'collected' }>,
   locations: ReadonlyMap<MessageId, MessageLocation>,
@@ -182,8 +196,8 @@ function expectOwn(
 function numberedKey(chat: Chat, step: Step): string | null {
   if (step.kind !== 'command' || step.number === null) return null;
   for (const client of chat.machine.freeze().clients.values()) {
-    const at = client.connection;
-    if (at?.node === step.connection.node && at.number === step.connection.number) {
+    const connection = client.connection;
+    if (connection?.node === step.connection.node && connection.number === step.connection.number) {
       return `${client.key} ${step.number} ${fingerprintOf(step.body)}`;
     }
   }
@@ -191,9 +205,9 @@ function numberedKey(chat: Chat, step: Step): string | null {
 }
 
 /** Drops the results of evicted clients, because a `hello` with floor 1 then starts a new client. */
-function dropEvictedClients(chat: Chat, answered: Map<string, ChatResult>): void {
-  const known = new Set([...chat.machine.freeze().clients.values()].map((it): string => it.key));
-  for (const key of answered.keys()) {
-    if (!known.has(key.slice(0, key.indexOf(' ')))) answered.delete(key);
+function dropEvictedClients(chat: Chat, storedResults: Map<string, ChatResult>): void {
+  const known = new Set([...chat.machine.freeze().clients.values()].map((client): string => client.key));
+  for (const key of storedResults.keys()) {
+    if (!known.has(key.slice(0, key.indexOf(' ')))) storedResults.delete(key);
   }
 }

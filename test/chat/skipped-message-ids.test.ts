@@ -1,4 +1,9 @@
-/* A cluster that is restored from a backup skips message IDs, because the old cluster may have used them. */
+/*
+ * A cluster that is restored from a backup skips message IDs, because the old cluster may have used them.
+ * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
+ * `createUser` returns a logged-in connection. `behaviourChanged(3)` selects version 3 of the rules, which
+ * keeps a history. `copyOf` copies a machine through a snapshot.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { Chat, send } from './harness.ts';
@@ -10,6 +15,7 @@ const DAY_MS = 24 * 3_600_000;
 const SKIPPED = 1e14;
 
 describe('ChatMachine.skipMessageNumbers', () => {
+  /** A chat with 40 messages and then the gap, restored from a snapshot. */
   const chatWithGap = (): Chat => {
     const chat = new Chat();
     chat.machine.behaviourChanged(3);

@@ -1,3 +1,9 @@
+/*
+ * The rules that decide chat commands have numbered versions, which `RULES` lists. The cluster switches to
+ * version n at an entry of its log, by calling `behaviourChanged(n)`. `Chat` drives the state machine without
+ * Raft, and `copyOf` copies one through a snapshot.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { RULES, type Rules } from '../../src/chat/versions.ts';
@@ -12,11 +18,12 @@ const refuseAllMessages: Rules = (state, from, command) =>
 
 const rules = [...RULES, refuseAllMessages];
 const NEXT = rules.length;
-const withNext = (): Chat => new Chat({}, new ChatMachine({ rules }));
+/** A chat that knows the made-up version, but has not switched to it. */
+const chatKnowingNext = (): Chat => new Chat({}, new ChatMachine({ rules }));
 
 describe('the version of the rules', () => {
   it('takes effect at the log position where it changes', () => {
-    const chat = withNext();
+    const chat = chatKnowingNext();
     const ann = chat.createUser('ann');
     expect(chat.do(ann, send('ann', 'x')).kind).toBe('sent');
     chat.machine.behaviourChanged(NEXT);
@@ -24,7 +31,7 @@ describe('the version of the rules', () => {
   });
 
   it('is part of the state hash and of snapshots', () => {
-    const [before, after] = [withNext(), withNext()];
+    const [before, after] = [chatKnowingNext(), chatKnowingNext()];
     after.machine.behaviourChanged(NEXT);
     expect(after.machine.stateHash()).not.toBe(before.machine.stateHash());
     expect(after.machine.recomputeHash()).toBe(after.machine.stateHash());
@@ -35,7 +42,7 @@ describe('the version of the rules', () => {
   });
 
   it('never decreases, and knowing unused versions does not change the hash', () => {
-    const [older, newer] = [new Chat(), withNext()];
+    const [older, newer] = [new Chat(), chatKnowingNext()];
     expect(newer.machine.stateHash()).toBe(older.machine.stateHash());
     newer.machine.behaviourChanged(NEXT);
     const hash = newer.machine.stateHash();

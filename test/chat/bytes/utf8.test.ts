@@ -3,11 +3,11 @@ import { expect, it } from 'vitest';
 import { isUtf8 } from '../../../src/chat/bytes/byte-reader.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 
-const strict = new TextDecoder('utf-8', { fatal: true });
+const strictDecoder = new TextDecoder('utf-8', { fatal: true });
 
 function decodes(bytes: Uint8Array): boolean {
   try {
-    strict.decode(bytes);
+    strictDecoder.decode(bytes);
     return true;
   } catch {
     return false;
@@ -17,15 +17,16 @@ function decodes(bytes: Uint8Array): boolean {
 const isValid = (bytes: Uint8Array): boolean => isUtf8(new DataView(bytes.buffer), 0, bytes.length);
 
 it('isUtf8 agrees with a strict TextDecoder on random bytes', () => {
-  const edges = '417f808f909fa0bfc0c1c2dfe0e1ecedeeeff0f1f3f4f5ff';
-  const edge = fc.constantFrom(...Buffer.from(edges, 'hex'));
+  /** In hexadecimal, the byte values at which UTF-8's rules for lead and continuation bytes change. */
+  const boundaryBytes = '417f808f909fa0bfc0c1c2dfe0e1ecedeeeff0f1f3f4f5ff';
+  const boundaryByte = fc.constantFrom(...Buffer.from(boundaryBytes, 'hex'));
   const bytes = fc.oneof(
-    fc.array(edge, { maxLength: 12 }).map((it) => Uint8Array.from(it)),
-    fc.string({ unit: 'binary', maxLength: 20 }).map((it) => new TextEncoder().encode(it)),
+    fc.array(boundaryByte, { maxLength: 12 }).map((sample) => Uint8Array.from(sample)),
+    fc.string({ unit: 'binary', maxLength: 20 }).map((sample) => new TextEncoder().encode(sample)),
   );
   fc.assert(
-    fc.property(bytes, (it) => {
-      expect(isValid(it)).toBe(decodes(it));
+    fc.property(bytes, (sample) => {
+      expect(isValid(sample)).toBe(decodes(sample));
     }),
     { numRuns: randomRuns(3_000) },
   );

@@ -1,6 +1,7 @@
 /*
- * Checks that each command's declaration agrees with the docs, the help texts, the parser and the terminal
- * client.
+ * Each chat command has one declaration, with its code in the log, its syntax in the pipe protocol, its help
+ * and its slash command in the terminal client. These tests check that the declarations agree with the docs,
+ * the help texts, the parser and that client. `NEWEST` is the newest released version of the chat's rules.
  */
 
 import { readFileSync } from 'node:fs';
@@ -17,9 +18,9 @@ import { SLASH_WORDS, helpFor } from '../../../src/client/terminal/slash-command
 import { readTypedLine } from '../../../src/client/terminal/typed-line.ts';
 import { hasRow } from '../../../src/web/chat/model/history.ts';
 
-const PROTOCOL = readFileSync(new URL('../../../docs/protocol.md', import.meta.url), 'utf8');
+const PROTOCOL_DOC = readFileSync(new URL('../../../docs/protocol.md', import.meta.url), 'utf8');
 
-/** Example values for the upper-case placeholders in a command's usage. */
+/** Example values for the upper-case placeholders in a command's usage. Any other placeholder becomes 17. */
 const EXAMPLES: Readonly<Record<string, string>> = {
   EMOJI: '👍',
   LEVEL: 'all',
@@ -48,7 +49,7 @@ describe('command declarations', () => {
       const pattern = new RegExp(`\`${commandWordOf(protocol.syntax)}(?:\\||\`)`);
       // Compare a boolean, so that a failure does not print the whole page.
       expect(
-        pattern.test(PROTOCOL.replaceAll('\\|', '|')),
+        pattern.test(PROTOCOL_DOC.replaceAll('\\|', '|')),
         `docs/protocol.md says what ${protocol.syntax} does`,
       ).toBe(true);
     },
@@ -59,7 +60,7 @@ describe('command declarations', () => {
     ({ protocol }) => {
       const { help, syntax } = protocol;
       if (help === null || typeof help === 'string') return;
-      const other = PROTOCOL_REQUESTS.find((it) => it.protocol.syntax === help.coveredBy);
+      const other = PROTOCOL_REQUESTS.find((candidate) => candidate.protocol.syntax === help.coveredBy);
       expect(other?.protocol.help, `the help of ${help.coveredBy}`).toMatch(
         new RegExp(`\\b${commandWordOf(syntax)}(?:\\||\\b)`),
       );
@@ -70,8 +71,10 @@ describe('command declarations', () => {
     'the help of version %i aligns commands and descriptions in two columns',
     (version) => {
       const { before, text } = pipeHelpFor(version);
-      const second = text.indexOf('log off');
-      for (const row of [...before, text]) expect(row.slice(second - 2, second + 1)).toMatch(/^ {2}\S$/);
+      /** Where the second column starts: "log off" begins the description in the last row. */
+      const descriptionColumn = text.indexOf('log off');
+      for (const row of [...before, text])
+        expect(row.slice(descriptionColumn - 2, descriptionColumn + 1)).toMatch(/^ {2}\S$/);
     },
   );
 
@@ -99,6 +102,7 @@ describe('command declarations', () => {
       .replaceAll(/#?[A-Z]{2,}/g, (placeholder) => EXAMPLES[placeholder] ?? '17');
     const parsed = readTypedLine(example, situation);
     expect(parsed.kind === 'explain' ? parsed.text : '').toBe('');
+    /** The protocol line that the terminal client would send, or null if it sends none. */
     const sent = 'line' in parsed ? parsed.line : 'first' in parsed ? parsed.first : null;
     if (sent !== null) {
       const { request } = parseLine(sent, { maxPatternLength: 100 });
@@ -116,7 +120,7 @@ describe('command declarations', () => {
     const kinds: readonly LineKind[] = LINE_KINDS;
     const shown = kinds.filter((kind) => hasRow({ kind }));
     expect(kinds.filter((kind) => !shown.includes(kind))).toEqual(['edit', 'deletion']);
-    expect(kinds.filter((kind) => !PROTOCOL.includes(`\`${kind}\``))).toEqual([]);
+    expect(kinds.filter((kind) => !PROTOCOL_DOC.includes(`\`${kind}\``))).toEqual([]);
   });
 
   it("define each outcome's reply once, using only known placeholders", () => {

@@ -1,8 +1,17 @@
 /*
  * The commands that import another chat's export. In the log, `bring` imports a batch of lines,
- * `bring-people` imports users, and `unbring` undoes an import.
- * A line's `laterMs` is its time relative to the previous line. A batch with an `opening` is the last one,
- * and makes its room visible.
+ * `bring-people` imports users, and `unbring` undoes an import. `Chat` drives the state machine without Raft:
+ * `chat.do(connection, command)` applies one command, and `createUser` returns a logged-in connection.
+ *
+ * A batch's `origin` is the conversation's ID in the export, and `after` is the time of the last line
+ * imported so far. Its `beginning` describes the conversation: a `room`, a `talk` (group conversation) or a
+ * `pair` (direct messages). `aside` is the new name for an existing room that is in the way. A batch with an
+ * `opening` is the last one: it adds the members, and makes the room visible.
+ *
+ * In a line, `by` is an index into the batch's `authors`, where account 0 means an author without an account.
+ * `laterMs` is the time since the previous line, and `answersBeforeMs` is the time back to the line that it
+ * replies to. A stored reply has its parent's ID in `about`. The command `found` creates a room, and `unsay`
+ * purges messages.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -16,14 +25,15 @@ import { copyOf } from '../snapshot/snapshot-helpers.ts';
 type ImportBatch = Extract<CommandBody, { readonly kind: 'bring' }>;
 type Line = ImportBatch['lines'][number];
 
+/** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
 const NODE: TestConnection = { node: n1, number: 0 };
 const [ANN, BEN] = [accountIndex(1), accountIndex(2)];
 const NOW = 1_700_000_000_000;
 const PAST = 1_600_000_000_000;
-const ALL = { direction: 'before', from: Infinity, max: 100 } as const;
+const WHOLE_HISTORY = { direction: 'before', from: Infinity, max: 100 } as const;
 const ROOM = { kind: 'room', name: '#lobby', topic: 'Everything', aside: '' } as const;
 
-const textLine = (text: string, more: Partial<Line> = {}): Line => ({
+const textLine = (text: string, overrides: Partial<Line> = {}): Line => ({
   by: 0,
   laterMs: 10,
   answersBeforeMs: 0,
@@ -32,11 +42,11 @@ const textLine = (text: string, more: Partial<Line> = {}): Line => ({
   reactions: [],
   file: null,
   isPinned: false,
-  ...more,
+  ...overrides,
 });
 
 /** A batch with the first two lines of #lobby. */
-const batch = (more: Partial<ImportBatch> = {}): ImportBatch => ({
+const batch = (overrides: Partial<ImportBatch> = {}): ImportBatch => ({
   kind: 'bring',
   origin: 'slack T1 C1',
   beginning: ROOM,
@@ -47,13 +57,13 @@ const batch = (more: Partial<ImportBatch> = {}): ImportBatch => ({
   ],
   lines: [textLine('hello', { laterMs: PAST }), textLine('hi', { by: 1, laterMs: 5 })],
   opening: null,
-  ...more,
+  ...overrides,
 });
 const member = (account: typeof ANN, rank: 'member' | 'operator' | 'speaker' = 'member') => ({
   account,
   rank,
 });
-const OPEN = {
+const OPENING = {
   members: [member(BEN), member(ANN)],
   entry: 'open',
   shows: 'all',
@@ -76,7 +86,7 @@ const views = (chat: Chat) => {
   return found;
 };
 const linesOf = (chat: Chat, account: typeof ANN, room: string) => {
-  const page = views(chat).page(account, room, ALL);
+  const page = views(chat).page(account, room, WHOLE_HISTORY);
   return typeof page === 'string' ? page : page.lines;
 };
 const textsOf = (chat: Chat, account: typeof ANN, room: string) => {
@@ -101,7 +111,7 @@ describe('import of a batch of lines', () => {
       textLine('yes', { by: 1, answersBeforeMs: 10, reactions: [{ emoji: '👍', by: [ANN, BEN] }] }),
       textLine('look', { kind: 'notice', file }),
     ];
-    expect(chat.do(NODE, batch({ lines, opening: OPEN }))).toMatchObject({ wallTimeMs: PAST + 20 });
+    expect(chat.do(NODE, batch({ lines, opening: OPENING }))).toMatchObject({ wallTimeMs: PAST + 20 });
     const [hello, yes, look] = linesOf(chat, BEN, '#lobby');
     expect([hello, yes, look]).toMatchObject([
       { from: 'ann', text: 'hello', wallTimeMs: PAST, about: 0, kind: 'text' },
@@ -124,13 +134,13 @@ describe('import of a batch of lines', () => {
     const next = batch({
       after: PAST + 5,
       lines: [textLine('more', { answersBeforeMs: 15 })],
-      opening: OPEN,
+      opening: OPENING,
     });
     chat.do(NODE, next);
     chat.do(NODE, next);
     expect(textsOf(chat, ANN, '#lobby')).toEqual(['hello', 'hi', 'more']);
-    const [hello, , more] = linesOf(chat, ANN, '#lobby');
-    expect(more).toMatchObject({ about: (hello as { id: number }).id });
+    const [hello, , reply] = linesOf(chat, ANN, '#lobby');
+    expect(reply).toMatchObject({ about: (hello as { id: number }).id });
   });
 
   it('hides the room until its last batch, and survives a snapshot in between', () => {
@@ -141,7 +151,7 @@ describe('import of a batch of lines', () => {
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     expect(views(chat).rooms(ANN)).toEqual([]);
     expect(chat.do(ann, { kind: 'join', room: '#lobby' })).toMatchObject({ why: 'no-room' });
-    chat.do(NODE, batch({ after: PAST + 5, lines: [], opening: OPEN }));
+    chat.do(NODE, batch({ after: PAST + 5, lines: [], opening: OPENING }));
     expect(views(chat).rooms(ANN)).toMatchObject([{ name: '#lobby', topic: 'Everything', members: 2 }]);
     expect(views(chat).ownerOf(ANN, '#lobby')).toBe('ben');
     expectConsistent(chat);
@@ -149,7 +159,7 @@ describe('import of a batch of lines', () => {
 
   it('pushes nothing to devices, and leaves nothing unread', () => {
     const chat = newChat();
-    chat.do(NODE, batch({ opening: OPEN }));
+    chat.do(NODE, batch({ opening: OPENING }));
     expect(views(chat).chatByName(BEN, '#lobby')).toMatchObject({ unread: 0 });
     // Devices fetch imported lines only when the user scrolls back.
     expect(views(chat).linesAfter(BEN, 0, 100, 'all')).toEqual([]);
@@ -162,7 +172,7 @@ describe('import of a batch of lines', () => {
 
   it('appends to an earlier import, unless a user has written there since', () => {
     const chat = newChat();
-    chat.do(NODE, batch({ opening: OPEN }));
+    chat.do(NODE, batch({ opening: OPENING }));
     chat.do(NODE, batch({ after: PAST + 5, lines: [textLine('a week later')] }));
     expect(textsOf(chat, ANN, '#lobby')).toEqual(['hello', 'hi', 'a week later']);
     expect(views(chat).chatByName(BEN, '#lobby')).toMatchObject({ unread: 0 });
@@ -177,10 +187,10 @@ describe('import of a batch of lines', () => {
 
   it('appends after users have joined, and adds the new members', () => {
     const chat = newChat();
-    chat.do(NODE, batch({ opening: { ...OPEN, members: [member(BEN)] } }));
+    chat.do(NODE, batch({ opening: { ...OPENING, members: [member(BEN)] } }));
     const zoe = chat.createUser('zoe');
     chat.do(zoe, { kind: 'join', room: '#lobby' });
-    const opening = { ...OPEN, writes: 'nobody', members: [member(ANN), member(BEN)] } as const;
+    const opening = { ...OPENING, writes: 'nobody', members: [member(ANN), member(BEN)] } as const;
     chat.do(NODE, batch({ after: PAST + 5, lines: [textLine('a week later')], opening }));
     for (const account of [ANN, BEN, accountIndex(3)]) {
       expect(textsOf(chat, account, '#lobby')).toEqual(['hello', 'hi', 'a week later']);
@@ -224,14 +234,18 @@ describe('import of a batch of lines', () => {
     expect(chat.do(zoe, { kind: 'talk', names: ['ann', 'ben'] })).toMatchObject({
       subject: '#ann-ben-zoe~2',
     });
-    const opening = { ...OPEN, entry: 'invited', members: people.map((it) => member(it)) } as const;
+    const opening = {
+      ...OPENING,
+      entry: 'invited',
+      members: people.map((account) => member(account)),
+    } as const;
     chat.do(NODE, batch({ ...group, after: PAST + 5, lines: [], opening }));
     expectConsistent(chat);
     expect(textsOf(chat, BEN, '#ann-ben-zoe~1')).toEqual(['hello', 'hi']);
     expect(views(chat).chatByName(BEN, '#ann-ben-zoe~1')).toMatchObject({ unread: 0, talk: ['ann', 'zoe'] });
     // The older conversation wins, also on a replica restored from a snapshot.
-    for (const it of [chat, chat.withMachine(copyOf(chat.machine, NEXT_RULES))])
-      expect(it.do(zoe, { kind: 'talk', names: ['ben', 'ann'] })).toMatchObject({
+    for (const replica of [chat, chat.withMachine(copyOf(chat.machine, NEXT_RULES))])
+      expect(replica.do(zoe, { kind: 'talk', names: ['ben', 'ann'] })).toMatchObject({
         subject: '#ann-ben-zoe~1',
       });
   });
@@ -241,7 +255,7 @@ describe('import of a batch of lines', () => {
     const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     const beginning = { kind: 'talk', people: [ANN], names: ['ann', 'cem'], topic: '' } as const;
-    const opening = { ...OPEN, entry: 'invited', members: [member(ANN)] } as const;
+    const opening = { ...OPENING, entry: 'invited', members: [member(ANN)] } as const;
     chat.do(NODE, batch({ beginning, opening }));
     chat.do(ann, { kind: 'leave', room: '#ann-cem~1' });
     expectConsistent(chat);
@@ -276,7 +290,7 @@ describe('import of a batch of lines', () => {
     const line = (at: number) => textLine(`${at}`, { laterMs: at === 0 ? PAST : 1, isPinned: true });
     const lines = Array.from({ length: 30 }, (_, at) => line(at));
     const withEmptyReaction = textLine('last', { reactions: [{ emoji: '👍', by: [] }] });
-    chat.do(NODE, batch({ lines: [...lines, withEmptyReaction], opening: OPEN }));
+    chat.do(NODE, batch({ lines: [...lines, withEmptyReaction], opening: OPENING }));
     const pins = views(chat).pins(BEN, '#lobby');
     expect(
       (pins as readonly { text: string }[]).map(({ text }) => Number(text)).sort((a, b) => a - b),
@@ -298,7 +312,7 @@ describe('import of a batch of lines', () => {
     expect(chat.do(ann, { kind: 'join', room: '#ann-ben-cem~1' })).toMatchObject({ why: 'no-room' });
     const command = { kind: 'hook', room: '#lobby', name: 'disk', key: 'k' } as const;
     expect(chat.do(NODE, { kind: 'operate', operator: 'root', command })).toMatchObject({ why: 'no-room' });
-    chat.do(NODE, batch({ after: PAST + 5, lines: [], opening: OPEN }));
+    chat.do(NODE, batch({ after: PAST + 5, lines: [], opening: OPENING }));
     expect(views(chat).ownerOf(ANN, '#lobby')).toBe('ben');
     expectConsistent(chat);
   });
@@ -326,7 +340,7 @@ describe('import of a batch of lines', () => {
       { conversation: conversationIndex(1), first: messageId(1), last: messageId(2), isSeen: true },
     ];
     chat.do(NODE, { kind: 'unsay', account: ANN, messages: [messageId(1)], ended });
-    chat.do(NODE, batch({ after: PAST + 5, lines: [textLine('more')], opening: OPEN }));
+    chat.do(NODE, batch({ after: PAST + 5, lines: [textLine('more')], opening: OPENING }));
     expect(textsOf(chat, ANN, '#lobby')).toEqual(['hi', 'more']);
   });
 
@@ -334,7 +348,7 @@ describe('import of a batch of lines', () => {
     const chat = newChat();
     const file = { id: 'ab'.repeat(16), name: 'a.png', type: 'image/png', bytes: 5, checksum: 'c' };
     const lines = [textLine('one', { laterMs: PAST, file }), textLine('two', { file })];
-    chat.do(NODE, batch({ lines, opening: OPEN }));
+    chat.do(NODE, batch({ lines, opening: OPENING }));
     chat.do(NODE, batch({ after: PAST + 10, lines: [textLine('three', { file })] }));
     const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
@@ -356,9 +370,9 @@ describe('import of a batch of lines', () => {
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     chat.do(ann, { kind: 'file', to: 'ben', text: 'mine', file: mine! });
     const lines = [textLine('one', { laterMs: PAST, file: first! }), textLine('two', { file: second! })];
-    chat.do(NODE, batch({ lines, opening: OPEN }));
+    chat.do(NODE, batch({ lines, opening: OPENING }));
     chat.do(NODE, batch({ after: PAST + 10, lines: [textLine('three')] }));
-    const stored = [mine, first, second].map((it) => chat.machine.files()?.find(it!.id));
+    const stored = [mine, first, second].map((file) => chat.machine.files()?.find(file!.id));
     expect(stored).toEqual([mine, first, null]);
     expect(textsOf(chat, ANN, '#lobby')).toEqual(['one', 'two', 'three']);
     expectConsistent(chat);
@@ -370,7 +384,7 @@ describe('import of a batch of lines', () => {
       textLine('then', { laterMs: PAST }),
       textLine('tomorrow', { laterMs: NOW - PAST + 86_400_000 }),
     ];
-    expect(chat.do(NODE, batch({ lines, opening: OPEN }))).toMatchObject({ wallTimeMs: PAST });
+    expect(chat.do(NODE, batch({ lines, opening: OPENING }))).toMatchObject({ wallTimeMs: PAST });
     expect(textsOf(chat, ANN, '#lobby')).toEqual(['then']);
   });
 
@@ -381,7 +395,7 @@ describe('import of a batch of lines', () => {
     chat.do(ann, { kind: 'found', room: '#Lobby', entry: 'open', shows: 'all' });
     expect(chat.do(NODE, batch())).toMatchObject({ kind: 'refused', why: 'room-taken' });
     const beginning = { ...ROOM, aside: '#lobby.old' };
-    chat.do(NODE, batch({ beginning, opening: OPEN }));
+    chat.do(NODE, batch({ beginning, opening: OPENING }));
     expect(linesOf(chat, ANN, '#lobby.old')).toMatchObject([
       { kind: 'joined' },
       { kind: 'room', from: 'an operator', text: 'renamed #Lobby to #lobby.old' },
@@ -408,8 +422,8 @@ describe('undoing an import', () => {
 
   it('removes the imported conversations, and allows importing them again', () => {
     const chat = newChat();
-    const half = batch({ origin: 'slack T1 C2', beginning: { ...ROOM, name: '#half' } });
-    for (const it of [batch({ opening: OPEN }), batch(PAIR), half]) chat.do(NODE, it);
+    const unfinished = batch({ origin: 'slack T1 C2', beginning: { ...ROOM, name: '#half' } });
+    for (const command of [batch({ opening: OPENING }), batch(PAIR), unfinished]) chat.do(NODE, command);
     const hook: CommandBody = { kind: 'hook', room: '#lobby', name: 'disk', key: 'a'.repeat(43) };
     const ben = chat.connect();
     chat.do(ben, { kind: 'login', id: 'ben123', proof: { kind: 'none' } });
@@ -426,14 +440,14 @@ describe('undoing an import', () => {
     ]);
     for (let at = 0; at < 3; at += 1) chat.do(NODE, { kind: 'trim' });
     expect([...chat.machine.freeze().messages.records()]).toEqual([]);
-    chat.do(NODE, batch({ opening: OPEN }));
+    chat.do(NODE, batch({ opening: OPENING }));
     expect(textsOf(chat, ANN, '#lobby')).toEqual(['hello', 'hi']);
     expectConsistent(chat);
   });
 
   it('keeps conversations in which a user has written since', () => {
     const chat = newChat();
-    for (const it of [batch({ opening: OPEN }), batch(PAIR)]) chat.do(NODE, it);
+    for (const command of [batch({ opening: OPENING }), batch(PAIR)]) chat.do(NODE, command);
     const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     for (const to of ['#lobby', 'ben']) chat.do(ann, send(to, 'mine'));

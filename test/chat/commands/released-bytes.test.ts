@@ -15,24 +15,28 @@ import { NO_MAIL, REFUSALS, chatResult, type ChatResult } from '../../../src/cha
 import { plainly } from '../../support/plain-command.ts';
 
 /*
- * Golden bytes of the commands and results that releases have stored, in hexadecimal: the code, then the
- * fields. Add a row for each new command. Never change an existing row.
+ * Golden bytes of the commands and results that releases have stored, in hexadecimal: the code, a space, then
+ * the fields. Add a row for each new command. Never change an existing row.
+ *
+ * The kinds are stored words, which docs/glossary.md translates; only their bytes matter here. An encoded
+ * command also has a format byte (01) before its code, and the connection number after it.
  */
 
 const KEY = '00112233445566778899aabbccddeeff';
 const AT_MS = Date.UTC(2026, 0, 31, 12);
-const CHECKED = {
+const PASSWORD_PROOF = {
   kind: 'checked',
   account: accountIndex(300),
   credentialVersion: 2,
   passwordMatches: true,
 } as const;
 
+/** The commands of versions 1 to 3 of the rules. */
 const COMMANDS: readonly (readonly [CommandBody, string])[] = [
   [{ kind: 'create', name: 'Ann', passwordHash: null }, '01 03416e6e00'],
   [{ kind: 'create', name: 'Ann', passwordHash: 'scrypt$x' }, '01 03416e6e01087363727970742478'],
   [{ kind: 'login', id: 'ann123', proof: { kind: 'none' } }, '02 06616e6e31323300'],
-  [{ kind: 'login', id: 'ann123', proof: CHECKED }, '02 06616e6e31323302ac0202'],
+  [{ kind: 'login', id: 'ann123', proof: PASSWORD_PROOF }, '02 06616e6e31323302ac0202'],
   [
     {
       kind: 'login',
@@ -71,9 +75,12 @@ const COMMANDS: readonly (readonly [CommandBody, string])[] = [
     },
     '19 0102030405ac02',
   ],
-  [{ kind: 'change-password', proof: CHECKED, passwordHash: 'scrypt$x' }, '1a 02ac0202087363727970742478'],
   [
-    { kind: 'choose-password', id: 'ann123', proof: CHECKED, passwordHash: 'scrypt$x' },
+    { kind: 'change-password', proof: PASSWORD_PROOF, passwordHash: 'scrypt$x' },
+    '1a 02ac0202087363727970742478',
+  ],
+  [
+    { kind: 'choose-password', id: 'ann123', proof: PASSWORD_PROOF, passwordHash: 'scrypt$x' },
     '1b 06616e6e31323302ac0202087363727970742478',
   ],
   [
@@ -345,8 +352,8 @@ const VERSION_5_COMMANDS: readonly (readonly [CommandBody, string])[] = [
   ],
 ];
 
-const CAT = { id: KEY, name: 'cat.png', type: 'image/png', bytes: 300, checksum: 'ff' } as const;
-const CAT_BYTES = `01${KEY}076361742e706e6709696d6167652f706e67ac02026666`;
+const CAT_FILE = { id: KEY, name: 'cat.png', type: 'image/png', bytes: 300, checksum: 'ff' } as const;
+const CAT_FILE_BYTES = `01${KEY}076361742e706e6709696d6167652f706e67ac02026666`;
 
 /** Added in version 6 of the rules. */
 const VERSION_6_COMMANDS: readonly (readonly [CommandBody, string])[] = [
@@ -356,23 +363,31 @@ const VERSION_6_COMMANDS: readonly (readonly [CommandBody, string])[] = [
       kind: 'files',
       target: { kind: 'conversation', to: '#den' },
       parts: [
-        { text: 'hi', file: CAT },
-        { text: '', file: CAT },
+        { text: 'hi', file: CAT_FILE },
+        { text: '', file: CAT_FILE },
       ],
     },
-    `57 00042364656e02026869${CAT_BYTES}00${CAT_BYTES}`,
+    `57 00042364656e02026869${CAT_FILE_BYTES}00${CAT_FILE_BYTES}`,
   ],
   [
-    { kind: 'files', target: { kind: 'reply', message: messageId(42) }, parts: [{ text: '', file: CAT }] },
-    `57 012a0100${CAT_BYTES}`,
+    {
+      kind: 'files',
+      target: { kind: 'reply', message: messageId(42) },
+      parts: [{ text: '', file: CAT_FILE }],
+    },
+    `57 012a0100${CAT_FILE_BYTES}`,
   ],
   [
-    { kind: 'files', target: { kind: 'comment', message: messageId(42) }, parts: [{ text: '', file: CAT }] },
-    `57 022a0100${CAT_BYTES}`,
+    {
+      kind: 'files',
+      target: { kind: 'comment', message: messageId(42) },
+      parts: [{ text: '', file: CAT_FILE }],
+    },
+    `57 022a0100${CAT_FILE_BYTES}`,
   ],
   [{ kind: 'activity-read', message: messageId(42), only: true }, '58 2a01'],
   [{ kind: 'mute', message: messageId(42), muted: true }, '59 2a01'],
-  [{ kind: 'picture', file: CAT }, `5a 01${CAT_BYTES}`],
+  [{ kind: 'picture', file: CAT_FILE }, `5a 01${CAT_FILE_BYTES}`],
   [{ kind: 'picture', file: null }, '5a 00'],
   [
     {
@@ -468,6 +483,7 @@ const RELEASED_REFUSALS =
   'no-room no-person no-message room-taken not-a-member not-invited not-the-owner no-member member-already not-your-message blocked-by too-many-rooms too-many-rooms-of-yours room-full too-many-blocked other-kind-of-client no-conversation not-yourself banned registration-closed invitation-needed no-invitation too-many-invitations choose-password password-lapsed wrong-password unread-by unread-in-all rooms-owned no-pass deleted-message too-many-emoji too-many-reactions not-an-operator file-too-large file-sent files-full too-many-pins owns-the-room banned-there no-place banned-from no-such-rooms name-of-another only-posts no-hook hook-name bot-taken code-taken too-many-hooks hooks-by-operators hook-busy push-off no-contact no-such-services no-upload operators-write nobody-writes only-logs-in too-many-apps no-provider other-login rests no-such-provider no-such-server no-mail-address mail-taken no-ticket link-used no-app limit-in-use talk-stays talk-of-two talk-too-large too-many-talks too-many-talks-of-yours in-too-many-talks too-many-talks-begun';
 
 const DONE = { kind: 'done', subject: '', name: '', id: 0, wallTimeMs: 0 } as const;
+/** The second byte of an encoded result. For a `done` result, it is the code of the outcome. */
 const codeOf = (result: ChatResult): number | undefined => {
   const writer = new ByteWriter();
   chatResult.write(writer, result);

@@ -1,4 +1,11 @@
-/* Moderation in rooms, tested through lines of the pipe protocol. `3|TO|TEXT` sends a message. */
+/*
+ * Moderation in rooms. `users.type(name, line)` runs a line of the pipe protocol as that user, and returns
+ * the reply. `3|TO|TEXT` sends a message. `delete|ID` deletes one: its line becomes `deleted`, and a new
+ * `deletion` line refers to it in `about`.
+ *
+ * The last test uses commands directly: `found` creates a room, and `erase` deletes a message. The rules that
+ * decide commands have numbered versions, and `behaviourChanged(n)` upgrades to version n.
+ */
 
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
@@ -8,7 +15,7 @@ import { NamedUsers } from './named-users.ts';
 import { TypingUsers } from './typing-users.ts';
 
 /** Ann owns #den, bob and cleo are room operators, and dan is a member. Each has written one message. */
-function den(): TypingUsers {
+function usersInDen(): TypingUsers {
   const users = new TypingUsers('ann', 'bob', 'cleo', 'dan');
   users.type('ann', 'create|#den');
   for (const name of ['bob', 'cleo', 'dan']) users.type(name, 'join|#den');
@@ -22,17 +29,17 @@ const messageIdOf = (users: TypingUsers, name: string): number =>
 
 describe('message deletion by room operators', () => {
   it("deletes a member's message, and records who deleted it", () => {
-    const users = den();
+    const users = usersInDen();
     const id = messageIdOf(users, 'dan');
     expect(users.type('bob', `delete|${id}`)).toBe(`[you deleted message ${id}]`);
     const lines = users.history('dan', '#den');
-    expect(lines.find((it) => it.id === id)).toMatchObject({ kind: 'deleted', from: 'dan', text: '' });
+    expect(lines.find((line) => line.id === id)).toMatchObject({ kind: 'deleted', from: 'dan', text: '' });
     expect(lines.at(-1)).toMatchObject({ kind: 'deletion', from: 'dan', about: id, text: 'bob' });
     expect(historyLine(lines.at(-1)!, false)).toMatch(`bob deleted message ${id} of dan]`);
   });
 
   it('lets only the owner delete messages of the owner or another room operator', () => {
-    const users = den();
+    const users = usersInDen();
     for (const name of ['ann', 'cleo'])
       expect(users.type('bob', `delete|${messageIdOf(users, name)}`)).toBe(
         '[only the owner of #den can do that]',
@@ -42,17 +49,17 @@ describe('message deletion by room operators', () => {
   });
 
   it('works on a message that is hidden because the operator blocks its author', () => {
-    const users = den();
+    const users = usersInDen();
     users.typeAll('bob', 'block|dan');
     users.type('dan', '3|#den|worse');
     const id = users.history('ann', '#den').at(-1)!.id;
-    expect(users.history('bob', '#den').some((it) => it.id === id)).toBe(false);
+    expect(users.history('bob', '#den').some((line) => line.id === id)).toBe(false);
     expect(users.type('bob', `delete|${id}`)).toBe(`[you deleted message ${id}]`);
-    expect(users.history('ann', '#den').find((it) => it.id === id)?.kind).toBe('deleted');
+    expect(users.history('ann', '#den').find((line) => line.id === id)?.kind).toBe('deleted');
   });
 
   it('reports that another operator already deleted the message', () => {
-    const users = den();
+    const users = usersInDen();
     const id = messageIdOf(users, 'dan');
     users.type('bob', `delete|${id}`);
     expect(users.type('cleo', `delete|${id}`)).toBe(`[message ${id} was deleted]`);
@@ -60,7 +67,7 @@ describe('message deletion by room operators', () => {
   });
 
   it('unpins the message, and keeps the state hash correct', () => {
-    const users = den();
+    const users = usersInDen();
     const id = messageIdOf(users, 'dan');
     users.typeAll('ann', `react|${id}|👍`, `pin|${id}`);
     users.type('bob', `delete|${id}`);
@@ -69,7 +76,7 @@ describe('message deletion by room operators', () => {
   });
 
   it('is refused for messages from before the operator joined, and for direct messages', () => {
-    const users = den();
+    const users = usersInDen();
     const id = messageIdOf(users, 'dan');
     users.typeAll('bob', 'leave|#den', 'join|#den');
     users.type('ann', 'rank|#den|bob|operator');
@@ -80,17 +87,17 @@ describe('message deletion by room operators', () => {
   });
 
   it('is allowed from version 5 of the rules on, and never for plain members', () => {
-    const people = new NamedUsers(['ann', 'bob'], { version: 4 });
-    people.do('ann', { kind: 'found', room: '#den', entry: 'open', shows: 'all' });
-    people.do('bob', { kind: 'join', room: '#den' });
-    const say = (name: string): CommandBody => {
-      people.do(name, send('#den', 'hi'));
-      return { kind: 'erase', message: people.history(name, '#den').at(-1)!.id };
+    const users = new NamedUsers(['ann', 'bob'], { version: 4 });
+    users.do('ann', { kind: 'found', room: '#den', entry: 'open', shows: 'all' });
+    users.do('bob', { kind: 'join', room: '#den' });
+    const sendAndBuildDeletion = (name: string): CommandBody => {
+      users.do(name, send('#den', 'hi'));
+      return { kind: 'erase', message: users.history(name, '#den').at(-1)!.id };
     };
-    const [byAnn, byBob] = [say('ann'), say('bob')];
-    expect(people.do('ann', byBob)).toMatchObject({ kind: 'refused', why: 'not-your-message' });
-    people.chat.machine.behaviourChanged(5);
-    expect(people.do('bob', byAnn)).toMatchObject({ kind: 'refused', why: 'not-your-message' });
-    expect(people.do('ann', byBob)).toMatchObject({ kind: 'done', action: 'deleted' });
+    const [deleteAnnsMessage, deleteBobsMessage] = [sendAndBuildDeletion('ann'), sendAndBuildDeletion('bob')];
+    expect(users.do('ann', deleteBobsMessage)).toMatchObject({ kind: 'refused', why: 'not-your-message' });
+    users.chat.machine.behaviourChanged(5);
+    expect(users.do('bob', deleteAnnsMessage)).toMatchObject({ kind: 'refused', why: 'not-your-message' });
+    expect(users.do('ann', deleteBobsMessage)).toMatchObject({ kind: 'done', action: 'deleted' });
   });
 });

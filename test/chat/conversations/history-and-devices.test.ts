@@ -1,6 +1,13 @@
 /*
  * Conversation history, its visibility, and its delivery to devices. A device is a client that receives the
- * lines of all its account's conversations.
+ * lines of all its account's conversations. A line is a message or an event, such as a join, whose text is
+ * empty. Lines get IDs from 1, and creating a room adds the creator's join.
+ *
+ * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
+ * `createUser` returns a logged-in connection. An account's login ID is its name followed by "123". The rules
+ * that decide commands have numbered versions, and `behaviourChanged(n)` upgrades to version n. Version 1 has
+ * no conversations, only mailboxes for undelivered direct messages, which `collect` fetches. Connection
+ * number 0 stands for the node itself.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -22,6 +29,7 @@ import {
 } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
+/** `shows` is the history that new members see: all of it, or only the lines since their joining. */
 const createRoom = (room: string, shows: 'joining' | 'all' = 'joining'): CommandBody => ({
   kind: 'found',
   room,
@@ -35,28 +43,29 @@ const edit = (message: number, text: string): CommandBody => ({
   text,
 });
 
-function newChat(): Chat {
+function version1Chat(): Chat {
   return new Chat({}, new ChatMachine({ rules: RULES }));
 }
 
 /** Creates `count` users. Each may send one message, however small the quota per sender is. */
-const friends = (chat: Chat, count: number): readonly TestConnection[] =>
+const createSenders = (chat: Chat, count: number): readonly TestConnection[] =>
   Array.from({ length: count }, (_, position) => newUser(chat, `friend-${position}`));
 
-function withConversations(): Chat {
-  const chat = newChat();
+function upgradedChat(): Chat {
+  const chat = version1Chat();
   chat.machine.behaviourChanged(RULES.length);
   return chat;
 }
 
 /** Connects a device, and logs it in to an account without a password. */
-function deviceOf(chat: Chat, secret: string, name: string): TestConnection {
+function connectDevice(chat: Chat, secret: string, name: string): TestConnection {
   const connection = chat.connect(n1);
   chat.do(connection, { kind: 'hello-device', client: clientKey(secret), floor: 1 });
   chat.doNumbered(connection, 1, login(`${name}123`));
   return connection;
 }
 
+/** The texts of the lines that a device of this user would receive. */
 const linesFor = (chat: Chat, name: string): readonly string[] => {
   const account = chat.machine.credentialById(`${name}123`)?.account;
   const lines = account === undefined ? [] : chat.machine.conversations()?.linesAfter(account, 0, 100, 'all');
@@ -71,18 +80,18 @@ const newUser = (chat: Chat, name: string): TestConnection => {
 
 describe('conversations', () => {
   it('show a device an in-flight message from before the upgrade to conversations', () => {
-    const chat = newChat();
+    const chat = version1Chat();
     const ann = newUser(chat, 'ann');
     chat.do(ann, send('ann', 'old'));
     chat.machine.behaviourChanged(RULES.length);
-    deviceOf(chat, 'phone', 'ann');
+    connectDevice(chat, 'phone', 'ann');
     expect(linesFor(chat, 'ann')).toEqual(['old']);
   });
 
   it('do not return a message to the mailbox after a device has acknowledged it', () => {
-    const chat = withConversations();
+    const chat = upgradedChat();
     const ann = newUser(chat, 'ann');
-    const phone = deviceOf(chat, 'phone', 'ann');
+    const phone = connectDevice(chat, 'phone', 'ann');
     chat.do(ann, send('ann', 'hello'));
     chat.doNumbered(phone, 2, acknowledge(1));
     chat.do(ann, logout);
@@ -90,17 +99,17 @@ describe('conversations', () => {
   });
 
   it('remove a deleted account from its rooms in the same order on all replicas', () => {
-    const chat = withConversations();
+    const chat = upgradedChat();
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     for (const room of ['#a', '#b']) chat.do(bob, createRoom(room));
     for (const room of ['#b', '#a']) chat.do(ann, join(room));
     const other = chat.withMachine(copyOf(chat.machine, RULES));
-    for (const it of [chat, other]) it.do(ann, deleteAccount('ann123'));
+    for (const replica of [chat, other]) replica.do(ann, deleteAccount('ann123'));
     expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
   });
 
   it('report no-message for a line that the user may not read', () => {
-    const chat = withConversations();
+    const chat = upgradedChat();
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(ann, createRoom('#a'));
     chat.do(ann, send('#a', 'before bob came'));
@@ -111,7 +120,7 @@ describe('conversations', () => {
   });
 
   it("refuse a blocked user's edits, and do not count their lines as unread", () => {
-    const chat = withConversations();
+    const chat = upgradedChat();
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(ann, createRoom('#a'));
     chat.do(bob, join('#a'));
@@ -126,15 +135,15 @@ describe('conversations', () => {
   });
 
   it('start a new device before the messages that are still undelivered', () => {
-    const chat = withConversations();
+    const chat = upgradedChat();
     const ann = newUser(chat, 'ann');
     chat.do(newUser(chat, 'bob'), logout);
     chat.do(ann, send('bob', 'hello'));
-    expect(chat.view(deviceOf(chat, 'phone', 'bob'))?.receivedUpTo).toBe(0);
+    expect(chat.view(connectDevice(chat, 'phone', 'bob'))?.receivedUpTo).toBe(0);
   });
 
   it('keep timestamps strictly increasing when clocks go back', () => {
-    const chat = withConversations();
+    const chat = upgradedChat();
     const ann = newUser(chat, 'ann');
     chat.do(ann, createRoom('#a'));
     for (const wallTimeMs of [2e12, 1e12, 1e12]) {
@@ -145,19 +154,19 @@ describe('conversations', () => {
     const times = chat.machine
       .conversations()!
       .linesAfter(account, 0, 10, 'all')
-      .map((it) => it.wallTimeMs);
+      .map((line) => line.wallTimeMs);
     expect(times).toEqual([...new Set(times)].toSorted((a, b) => a - b));
   });
 
   it("date the first message by its sender's wall clock", () => {
-    const chat = withConversations();
+    const chat = upgradedChat();
     const ann = newUser(chat, 'ann');
     const sent = { kind: 'send' as const, to: 'ann', text: 'x', wallTimeMs: 1_700_000_000_000 };
     expect(chat.do(ann, sent)).toMatchObject({ kind: 'sent', wallTimeMs: 1_700_000_000_000 });
   });
 
   it('remove a deleted message from the mailbox', () => {
-    const chat = withConversations();
+    const chat = upgradedChat();
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(bob, logout);
     for (const text of ['oops', 'hello']) chat.do(ann, send('bob', text));
@@ -173,19 +182,20 @@ describe('conversations', () => {
     chat.do(ann, createRoom('#a'));
     for (let n = 0; n < 20; n += 1) expect(chat.do(ann, send('#a', `${n}`)).kind).toBe('done');
     chat.do(bob, logout);
-    for (const friend of friends(chat, 8)) expect(chat.do(friend, send('bob', 'hello')).kind).toBe('sent');
+    for (const sender of createSenders(chat, 8))
+      expect(chat.do(sender, send('bob', 'hello')).kind).toBe('sent');
     expect(chat.do(ann, send('bob', 'too much'))).toEqual({ kind: 'full', what: 'messages', limit: 8 });
   });
 
   it('trim a flooded room before a quiet one', () => {
     const chat = new Chat({ storedMessages: 100 });
     chat.machine.behaviourChanged(RULES.length);
-    const [ann, mob] = [newUser(chat, 'ann'), newUser(chat, 'mob')];
+    const [ann, spammer] = [newUser(chat, 'ann'), newUser(chat, 'mob')];
     const sent = Array.from({ length: 20 }, (_, n) => `${n}`);
     chat.do(ann, createRoom('#quiet'));
     for (const text of sent) chat.do(ann, send('#quiet', text));
-    chat.do(mob, createRoom('#loud'));
-    for (let n = 0; n < 1_000; n += 1) expect(chat.do(mob, send('#loud', 'spam')).kind).toBe('done');
+    chat.do(spammer, createRoom('#loud'));
+    for (let n = 0; n < 1_000; n += 1) expect(chat.do(spammer, send('#loud', 'spam')).kind).toBe('done');
     expect(linesFor(chat, 'ann')).toEqual(expect.arrayContaining(sent));
     expect(linesFor(chat, 'mob').length).toBeGreaterThan(sent.length);
   });
@@ -195,7 +205,8 @@ describe('conversations', () => {
     chat.machine.behaviourChanged(RULES.length);
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(bob, logout);
-    for (const friend of friends(chat, 8)) expect(chat.do(friend, send('bob', 'hello')).kind).toBe('sent');
+    for (const sender of createSenders(chat, 8))
+      expect(chat.do(sender, send('bob', 'hello')).kind).toBe('sent');
     expect(chat.do(ann, send('bob', 'too much')).kind).toBe('full');
     const reader = chat.connect(n1);
     chat.do(reader, collect('bob123'));
@@ -204,9 +215,9 @@ describe('conversations', () => {
   });
 
   it("keep a device's position when it logs in again", () => {
-    const chat = withConversations();
+    const chat = upgradedChat();
     const ann = newUser(chat, 'ann');
-    const phone = deviceOf(chat, 'phone', 'ann');
+    const phone = connectDevice(chat, 'phone', 'ann');
     for (const text of ['one', 'two']) chat.do(ann, send('ann', text));
     chat.doNumbered(phone, 2, acknowledge(2));
     chat.doNumbered(phone, 3, login('ann123'));
@@ -214,7 +225,7 @@ describe('conversations', () => {
   });
 
   it('keep messages sent during a block hidden after the unblock', () => {
-    const chat = withConversations();
+    const chat = upgradedChat();
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(ann, createRoom('#a'));
     chat.do(bob, join('#a'));
@@ -227,7 +238,7 @@ describe('conversations', () => {
   });
 
   it('page past a whole page of lines from a blocked user', () => {
-    const chat = withConversations();
+    const chat = upgradedChat();
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(ann, createRoom('#a'));
     chat.do(bob, join('#a'));
@@ -244,7 +255,7 @@ describe('conversations', () => {
   });
 
   it('show lines from before a join in history, but do not push them to devices', () => {
-    const chat = withConversations();
+    const chat = upgradedChat();
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(ann, createRoom('#a', 'all'));
     chat.do(ann, send('#a', 'early'));
@@ -258,7 +269,7 @@ describe('conversations', () => {
   });
 
   it("erase a deleted message's text from its edit lines too", () => {
-    const chat = withConversations();
+    const chat = upgradedChat();
     const ann = newUser(chat, 'ann');
     chat.do(ann, send('ann', 'first'));
     chat.do(ann, edit(1, 'second'));
@@ -268,7 +279,7 @@ describe('conversations', () => {
   });
 
   it('do not count deleted accounts toward the block limit', () => {
-    const chat = withConversations();
+    const chat = upgradedChat();
     const ann = newUser(chat, 'ann');
     const limits = { ...chat.machine.conversations()!.limits, blocked: 1 };
     chat.do({ node: n1, number: 0 }, { kind: 'configure', limits });

@@ -1,3 +1,10 @@
+/*
+ * Property tests of replies, notices, reactions and pins. `ModelCheckedChat` plays a random log of commands
+ * on both the real state machine and a simple reference model, and asserts that each result is equal.
+ * `upgradeTo(n)` switches both to version n of the rules that decide commands. `copyOf` copies a machine
+ * through a snapshot.
+ */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
@@ -8,6 +15,7 @@ import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { randomMetadataLog, ModelCheckedChat } from './random-conversations.ts';
 
+/** Limits that are high enough for commands to succeed more often than under `TIGHT_LIMITS`. */
 const LOOSE_LIMITS = { ...TIGHT_LIMITS, storedMessages: 60, mailboxMessages: 15, outstandingPerClient: 50 };
 const RUNS = { numRuns: randomRuns(60) };
 
@@ -20,11 +28,11 @@ describe.each([5, 6])(
           randomMetadataLog,
           fc.nat(30),
           fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS),
-          (log, at, limits) => {
+          (log, splitAt, limits) => {
             const run = new ModelCheckedChat(limits, RULES);
-            run.play(log.slice(0, at));
+            run.play(log.slice(0, splitAt));
             run.upgradeTo(version);
-            for (const [position, step] of log.slice(at).entries()) {
+            for (const [position, step] of log.slice(splitAt).entries()) {
               run.play([step]);
               if (position % 16 === 0) run.checker.compareViews();
             }
@@ -37,22 +45,22 @@ describe.each([5, 6])(
 
     it('survive a snapshot, after which both replicas stay identical', () => {
       fc.assert(
-        fc.property(randomMetadataLog, fc.nat(200), (log, at) => {
+        fc.property(randomMetadataLog, fc.nat(200), (log, splitAt) => {
           const run = new ModelCheckedChat(LOOSE_LIMITS, RULES);
           run.upgradeTo(version);
-          run.play(log.slice(0, at));
+          run.play(log.slice(0, splitAt));
           const { machine } = run.chat;
-          const other = run.chat.withMachine(copyOf(machine, RULES));
-          const before = run.steps.length;
-          for (const step of log.slice(at)) {
+          const restored = run.chat.withMachine(copyOf(machine, RULES));
+          const stepsBeforeSnapshot = run.steps.length;
+          for (const step of log.slice(splitAt)) {
             run.play([step]);
             expect(machine.recomputeHash()).toBe(machine.stateHash());
           }
-          for (const step of run.steps.slice(before)) applyStep(other, step);
-          expect(other.machine.stateHash()).toBe(machine.stateHash());
-          expect(other.machine.memoryUse()).toEqual(machine.memoryUse());
+          for (const step of run.steps.slice(stepsBeforeSnapshot)) applyStep(restored, step);
+          expect(restored.machine.stateHash()).toBe(machine.stateHash());
+          expect(restored.machine.memoryUse()).toEqual(machine.memoryUse());
           expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
-          checkConversations(other.machine, run.checker.model.state.conversations!.pins);
+          checkConversations(restored.machine, run.checker.model.state.conversations!.pins);
         }),
         RUNS,
       );

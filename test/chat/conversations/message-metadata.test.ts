@@ -1,4 +1,11 @@
-/* The message features of version 4 of the rules: replies, notices, reactions, pins and files. */
+/*
+ * The message features of version 4 of the rules (`VERSION_WITH_METADATA`): replies, notices, reactions, pins
+ * and files. `VERSION_WITH_PEOPLE` is version 3, and `behaviourChanged(n)` upgrades to version n.
+ *
+ * `users.do(name, command)` applies a command as that user, and `users.history(name)` returns the lines that
+ * they see in #hall. A reply has its parent's ID in `about`. The command `found` creates a room, and `erase`
+ * deletes a message. `copyOf` copies a machine through a snapshot.
+ */
 
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
@@ -11,6 +18,7 @@ import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { NamedUsers } from './named-users.ts';
 
 const DAY_MS = 86_400_000;
+/** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
 const NODE = { node: 'n1', number: 0 } as TestConnection;
 
 const reply = (id: number, text: string): CommandBody => ({ kind: 'reply', message: messageId(id), text });
@@ -24,7 +32,7 @@ const unreact = (id: number, emoji = '👍'): CommandBody => ({
 const pin = (id: number): CommandBody => ({ kind: 'pin', message: messageId(id) });
 const unpin = (id: number): CommandBody => ({ kind: 'unpin', message: messageId(id) });
 const edit = (id: number, text: string): CommandBody => ({ kind: 'edit', message: messageId(id), text });
-const erase = (id: number): CommandBody => ({ kind: 'erase', message: messageId(id) });
+const deleteMessage = (id: number): CommandBody => ({ kind: 'erase', message: messageId(id) });
 const block = (name: string): CommandBody => ({ kind: 'block', name });
 
 /** Ann owns #hall, bob is a member, and cleo is in no room. Every command also checks the state hash. */
@@ -35,6 +43,7 @@ class HallUsers extends NamedUsers {
     this.do('bob', { kind: 'join', room: '#hall' });
   }
 
+  /** The ID of the newest line. */
   get last(): number {
     return this.views.last;
   }
@@ -51,6 +60,9 @@ class HallUsers extends NamedUsers {
     return this.last;
   }
 
+  /**
+   * The reactions that this user sees, each as "EMOJI COUNT NAMES". Undefined if they cannot see the message.
+   */
   reactions(name: string, id: number): readonly string[] | undefined {
     return this.views
       .reactionsTo(this.account(name), messageId(id))
@@ -95,7 +107,7 @@ describe('replies', () => {
   it('may refer to a deleted message, but not to an event line', () => {
     const users = new HallUsers();
     const parent = users.say('ann', send('#hall', 'tea?'));
-    users.do('ann', erase(parent));
+    users.do('ann', deleteMessage(parent));
     expect(users.do('bob', reply(parent, 'yes'))).toMatchObject({ action: 'replied' });
     const joined = users.say('cleo', { kind: 'join', room: '#hall' });
     expect(users.do('bob', reply(joined, 'welcome'))).toMatchObject({ why: 'no-message' });
@@ -153,7 +165,7 @@ describe('reactions', () => {
     users.do('bob', unreact(id));
     expect(users.chat.machine.memoryUse().usedBytes).toBe(before);
     users.do('bob', react(id));
-    users.do('ann', erase(id));
+    users.do('ann', deleteMessage(id));
     expect(users.reactions('bob', id)).toBeUndefined();
     expect(users.do('bob', react(id))).toMatchObject({ why: 'deleted-message' });
   });
@@ -245,7 +257,7 @@ describe('pinned messages', () => {
     expect(texts()).toEqual(['one', 'two', 'a year later', 'and more']);
     users.do('ann', unpin(ids[0]!));
     expect(texts()).toEqual(['two', 'a year later', 'and more']);
-    users.do('ann', erase(ids[1]!));
+    users.do('ann', deleteMessage(ids[1]!));
     expect(users.history('ann').map(({ kind }) => kind)).toEqual(['text', 'text', 'deletion']);
   });
 });
@@ -280,16 +292,16 @@ describe('message metadata', () => {
 
   it('counts toward the memory for history, also after restoring a snapshot', () => {
     const users = new HallUsers(VERSION_WITH_METADATA, { stateBytes: 300_000 });
-    const chatter = (chat: Chat, count: number): void => {
+    const sendAndReact = (chat: Chat, count: number): void => {
       for (let n = 0; n < count; n += 1) {
         chat.do(users.connectionOf('ann'), send('#hall', 'cake'));
         chat.do(users.connectionOf('bob'), react(chat.machine.conversations()!.last));
       }
     };
-    chatter(users.chat, 300);
-    const other = users.chat.withMachine(copyOf(users.chat.machine, RULES));
-    for (const chat of [users.chat, other]) chatter(chat, 200);
-    expect(other.machine.stateHash()).toBe(users.chat.machine.stateHash());
+    sendAndReact(users.chat, 300);
+    const restored = users.chat.withMachine(copyOf(users.chat.machine, RULES));
+    for (const chat of [users.chat, restored]) sendAndReact(chat, 200);
+    expect(restored.machine.stateHash()).toBe(users.chat.machine.stateHash());
     // Without reactions, the same messages would need a third of the memory.
     expect(users.history('ann').length).toBeLessThan(400);
   });
@@ -301,11 +313,11 @@ describe('message metadata', () => {
     users.do('bob', edit(first, 'worse'));
     users.chat.machine.behaviourChanged(VERSION_WITH_METADATA);
     users.do('bob', edit(second, 'worse'));
-    const kinds = () => users.history('ann').filter(({ id }) => id === first || id === second);
-    expect(kinds()).toMatchObject([{ kind: 'deleted' }, { kind: 'deleted' }]);
+    const editedLines = () => users.history('ann').filter(({ id }) => id === first || id === second);
+    expect(editedLines()).toMatchObject([{ kind: 'deleted' }, { kind: 'deleted' }]);
     users.do('ann', { kind: 'unblock', name: 'bob' });
     for (const id of [first, second]) users.do('bob', edit(id, 'better'));
-    expect(kinds()).toMatchObject([{ text: 'better' }, { text: 'better' }]);
+    expect(editedLines()).toMatchObject([{ text: 'better' }, { text: 'better' }]);
   });
 });
 
@@ -327,9 +339,11 @@ describe('files', () => {
     text: `cake /files/${id}/cake.jpg?bytes=${bytes}`,
     file: { ...FILE, id, name: 'cake.jpg', bytes },
   });
+  /** Limits the bytes of one file to 50, of all files to `inAll`, and of one sender's files to `ofSender`. */
   const limitFiles = (users: HallUsers, inAll: number, ofSender = inAll): void => {
     users.chat.do(NODE, { kind: 'limit-files', file: 50, inAll, ofSender });
   };
+  /** Those of the IDs whose files are still stored, separated by spaces. */
   const storedFiles = (users: HallUsers, ...ids: readonly string[]) =>
     ids.filter((id) => users.views.file(id) !== null).join(' ');
 
@@ -344,7 +358,7 @@ describe('files', () => {
     users.do('ann', edit(first, 'my cake /files/a/cake.jpg?bytes=10'));
     expect(storedFiles(users, 'a', 'b')).toBe('a b');
     users.do('ann', edit(first, 'no cake'));
-    users.do('ann', erase(second));
+    users.do('ann', deleteMessage(second));
     expect(storedFiles(users, 'a', 'b')).toBe('');
   });
 
@@ -376,7 +390,7 @@ describe('files', () => {
     const seen = () =>
       users.history('ann').flatMap(({ from, text }) => (from === 'bob' && text !== '' ? text : []));
     expect(seen()).toEqual(texts);
-    users.do('ann', erase(sent));
+    users.do('ann', deleteMessage(sent));
     expect(seen()).toEqual(texts.map((text) => `${text}&type=application/octet-stream&gone=yes`));
   });
 
@@ -391,12 +405,12 @@ describe('files', () => {
   it('are evicted identically on a replica restored from a snapshot', () => {
     const users = new HallUsers();
     for (const id of ['a', 'b', 'c']) users.do('ann', sendFile(id, 40));
-    const other = users.chat.withMachine(copyOf(users.chat.machine, RULES));
-    for (const chat of [users.chat, other]) {
+    const restored = users.chat.withMachine(copyOf(users.chat.machine, RULES));
+    for (const chat of [users.chat, restored]) {
       chat.do(NODE, { kind: 'limit-files', file: 50, inAll: 90, ofSender: 90 });
       chat.do(NODE, { kind: 'trim' });
       expect(chat.machine.conversations()!.file('a')).toBeNull();
     }
-    expect(other.machine.stateHash()).toBe(users.chat.machine.stateHash());
+    expect(restored.machine.stateHash()).toBe(users.chat.machine.stateHash());
   });
 });

@@ -1,3 +1,10 @@
+/*
+ * Property tests of conversations. `ModelCheckedChat` plays a random log of commands on both the real state
+ * machine and a simple reference model, and asserts that each result is equal. `upgradeTo(n)` switches both
+ * to version n of the rules that decide commands. Conversations exist from version 2 on. `copyOf` copies a
+ * machine through a snapshot.
+ */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
@@ -11,7 +18,7 @@ import { randomConversationLog, ModelCheckedChat } from './random-conversations.
 /** Remove `endOnFailure` to shrink a failing log, which may take minutes. */
 const RUNS = { numRuns: randomRuns(100), endOnFailure: true };
 
-/** Limits that are high enough for other rules to decide most commands. */
+/** Limits that are high enough for commands to succeed more often than under `TIGHT_LIMITS`. */
 const LOOSE_LIMITS = {
   ...TIGHT_LIMITS,
   storedMessages: 60,
@@ -23,19 +30,19 @@ const LOOSE_LIMITS = {
 
 /** The property that a replica restored from a snapshot in mid-log ends in the same state as the original. */
 const snapshotProperty = (version: number) =>
-  fc.property(randomConversationLog, fc.nat(40), fc.nat(200), (log, upgradeAt, at) => {
+  fc.property(randomConversationLog, fc.nat(40), fc.nat(200), (log, upgradeAt, stepsUntilSnapshot) => {
     const run = new ModelCheckedChat();
     run.play(log.slice(0, upgradeAt));
     run.upgradeTo(version);
-    run.play(log.slice(upgradeAt, upgradeAt + at));
-    const other = run.chat.withMachine(copyOf(run.chat.machine, RULES));
-    expect(other.machine.stateHash()).toBe(run.chat.machine.stateHash());
-    const before = run.steps.length;
-    run.play(log.slice(upgradeAt + at));
-    for (const step of run.steps.slice(before)) applyStep(other, step);
-    expect(other.machine.stateHash()).toBe(run.chat.machine.stateHash());
-    expect(other.machine.memoryUse()).toEqual(run.chat.machine.memoryUse());
-    checkConversations(other.machine);
+    run.play(log.slice(upgradeAt, upgradeAt + stepsUntilSnapshot));
+    const restored = run.chat.withMachine(copyOf(run.chat.machine, RULES));
+    expect(restored.machine.stateHash()).toBe(run.chat.machine.stateHash());
+    const stepsBeforeSnapshot = run.steps.length;
+    run.play(log.slice(upgradeAt + stepsUntilSnapshot));
+    for (const step of run.steps.slice(stepsBeforeSnapshot)) applyStep(restored, step);
+    expect(restored.machine.stateHash()).toBe(run.chat.machine.stateHash());
+    expect(restored.machine.memoryUse()).toEqual(run.chat.machine.memoryUse());
+    checkConversations(restored.machine);
   });
 
 describe('conversations on random logs', () => {
@@ -46,12 +53,12 @@ describe('conversations on random logs', () => {
         fc.nat(40),
         fc.nat(80),
         fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS),
-        (log, at, later, limits) => {
+        (log, upgradeAt, version3At, limits) => {
           const run = new ModelCheckedChat(limits);
-          run.play(log.slice(0, at));
+          run.play(log.slice(0, upgradeAt));
           run.upgradeTo(2);
-          for (const [position, step] of log.slice(at).entries()) {
-            if (position === later) run.upgradeToVersion3();
+          for (const [position, step] of log.slice(upgradeAt).entries()) {
+            if (position === version3At) run.upgradeToVersion3();
             run.play([step]);
             if (position % 8 === 0) run.checker.compareViews();
           }
@@ -64,12 +71,12 @@ describe('conversations on random logs', () => {
 
   it('keep their invariants, state hash and size', () => {
     fc.assert(
-      fc.property(randomConversationLog, fc.nat(40), fc.constantFrom(5, 6), (log, at, version) => {
+      fc.property(randomConversationLog, fc.nat(40), fc.constantFrom(5, 6), (log, upgradeAt, version) => {
         const run = new ModelCheckedChat();
-        run.play(log.slice(0, at));
+        run.play(log.slice(0, upgradeAt));
         run.upgradeTo(version);
         const { machine } = run.chat;
-        for (const step of log.slice(at)) {
+        for (const step of log.slice(upgradeAt)) {
           run.play([step]);
           expect(machine.recomputeHash()).toBe(machine.stateHash());
         }

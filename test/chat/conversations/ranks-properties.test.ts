@@ -1,3 +1,10 @@
+/*
+ * Property tests of the room features that version 4 added, such as ranks (room operator, member, banned).
+ * `ModelCheckedChat` plays a random log of commands on both the real state machine and a simple reference
+ * model, and asserts that each result is equal. `upgradeTo(n)` switches both to version n of the rules that
+ * decide commands. `copyOf` copies a machine through a snapshot.
+ */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
@@ -9,7 +16,7 @@ import { checkConversations } from './conversation-invariants.ts';
 import { withRanks } from './random-ranks.ts';
 import { randomConversationLog, ModelCheckedChat } from './random-conversations.ts';
 
-/** Limits that are high enough for other rules to decide most commands. */
+/** Limits that are high enough for commands to succeed more often than under `TIGHT_LIMITS`. */
 const LOOSE_LIMITS = {
   ...TIGHT_LIMITS,
   accounts: 4,
@@ -20,43 +27,48 @@ const LOOSE_LIMITS = {
   outstandingPerClient: 50,
 };
 
-const log = withRanks(randomConversationLog);
+const randomRankLog = withRanks(randomConversationLog);
 
 describe('ranks, notification levels and room settings on random logs', () => {
   it("match the reference model in results and in every user's view", () => {
     fc.assert(
-      fc.property(log, fc.nat(60), fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS), (steps, at, limits) => {
-        const run = new ModelCheckedChat(limits, RULES);
-        run.upgradeTo(3);
-        for (const [position, step] of steps.entries()) {
-          if (position === at) run.upgradeToVersion4();
-          run.play([step]);
-          if (position % 8 === 0) run.checker.compareViews();
-        }
-        run.checker.compareViews();
-      }),
+      fc.property(
+        randomRankLog,
+        fc.nat(60),
+        fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS),
+        (steps, splitAt, limits) => {
+          const run = new ModelCheckedChat(limits, RULES);
+          run.upgradeTo(3);
+          for (const [position, step] of steps.entries()) {
+            if (position === splitAt) run.upgradeToVersion4();
+            run.play([step]);
+            if (position % 8 === 0) run.checker.compareViews();
+          }
+          run.checker.compareViews();
+        },
+      ),
       { numRuns: randomRuns(60) },
     );
   });
 
   it('survive a snapshot, after which both replicas stay identical', () => {
     fc.assert(
-      fc.property(log, fc.nat(200), (steps, at) => {
+      fc.property(randomRankLog, fc.nat(200), (steps, splitAt) => {
         const run = new ModelCheckedChat(LOOSE_LIMITS, RULES);
         run.upgradeTo(3);
         run.upgradeToVersion4();
-        run.play(steps.slice(0, at));
+        run.play(steps.slice(0, splitAt));
         const { machine } = run.chat;
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
-        const other = run.chat.withMachine(copyOf(machine, RULES));
-        expect(other.machine.stateHash()).toBe(machine.stateHash());
-        const before = run.steps.length;
-        run.play(steps.slice(at));
-        for (const step of run.steps.slice(before)) applyStep(other, step);
-        expect(other.machine.stateHash()).toBe(machine.stateHash());
+        const restored = run.chat.withMachine(copyOf(machine, RULES));
+        expect(restored.machine.stateHash()).toBe(machine.stateHash());
+        const stepsBeforeSnapshot = run.steps.length;
+        run.play(steps.slice(splitAt));
+        for (const step of run.steps.slice(stepsBeforeSnapshot)) applyStep(restored, step);
+        expect(restored.machine.stateHash()).toBe(machine.stateHash());
         expect(machine.recomputeHash()).toBe(machine.stateHash());
-        checkConversations(other.machine);
+        checkConversations(restored.machine);
       }),
       { numRuns: randomRuns(30) },
     );

@@ -1,6 +1,14 @@
 /*
- * Ranks, room settings, profiles and notification levels, tested through lines of the pipe protocol.
- * `3|TO|TEXT` sends a message.
+ * Ranks, room settings, profiles and notification levels. `users.type(name, line)` runs a line of the pipe
+ * protocol as that user, and returns the reply. `3|TO|TEXT` sends a message.
+ *
+ * `rank|ROOM|USER|RANK` makes a user a room operator, a member or banned, and `none` lifts a ban or an
+ * invitation. `room|ROOM|SETTING|VALUE` changes a setting: `entry` is who may join, and `shows` is whether
+ * new members see earlier history (`all`) or not (`joining`). `welcome` joins the rooms that are meant for
+ * new users.
+ *
+ * The rules that decide commands have numbered versions, and `behaviourChanged(n)` upgrades to version n.
+ * Connection number 0 stands for the node itself, which submits operator and maintenance commands.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -199,9 +207,13 @@ describe('user profiles', () => {
     const users = new TypingUsers('ann', 'bob');
     for (let n = 0; n < 90; n += 1) users.chat.createUser(`guest${n}`);
     users.typeAll('ann', 'profile|name|  Anna   Müller ', 'profile|status|tea', 'profile|away|back soon');
-    const found = (words: string, after = 0) =>
+    /**
+     * Searches the profiles of the accounts after index `after`. `finished` runs the stepwise search to its
+     * end.
+     */
+    const findPeople = (words: string, after = 0) =>
       finished(users.views.findPeople({ words: foldForSearch(words), after }));
-    expect(found('müll')).toEqual({
+    expect(findPeople('müll')).toEqual({
       people: [
         {
           name: 'ann',
@@ -214,10 +226,10 @@ describe('user profiles', () => {
       ],
       next: 0,
     });
-    expect(found('').people).toHaveLength(92);
-    expect(found('guest', 90).people.map(({ name }) => name)).toEqual(['guest88', 'guest89']);
+    expect(findPeople('').people).toHaveLength(92);
+    expect(findPeople('guest', 90).people.map(({ name }) => name)).toEqual(['guest88', 'guest89']);
     expect(users.type('ann', 'profile|name|')).toBe('[you are shown as ann now]');
-    expect(found('müll').people).toEqual([]);
+    expect(findPeople('müll').people).toEqual([]);
   });
 
   it("refuse a display name that is another account's, invisible, too long or has a pipe", () => {
@@ -231,13 +243,16 @@ describe('user profiles', () => {
   });
 
   it('reserve the name "all" from version 4 on', () => {
-    const all = { kind: 'create', name: 'All', passwordHash: null } as const;
-    const add = { kind: 'add', name: 'all', passwordHash: 'x', forMs: 1 } as const;
+    const createAccount = { kind: 'create', name: 'All', passwordHash: null } as const;
+    const addByOperator = { kind: 'add', name: 'all', passwordHash: 'x', forMs: 1 } as const;
     for (const version of [3, 4]) {
       const chat = new Chat({}, new ChatMachine({ rules: RULES }));
       chat.machine.behaviourChanged(version);
-      expect(chat.do(chat.connect(), all).kind).toBe(version === 3 ? 'created' : 'name-taken');
-      const result = chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command: add });
+      expect(chat.do(chat.connect(), createAccount).kind).toBe(version === 3 ? 'created' : 'name-taken');
+      const result = chat.do(
+        { node: n1, number: 0 },
+        { kind: 'operate', operator: 'root', command: addByOperator },
+      );
       expect(result.kind).toBe('name-taken');
     }
   });
@@ -251,7 +266,11 @@ describe('notification levels', () => {
     for (const text of ['hi', '@ANN?', 'to @all', '@anna']) users.type('bob', `3|#den|${text}`);
     users.type('bob', '3|ann|hello');
     const notifications = () =>
-      Object.fromEntries(users.views.chats(users.account('ann')).map((it) => [it.name, it.notifications]));
+      Object.fromEntries(
+        users.views
+          .chats(users.account('ann'))
+          .map((conversation) => [conversation.name, conversation.notifications]),
+      );
     expect(notifications()).toEqual({
       '#den': { notify: 'mentions', mentions: 2 },
       bob: { notify: 'all', mentions: 0 },

@@ -1,6 +1,10 @@
 /*
  * The state counts memberships and hashes reactions incrementally. These tests prove that the outcome equals
  * that of release 0.5.1, which recomputed both.
+ *
+ * `users.type(name, line)` runs a line of the pipe protocol as that user, and returns the reply. `3|TO|TEXT`
+ * sends a message. `talk|…` opens a group conversation, whose name looks like #a-b-c~1. A "fact" is one
+ * record's share of the state hash (`low`, `high`) and of the memory use (`bytes`).
  */
 
 import { createHash } from 'node:crypto';
@@ -36,23 +40,24 @@ function play(snapshotEvery: number): { readonly digest: string; readonly replie
   });
   const random = seededRandom(1);
   const pick = (values: readonly string[]): string => values[random.below(values.length)]!;
+  /** The four ordinary rooms, followed by the group conversations as they are created. */
   const rooms = ['#a', '#b', '#c', '#d'];
-  const recent = (): number => Math.max(1, users.views.last - random.below(6));
-  const lines = [
+  const recentMessageId = (): number => Math.max(1, users.views.last - random.below(6));
+  const lineGenerators = [
     () => `talk|${pick(PEOPLE)},${pick(PEOPLE)},${pick(PEOPLE)}`,
     () => `${pick(['create', 'join', 'join', 'leave'])}|${pick(rooms.slice(0, 4))}`,
     () => `${pick(['join', 'leave', 'leave'])}|${pick(rooms)}`,
     () => `${pick(['invite', 'remove'])}|${pick(rooms.slice(0, 4))}|${pick(PEOPLE)}`,
     () => `rank|${pick(rooms.slice(0, 4))}|${pick(PEOPLE)}|${pick(['banned', 'member', 'operator'])}`,
     () => `3|${pick(rooms.slice(0, 4))}|${'x'.repeat(7_000 + random.below(1_000))}`,
-    () => `${pick(['react', 'react', 'unreact'])}|${recent()}|${pick(EMOJI)}`,
-    () => `react|${recent()}|${pick(EMOJI)}`,
-    () => pick([`delete|${recent()}`, `edit|${recent()}|shorter`]),
+    () => `${pick(['react', 'react', 'unreact'])}|${recentMessageId()}|${pick(EMOJI)}`,
+    () => `react|${recentMessageId()}|${pick(EMOJI)}`,
+    () => pick([`delete|${recentMessageId()}`, `edit|${recentMessageId()}|shorter`]),
   ];
   const digest = createHash('sha256');
   const replies: string[] = [];
   for (let step = 1; step <= 12_000; step += 1) {
-    const reply = users.type(pick(PEOPLE), lines[random.below(lines.length)]!());
+    const reply = users.type(pick(PEOPLE), lineGenerators[random.below(lineGenerators.length)]!());
     const group = /you are in (#\S+~\d+)/.exec(reply)?.[1];
     if (group !== undefined && !rooms.includes(group)) rooms.push(group);
     replies.push(reply);
@@ -65,15 +70,15 @@ function play(snapshotEvery: number): { readonly digest: string; readonly replie
 describe('incremental counts of memberships and metadata sizes', () => {
   it.each([Infinity, 500])(
     'give the replies, hashes and sizes of 0.5.1, with a snapshot every %d commands',
-    (every) => {
-      const { digest, replies } = play(every);
-      for (const limit of [
+    (snapshotEvery) => {
+      const { digest, replies } = play(snapshotEvery);
+      for (const expectedReply of [
         /already in 2 rooms/,
         /already in 20 talks/,
         /is in too many talks/,
         /you took back/,
       ])
-        expect(limit.test(replies), limit.source).toBe(true);
+        expect(expectedReply.test(replies), expectedReply.source).toBe(true);
       // Recorded with 0.5.1, which counted and hashed everything again for each command.
       expect(digest).toBe('67dc70c672a29f82');
     },
@@ -87,6 +92,7 @@ describe('MessageMetadata.fact', () => {
     const accounts = fc.array(fc.oneof(fc.nat(2_000), fc.maxSafeNat()).map(accountIndex), { maxLength: 60 });
     fc.assert(
       fc.property(fc.array(fc.record({ emoji: fc.string(), by: accounts })), (reactions) => {
+        // The fact's tag and base size, then the message ID and the other fields, as 0.5.1 hashed them.
         const digest = new FactDigest().begin(34, 200).whole(7).whole(0).whole(reactions.length);
         for (const { emoji, by } of reactions) {
           text.hash(digest.addBytes(60), emoji);

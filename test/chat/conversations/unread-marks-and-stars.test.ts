@@ -1,4 +1,11 @@
-/* Unread marks and stars, tested through lines of the pipe protocol. `3|TO|TEXT` sends a message. */
+/*
+ * Unread marks and stars. `users.type(name, line)` runs a line of the pipe protocol as that user, and returns
+ * the reply. `3|TO|TEXT` sends a message.
+ *
+ * `unread|ID` marks a conversation as unread from that message on; `unreadFrom` is that ID, or 0 without a
+ * mark. `read|CONVERSATION|ID` moves the read mark, and a trailing `|seen` means that the user opened the
+ * conversation. `chatLine` formats a conversation's summary for a `program` or a `person`.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { chatLine } from '../../../src/chat/views/format-lines.ts';
@@ -13,8 +20,8 @@ function denWithMessages(): readonly [TypingUsers, number] {
   users.type('bob', 'join|#den');
   for (const text of ['one', 'two', 'three']) users.type('bob', `3|#den|${text}`);
   users.type('ann', '3|#den|thanks');
-  const two = users.history('ann', '#den').find(({ text }) => text === 'two');
-  return [users, two!.id];
+  const twoId = users.history('ann', '#den').find(({ text }) => text === 'two');
+  return [users, twoId!.id];
 }
 
 const summaryOf = (users: TypingUsers, name: string, conversation: string) =>
@@ -24,11 +31,11 @@ const lastLineId = (users: TypingUsers, name: string, conversation: string): num
 
 describe('marking a message as unread', () => {
   it("makes others' messages from there on unread, even before the user's own message", () => {
-    const [users, two] = denWithMessages();
+    const [users, twoId] = denWithMessages();
     expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 0, unreadFrom: 0 });
-    expect(users.type('ann', `unread|${two}`)).toBe(`[#den is unread from message ${two} on]`);
-    expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 2, unreadFrom: two });
-    expect(chatLine(summaryOf(users, 'ann', '#den'), 'program')).toContain(`;marked=${two}`);
+    expect(users.type('ann', `unread|${twoId}`)).toBe(`[#den is unread from message ${twoId} on]`);
+    expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 2, unreadFrom: twoId });
+    expect(chatLine(summaryOf(users, 'ann', '#den'), 'program')).toContain(`;marked=${twoId}`);
     users.typeAll('bob', '3|#den|four', '3|#den|@ann five');
     users.type('ann', '3|#den|later');
     expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 4, notifications: { mentions: 1 } });
@@ -36,10 +43,10 @@ describe('marking a message as unread', () => {
   });
 
   it('survives a repeated read mark from another device, until a newer message is read', () => {
-    const [users, two] = denWithMessages();
+    const [users, twoId] = denWithMessages();
     const last = lastLineId(users, 'ann', '#den');
-    users.typeAll('ann', `read|#den|${last}`, `unread|${two}`);
-    for (const id of [two, last, 1_000_000]) users.type('ann', `read|#den|${id}`);
+    users.typeAll('ann', `read|#den|${last}`, `unread|${twoId}`);
+    for (const id of [twoId, last, 1_000_000]) users.type('ann', `read|#den|${id}`);
     expect(summaryOf(users, 'ann', '#den').unread).toBe(2);
     users.type('bob', '3|#den|four');
     expect(summaryOf(users, 'ann', '#den').unread).toBe(3);
@@ -48,12 +55,12 @@ describe('marking a message as unread', () => {
   });
 
   it('is cleared when the user opens the conversation again', () => {
-    const [users, two] = denWithMessages();
+    const [users, twoId] = denWithMessages();
     users.typeAll(
       'ann',
       `read|#den|${lastLineId(users, 'ann', '#den')}`,
-      `unread|${two}`,
-      `read|#den|${two}|seen`,
+      `unread|${twoId}`,
+      `read|#den|${twoId}|seen`,
     );
     expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 0, unreadFrom: 0 });
   });
@@ -73,15 +80,15 @@ describe('marking a message as unread', () => {
   });
 
   it('is refused for a message that the user cannot see', () => {
-    const [users, two] = denWithMessages();
-    expect(users.type('cleo', `unread|${two}`)).toBe(`[you have no message ${two}]`);
+    const [users, twoId] = denWithMessages();
+    expect(users.type('cleo', `unread|${twoId}`)).toBe(`[you have no message ${twoId}]`);
     expect(users.type('ann', 'unread|999')).toBe('[you have no message 999]');
   });
 
   it('is cleared by leaving and rejoining the room', () => {
-    const [users, two] = denWithMessages();
+    const [users, twoId] = denWithMessages();
     users.type('bob', 'room|#den|shows|all');
-    users.typeAll('ann', 'room|#den|shows|all', `unread|${two}`, 'leave|#den', 'join|#den');
+    users.typeAll('ann', 'room|#den|shows|all', `unread|${twoId}`, 'leave|#den', 'join|#den');
     expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 0, unreadFrom: 0 });
   });
 });

@@ -1,6 +1,8 @@
 /*
- * Property tests of the features that version 5 of the rules added: write permissions, group conversations,
- * unread marks, stars and purges.
+ * Property tests of the features that version 5 added: write permissions, group conversations, unread marks,
+ * stars and purges. `ModelCheckedChat` plays a random log of commands on both the real state machine and a
+ * simple reference model, and asserts that each result is equal. `upgradeTo(n)` switches both to version n of
+ * the rules that decide commands. `copyOf` copies a machine through a snapshot.
  */
 
 import * as fc from 'fast-check';
@@ -15,7 +17,7 @@ import { withVersion5Commands } from './random-version-5.ts';
 import { withRanks } from './random-ranks.ts';
 import { randomMetadataLog, ModelCheckedChat } from './random-conversations.ts';
 
-/** Limits that are high enough for other rules to decide most commands. */
+/** Limits that are high enough for commands to succeed more often than under `TIGHT_LIMITS`. */
 const LOOSE_LIMITS = {
   ...TIGHT_LIMITS,
   accounts: 4,
@@ -26,16 +28,16 @@ const LOOSE_LIMITS = {
   outstandingPerClient: 50,
 };
 
-const log = withVersion5Commands(withRanks(randomMetadataLog));
+const randomVersion5Log = withVersion5Commands(withRanks(randomMetadataLog));
 
 describe('version 5 features on random logs', () => {
   it('match the reference model across an upgrade from version 4', () => {
     fc.assert(
-      fc.property(log, fc.nat(60), (steps, at) => {
+      fc.property(randomVersion5Log, fc.nat(60), (steps, splitAt) => {
         const run = new ModelCheckedChat(LOOSE_LIMITS, NEXT_RULES);
         run.upgradeTo(4);
         for (const [position, step] of steps.entries()) {
-          if (position === at) run.upgradeToNewest();
+          if (position === splitAt) run.upgradeToNewest();
           run.play([step]);
           if (position % 8 === 0) run.checker.compareViews();
         }
@@ -47,21 +49,21 @@ describe('version 5 features on random logs', () => {
 
   it('survive a snapshot, after which both replicas stay identical', () => {
     fc.assert(
-      fc.property(log, fc.nat(300), (steps, at) => {
+      fc.property(randomVersion5Log, fc.nat(300), (steps, splitAt) => {
         const run = new ModelCheckedChat(LOOSE_LIMITS, NEXT_RULES);
         run.upgradeTo(5);
-        run.play(steps.slice(0, at));
+        run.play(steps.slice(0, splitAt));
         const { machine } = run.chat;
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
-        const other = run.chat.withMachine(copyOf(machine, NEXT_RULES));
-        expect(other.machine.stateHash()).toBe(machine.stateHash());
-        const before = run.steps.length;
-        run.play(steps.slice(at));
-        for (const step of run.steps.slice(before)) applyStep(other, step);
-        expect(other.machine.stateHash()).toBe(machine.stateHash());
+        const restored = run.chat.withMachine(copyOf(machine, NEXT_RULES));
+        expect(restored.machine.stateHash()).toBe(machine.stateHash());
+        const stepsBeforeSnapshot = run.steps.length;
+        run.play(steps.slice(splitAt));
+        for (const step of run.steps.slice(stepsBeforeSnapshot)) applyStep(restored, step);
+        expect(restored.machine.stateHash()).toBe(machine.stateHash());
         expect(machine.recomputeHash()).toBe(machine.stateHash());
-        checkConversations(other.machine, run.checker.model.state.conversations!.pins);
+        checkConversations(restored.machine, run.checker.model.state.conversations!.pins);
       }),
       { numRuns: randomRuns(15) },
     );

@@ -1,3 +1,12 @@
+/*
+ * Property tests of webhooks and push subscriptions. `ModelCheckedChat` plays a random log of commands on
+ * both the real state machine and a simple reference model, and asserts that each result is equal.
+ * `upgradeTo(n)` switches both to version n of the rules that decide commands. `copyOf` copies a machine
+ * through a snapshot.
+ *
+ * Connection number 0 stands for the node itself. The command `found` creates a room, and `hook` a webhook.
+ */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
@@ -15,11 +24,11 @@ import {
   TIGHT_CONVERSATION_LIMITS,
 } from './random-conversations.ts';
 
-/** Limits that are high enough for other rules to decide most commands. */
+/** Limits that are high enough for commands to succeed more often than under `TIGHT_LIMITS`. */
 const LOOSE_LIMITS = { ...TIGHT_LIMITS, accounts: 8, storedMessages: 80, outstandingPerClient: 50 };
 
-/** Webhook bots count as room members. */
-const LIMITS = { ...TIGHT_CONVERSATION_LIMITS, roomMembers: 6 };
+/** Raises the member limit, because webhook bots count as room members. */
+const CONVERSATION_LIMITS = { ...TIGHT_CONVERSATION_LIMITS, roomMembers: 6 };
 
 /** A chat under version 4 of the rules, with push enabled and two webhooks in #hall. */
 function chatWithWebhooks(limits: typeof LOOSE_LIMITS = LOOSE_LIMITS): ModelCheckedChat {
@@ -31,7 +40,7 @@ function chatWithWebhooks(limits: typeof LOOSE_LIMITS = LOOSE_LIMITS): ModelChec
   ];
   const step = (connection: TestConnection, body: CommandBody): void =>
     run.checker.apply({ kind: 'command', connection, number: null, body });
-  step(node, { kind: 'configure', limits: LIMITS });
+  step(node, { kind: 'configure', limits: CONVERSATION_LIMITS });
   step(node, { kind: 'operate', operator: 'root', command: { kind: 'push', push: 'on', contact: '' } });
   step(ann, create('ann'));
   step(ann, { kind: 'found', room: '#hall', entry: 'open', shows: 'all' });
@@ -43,14 +52,15 @@ function chatWithWebhooks(limits: typeof LOOSE_LIMITS = LOOSE_LIMITS): ModelChec
   return run;
 }
 
-const log = withHooks(randomConversationLog).map((steps) =>
-  steps.filter((it) => it.kind !== 'command' || it.body.kind !== 'configure'),
+/** Random logs without `configure`, so that the limits above stay in force. */
+const randomHookLog = withHooks(randomConversationLog).map((steps) =>
+  steps.filter((step) => step.kind !== 'command' || step.body.kind !== 'configure'),
 );
 
 describe('webhooks and push notifications on random logs', () => {
   it('match the reference model', () => {
     fc.assert(
-      fc.property(log, fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS), (steps, limits) => {
+      fc.property(randomHookLog, fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS), (steps, limits) => {
         const run = chatWithWebhooks(limits);
         for (const [position, step] of steps.entries()) {
           run.play([step]);
@@ -64,20 +74,20 @@ describe('webhooks and push notifications on random logs', () => {
 
   it('survive a snapshot, after which both replicas stay identical', () => {
     fc.assert(
-      fc.property(log, fc.nat(200), (steps, at) => {
+      fc.property(randomHookLog, fc.nat(200), (steps, snapshotAt) => {
         const run = chatWithWebhooks();
-        run.play(steps.slice(0, at));
+        run.play(steps.slice(0, snapshotAt));
         const { machine } = run.chat;
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
-        const other = run.chat.withMachine(copyOf(machine, RULES));
-        expect(other.machine.stateHash()).toBe(machine.stateHash());
-        const before = run.steps.length;
-        run.play(steps.slice(at));
-        for (const step of run.steps.slice(before)) applyStep(other, step);
-        expect(other.machine.stateHash()).toBe(machine.stateHash());
+        const restored = run.chat.withMachine(copyOf(machine, RULES));
+        expect(restored.machine.stateHash()).toBe(machine.stateHash());
+        const stepsBeforeSnapshot = run.steps.length;
+        run.play(steps.slice(snapshotAt));
+        for (const step of run.steps.slice(stepsBeforeSnapshot)) applyStep(restored, step);
+        expect(restored.machine.stateHash()).toBe(machine.stateHash());
         expect(machine.recomputeHash()).toBe(machine.stateHash());
-        checkConversations(other.machine);
+        checkConversations(restored.machine);
       }),
       { numRuns: randomRuns(30) },
     );

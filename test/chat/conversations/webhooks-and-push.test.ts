@@ -1,6 +1,10 @@
 /*
- * Webhooks and push subscriptions, tested through lines of the pipe protocol. A webhook's code is the secret
- * that authorizes its posts.
+ * Webhooks and push subscriptions. `hook|ROOM|NAME|CODE` creates a webhook, which posts as the account
+ * NAME-bot. Its code is the secret that authorizes its posts.
+ *
+ * `users.type(name, line)` runs a line of the pipe protocol as that user, and returns the reply. `3|TO|TEXT`
+ * sends a message. `5|ID` deletes an account. `asNode` runs a command that a node submits itself.
+ * `asOperator` runs one of a cluster operator, and returns "ordered" on success.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -14,7 +18,7 @@ const post = (users: TypingUsers, text = 'disk full', key = CODE): string =>
   users.asNode({ kind: 'post', key, text });
 
 /** Ann owns #lobby, which has the member bob and the webhook "alerts". */
-function lobby(): TypingUsers {
+function usersInLobby(): TypingUsers {
   const users = new TypingUsers('ann', 'bob');
   users.typeAll('ann', 'create|#lobby', `hook|#lobby|alerts|${CODE}`);
   users.type('bob', 'join|#lobby');
@@ -22,14 +26,14 @@ function lobby(): TypingUsers {
 }
 
 const hooksOf = (users: TypingUsers) => users.views.hooks(users.account('ann'), '#lobby');
-const namesIn = (users: TypingUsers): readonly string[] => {
+const lobbyMembers = (users: TypingUsers): readonly string[] => {
   const members = users.views.members(users.account('ann'), '#lobby');
   return typeof members === 'string' ? [members] : members.map(({ name }) => name);
 };
 
 describe('webhooks', () => {
   it('post notices to their room from a bot account of their own', () => {
-    const users = lobby();
+    const users = usersInLobby();
     expect(post(users)).toBe('[notice sent to #lobby]');
     const page = users.views.page(users.account('bob'), '#lobby', ALL);
     expect(typeof page === 'string' ? page : page.lines.at(-1)).toMatchObject({
@@ -37,7 +41,7 @@ describe('webhooks', () => {
       kind: 'notice',
       text: 'disk full',
     });
-    expect(namesIn(users)).toEqual(['alerts-bot', 'ann', 'bob']);
+    expect(lobbyMembers(users)).toEqual(['alerts-bot', 'ann', 'bob']);
     expect(finished(users.views.findPeople({ words: 'alerts', after: 0 })).people).toMatchObject([
       { isBot: true },
     ]);
@@ -45,7 +49,7 @@ describe('webhooks', () => {
   });
 
   it('record the time of their last post', () => {
-    const users = lobby();
+    const users = usersInLobby();
     expect(hooksOf(users)).toMatchObject([{ usedMs: 0 }]);
     users.asNode({ kind: 'clock', wallTimeMs: 1e12 });
     post(users);
@@ -53,7 +57,7 @@ describe('webhooks', () => {
   });
 
   it('can be created and deleted only by room operators', () => {
-    const users = lobby();
+    const users = usersInLobby();
     expect(users.type('bob', `hook|#lobby|build|${OTHER_CODE}`)).toBe(
       '[only operators of #lobby can do that]',
     );
@@ -61,12 +65,12 @@ describe('webhooks', () => {
     users.type('ann', 'rank|#lobby|bob|operator');
     expect(users.type('bob', 'unhook|#lobby|alerts')).toBe('[alerts-bot posts to #lobby no more]');
     expect(post(users)).toBe('[no webhook has this code]');
-    expect(namesIn(users)).toEqual(['ann', 'bob']);
+    expect(lobbyMembers(users)).toEqual(['ann', 'bob']);
     expect(users.type('bob', `hook|#lobby|alerts|${OTHER_CODE}`)).toContain('alerts-bot posts to #lobby');
   });
 
   it('can be created only by cluster operators while registration is closed', () => {
-    const users = lobby();
+    const users = usersInLobby();
     users.asOperator({ kind: 'registration', registration: 'closed' });
     expect(users.type('ann', `hook|#lobby|build|${OTHER_CODE}`)).toBe(
       '[only the operators of this server make webhooks here: ask one]',
@@ -78,7 +82,7 @@ describe('webhooks', () => {
   });
 
   it('get a new code when created again, which revokes the old code', () => {
-    const users = lobby();
+    const users = usersInLobby();
     post(users);
     expect(users.type('ann', `hook|#lobby|alerts|${CODE}`)).toContain('whatever is sent');
     expect(users.asOperator({ kind: 'hook', room: '#LOBBY', name: 'Alerts', key: OTHER_CODE })).toBe(
@@ -90,7 +94,7 @@ describe('webhooks', () => {
   });
 
   it('refuse a code or name that another webhook uses', () => {
-    const users = lobby();
+    const users = usersInLobby();
     users.type('ann', 'create|#den');
     expect(users.type('ann', `hook|#den|build|${CODE}`)).toBe(
       '[another webhook has this code: choose one that nobody can guess]',
@@ -101,7 +105,7 @@ describe('webhooks', () => {
   });
 
   it('are limited to a burst of 60 posts, then one a second', () => {
-    const users = lobby();
+    const users = usersInLobby();
     const replies = Array.from({ length: 61 }, () => post(users));
     expect(new Set(replies.slice(0, 60))).toEqual(new Set(['[notice sent to #lobby]']));
     expect(replies[60]).toBe('[this webhook may post 60 messages at once, and then one a second]');
@@ -110,7 +114,7 @@ describe('webhooks', () => {
   });
 
   it('are limited to 10 per room', () => {
-    const users = lobby();
+    const users = usersInLobby();
     for (let number = 2; number <= 10; number += 1)
       users.type('ann', `hook|#lobby|h${number}|${CODE}${number}`);
     expect(users.type('ann', `hook|#lobby|eleven|${OTHER_CODE}`)).toBe(
@@ -121,7 +125,7 @@ describe('webhooks', () => {
 
 describe("a webhook's bot account", () => {
   it('refuses messages, invitations, ranks, ownership, password resets and deletion by ID', () => {
-    const users = lobby();
+    const users = usersInLobby();
     const refusal = '[alerts-bot belongs to a webhook: it only posts, and reads nothing]';
     users.type('ann', 'create|#den');
     for (const line of [
@@ -139,7 +143,7 @@ describe("a webhook's bot account", () => {
   });
 
   it('cannot post while banned, and loses its webhook when removed or deleted', () => {
-    const users = lobby();
+    const users = usersInLobby();
     users.asOperator({ kind: 'ban', name: 'alerts-bot', note: 'too loud' });
     expect(post(users)).toBe('[an operator has closed this account: too loud]');
     users.asOperator({ kind: 'unban', name: 'alerts-bot' });
@@ -153,7 +157,7 @@ describe("a webhook's bot account", () => {
   });
 
   it('never inherits the room, and is deleted when the last user leaves', () => {
-    const users = lobby();
+    const users = usersInLobby();
     users.type('ann', 'leave|#lobby');
     expect(users.ownerOf('#lobby', 'bob')).toBe('bob');
     users.type('bob', 'leave|#lobby');
@@ -163,9 +167,11 @@ describe("a webhook's bot account", () => {
   });
 });
 
+/** A browser's public key for Web Push. Like `AUTH`, its secret, it only needs the right shape. */
 const KEY = `BA${'k'.repeat(85)}`;
 const AUTH = 'a'.repeat(22);
-const push = (address: number | string): string => `push|https://push.example/${address}|${KEY}|${AUTH}`;
+const subscribeLine = (address: number | string): string =>
+  `push|https://push.example/${address}|${KEY}|${AUTH}`;
 
 /** A chat of ann and bob with push notifications enabled. */
 function withPushEnabled(): TypingUsers {
@@ -174,6 +180,7 @@ function withPushEnabled(): TypingUsers {
   return users;
 }
 
+/** The user's push subscriptions, each as the number that was passed to `subscribeLine`. */
 const browsersOf = (users: TypingUsers, name = 'ann'): readonly string[] =>
   users.chat.machine
     .integrations()!
@@ -183,38 +190,38 @@ const browsersOf = (users: TypingUsers, name = 'ann'): readonly string[] =>
 describe('push notifications', () => {
   it('are off until an operator turns them on', () => {
     const users = new TypingUsers('ann');
-    expect(users.type('ann', push(1))).toBe('[this server sends no push notices]');
+    expect(users.type('ann', subscribeLine(1))).toBe('[this server sends no push notices]');
     users.asOperator({ kind: 'push', push: 'on', contact: '' });
-    expect(users.type('ann', push(1))).toContain('this browser is told');
+    expect(users.type('ann', subscribeLine(1))).toContain('this browser is told');
     expect(browsersOf(users)).toEqual(['1']);
   });
 
   it('keep 8 browsers per account, and evict the least recently subscribed', () => {
     const users = withPushEnabled();
     for (let address = 1; address <= 8; address += 1) {
-      users.type('ann', push(address));
+      users.type('ann', subscribeLine(address));
       users.chat.advanceTime(1_000);
     }
     users.chat.advanceTime(86_400_000);
-    users.type('ann', push(1));
-    users.type('ann', push(9));
+    users.type('ann', subscribeLine(1));
+    users.type('ann', subscribeLine(9));
     expect(browsersOf(users)).toEqual(['1', '3', '4', '5', '6', '7', '8', '9']);
   });
 
   it('stop for a browser that unsubscribes, switches accounts or is reported gone', () => {
     const users = withPushEnabled();
-    for (const address of [1, 2, 3]) users.type('ann', push(address));
+    for (const address of [1, 2, 3]) users.type('ann', subscribeLine(address));
     users.type('bob', 'unpush|https://push.example/1');
     expect(browsersOf(users)).toEqual(['1', '2', '3']);
     users.type('ann', 'unpush|https://push.example/1');
-    users.type('bob', push(2));
+    users.type('bob', subscribeLine(2));
     users.asNode({ kind: 'end-push', address: 'https://push.example/3' });
     expect([browsersOf(users), browsersOf(users, 'bob')]).toEqual([[], ['2']]);
   });
 
   it('stop when an operator logs the account out', () => {
     const users = withPushEnabled();
-    users.type('ann', push(1));
+    users.type('ann', subscribeLine(1));
     users.asOperator({ kind: 'log-out', name: 'ann' });
     expect(browsersOf(users)).toEqual([]);
   });

@@ -1,6 +1,11 @@
 /*
- * Who may write and set the topic in a room, tested through lines of the pipe protocol. `3|TO|TEXT` sends a
- * message. A speaker is a member who may write where otherwise only room operators do.
+ * Who may write and set the topic in a room. `room|ROOM|writes|WHO` and `room|ROOM|topics|WHO` restrict that,
+ * and `writes|nobody` archives the room. A speaker is a member who may write where otherwise only room
+ * operators do.
+ *
+ * `users.type(name, line)` runs a line of the pipe protocol as that user, and returns the reply. `3|TO|TEXT`
+ * sends a message. `roomLine`, `chatLine` and `memberLine` format a row of a list for a `program` or a
+ * `person`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -10,7 +15,7 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { TypingUsers } from './typing-users.ts';
 
 /** Ann owns #news, bob is a room operator, and cleo is a member. */
-function news(): TypingUsers {
+function usersInNews(): TypingUsers {
   const users = new TypingUsers('ann', 'bob', 'cleo', 'dan');
   users.type('ann', 'create|#news');
   for (const name of ['bob', 'cleo']) users.type(name, 'join|#news');
@@ -32,7 +37,7 @@ const writeRequests = (id: number | undefined): readonly string[] => [
   `edit|${id}|changed`,
 ];
 
-const sendsFile = (users: TypingUsers, name: string): ChatResult =>
+const sendFile = (users: TypingUsers, name: string): ChatResult =>
   users.do(name, {
     kind: 'file',
     to: '#news',
@@ -42,19 +47,19 @@ const sendsFile = (users: TypingUsers, name: string): ChatResult =>
 
 describe('a room where only operators write', () => {
   it('refuses every kind of write from members, and accepts operators and speakers', () => {
-    const users = news();
+    const users = usersInNews();
     for (const name of ['ann', 'bob', 'cleo']) users.type(name, `3|#news|by ${name}`);
     expect(users.type('cleo', 'room|#news|writes|operators')).toBe('[only operators of #news can do that]');
     expect(users.type('bob', 'room|#news|writes|operators')).toBe(
       '[only operators write in #news now, and whom they let speak]',
     );
-    const refused = writeRequests(messageIdOf(users, 'by cleo'));
-    for (const line of refused) expect(users.type('cleo', line), line).toBe(OPERATORS_WRITE);
-    expect(sendsFile(users, 'cleo')).toMatchObject({ kind: 'refused', why: 'operators-write' });
+    const requests = writeRequests(messageIdOf(users, 'by cleo'));
+    for (const line of requests) expect(users.type('cleo', line), line).toBe(OPERATORS_WRITE);
+    expect(sendFile(users, 'cleo')).toMatchObject({ kind: 'refused', why: 'operators-write' });
     for (const name of ['ann', 'bob']) {
       for (const line of writeRequests(messageIdOf(users, `by ${name}`)))
         expect(users.type(name, line), line).not.toBe(OPERATORS_WRITE);
-      expect(sendsFile(users, name)).toMatchObject({ action: 'said' });
+      expect(sendFile(users, name)).toMatchObject({ action: 'said' });
     }
     expect(users.type('bob', 'rank|#news|cleo|speaker')).toBe(
       '[cleo may write in #news like its operators now]',
@@ -67,7 +72,7 @@ describe('a room where only operators write', () => {
   });
 
   it('still lets members delete their messages, react and leave', () => {
-    const users = news();
+    const users = usersInNews();
     users.typeAll('cleo', '3|#news|oops');
     const id = messageIdOf(users, 'oops');
     users.type('ann', 'room|#news|writes|nobody');
@@ -77,7 +82,7 @@ describe('a room where only operators write', () => {
   });
 
   it('announces each change of permissions once', () => {
-    const users = news();
+    const users = usersInNews();
     users.typeAll(
       'ann',
       'room|#news|writes|operators',
@@ -105,7 +110,7 @@ describe('a room where only operators write', () => {
 
 describe('an archived room', () => {
   it('refuses all users and webhooks until a room operator reopens it', () => {
-    const users = news();
+    const users = usersInNews();
     users.typeAll('ann', '3|#news|last words', 'hook|#news|alerts|a-code-that-nobody-guesses');
     const post: CommandBody = { kind: 'post', key: 'a-code-that-nobody-guesses', text: 'fire' };
     users.type('ann', 'room|#news|writes|operators');
@@ -119,7 +124,7 @@ describe('an archived room', () => {
   });
 
   it("stays in its members' lists, marked as archived", () => {
-    const users = news();
+    const users = usersInNews();
     users.type('ann', 'room|#news|writes|nobody');
     const [chat] = users.views.chats(users.account('cleo'));
     const room = users.room('cleo', '#news')!;
@@ -134,7 +139,7 @@ describe('an archived room', () => {
 
 describe("a room's topic", () => {
   it('can be restricted to room operators', () => {
-    const users = news();
+    const users = usersInNews();
     expect(users.type('cleo', 'topic|#news|tea')).toBe('[you set the topic of #news]');
     expect(users.type('bob', 'room|#news|topics|operators')).toBe(
       '[only operators set the topic of #news now]',
@@ -146,7 +151,7 @@ describe("a room's topic", () => {
   });
 
   it('cannot be set by members who may not write', () => {
-    const users = news();
+    const users = usersInNews();
     users.type('ann', 'room|#news|writes|operators');
     expect(users.type('cleo', 'topic|#news|buy this')).toBe(OPERATORS_WRITE);
     users.typeAll('ann', 'rank|#news|cleo|speaker');
@@ -159,7 +164,7 @@ describe("a room's topic", () => {
 
 describe('the speaker rank', () => {
   it('is granted by room operators, and cannot be used to demote one', () => {
-    const users = news();
+    const users = usersInNews();
     users.type('dan', 'join|#news');
     users.type('ann', 'rank|#news|cleo|operator');
     expect(users.type('bob', 'rank|#news|cleo|member')).toBe('[only the owner of #news can do that]');
@@ -172,7 +177,7 @@ describe('the speaker rank', () => {
   });
 
   it('appears in room and member lists, and is lost on leaving', () => {
-    const users = news();
+    const users = usersInNews();
     users.typeAll('ann', 'room|#news|writes|operators', 'rank|#news|cleo|speaker');
     expect(roomLine(users.room('cleo', '#news')!, 'program')).toBe(
       '#news|entry=open;members=3;role=member;shows=joining;writes=operators;speaks=yes|',

@@ -1,6 +1,11 @@
 /*
- * From version 6 of the rules on, a deleted account leaves its rooms in batches, one for each `depart`
- * command. The line `5|ann123` deletes ann's account.
+ * From version 6 of the chat's rules on, a deleted account leaves its rooms in batches, one for each `depart`
+ * command. `hasDepartures` is true until it has left them all. The chats here start on version 5, and
+ * `upgraded()` switches to the newest.
+ *
+ * `users.type(name, line)` runs a line of the pipe protocol as that user, and returns the reply. `3|TO|TEXT`
+ * sends a message. `5|ann123` deletes ann's account. `asNode`, like connection number 0, submits a command as
+ * the node itself.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -10,7 +15,7 @@ import { TypingUsersOnVersion5, type TypingUsers } from '../conversations/typing
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
 const ROOMS = Array.from({ length: 250 }, (_, at) => `#r${at}`);
-const LAST = '#r249';
+const LAST_ROOM = '#r249';
 
 /** Ann owns 250 rooms. Ben joined each of them, and then cleo. */
 function withManyRooms(): TypingUsers {
@@ -50,13 +55,14 @@ describe('a deleted account', () => {
       expect(users.views.hasDepartures).toBe(count < 250);
       users.asNode({ kind: 'depart' });
     }
-    expect(users.ownerOf(LAST, 'cleo')).toBe('ben');
+    expect(users.ownerOf(LAST_ROOM, 'cleo')).toBe('ben');
   });
 
   it('leaves fewer rooms per command once they total 10,000 memberships and bans', () => {
     const users = withManyRooms().upgraded();
     const limits = { memoryMB: null, storedMessages: null, accounts: 1_000, mailboxMessages: null };
     users.asNode({ kind: 'limit-chat', ...limits });
+    // With the 3 members, each of the first 20 rooms has 500 entries.
     const banned = Array.from({ length: 497 }, (_, at) => `banned${at}x`);
     for (const name of banned) users.asOperator({ kind: 'add', name, passwordHash: 'x', forMs: 1 });
     for (const room of ROOMS.slice(0, 20))
@@ -70,7 +76,7 @@ describe('a deleted account', () => {
     const users = withManyRooms().upgraded();
     users.type('ann', '5|ann123');
     users.chat.createUser('ann');
-    expect(users.views.members(users.account('ben'), LAST)).toMatchObject([
+    expect(users.views.members(users.account('ben'), LAST_ROOM)).toMatchObject([
       { name: 'ben' },
       { name: 'cleo' },
     ]);
@@ -80,17 +86,17 @@ describe('a deleted account', () => {
   it('does not inherit a room', () => {
     const users = withManyRooms().upgraded();
     users.type('ben', '5|ben123');
-    users.type('ann', `leave|${LAST}`);
-    expect(users.ownerOf(LAST, 'cleo')).toBe('cleo');
+    users.type('ann', `leave|${LAST_ROOM}`);
+    expect(users.ownerOf(LAST_ROOM, 'cleo')).toBe('cleo');
   });
 
   it('passes a room in which it was alone to a user who joins meanwhile', () => {
     const users = withManyRooms().upgraded();
     users.type('ben', '5|ben123');
-    for (const name of ['cleo', 'ann']) users.type(name, `leave|${LAST}`);
-    users.type('dora', `join|${LAST}`);
+    for (const name of ['cleo', 'ann']) users.type(name, `leave|${LAST_ROOM}`);
+    users.type('dora', `join|${LAST_ROOM}`);
     finishDepartures(users);
-    expect(users.ownerOf(LAST, 'dora')).toBe('dora');
+    expect(users.ownerOf(LAST_ROOM, 'dora')).toBe('dora');
   });
 
   it('continues leaving after a snapshot, with the same result', () => {
@@ -132,12 +138,13 @@ describe('the operator command clear', () => {
     users.do('ben', { kind: 'logout' });
     for (let at = 0; at < 700; at += 1) users.type('ann', '3|ben|spam');
     users.upgraded();
-    for (const [mail, kept] of [
+    // First clear the messages that ann sent, then those kept in ben's mailbox.
+    for (const [mail, remaining] of [
       ['sent', 200],
       ['kept', 0],
     ] as const) {
       users.asOperator({ kind: 'clear', name: mail === 'sent' ? 'ann' : 'ben', mail });
-      expect(users.chat.machine.people()?.byName('ben')?.kept).toBe(kept);
+      expect(users.chat.machine.people()?.byName('ben')?.kept).toBe(remaining);
     }
   });
 });

@@ -1,3 +1,8 @@
+/*
+ * Lists of email addresses as an operator might paste them. `addressesIn` extracts the addresses, and
+ * `ADDRESS_LIST` is the schema that validates such a list in the admin API.
+ */
+
 import { expect, test } from 'vitest';
 import { addressesIn } from '../../../src/chat/state/login-and-mail.ts';
 import { ADDRESS_LIST } from '../../../src/transport/http/admin/address-list.ts';

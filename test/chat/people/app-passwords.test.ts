@@ -1,6 +1,11 @@
 /*
- * App passwords let other programs log in to an account, with reduced rights. `app` creates one, and `unapp`
- * revokes it.
+ * App passwords let other programs, such as the IRC client irssi, log in to an account with reduced rights.
+ * `app` creates one, and `unapp` revokes it. The refusal `only-logs-in` means that a command needs the main
+ * password. `check-again` asks the node to check the key against the main password.
+ *
+ * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
+ * `createUser` returns a logged-in connection. An account's login ID is its name followed by "123".
+ * `checkedLogin(chat, id, passwordMatches)` builds a login with the main password.
  */
 
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -42,7 +47,11 @@ function appConnection(key = 'key of irssi'): TestConnection {
   return connection;
 }
 
-function device(secret: string, login: CommandBody): TestConnection {
+/**
+ * Connects a device, which is a client that numbers its requests (`doNumbered`), and logs it in with request
+ * number 1.
+ */
+function connectDevice(secret: string, login: CommandBody): TestConnection {
   const connection = chat.connect(n2);
   chat.do(connection, { kind: 'hello-device', client: clientKey(secret), floor: 1 });
   chat.doNumbered(connection, 1, login);
@@ -53,10 +62,11 @@ const loggedInAs = (connection: TestConnection): string | null =>
   chat.view(connection)?.account?.name ?? null;
 const appNames = (): readonly string[] =>
   (chat.machine.conversations()?.apps(chat.machine.credentialById('ann123')!.account) ?? []).map(
-    (it) => it.name,
+    (app) => app.name,
   );
-const operate = (it: OperatorCommand): ChatResult =>
-  chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command: it });
+/** Runs an operator command. Its result on success is `ordered`. */
+const operate = (command: OperatorCommand): ChatResult =>
+  chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
 const changePassword = (connection: TestConnection): CommandBody => {
   const body = checkedLogin(chat, 'ann123', true);
   if (body.kind !== 'login') throw new Error(`no login at ${connection.number}`);
@@ -71,7 +81,7 @@ describe('an app password', () => {
     expect(chat.do(again, appLogin('another')), 'the key may be the main password').toEqual({
       kind: 'check-again',
     });
-    ann = device('d1', checkedLogin(chat, 'ann123', true));
+    ann = connectDevice('d1', checkedLogin(chat, 'ann123', true));
     for (let i = appNames().length; i < MAX_APPS; i += 1)
       expect(chat.doNumbered(ann, i + 1, createApp(`bot ${i}`))).toMatchObject({ action: 'app-made' });
     expect(chat.doNumbered(ann, 20, createApp('one more'))).toMatchObject({
@@ -99,7 +109,7 @@ describe('an app password', () => {
     const irssi = appConnection();
     for (const body of forbidden(irssi))
       expect(chat.do(irssi, body), body.kind).toMatchObject({ why: 'only-logs-in', subject: 'irssi' });
-    const phone = device('d1', appLogin('key of irssi'));
+    const phone = connectDevice('d1', appLogin('key of irssi'));
     for (const [i, body] of forbidden(phone).entries())
       expect(chat.doNumbered(phone, i + 2, body), body.kind).toMatchObject({ why: 'only-logs-in' });
     expect(chat.do(irssi, { kind: 'found', room: '#den', entry: 'open', shows: 'all' })).toMatchObject({
@@ -108,7 +118,7 @@ describe('an app password', () => {
   });
 
   it('restricts a device only while its latest login used the app password', () => {
-    const phone = device('d1', checkedLogin(chat, 'ann123', true));
+    const phone = connectDevice('d1', checkedLogin(chat, 'ann123', true));
     expect(chat.doNumbered(phone, 2, createLoginCode)).toMatchObject({ action: 'pass-made' });
     chat.doNumbered(phone, 3, appLogin('key of irssi'));
     expect(chat.doNumbered(phone, 4, createLoginCode), 'logged in with the app password').toMatchObject({
@@ -121,10 +131,10 @@ describe('an app password', () => {
   });
 
   it('logs out only its own sessions when it is revoked', () => {
-    const phone = device('d1', checkedLogin(chat, 'ann123', true));
+    const phone = connectDevice('d1', checkedLogin(chat, 'ann123', true));
     chat.doNumbered(phone, 2, createApp('bot'));
-    const irssi = [device('d2', appLogin('key of irssi')), appConnection()];
-    const bot = device('d3', appLogin('key of bot'));
+    const irssi = [connectDevice('d2', appLogin('key of irssi')), appConnection()];
+    const bot = connectDevice('d3', appLogin('key of bot'));
     expect(chat.doNumbered(phone, 3, revokeApp('IRSSI'))).toMatchObject({
       action: 'app-ended',
       subject: 'irssi',
@@ -136,7 +146,7 @@ describe('an app password', () => {
   });
 
   it('is revoked by a new key under the same name, but not by repeating the same key', () => {
-    const phone = device('d1', checkedLogin(chat, 'ann123', true));
+    const phone = connectDevice('d1', checkedLogin(chat, 'ann123', true));
     const irssi = appConnection();
     chat.doNumbered(phone, 2, createApp('irssi'));
     expect(loggedInAs(irssi)).toBe('ann');
@@ -158,7 +168,7 @@ describe('an app password', () => {
     ['an operator bans the account', () => operate({ kind: 'ban', name: 'ann', note: '' })],
     ['the account is deleted', () => chat.do(ann, deleteAccount('ann123'))],
   ])('is revoked when %s', (_, action) => {
-    const irssi = device('d1', appLogin('key of irssi'));
+    const irssi = connectDevice('d1', appLogin('key of irssi'));
     expect(action()).toMatchObject({ kind: expect.stringMatching(/^(?:done|ordered|deleted)$/) as string });
     expect(loggedInAs(irssi)).toBe(null);
     expect([...chat.machine.freeze().tables].length).toBeGreaterThan(0);
@@ -177,12 +187,12 @@ describe('an app password', () => {
   });
 
   it('survives a snapshot, with its restrictions', () => {
-    const irssi = device('d1', appLogin('key of irssi'));
+    const irssi = connectDevice('d1', appLogin('key of irssi'));
     const plain = appConnection();
-    const other = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
-    expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
-    expect(other.doNumbered(irssi, 2, createLoginCode)).toMatchObject({ why: 'only-logs-in' });
-    expect(other.do(plain, createLoginCode)).toMatchObject({ why: 'only-logs-in' });
-    expect(other.do(other.connect(), appLogin('key of irssi'))).toMatchObject({ kind: 'logged-in' });
+    const restored = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
+    expect(restored.machine.stateHash()).toBe(chat.machine.stateHash());
+    expect(restored.doNumbered(irssi, 2, createLoginCode)).toMatchObject({ why: 'only-logs-in' });
+    expect(restored.do(plain, createLoginCode)).toMatchObject({ why: 'only-logs-in' });
+    expect(restored.do(restored.connect(), appLogin('key of irssi'))).toMatchObject({ kind: 'logged-in' });
   });
 });

@@ -1,6 +1,12 @@
 /*
- * Email addresses, password reset links, and emails about missed messages. The `mailed` command records that
- * such an email was sent, or with `upTo: 0` that the user unsubscribed.
+ * Email addresses, password reset links, and emails about missed messages. The command `set-mail` confirms an
+ * address, `mail` removes it, and `renew-password` uses a reset link. `mailed` records that an email about
+ * missed messages was sent, or with `upTo: 0` that the user unsubscribed.
+ *
+ * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
+ * `createUser` returns a logged-in connection. An account's login ID is its name followed by "123". The
+ * result `ordered` means success, and `noted` that nothing happened. `vouch` is a login by single sign-on,
+ * and the refusal `rests` means that one is needed.
  */
 
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -16,14 +22,16 @@ const HOUR_MS = 3_600_000;
 
 let chat: Chat;
 let ann: TestConnection;
+/** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
 const node = { node: n1, number: 0 };
 
-const operate = (it: OperatorCommand): ChatResult =>
-  chat.do(node, { kind: 'operate', operator: 'root', command: it });
+const operate = (command: OperatorCommand): ChatResult =>
+  chat.do(node, { kind: 'operate', operator: 'root', command });
 const personOf = (name: string) => chat.machine.people()!.byName(name)!;
 /** The user has opened the confirmation link that was sent to this address. */
-const confirm = (name: string, mail: string): ChatResult =>
+const confirmAddress = (name: string, mail: string): ChatResult =>
   chat.do(node, { kind: 'set-mail', account: personOf(name).account, mail });
+/** The accounts that may be sent an email about missed messages. */
 const emailCandidates = (): readonly AccountIndex[] => chat.machine.people()!.emailCandidates(HOUR_MS);
 const recordEmail = (name: string, upTo: number): ChatResult =>
   chat.do(node, { kind: 'mailed', account: personOf(name).account, upTo: upTo as never });
@@ -35,14 +43,14 @@ beforeEach(() => {
 
 describe('an email address', () => {
   it('belongs to one account at a time, until its owner removes it', () => {
-    expect(confirm('ann', 'ann@example.com')).toMatchObject({ kind: 'ordered', subject: 'ann' });
+    expect(confirmAddress('ann', 'ann@example.com')).toMatchObject({ kind: 'ordered', subject: 'ann' });
     chat.createUser('bob');
-    expect(confirm('bob', 'Ann@Example.com')).toMatchObject({ why: 'mail-taken' });
+    expect(confirmAddress('bob', 'Ann@Example.com')).toMatchObject({ why: 'mail-taken' });
     expect(operate({ kind: 'address', name: 'bob', mail: 'ann@example.com' })).toMatchObject({
       why: 'mail-taken',
     });
     expect(chat.do(ann, { kind: 'mail' })).toMatchObject({ action: 'mail-removed' });
-    expect(confirm('bob', 'ann@example.com')).toMatchObject({ kind: 'ordered' });
+    expect(confirmAddress('bob', 'ann@example.com')).toMatchObject({ kind: 'ordered' });
     const { account } = personOf('ann');
     chat.do(ann, { kind: 'delete', id: 'ann123' });
     expect(chat.do(node, { kind: 'set-mail', account, mail: 'a@b' })).toMatchObject({ why: 'link-used' });
@@ -68,13 +76,14 @@ describe('an email address', () => {
 });
 
 describe('a password reset link', () => {
-  const renew = (credentialVersion: number, passwordHash = 'new'): CommandBody => ({
+  const useResetLink = (credentialVersion: number, passwordHash = 'new'): CommandBody => ({
     kind: 'renew-password',
     account: personOf('ann').account,
     credentialVersion,
     passwordHash,
   });
-  const version = (): number => chat.machine.credentialById('ann123')!.credentialVersion;
+  /** The account's credential version. A reset link is bound to it, and a new password changes it. */
+  const currentVersion = (): number => chat.machine.credentialById('ann123')!.credentialVersion;
 
   it("cannot be used for a webhook's bot account", () => {
     chat.do(ann, { kind: 'found', room: '#den', entry: 'open', shows: 'all' });
@@ -83,24 +92,27 @@ describe('a password reset link', () => {
     const onlyPosts = { why: 'only-posts', subject: 'disk-bot' };
     expect(operate({ kind: 'address', name: 'disk-bot', mail: 'ann@example.com' })).toMatchObject(onlyPosts);
     const asBot = chat.connect();
-    expect(chat.do(asBot, { ...renew(1), account } as CommandBody)).toMatchObject(onlyPosts);
+    expect(chat.do(asBot, { ...useResetLink(1), account } as CommandBody)).toMatchObject(onlyPosts);
     chat.do(asBot, { kind: 'leave', room: '#den' });
     expect(copyOf(chat.machine, NEXT_RULES).stateHash()).toBe(chat.machine.stateHash());
   });
 
   it("works once, and ends the account's other sessions", () => {
-    const linked = version();
+    const versionInLink = currentVersion();
     const connection = chat.connect();
-    expect(chat.do(connection, renew(linked))).toEqual({ kind: 'logged-in', name: 'ann' });
+    expect(chat.do(connection, useResetLink(versionInLink))).toEqual({ kind: 'logged-in', name: 'ann' });
     expect(chat.view(ann)?.account).toBe(null);
     expect(chat.view(connection)?.account?.name).toBe('ann');
-    expect(chat.do(chat.connect(), renew(linked, 'thief'))).toMatchObject({ why: 'link-used' });
+    expect(chat.do(chat.connect(), useResetLink(versionInLink, 'thief'))).toMatchObject({ why: 'link-used' });
     expect(chat.do(chat.connect(), checkedLogin(chat, 'ann123', true)).kind).toBe('logged-in');
   });
 
   it('is refused for a banned account, and for an account that uses single sign-on', () => {
     operate({ kind: 'ban', name: 'ann', note: 'spam' });
-    expect(chat.do(chat.connect(), renew(version()))).toMatchObject({ why: 'banned', subject: 'spam' });
+    expect(chat.do(chat.connect(), useResetLink(currentVersion()))).toMatchObject({
+      why: 'banned',
+      subject: 'spam',
+    });
     operate({ kind: 'unban', name: 'ann' });
     const provider = { issuer: 'https://a.example', client: 'c', secret: '', name: 'A', only: '', days: 30 };
     operate({ kind: 'login', login: 'on', mail: 'verified', ...provider });
@@ -108,7 +120,7 @@ describe('a password reset link', () => {
     chat.do(connection, checkedLogin(chat, 'ann123', true));
     chat.do(connection, { kind: 'vouch', company: 'c-ann', mail: '', name: 'ann', displayName: '' });
     expect(
-      chat.do(chat.connect(), renew(version())),
+      chat.do(chat.connect(), useResetLink(currentVersion())),
       'the password would outlive the SSO login',
     ).toMatchObject({
       why: 'rests',
@@ -116,16 +128,16 @@ describe('a password reset link', () => {
   });
 
   it('does not work for a new account with the same name', () => {
-    const old = renew(version());
+    const oldLink = useResetLink(currentVersion());
     chat.do(ann, { kind: 'delete', id: 'ann123' });
     chat.createUser('ann', n1, 'another');
-    expect(chat.do(chat.connect(), old)).toMatchObject({ why: 'link-used' });
+    expect(chat.do(chat.connect(), oldLink)).toMatchObject({ why: 'link-used' });
   });
 });
 
 describe('email about missed messages', () => {
   beforeEach(() => {
-    confirm('ann', 'ann@example.com');
+    confirmAddress('ann', 'ann@example.com');
     chat.do(ann, { kind: 'logout' });
   });
 
@@ -143,7 +155,7 @@ describe('email about missed messages', () => {
   });
 
   it('is re-armed by choosing a new password, even if an email is sent during that session', () => {
-    confirm('ann', 'ann@example.com');
+    confirmAddress('ann', 'ann@example.com');
     chat.do(ann, { kind: 'logout' });
     recordEmail('ann', 1);
     operate({ kind: 'reset', name: 'ann', passwordHash: 'once', forMs: HOUR_MS });
@@ -180,7 +192,7 @@ describe('email about missed messages', () => {
     expect(copy.stateHash()).toBe(chat.machine.stateHash());
     expect(copy.people()?.emailCandidates(HOUR_MS)).toEqual([]);
     chat.do(connection, checkedLogin(chat, 'ann123', true));
-    confirm('ann', 'ann@example.com');
+    confirmAddress('ann', 'ann@example.com');
     chat.do(connection, { kind: 'logout' });
     expect(emailCandidates(), 'she wants it again').toHaveLength(1);
   });

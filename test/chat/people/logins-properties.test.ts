@@ -1,3 +1,9 @@
+/*
+ * Plays random logs of login and email commands, mixed with conversation commands, and takes a snapshot in
+ * the middle. `StepFitter` adapts each generated step to the current state, so that it is more likely to
+ * succeed. Connection number 0 stands for the node itself.
+ */
+
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
@@ -14,16 +20,16 @@ import { applyStep, type RawStep, type Step } from '../random-log.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
 const name = fc.constantFrom('ann', 'Bob', 'cleo');
-const id = name.map((it) => `${it}123`);
+const loginId = name.map((accountName) => `${accountName}123`);
 const app = fc.constantFrom('irssi', 'Irssi', 'bot');
 const key = fc.constantFrom('k1', 'k2', 'k3');
 const address = fc.constantFrom('', 'a@example.com', 'A@example.com', 'b@example.com');
-const on = fc.constantFrom('on' as const, 'on' as const, 'on' as const, 'off' as const);
+const mostlyOn = fc.constantFrom('on' as const, 'on' as const, 'on' as const, 'off' as const);
 
 const operatorCommand: fc.Arbitrary<OperatorCommand> = fc.oneof(
   fc.record({
     kind: fc.constant('login' as const),
-    login: on,
+    login: mostlyOn,
     issuer: fc.constantFrom('', 'https://a.example'),
     client: fc.constant('c'),
     secret: fc.constant('s'),
@@ -35,15 +41,19 @@ const operatorCommand: fc.Arbitrary<OperatorCommand> = fc.oneof(
   fc.record({ kind: fc.constant('address' as const), name, mail: address }),
 );
 
-/** The commands for app passwords, single sign-on and email that version 5 of the rules added. */
-const logins: fc.Arbitrary<CommandBody> = fc.oneof(
+/**
+ * The login and email commands that version 5 of the rules added. `app`, `unapp` and `log-in-app` create,
+ * revoke and use an app password. `vouch` logs in the single sign-on identity `company`, and `rest` expires
+ * such logins. `set-mail` and `mail` set and remove an address, and `mailed` records a sent email.
+ */
+const loginCommand: fc.Arbitrary<CommandBody> = fc.oneof(
   { weight: 3, arbitrary: fc.record({ kind: fc.constant('app' as const), name: app, key }) },
   fc.record({ kind: fc.constant('unapp' as const), name: app }),
   {
     weight: 4,
     arbitrary: fc.record({
       kind: fc.constant('log-in-app' as const),
-      id,
+      id: loginId,
       key,
       after: fc.constant(0 as const),
     }),
@@ -90,14 +100,15 @@ const step: fc.Arbitrary<RawStep> = fc.record({
   kind: fc.constant('fitted' as const),
   connection: fc.record({ node: fc.constantFrom(n1, n2), number: fc.integer({ min: 1, max: 3 }) }),
   number: fc.integer({ min: 1, max: 6 }),
-  body: logins,
+  body: loginCommand,
 });
 
+/** Alternates the steps above with those of a random conversation log. */
 const log = fc
   .tuple(randomConversationLog, fc.array(step, { maxLength: 200, size: 'max' }))
-  .map(([steps, more]) =>
-    Array.from({ length: Math.max(steps.length, more.length) }, (_, at) =>
-      [more[at], steps[at]].filter((it) => it !== undefined),
+  .map(([steps, loginSteps]) =>
+    Array.from({ length: Math.max(steps.length, loginSteps.length) }, (_, at) =>
+      [loginSteps[at], steps[at]].filter((next) => next !== undefined),
     ).flat(),
   );
 
@@ -110,8 +121,8 @@ it('random login and email commands keep the invariants and survive a snapshot',
       chat.do({ node: n1, number: 0 }, { kind: 'configure', limits: TIGHT_CONVERSATION_LIMITS });
       const fitter = new StepFitter(chat);
       const play = (raw: readonly RawStep[]): readonly Step[] =>
-        raw.flatMap((it) => {
-          const fitted = fitter.fit(it);
+        raw.flatMap((rawStep) => {
+          const fitted = fitter.fit(rawStep);
           if (fitted === null) return [];
           applyStep(chat, fitted);
           expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
@@ -119,14 +130,14 @@ it('random login and email commands keep the invariants and survive a snapshot',
         });
       play(steps.slice(0, at));
       expect(recomputeBytes(chat.machine.freeze())).toBe(chat.machine.memoryUse().usedBytes);
-      const other = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
-      expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
-      for (const taken of play(steps.slice(at))) applyStep(other, taken);
-      expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
+      const restored = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
+      expect(restored.machine.stateHash()).toBe(chat.machine.stateHash());
+      for (const played of play(steps.slice(at))) applyStep(restored, played);
+      expect(restored.machine.stateHash()).toBe(chat.machine.stateHash());
       // A deleted account leaves its rooms in steps, which the leader submits.
-      for (let step = 0; step < 100 && other.machine.conversations()?.hasDepartures === true; step += 1)
-        other.do({ node: n1, number: 0 }, { kind: 'depart' });
-      checkConversations(other.machine);
+      for (let step = 0; step < 100 && restored.machine.conversations()?.hasDepartures === true; step += 1)
+        restored.do({ node: n1, number: 0 }, { kind: 'depart' });
+      checkConversations(restored.machine);
     }),
     { numRuns: randomRuns(40) },
   );

@@ -1,6 +1,13 @@
 /*
  * Operator commands, and the account features that came with them: registration, passwords, login codes
  * (`pass` in the log) and quotas.
+ *
+ * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
+ * `createUser` returns a logged-in connection. Its optional arguments are the node and a password hash. An
+ * account's login ID is its name followed by "123". `checkedLogin(chat, id, passwordMatches)` builds a login
+ * whose password the node has checked, and the result `check-again` means that this check is stale. `collect`
+ * fetches the messages kept in a mailbox, and `found` creates a room. Each command advances the clock by 1
+ * ms. `copyOf` copies a machine through a snapshot.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -35,10 +42,12 @@ function newChat(limits: Partial<ChatLimits> = {}): Chat {
   return chat;
 }
 
-const operate = (chat: Chat, it: OperatorCommand, operator = 'root'): ChatResult =>
-  chat.do({ node: n1, number: 0 }, { kind: 'operate', operator, command: it });
+/** Runs an operator command on connection 0, which is the node itself. Its result on success is `ordered`. */
+const operate = (chat: Chat, command: OperatorCommand, operator = 'root'): ChatResult =>
+  chat.do({ node: n1, number: 0 }, { kind: 'operate', operator, command });
 
-function device(chat: Chat, secret: string, id: string): TestConnection {
+/** Connects a device, which is a client that receives all of its account's conversations, and logs it in. */
+function connectDevice(chat: Chat, secret: string, id: string): TestConnection {
   const connection = chat.connect(n2);
   chat.do(connection, { kind: 'hello-device', client: clientKey(secret), floor: 1 });
   chat.doNumbered(connection, 1, checkedLogin(chat, id, true));
@@ -105,7 +114,7 @@ describe('operator commands', () => {
   it('reset ends all sessions, and requires choosing a new password', () => {
     const chat = newChat();
     const phone = chat.createUser('ann', n1, 'own');
-    const devices = ['d1', 'd2', 'd3'].map((secret) => device(chat, secret, 'ann123'));
+    const devices = ['d1', 'd2', 'd3'].map((secret) => connectDevice(chat, secret, 'ann123'));
     const stale = checkedLogin(chat, 'ann123', true);
     expect(operate(chat, reset('Ann'))).toEqual({ kind: 'ordered', subject: 'ann', count: 0 });
     for (const connection of [phone, ...devices]) {
@@ -121,7 +130,7 @@ describe('operator commands', () => {
     >;
     const choice = { kind: 'choose-password', id: 'ann123', proof, passwordHash: 'chosen' } as const;
     expect(chat.do(connection, choice)).toEqual({ kind: 'logged-in', name: 'ann' });
-    expect(chat.do(chat.connect(), choice).kind, 'it serves once').toBe('check-again');
+    expect(chat.do(chat.connect(), choice).kind, 'the one-time password works once').toBe('check-again');
     expect(chat.do(chat.connect(), checkedLogin(chat, 'ann123', true)).kind).toBe('logged-in');
   });
 
@@ -266,7 +275,7 @@ describe('registration', () => {
 describe('changing a password', () => {
   it('requires the current password, and ends all other sessions', () => {
     const chat = newChat();
-    const [ann, phone] = [chat.createUser('ann', n1, 'own'), device(chat, 'd1', 'ann123')];
+    const [ann, phone] = [chat.createUser('ann', n1, 'own'), connectDevice(chat, 'd1', 'ann123')];
     const change = (passwordMatches: boolean): ChatResult => {
       const { proof } = checkedLogin(chat, 'ann123', passwordMatches) as Extract<
         ReturnType<typeof login>,
@@ -306,7 +315,9 @@ describe('a login code', () => {
     const other = chat.connect(n2);
     expect(chat.do(other, loginWithCode('ann'))).toEqual({ kind: 'logged-in', name: 'ann' });
     expect(loggedInAs(chat, other)).toBe('ann');
-    expect(chat.do(chat.connect(), loginWithCode('ann')), 'it serves once').toMatchObject({ why: 'no-pass' });
+    expect(chat.do(chat.connect(), loginWithCode('ann')), 'the code works once').toMatchObject({
+      why: 'no-pass',
+    });
     chat.do(other, createLoginCode);
     chat.advanceTime(61_000);
     expect(chat.do(chat.connect(), loginWithCode('ann'))).toMatchObject({ why: 'no-pass' });
@@ -334,10 +345,10 @@ describe('per-user quotas', () => {
 
   it('stop many senders from filling the chat, so a new sender can still send', () => {
     const chat = newChat({ mailboxMessages: 1_000_000, storedMessages: 9_000 });
-    const flood = Array.from({ length: 50 }, (_, position) => chat.createUser(`sink-${position}`));
-    for (const connection of flood) chat.do(connection, logout);
-    const eves = Array.from({ length: 40 }, (_, position) => chat.createUser(`eve-${position}`));
-    for (const [position, eve] of eves.entries())
+    const recipients = Array.from({ length: 50 }, (_, position) => chat.createUser(`sink-${position}`));
+    for (const connection of recipients) chat.do(connection, logout);
+    const flooders = Array.from({ length: 40 }, (_, position) => chat.createUser(`eve-${position}`));
+    for (const [position, eve] of flooders.entries())
       for (let n = 0; chat.do(eve, send(`sink-${(position + n) % 50}`, 'x')).kind === 'sent'; n += 1);
     const friend = chat.createUser('friend');
     expect(chat.do(friend, send('sink-1', 'hello')).kind).toBe('sent');
@@ -363,7 +374,7 @@ describe('per-user quotas', () => {
       chat.do(connection, { kind: 'found', room, entry: 'open', shows: 'all' });
     let owned = 0;
     while (createRoom(eve, `#r${owned}`).kind === 'done') owned += 1;
-    expect(owned).toBe(172);
+    expect(owned).toBe(172); // The quota is derived from the default limit of rooms.
     expect(createRoom(friend, '#mine').kind).toBe('done');
   });
 });

@@ -1,6 +1,12 @@
 /*
  * Single sign-on (SSO). In the log, `vouch` logs in an identity that the provider has verified, its `company`
- * field identifies that identity, and `rest` expires old SSO logins.
+ * field identifies that identity, and `rest` expires old SSO logins. The refusal `rests` means that the
+ * account needs a new SSO login, and `only-logs-in` that an app password lacks the right.
+ *
+ * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
+ * `createUser` returns a logged-in connection. Its optional arguments are the node and a password hash. An
+ * account's login ID is its name followed by "123". `checkedLogin(chat, id, passwordMatches)` builds a login
+ * with a password, and the result `check-again` means that the password must be checked anew.
  */
 
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -24,6 +30,7 @@ import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
 const DAY_MS = 86_400_000;
 
+/** The operator command that turns SSO on. A login is valid for `days`. */
 const PROVIDER: OperatorCommand = {
   kind: 'login',
   login: 'on',
@@ -47,13 +54,15 @@ const ssoLogin = (identity: string, { mail = '', name = identity, displayName = 
 
 let chat: Chat;
 
-const operate = (it: OperatorCommand): ChatResult =>
-  chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command: it });
+/** Runs an operator command on connection 0, which is the node itself. Its result on success is `ordered`. */
+const operate = (command: OperatorCommand): ChatResult =>
+  chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
 const loggedInAs = (connection: TestConnection): string | null =>
   chat.view(connection)?.account?.name ?? null;
 const personOf = (name: string) => chat.machine.people()!.byName(name)!;
 
-function device(secret: string, body: CommandBody): TestConnection {
+/** Connects a device, which is a client that numbers its requests, and logs it in with this command. */
+function connectDevice(secret: string, body: CommandBody): TestConnection {
   const connection = chat.connect(n2);
   chat.do(connection, { kind: 'hello-device', client: clientKey(secret), floor: 1 });
   expect(chat.doNumbered(connection, 1, body)).toMatchObject({
@@ -71,8 +80,8 @@ describe('an SSO login', () => {
   it('creates an account for an unknown identity, even if registration is closed', () => {
     operate({ kind: 'registration', registration: 'closed' });
     const connection = chat.connect();
-    const anna = ssoLogin('c-ann', { name: 'ann', displayName: 'Anna Müller', mail: 'ann@example.com' });
-    expect(chat.do(connection, anna)).toEqual({ kind: 'created', name: 'ann' });
+    const annsLogin = ssoLogin('c-ann', { name: 'ann', displayName: 'Anna Müller', mail: 'ann@example.com' });
+    expect(chat.do(connection, annsLogin)).toEqual({ kind: 'created', name: 'ann' });
     expect(personOf('ann')).toMatchObject({
       ssoIdentity: 'c-ann',
       displayName: 'Anna Müller',
@@ -144,11 +153,11 @@ describe('an SSO login', () => {
   });
 
   it('does not re-enable email for a user who removed their address', () => {
-    const anna = ssoLogin('c-ann', { name: 'ann', mail: 'ann@example.com' });
+    const annsLogin = ssoLogin('c-ann', { name: 'ann', mail: 'ann@example.com' });
     const connection = chat.connect();
-    chat.do(connection, anna);
+    chat.do(connection, annsLogin);
     expect(chat.do(connection, { kind: 'mail' })).toMatchObject({ action: 'mail-removed' });
-    chat.do(connection, anna);
+    chat.do(connection, annsLogin);
     chat.do(connection, { kind: 'logout' });
     expect(chat.machine.people()?.emailCandidates(0)).toEqual([]);
   });
@@ -179,8 +188,8 @@ describe('an SSO login', () => {
     chat.createUser('bob', n1, 'own');
     operate({ kind: 'address', name: 'bob', mail: 'bob@example.com' });
     for (const name of ['ann', 'bob']) operate({ kind: 'ban', name, note: 'left the company' });
-    for (const who of [ssoLogin('c-ann'), ssoLogin('c-bob', { mail: 'bob@example.com' })])
-      expect(chat.do(chat.connect(), who)).toMatchObject({ why: 'banned', subject: 'left the company' });
+    for (const attempt of [ssoLogin('c-ann'), ssoLogin('c-bob', { mail: 'bob@example.com' })])
+      expect(chat.do(chat.connect(), attempt)).toMatchObject({ why: 'banned', subject: 'left the company' });
   });
 
   it('cannot be linked from a session that used an app password', () => {
@@ -193,11 +202,11 @@ describe('an SSO login', () => {
 
   it('locks an account that had no password, and ends its other sessions', () => {
     const ann = chat.createUser('ann');
-    const guest = chat.connect();
-    chat.do(guest, { kind: 'hello-device', client: clientKey('g'), floor: 1 });
-    chat.doNumbered(guest, 1, login('ann123'));
+    const otherSession = chat.connect();
+    chat.do(otherSession, { kind: 'hello-device', client: clientKey('g'), floor: 1 });
+    chat.doNumbered(otherSession, 1, login('ann123'));
     chat.do(ann, ssoLogin('c-ann'));
-    expect([ann, guest].map(loggedInAs)).toEqual(['ann', null]);
+    expect([ann, otherSession].map(loggedInAs)).toEqual(['ann', null]);
     expect(chat.do(chat.connect(), login('ann123')).kind).toBe('check-again');
   });
 
@@ -259,8 +268,8 @@ describe('SSO login expiry', () => {
     chat.do(ann, { kind: 'app', name: 'irssi', key: 'k' });
     operate({ kind: 'push', push: 'on', contact: '' });
     chat.do(ann, { kind: 'push', address: 'https://a', key: 'B', auth: 'c' });
-    const phone = device('d1', ssoLogin('c-ann'));
-    const irssi = device('d2', { kind: 'log-in-app', id: 'ann123', key: 'k', after: 0 });
+    const phone = connectDevice('d1', ssoLogin('c-ann'));
+    const irssi = connectDevice('d2', { kind: 'log-in-app', id: 'ann123', key: 'k', after: 0 });
     return { phone, irssi };
   }
   const expireLogins = (): ChatResult => chat.do({ node: n1, number: 0 }, { kind: 'rest' });
@@ -323,7 +332,7 @@ describe('SSO login expiry', () => {
   });
 
   it('expires 99 accounts with one command', () => {
-    for (let i = 0; i < 99; i += 1) device(`d${i}`, ssoLogin(`c${i}`, { name: `p${i}` }));
+    for (let i = 0; i < 99; i += 1) connectDevice(`d${i}`, ssoLogin(`c${i}`, { name: `p${i}` }));
     chat.advanceTime(31 * DAY_MS);
     expect(expireLogins()).toMatchObject({ count: 99 });
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());

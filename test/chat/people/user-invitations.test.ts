@@ -1,3 +1,9 @@
+/*
+ * Invitations that users create, as far as the setting `invitationsPerUser` allows. An invitation's `key` is
+ * the code that a new user registers with. `Chat` drives the state machine without Raft:
+ * `chat.do(connection, command)` applies one command, and `createUser` returns a logged-in connection.
+ */
+
 import { beforeEach, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { MAX_INVITATIONS } from '../../../src/chat/state/people.ts';
@@ -7,22 +13,24 @@ import { n1, chatWithNextRules, type Chat, type TestConnection } from '../harnes
 let chat: Chat;
 let ann: TestConnection;
 
+/** Runs an operator command on connection 0, which is the node itself. Its result on success is `ordered`. */
 const operate = (command: OperatorCommand): ChatResult =>
   chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
-const allow = (value: string | null): ChatResult =>
+/** Sets the number of invitations per user, as JSON text. Null removes the setting. */
+const setQuota = (value: string | null): ChatResult =>
   operate({ kind: 'settings', values: [{ name: 'invitationsPerUser', value }] });
-const invite = (key: string, by = ann): ChatResult => chat.do(by, { kind: 'invitation', key });
+const invite = (key: string, inviter = ann): ChatResult => chat.do(inviter, { kind: 'invitation', key });
 const register = (invitation: string, name: string): ChatResult =>
   chat.do(chat.connect(), { kind: 'register', invitation, name, passwordHash: null });
 
 beforeEach(() => {
   chat = chatWithNextRules();
   ann = chat.createUser('ann');
-  allow('2');
+  setQuota('2');
 });
 
 it.each([null, '0', '"2"', '-1'])('users cannot invite while the setting is %s', (value) => {
-  allow(value);
+  setQuota(value);
   expect(invite('a')).toMatchObject({ why: 'invitations-by-operators' });
 });
 
@@ -49,7 +57,7 @@ it("only unused invitations count toward a user's limit", () => {
 });
 
 it('users can create only half of the maximum invitations, and operators the rest', () => {
-  allow('999');
+  setQuota('999');
   for (let count = 0; count < MAX_INVITATIONS / 2; count += 1) invite(`${count}`);
   expect(invite('more')).toMatchObject({ why: 'too-many-invitations' });
   const command = { kind: 'invite', key: 'root', uses: 1, forMs: 1, note: '', inviter: undefined } as const;
@@ -72,7 +80,7 @@ it("users' invitations never push operators' entries out of the audit log", () =
 });
 
 it('deleting a user deletes their invitations, and frees the quota', () => {
-  allow('999');
+  setQuota('999');
   for (let count = 0; count < MAX_INVITATIONS / 2; count += 1) invite(`${count}`);
   operate({ kind: 'delete', name: 'ann' });
   expect(chat.machine.people()?.invitations).toEqual([]);

@@ -1,6 +1,7 @@
 /*
  * `LineFramer` splits a byte stream into lines. Until a client sends its first newline, a pause of
- * `unframedAfterMs` also ends a line.
+ * `unframedAfterMs` also ends a line; 0 turns that off. A line above the limit is reported as `too-long`,
+ * with its first bytes as `head`.
  */
 
 import fc from 'fast-check';
@@ -9,6 +10,7 @@ import { LineFramer, type FramedLine } from '../../../src/chat/protocol/line-fra
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
+/** Takes all the lines that are complete at this time. */
 const pullAll = (framer: LineFramer, nowMs: number): FramedLine[] => {
   const lines: FramedLine[] = [];
   for (let line = framer.next(nowMs, nowMs); line !== null; line = framer.next(nowMs, nowMs))
@@ -30,15 +32,15 @@ describe('LineFramer', () => {
           fc.string({ unit: 'grapheme', maxLength: 20 }).map((text) => text.replaceAll(/[\r\n]/gu, '.')),
         ),
         fc.array(fc.integer({ min: 1, max: 7 })),
-        (texts, cuts) => {
+        (texts, chunkSizes) => {
           const framer = new LineFramer({ maxLineBytes: 1000, unframedAfterMs: 0 });
           const stream = bytes(texts.map((text, i) => `${text}${i % 2 === 0 ? '\n' : '\r\n'}`).join(''));
           const lines: FramedLine[] = [];
-          let at = 0;
-          for (let i = 0; at < stream.length; i += 1) {
-            const size = cuts.length === 0 ? 3 : (cuts[i % cuts.length] ?? 1);
-            framer.push(stream.subarray(at, at + size));
-            at += size;
+          let offset = 0;
+          for (let i = 0; offset < stream.length; i += 1) {
+            const size = chunkSizes.length === 0 ? 3 : (chunkSizes[i % chunkSizes.length] ?? 1);
+            framer.push(stream.subarray(offset, offset + size));
+            offset += size;
             lines.push(...pullAll(framer, 0));
           }
           expect(lines).toEqual(texts.map((text) => line(text)));
@@ -57,7 +59,7 @@ describe('LineFramer', () => {
     const sent = typeof chunk === 'string' ? bytes(chunk) : chunk;
     framer.push(sent);
     pullAll(framer, 0);
-    const decoded = decode.mock.calls.reduce((sum, [it]) => sum + (it as Uint8Array).length, 0);
+    const decoded = decode.mock.calls.reduce((sum, [input]) => sum + (input as Uint8Array).length, 0);
     vi.restoreAllMocks();
     expect(decoded).toBeLessThanOrEqual(2 * sent.length);
   });
@@ -119,6 +121,6 @@ describe('LineFramer', () => {
   it('reports invalid UTF-8, including overlong encodings and surrogates', () => {
     const framer = new LineFramer({ maxLineBytes: 10, unframedAfterMs: 0 });
     framer.push(new Uint8Array([0xc0, 0xaf, 10, 0xed, 0xa0, 0x80, 10, 0x41, 10]));
-    expect(pullAll(framer, 0).map((it) => it.kind)).toEqual(['not-utf8', 'not-utf8', 'line']);
+    expect(pullAll(framer, 0).map((framed) => framed.kind)).toEqual(['not-utf8', 'not-utf8', 'line']);
   });
 });

@@ -1,3 +1,9 @@
+/*
+ * `parseLine` reads one request of the pipe protocol, whose fields are separated by `|`. The oldest commands
+ * are digits: 0 logs in, 1 creates an account, 2 lists accounts, 3 sends, 4 collects a mailbox, 5 deletes an
+ * account and 6 acknowledges a message. A line may start with a tag, `#TAG|`, which its reply repeats.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { commandNumber, parseLine, unreadableLine } from '../../../src/chat/protocol/requests.ts';

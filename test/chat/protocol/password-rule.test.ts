@@ -9,10 +9,10 @@ describe('passwordFault', () => {
     ['aaaaaaaa', 'ann', 'among the first that anybody tries'],
     ['correct horse', 'ann', null],
     ['20242024', '2024', null],
-  ])('for the password %s of %s returns: %s', (password, name, why) => {
+  ])('checks the password %s for the user %s (expected fault: %s)', (password, name, expectedFault) => {
     const fault = passwordFault(password, name);
-    if (why === null) expect(fault).toBeNull();
-    else expect(fault).toContain(why);
+    if (expectedFault === null) expect(fault).toBeNull();
+    else expect(fault).toContain(expectedFault);
   });
 
   // A quadratic scan of these digits would take an hour.

@@ -1,3 +1,10 @@
+/*
+ * A push is a line that delivers a message without a request. A plain connection gets "NAME: TEXT"
+ * (`pushLine`), and a client, which has sent `hello`, gets "An account's login ID is its name followed by
+ * "123".|NAME|TIME|TEXT" (`clientPushLine`). No sender may be able to forge one of the server's own lines
+ * that way.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { messageId } from '../../../src/chat/ids.ts';
@@ -23,15 +30,16 @@ import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../../src/chat/text/rea
 import { nameFault } from '../../../src/chat/text/visible-text.ts';
 import type { Request } from '../../../src/chat/protocol/requests.ts';
 
-const name = fc.stringMatching(/^[A-Za-z0-9_.-]{1,32}$/).filter((it) => nameFault(it) === null);
+const name = fc.stringMatching(/^[A-Za-z0-9_.-]{1,32}$/).filter((candidate) => nameFault(candidate) === null);
 /** Random texts, and texts that imitate the server's own lines. */
 const text = fc.oneof(
-  fc.string({ unit: 'binary', minLength: 1 }).map((it) => it.replaceAll('\n', '')),
+  fc.string({ unit: 'binary', minLength: 1 }).map((raw) => raw.replaceAll('\n', '')),
   fc.constantFrom('hi', ' ann is now logged in', "wayne doesn't exist", 'hello to wayne', '\u001b[2J'),
 );
 
 const message = (from: string, body: string) => ({ id: messageId(1), from, wallTimeMs: 0, text: body });
 
+/** Joins the pieces of a long reply. The generator `textOf` returns its last piece instead of yielding it. */
 const wholeText = (tag: string | null, lines: Iterable<string>): string => {
   let whole = '';
   const pieces = textOf(tag, lines);
@@ -43,22 +51,22 @@ const wholeText = (tag: string | null, lines: Iterable<string>): string => {
 /**
  * Every line that the server itself may write to a plain connection, filled with the given names and text.
  */
-const serverLines = (who: string, other: string, body: string): string[] => {
+const serverLines = (user: string, other: string, body: string): string[] => {
   const requests: Request[] = [
     { kind: 'send', to: other, text: body },
-    { kind: 'delete', id: `${who}123` },
-    { kind: 'collect', id: `${who}123` },
+    { kind: 'delete', id: `${user}123` },
+    { kind: 'collect', id: `${user}123` },
     { kind: 'hello', clientId: 'x'.repeat(22), floor: 1, as: 'program' },
   ];
   const results: ShortResult[] = [
-    { kind: 'created', name: who },
-    { kind: 'name-taken', name: who },
-    { kind: 'logged-in', name: who },
+    { kind: 'created', name: user },
+    { kind: 'name-taken', name: user },
+    { kind: 'logged-in', name: user },
     { kind: 'not-recognized', id: body },
     { kind: 'check-again' },
     { kind: 'logged-out' },
-    { kind: 'sent', id: messageId(1), sender: who, recipient: other, wallTimeMs: 0, state: 'pushed' },
-    { kind: 'sent', id: messageId(1), sender: who, recipient: other, wallTimeMs: 0, state: 'kept' },
+    { kind: 'sent', id: messageId(1), sender: user, recipient: other, wallTimeMs: 0, state: 'pushed' },
+    { kind: 'sent', id: messageId(1), sender: user, recipient: other, wallTimeMs: 0, state: 'kept' },
     { kind: 'no-recipient', to: body },
     { kind: 'mailbox-full', recipient: other, limit: 1 },
     { kind: 'not-logged-in' },
@@ -85,8 +93,8 @@ const serverLines = (who: string, other: string, body: string): string[] => {
   ];
   return [
     GREETING,
-    `${LIST_ALL_PREFIX}${who},${other}`,
-    `${LIST_MATCHED_PREFIX}${who}`,
+    `${LIST_ALL_PREFIX}${user},${other}`,
+    `${LIST_MATCHED_PREFIX}${user}`,
     loggedOutNotice('elsewhere'),
     loggedOutNotice('deleted'),
     clientLoggedOutNotice('elsewhere'),
@@ -96,7 +104,7 @@ const serverLines = (who: string, other: string, body: string): string[] => {
       formatAsNotice('hello', reply),
     ]),
     ...[null, '7'].map((tag) =>
-      wholeText(tag, collectedLines(`${who}123`, [message(other, body), message(who, body)])),
+      wholeText(tag, collectedLines(`${user}123`, [message(other, body), message(user, body)])),
     ),
   ].flatMap((lines) => lines.replace(/\n$/u, '').split('\n'));
 };
@@ -106,10 +114,10 @@ describe('pushed message lines', () => {
     // A push starts with "NAME: ". A server line may start like that only with a reserved name.
     const looksLikePush = /^[A-Za-z0-9_.-]{1,32}: /u;
     fc.assert(
-      fc.property(name, name, text, (who, other, body) => {
-        for (const line of serverLines(who, other, body)) {
-          const start = looksLikePush.exec(line)?.[0].slice(0, -2);
-          if (start !== undefined) expect(nameFault(start)).toMatch(/ is reserved$/);
+      fc.property(name, name, text, (user, other, body) => {
+        for (const line of serverLines(user, other, body)) {
+          const apparentSender = looksLikePush.exec(line)?.[0].slice(0, -2);
+          if (apparentSender !== undefined) expect(nameFault(apparentSender)).toMatch(/ is reserved$/);
         }
       }),
     );
@@ -117,10 +125,10 @@ describe('pushed message lines', () => {
 
   it('contain no control characters, and only plain connections get several lines', () => {
     fc.assert(
-      fc.property(name, fc.string({ unit: 'binary' }), (who, body) => {
-        const plain = pushLine(message(who, body)).match(/[^\n]*\n/g) ?? [];
+      fc.property(name, fc.string({ unit: 'binary' }), (user, body) => {
+        const plain = pushLine(message(user, body)).match(/[^\n]*\n/g) ?? [];
         expect(plain).toHaveLength(body.split('\n').length);
-        const client = clientPushLine(message(who, body));
+        const client = clientPushLine(message(user, body));
         for (const line of [...plain, client]) {
           expect(line).toMatch(/^[^\p{Cc}\u2028\u2029\u202e]*\n$/u);
         }

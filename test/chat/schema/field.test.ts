@@ -1,3 +1,10 @@
+/*
+ * A field describes one stored value: how it is written to bytes, read back, and fed to the state hash.
+ * `whole` is a non-negative integer, written as a varint. `word` is one of a fixed list of strings, written
+ * as its index. `digest` is a string that is packed if it has 32 hexadecimal digits. `textInPlace` is a text
+ * that is read without being decoded. A `FactDigest` accumulates the hash and size of one part of the state.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { ByteReader } from '../../../src/chat/bytes/byte-reader.ts';
 import { ByteWriter, plainText } from '../../../src/chat/bytes/byte-writer.ts';
@@ -39,9 +46,9 @@ function readBack<Value>(field: Codec<Value>, hex: string): Value {
   return value;
 }
 
-function hashOf(mix: (digest: FactDigest) => unknown): string {
+function hashOf(feedHash: (digest: FactDigest) => unknown): string {
   const fact = new FactDigest().begin(1, 0);
-  mix(fact);
+  feedHash(fact);
   return `${fact.low} ${fact.high} ${fact.bytes}`;
 }
 
@@ -55,48 +62,50 @@ type Case<Value> = readonly [
   bytes: string,
   mix: (digest: FactDigest) => unknown,
 ];
-const testCase = <Value>(...it: Case<Value>) => it as unknown as Case<unknown>;
+const testCase = <Value>(...row: Case<Value>) => row as unknown as Case<unknown>;
 
 const delivery = word('push', 'collect');
-const pass = group('pass', { key: digest, untilMs: whole });
+const loginCode = group('pass', { key: digest, untilMs: whole });
 const swapped = group('swapped', { name: text, owner: account }, ['owner', 'name']);
 
 const CASES: readonly Case<unknown>[] = [
-  testCase('whole', whole, 300, 'ac02', (it) => it.whole(300)),
-  testCase('signed', signed, -5, '0105', (it) => it.whole(1).whole(5)),
-  testCase('signed above zero', signed, 5, '0005', (it) => it.whole(0).whole(5)),
-  testCase('flag', flag, true, '01', (it) => it.whole(1)),
-  testCase('text', text, 'é', '02c3a9', (it) => it.text('é')),
-  testCase('name', name, 'ann', '03616e6e', (it) => it.text('ann')),
-  testCase('digest', digest, KEY, `01${KEY}`, (it) => it.text(KEY)),
-  testCase('digest of another text', digest, 'k', '00016b', (it) => it.text('k')),
-  testCase('word', delivery, 'collect', '01', (it) => it.text('collect')),
+  testCase('whole', whole, 300, 'ac02', (hasher) => hasher.whole(300)),
+  testCase('signed', signed, -5, '0105', (hasher) => hasher.whole(1).whole(5)),
+  testCase('signed above zero', signed, 5, '0005', (hasher) => hasher.whole(0).whole(5)),
+  testCase('flag', flag, true, '01', (hasher) => hasher.whole(1)),
+  testCase('text', text, 'é', '02c3a9', (hasher) => hasher.text('é')),
+  testCase('name', name, 'ann', '03616e6e', (hasher) => hasher.text('ann')),
+  testCase('digest', digest, KEY, `01${KEY}`, (hasher) => hasher.text(KEY)),
+  testCase('digest of another text', digest, 'k', '00016b', (hasher) => hasher.text('k')),
+  testCase('word', delivery, 'collect', '01', (hasher) => hasher.text('collect')),
   testCase('constant', constant('room'), 'room', '', () => {}),
-  testCase('optional', optional(text), 'x', '010178', (it) => it.optionalText('x')),
-  testCase('optional without a value', optional(text), null, '00', (it) => it.optionalText(null)),
-  testCase('list', list(whole), [7, 300], '0207ac02', (it) => it.whole(2).whole(7).whole(300)),
-  testCase('group', pass, { key: 'k', untilMs: 9 }, '00016b09', (it) => it.text('k').whole(9)),
+  testCase('optional', optional(text), 'x', '010178', (hasher) => hasher.optionalText('x')),
+  testCase('optional without a value', optional(text), null, '00', (hasher) => hasher.optionalText(null)),
+  testCase('list', list(whole), [7, 300], '0207ac02', (hasher) => hasher.whole(2).whole(7).whole(300)),
+  testCase('group', loginCode, { key: 'k', untilMs: 9 }, '00016b09', (hasher) => hasher.text('k').whole(9)),
   testCase(
     'group that is hashed in another order',
     swapped,
     { name: 'a', owner: 3 as never },
     '016103',
-    (it) => it.whole(3).text('a'),
+    (hasher) => hasher.whole(3).text('a'),
   ),
 ];
 
 describe('schema fields', () => {
-  it.each(CASES)('write, read and hash a value: %s', (_, field, value, bytes, mix) => {
+  it.each(CASES)('write, read and hash a value: %s', (_, field, value, bytes, feedHash) => {
     expect(bytesOf(field, value)).toBe(bytes);
     expect(readBack(field, bytes)).toEqual(value);
-    expect(hashOf((digest) => field.hash(digest, value))).toBe(hashOf(mix));
+    expect(hashOf((digest) => field.hash(digest, value))).toBe(hashOf(feedHash));
   });
 
   it('textInPlace has the same bytes and hash as text', () => {
     const bytes = bytesOf(textInPlace, 'hello');
     expect(bytes).toBe(bytesOf(text, 'hello'));
     expect(plainText(readBack(textInPlace, bytes))).toBe('hello');
-    expect(hashOf((digest) => textInPlace.hash(digest, 'hello'))).toBe(hashOf((it) => it.text('hello')));
+    expect(hashOf((digest) => textInPlace.hash(digest, 'hello'))).toBe(
+      hashOf((hasher) => hasher.text('hello')),
+    );
   });
 
   it('refuse an unknown word code or flag', () => {

@@ -1,4 +1,11 @@
-/* `record` declares a stored type, and derives its snapshot codec and hash from the fields. */
+/*
+ * `record` declares a stored type, and derives its snapshot codec and hash from the fields. `item` is its
+ * code in snapshots, `fact` its code in the state hash, and `bytes` its base size in memory. `whole` is a
+ * non-negative integer field.
+ *
+ * A field added after the first release is written only if it differs from its default: after the released
+ * fields comes its code (from 2, in order of declaration), then its value.
+ */
 
 import { expect, it } from 'vitest';
 import { ByteReader } from '../../../src/chat/bytes/byte-reader.ts';
@@ -9,15 +16,15 @@ import { derived, notInHash, initially, record, notInItem } from '../../../src/c
 import { StoredTables } from '../../../src/chat/state/containers/stored-tables.ts';
 import { StateHash } from '../../../src/chat/schema/state-hash.ts';
 
-const released = { number: whole, topic: initially('', text) };
+const releasedFields = { number: whole, topic: initially('', text) };
 
 /** `Old` is a record as first released. `Thing` adds one field of each special kind. */
-const Old = record('old', { item: 201, fact: 201, bytes: 10 }, released);
+const Old = record('old', { item: 201, fact: 201, bytes: 10 }, releasedFields);
 const Thing = record(
   'thing',
   { item: 200, fact: 200, bytes: 10 },
   {
-    ...released,
+    ...releasedFields,
     members: derived(() => 0),
     session: notInItem<string | null>(null, optional(text).hash),
     ordinal: notInHash(0, whole),
@@ -30,17 +37,17 @@ type Thing = ValueOf<typeof Thing>;
 const thing: Thing = Thing.create({ number: 7 });
 
 function bytesOf(
-  it: Thing,
-  kind: { readonly write: (writer: ByteWriter, it: Thing) => void } = Thing,
+  value: Thing,
+  kind: { readonly write: (writer: ByteWriter, value: Thing) => void } = Thing,
 ): string {
   const writer = new ByteWriter();
-  kind.write(writer, it);
+  kind.write(writer, value);
   return Buffer.from(writer.take()).toString('hex');
 }
 
 const read = (hex: string): Thing => Thing.read(new ByteReader(Buffer.from(hex, 'hex')));
-const hashOf = (it: Thing): string => {
-  const { low, high } = Thing.fact(it);
+const hashOf = (value: Thing): string => {
+  const { low, high } = Thing.fact(value);
   return `${low} ${high}`;
 };
 
@@ -60,10 +67,10 @@ it('create fills in the default of every field that is not given', () => {
 it('an added field affects snapshots and the hash only once it is set', () => {
   expect(bytesOf(thing)).toBe('070000');
   expect(bytesOf({ ...thing, status: 'away' })).toBe('07000003010461776179');
-  const set = { ...thing, pinned: 5, status: 'away' };
-  expect(read(bytesOf(set))).toEqual(set);
+  const withAddedFields = { ...thing, pinned: 5, status: 'away' };
+  expect(read(bytesOf(withAddedFields))).toEqual(withAddedFields);
   expect(read('070000')).toEqual(thing);
-  expect(hashOf(set)).not.toBe(hashOf(thing));
+  expect(hashOf(withAddedFields)).not.toBe(hashOf(thing));
   expect(() => read('07000009')).toThrowError('There is no field with the code 9.');
   // Older releases cannot read this field, so an explicit default must be invalid everywhere.
   expect(() => read('0700000200')).toThrowError('The field pinned is there, and is not set.');
@@ -83,10 +90,10 @@ it.each([
 });
 
 it('record refuses a duplicate code, and a hash order that omits a field', () => {
-  expect(() => record('other', { item: 200, fact: 202, bytes: 0 }, released)).toThrowError(
+  expect(() => record('other', { item: 200, fact: 202, bytes: 0 }, releasedFields)).toThrowError(
     'thing and other have the same item: 200.',
   );
-  expect(() => record('short', { item: 203, fact: 203, bytes: 0 }, released, ['number'])).toThrowError(
+  expect(() => record('short', { item: 203, fact: 203, bytes: 0 }, releasedFields, ['number'])).toThrowError(
     'The order of the hash leaves out topic.',
   );
 });
@@ -94,25 +101,25 @@ it('record refuses a duplicate code, and a hash order that omits a field', () =>
 it('a stored table maintains the hash, and restores its records from snapshot items', () => {
   const hash = new StateHash();
   const tables = new StoredTables(hash);
-  const table = tables.of(Old, (it) => it.number);
-  const empty = hash.toHex();
+  const table = tables.of(Old, (value) => value.number);
+  const emptyHash = hash.toHex();
   table.set({ number: 1, topic: 'one' });
   table.set({ number: 2, topic: 'two' });
   table.set({ number: 1, topic: 'three' });
-  const copied = new StateHash();
-  const copies = new StoredTables(copied);
-  const copy = copies.of(Old, (it) => it.number);
+  const copiedHash = new StateHash();
+  const copiedTables = new StoredTables(copiedHash);
+  const copy = copiedTables.of(Old, (value) => value.number);
   const writer = new ByteWriter();
   for (const frozen of tables.freeze())
     for (const _ of frozen.writeItems(writer)) {
       const reader = new ByteReader(writer.view().slice());
-      copies.withItem(reader.byte())?.read(reader);
+      copiedTables.withItem(reader.byte())?.read(reader);
     }
   expect(copy.ascending()).toEqual([
     { number: 1, topic: 'three' },
     { number: 2, topic: 'two' },
   ]);
-  expect(copied.toHex()).toBe(hash.toHex());
+  expect(copiedHash.toHex()).toBe(hash.toHex());
   for (const number of [1, 2]) table.delete(number);
-  expect(hash.toHex()).toBe(empty);
+  expect(hash.toHex()).toBe(emptyHash);
 });

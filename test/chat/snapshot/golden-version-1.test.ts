@@ -13,15 +13,19 @@ import { concatPieces, piecesOf, restore } from './snapshot-helpers.ts';
 /*
  * Golden bytes and hashes of results and of a version 1 snapshot. Never change these values. A different
  * encoding needs a new version of the format or the rules, next to the old one.
+ *
+ * A snapshot is a sequence of items, each with its length, its kind and its fields. A message's record starts
+ * with its ID as a little-endian float64 (…f03f is 1, …f83f is 1.5, …0040 is 2, …1440 is 5), followed by an
+ * 8-byte digest and a 4-byte length.
  */
 
-type Written<Kind extends ChatResult['kind']> = readonly [
+type GoldenResult<Kind extends ChatResult['kind']> = readonly [
   result: Extract<ChatResult, { kind: Kind }>,
   bytes: string,
   hash: string,
 ];
 
-const RESULTS: { readonly [Kind in ChatResult['kind']]: Written<Kind> } = {
+const RESULTS: { readonly [Kind in ChatResult['kind']]: GoldenResult<Kind> } = {
   created: [{ kind: 'created', name: 'Ann' }, '0003416e6e', 'b67472e4e0cd872d'],
   'name-taken': [{ kind: 'name-taken', name: 'Ann' }, '0103416e6e', '0512fd039dd245fa'],
   'logged-in': [{ kind: 'logged-in', name: 'Ann' }, '0203416e6e', '3f4be717f2d133fc'],
@@ -74,7 +78,10 @@ const RESULTS: { readonly [Kind in ChatResult['kind']]: Written<Kind> } = {
   ordered: [{ kind: 'ordered', subject: 'ann', count: 3 }, '1d03616e6e03', 'c76b3682c039e0a4'],
 };
 
-const STATE = [
+/**
+ * The golden snapshot, in hexadecimal. It holds the state that the test "keep the snapshot bytes…" builds.
+ */
+const GOLDEN_SNAPSHOT = [
   '2401030164e80764080880088094ebdc0303040110666239313761306134363435356665320f020103616e6e01066120',
   '686173680108020203626f62000108020303626f740001a9010d000000000000f03faf89de9cf91571b3120000000361',
   '6e6e80d095ffbc3107666f7220626f62000000000000000000405d05af766214199e1200000003616e6e80d095ffbc31',
@@ -98,7 +105,7 @@ function bytesOf(result: ChatResult): Uint8Array {
 
 function hashOf(result: ChatResult): string {
   const { low, high } = resultFact(clientKey('k'), 1, { fingerprint: 'f', result });
-  return [high, low].map((lane) => (lane >>> 0).toString(16).padStart(8, '0')).join('');
+  return [high, low].map((half) => (half >>> 0).toString(16).padStart(8, '0')).join('');
 }
 
 describe('released encodings', () => {
@@ -125,12 +132,12 @@ describe('released encodings', () => {
     chat.doNumbered(bot, 3, collect('bob123'));
     chat.do(ann, send('bob', 'for bob again'));
     expect(chat.machine.stateHash()).toBe('fb917a0a46455fe2');
-    expect(hex(concatPieces(piecesOf(chat.machine)))).toBe(STATE);
+    expect(hex(concatPieces(piecesOf(chat.machine)))).toBe(GOLDEN_SNAPSHOT);
   });
 
   it('still restore from the golden snapshot', () => {
     const machine = new ChatMachine();
-    restore(machine, [Buffer.from(STATE, 'hex')]);
+    restore(machine, [Buffer.from(GOLDEN_SNAPSHOT, 'hex')]);
     expect(machine.stateHash()).toBe('fb917a0a46455fe2');
     expect(machine.recomputeHash()).toBe('fb917a0a46455fe2');
     expect(checkInvariants(machine).size).toBe(4);
@@ -139,36 +146,40 @@ describe('released encodings', () => {
 
 describe('restoring a snapshot with corrupted messages', () => {
   /** The item that locates message 4 in a mailbox. Error texts call such a location a "place". */
-  const KEPT_4 = '020404';
-  const restored = (bytes: string) => restore(new ChatMachine(), [Buffer.from(bytes, 'hex')]);
+  const MAILBOX_ITEM_4 = '020404';
+  const restoreHex = (bytes: string) => restore(new ChatMachine(), [Buffer.from(bytes, 'hex')]);
   /** The golden snapshot with `from`, which must occur in it, replaced by `to`. */
-  const changed = (from: string, to: string, state = STATE): string => {
+  const changed = (from: string, to: string, state = GOLDEN_SNAPSHOT): string => {
     expect(state).toContain(from);
     return state.replace(from, to);
   };
 
   it('fails if the numbers of messages and locations differ', () => {
-    expect(() => restored(changed(KEPT_4, ''))).toThrowError('4 messages are in it, and 3 places for them');
-    expect(() => restored(changed(KEPT_4, '020402020404'))).toThrowError(
+    expect(() => restoreHex(changed(MAILBOX_ITEM_4, ''))).toThrowError(
+      '4 messages are in it, and 3 places for them',
+    );
+    expect(() => restoreHex(changed(MAILBOX_ITEM_4, '020402020404'))).toThrowError(
       '4 messages are in it, and 5 places for them',
     );
   });
 
   it('fails if one message has two locations and another has none', () => {
-    expect(() => restored(changed(KEPT_4, '020403'))).toThrowError(
+    expect(() => restoreHex(changed(MAILBOX_ITEM_4, '020403'))).toThrowError(
       'it has places for other messages than are in it',
     );
   });
 
   it('fails if a message has the ID of a removed one', () => {
+    /** The snapshot's header changed to say that five message IDs were used, instead of four. */
     const withFifth = changed('03040110666239', '03050110666239');
-    expect(() => restored(changed('0d000000000000f03f', '0d0000000000001440', withFifth))).toThrowError(
+    expect(() => restoreHex(changed('0d000000000000f03f', '0d0000000000001440', withFifth))).toThrowError(
       'it has places for other messages than are in it',
     );
   });
 
   it('succeeds with a replacement character if a byte of a text is corrupted', () => {
     const machine = new ChatMachine();
+    // Replaces a "b" in the text "for bob" with the invalid byte ff.
     restore(machine, [Buffer.from(changed('07666f7220626f62', '07666f7220ff6f62'), 'hex')]);
     expect(machine.stateHash()).toBe('fb917a0a46455fe2');
     const texts = Array.from(machine.freeze().messages.values(), ({ text }) => text);
@@ -176,25 +187,30 @@ describe('restoring a snapshot with corrupted messages', () => {
   });
 
   it('fails if a message ID is duplicated, too high or fractional', () => {
-    const first = '0d000000000000f03f';
-    expect(() => restored(changed(first, '0d0000000000000040'))).toThrowError(
+    /** The kind of the item with the messages (0d), and the ID of the first message. */
+    const firstId = '0d000000000000f03f';
+    expect(() => restoreHex(changed(firstId, '0d0000000000000040'))).toThrowError(
       'message 2 cannot be, or is in it twice',
     );
-    expect(() => restored(changed(first, '0d0000000000001440'))).toThrowError(
+    expect(() => restoreHex(changed(firstId, '0d0000000000001440'))).toThrowError(
       'message 5 cannot be, or is in it twice',
     );
-    expect(() => restored(changed(first, '0d000000000000f83f'))).toThrowError(
+    expect(() => restoreHex(changed(firstId, '0d000000000000f83f'))).toThrowError(
       'message 1.5 cannot be, or is in it twice',
     );
   });
 
   it('fails if a message is malformed, truncated or has the wrong digest', () => {
+    /** The length of the first message's record, and its sender: the length 3, then "ann". */
     const lengths = '1200000003616e6e';
-    expect(() => restored(changed(lengths, '1200000013616e6e'))).toThrowError('an item cannot be read');
-    expect(() => restored(changed(lengths, 'f200000003616e6e'))).toThrowError('an item cannot be read');
-    expect(() => restored(changed(lengths, 'ffffffff03616e6e'))).toThrowError('an item cannot be read');
-    const digest = STATE.slice(STATE.indexOf(lengths) - 16, STATE.indexOf(lengths));
-    expect(() => restored(changed(digest, `00${digest.slice(2)}`))).toThrowError(
+    expect(() => restoreHex(changed(lengths, '1200000013616e6e'))).toThrowError('an item cannot be read');
+    expect(() => restoreHex(changed(lengths, 'f200000003616e6e'))).toThrowError('an item cannot be read');
+    expect(() => restoreHex(changed(lengths, 'ffffffff03616e6e'))).toThrowError('an item cannot be read');
+    const digest = GOLDEN_SNAPSHOT.slice(
+      GOLDEN_SNAPSHOT.indexOf(lengths) - 16,
+      GOLDEN_SNAPSHOT.indexOf(lengths),
+    );
+    expect(() => restoreHex(changed(digest, `00${digest.slice(2)}`))).toThrowError(
       'it makes a state with the hash',
     );
   });

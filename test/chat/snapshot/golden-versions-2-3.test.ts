@@ -10,11 +10,17 @@ import { piecesOf } from './snapshot-helpers.ts';
 /*
  * Golden snapshot items and state hashes for versions 2 and 3 of the rules. Never change these values,
  * because released nodes could not read another encoding, or would compute another hash.
+ *
+ * A snapshot is a sequence of items, each with a code for its kind. The test plays a fixed scenario on
+ * `Chat`, which drives the state machine without Raft, and compares the outcome. `behaviourChanged(n)`
+ * upgrades to version n. The command `found` creates a room, and `make-pass` a login code.
  */
 
 const HOUR_MS = 3_600_000;
 const KEY = '0123456789abcdef0123456789abcdef';
+/** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
 const NODE = { node: n1, number: 0 };
+/** The items after `playVersion2`, in hexadecimal. `KINDS` below explains the keys. */
 const ITEMS_2 = {
   head: ['040264e80764080880088094ebdc03030e011062356363386336343331386365356435'],
   account: ['0103616e6e010661206861736801', '0203626f620001', '0304636c656f0001'],
@@ -39,6 +45,7 @@ const ITEMS_2 = {
   end: [''],
 };
 
+/** The state hash after each step of `playVersion2`. */
 const HASHES_2 = [
   'ac15a6b2a49c235a',
   '12089449238a0cd1',
@@ -113,7 +120,7 @@ const HASHES_3 = [
 
 /**
  * Names for the item codes. `place` is a room membership, `deed` an audit entry, and `pair` a direct
- * conversation.
+ * conversation. `records` holds the messages, and `kept`, `held` and `inFlight` locate the undelivered ones.
  */
 const KINDS = new Map([
   [1, 'head'],
@@ -188,10 +195,10 @@ function playVersion2(): Scenario {
   step(ann, { kind: 'topic', room: '#hall', topic: 'what is new' });
   step(ann, send('bob', 'one'));
   step(ann, send('cleo', 'two'));
-  const { length } = chat.machine.freeze().messages;
-  step(cleo, { kind: 'read', conversation: 'ann', message: messageId(length), seen: false });
-  step(ann, { kind: 'read', conversation: '#hall', message: messageId(length), seen: false });
-  step(ann, { kind: 'edit', message: messageId(length), text: 'three' });
+  const { length: lastMessageId } = chat.machine.freeze().messages;
+  step(cleo, { kind: 'read', conversation: 'ann', message: messageId(lastMessageId), seen: false });
+  step(ann, { kind: 'read', conversation: '#hall', message: messageId(lastMessageId), seen: false });
+  step(ann, { kind: 'edit', message: messageId(lastMessageId), text: 'three' });
   step(bob, { kind: 'block', name: 'cleo' });
   step(ann, { kind: 'block', name: 'cleo' });
   step(cleo, { kind: 'join', room: '#hall' });
@@ -219,8 +226,8 @@ function playVersion3(): Scenario {
   const scenario = playVersion2();
   const { chat, step, ann } = scenario;
   chat.machine.behaviourChanged(3);
-  const asOperator = (it: OperatorCommand): void =>
-    step(NODE, { kind: 'operate', operator: 'root', command: it });
+  const asOperator = (command: OperatorCommand): void =>
+    step(NODE, { kind: 'operate', operator: 'root', command });
   asOperator({ kind: 'invite', key: KEY, uses: 2, forMs: HOUR_MS, note: 'for a friend' });
   asOperator({ kind: 'registration', registration: 'invited' });
   asOperator({ kind: 'reset', name: 'cleo', passwordHash: 'made', forMs: HOUR_MS });
@@ -233,10 +240,10 @@ function playVersion3(): Scenario {
 it.each([
   ['2', playVersion2, ITEMS_2, HASHES_2],
   ['3', playVersion3, ITEMS_3, HASHES_3],
-] as const)('version %s keeps its released snapshot bytes and state hashes', (_, make, items, hashes) => {
-  const { chat, hashes: found } = make();
+] as const)('version %s keeps its released snapshot bytes and state hashes', (_, play, items, hashes) => {
+  const { chat, hashes: actualHashes } = play();
   const written = itemsOf(chat.machine);
   for (const [kind, bytes] of Object.entries(items)) expect(written[kind], kind).toEqual(bytes);
-  expect(found).toEqual(hashes);
-  expect(chat.machine.recomputeHash()).toBe(found.at(-1));
+  expect(actualHashes).toEqual(hashes);
+  expect(chat.machine.recomputeHash()).toBe(actualHashes.at(-1));
 });

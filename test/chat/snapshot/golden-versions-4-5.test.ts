@@ -29,21 +29,23 @@ import { nodeId } from '../../../src/base/ordered-log.ts';
 
 const KEY = '0123456789abcdef0123456789abcdef';
 const [ANN, BEN, CLEO] = [accountIndex(1), accountIndex(2), accountIndex(3)];
-const at = messageId;
+const lineId = messageId;
 
-const side = (account: typeof ANN, name: string) => ({ account, name, readUpTo: at(9) });
+/** One user's side of a direct conversation, which is stored as a `Pair`. */
+const side = (account: typeof ANN, name: string) => ({ account, name, readUpTo: lineId(9) });
 const MEMBER: RoomMembership = {
   kind: 'member',
-  since: at(5),
-  readUpTo: at(9),
+  since: lineId(5),
+  readUpTo: lineId(9),
   rank: 'operator',
-  readsFrom: at(2),
+  readsFrom: lineId(2),
   speaks: true,
-  unreadFrom: at(7),
+  unreadFrom: lineId(7),
 };
 
+/** A fact is a record's share of the state: formats it as "HASH BYTES_IN_MEMORY". */
 const formatFact = ({ low, high, bytes }: Fact): string =>
-  `${[high, low].map((lane) => (lane >>> 0).toString(16).padStart(8, '0')).join('')} ${bytes}`;
+  `${[high, low].map((half) => (half >>> 0).toString(16).padStart(8, '0')).join('')} ${bytes}`;
 
 interface Sample<Value> {
   readonly what: string;
@@ -62,20 +64,20 @@ const room = {
     shows: 'all',
     owner: ANN,
   }),
-  opensFrom: at(3),
+  opensFrom: lineId(3),
   formerName: '#attic',
   writes: 'operators' as const,
   topics: 'operators' as const,
   groupAccounts: [ANN, BEN, CLEO],
   createdBy: BEN,
   origin: 'slack T1 C1',
-  shownFrom: at(8),
+  shownFrom: lineId(8),
 };
 const pair = {
   ...Pair.create({ index: conversationIndex(5), first: side(ANN, 'ann'), second: side(BEN, 'ben') }),
-  firstUnreadFrom: at(6),
-  secondUnreadFrom: at(7),
-  shownFrom: at(8),
+  firstUnreadFrom: lineId(6),
+  secondUnreadFrom: lineId(7),
+  shownFrom: lineId(8),
   origin: 'slack T1 D1',
 };
 const person = {
@@ -89,11 +91,16 @@ const person = {
   ssoLoginMs: 2_000,
   mail: 'ann@example.com',
   isMailFromOperator: true,
-  mailedUpTo: at(9),
+  mailedUpTo: lineId(9),
   origin: 'slack T1 U1',
   isUnsubscribed: true,
 };
-const level = { conversation: conversationIndex(4), account: ANN, level: 'none' as const, star: true };
+const notificationLevel = {
+  conversation: conversationIndex(4),
+  account: ANN,
+  level: 'none' as const,
+  star: true,
+};
 const app = { account: ANN, name: 'irssi', key: KEY, createdMs: 3_000 };
 const client = { ...Client.create({ key: clientKey(KEY) }), app: 'irssi' };
 const ref = { node: nodeId(''), number: connectionNumber(3) };
@@ -102,7 +109,8 @@ const connection = { ...Connection.create({ ref }), app: 'irssi' };
 const membershipDigest = new FactDigest().begin(0, 0);
 membershipField.hash(membershipDigest, MEMBER);
 
-const STORED: readonly (readonly [Sample<unknown>, bytes: string, fact: string])[] = [
+/** Each sample, with its golden bytes in hexadecimal and its golden fact. */
+const GOLDEN: readonly (readonly [Sample<unknown>, bytes: string, fact: string])[] = [
   [
     sample('a room', Room, room, Room.fact(room)),
     '04042364656e01010100020303062361747469630401050106030102030702080b736c61636b2054312043310908',
@@ -123,7 +131,11 @@ const STORED: readonly (readonly [Sample<unknown>, bytes: string, fact: string])
     '01000000000204416e6e6103086174206c756e63680409756e74696c206f6e65050106e80707010123456789abcdef0123456789abcdef08d00f090f616e6e406578616d706c652e636f6d0a010b090c0b736c61636b2054312055310d01',
     '460c6dfb98c09d04 279',
   ],
-  [sample('a notification level', Level, level, Level.fact(level)), '0401020201', '940fe4185ae820cd 84'],
+  [
+    sample('a notification level', Level, notificationLevel, Level.fact(notificationLevel)),
+    '0401020201',
+    '940fe4185ae820cd 84',
+  ],
   [
     sample('an app password', AppPassword, app, AppPassword.fact(app)),
     '01056972737369010123456789abcdef0123456789abcdefb817',
@@ -142,7 +154,7 @@ const STORED: readonly (readonly [Sample<unknown>, bytes: string, fact: string])
 ];
 
 describe('records with the fields of versions 4 and 5', () => {
-  it.each(STORED)('keep the released bytes and hash of $what', ({ codec, value, fact }, bytes, hash) => {
+  it.each(GOLDEN)('keep the released bytes and hash of $what', ({ codec, value, fact }, bytes, hash) => {
     const writer = new ByteWriter();
     codec.write(writer, value);
     const written = writer.take();

@@ -1,3 +1,8 @@
+/*
+ * Property tests of the chat's snapshots, taken after random logs of commands. A snapshot is a stream of byte
+ * arrays ("pieces"), and `copyOf` copies a machine through one. The helpers are at the end of the file.
+ */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
@@ -17,7 +22,7 @@ describe('snapshots of random logs', () => {
   it('restore the same hash, counts and size', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
-        const chat = played(log);
+        const chat = chatAfter(log);
         const copy = copyOf(chat.machine);
         expect(copy.stateHash()).toBe(chat.machine.stateHash());
         expect(copy.recomputeHash()).toBe(copy.stateHash());
@@ -33,7 +38,7 @@ describe('snapshots of random logs', () => {
   it('restore a replica that stays identical to the original', () => {
     fc.assert(
       fc.property(randomLog, fc.nat(120), (log, at) => {
-        const chat = played(log.slice(0, at));
+        const chat = chatAfter(log.slice(0, at));
         const other = chat.withMachine(copyOf(chat.machine));
         for (const step of fitted(chat, log.slice(at))) {
           const result = applyStep(chat, step);
@@ -51,7 +56,7 @@ describe('snapshots of random logs', () => {
   it('exclude commands that are applied while the pieces are being read', () => {
     fc.assert(
       fc.property(randomLog, fc.nat(100), (log, at) => {
-        const chat = played(log.slice(0, at));
+        const chat = chatAfter(log.slice(0, at));
         const hash = chat.machine.stateHash();
         const snapshot = chat.machine.takeSnapshot();
         for (const step of fitted(chat, log.slice(at))) applyStep(chat, step);
@@ -67,16 +72,18 @@ describe('snapshots of random logs', () => {
   it('report every open connection as changed after a restore', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
-        const chat = played(log);
+        const chat = chatAfter(log);
         const copy = copyOf(chat.machine);
         for (const node of [n1, n2]) {
           const connections =
             copy
               .freeze()
-              .nodes.find((it) => it.node === node)
+              .nodes.find((entry) => entry.node === node)
               ?.connections.values() ?? [];
-          const living = [...connections].map((it) => it.ref.number).sort((a, b) => a - b);
-          expect(copy.takeChangedConnections(node)).toEqual(living);
+          const openConnections = [...connections]
+            .map((connection) => connection.ref.number)
+            .sort((a, b) => a - b);
+          expect(copy.takeChangedConnections(node)).toEqual(openConnections);
         }
       }),
       RUNS,
@@ -86,17 +93,20 @@ describe('snapshots of random logs', () => {
   it('are refused without side effects when damaged, or else restore the same hash', () => {
     fc.assert(
       fc.property(randomLog, fc.array(damage, { minLength: 1, maxLength: 3 }), (log, damages) => {
-        const chat = played(log);
+        const chat = chatAfter(log);
         let bytes = concatPieces(piecesOf(chat.machine));
         for (const change of damages) bytes = change(bytes);
-        const before = played(log.slice(0, 5));
-        const hash = before.machine.stateHash();
-        const taken = outcome(() => restore(before.machine, [bytes]));
-        expect(before.machine.stateHash()).toBe(taken === 'restored' ? chat.machine.stateHash() : hash);
-        if (taken === 'restored') expect(idsOf(before.machine)).toEqual(idsOf(chat.machine));
+        const target = chatAfter(log.slice(0, 5));
+        const hash = target.machine.stateHash();
+        const restoreOutcome = outcome(() => restore(target.machine, [bytes]));
+        expect(target.machine.stateHash()).toBe(
+          restoreOutcome === 'restored' ? chat.machine.stateHash() : hash,
+        );
+        if (restoreOutcome === 'restored')
+          expect(messageIdsOf(target.machine)).toEqual(messageIdsOf(chat.machine));
         // A restore does not check message bytes. The code that stores and sends the pieces does.
-        if (taken === 'refused' || hasMessagesOf(before.machine, chat.machine))
-          expect(before.machine.recomputeHash()).toBe(before.machine.stateHash());
+        if (restoreOutcome === 'refused' || haveSameMessages(target.machine, chat.machine))
+          expect(target.machine.recomputeHash()).toBe(target.machine.stateHash());
       }),
       { numRuns: randomRuns(600) },
     );
@@ -105,7 +115,7 @@ describe('snapshots of random logs', () => {
   it('can be split into pieces of any length', () => {
     fc.assert(
       fc.property(randomLog, fc.infiniteStream(fc.integer({ min: 0, max: 40 })), (log, lengths) => {
-        const chat = played(log);
+        const chat = chatAfter(log);
         const bytes = concatPieces(piecesOf(chat.machine));
         const pieces: Uint8Array[] = [];
         for (let at = 0; at < bytes.length;) {
@@ -131,11 +141,11 @@ describe('snapshots of random logs', () => {
   });
 });
 
-const idsOf = (machine: ChatMachine): readonly number[] =>
+const messageIdsOf = (machine: ChatMachine): readonly number[] =>
   Array.from(machine.freeze().messages.values(), ({ id }) => id).toSorted((a, b) => a - b);
 
 /** Whether both machines store byte-identical messages. */
-function hasMessagesOf(one: ChatMachine, other: ChatMachine): boolean {
+function haveSameMessages(one: ChatMachine, other: ChatMachine): boolean {
   const [found, expected] = [one, other].map((machine) =>
     Buffer.concat(Array.from(machine.freeze().messages.runs(), asBytes)),
   );
@@ -160,6 +170,7 @@ const damage: fc.Arbitrary<(bytes: Uint8Array) => Uint8Array> = fc.oneof(
   }),
 );
 
+/** Runs a restore. Only the errors for an invalid snapshot count as a refusal. */
 function outcome(act: () => void): 'restored' | 'refused' {
   try {
     act();
@@ -173,12 +184,13 @@ function outcome(act: () => void): 'restored' | 'refused' {
 }
 
 /** A new chat after running this log. */
-function played(log: readonly RawStep[]): Chat {
+function chatAfter(log: readonly RawStep[]): Chat {
   const chat = new Chat(TIGHT_LIMITS);
   for (const step of fitted(chat, log)) applyStep(chat, step);
   return chat;
 }
 
+/** Adapts each generated step to the current state, and skips those that do not apply. */
 function* fitted(chat: Chat, log: readonly RawStep[]): Generator<Step> {
   const fitter = new StepFitter(chat);
   for (const raw of log) {

@@ -1,3 +1,13 @@
+/*
+ * A snapshot of the chat is a sequence of items, each with its length and its kind, delivered as byte arrays
+ * ("pieces"). It starts with a header, whose first field is the format, and ends with an item of kind 11.
+ * `copyOf` copies a machine through a snapshot.
+ *
+ * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
+ * `createUser` returns a logged-in connection. A client is a connection that sent `hello(secret, floor)` and
+ * numbers its requests. Raising its floor frees the stored results of lower numbers.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { messageId } from '../../../src/chat/ids.ts';
@@ -36,12 +46,12 @@ describe('ChatMachine snapshot', () => {
     chat.do(carl, { kind: 'logout' });
     for (const text of ['1', '2', '3']) chat.do(chat.createUser(`x${text}`), send('carl', text));
     const first = chat.doNumbered(bot, 2, collect('carl123'));
-    const other = chat.withMachine(copyOf(chat.machine));
-    const again = other.doNumbered(bot, 2, collect('carl123'));
+    const restored = chat.withMachine(copyOf(chat.machine));
+    const again = restored.doNumbered(bot, 2, collect('carl123'));
     expect(textsOf(again)).toEqual(['1', '2', '3']);
     expect(again).toEqual(first);
-    other.do(bot, hello('k', 3));
-    expect(other.machine.counts().messages).toBe(0);
+    restored.do(bot, hello('k', 3));
+    expect(restored.machine.counts().messages).toBe(0);
   });
 
   it('restores although an older release wrote a too-new message ID into a mailbox', () => {
@@ -83,25 +93,25 @@ describe('ChatMachine snapshot', () => {
 });
 
 describe('ChatMachine restore', () => {
-  const pieces = (): Uint8Array => concatPieces(piecesOf(new Chat().machine));
+  const emptySnapshot = (): Uint8Array => concatPieces(piecesOf(new Chat().machine));
 
   it('refuses an unknown format, and reports its number', () => {
-    const bytes = pieces();
-    bytes[2] = 9;
+    const bytes = emptySnapshot();
+    bytes[2] = 9; // the format
     expect(() => restore(new ChatMachine(), [bytes])).toThrowError(
       'the snapshot of the chat cannot be restored: its format is 9, and this program reads formats 3 to 8',
     );
   });
 
   it('refuses a truncated snapshot', () => {
-    const bytes = pieces();
+    const bytes = emptySnapshot();
     expect(() => restore(new ChatMachine(), [])).toThrowError('its end is missing');
     expect(() => restore(new ChatMachine(), [bytes.subarray(0, -2)])).toThrowError('its end is missing');
     expect(() => restore(new ChatMachine(), [bytes.subarray(0, -1)])).toThrowError('it ends within an item');
   });
 
   it('refuses a second header, and any item after the end marker', () => {
-    const bytes = pieces();
+    const bytes = emptySnapshot();
     expect(() => restore(new ChatMachine(), [bytes, bytes])).toThrowError('not in its place');
     expect(() => restore(new ChatMachine(), [bytes, Uint8Array.of(1, 11)])).toThrowError('not in its place');
   });
@@ -114,9 +124,9 @@ describe('ChatMachine restore', () => {
   it('throws when it is used after failing or finishing', () => {
     const failed = new ChatMachine().beginRestore();
     expect(() => failed.add(Uint8Array.of(1, 99))).toThrowError('not in its place');
-    expect(() => failed.add(pieces())).toThrowError('has ended already');
+    expect(() => failed.add(emptySnapshot())).toThrowError('has ended already');
     const finished = new ChatMachine().beginRestore();
-    finished.add(pieces());
+    finished.add(emptySnapshot());
     finished.finish();
     expect(() => finished.finish()).toThrowError('has ended already');
   });
@@ -126,8 +136,8 @@ describe('ChatMachine restore', () => {
     chat.createUser('ann');
     const bytes = concatPieces(piecesOf(chat.machine));
     const name = [...new TextEncoder().encode('ann')];
-    const at = bytes.findIndex((_, i) => name.every((byte, j) => bytes[i + j] === byte));
-    bytes[at] = 'A'.charCodeAt(0);
+    const nameOffset = bytes.findIndex((_, i) => name.every((byte, j) => bytes[i + j] === byte));
+    bytes[nameOffset] = 'A'.charCodeAt(0);
     expect(() => restore(chat.machine, [bytes])).toThrowError(/it makes a state with the hash/);
     expect(chat.names()).toEqual(['ann']);
   });

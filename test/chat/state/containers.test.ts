@@ -1,3 +1,9 @@
+/*
+ * The copy-on-write containers of the chat's state. `freeze()` and `copy()` return versions that a snapshot
+ * can read while the original changes. `InFlightQueue` holds a connection's unconfirmed messages, numbered by
+ * their ordinal. `IdList` is a sorted list of message IDs, stored in chunks.
+ */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { accountIndex, messageId } from '../../../src/chat/ids.ts';
@@ -20,13 +26,13 @@ describe('CowMap', () => {
         const map = new CowMap<string, number>();
         const model = new Map<string, number>();
         const frozen: [ReturnType<typeof map.freeze>, Map<string, number>][] = [];
-        for (const it of steps) {
-          if (it.kind === 'set') {
-            map.set(it.key, it.value);
-            model.set(it.key, it.value);
-          } else if (it.kind === 'delete') {
-            map.delete(it.key);
-            model.delete(it.key);
+        for (const operation of steps) {
+          if (operation.kind === 'set') {
+            map.set(operation.key, operation.value);
+            model.set(operation.key, operation.value);
+          } else if (operation.kind === 'delete') {
+            map.delete(operation.key);
+            model.delete(operation.key);
           } else frozen.push([map.freeze(), new Map(model)]);
         }
         frozen.push([map.freeze(), model]);
@@ -82,9 +88,9 @@ describe('InFlightQueue', () => {
     for (let i = 1; i <= 500; i++) queue.add(entry(i));
     for (let i = 1; i <= 300; i++) queue.dropFirst();
     const copy = queue.copy();
-    expect(queue.extract((it) => it.ordinal % 2 === 1)).toHaveLength(100);
-    expect(queue.after(397, 2).map((it) => it.ordinal)).toEqual([398, 400]);
-    expect(queue.after(0, 1).map((it) => it.ordinal)).toEqual([302]);
+    expect(queue.extract(({ ordinal }) => ordinal % 2 === 1)).toHaveLength(100);
+    expect(queue.after(397, 2).map(({ ordinal }) => ordinal)).toEqual([398, 400]);
+    expect(queue.after(0, 1).map(({ ordinal }) => ordinal)).toEqual([302]);
     expect([queue.size, copy.size, copy.first?.ordinal]).toEqual([100, 200, 301]);
     const empty = new InFlightQueue();
     empty.dropFirst();
@@ -109,29 +115,29 @@ describe('IdList', () => {
         let model: number[] = [];
         let next = 0;
         const copies: [IdList, number[]][] = [];
-        for (const it of steps) {
-          if (it.kind === 'copy') {
+        for (const operation of steps) {
+          if (operation.kind === 'copy') {
             copies.push([list, [...model]]);
             list = list.copy();
-          } else if (it.kind === 'remove') {
-            const id = model[it.pick % Math.max(1, model.length)] ?? 1;
+          } else if (operation.kind === 'remove') {
+            const id = model[operation.pick % Math.max(1, model.length)] ?? 1;
             list.remove(messageId(id));
             model = model.filter((one) => one !== id);
-          } else if (it.kind === 'drop') {
-            for (const id of model.splice(0, it.count)) list.remove(messageId(id));
+          } else if (operation.kind === 'drop') {
+            for (const id of model.splice(0, operation.count)) list.remove(messageId(id));
           } else {
             for (let n = 0; n < 100; n++) {
-              next += it.by;
+              next += operation.by;
               list.add(messageId(next));
               model.push(next);
             }
           }
         }
-        for (const [it, ids] of [...copies, [list, model] as const]) {
-          expect([...it]).toEqual(ids);
-          expect([it.size, it.first, it.last]).toEqual([ids.length, ids[0], ids.at(-1)]);
-          expect(it.after(from, 10)).toEqual(ids.filter((id) => id > from).slice(0, 10));
-          expect(it.before(from, 300)).toEqual(
+        for (const [actual, ids] of [...copies, [list, model] as const]) {
+          expect([...actual]).toEqual(ids);
+          expect([actual.size, actual.first, actual.last]).toEqual([ids.length, ids[0], ids.at(-1)]);
+          expect(actual.after(from, 10)).toEqual(ids.filter((id) => id > from).slice(0, 10));
+          expect(actual.before(from, 300)).toEqual(
             ids
               .filter((id) => id < from)
               .toReversed()
@@ -162,7 +168,9 @@ describe('IdList as a mailbox', () => {
       (mailbox) => mailbox.insertAll([messageId(1)]),
       (mailbox) => mailbox.takeAll(),
     ];
+    /** The expected IDs after each of the changes above. */
     const after = [[...before, 9_999], [...before, 9_998], [1, ...before], []];
+    /** Every combination of a change to the copy (`first`) and a change to the original (`second`). */
     const pairs = changes.flatMap((_, first) => changes.map((_, second) => ({ first, second })));
     for (const { first, second } of pairs) {
       const older = new IdList();
@@ -170,9 +178,10 @@ describe('IdList as a mailbox', () => {
       const newer = older.copy();
       const { lists } = older;
       changes[first]?.(newer);
-      expect(lists.flat(), 'a snapshot is reading them').toEqual(before);
+      expect(lists.flat(), 'the chunks that a snapshot may be reading').toEqual(before);
       expect([[...older], older.size, older.last]).toEqual([before, count, before.at(-1)]);
       changes[second]?.(older);
+      // Append 300 more IDs to each, which would show up in the other if they shared a chunk.
       for (const mailbox of [newer, older])
         for (let id = 10_000; id < 10_300; id += 1) mailbox.add(messageId(id + mailbox.size));
       expect([...newer].slice(0, -300)).toEqual(after[first]);

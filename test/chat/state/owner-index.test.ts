@@ -1,3 +1,9 @@
+/*
+ * The state's indexes of conversations by owner and by member. A "pair" is a direct conversation.
+ * `leavePairs` and `leaveSomeRooms` take a deleted account out of its conversations; the tests count lookups
+ * in the table of conversations as a measure of their work.
+ */
+
 import { describe, expect, it, vi } from 'vitest';
 import { accountIndex, conversationIndex } from '../../../src/chat/ids.ts';
 import { leaveSomeRooms } from '../../../src/chat/rules/departures.ts';
@@ -12,7 +18,10 @@ import { ChatState } from '../../../src/chat/state/chat-state.ts';
 
 const [ann, bob] = [accountIndex(1), accountIndex(2)];
 
-/** Ann has two direct conversations, and owns all further conversations, which are rooms. */
+/**
+ * Conversations 1 and 2 are ann's direct conversations, with bob and with herself. From 3 on come the rooms,
+ * which ann owns and both have joined.
+ */
 function stateWith(rooms: number): ChatState {
   const state = new ChatState(null);
   const member = {
@@ -44,7 +53,7 @@ describe('the index of room owners', () => {
     const state = stateWith(5_000);
     setOwner(state, { room: conversationIndex(3), owner: bob });
     setOwner(state, { room: conversationIndex(5_002), owner: bob });
-    expect([ann, bob].map((it) => state.conversations.countOwnedBy(it))).toEqual([4_998, 2]);
+    expect([ann, bob].map((account) => state.conversations.countOwnedBy(account))).toEqual([4_998, 2]);
   });
 
   it('lets leavePairs end direct conversations without looking up rooms', () => {
@@ -66,7 +75,7 @@ it("an account's list of conversations stays complete after many removals", () =
   const state = stateWith(2_000);
   const { conversations } = state;
   const all = [...conversations.ascendingOf(bob)];
-  for (const index of all.filter((it) => it % 2 === 0))
+  for (const index of all.filter((conversation) => conversation % 2 === 0))
     setMembership(state, { room: index, account: bob, membership: null });
-  expect([...conversations.ascendingOf(bob)]).toEqual(all.filter((it) => it % 2 === 1));
+  expect([...conversations.ascendingOf(bob)]).toEqual(all.filter((conversation) => conversation % 2 === 1));
 });

@@ -1,3 +1,8 @@
+/*
+ * The state copies its account, connection and client records on write. The values below are arbitrary: the
+ * tests only check that a copy is complete, and has the same shape for V8.
+ */
+
 import { setFlagsFromString } from 'node:v8';
 import { runInThisContext } from 'node:vm';
 import { expect, test } from 'vitest';
@@ -12,7 +17,7 @@ setFlagsFromString('--allow-natives-syntax');
 const haveSameShape = runInThisContext('(a, b) => %HaveSameMap(a, b)') as (a: object, b: object) => boolean;
 
 const owner = accountIndex(1);
-const at = { node: nodeId('n1'), number: connectionNumber(7) };
+const connectionRef = { node: nodeId('n1'), number: connectionNumber(7) };
 const key = clientKey('0'.repeat(32));
 
 /** Every field gets a distinct, non-default value, so that a missed or swapped field is noticed. */
@@ -23,7 +28,7 @@ account.outstanding = 5;
 account.session = { kind: 'client', client: key };
 account.clients = [key];
 account.mailbox.add(messageId(6));
-const connection: Connection = Connection.create({ ref: at });
+const connection: Connection = Connection.create({ ref: connectionRef });
 connection.version = 1;
 connection.clientStatus = { kind: 'current', client: key };
 connection.account = accountIndex(2);
@@ -36,17 +41,17 @@ client.floor = 2;
 client.boundTo = accountIndex(3);
 client.account = accountIndex(4);
 client.loggedOutBecause = 'deleted';
-client.connection = at;
+client.connection = connectionRef;
 client.lastUse = 5;
 client.results.set(6, { fingerprint: 'f', result: { kind: 'hello' } });
 client.held.set(7, { account: owner, messages: [messageId(8)] });
 
 test('copy preserves every field of a record', () => {
-  const { mailbox, ...others } = account;
-  expect(Account.copy(account)).toMatchObject(others);
+  const { mailbox, ...accountFields } = account;
+  expect(Account.copy(account)).toMatchObject(accountFields);
   expect([...Account.copy(account).mailbox]).toEqual([...mailbox]);
-  const { inFlight, ...rest } = connection;
-  expect(Connection.copy(connection)).toMatchObject(rest);
+  const { inFlight, ...connectionFields } = connection;
+  expect(Connection.copy(connection)).toMatchObject(connectionFields);
   expect(Connection.copy(connection).inFlight.first).toEqual(inFlight.first);
   expect(Client.copy(client)).toEqual(client);
 });

@@ -9,15 +9,15 @@ describe('a letter with many combining marks', () => {
   it('is cut to 30 marks, while ordinary text is unchanged', () => {
     expect(limitCombiningMarks(`x${withMarks(100)}y`)).toBe(`x${withMarks(30)}y`);
     expect(limitCombiningMarks(withMarks(30))).toBe(withMarks(30));
-    const names = 'Ünïcödé שָׁלוֹם हिन्दी ভাষা ภาษาไทย';
-    expect(limitCombiningMarks(names)).toBe(names);
+    const ordinaryText = 'Ünïcödé שָׁלוֹם हिन्दी ভাষা ภาษาไทย';
+    expect(limitCombiningMarks(ordinaryText)).toBe(ordinaryText);
   });
 
   // Sorting all the marks would take an hour.
   it.each([
     ['folded for search', foldForSearch],
     ['normalized for a profile', normalText],
-  ])('is %s in linear time', (_, read) => {
-    expect(read(`${withMarks(1_000_000)} b`)).toMatch(/ b$/);
+  ])('is %s in linear time', (_, normalize) => {
+    expect(normalize(`${withMarks(1_000_000)} b`)).toMatch(/ b$/);
   });
 });

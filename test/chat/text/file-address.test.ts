@@ -1,3 +1,8 @@
+/*
+ * A message with a file is stored as text: an optional caption, followed by the file's address, as in
+ * /files/ID/NAME?bytes=N. `isGone` marks a file that has been deleted.
+ */
+
 import { describe, expect, it } from 'vitest';
 import {
   withAbsoluteFileAddress,
@@ -78,6 +83,6 @@ it.each([
   [999_700, '1.0 MB'],
   [3_400_000, '3.4 MB'],
   [120_000_000, '120 MB'],
-])('fileSizeText formats %d as %s', (bytes, words) => {
-  expect(fileSizeText(bytes)).toBe(words);
+])('fileSizeText formats %d as %s', (bytes, expected) => {
+  expect(fileSizeText(bytes)).toBe(expected);
 });

@@ -1,3 +1,9 @@
+/*
+ * `markup` parses the Markdown-like formatting of a message, and `plainText` strips it. The tables in upper
+ * case come from sample-texts.ts. The tests of linear time use `stepsOf`, which counts the branches and loop
+ * iterations that a function runs for each text, so that they do not depend on a clock.
+ */
+
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { randomRuns } from '../../support/test-depth.ts';
@@ -6,7 +12,10 @@ import { ADDRESSES, AROUND_ADDRESSES, LINKED_TEXTS, MARKED_TEXTS, PLAIN_TEXTS } 
 import type { Markup } from '../../../src/chat/text/inline-markup.ts';
 import { markup, plainText } from '../../../src/chat/text/markup.ts';
 
-/** Renders parsed markup compactly, with each styled part as `type(content)`. */
+/**
+ * Renders parsed markup compactly, with each styled part as `type(content)`. A table shows the alignment of
+ * its columns, then its rows separated by "/" and their cells by "¦".
+ */
 const render = (parts: readonly Markup[]): string =>
   parts
     .map((part) => {
@@ -121,7 +130,7 @@ it('plainText flattens tables, and shows /me as a star', () => {
 });
 
 /** Fragments to repeat up to the maximum message length. */
-const REPEATED = [
+const FRAGMENTS = [
   ...Array.from("*_~`[]()@#>+1\\:|'\n aé好😀.-\u200b\u0301"),
   ...'~~ ]( - http:// https://a.b/ www. a@b.cd 0171 ``` > 1. #'.split(' '),
   '> ',
@@ -130,39 +139,45 @@ const REPEATED = [
   '# ',
   '0171 ',
 ];
-const LONGEST = 8_000;
-const MAX_STEPS = 100;
+const MAX_MESSAGE_LENGTH = 8_000;
+const MAX_STEPS_PER_CHARACTER = 100;
 
 it.each([
   ['markup.ts', 'markup'],
   ['mentions.ts', 'splitProse'],
 ])('%s takes linear time on repeated fragments', async (file, name) => {
-  const repeated = fc.array(fc.constantFrom(...REPEATED), { minLength: 1, maxLength: 6 });
-  const units = [
-    ...REPEATED.map((it) => [it]),
+  const repeated = fc.array(fc.constantFrom(...FRAGMENTS), { minLength: 1, maxLength: 6 });
+  const patterns = [
+    ...FRAGMENTS.map((fragment) => [fragment]),
     ...fc.sample(repeated, { numRuns: randomRuns(1_200), seed: 7 }),
   ];
-  const texts = units.map((unit) => unit.join('').repeat(LONGEST / unit.join('').length));
+  const texts = patterns.map((pattern) =>
+    pattern.join('').repeat(MAX_MESSAGE_LENGTH / pattern.join('').length),
+  );
   const module = new URL(`../../../src/chat/text/${file}`, import.meta.url);
   const steps = await stepsOf(module, name, texts);
   for (const [position, text] of texts.entries())
-    expect((steps[position] ?? Infinity) / text.length, units[position]?.join('')).toBeLessThan(MAX_STEPS);
+    expect((steps[position] ?? Infinity) / text.length, patterns[position]?.join('')).toBeLessThan(
+      MAX_STEPS_PER_CHARACTER,
+    );
 });
 
 it('markup takes linear time on worst-case tables, with fewer cells than characters', async () => {
   const wide = `${'|a'.repeat(1_000)}\n${'|-'.repeat(1_000)}\n`;
   const texts = [
     wide + '|\n'.repeat(2_000),
-    `|a\n|-\n${'|'.repeat(LONGEST)}`,
-    `|a\n|-\n${'|*a'.repeat(LONGEST / 3)}`,
-    '|a\n|-\n\n'.repeat(LONGEST / 7),
-    '|-\n|-|-\n'.repeat(LONGEST / 8),
-    `|a\n|${'-'.repeat(LONGEST)}x`,
-    `|a\n|-\n${'\\|'.repeat(LONGEST / 2)}`,
+    `|a\n|-\n${'|'.repeat(MAX_MESSAGE_LENGTH)}`,
+    `|a\n|-\n${'|*a'.repeat(MAX_MESSAGE_LENGTH / 3)}`,
+    '|a\n|-\n\n'.repeat(MAX_MESSAGE_LENGTH / 7),
+    '|-\n|-|-\n'.repeat(MAX_MESSAGE_LENGTH / 8),
+    `|a\n|${'-'.repeat(MAX_MESSAGE_LENGTH)}x`,
+    `|a\n|-\n${'\\|'.repeat(MAX_MESSAGE_LENGTH / 2)}`,
   ];
   const steps = await stepsOf(new URL('../../../src/chat/text/markup.ts', import.meta.url), 'markup', texts);
   for (const [position, text] of texts.entries()) {
-    expect((steps[position] ?? Infinity) / text.length, text.slice(0, 12)).toBeLessThan(MAX_STEPS);
+    expect((steps[position] ?? Infinity) / text.length, text.slice(0, 12)).toBeLessThan(
+      MAX_STEPS_PER_CHARACTER,
+    );
     const cells = markup(text).flatMap((part) => (part.type === 'table' ? part.rows.flat() : []));
     expect(cells.length).toBeLessThan(text.length);
   }

@@ -1,3 +1,8 @@
+/*
+ * `mentions(text, name)` is true if the text mentions that user, by @name or by @all.
+ * `mentionMatcher(name, isBot)` returns the same check as a function of the text.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { mentionMatcher, mentions } from '../../../src/chat/text/mentions.ts';
 

@@ -1,3 +1,8 @@
+/*
+ * Clients parse some of the server's reply texts. These tests give the parsers the server's real output.
+ * `replyTo` needs a request, but any will do here, and the first of `collectedLines` is a heading.
+ */
+
 import { expect, it } from 'vitest';
 import { messageId } from '../../../src/chat/ids.ts';
 import { collectedLines, replyTo } from '../../../src/chat/protocol/replies.ts';

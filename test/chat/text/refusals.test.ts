@@ -1,3 +1,9 @@
+/*
+ * `refusalIn` parses the text of a refusal back into its reason, as clients need it. Each entry of `REFUSALS`
+ * holds a sentence with the placeholders {subject} and {limit}, and may have a variant for an empty subject.
+ * `refused(reason, subject, limit)` builds a refusal.
+ */
+
 import { expect, it } from 'vitest';
 import {
   conversationReply,

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { foldForSearch, searchableText } from '../../../src/chat/text/search-terms.ts';
 
-describe('folded', () => {
+describe('foldForSearch', () => {
   it.each([
     ['Café', 'cafe\u{301}'],
     ['Café', 'CAFE'],
@@ -43,6 +43,6 @@ it.each([
   ['/files/1/M%C3%A4rz%202.pdf?bytes=1', 'm%c3%a4rz'],
   ['https://de.wikipedia.org/wiki/M%C3%BCnchen', 'München'],
   ['100% of %E0%A4%A and %zz', '%zz'],
-])('searchableText makes %s match the query %s', (text, words) => {
-  expect(searchableText(text)).toContain(foldForSearch(words));
+])('searchableText makes %s match the query %s', (text, query) => {
+  expect(searchableText(text)).toContain(foldForSearch(query));
 });

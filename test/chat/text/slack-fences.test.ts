@@ -7,11 +7,12 @@ import { describe, expect, it } from 'vitest';
 import { codeIn } from '../../../src/chat/text/code-spans.ts';
 import { breakAfterFences, breakAfterFencesExceptLanguages } from '../../../src/chat/text/slack-fences.ts';
 
-const shown = (text: string): readonly string[] => codeIn(text).map((code) => code.text);
+/** The text that Markdown displays in each piece of code. */
+const visibleCode = (text: string): readonly string[] => codeIn(text).map((code) => code.text);
 
 describe('breakAfterFences', () => {
   it.each(['SELECT', 'FAILED', '---', 'main.go', 'json'])('keeps the first line %s visible', (word) => {
-    expect(shown(breakAfterFences(`see \`\`\`${word}\nrest\`\`\` there`))).toEqual([`${word}\nrest`]);
+    expect(visibleCode(breakAfterFences(`see \`\`\`${word}\nrest\`\`\` there`))).toEqual([`${word}\nrest`]);
   });
 
   it('changes every opening fence and no closing one', () => {
@@ -19,7 +20,7 @@ describe('breakAfterFences', () => {
   });
 
   it('keeps a quoted block in its quote', () => {
-    expect(shown(breakAfterFences('log:\n> ```FAILED\n> test```'))).toEqual(['FAILED\ntest']);
+    expect(visibleCode(breakAfterFences('log:\n> ```FAILED\n> test```'))).toEqual(['FAILED\ntest']);
   });
 
   it.each(['run ```ls``` now', '```ls```', '```\na\n```', '```two words\nb```', '```open\nend', '`a`\nb'])(
@@ -36,11 +37,11 @@ describe('breakAfterFences', () => {
 
 describe('breakAfterFencesExceptLanguages', () => {
   it.each(['json', 'JSON', 'c++', 'yaml'])('keeps the language %s hidden', (word) => {
-    expect(shown(breakAfterFencesExceptLanguages(`\`\`\`${word}\nrest\n\`\`\``))).toEqual(['rest']);
+    expect(visibleCode(breakAfterFencesExceptLanguages(`\`\`\`${word}\nrest\n\`\`\``))).toEqual(['rest']);
   });
 
   it.each(['FAILED', 'error', 'main.go'])('keeps the first line %s visible', (word) => {
     const text = `\`\`\`${word}\nrest\n\`\`\``;
-    expect(shown(breakAfterFencesExceptLanguages(text))).toEqual([`${word}\nrest`]);
+    expect(visibleCode(breakAfterFencesExceptLanguages(text))).toEqual([`${word}\nrest`]);
   });
 });

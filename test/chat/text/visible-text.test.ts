@@ -1,3 +1,9 @@
+/*
+ * Escaping of characters that could hide or reorder text. `visibleText` is strict, and escapes nearly all
+ * invisible characters. `safeLine` keeps the harmless ones, and `safeLines` also keeps tabs and newlines.
+ * `stepsOf` counts the branches and loop iterations that a function runs, as a measure of time.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { stepsOf } from '../../support/count-steps.ts';
@@ -60,7 +66,7 @@ describe('safeLine', () => {
   });
 
   it('takes linear time on nested bidirectional controls', async () => {
-    const signs = [
+    const characters = [
       '\u{202a}',
       '\u{202b}',
       '\u{202c}',
@@ -73,11 +79,11 @@ describe('safeLine', () => {
       '\u{e0067}',
       '\n',
     ];
-    const units = fc.sample(fc.array(fc.constantFrom(...signs), { minLength: 1, maxLength: 5 }), {
+    const patterns = fc.sample(fc.array(fc.constantFrom(...characters), { minLength: 1, maxLength: 5 }), {
       numRuns: 100,
       seed: 7,
     });
-    const texts = units.map((unit) => `${'\u{202a}'.repeat(2_000)}${unit.join('').repeat(1_000)}`);
+    const texts = patterns.map((pattern) => `${'\u{202a}'.repeat(2_000)}${pattern.join('').repeat(1_000)}`);
     const module = new URL('../../../src/chat/text/visible-text.ts', import.meta.url);
     const steps = await stepsOf(module, 'safeLines', texts);
     for (const [position, text] of texts.entries())
@@ -89,6 +95,7 @@ describe('safeLines', () => {
   it('escapes like safeLine, except for tabs and newlines', () => {
     const differing: string[] = [];
     for (const character of everyCharacter()) {
+      // Skip letters, private-use characters and planes 3 to 13, which are most code points.
       if (character === '\n' || character === '\t' || /[\p{L}\p{Co}]|[\u{30000}-\u{dffff}]/u.test(character))
         continue;
       if (safeLines(`é\t\n${character}`) !== `é\t\n${safeLine(character)}`) differing.push(character);

@@ -1,6 +1,13 @@
 /*
- * The Activity index finds a user's mentions, and replies in their threads. The line `3|#hall|TEXT` sends a
- * message.
+ * The Activity index finds a user's mentions, and replies in their threads.
+ * `new ActivityIndexer(lines, bytes)` limits it to the newest lines, and `current(state)` brings it up to
+ * date. The relevance `naming` means that a line probably mentions the user.
+ *
+ * `chat.type(name, line)` applies a line of the pipe protocol as that user and returns the newest message ID,
+ * and `chat.repeat(name, count, line)` does so many times. `3|TO|TEXT` sends a message. `chat.query` runs a
+ * query to its end, and counts its steps: the pieces of work between two yields to the event loop. `isLate`
+ * simulates a passed deadline, at which a query ends with "more|CURSOR"; `activity|CURSOR` continues below
+ * that ID.
  */
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -26,7 +33,8 @@ function stateOf(chat: QueryChat): ChatState {
 const textsOf = ({ lines }: { readonly lines: readonly string[] }): readonly string[] =>
   lines.map((line) => line.slice(line.lastIndexOf('|') + 1));
 
-function hall(...others: readonly string[]): QueryChat {
+/** A chat in which ben and ann are in #hall, and eve and the other users are not. */
+function hallChat(...others: readonly string[]): QueryChat {
   const chat = new QueryChat(['ann', 'ben', 'eve', ...others]);
   chat.type('ben', 'create|#hall|open|all');
   chat.type('ann', 'join|#hall');
@@ -36,10 +44,11 @@ function hall(...others: readonly string[]): QueryChat {
 describe('the Activity index', () => {
   it('uses no memory per mentioned user, and keeps earlier entries', async () => {
     const names = Array.from({ length: 200 }, (_, at) => `user${at}x`);
-    const bytesAfter = async (sign: string): Promise<number> => {
-      const chat = hall(...names);
+    /** The size of the index after messages with all the names, each behind this prefix. */
+    const bytesAfter = async (prefix: string): Promise<number> => {
+      const chat = hallChat(...names);
       chat.type('ben', '3|#hall|hello @ann');
-      const text = ['ann', ...names].map((name) => `${sign}${name}`).join(' ');
+      const text = ['ann', ...names].map((name) => `${prefix}${name}`).join(' ');
       for (let at = 0; at < 50; at += 1) chat.type('eve', `create|#r${at}|open|all`, `3|#r${at}|${text}`);
       expect(textsOf(chat.query('ann', 'activity'))).toEqual(['hello @ann']);
       return (await runView(new ActivityIndexer().current(stateOf(chat))))!.memory.bytes;
@@ -48,7 +57,7 @@ describe('the Activity index', () => {
   });
 
   it('lists earlier mentions for a user who joins after they were indexed', () => {
-    const chat = hall();
+    const chat = hallChat();
     chat.type('ben', '3|#hall|where is @eve?', '3|#hall|hello @all');
     expect(chat.query('eve', 'activity').lines).toEqual([]);
     chat.type('eve', 'join|#hall');
@@ -59,7 +68,7 @@ describe('the Activity index', () => {
     ['bytes', 250_000],
     ['lines', Infinity],
   ])('stays within its limit of %s while it catches up', async (limit, maxBytes) => {
-    const chat = hall();
+    const chat = hallChat();
     const state = stateOf(chat);
     const indexer = new ActivityIndexer(10, maxBytes);
     await runView(indexer.current(state));
@@ -71,7 +80,7 @@ describe('the Activity index', () => {
   });
 
   it('writes a constant amount for an edit, however many mentions follow it', () => {
-    const chat = hall();
+    const chat = hallChat();
     const last = chat.repeat('ben', 20, '3|#hall|hello');
     chat.repeat('ben', 500, '3|#hall|@ann');
     chat.query('ann', 'activity');
@@ -83,15 +92,16 @@ describe('the Activity index', () => {
 
   it('counts each name lookup toward the work of a step', () => {
     const stepsFor = (text: string): number => {
-      const chat = hall();
+      const chat = hallChat();
       chat.repeat('ben', 50, `3|#hall|${text.repeat(60)}`);
       return chat.query('eve', 'activity').steps;
     };
+    // Each trailing dot may or may not be part of the name, so it costs another lookup.
     expect(stepsFor(` @a${'.'.repeat(30)}`)).toBeGreaterThan(5 * stepsFor(` @a${'a'.repeat(30)}`));
   });
 
   it("pauses while skipping others' lines, and returns a rounded cursor after the deadline", () => {
-    const chat = hall();
+    const chat = hallChat();
     chat.type('ben', '3|#hall|hello @ann');
     chat.repeat('ben', 10_000, '3|#hall|hello');
     chat.query('ann', 'activity');
@@ -103,6 +113,7 @@ describe('the Activity index', () => {
 
 describe('PairIndex', () => {
   it('numbers pairs that share a bucket separately, also with keys above 32 bits', () => {
+    // `add` numbers each distinct pair of keys from 1, and `find` returns 0 for an unknown pair.
     const index = new PairIndex({ bytes: 0 });
     const keys = [5, 5 + 2 ** 18, 5 + 2 ** 40];
     expect([...keys, ...keys].map((key) => index.add(key, 7))).toEqual([1, 2, 3, 1, 2, 3]);

@@ -1,6 +1,11 @@
 /*
  * Activity is a user's list of mentions, and of replies in their threads. Queries are generators that yield
- * to the event loop, and a "turn" is the work between two yields.
+ * to the event loop, and a "turn" is the work between two yields. The tests count turns to show that work is
+ * split up, or cached. A query pages with the cursor `below`, a message ID, which is 0 after the last page.
+ * `isLate` simulates a passed deadline, at which the cursor is rounded to a multiple of 1,024.
+ *
+ * `hall.do(name, command)` applies a command as that user: `found` creates a room, and `erase` deletes a
+ * message. Unread counts stop at 100.
  */
 
 import { describe, expect, it, vi } from 'vitest';
@@ -20,6 +25,7 @@ class Hall extends NamedUsers {
     for (const name of ['ben', 'cleo']) this.do(name, { kind: 'join', room: '#hall' });
   }
 
+  /** Sends a message to #hall, or a reply if `parent` is given. Returns its ID. */
   says(name: string, text: string, parent = 0): number {
     return idOf(
       parent === 0
@@ -149,15 +155,17 @@ describe("an account's threads", () => {
 
   it('are each listed once across pages', async () => {
     const hall = new Hall();
-    const firsts = Array.from({ length: 600 }, (_, at) => hall.says(at % 10 === 0 ? 'cleo' : 'ann', `${at}`));
-    for (const first of [...firsts, ...firsts]) hall.says('ben', 'reply', first);
+    const threadRoots = Array.from({ length: 600 }, (_, at) =>
+      hall.says(at % 10 === 0 ? 'cleo' : 'ann', `${at}`),
+    );
+    for (const first of [...threadRoots, ...threadRoots]) hall.says('ben', 'reply', first);
     const found: number[] = [];
     for (let below = Infinity; below > 0;) {
       const page = await runView(hall.views.activity(hall.account('ann'), { of: 'threads', below }));
       found.push(...page.lines.flatMap(({ id, thread }) => (id === thread ? id : [])));
       ({ below } = page);
     }
-    expect(found).toEqual(firsts.filter((_, at) => at % 10 !== 0).toReversed());
+    expect(found).toEqual(threadRoots.filter((_, at) => at % 10 !== 0).toReversed());
   });
 });
 
@@ -173,18 +181,19 @@ describe('ActivityIndexer', () => {
       if (at === 25) hall.chat.machine.skipMessageNumbers(400_000_000);
       return messageId(hall.says('ben', '@ann'));
     });
+    /** An index of only the newest 10 lines. */
     const indexer = new ActivityIndexer(10);
-    const covered = async (): Promise<readonly number[]> => {
+    const coveredIds = async (): Promise<readonly number[]> => {
       const index = await runView(indexer.current(state));
       return ids.filter((id) => index?.relevanceTo(hall.account('ann'), id) !== 'no');
     };
-    expect(await covered()).toEqual(ids.slice(-10));
+    expect(await coveredIds()).toEqual(ids.slice(-10));
     for (let at = 0; at < 10_100; at += 1) {
       hall.says('ben', 'hello');
-      if (at % 100 === 0) await covered();
+      if (at % 100 === 0) await coveredIds();
     }
-    await covered();
-    expect(await covered()).toEqual([]);
+    await coveredIds();
+    expect(await coveredIds()).toEqual([]);
   });
 });
 

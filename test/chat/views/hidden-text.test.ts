@@ -1,43 +1,49 @@
 /*
  * Guards against side channels. A query's reply, step count and disk reads must not depend on text that the
- * user may not read.
+ * user may not read. So the same queries run twice: once with a hidden text that matches them, and once with
+ * one of the same length that does not.
+ *
+ * `chat.type(name, line)` applies a line of the pipe protocol as that user and returns the newest message ID,
+ * and `chat.repeat(name, count, line)` does so many times. `3|TO|TEXT` sends a message. `chat.query` runs a
+ * query to its end, and counts its steps: the pieces of work between two yields to the event loop. `isLate`
+ * simulates a passed deadline, and `restartWith` moves the messages to memory or to the history file.
  */
 
 import { describe, expect, it } from 'vitest';
 import { QueryChat, STORAGES, type Storage } from './query-chat.ts';
 
-const LINES = 1_100;
+const HIDDEN_LINES = 1_100;
 
 /** Ways to hide a text in #board from eve. Each writes it often enough to fill one step of a query. */
-const HIDDEN: Readonly<Record<string, (chat: QueryChat, text: string) => unknown>> = {
+const WAYS_TO_HIDE: Readonly<Record<string, (chat: QueryChat, text: string) => unknown>> = {
   'a banned member': (chat, text) => {
     chat.type('eve', 'join|#board');
     chat.type('ann', 'rank|#board|eve|banned');
-    chat.repeat('ann', LINES, `3|#board|${text}`);
+    chat.repeat('ann', HIDDEN_LINES, `3|#board|${text}`);
   },
   'a removed member': (chat, text) => {
     chat.type('eve', 'join|#board');
     chat.type('ann', 'remove|#board|eve');
-    chat.repeat('ann', LINES, `3|#board|${text}`);
+    chat.repeat('ann', HIDDEN_LINES, `3|#board|${text}`);
   },
-  'an invited user': (chat, text) => chat.repeat('ann', LINES, `3|#board|${text}`),
+  'an invited user': (chat, text) => chat.repeat('ann', HIDDEN_LINES, `3|#board|${text}`),
   'a newcomer': (chat, text) => {
-    chat.repeat('ann', LINES, `3|#board|${text}`);
+    chat.repeat('ann', HIDDEN_LINES, `3|#board|${text}`);
     chat.type('eve', 'join|#board');
   },
   'a member who blocks the author': (chat, text) => {
     chat.type('eve', 'join|#board', 'block|ann');
-    chat.repeat('ann', LINES, `3|#board|${text}`);
+    chat.repeat('ann', HIDDEN_LINES, `3|#board|${text}`);
   },
   'a member who blocks the author of topics': (chat, text) => {
     chat.type('eve', 'join|#board', 'block|ann');
-    for (let at = 0; at < LINES; at += 1) chat.type('ann', `topic|#board|${text} ${at}`);
+    for (let at = 0; at < HIDDEN_LINES; at += 1) chat.type('ann', `topic|#board|${text} ${at}`);
   },
   'a member who blocked the author before an edit': (chat, text) => {
     chat.type('eve', 'join|#board');
-    const last = chat.repeat('ann', LINES, '3|#board|hello');
+    const last = chat.repeat('ann', HIDDEN_LINES, '3|#board|hello');
     chat.type('eve', 'block|ann');
-    for (let at = 0; at < LINES; at += 1) chat.type('ann', `edit|${last - at}|${text}`);
+    for (let at = 0; at < HIDDEN_LINES; at += 1) chat.type('ann', `edit|${last - at}|${text}`);
   },
 };
 
@@ -62,7 +68,7 @@ function observed(hide: (chat: QueryChat, text: string) => unknown, text: string
 }
 
 describe.each(STORAGES)('queries that filter by content, with messages in %s', (storage) => {
-  it.each(Object.entries(HIDDEN))('reveal nothing about hidden text to %s', (_, hide) => {
+  it.each(Object.entries(WAYS_TO_HIDE))('reveal nothing about hidden text to %s', (_, hide) => {
     expect(observed(hide, '6543 @eve /files/', storage)).toEqual(
       observed(hide, '1111 ,eve /piles/', storage),
     );

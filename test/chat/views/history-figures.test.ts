@@ -1,3 +1,9 @@
+/*
+ * `historyFigures` gives operators statistics about the stored history: its number of lines, how fast it
+ * grows, and how many more lines fit. `Chat` drives the state machine without Raft, here under version 5 of
+ * its rules. Connection number 0 is the node itself, and the command `found` creates a room.
+ */
+
 import { describe, expect, it } from 'vitest';
 import {
   DEFAULT_CONVERSATION_LIMITS,
@@ -36,7 +42,7 @@ function chatAfterDays(
 describe('ChatMachine.historyFigures', () => {
   it('reports no deletions far from the limits, and no growth rate in the first days', () => {
     expect(chatAfterDays(2, 2, {}).figures()).toMatchObject({
-      lines: 97,
+      lines: 97, // 96 messages, and ann's joining
       addedPerDay: null,
       deletedPerDay: 0,
     });

@@ -1,18 +1,26 @@
+/*
+ * `deletionsByLimit(name, limit)` estimates how much a lower limit would delete, so that an operator can be
+ * warned. The tests compare the estimate with the real outcome. `configure` and `limit-chat` change limits,
+ * with the result `noted`; for the latter, null leaves a limit unchanged. The command `found` creates a room.
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import { Chat, n1, send } from '../harness.ts';
 
+/** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
 const NODE = { node: n1, number: 0 };
 const MEGABYTE = 2 ** 20;
-const KEEP = { ...DEFAULT_CONVERSATION_LIMITS, historyDays: 36_500, historyLines: 1_000_000 };
+/** Limits that are so high that nothing is deleted. */
+const KEEP_ALL = { ...DEFAULT_CONVERSATION_LIMITS, historyDays: 36_500, historyLines: 1_000_000 };
 const UNCHANGED = { memoryMB: null, storedMessages: null, accounts: null, mailboxMessages: null };
 
 /** A chat in which ann has written 400 lines a day for ten days, a quarter of them in a second room. */
-function chatWithHistory(rules: number, lineLength = 90) {
+function chatWithHistory(rulesVersion: number, lineLength = 90) {
   const chat = new Chat({ storedMessages: 1_000_000 });
-  chat.machine.behaviourChanged(rules);
-  chat.do(NODE, { kind: 'configure', limits: KEEP });
+  chat.machine.behaviourChanged(rulesVersion);
+  chat.do(NODE, { kind: 'configure', limits: KEEP_ALL });
   const ann = chat.createUser('ann');
   for (const room of ['#tea', '#pie']) chat.do(ann, { kind: 'found', room, entry: 'open', shows: 'all' });
   for (let line = 0; line < 4_000; line++) {
@@ -35,8 +43,8 @@ function deletedBy(chat: Chat, change: CommandBody): number {
 
 describe('deletionsByLimit', () => {
   it.each([
-    ['historyDays', 3, { kind: 'configure', limits: { ...KEEP, historyDays: 3 } }],
-    ['historyLines', 2_000, { kind: 'configure', limits: { ...KEEP, historyLines: 2_000 } }],
+    ['historyDays', 3, { kind: 'configure', limits: { ...KEEP_ALL, historyDays: 3 } }],
+    ['historyLines', 2_000, { kind: 'configure', limits: { ...KEEP_ALL, historyLines: 2_000 } }],
     ['storedMessages', 5_000, { kind: 'limit-chat', ...UNCHANGED, storedMessages: 5_000 }],
   ] as const)('predicts how many messages a lower %s deletes', (name, limit, change) => {
     const { chat } = chatWithHistory(6);
@@ -50,8 +58,8 @@ describe('deletionsByLimit', () => {
   it.each([
     [5, 90],
     [6, 2_200],
-  ])('predicts within 2 percent what a lower memoryMB deletes under rules %i', (rules, lineLength) => {
-    const { chat } = chatWithHistory(rules, lineLength);
+  ])('predicts within 2 percent what a lower memoryMB deletes under rules %i', (rulesVersion, lineLength) => {
+    const { chat } = chatWithHistory(rulesVersion, lineLength);
     const count = estimate(chat, 'memoryMB', 1);
     const deleted = deletedBy(chat, { kind: 'limit-chat', ...UNCHANGED, memoryMB: 1 });
     expect(deleted).toBeGreaterThan(0);

@@ -1,6 +1,10 @@
 /*
- * Queries run in steps, so that they do not block the event loop. These tests bound the work of one step. The
- * line `3|#hall|TEXT` sends a message.
+ * Queries run in steps, so that they do not block the event loop. These tests bound the work of one step:
+ * they require a minimum number of steps, or count calls with a spy. A search step takes a budget of work as
+ * its last argument, and returns the cursor `below`, which is 0 at the end.
+ *
+ * `PipeHarness` runs a node whose users send lines of the pipe protocol. The line `3|#hall|TEXT` sends a
+ * message. A device is a client that receives the lines of all its account's conversations.
  */
 
 import fc from 'fast-check';
@@ -35,20 +39,20 @@ describe('query cost', () => {
         fc.array(fc.nat({ max: 20 }), { maxLength: 200 }),
         fc.nat({ max: 200 }),
         fc.constantFrom('after' as const, 'before' as const),
-        (owners, from, direction) => {
+        (conversationOfLine, from, direction) => {
           const conversations = Array.from({ length: 21 }, (_, index) =>
-            owners.flatMap((owner, at) => (owner === index ? [at + 1] : [])),
+            conversationOfLine.flatMap((conversation, at) => (conversation === index ? [at + 1] : [])),
           );
           const indexes = conversations.map((_, index) => index as ConversationIndex);
-          const ids = owners.map((_, at) => at + 1);
-          const wanted =
+          const ids = conversationOfLine.map((_, at) => at + 1);
+          const expected =
             direction === 'after'
               ? ids.filter((id) => id > from)
               : ids.filter((id) => id < from).toReversed();
           const found: MessageId[] = [
             ...mergeConversationIds(stateOf(conversations), indexes, from, direction),
           ];
-          expect(found).toEqual(wanted);
+          expect(found).toEqual(expected);
         },
       ),
     );
@@ -122,12 +126,12 @@ describe('query cost', () => {
     const account = machine.credentialById('bob123')!.account;
     const [first] = machine.conversations()!.chats(account);
     expect(first).toMatchObject({ unread: 50, notifications: { mentions: 50 } });
-    const texts = vi.spyOn(MessageStore.prototype, 'line');
-    const heads = vi.spyOn(MessageStore.prototype, 'lineHead');
+    const lineReads = vi.spyOn(MessageStore.prototype, 'line');
+    const headerReads = vi.spyOn(MessageStore.prototype, 'lineHead');
     expect(machine.conversations()!.chats(account)).toEqual([first]);
     // One read remains, for the time of the last line.
-    expect(texts).toHaveBeenCalledTimes(1);
-    expect(heads).not.toHaveBeenCalled();
+    expect(lineReads).toHaveBeenCalledTimes(1);
+    expect(headerReads).not.toHaveBeenCalled();
     vi.restoreAllMocks();
   });
 

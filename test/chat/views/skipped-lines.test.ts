@@ -1,13 +1,19 @@
 /*
  * Queries must stay exact and run in short steps, even when they skip many lines that do not count as unread.
- * `chats` is the query for a user's conversations and unread counts.
+ * The number of message reads stands for the work of a step. `chats` is the query for a user's conversations
+ * and unread counts, which stop at 100. A comment is a reply that appears only in its thread.
+ *
+ * `chat.type(name, line)` applies a line of the pipe protocol as that user and returns the newest message ID,
+ * and `chat.repeat(name, count, line)` does so many times. `3|TO|TEXT` sends a message. `chat.query` runs a
+ * query to its end, and counts its steps: the pieces of work between two yields to the event loop.
+ * `restartWith` moves the messages to memory or to the history file on `chat.disk`.
  */
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { MessageStore } from '../../../src/chat/state/messages/message-store.ts';
 import { QueryChat, STORAGES } from './query-chat.ts';
 
-const FLOOD = 2_000;
+const FLOOD_LINES = 2_000;
 /** The maximum number of message reads in one step. */
 const READS_PER_STEP = 1_500;
 
@@ -26,24 +32,25 @@ function countReads() {
 }
 
 /** Ways to add many lines that do not count as unread for eve. `first` is one of ann's messages. */
-const FLOODS: Readonly<Record<string, (chat: QueryChat, first: number) => unknown>> = {
-  comments: (chat, first) => chat.repeat('ann', FLOOD, `comment|${first}|more`),
+const FLOODS: Readonly<Record<string, (chat: QueryChat, firstId: number) => unknown>> = {
+  comments: (chat, firstId) => chat.repeat('ann', FLOOD_LINES, `comment|${firstId}|more`),
   'lines of a blocked author': (chat) => {
     chat.type('eve', 'block|ann');
-    chat.repeat('ann', FLOOD, '3|#hall|more');
+    chat.repeat('ann', FLOOD_LINES, '3|#hall|more');
   },
-  edits: (chat, first) => {
-    for (let at = 0; at < FLOOD; at += 1) chat.type('ann', `edit|${first}|hello @eve ${at}`);
+  edits: (chat, firstId) => {
+    for (let at = 0; at < FLOOD_LINES; at += 1) chat.type('ann', `edit|${firstId}|hello @eve ${at}`);
   },
 };
 
-function flooded(flood: (chat: QueryChat, first: number) => unknown): QueryChat {
+/** A chat in which eve has two unread messages in #hall, one of them a mention, followed by the flood. */
+function flooded(flood: (chat: QueryChat, firstId: number) => unknown): QueryChat {
   const chat = new QueryChat(['ann', 'ben', 'eve']);
   chat.type('ann', 'create|#hall');
   for (const name of ['ben', 'eve']) chat.type(name, 'join|#hall');
-  const first = chat.type('ann', '3|#hall|hello @eve');
+  const firstId = chat.type('ann', '3|#hall|hello @eve');
   chat.type('ben', '3|#hall|hello');
-  flood(chat, first);
+  flood(chat, firstId);
   return chat;
 }
 
@@ -61,13 +68,15 @@ describe.each(STORAGES)('queries with messages in %s', (storage) => {
   );
 
   it('count long unread texts in short steps', () => {
-    const chat = flooded((it) => it.repeat('ann', 40, `3|#hall|@eve ${'www.a.b/( '.repeat(790)}`));
+    const chat = flooded((floodedChat) =>
+      floodedChat.repeat('ann', 40, `3|#hall|@eve ${'www.a.b/( '.repeat(790)}`),
+    );
     chat.restartWith(storage);
-    const texts = vi.spyOn(MessageStore.prototype, 'line');
+    const lineReads = vi.spyOn(MessageStore.prototype, 'line');
     const { lines } = chat.query('eve', 'chats', {
       onPause: () => {
-        expect(texts.mock.calls.length).toBeLessThan(5);
-        texts.mockClear();
+        expect(lineReads.mock.calls.length).toBeLessThan(5);
+        lineReads.mockClear();
       },
     });
     expect(lines).toEqual([expect.stringMatching(/unread=42;.*mentions=41/)]);
@@ -77,11 +86,11 @@ describe.each(STORAGES)('queries with messages in %s', (storage) => {
   it('count unread texts without reading a whole mailbox', () => {
     const chat = new QueryChat(['ann', 'eve']);
     chat.do('eve', { kind: 'logout' });
-    chat.repeat('ann', FLOOD, '3|eve|hello');
+    chat.repeat('ann', FLOOD_LINES, '3|eve|hello');
     chat.restartWith(storage);
     const reads = countReads();
     expect(chat.query('eve', 'chats').lines).toEqual([
-      expect.stringContaining(`unread=100;read=0;received=${FLOOD}`),
+      expect.stringContaining(`unread=100;read=0;received=${FLOOD_LINES}`),
     ]);
     expect(reads.total()).toBeLessThan(READS_PER_STEP);
   });
@@ -129,7 +138,7 @@ describe('an unread count that takes many steps', () => {
     chat.type('ben', '3|#hall|new');
     const reads = countReads();
     expect(chat.query('eve', 'chats').lines).toEqual([expect.stringContaining('unread=3;')]);
-    expect(reads.total()).toBeLessThan(FLOOD * 0.6);
+    expect(reads.total()).toBeLessThan(FLOOD_LINES * 0.6);
   });
 
   it('finishes while lines keep arriving, and counts them all later', () => {

@@ -1,3 +1,9 @@
+/*
+ * The queries for a thread and for a search. Both run in short steps, to spare the event loop. A thread is
+ * read in pages: pass a page's `upTo` as `after` for the next, until it is 0. `users.do(name, command)`
+ * applies a command as that user: `found` creates a room, and `erase` deletes a message.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
@@ -9,7 +15,7 @@ import { NamedUsers } from '../conversations/named-users.ts';
 import { send } from '../harness.ts';
 
 const reply = (id: number, text: string): CommandBody => ({ kind: 'reply', message: messageId(id), text });
-const erase = (id: number): CommandBody => ({ kind: 'erase', message: messageId(id) });
+const deleteMessage = (id: number): CommandBody => ({ kind: 'erase', message: messageId(id) });
 
 /** Runs a generator to its end. Returns its result, and how often it yielded. */
 function runToEnd<Result>(steps: Generator<unknown, Result>): {
@@ -40,6 +46,7 @@ class HallUsers extends NamedUsers {
     return runToEnd(this.views.thread(this.account(name), { message: messageId(id), after })).result;
   }
 
+  /** The texts that this user sees in the thread that starts at message `id`. */
   texts(name: string, id: number): readonly string[] | undefined {
     return this.thread(name, id)?.lines.map(({ text }) => text);
   }
@@ -73,7 +80,7 @@ describe('a thread', () => {
     const tea = users.say('ann', send('#hall', 'tea?'));
     const yes = users.say('bob', reply(tea, 'yes'));
     users.say('ann', reply(yes, 'with milk?'));
-    users.say('bob', erase(yes));
+    users.say('bob', deleteMessage(yes));
     expect(users.thread('ann', tea)?.lines.map(({ kind }) => kind)).toEqual(['text', 'deleted', 'text']);
     expect(users.thread('cleo', tea)).toBeNull();
     users.do('cleo', { kind: 'join', room: '#hall' });
@@ -88,20 +95,20 @@ describe('a thread', () => {
       fc.property(fc.array(fc.nat({ max: 10 }), { minLength: 1, maxLength: 300 }), (distances) => {
         const users = new HallUsers();
         const first = users.say('ann', send('#hall', 'first'));
-        const wanted = [first];
+        const expectedIds = [first];
         for (const distance of distances) {
           const parent = users.views.last - distance;
           const id = users.say('bob', parent < first ? send('#hall', 'x') : reply(parent, 'y'));
-          if (wanted.includes(messageId(parent))) wanted.push(id);
+          if (expectedIds.includes(messageId(parent))) expectedIds.push(id);
         }
-        const read: number[] = [];
+        const readIds: number[] = [];
         for (let after = 0, more = true; more;) {
           const { lines, upTo } = users.thread('ann', first, after)!;
-          read.push(...lines.map(({ id }) => id));
+          readIds.push(...lines.map(({ id }) => id));
           after = upTo;
           more = upTo !== 0;
         }
-        expect(read).toEqual(wanted);
+        expect(readIds).toEqual(expectedIds);
       }),
       { numRuns: 20 },
     );
@@ -116,7 +123,7 @@ describe('a thread', () => {
       users.views.thread(users.account('ann'), { message: messageId(first), after: end }),
     );
     expect(result?.lines).toHaveLength(1);
-    expect(turns).toBeGreaterThanOrEqual(5_000 / 250 - 1);
+    expect(turns).toBeGreaterThanOrEqual(5_000 / 250 - 1); // at least one yield per 250 lines
   });
 });
 
@@ -143,13 +150,13 @@ describe('a search', () => {
       } as CommandBody);
       return users.views.line(users.account('ann'), messageId(id))!.wallTimeMs;
     });
-    const at = (position: number): string => new Date(times[position]!).toISOString();
+    const timeOf = (position: number): string => new Date(times[position]!).toISOString();
     const texts = (typed: string, where: string | null = null): readonly string[] =>
       users.search('ann', typed, where).map(({ text }) => text);
-    expect(texts(`after:${at(1)} before:${at(4)}`)).toEqual(['day 3', 'day 2', 'day 1']);
-    expect(texts(`day after:${at(4)}`)).toEqual(['day 5', 'day 4']);
-    expect(texts(`before:${at(2)}`, '#hall')).toEqual(['day 0']);
-    expect(texts(`after:${at(4)} before:${at(1)}`)).toEqual([]);
+    expect(texts(`after:${timeOf(1)} before:${timeOf(4)}`)).toEqual(['day 3', 'day 2', 'day 1']);
+    expect(texts(`day after:${timeOf(4)}`)).toEqual(['day 5', 'day 4']);
+    expect(texts(`before:${timeOf(2)}`, '#hall')).toEqual(['day 0']);
+    expect(texts(`after:${timeOf(4)} before:${timeOf(1)}`)).toEqual([]);
   });
 
   it('filters by has:file', () => {

@@ -1,3 +1,13 @@
+/*
+ * Who sees which message, given joins, blocks, edits and deletions. A conversation's history consists of
+ * lines. A message is a line of kind `text`, `edited` or `deleted`. Each edit or deletion also adds a line of
+ * kind `edit` or `deletion`, whose `about` is the ID of the message. A device is a client to which new lines
+ * are pushed.
+ *
+ * `users.do(name, command)` applies a command as that user: `found` creates a room, and `erase` deletes a
+ * message. `views` are the read-only queries, and `views.last` is the newest line's ID.
+ */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
@@ -13,14 +23,15 @@ import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
 const PEOPLE = ['ann', 'bob', 'cleo'] as const;
 const ROOMS = ['#hall', '#open'] as const;
-const ALL = 10_000;
+/** A limit above any number of lines in these tests. */
+const NO_LIMIT = 10_000;
 
 const join = (room: string): CommandBody => ({ kind: 'join', room });
 const leave = (room: string): CommandBody => ({ kind: 'leave', room });
 const block = (name: string): CommandBody => ({ kind: 'block', name });
 const unblock = (name: string): CommandBody => ({ kind: 'unblock', name });
 const edit = (id: number, text: string): CommandBody => ({ kind: 'edit', message: messageId(id), text });
-const erase = (id: number): CommandBody => ({ kind: 'erase', message: messageId(id) });
+const deleteMessage = (id: number): CommandBody => ({ kind: 'erase', message: messageId(id) });
 const read = (conversation: string, id: number): CommandBody => ({
   kind: 'read',
   conversation,
@@ -43,14 +54,14 @@ class Device {
   }
 
   receive(views: ConversationViews): void {
-    for (const line of views.linesAfter(this.account, this.#upTo, ALL, 'all')) {
-      this.#take(line);
+    for (const line of views.linesAfter(this.account, this.#upTo, NO_LIMIT, 'all')) {
+      this.#applyLine(line);
       this.#upTo = line.id;
     }
     this.#upTo = views.last;
   }
 
-  #take({ id, conversation, kind, about, text }: Line): void {
+  #applyLine({ id, conversation, kind, about, text }: Line): void {
     const messages = this.messages.get(conversation) ?? new Map<number, Shown>();
     this.messages.set(conversation, messages);
     if (isMessage(kind)) messages.set(id, [kind, text]);
@@ -95,7 +106,7 @@ class ThreeUsers extends NamedUsers {
   }
 
   summary(name: string, conversation = '#hall') {
-    return this.views.chats(this.account(name)).find((it) => it.name === conversation);
+    return this.views.chats(this.account(name)).find((summary) => summary.name === conversation);
   }
 }
 
@@ -104,62 +115,72 @@ function expectViewsAgree(users: ThreeUsers, device: Device): void {
   const { account } = device;
   const { views } = users;
   const name = views.accountName(account)!;
-  const found = views.search(account, { conversation: null, words: ['t'], below: Infinity }, ALL);
+  // Every generated text contains a "t", so this finds them all.
+  const found = views.search(account, { conversation: null, words: ['t'], below: Infinity }, NO_LIMIT);
   const texts: Line[] = [];
   for (const { name: conversation, last, lastMs, unread, readUpTo } of views.chats(account)) {
     const lines = users.history(name, conversation);
     const messages = lines.filter(({ kind }) => isMessage(kind));
     texts.push(...lines.filter(({ kind }) => isText(kind)));
-    const live = device.messages.get(conversation) ?? new Map<number, Shown>();
-    const since = lines.findLast((it) => it.kind === 'joined' && it.from === name)?.id ?? 0;
-    const shown = messages.filter(({ id }) => id >= since);
+    const pushed = device.messages.get(conversation) ?? new Map<number, Shown>();
+    const joinedId = lines.findLast(({ kind, from }) => kind === 'joined' && from === name)?.id ?? 0;
+    const shown = messages.filter(({ id }) => id >= joinedId);
     expect(
-      [...live].filter(([id]) => id >= since),
+      [...pushed].filter(([id]) => id >= joinedId),
       `the device of ${name} in ${conversation}`,
     ).toEqual(shown.map(({ id, kind, text }) => [id, [kind, text]]));
     expect({ last, lastMs }, `the end of ${conversation} for ${name}`).toEqual({
       last: lines.at(-1)?.id ?? 0,
       lastMs: lines.at(-1)?.wallTimeMs ?? 0,
     });
-    const answer = messages.findLast(({ from }) => from === name)?.id ?? 0;
-    expect(unread, `what ${name} has not read in ${conversation}`).toBe(
-      messages.filter(({ id, kind }) => id > Math.max(readUpTo, answer) && isText(kind)).length,
+    const lastOwnId = messages.findLast(({ from }) => from === name)?.id ?? 0;
+    expect(unread, `the unread count of ${name} in ${conversation}`).toBe(
+      messages.filter(({ id, kind }) => id > Math.max(readUpTo, lastOwnId) && isText(kind)).length,
     );
   }
-  expect(found, `what ${name} finds`).toEqual({ found: texts.sort((a, b) => b.id - a.id), below: 0 });
+  expect(found, `the search results of ${name}`).toEqual({
+    found: texts.sort((a, b) => b.id - a.id),
+    below: 0,
+  });
 }
 
-const who = fc.constantFrom(...PEOPLE);
-const where = fc.constantFrom(...ROOMS, ...PEOPLE);
+const user = fc.constantFrom(...PEOPLE);
+const recipient = fc.constantFrom(...ROOMS, ...PEOPLE);
 const room = fc.constantFrom(...ROOMS);
 /** How many messages back a change applies. Most changes concern recent messages. */
-const ago = fc.integer({ min: 0, max: 3 });
+const messagesBack = fc.integer({ min: 0, max: 3 });
 type Step = readonly [by: string, body: (users: ThreeUsers) => CommandBody];
 const step: fc.Arbitrary<Step> = fc.oneof(
   {
     weight: 4,
     arbitrary: fc
-      .tuple(who, where, fc.constantFrom('text', 'text for @bob', 'text for @all'))
+      .tuple(user, recipient, fc.constantFrom('text', 'text for @bob', 'text for @all'))
       .map(([sender, to, text]): Step => [sender, () => send(to, text)]),
   },
-  { weight: 2, arbitrary: fc.tuple(who, room).map(([sender, to]): Step => [sender, () => join(to)]) },
-  fc.tuple(who, room).map(([sender, to]): Step => [sender, () => leave(to)]),
-  { weight: 2, arbitrary: fc.tuple(who, who).map(([sender, whom]): Step => [sender, () => block(whom)]) },
-  { weight: 2, arbitrary: fc.tuple(who, who).map(([sender, whom]): Step => [sender, () => unblock(whom)]) },
+  { weight: 2, arbitrary: fc.tuple(user, room).map(([sender, to]): Step => [sender, () => join(to)]) },
+  fc.tuple(user, room).map(([sender, to]): Step => [sender, () => leave(to)]),
+  {
+    weight: 2,
+    arbitrary: fc.tuple(user, user).map(([sender, target]): Step => [sender, () => block(target)]),
+  },
+  {
+    weight: 2,
+    arbitrary: fc.tuple(user, user).map(([sender, target]): Step => [sender, () => unblock(target)]),
+  },
   {
     weight: 4,
     arbitrary: fc
-      .tuple(who, ago, fc.integer({ min: 0, max: 9 }))
+      .tuple(user, messagesBack, fc.integer({ min: 0, max: 9 }))
       .map(([sender, back, n]): Step => [sender, (users) => edit(users.ownText(sender, back), `text ${n}`)]),
   },
   {
     weight: 2,
     arbitrary: fc
-      .tuple(who, ago)
-      .map(([sender, back]): Step => [sender, (users) => erase(users.ownText(sender, back))]),
+      .tuple(user, messagesBack)
+      .map(([sender, back]): Step => [sender, (users) => deleteMessage(users.ownText(sender, back))]),
   },
   fc
-    .tuple(who, where, ago)
+    .tuple(user, recipient, messagesBack)
     .map(([sender, to, back]): Step => [sender, (users) => read(to, Math.max(1, users.views.last - back))]),
 );
 
@@ -175,9 +196,9 @@ describe('message visibility', () => {
         }
         for (const device of users.devices) expectViewsAgree(users, device);
         // A restored replica has no caches, and must give the same answers.
-        const other = copyOf(users.chat.machine, RULES).conversations()!;
+        const restored = copyOf(users.chat.machine, RULES).conversations()!;
         for (const { account } of users.devices)
-          expect(other.chats(account)).toEqual(users.views.chats(account));
+          expect(restored.chats(account)).toEqual(users.views.chats(account));
       }),
       { numRuns: randomRuns(150) },
     );
@@ -189,7 +210,7 @@ describe('message visibility', () => {
     const id = users.views.last;
     users.do('bob', join('#hall'));
     users.do('ann', edit(id, 'still about bob'));
-    users.do('ann', erase(id));
+    users.do('ann', deleteMessage(id));
     expect(users.history('bob', '#hall')).toMatchObject([{ kind: 'joined', from: 'bob' }]);
     expect(users.summary('bob')).toMatchObject({ last: id + 1, unread: 0 });
   });
@@ -213,7 +234,7 @@ describe('message visibility', () => {
     for (const text of ['edited later', 'deleted later', 'stays']) users.do('ann', send('#hall', text));
     users.do('bob', block('ann'));
     users.do('ann', edit(first, 'worse'));
-    users.do('ann', erase(first + 1));
+    users.do('ann', deleteMessage(first + 1));
     users.do('ann', send('#hall', 'unseen'));
     const unseen = users.views.last;
     expect(users.texts('bob')).toEqual(['stays']);
@@ -238,7 +259,7 @@ describe('message visibility', () => {
     for (let n = 0; n < 350; n += 1) users.chat.do(users.connectionOf('cleo'), send('#hall', 'spam'));
     for (let n = 0; n < 350; n += 1) users.chat.do(users.connectionOf('ann'), edit(last, `${n}`));
     expect(users.summary('bob')?.unread).toBe(5);
-    users.do('ann', erase(last));
+    users.do('ann', deleteMessage(last));
     expect(users.summary('bob')?.unread).toBe(4);
     users.do('bob', read('#hall', last - 3));
     expect(users.summary('bob')?.unread).toBe(2);
@@ -250,7 +271,7 @@ describe('message visibility', () => {
     for (let n = 0; n < 130; n += 1) users.do('ann', send('#hall', 'text'));
     const last = users.views.last;
     expect(users.summary('bob')?.unread).toBe(100);
-    for (let n = 0; n < 40; n += 1) users.do('ann', erase(last - n));
+    for (let n = 0; n < 40; n += 1) users.do('ann', deleteMessage(last - n));
     expect(users.summary('bob')?.unread).toBe(90);
   });
 
@@ -259,7 +280,7 @@ describe('message visibility', () => {
     users.do('bob', join('#hall'));
     users.do('ann', send('#hall', 'question'));
     users.do('bob', send('#hall', 'answer'));
-    users.do('bob', erase(users.views.last));
+    users.do('bob', deleteMessage(users.views.last));
     expect(users.summary('bob')?.unread).toBe(0);
   });
 });

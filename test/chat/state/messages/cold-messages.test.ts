@@ -1,6 +1,12 @@
 /*
- * Cold messages are stored in the history file instead of in memory. `idle` runs the file's background work,
- * optionally for a number of simulated hours.
+ * Cold messages are stored in the history file instead of in memory. `SmallHistory` is such a file with tiny
+ * slabs (blocks of messages), so that a few hundred lines push the older ones out of memory. Its fake disk,
+ * `raw`, completes I/O on `settle()`. `idle` runs the file's background work, optionally for a number of
+ * simulated hours.
+ *
+ * `Chat` drives the state machine without Raft. The rules that decide commands have numbered versions, and
+ * `behaviourChanged(n)` upgrades to version n. The command `found` creates a room, and `erase` deletes a
+ * message.
  */
 
 import * as fc from 'fast-check';
@@ -22,7 +28,10 @@ import { piecesOf, restore } from '../../snapshot/snapshot-helpers.ts';
 
 const ANN = accountIndex(1);
 
-/** Runs a search to its end, as the search command does. */
+/**
+ * Runs a search to its end, as the search command does. `below` is the cursor, which is 0 at the end, and the
+ * shortlist holds the candidate IDs from the search index.
+ */
 function search(machine: ChatMachine, history: SmallHistory, account: AccountIndex, word: string): Line[] {
   const views = machine.conversations()!;
   const found: Line[] = [];
@@ -38,7 +47,7 @@ function search(machine: ChatMachine, history: SmallHistory, account: AccountInd
 }
 
 /** A chat with a history file, in which ann writes to #tea. */
-class Room {
+class TeaRoom {
   readonly history: SmallHistory;
   readonly chat: Chat;
   readonly ann;
@@ -51,12 +60,14 @@ class Room {
     this.chat.do(this.ann, { kind: 'found', room: '#tea', entry: 'open', shows: 'all' });
   }
 
+  /** Sends a message, and returns its ID. */
   say(text: string): number {
     this.chat.do(this.ann, { kind: 'send', to: '#tea', text, wallTimeMs: 0 });
     this.history.raw.settle();
     return this.chat.machine.conversations()!.last;
   }
 
+  /** Sends filler messages, which push earlier ones into the file. */
   fill(lines: number): void {
     for (let at = 0; at < lines; at++) this.say(`filler ${at}`);
   }
@@ -90,9 +101,11 @@ describe('messages in the history file', () => {
     if (views === null) return null;
     return Array.from({ length: 12 }, (_, at) => {
       const account = accountIndex(at + 1);
-      const searches = ['x', 'ann', 'text', '✓', 'zzz'].map((it) => search(machine, history, account, it));
+      const searches = ['x', 'ann', 'text', '✓', 'zzz'].map((word) =>
+        search(machine, history, account, word),
+      );
       // `receivedUpTo` comes from a per-node cache that includes deleted messages, so ignore it.
-      const chats = views.chats(account).map((it) => ({ ...it, receivedUpTo: 0 }));
+      const chats = views.chats(account).map((summary) => ({ ...summary, receivedUpTo: 0 }));
       return { searches, lines: views.linesAfter(account, 0, Infinity, 'all'), chats };
     });
   }
@@ -104,39 +117,44 @@ describe('messages in the history file', () => {
         const random = seededRandom(seed);
         const history = new SmallHistory({ slabBytes: random.below(2) === 0 ? 300 : 1_500 });
         const machineWith = ({ file }: SmallHistory) => new ChatMachine({ rules: NEXT_RULES, cold: file });
-        const plain = new Chat(LIMITS, new ChatMachine({ rules: NEXT_RULES, cold: null }));
+        const inMemory = new Chat(LIMITS, new ChatMachine({ rules: NEXT_RULES, cold: null }));
         let cold = new Chat(LIMITS, machineWith(history));
-        const commands = new AllCommands(plain, random, NODE_COMMANDS);
+        const commands = new AllCommands(inMemory, random, NODE_COMMANDS);
         /** A snapshot that is read piece by piece while commands are applied. */
-        let slow: { of: Iterator<Uint8Array, undefined>; hash: string; pieces: Uint8Array[] } | null = null;
+        let slowSnapshot: { of: Iterator<Uint8Array, undefined>; hash: string; pieces: Uint8Array[] } | null =
+          null;
         const version = 1 + random.below(NEXT);
         for (let at = 0; at < 800; at += 1) {
-          for (const { machine } of [plain, cold]) machine.behaviourChanged(at < 200 ? version : NEXT);
+          for (const { machine } of [inMemory, cold]) machine.behaviourChanged(at < 200 ? version : NEXT);
           const step = commands.next();
-          expect(applyStep(cold, step), JSON.stringify(step)).toEqual(applyStep(plain, step));
-          expect(cold.machine.stateHash(), JSON.stringify(step)).toBe(plain.machine.stateHash());
+          expect(applyStep(cold, step), JSON.stringify(step)).toEqual(applyStep(inMemory, step));
+          expect(cold.machine.stateHash(), JSON.stringify(step)).toBe(inMemory.machine.stateHash());
           if (random.below(40) === 0) history.raw.isFull = !history.raw.isFull;
-          if (random.below(10) === 0) history.idle(cold.machine, slow === null ? 6 : 0);
-          if (slow === null && random.below(50) === 0)
-            slow = { of: cold.machine.takeSnapshot(), hash: plain.machine.stateHash(), pieces: [] };
-          else if (slow !== null) {
-            const next = slow.of.next();
-            if (next.done !== true) slow.pieces.push(next.value.slice());
+          if (random.below(10) === 0) history.idle(cold.machine, slowSnapshot === null ? 6 : 0);
+          if (slowSnapshot === null && random.below(50) === 0)
+            slowSnapshot = {
+              of: cold.machine.takeSnapshot(),
+              hash: inMemory.machine.stateHash(),
+              pieces: [],
+            };
+          else if (slowSnapshot !== null) {
+            const next = slowSnapshot.of.next();
+            if (next.done !== true) slowSnapshot.pieces.push(next.value.slice());
             else {
               const copy = machineWith(new SmallHistory());
-              restore(copy, slow.pieces);
-              expect(copy.recomputeHash()).toBe(slow.hash);
-              slow = null;
+              restore(copy, slowSnapshot.pieces);
+              expect(copy.recomputeHash()).toBe(slowSnapshot.hash);
+              slowSnapshot = null;
             }
           }
           if (random.below(100) > 0) continue;
-          expect(allViews(cold.machine, history)).toEqual(allViews(plain.machine, history));
+          expect(allViews(cold.machine, history)).toEqual(allViews(inMemory.machine, history));
           const copy = machineWith(history);
           restore(copy, piecesOf(cold.machine));
-          cold = plain.withMachine(copy);
+          cold = inMemory.withMachine(copy);
         }
-        expect(cold.machine.recomputeHash()).toBe(plain.machine.stateHash());
-        expect(recomputeBytes(cold.machine.freeze())).toBe(recomputeBytes(plain.machine.freeze()));
+        expect(cold.machine.recomputeHash()).toBe(inMemory.machine.stateHash());
+        expect(recomputeBytes(cold.machine.freeze())).toBe(recomputeBytes(inMemory.machine.freeze()));
         reads += history.file.status.reads;
         expect(history.failures).toEqual([]);
       }),
@@ -146,7 +164,7 @@ describe('messages in the history file', () => {
   });
 
   it('are searchable at all times, before and after background indexing', () => {
-    const room = new Room();
+    const room = new TeaRoom();
     for (let at = 1; at <= 200; at += 1) {
       room.say(`Grüße ${at}`);
       if (at % 60 === 0) room.idle();
@@ -155,7 +173,7 @@ describe('messages in the history file', () => {
   });
 
   it('are found by their edited text, and by the marker of a removed file', () => {
-    const room = new Room();
+    const room = new TeaRoom();
     const message = messageId(room.say('the old word'));
     room.say(`/files/${'a'.repeat(32)}/plan.pdf?bytes=1`);
     room.fill(200);
@@ -169,7 +187,7 @@ describe('messages in the history file', () => {
   });
 
   it('are not read one by one in a search for a rare word', () => {
-    const room = new Room();
+    const room = new TeaRoom();
     room.say('needle');
     room.fill(2_000);
     room.idle();
@@ -180,7 +198,7 @@ describe('messages in the history file', () => {
   });
 
   it('are overwritten within a day of deletion or edit, leaving their neighbours intact', () => {
-    const room = new Room();
+    const room = new TeaRoom();
     const deleted = messageId(room.say('first secret'));
     const edited = messageId(room.say('second secret'));
     room.say('neighbour');
@@ -196,7 +214,7 @@ describe('messages in the history file', () => {
   });
 
   it('stay readable for a snapshot that stalls for days', () => {
-    const room = new Room();
+    const room = new TeaRoom();
     const { chat, history } = room;
     const { machine } = chat;
     room.fill(200);
@@ -214,7 +232,7 @@ describe('messages in the history file', () => {
   });
 
   it('never reach the file if they are deleted while they are in memory', () => {
-    const room = new Room();
+    const room = new TeaRoom();
     room.chat.do(room.ann, { kind: 'erase', message: messageId(room.say('a secret')) });
     room.fill(200);
     expect(room.history.raw.bytes.includes('filler 0')).toBe(true);
@@ -222,7 +240,7 @@ describe('messages in the history file', () => {
   });
 
   it('stay intact in a collected result when their memory is reused', () => {
-    const room = new Room();
+    const room = new TeaRoom();
     const ben = room.chat.createUser('ben');
     room.chat.do(ben, { kind: 'logout' });
     room.chat.do(room.ann, { kind: 'send', to: 'ben', text: 'for ben', wallTimeMs: 0 });
@@ -232,7 +250,7 @@ describe('messages in the history file', () => {
   });
 
   it('throw HistoryReadError when unreadable, as does every read of the poisoned machine', () => {
-    const room = new Room();
+    const room = new TeaRoom();
     const message = messageId(room.say('hello'));
     room.fill(200);
     room.history.raw.misread = () => 'flipped-bit';

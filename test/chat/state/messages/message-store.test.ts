@@ -1,6 +1,9 @@
 /*
- * `MessageStore` packs messages into slabs outside the JavaScript heap, and compacts sparse slabs. A
- * message's "fact" is its contribution to the state hash and size.
+ * `MessageStore` packs messages into slabs outside the JavaScript heap, and compacts sparse slabs. An index,
+ * in pages of 64 IDs, locates them. `length` is the highest ID so far, and `live` the number of stored
+ * messages. A frozen version is what a snapshot reads, as "runs" of adjacent records.
+ *
+ * A message's "fact" is its contribution to the state hash (`low` and `high`, its digest) and size (`bytes`).
  */
 
 import * as fc from 'fast-check';
@@ -24,11 +27,11 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('freeze' as const) }) },
 );
 
-const message = (id: number, it: string): Message => ({
+const message = (id: number, text: string): Message => ({
   id: messageId(id),
   from: `user${id % 7}`,
   wallTimeMs: 1_700_000_000_000 + id,
-  text: it,
+  text,
 });
 
 const append = (store: MessageStore, { from, wallTimeMs, text }: Message) =>
@@ -44,16 +47,16 @@ describe('MessageStore', () => {
         const model = new Map<number, Message>();
         const facts = new Map<number, readonly number[]>();
         const frozen: [ReturnType<typeof store.freeze>, Map<number, Message>][] = [];
-        for (const it of steps) {
-          if (it.kind === 'freeze') {
+        for (const operation of steps) {
+          if (operation.kind === 'freeze') {
             frozen.push([store.freeze(), new Map(model)]);
-          } else if (it.kind === 'append') {
-            const appended = message(store.length + 1, it.text);
+          } else if (operation.kind === 'append') {
+            const appended = message(store.length + 1, operation.text);
             const { low, high, bytes } = append(store, appended);
             facts.set(appended.id, [low, high, bytes]);
             model.set(appended.id, appended);
           } else {
-            const id = messageId((it.at % (store.length + 1)) + 1);
+            const id = messageId((operation.at % (store.length + 1)) + 1);
             const fact = store.remove(id);
             expect(fact === undefined).toBe(!model.delete(id));
             if (fact !== undefined) expect([fact.low, fact.high, fact.bytes]).toEqual(facts.get(id));
@@ -77,52 +80,61 @@ describe('MessageStore', () => {
     const offsets = Array.from({ length: 9 }, (_, i) => i);
     for (const length of [...Array.from({ length: 24 }, (_, i) => i), 99, 600, 70_000]) {
       for (const offset of offsets) {
-        const it = message(1, 'äbcdefg'.repeat(length).slice(0, length));
+        const sample = message(1, 'äbcdefg'.repeat(length).slice(0, length));
         // Surrounding bytes must make no difference.
         const embedded = (bytes: Uint8Array): BytesInPlace => {
           const memory = new Uint8Array(offset + bytes.length + 5).fill(0xa5);
           memory.set(bytes, offset);
           return { view: new DataView(memory.buffer), start: offset, end: offset + bytes.length };
         };
-        const { low, high, bytes } = messageFact(it.id, encodeMessage(it));
+        const { low, high, bytes } = messageFact(sample.id, encodeMessage(sample));
         const store = new MessageStore();
-        const fact = store.append(it.from, it.wallTimeMs, embedded(new TextEncoder().encode(it.text)));
+        const fact = store.append(
+          sample.from,
+          sample.wallTimeMs,
+          embedded(new TextEncoder().encode(sample.text)),
+        );
         expect([fact.low, fact.high, fact.bytes]).toEqual([low, high, bytes]);
-        expect(store.get(it.id)).toEqual(it);
+        expect(store.get(sample.id)).toEqual(sample);
       }
     }
   });
 
   it("restores from another store's records, without its removed messages", () => {
     const text = (id: number) => `text ${id} ${'x'.repeat(id % 400)}`;
-    const [one, other] = [new MessageStore(), new MessageStore()];
-    for (let id = 1; id <= 5_000; id++) append(one, message(id, text(id)));
-    for (let id = 1; id <= 5_000; id++) if (id % 7 < 2 || id > 4_990) one.remove(messageId(id));
-    other.extendTo(5_000);
+    const [source, restored] = [new MessageStore(), new MessageStore()];
+    for (let id = 1; id <= 5_000; id++) append(source, message(id, text(id)));
+    // Leave holes throughout, and at the end.
+    for (let id = 1; id <= 5_000; id++) if (id % 7 < 2 || id > 4_990) source.remove(messageId(id));
+    restored.extendTo(5_000);
     const accepted: number[] = [];
-    for (const run of one.freeze().runs())
-      other.restoreRun(run, ({ id }, { low, high, bytes }) => {
+    for (const run of source.freeze().runs())
+      restored.restoreRun(run, ({ id }, { low, high, bytes }) => {
         const fact = messageFact(id, encodeMessage(message(id, text(id))));
         expect([low, high, bytes]).toEqual([fact.low, fact.high, fact.bytes]);
         accepted.push(id);
       });
-    expect(accepted).toHaveLength(one.live);
-    expect(sorted(other.freeze().values())).toEqual(sorted(one.freeze().values()));
-    expect([other.length, other.live, other.chunkBytes]).toEqual([one.length, one.live, one.chunkBytes]);
+    expect(accepted).toHaveLength(source.live);
+    expect(sorted(restored.freeze().values())).toEqual(sorted(source.freeze().values()));
+    expect([restored.length, restored.live, restored.chunkBytes]).toEqual([
+      source.length,
+      source.live,
+      source.chunkBytes,
+    ]);
     for (const id of accepted) {
-      const { low } = one.remove(messageId(id)) ?? {};
-      expect(other.remove(messageId(id))?.low).toBe(low);
+      const { low } = source.remove(messageId(id)) ?? {};
+      expect(restored.remove(messageId(id))?.low).toBe(low);
     }
-    expect([other.live, one.live]).toEqual([0, 0]);
+    expect([restored.live, source.live]).toEqual([0, 0]);
   });
 
   it("keeps a message's digest through compaction, even if its text is corrupted", () => {
-    const [one, store] = [new MessageStore(), new MessageStore()];
+    const [source, store] = [new MessageStore(), new MessageStore()];
     const long = 'x'.repeat(10_000);
-    const { low } = append(one, message(1, 'a text'));
+    const { low } = append(source, message(1, 'a text'));
     store.extendTo(1);
-    for (const run of one.freeze().runs()) {
-      run.view.setUint8(run.end - 4, 0xff);
+    for (const run of source.freeze().runs()) {
+      run.view.setUint8(run.end - 4, 0xff); // invalid UTF-8 within the text
       store.restoreRun(run, () => undefined);
     }
     for (let id = 2; id <= 4_000; id++) append(store, message(id, long));
@@ -159,9 +171,9 @@ describe('MessageStore', () => {
     const seen: number[] = [];
     for (const { id } of store.freeze().values()) {
       seen.push(id);
-      // Remove three for each one added, so that compaction reuses memory.
-      for (let gone = 0; gone < 3; gone++)
-        store.remove(messageId(1 + ((7 * (3 * seen.length + gone)) % 4_000)));
+      // Remove three scattered messages for each one added, so that compaction reuses memory.
+      for (let removed = 0; removed < 3; removed++)
+        store.remove(messageId(1 + ((7 * (3 * seen.length + removed)) % 4_000)));
       append(store, message(store.length + 1, long));
     }
     const frozen = Array.from({ length: 4_000 }, (_, i) => i + 1).filter((id) => id % 4 !== 1);
@@ -171,8 +183,8 @@ describe('MessageStore', () => {
 
   it('keeps a frozen version intact when compaction moves messages of an untouched page', () => {
     const store = new MessageStore();
-    const ids = (of: Iterable<{ readonly id: number }>) =>
-      Array.from(of, ({ id }) => id).sort((a, b) => a - b);
+    const ids = (messages: Iterable<{ readonly id: number }>) =>
+      Array.from(messages, ({ id }) => id).sort((a, b) => a - b);
     for (let id = 1; id <= 4_000; id++) append(store, message(id, 'x'.repeat(10_000)));
     // Stop just short of the waste that triggers compaction.
     for (let id = 1; id <= 3_960; id += 2) store.remove(messageId(id));
@@ -183,7 +195,7 @@ describe('MessageStore', () => {
     const first = 2_562;
     let next = first;
     for (; store.heapBytes >= bytes; next += 2) store.remove(messageId(next));
-    expect(next, 'all of them on one page').toBeLessThan(first + 64);
+    expect(next, 'compaction began within one index page').toBeLessThan(first + 64);
     expect(ids(frozen.values())).toEqual(stored);
     expect(ids(store.freeze().values())).toEqual(
       stored.filter((id) => id < first || id >= next || id % 2 !== 0),
