@@ -1,6 +1,7 @@
 /*
  * A running node restores files that disappear from its data folder: `tend()` is the periodic check. These
- * tests cover files that an operator may delete or edit.
+ * tests cover files that an operator may delete or edit: a damaged log segment that was set aside, a backup,
+ * and joined.json, which the node itself needs.
  */
 
 import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,7 +15,7 @@ async function folderWith(name: string) {
   const path = mkdtempSync(join(tmpdir(), 'conclave-guard-'));
   const file = join(path, name);
   writeFileSync(file, 'old');
-  const alarms: string[] = [];
+  const warnings: string[] = [];
   const folder = await openRaftFolder({
     path,
     nodeId: 'n1',
@@ -22,31 +23,31 @@ async function folderWith(name: string) {
     configured: ['n1'],
     onAlarm: () => undefined,
     onFailure: () => undefined,
-    onFolder: ({ message }) => alarms.push(message),
+    onFolder: ({ message }) => warnings.push(message),
   });
   onTestFinished(async () => {
     await folder.close();
     rmSync(path, { recursive: true });
   });
-  return { folder, file, alarms };
+  return { folder, file, alarms: warnings };
 }
 
 it.each(['aside-0001-damaged-log-0000000003.seg', 'tuesday.backup'])(
   '%s is not restored and raises no warning if it is deleted while the node runs',
   async (name) => {
-    const { folder, file, alarms } = await folderWith(name);
+    const { folder, file, alarms: warnings } = await folderWith(name);
     rmSync(file);
     folder.tend();
-    expect([existsSync(file), alarms]).toEqual([false, []]);
+    expect([existsSync(file), warnings]).toEqual([false, []]);
   },
 );
 
 it('joined.json keeps the contents that an editor saved, and is restored if it is deleted', async () => {
-  const { folder, file, alarms } = await folderWith('joined.json');
+  const { folder, file, alarms: warnings } = await folderWith('joined.json');
   writeFileSync(`${file}~`, 'new');
   renameSync(`${file}~`, file);
   folder.tend();
-  expect([readFileSync(file, 'utf8'), alarms]).toEqual(['new', []]);
+  expect([readFileSync(file, 'utf8'), warnings]).toEqual(['new', []]);
   rmSync(file);
   folder.tend();
   expect(readFileSync(file, 'utf8')).toBe('new');

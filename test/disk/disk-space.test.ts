@@ -1,3 +1,9 @@
+/*
+ * `diskSpace(folder, stats)` turns the result of `statfs` into bytes. Blocks are counted in units of
+ * `frsize`, which some versions of Node.js do not report, and which can differ from `bsize`. `bavail` is the
+ * number of free blocks.
+ */
+
 import { mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,6 +23,7 @@ describe('diskSpace', () => {
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
     const { bsize, frsize = bsize } = statfsSync(folder) as { bsize: number; frsize?: number };
     expect(diskSpace(folder, VIRTIOFS).freeBytes).toBe(10 * frsize);
+    // With the folder gone, only a cached unit gives the same answer.
     rmSync(folder, { recursive: true });
     expect(diskSpace(folder, VIRTIOFS).freeBytes).toBe(10 * frsize);
   });

@@ -1,4 +1,7 @@
-/* If root runs a command on a node's data folder, the node's own user must still be able to use the files. */
+/*
+ * If root runs a command on a node's data folder, the node's own user must still be able to use the files.
+ * `publishFile` renames a finished file to its final name, and `disk.reserve` creates a file of a given size.
+ */
 
 import {
   chmodSync,

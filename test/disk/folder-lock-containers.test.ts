@@ -1,3 +1,8 @@
+/*
+ * A node locks its data folder with a file that names its process. A PID means nothing in another container,
+ * so the lock must work across containers without relying on it.
+ */
+
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -9,7 +14,8 @@ import { lockFolder } from '../../src/disk/folder-lock.ts';
 import { until } from '../support/until.ts';
 import { temporaryFolder } from '../raft/storage/temporary-folder.ts';
 
-const PROGRAM = fileURLToPath(new URL('locking-process.js', import.meta.url));
+/** Locks the folder in its argument, prints "locked by PID", and keeps running. */
+const LOCKING_PROGRAM = fileURLToPath(new URL('locking-process.js', import.meta.url));
 /**
  * The command prefix that runs a program as a container would: as process 1 of its own PID namespace, ending
  * when `unshare` ends.
@@ -22,8 +28,12 @@ const mayUnshare = spawnSync('unshare', [...CONTAINER.slice(1), 'true']).status 
  */
 const IMPOSSIBLE_PID = 2 ** 22 + 1;
 
+/**
+ * Starts a process that holds the lock from another container. Without `unshare`, it edits the lock file to
+ * look that way.
+ */
 async function lockInContainer(folder: string): Promise<ChildProcess> {
-  const [program, ...args] = [...(mayUnshare ? CONTAINER : []), process.execPath, PROGRAM, folder];
+  const [program, ...args] = [...(mayUnshare ? CONTAINER : []), process.execPath, LOCKING_PROGRAM, folder];
   const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   onTestFinished(() => void child.kill('SIGKILL'));
   const [line] = (await once(createInterface(child.stdout), 'line')) as [string];

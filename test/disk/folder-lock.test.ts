@@ -1,3 +1,8 @@
+/*
+ * `lockFolder` keeps two processes from using one data folder. Its file `lock` names the holder by PID and by
+ * start time (`started`), which distinguishes it from a later process with the same PID.
+ */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';

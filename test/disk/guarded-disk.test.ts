@@ -1,6 +1,8 @@
 /*
  * `GuardedDisk` keeps the files of a data folder open, so that it can restore them if they are deleted while
- * the node runs. These tests use the real file system.
+ * the node runs. `checkFolder()` returns `there` if all is well, `written-again` if it restored files, and
+ * `gone`, with a message in `what`, if it cannot. The `folderId` in the identity file shows which node a
+ * folder belongs to. These tests use the real file system.
  */
 
 import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';

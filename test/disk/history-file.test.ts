@@ -1,6 +1,7 @@
 /*
- * The history file holds message bytes that were moved out of memory ("cold" bytes). `SmallHistory` is one
- * with small limits on a fake disk, `raw`, whose I/O completes on `settle()`.
+ * The history file holds message bytes that were moved out of memory ("cold" bytes). `file.put` stores bytes
+ * and returns a handle, whose `window(offset, length)` reads a range. `SmallHistory` is such a file with
+ * small limits on a fake disk, `raw`, whose I/O completes on `settle()`.
  */
 
 import * as fc from 'fast-check';
@@ -13,6 +14,10 @@ import { UnnamedFile } from '../../src/disk/unnamed-file.ts';
 import { PendingReads, type ColdBytes } from '../../src/base/cold-store.ts';
 import { SmallHistory } from '../support/history-in-file.ts';
 
+/**
+ * A pattern without zeros that differs by seed. Its period is a prime, so a read at a wrong offset is
+ * noticed.
+ */
 const bytesOf = (length: number, seed = 1): Uint8Array =>
   Uint8Array.from({ length }, (_, at) => 1 + ((at * 7 + seed) % 251));
 
@@ -28,6 +33,7 @@ function historyWithBytes(length: number): SmallHistory & { readonly cold: ColdB
   return Object.assign(history, { cold });
 }
 
+/** Runs the file's garbage collection, which frees the bytes that have not been retained for a few sweeps. */
 function sweep({ file, raw }: SmallHistory, times: number, retained?: ColdBytes): void {
   for (let done = 0; done < times; done++) {
     retained?.retain();
@@ -39,12 +45,12 @@ function sweep({ file, raw }: SmallHistory, times: number, retained?: ColdBytes)
 describe('HistoryFile', () => {
   it('returns any range of the stored bytes, before and after they are written (property)', () => {
     fc.assert(
-      fc.property(fc.integer({ min: 1, max: 1_000 }), fc.nat(), fc.nat(), (length, a, b) => {
+      fc.property(fc.integer({ min: 1, max: 1_000 }), fc.nat(), fc.nat(), (length, offsetSeed, countSeed) => {
         const { file, raw } = new SmallHistory();
         const bytes = bytesOf(length);
         const cold = file.put(bytes);
-        const at = a % length;
-        const count = 1 + (b % (length - at));
+        const at = offsetSeed % length;
+        const count = 1 + (countSeed % (length - at));
         expect(windowOf(cold, at, count)).toEqual(bytes.subarray(at, at + count));
         raw.settle();
         expect(file.status.unwrittenBytes).toBe(0);
@@ -92,17 +98,17 @@ describe('HistoryFile', () => {
   it('keeps bytes in memory while the disk is full, and writes them on a retry', () => {
     const { file, raw } = new SmallHistory();
     raw.isFull = true;
-    const all = Array.from({ length: 50 }, (_, seed) => file.put(bytesOf(300, seed)));
+    const handles = Array.from({ length: 50 }, (_, seed) => file.put(bytesOf(300, seed)));
     file.retry();
     raw.settle();
     expect(file.status).toMatchObject({ writeError: expect.stringMatching(/ENOSPC/) });
     expect(file.status.unwrittenBytes).toBeGreaterThan(14_000);
-    expect(all[7]?.readAllSync()).toEqual(bytesOf(300, 7));
+    expect(handles[7]?.readAllSync()).toEqual(bytesOf(300, 7));
     raw.isFull = false;
     file.retry();
     raw.settle();
     expect(file.status).toMatchObject({ unwrittenBytes: 0, writeError: null });
-    for (const [seed, cold] of all.entries()) expect(cold.readAllSync()).toEqual(bytesOf(300, seed));
+    for (const [seed, cold] of handles.entries()) expect(cold.readAllSync()).toEqual(bytesOf(300, seed));
   });
 
   it('limits the unwritten bytes while the disk is slow', () => {

@@ -1,3 +1,8 @@
+/*
+ * `NodeDisk` implements the `Disk` interface on the real file system of Node.js, for one folder. `reserve`
+ * creates a zero-filled file of a given size, and `publish` renames a finished file over another one.
+ */
+
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,14 +25,14 @@ import { temporaryFolder } from '../raft/storage/temporary-folder.ts';
  * Runs one disk operation and resolves with its error, or null. Rejects if the callback is called
  * synchronously.
  */
-const finished = (operate: (done: DiskDone) => void): Promise<DiskError | null> =>
+const errorOf = (operate: (done: DiskDone) => void): Promise<DiskError | null> =>
   new Promise((resolve, reject) => {
-    let called = false;
+    let hasReturned = false;
     operate((error) => {
-      if (called) resolve(error);
-      else reject(new Error('it answered from within the call'));
+      if (hasReturned) resolve(error);
+      else reject(new Error('the callback was called synchronously'));
     });
-    called = true;
+    hasReturned = true;
   });
 
 const encode = (value: string): Uint8Array => new TextEncoder().encode(value);
@@ -53,11 +58,11 @@ describe('NodeDisk', () => {
 
   it('reserves a zero-filled file, and writes chunks at the given offset', async () => {
     const disk = new NodeDisk(temporaryFolder());
-    expect(await finished((done) => disk.reserve('file', 3_000_000, done))).toBeNull();
+    expect(await errorOf((done) => disk.reserve('file', 3_000_000, done))).toBeNull();
     expect(
-      await finished((done) => disk.write('file', 10, [encode('ab'), encode(''), encode('cd')], done)),
+      await errorOf((done) => disk.write('file', 10, [encode('ab'), encode(''), encode('cd')], done)),
     ).toBeNull();
-    expect(await finished((done) => disk.sync('file', done))).toBeNull();
+    expect(await errorOf((done) => disk.sync('file', done))).toBeNull();
     const bytes = disk.readFile('file');
     expect(bytes.byteLength).toBe(3_000_000);
     expect(bytes.subarray(9, 15)).toEqual(Uint8Array.of(0, 97, 98, 99, 100, 0));
@@ -68,24 +73,24 @@ describe('NodeDisk', () => {
 
   it('accepts an empty write', async () => {
     const disk = new NodeDisk(temporaryFolder());
-    expect(await finished((done) => disk.create('file', done))).toBeNull();
-    expect(await finished((done) => disk.write('file', 0, [encode('')], done))).toBeNull();
+    expect(await errorOf((done) => disk.create('file', done))).toBeNull();
+    expect(await errorOf((done) => disk.write('file', 0, [encode('')], done))).toBeNull();
     expect(disk.readFile('file')).toEqual(encode(''));
     await disk.close();
   });
 
   it('writes the parts of writeInOrder synchronously and in order, and syncs afterwards', async () => {
     const disk = new NodeDisk(temporaryFolder());
-    await finished((done) => disk.reserve('file', 6, done));
+    await errorOf((done) => disk.reserve('file', 6, done));
     const parts = [
       { offset: 4, chunks: [encode('a'), encode('b')] },
       { offset: 0, chunks: [encode('cd')] },
       { offset: 1, chunks: [encode('e')] },
     ];
-    const isDone = finished((done) => disk.writeInOrder('file', parts, done));
+    const writing = errorOf((done) => disk.writeInOrder('file', parts, done));
     expect(Buffer.from(disk.readFile('file')).toString()).toBe('ce\0\0ab');
-    expect(await isDone).toBeNull();
-    expect(await finished((done) => disk.writeInOrder('none', parts, done))).toMatchObject({
+    expect(await writing).toBeNull();
+    expect(await errorOf((done) => disk.writeInOrder('none', parts, done))).toMatchObject({
       code: 'not-found',
     });
     await disk.close();
@@ -109,19 +114,19 @@ describe('NodeDisk', () => {
   it('replaces a file with another one on publish, and writes to the new one afterwards', async () => {
     const disk = new NodeDisk(temporaryFolder());
     disk.replaceFile('lasting', encode('before'));
-    expect(await finished((done) => disk.create('growing', done))).toBeNull();
-    expect(await finished((done) => disk.write('growing', 0, [encode('one ')], done))).toBeNull();
-    expect(await finished((done) => disk.write('growing', 4, [encode('two')], done))).toBeNull();
-    expect(await finished((done) => disk.sync('growing', done))).toBeNull();
+    expect(await errorOf((done) => disk.create('growing', done))).toBeNull();
+    expect(await errorOf((done) => disk.write('growing', 0, [encode('one ')], done))).toBeNull();
+    expect(await errorOf((done) => disk.write('growing', 4, [encode('two')], done))).toBeNull();
+    expect(await errorOf((done) => disk.sync('growing', done))).toBeNull();
     expect(Buffer.from(disk.readFile('lasting')).toString()).toBe('before');
-    expect(await finished((done) => disk.publish('growing', 'lasting', done))).toBeNull();
+    expect(await errorOf((done) => disk.publish('growing', 'lasting', done))).toBeNull();
     expect(disk.list()).toEqual(['lasting']);
     expect(Buffer.from(disk.readFile('lasting')).toString()).toBe('one two');
-    expect(await finished((done) => disk.write('lasting', 0, [encode('ONE')], done))).toBeNull();
-    expect(Buffer.from(disk.readFile('lasting')).toString(), 'not the file that had the name').toBe(
+    expect(await errorOf((done) => disk.write('lasting', 0, [encode('ONE')], done))).toBeNull();
+    expect(Buffer.from(disk.readFile('lasting')).toString(), 'the write went to the published file').toBe(
       'ONE two',
     );
-    expect(await finished((done) => disk.publish('growing', 'lasting', done))).toMatchObject({
+    expect(await errorOf((done) => disk.publish('growing', 'lasting', done))).toMatchObject({
       code: 'not-found',
     });
     await disk.close();
@@ -129,10 +134,10 @@ describe('NodeDisk', () => {
 
   it('renames a file, after which writes to the old name fail', async () => {
     const disk = new NodeDisk(temporaryFolder());
-    await finished((done) => disk.reserve('file', 10, done));
+    await errorOf((done) => disk.reserve('file', 10, done));
     disk.rename('file', 'other');
     expect(disk.list()).toEqual(['other']);
-    expect(await finished((done) => disk.write('file', 0, [encode('x')], done))).toMatchObject({
+    expect(await errorOf((done) => disk.write('file', 0, [encode('x')], done))).toMatchObject({
       code: 'not-found',
     });
     expect(() => disk.rename('none', 'other')).toThrow(DiskError);
@@ -141,7 +146,7 @@ describe('NodeDisk', () => {
 
   it('removes a file in the background, and ignores a missing one', async () => {
     const disk = new NodeDisk(temporaryFolder());
-    await finished((done) => disk.reserve('file', 10, done));
+    await errorOf((done) => disk.reserve('file', 10, done));
     disk.remove('file');
     disk.remove('none');
     await disk.close();
@@ -151,22 +156,22 @@ describe('NodeDisk', () => {
   it('writes more chunks in one call than a single system call accepts', async () => {
     const disk = new NodeDisk(temporaryFolder());
     const chunks = Array.from({ length: 5000 }, (_, i) => encode(`${i},`));
-    await finished((done) => disk.reserve('file', 100_000, done));
-    expect(await finished((done) => disk.write('file', 0, chunks, done))).toBeNull();
+    await errorOf((done) => disk.reserve('file', 100_000, done));
+    expect(await errorOf((done) => disk.write('file', 0, chunks, done))).toBeNull();
     expect(
       Buffer.from(disk.readFile('file'))
         .toString()
-        .startsWith(chunks.map((c) => Buffer.from(c)).join('')),
+        .startsWith(chunks.map((chunk) => Buffer.from(chunk)).join('')),
     ).toBe(true);
     await disk.close();
   });
 
   it('writes to the new file after a name is reserved a second time', async () => {
     const disk = new NodeDisk(temporaryFolder());
-    await finished((done) => disk.reserve('file', 10, done));
-    await finished((done) => disk.write('file', 0, [encode('old')], done));
-    await finished((done) => disk.reserve('file', 20, done));
-    await finished((done) => disk.write('file', 5, [encode('new')], done));
+    await errorOf((done) => disk.reserve('file', 10, done));
+    await errorOf((done) => disk.write('file', 0, [encode('old')], done));
+    await errorOf((done) => disk.reserve('file', 20, done));
+    await errorOf((done) => disk.write('file', 5, [encode('new')], done));
     expect(Buffer.from(disk.readFile('file')).toString()).toBe(`${'\0'.repeat(5)}new${'\0'.repeat(12)}`);
     await disk.close();
   });
@@ -174,9 +179,9 @@ describe('NodeDisk', () => {
   it('reopens a file that it closed because too many were open', async () => {
     const disk = new NodeDisk(temporaryFolder());
     const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
-    for (const name of names) await finished((done) => disk.reserve(name, 10, done));
+    for (const name of names) await errorOf((done) => disk.reserve(name, 10, done));
     for (const name of names)
-      expect(await finished((done) => disk.write(name, 0, [encode(name)], done))).toBeNull();
+      expect(await errorOf((done) => disk.write(name, 0, [encode(name)], done))).toBeNull();
     expect(names.map((name) => disk.readFile(name)[0])).toEqual(names.map((name) => name.charCodeAt(0)));
     await disk.close();
   });
@@ -184,10 +189,10 @@ describe('NodeDisk', () => {
   it('does not close a file that is in use while many others are being written', async () => {
     const disk = new NodeDisk(temporaryFolder());
     const names = Array.from({ length: 20 }, (_, i) => `file-${i}`);
-    for (const name of names) await finished((done) => disk.reserve(name, 10, done));
+    for (const name of names) await errorOf((done) => disk.reserve(name, 10, done));
     const parts = [{ offset: 0, chunks: [encode('x')] }];
     const errors = await Promise.all(
-      names.map((name) => finished((done) => disk.writeInOrder(name, parts, done))),
+      names.map((name) => errorOf((done) => disk.writeInOrder(name, parts, done))),
     );
     expect(errors.filter((error) => error !== null)).toEqual([]);
     await disk.close();
@@ -195,29 +200,29 @@ describe('NodeDisk', () => {
 
   it('waits for pending operations on close, and rejects later ones', async () => {
     const disk = new NodeDisk(temporaryFolder());
-    await finished((done) => disk.reserve('file', 10, done));
+    await errorOf((done) => disk.reserve('file', 10, done));
     const completed: string[] = [];
     disk.write('file', 0, [encode('x')], () => completed.push('written'));
     disk.reserve('other', 10, () => completed.push('reserved'));
     await disk.close();
     expect(completed.sort()).toEqual(['reserved', 'written']);
-    expect(await finished((done) => disk.write('file', 0, [encode('x')], done))).toBeInstanceOf(DiskError);
+    expect(await errorOf((done) => disk.write('file', 0, [encode('x')], done))).toBeInstanceOf(DiskError);
   });
 
   it('rejects operations that a callback starts while it is closing', async () => {
     const folder = temporaryFolder();
     const disk = new NodeDisk(folder);
-    await finished((done) => disk.create('kept', done));
+    await errorOf((done) => disk.create('kept', done));
     const refused: (DiskError | null)[] = [];
     const ended = new Promise<void>((resolve) => {
-      const count: DiskDone = (error) => {
+      const recordError: DiskDone = (error) => {
         if (refused.push(error) === 4) resolve();
       };
       disk.create('last', () => {
-        disk.create('created', count);
-        disk.reserve('reserved', 10, count);
-        disk.publish('last', 'published', count);
-        disk.sync('kept', count);
+        disk.create('created', recordError);
+        disk.reserve('reserved', 10, recordError);
+        disk.publish('last', 'published', recordError);
+        disk.sync('kept', recordError);
         disk.remove('kept');
       });
     });
@@ -228,7 +233,7 @@ describe('NodeDisk', () => {
       refused.map(() => expect.stringContaining('the disk has been closed')),
     );
     // Give any stray operation in the thread pool time to finish.
-    await finished((done) => new NodeDisk(folder).create('last', done));
+    await errorOf((done) => new NodeDisk(folder).create('last', done));
     expect([names, readdirSync(folder)]).toEqual([
       ['kept', 'last'],
       ['kept', 'last'],
@@ -240,10 +245,10 @@ describe('NodeDisk', () => {
     expect(() => disk.readFile('none')).toThrow(
       expect.objectContaining({ code: 'not-found', file: disk.pathOf('none') }),
     );
-    expect(await finished((done) => disk.write('none', 0, [encode('x')], done))).toMatchObject({
+    expect(await errorOf((done) => disk.write('none', 0, [encode('x')], done))).toMatchObject({
       code: 'not-found',
     });
-    expect(await finished((done) => disk.sync('none', done))).toMatchObject({ code: 'not-found' });
+    expect(await errorOf((done) => disk.sync('none', done))).toMatchObject({ code: 'not-found' });
   });
 
   it.runIf(existsSync('/dev/full'))(
@@ -252,7 +257,7 @@ describe('NodeDisk', () => {
       const folder = temporaryFolder();
       symlinkSync('/dev/full', join(folder, 'file.tmp'));
       const disk = new NodeDisk(folder);
-      expect(await finished((done) => disk.reserve('file', 10_000, done))).toMatchObject({
+      expect(await errorOf((done) => disk.reserve('file', 10_000, done))).toMatchObject({
         code: 'no-space',
         file: join(folder, 'file'),
       });
@@ -275,7 +280,7 @@ describe('the Raft log on NodeDisk', () => {
         throw error;
       },
     });
-  const appended = (store: ReturnType<typeof open>['store'], batch: LogBatch): Promise<void> =>
+  const append = (store: ReturnType<typeof open>['store'], batch: LogBatch): Promise<void> =>
     new Promise((resolve) => store.append(batch, resolve));
 
   it('restores its entries after each reopening', async () => {
@@ -285,7 +290,7 @@ describe('the Raft log on NodeDisk', () => {
     const batches = Array.from({ length: 300 }, (_, i) =>
       batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entryOf(i + 1, 1, 'x'.repeat(i * 3))] }),
     );
-    await Promise.all(batches.map((batch) => appended(store, batch)));
+    await Promise.all(batches.map((batch) => append(store, batch)));
     await first.close();
 
     const second = new NodeDisk(folder);
@@ -297,7 +302,7 @@ describe('the Raft log on NodeDisk', () => {
         entries: batches.flatMap(({ entries }) => entries),
       }).entries,
     );
-    await appended(found.store, batchOf({ entries: [entryOf(301, 1)] }));
+    await append(found.store, batchOf({ entries: [entryOf(301, 1)] }));
     await second.close();
     const again = new NodeDisk(folder);
     expect(open(again).recovered.entries).toHaveLength(301);
@@ -308,7 +313,7 @@ describe('the Raft log on NodeDisk', () => {
     const folder = temporaryFolder();
     const disk = new NodeDisk(folder);
     const { store } = open(disk);
-    await appended(store, batchOf({ entries: [entryOf(1, 1)] }));
+    await append(store, batchOf({ entries: [entryOf(1, 1)] }));
     store.markEnd();
     await disk.close();
     const file = join(folder, 'log-0000000001.seg');

@@ -1,3 +1,8 @@
+/*
+ * `replaceFile` replaces a file atomically and durably. The tests use the real file system, through a mock of
+ * `node:fs` that records syncs and renames, and can simulate a full disk.
+ */
+
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import type * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
