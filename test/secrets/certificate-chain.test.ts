@@ -1,3 +1,9 @@
+/*
+ * `missingIssuer` finds a gap in the certificate chain of a PEM file. The `fault` is `certain` if an
+ * intermediate certificate is missing, and only `possible` if the issuer may be a private authority that
+ * clients trust. The fixture chained.pem holds a leaf, its intermediate and their root, in that order.
+ */
+
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,8 @@
-/* A folder key is a credential that is stored in one node's data folder, and is meant only for that node. */
+/*
+ * A folder key is a credential that is stored in one node's data folder, and is meant only for that node.
+ * `holderKey(secret, name, host)` derives a key for a user on a host, or with `FOLDER_HOST` for a node's
+ * folder. The argument 'taken' means that unencrypted peers are accepted, and does not matter here.
+ */
 
 import { expect, it } from 'vitest';
 import {
@@ -10,9 +14,9 @@ import {
 } from '../../src/secrets/cluster-keys.ts';
 
 it('the credentials for a node include its own folder key, but not those of other nodes', () => {
-  const holder = secretReaderKey(newSecret(), 'root', 'oslo');
-  const [one, other] = ['n1', 'n11'].map((node) => secretReaderKey(newSecret(), node, FOLDER_HOST));
-  const credentials = credentialsFor([holder, one!, other!], 'taken');
-  expect(credentialsForNode('n1', credentials)).toEqual(credentialsFor([holder, one!], 'taken'));
-  expect(credentialsForNode('n4', credentials)).toEqual(credentialsFor([holder], 'taken'));
+  const operatorKey = secretReaderKey(newSecret(), 'root', 'oslo');
+  const [n1Key, n11Key] = ['n1', 'n11'].map((node) => secretReaderKey(newSecret(), node, FOLDER_HOST));
+  const credentials = credentialsFor([operatorKey, n1Key!, n11Key!], 'taken');
+  expect(credentialsForNode('n1', credentials)).toEqual(credentialsFor([operatorKey, n1Key!], 'taken'));
+  expect(credentialsForNode('n4', credentials)).toEqual(credentialsFor([operatorKey], 'taken'));
 });

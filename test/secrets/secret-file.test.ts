@@ -1,3 +1,8 @@
+/*
+ * The file that holds a cluster's shared secrets and its list of operators. `plainPeers: 'taken'` is the
+ * stored setting that accepts unencrypted connections from other nodes.
+ */
+
 import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
