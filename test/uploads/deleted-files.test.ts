@@ -1,6 +1,8 @@
 /*
- * `DeletedFiles` remembers the IDs of recently deleted files, so that their upload tickets cannot be used
- * again.
+ * `DeletedFiles` remembers the IDs of recently deleted files, so that their upload tickets (signed
+ * permissions to upload one file) cannot be used again. It appends a line "ID TIME" to a file for each.
+ * `isCompleteSince(time)` is true if it still has every deletion since then. Calling `open()` again simulates
+ * a restart.
  */
 
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -31,7 +33,7 @@ describe('DeletedFiles', () => {
     await open().add([idOf(1), idOf(2), idOf(3)]);
     appendFileSync(path(), '\n00000');
     await open().add([idOf(4)]);
-    expect([1, 3, 4, 5].map((it) => open().has(idOf(it)))).toEqual([true, true, true, false]);
+    expect([1, 3, 4, 5].map((number) => open().has(idOf(number)))).toEqual([true, true, true, false]);
   });
 
   it('forgets a deletion after a day, also on disk', async () => {
@@ -43,16 +45,19 @@ describe('DeletedFiles', () => {
     expect(readFileSync(path(), 'utf8')).toBe(`\n${idOf(4)} ${Date.now()}`);
   });
 
-  it('is incomplete since before a deletion that newer ones evicted, also after a restart', async () => {
+  it('reports an incomplete list after newer deletions evict an entry, also after a restart', async () => {
     const deleted = open();
     const issuedAtMs = Date.now() - 1;
     await deleted.add([idOf(0)]);
     expect(deleted.isCompleteSince(issuedAtMs)).toBe(true);
     vi.setSystemTime(Date.now() + 1_000);
     await deleted.add(Array.from({ length: MAX_DELETED }, (_, at) => idOf(at + 1)));
-    for (const it of [deleted, open()]) {
-      expect([it.has(idOf(0)), it.has(idOf(1))]).toEqual([false, true]);
-      expect([it.isCompleteSince(issuedAtMs), it.isCompleteSince(Date.now() + 1)]).toEqual([false, true]);
+    for (const instance of [deleted, open()]) {
+      expect([instance.has(idOf(0)), instance.has(idOf(1))]).toEqual([false, true]);
+      expect([instance.isCompleteSince(issuedAtMs), instance.isCompleteSince(Date.now() + 1)]).toEqual([
+        false,
+        true,
+      ]);
     }
   });
 });

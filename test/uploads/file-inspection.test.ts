@@ -1,3 +1,9 @@
+/*
+ * Detection of an uploaded file's type and picture size. `inspectBytes` does the work, and `FileInspector`
+ * runs it in a worker thread, because a malformed file may make a parser hang. The helpers build parts of a
+ * HEIC file: `ispe` is the box with an image's size, and `irot` the one with its rotation in quarter turns.
+ */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,16 +26,16 @@ const UNKNOWN_FILE = { type: 'application/octet-stream', width: null, height: nu
 
 describe('inspectBytes', () => {
   it('swaps width and height of a JPEG with a rotated orientation', async () => {
-    const plain = { type: 'image/jpeg', width: 600, height: 400 };
-    expect(await inspectBytes(JPEG)).toEqual(plain);
-    expect(await inspectBytes(withPhoneExif(JPEG))).toEqual({ ...plain, width: 400, height: 600 });
+    const upright = { type: 'image/jpeg', width: 600, height: 400 };
+    expect(await inspectBytes(JPEG)).toEqual(upright);
+    expect(await inspectBytes(withPhoneExif(JPEG))).toEqual({ ...upright, width: 400, height: 600 });
   });
 
   it('returns the full size of a tiled HEIC photo, after rotation', async () => {
     const tiles = [ispe(512, 512), ispe(4_032, 3_024), ispe(320, 240)];
     expect(await inspectBytes(heic(tiles))).toEqual({ type: 'image/heic', width: 4_032, height: 3_024 });
-    for (const turns of [1, 3])
-      expect(await inspectBytes(heic([...tiles, irot(turns)]))).toEqual({
+    for (const quarterTurns of [1, 3])
+      expect(await inspectBytes(heic([...tiles, irot(quarterTurns)]))).toEqual({
         type: 'image/heic',
         width: 3_024,
         height: 4_032,
@@ -68,6 +74,7 @@ describe('FileInspector with malformed files', () => {
 
   it('does not loop on a zero-length entry in an ICNS or HEIC file', async () => {
     inspector = new FileInspector(startInspector);
+    /** An ICNS header, and one entry whose length is 0. */
     const icon = Buffer.from('69636e730000001049434e2300000000', 'hex');
     expect(await inspect(icon)).toMatchObject({ width: null, height: null });
     const empty = ispe(600, 400);
@@ -80,8 +87,9 @@ describe('FileInspector with malformed files', () => {
     const hanging = `require('node:worker_threads').parentPort.on('message', (bytes) => { for (;;); });`;
     const throwing = `require('node:worker_threads').parentPort.on('message', () => { throw new Error('broken'); });`;
     const working = `require('node:worker_threads').parentPort.on('message', () => { require('node:worker_threads').parentPort.postMessage('seen'); });`;
-    const threads = [hanging, throwing, working];
-    inspector = new FileInspector(() => new Worker(threads.shift() ?? '', { eval: true }), 1);
+    const workerScripts = [hanging, throwing, working];
+    // Each new worker runs the next script. The last argument shortens the timeout.
+    inspector = new FileInspector(() => new Worker(workerScripts.shift() ?? '', { eval: true }), 1);
     expect(await inspect(JPEG)).toEqual(UNKNOWN_FILE);
     expect(await inspect(JPEG)).toEqual(UNKNOWN_FILE);
     expect(await inspect(JPEG)).toBe('seen');
@@ -99,7 +107,7 @@ describe('FileInspector with malformed files', () => {
       'RIFF\xff\xff\0\0WEBPVP8X',
     ];
     const starts = [
-      ...signatures.map((sign) => Buffer.from(sign, 'latin1')),
+      ...signatures.map((signature) => Buffer.from(signature, 'latin1')),
       heic([]),
       JPEG,
       Buffer.from('89504e470d0a1a0a0000000d49484452000000010000000108060000001f15c489', 'hex'),
@@ -124,9 +132,9 @@ describe('FileInspector with malformed files', () => {
         fc.constantFrom(...starts),
         fc.array(part, { maxLength: 12 }),
         fc.integer({ min: 1, max: 2_000 }),
-        async (start, parts, repeated) => {
+        async (start, parts, repetitions) => {
           const body = Buffer.concat(parts);
-          const info = await inspect(Buffer.concat([start, ...Array<Buffer>(repeated).fill(body)]));
+          const info = await inspect(Buffer.concat([start, ...Array<Buffer>(repetitions).fill(body)]));
           expect(info.type).toMatch(/^[a-z]+\/.+/);
         },
       ),

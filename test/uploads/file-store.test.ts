@@ -1,6 +1,12 @@
 /*
- * An uploaded file is copied to a majority of nodes. It is "unsent" until a message references it. On disk it
- * is `ID`, with metadata in `ID.json`, and a `.part` file while it arrives.
+ * An uploaded file is copied to a majority of nodes; otherwise the upload fails with `not-spread`. It is
+ * "unsent" until a message references it. On disk it is `ID`, with metadata in `ID.json`, and a `.part` file
+ * while it arrives. A referenced file that a node lacks is `missing`, `overdue` if it should have arrived by
+ * now, and `lost` if no node has it.
+ *
+ * `FileStoreCluster.open(n)` runs the stores of nodes n1, n2, … on real folders.
+ * `upload(node, id, body, account?)` uploads a file, and `addReference` simulates a committed message with
+ * it. A store's `begin()` scans its folder, and `find(id, waitMs)` returns the file's path.
  */
 
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
@@ -58,10 +64,10 @@ class UploadBody implements AsyncIterable<Uint8Array> {
 }
 
 const bodyOf = (bytes: Uint8Array): AsyncIterable<Uint8Array> => {
-  const sender = new UploadBody();
-  sender.write(Buffer.from(bytes).toString('latin1'));
-  sender.end();
-  return sender;
+  const body = new UploadBody();
+  body.write(Buffer.from(bytes).toString('latin1'));
+  body.end();
+  return body;
 };
 
 const filesAt = (node: string): readonly string[] => {
@@ -75,31 +81,37 @@ describe('FileStore uploads', () => {
   it('completes a retry on another node although the first attempt breaks off', async () => {
     stores = await FileStoreCluster.open(3);
     const [first, second] = [new UploadBody(), new UploadBody()];
-    const lost = stores.upload('n1', ID, first);
-    lost.catch(() => undefined);
+    const failing = stores.upload('n1', ID, first);
+    failing.catch(() => undefined);
     first.write('what ');
     await until('n2 gets a copy', () => hasPart('n2'));
-    const kept = stores.upload('n2', ID, second);
+    const succeeding = stores.upload('n2', ID, second);
     second.write('what ');
-    await until('n2 has both', () => filesAt('n2').filter((name) => name.endsWith('.part')).length === 2);
+    await until(
+      'n2 has two partial files',
+      () => filesAt('n2').filter((name) => name.endsWith('.part')).length === 2,
+    );
     first.breakOff();
-    await expect(lost).rejects.toMatchObject({ code: 'broken-off' });
-    await until('n2 has one', () => filesAt('n2').filter((name) => name.endsWith('.part')).length === 1);
+    await expect(failing).rejects.toMatchObject({ code: 'broken-off' });
+    await until(
+      'n2 has one partial file',
+      () => filesAt('n2').filter((name) => name.endsWith('.part')).length === 1,
+    );
     second.write('was sent');
     second.end();
-    expect(await kept).toMatchObject({ bytes: BYTES.length });
+    expect(await succeeding).toMatchObject({ bytes: BYTES.length });
   });
 
   it('keeps only the second of two simultaneous uploads with the same ID', async () => {
     stores = await FileStoreCluster.open(1);
     const [first, second] = [new UploadBody(), new UploadBody()];
-    const lost = stores.upload('n1', ID, first);
-    const kept = stores.upload('n1', ID, second);
+    const failing = stores.upload('n1', ID, first);
+    const succeeding = stores.upload('n1', ID, second);
     first.write('what ');
-    await expect(lost).rejects.toMatchObject({ code: 'broken-off' });
+    await expect(failing).rejects.toMatchObject({ code: 'broken-off' });
     second.write('what was sent');
     second.end();
-    expect(await kept).toMatchObject({ bytes: BYTES.length });
+    expect(await succeeding).toMatchObject({ bytes: BYTES.length });
     expect(filesAt('n1').toSorted()).toEqual([ID, `${ID}.json`]);
   });
 
@@ -108,10 +120,10 @@ describe('FileStore uploads', () => {
     stores.setReachable('n1', false);
     const failed = stores.upload('n1', ID, bodyOf(BYTES));
     failed.catch(() => undefined);
-    await until('n1 has it', () => stores.at('n1').holdsUnsent(ID, null));
+    await until('n1 has the upload', () => stores.at('n1').holdsUnsent(ID, null));
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 60_000 });
     await expect(failed).rejects.toMatchObject({ code: 'not-spread' });
-    await until('n1 has nothing of it', () => filesAt('n1').length === 0);
+    await until('n1 has deleted the upload', () => filesAt('n1').length === 0);
   });
 
   it('counts an unsent upload against the quota after a restart', async () => {
@@ -131,22 +143,22 @@ describe('FileStore uploads', () => {
 describe('FileStore with 64 concurrent uploads', () => {
   it('refuses more from a busy account, and evicts one upload for a new account', async () => {
     stores = await FileStoreCluster.open(1);
-    const begun: Promise<unknown>[] = [];
+    const uploads: Promise<unknown>[] = [];
     const refused: unknown[] = [];
     for (let index = 0; index < 64; index++) {
-      const sender = new UploadBody();
-      sender.write('x');
+      const body = new UploadBody();
+      body.write('x');
       const id = index.toString(16).padStart(32, '0');
-      const upload = stores.upload('n1', id, sender, 1 + (index % 2));
+      const upload = stores.upload('n1', id, body, 1 + (index % 2));
       upload.catch((error: unknown) => refused.push(error));
-      begun.push(upload);
+      uploads.push(upload);
     }
-    await until('all have begun', () => filesAt('n1').length === 64);
+    await until('all uploads have begun', () => filesAt('n1').length === 64);
     await expect(stores.upload('n1', ID, bodyOf(BYTES), 1)).rejects.toMatchObject({ code: 'too-many' });
     expect(await stores.upload('n1', ID, bodyOf(BYTES), 3)).toMatchObject({ bytes: BYTES.length });
     expect(refused).toMatchObject([{ code: 'too-many', message: expect.stringContaining('try again') }]);
     await stores.at('n1').close();
-    await Promise.allSettled(begun);
+    await Promise.allSettled(uploads);
     expect(refused).toHaveLength(64);
   });
 });
@@ -192,17 +204,17 @@ describe('FileStore replication', () => {
     stores = await FileStoreCluster.open(1);
     await stores.upload('n1', 'f'.repeat(32), bodyOf(BYTES));
     const handle = await open(stores.pathAt('n1', 'f'.repeat(32)));
-    const type = Object.getPrototypeOf(handle) as FileHandle;
+    const handlePrototype = Object.getPrototypeOf(handle) as FileHandle;
     await handle.close();
-    /** What was synced, and whether that was before or after the file got its final name. */
+    /** What was synced ('notes' is the metadata), and whether before or after the file's rename. */
     const synced: string[] = [];
-    vi.spyOn(type, 'sync').mockImplementation(async function (this: FileHandle) {
+    vi.spyOn(handlePrototype, 'sync').mockImplementation(async function (this: FileHandle) {
       const found = await this.stat();
-      const what = found.isDirectory() ? 'folder' : found.size === BYTES.length ? 'file' : 'notes';
-      synced.push(`${what} ${existsSync(stores.pathAt('n1', ID)) ? 'after' : 'before'}`);
+      const target = found.isDirectory() ? 'folder' : found.size === BYTES.length ? 'file' : 'notes';
+      synced.push(`${target} ${existsSync(stores.pathAt('n1', ID)) ? 'after' : 'before'}`);
     });
     await stores.upload('n1', ID, bodyOf(BYTES));
-    expect(synced.filter((it) => it !== 'folder before')).toEqual([
+    expect(synced.filter((event) => event !== 'folder before')).toEqual([
       'file before',
       'notes before',
       'folder after',
@@ -214,12 +226,12 @@ describe('FileStore with a file that a message references', () => {
   it('replaces a local file with the same ID but another checksum', async () => {
     stores = await FileStoreCluster.open(3);
     for (const node of ['n2', 'n3']) stores.setReachable(node, false);
-    const sender = new UploadBody();
-    const alone = stores.upload('n1', ID, sender);
-    alone.catch(() => undefined);
-    sender.write('something else');
-    sender.end();
-    await until('n1 has the first one', () => filesAt('n1').includes(ID));
+    const body = new UploadBody();
+    const unreplicated = stores.upload('n1', ID, body);
+    unreplicated.catch(() => undefined);
+    body.write('something else');
+    body.end();
+    await until('n1 has the first upload', () => filesAt('n1').includes(ID));
     stores.setReachable('n1', false);
     for (const node of ['n2', 'n3']) stores.setReachable(node, true);
     const sent = await stores.upload('n2', ID, bodyOf(BYTES));
@@ -237,10 +249,10 @@ describe('FileStore with a file that a message references', () => {
       await until(`${node} has it`, async () => (await stores.at(node).find(ID, 1_000)) !== null);
     truncateSync(stores.pathAt('n2', ID), 4);
     await stores.restart('n2');
-    await until('n2 has all of it', () => readFileSync(stores.pathAt('n2', ID)).equals(BYTES));
+    await until('n2 has the whole file', () => readFileSync(stores.pathAt('n2', ID)).equals(BYTES));
     writeFileSync(stores.pathAt('n3', ID), BYTES.toString().replace('sent', 'sXnt'));
     await stores.restart('n3');
-    await until('n3 has the right one', () => readFileSync(stores.pathAt('n3', ID)).equals(BYTES));
+    await until('n3 has the correct bytes', () => readFileSync(stores.pathAt('n3', ID)).equals(BYTES));
     expect(stores.warnings.join()).toMatch(/a\.bin was corrupt .* replaced/);
   });
 
@@ -254,12 +266,12 @@ describe('FileStore with a file that a message references', () => {
     stores.setReachable('n3', false);
     stores.addReference(sent);
     for (const node of ['n1', 'n2']) await stores.restart(node);
-    await until('n3 was asked', () => stores.requestsTo('n3') > 2);
+    await until('n3 has been sent three requests', () => stores.requestsTo('n3') > 2);
     // The unreachable n3 may have the only copy.
     expect(stores.at('n1').countMissing()).toMatchObject({ missing: 1, overdue: 1, lost: 0 });
     stores.setReachable('n3', true);
     await stores.restart('n3');
-    await until('n1 knows', () => stores.at('n1').countMissing().lost === 1);
+    await until('n1 counts the file as lost', () => stores.at('n1').countMissing().lost === 1);
     expect(stores.at('n1').countMissing()).toMatchObject({ missing: 1, overdue: 0 });
     writeFileSync(stores.pathAt('n2', ID), BYTES);
     await stores.restart('n2');
@@ -272,7 +284,10 @@ describe('FileStore with a file that a message references', () => {
     const sent = await stores.upload('n1', ID, bodyOf(BYTES));
     stores.addReference(sent);
     await until('n2 has it', () => filesAt('n2').includes(ID));
-    await until('the store has looked', async () => (await stores.at('n2').find(ID, 1_000)) !== null);
+    await until(
+      'the store of n2 finds the file',
+      async () => (await stores.at('n2').find(ID, 1_000)) !== null,
+    );
     rmSync(stores.pathAt('n2'), { recursive: true });
     await until('n2 has it again', () => filesAt('n2').includes(ID));
   });
@@ -280,11 +295,11 @@ describe('FileStore with a file that a message references', () => {
   it('counts a missing file as overdue if it was sent an hour ago, but not if just now', async () => {
     stores = await FileStoreCluster.open(2);
     const sent = await stores.upload('n1', ID, bodyOf(BYTES));
-    await until('both have it', () => filesAt('n2').includes(ID));
+    await until('n2 has the file', () => filesAt('n2').includes(ID));
     for (const age of [0, 3_600_000]) {
       const id = age === 0 ? 'b'.repeat(32) : 'c'.repeat(32);
       // Make the store read the log first, so that the next reference arrives as a change.
-      await until('the store listens', () => stores.at('n2').countMissing().missing >= 0);
+      await until('the store has read the log', () => stores.at('n2').countMissing().missing >= 0);
       stores.setReachable('n1', false);
       stores.addReference({ ...sent, id }, Date.now() - age);
       expect(stores.at('n2').countMissing().overdue).toBe(age === 0 ? 0 : 1);
@@ -295,7 +310,7 @@ describe('FileStore with a file that a message references', () => {
     stores = await FileStoreCluster.open(1);
     const sent = await stores.upload('n1', ID, bodyOf(BYTES));
     stores.addReference(sent);
-    await until('the store has heard of it', async () => !(await stores.at('n1').holdsUnsent(ID, null)));
+    await until('the store sees the reference', async () => !(await stores.at('n1').holdsUnsent(ID, null)));
     vi.spyOn(FileFolder.prototype, 'list').mockResolvedValueOnce([]);
     await stores.at('n1').begin();
     expect(stores.at('n1').countMissing()).toEqual({ missing: 0, overdue: 0, lost: 0, recent: 0 });
@@ -308,6 +323,7 @@ it('FileFolder stops all incoming files, even small ones, when the disk is nearl
   const files = await Promise.all(['1', '2', '3'].map((id) => folder.begin(id.repeat(32))));
   vi.spyOn(folder, 'checkFreeSpace').mockRejectedValue(new FileFolderError('full', 'no room'));
   const [first, ...others] = files;
+  // The space is checked once the files together have written 16 MiB.
   await first?.write(Buffer.alloc(15 * 2 ** 20));
   for (const file of others) await expect(file.write(Buffer.alloc(2 ** 20))).rejects.toThrow('no room');
   for (const file of files) await file.drop();
@@ -324,7 +340,7 @@ describe('a node without disk space for files', () => {
     stores.setReachable('n3', true);
     const before = requestCount();
     stores.addReference(sent);
-    await until('n3 has said so', () => stores.warnings.length > 0);
+    await until('n3 warns about its disk space', () => stores.warnings.length > 0);
     expect(stores.warnings[0]).toMatch(/^no room, so some files are missing here/);
     expect(requestCount()).toBe(before);
     spaceCheck.mockRestore();
@@ -334,6 +350,7 @@ describe('a node without disk space for files', () => {
   it('checks for space at most once a second, however many files are missing', async () => {
     stores = await FileStoreCluster.open(1);
     const tasks: FileTask[] = [];
+    // `FileKeeper` schedules a store's fetches, as tasks. Here each fails for lack of disk space.
     const keeper = new FileKeeper(nodeId('n1'), (task) => tasks.push(task));
     keeper.setMembers(['n1', 'n2', 'n3'].map((id) => ({ id: nodeId(id), role: 'voter' })));
     keeper.setReferenced(Array.from({ length: 100 }, (_, n) => `${n}`));
@@ -368,13 +385,13 @@ it('FileStore deletes partial files of an earlier process, but not uploads in pr
   await stores.upload('n1', ID, bodyOf(BYTES));
   const [partFile, metadataFile] = [`${'c'.repeat(32)}.0a1b2c3d.part`, `${'d'.repeat(32)}.json`];
   for (const name of [partFile, metadataFile]) writeFileSync(stores.pathAt('n1', name), '');
-  const sender = new UploadBody();
+  const body = new UploadBody();
   await stores.restart('n1');
   expect(filesAt('n1').toSorted()).toEqual([ID, `${ID}.json`]);
-  const arriving = stores.upload('n1', 'e'.repeat(32), sender);
-  await until('it has begun', () => hasPart('n1'));
+  const arriving = stores.upload('n1', 'e'.repeat(32), body);
+  await until('the upload has begun', () => hasPart('n1'));
   await stores.at('n1').begin();
   expect(hasPart('n1')).toBe(true);
-  sender.end();
+  body.end();
   await arriving;
 });

@@ -1,9 +1,19 @@
+/*
+ * The size that `inspectBytes` reports must cover everything that a decoder would draw, or else be unknown
+ * (null), so that a small header cannot hide a huge picture.
+ *
+ * In a GIF, the byte 2c starts a frame, 21f9 a control block and 21fe a comment, and 3b is the trailer that
+ * ends the file. The fixtures use 3b as filler to catch a parser that stops early. A JPEG starts with ffd8.
+ * One with a multi-picture segment may be followed by a gain map, a second picture for HDR displays.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { inspectBytes } from '../../src/uploads/file-look.ts';
 
 const hex = (text: string): Buffer => Buffer.from(text, 'hex');
+/** The values as little-endian 16-bit integers. */
 const shorts = (...values: readonly number[]): Buffer =>
-  Buffer.from(values.flatMap((it) => [it & 255, it >> 8]));
+  Buffer.from(values.flatMap((value) => [value & 255, value >> 8]));
 
 /** A GIF of 16 by 16 pixels. Its color table consists of trailer bytes. */
 const gif = (...blocks: readonly Buffer[]): Buffer =>
@@ -11,9 +21,9 @@ const gif = (...blocks: readonly Buffer[]): Buffer =>
 /** A frame with its own color table. */
 const frame = (width: number, height: number, left = 0, top = 0): Buffer =>
   Buffer.concat([hex('2c'), shorts(left, top, width, height), hex('803b3b3b3b3b3b02023b3b013b00')]);
-const CONTROL = hex('21f9043b3b3b3b00');
-const SMALL = frame(16, 16);
-const LARGE = frame(4_096, 2_048);
+const CONTROL_BLOCK = hex('21f9043b3b3b3b00');
+const SMALL_FRAME = frame(16, 16);
+const LARGE_FRAME = frame(4_096, 2_048);
 
 /** A JPEG up to its dimensions. */
 const jpeg = (side: number, segments = ''): Buffer =>
@@ -27,29 +37,39 @@ async function sizeOf(...parts: readonly Buffer[]): Promise<readonly (number | n
 
 describe('the size of a GIF', () => {
   it.each([
-    ['a first frame beyond the header', gif(LARGE), [4_096, 2_048]],
-    ['a later frame beyond the header', gif(CONTROL, SMALL, CONTROL, LARGE, SMALL), [4_096, 2_048]],
+    ['a first frame beyond the header', gif(LARGE_FRAME), [4_096, 2_048]],
+    [
+      'a later frame beyond the header',
+      gif(CONTROL_BLOCK, SMALL_FRAME, CONTROL_BLOCK, LARGE_FRAME, SMALL_FRAME),
+      [4_096, 2_048],
+    ],
     ['a frame at an offset', gif(frame(16, 16, 4_080, 2_032)), [4_096, 2_048]],
-    ['a frame after stray bytes', gif(SMALL, hex('0001'), LARGE), [4_096, 2_048]],
-    ['a frame without data', gif(LARGE).subarray(0, 29), [4_096, 2_048]],
+    ['a frame after stray bytes', gif(SMALL_FRAME, hex('0001'), LARGE_FRAME), [4_096, 2_048]],
+    ['a frame without data', gif(LARGE_FRAME).subarray(0, 29), [4_096, 2_048]],
   ])('includes %s', async (_, bytes, size) => {
     expect(await sizeOf(bytes)).toEqual(size);
   });
 
   it('is that of the header if all frames fit, wherever the file is cut off', async () => {
-    const comment = Buffer.concat([hex('21fe'), Buffer.from([LARGE.length]), LARGE, hex('00')]);
-    const bytes = Buffer.concat([gif(comment, CONTROL, frame(8, 8, 8, 8), CONTROL, SMALL), LARGE]);
+    const comment = Buffer.concat([hex('21fe'), Buffer.from([LARGE_FRAME.length]), LARGE_FRAME, hex('00')]);
+    const bytes = Buffer.concat([
+      gif(comment, CONTROL_BLOCK, frame(8, 8, 8, 8), CONTROL_BLOCK, SMALL_FRAME),
+      LARGE_FRAME,
+    ]);
     for (let length = 10; length <= bytes.length; length++)
       expect(await sizeOf(bytes.subarray(0, length))).toEqual([16, 16]);
   });
 
   it('is unknown after a short control block, whose end decoders disagree about', async () => {
-    expect(await sizeOf(gif(hex('21f90100003b0000'), LARGE))).toEqual([null, null]);
+    expect(await sizeOf(gif(hex('21f90100003b0000'), LARGE_FRAME))).toEqual([null, null]);
   });
 
-  it.each(['00', '21fe00', '21fe0101', SMALL.toString('hex')])('is found in 512 KiB of %s', async (block) => {
-    expect(await sizeOf(gif(LARGE, Buffer.alloc(512 * 1_024, block, 'hex')))).toEqual([4_096, 2_048]);
-  });
+  it.each(['00', '21fe00', '21fe0101', SMALL_FRAME.toString('hex')])(
+    'is found despite 512 KiB of the repeated block %s',
+    async (block) => {
+      expect(await sizeOf(gif(LARGE_FRAME, Buffer.alloc(512 * 1_024, block, 'hex')))).toEqual([4_096, 2_048]);
+    },
+  );
 });
 
 describe('the size of a JPEG', () => {

@@ -1,4 +1,8 @@
-/* `pauseAfter(bytes, busyMs, nowMs)` returns the milliseconds to pause after a write that took `busyMs`. */
+/*
+ * `Throttle` limits the transfer of files to a number of bytes per second. `pauseAfter(bytes, busyMs, nowMs)`
+ * returns the milliseconds to pause after a write that took `busyMs`. A slow write is followed by a pause of
+ * four times its duration.
+ */
 
 import { expect, it } from 'vitest';
 import { Throttle } from '../../src/uploads/throttle.ts';

@@ -1,4 +1,8 @@
-/* `UnsentUploads` enforces the quotas for files that were uploaded, but not yet sent in a message. */
+/*
+ * `UnsentUploads` enforces the quotas for files that were uploaded, but not yet sent in a message.
+ * `add(key, account, bytes)` records a file, and accounts are numbers. `hasRoom(account, exceptKey?)` is true
+ * while the account may upload more.
+ */
 
 import { expect, it } from 'vitest';
 import { UnsentUploads } from '../../src/uploads/unsent-uploads.ts';
@@ -16,14 +20,14 @@ it('one account is limited to 250 MB, and does not block other accounts', () => 
   const unsent = new UnsentUploads();
   expect(fill(unsent, 1)).toBe(250);
   expect(unsent.hasRoom(2)).toBe(true);
-  unsent.forget('1 0');
+  unsent.forget('1 0'); // the first file of account 1
   expect(unsent.hasRoom(1)).toBe(true);
 });
 
 it('five accounts at their limits leave space for a sixth', () => {
   const unsent = new UnsentUploads();
-  const taken = [1, 2, 3, 4, 5].map((account) => fill(unsent, account));
-  expect(taken.reduce((sum, one) => sum + one)).toBeLessThan(900);
+  const megabytesUsed = [1, 2, 3, 4, 5].map((account) => fill(unsent, account));
+  expect(megabytesUsed.reduce((sum, megabytes) => sum + megabytes)).toBeLessThan(900);
   expect(fill(unsent, 6)).toBeGreaterThanOrEqual(25);
 });
 

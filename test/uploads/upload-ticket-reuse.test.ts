@@ -1,6 +1,11 @@
 /*
  * An upload ticket lets a client upload one file under a given ID. It must not be reusable to replace that
- * file or to restore it after deletion.
+ * file or to restore it after deletion. Here, uploading under the same ID stands for reusing the ticket.
+ *
+ * `FileStoreCluster` runs the file stores of nodes n1, n2, … `addReference` simulates a committed message
+ * with the file, and `removeReference(id, ...missedBy)` its deletion. `ensureReplicated(id, account)` returns
+ * null if the file cannot be sent in a message. The error `not-spread` means that no majority got a copy, and
+ * `taken` that the ID already has another file.
  */
 
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
@@ -12,7 +17,7 @@ import { until } from '../support/until.ts';
 import { FileStoreCluster } from './file-store-cluster.ts';
 
 const ID = 'a'.repeat(32);
-const USED = { code: 'sent-already' };
+const TICKET_USED = { code: 'sent-already' };
 const DAY_MS = 24 * 3_600_000;
 
 let stores: FileStoreCluster;
@@ -23,7 +28,7 @@ afterEach(() => {
 });
 
 const body = (text: string): Readable => Readable.from([Buffer.from(text)]);
-const isAt = (node: string): boolean => existsSync(stores.pathAt(node, ID));
+const hasFile = (node: string): boolean => existsSync(stores.pathAt(node, ID));
 
 /** Makes every store read the changes of the log. */
 function readLog(): void {
@@ -36,7 +41,8 @@ async function open(count: number): Promise<void> {
   readLog();
 }
 
-async function send(): Promise<Upload> {
+/** Uploads the file to all nodes, and references it in a message. */
+async function uploadAndSend(): Promise<Upload> {
   const upload = await stores.upload('n1', ID, body('invoice'));
   for (const node of nodes) await until(`${node} has the file`, () => stores.at(node).holdsUnsent(ID, null));
   stores.addReference(upload);
@@ -60,22 +66,22 @@ async function timingOut<Value>(work: Promise<Value>): Promise<Value> {
 describe('FileStore after a file was deleted', () => {
   it('refuses its upload ticket at every node, also after a restart', async () => {
     await open(3);
-    await send();
+    await uploadAndSend();
     stores.removeReference(ID);
     for (const node of nodes) {
-      await expect(stores.upload(node, ID, body('forged'))).rejects.toMatchObject(USED);
+      await expect(stores.upload(node, ID, body('forged'))).rejects.toMatchObject(TICKET_USED);
       await stores.restart(node);
-      await expect(stores.upload(node, ID, body('invoice'))).rejects.toMatchObject(USED);
+      await expect(stores.upload(node, ID, body('invoice'))).rejects.toMatchObject(TICKET_USED);
     }
-    expect(nodes.filter(isAt)).toEqual([]);
+    expect(nodes.filter(hasFile)).toEqual([]);
   });
 
   it('refuses its upload ticket if the node stopped just after the deletion', async () => {
     await open(1);
-    await send();
+    await uploadAndSend();
     stores.removeReference(ID);
     await stores.restart('n1');
-    await expect(stores.upload('n1', ID, body('invoice'))).rejects.toMatchObject(USED);
+    await expect(stores.upload('n1', ID, body('invoice'))).rejects.toMatchObject(TICKET_USED);
   });
 
   it('refuses an upload that began before the file was sent', async () => {
@@ -83,12 +89,12 @@ describe('FileStore after a file was deleted', () => {
     const slow = new PassThrough();
     const forged = stores.upload('n2', ID, slow);
     slow.write('for');
-    await send();
+    await uploadAndSend();
     stores.removeReference(ID);
     readLog();
-    await until('no node has the file', () => !nodes.some(isAt));
+    await until('no node has the file', () => !nodes.some(hasFile));
     slow.end('ged');
-    await expect(forged).rejects.toMatchObject(USED);
+    await expect(forged).rejects.toMatchObject(TICKET_USED);
   });
 
   it('refuses an upload that lasts longer than deletions are remembered', async () => {
@@ -97,12 +103,12 @@ describe('FileStore after a file was deleted', () => {
     const upload = stores.upload('n1', ID, slow);
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + DAY_MS + 1 });
     slow.end('late');
-    await expect(upload).rejects.toMatchObject(USED);
+    await expect(upload).rejects.toMatchObject(TICKET_USED);
   });
 
   it.each(['entry', 'snapshot'])('does not send its bytes again after a deletion by %s', async (source) => {
     await open(1);
-    await send();
+    await uploadAndSend();
     stores.removeReference(ID);
     if (source === 'snapshot') stores.installSnapshot('n1');
     expect(await stores.at('n1').ensureReplicated(ID, 1)).toBeNull();
@@ -110,7 +116,7 @@ describe('FileStore after a file was deleted', () => {
 
   it('does not send the copy of a node that missed the deletion', async () => {
     await open(3);
-    await send();
+    await uploadAndSend();
     stores.removeReference(ID, 'n3');
     await stores.restart('n3');
     expect(await stores.at('n1').ensureReplicated(ID, 1)).toBeNull();
@@ -119,9 +125,9 @@ describe('FileStore after a file was deleted', () => {
 
   it('fetches it if a message references it again, as version 0.6.0 allows', async () => {
     await open(2);
-    const upload = await send();
+    const upload = await uploadAndSend();
     stores.removeReference(ID, 'n2');
-    await until('n1 has removed the file', () => !isAt('n1'));
+    await until('n1 has removed the file', () => !hasFile('n1'));
     stores.addReference(upload);
     expect(await stores.at('n1').find(ID, 10_000)).not.toBeNull();
   });
@@ -135,7 +141,7 @@ describe('FileStore with one upload ticket at several nodes', () => {
     for (const [at, file] of files.entries()) await file.write(Buffer.from([at]));
     const info = { id: ID, name: 'a', type: '', width: null, height: null, account: 1, bytes: 1 };
     const outcomes = await Promise.allSettled(
-      files.map((it) => it.commit({ ...info, checksum: it.checksum() })),
+      files.map((file) => file.commit({ ...info, checksum: file.checksum() })),
     );
     expect(outcomes).toMatchObject([{ status: 'fulfilled' }, { reason: { code: 'taken' } }]);
     for (const file of files) await file.drop();
@@ -143,9 +149,9 @@ describe('FileStore with one upload ticket at several nodes', () => {
 
   it('accepts at most one of three different files', async () => {
     await open(3);
-    const uploads = Promise.allSettled(nodes.map((it) => stores.upload(it, ID, body(it))));
+    const uploads = Promise.allSettled(nodes.map((node) => stores.upload(node, ID, body(node))));
     const isIdle = (node: string): boolean => !readdirSync(stores.pathAt(node)).join().includes('.part');
-    await until('all copies have ended', () => nodes.every((it) => isAt(it) && isIdle(it)));
+    await until('all copies have ended', () => nodes.every((node) => hasFile(node) && isIdle(node)));
     const outcomes = await timingOut(uploads);
     expect(outcomes.filter(({ status }) => status === 'fulfilled').length).toBeLessThanOrEqual(1);
   });
@@ -173,11 +179,11 @@ describe('FileStore with one upload ticket at several nodes', () => {
     stores.setReachable('n1', false);
     const forged = stores.upload('n1', ID, body('forgery'));
     forged.catch(() => undefined);
-    await until('n1 has its own file', () => isAt('n1'));
+    await until('n1 has its own file', () => hasFile('n1'));
     stores.addReference(await stores.upload('n2', ID, body('invoice')));
     expect(await stores.at('n1').find(ID, 0)).toBeNull();
     stores.setReachable('n1', true);
     expect(readFileSync((await stores.at('n1').find(ID, 10_000)) ?? '', 'utf8')).toBe('invoice');
-    await expect(forged).rejects.toMatchObject(USED);
+    await expect(forged).rejects.toMatchObject(TICKET_USED);
   });
 });
