@@ -10,7 +10,8 @@ describe('Deque', () => {
         const array: number[] = [];
         let next = 0;
         for (const step of steps) {
-          // A positive step pushes that many items. A negative one shifts 900.
+          // A positive step pushes that many numbers to both the deque and the array. A negative one shifts
+          // 900 from both, which may be more than they hold.
           if (step >= 0) for (let n = 0; n < step; n += 1) array.push((deque.push(next), next++));
           else for (let n = 0; n < 900; n += 1) expect(deque.shift()).toBe(array.shift());
           expect(deque.length).toBe(array.length);

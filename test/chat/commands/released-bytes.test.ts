@@ -24,7 +24,7 @@ import { plainly } from '../../support/plain-command.ts';
 
 const KEY = '00112233445566778899aabbccddeeff';
 const AT_MS = Date.UTC(2026, 0, 31, 12);
-const PASSWORD_PROOF = {
+const CHECKED = {
   kind: 'checked',
   account: accountIndex(300),
   credentialVersion: 2,
@@ -36,7 +36,7 @@ const COMMANDS: readonly (readonly [CommandBody, string])[] = [
   [{ kind: 'create', name: 'Ann', passwordHash: null }, '01 03416e6e00'],
   [{ kind: 'create', name: 'Ann', passwordHash: 'scrypt$x' }, '01 03416e6e01087363727970742478'],
   [{ kind: 'login', id: 'ann123', proof: { kind: 'none' } }, '02 06616e6e31323300'],
-  [{ kind: 'login', id: 'ann123', proof: PASSWORD_PROOF }, '02 06616e6e31323302ac0202'],
+  [{ kind: 'login', id: 'ann123', proof: CHECKED }, '02 06616e6e31323302ac0202'],
   [
     {
       kind: 'login',
@@ -75,12 +75,9 @@ const COMMANDS: readonly (readonly [CommandBody, string])[] = [
     },
     '19 0102030405ac02',
   ],
+  [{ kind: 'change-password', proof: CHECKED, passwordHash: 'scrypt$x' }, '1a 02ac0202087363727970742478'],
   [
-    { kind: 'change-password', proof: PASSWORD_PROOF, passwordHash: 'scrypt$x' },
-    '1a 02ac0202087363727970742478',
-  ],
-  [
-    { kind: 'choose-password', id: 'ann123', proof: PASSWORD_PROOF, passwordHash: 'scrypt$x' },
+    { kind: 'choose-password', id: 'ann123', proof: CHECKED, passwordHash: 'scrypt$x' },
     '1b 06616e6e31323302ac0202087363727970742478',
   ],
   [
@@ -352,8 +349,9 @@ const VERSION_5_COMMANDS: readonly (readonly [CommandBody, string])[] = [
   ],
 ];
 
-const CAT_FILE = { id: KEY, name: 'cat.png', type: 'image/png', bytes: 300, checksum: 'ff' } as const;
-const CAT_FILE_BYTES = `01${KEY}076361742e706e6709696d6167652f706e67ac02026666`;
+/** A sample file, and below it its bytes. */
+const CAT = { id: KEY, name: 'cat.png', type: 'image/png', bytes: 300, checksum: 'ff' } as const;
+const CAT_BYTES = `01${KEY}076361742e706e6709696d6167652f706e67ac02026666`;
 
 /** Added in version 6 of the rules. */
 const VERSION_6_COMMANDS: readonly (readonly [CommandBody, string])[] = [
@@ -363,31 +361,23 @@ const VERSION_6_COMMANDS: readonly (readonly [CommandBody, string])[] = [
       kind: 'files',
       target: { kind: 'conversation', to: '#den' },
       parts: [
-        { text: 'hi', file: CAT_FILE },
-        { text: '', file: CAT_FILE },
+        { text: 'hi', file: CAT },
+        { text: '', file: CAT },
       ],
     },
-    `57 00042364656e02026869${CAT_FILE_BYTES}00${CAT_FILE_BYTES}`,
+    `57 00042364656e02026869${CAT_BYTES}00${CAT_BYTES}`,
   ],
   [
-    {
-      kind: 'files',
-      target: { kind: 'reply', message: messageId(42) },
-      parts: [{ text: '', file: CAT_FILE }],
-    },
-    `57 012a0100${CAT_FILE_BYTES}`,
+    { kind: 'files', target: { kind: 'reply', message: messageId(42) }, parts: [{ text: '', file: CAT }] },
+    `57 012a0100${CAT_BYTES}`,
   ],
   [
-    {
-      kind: 'files',
-      target: { kind: 'comment', message: messageId(42) },
-      parts: [{ text: '', file: CAT_FILE }],
-    },
-    `57 022a0100${CAT_FILE_BYTES}`,
+    { kind: 'files', target: { kind: 'comment', message: messageId(42) }, parts: [{ text: '', file: CAT }] },
+    `57 022a0100${CAT_BYTES}`,
   ],
   [{ kind: 'activity-read', message: messageId(42), only: true }, '58 2a01'],
   [{ kind: 'mute', message: messageId(42), muted: true }, '59 2a01'],
-  [{ kind: 'picture', file: CAT_FILE }, `5a 01${CAT_FILE_BYTES}`],
+  [{ kind: 'picture', file: CAT }, `5a 01${CAT_BYTES}`],
   [{ kind: 'picture', file: null }, '5a 00'],
   [
     {
