@@ -1,4 +1,8 @@
-/* Tests the minimal chat that the benchmark runs on its relay, as a baseline for Conclave. */
+/*
+ * Tests `BareChat`, the minimal chat server that the benchmark uses as a baseline for Conclave. It runs on
+ * the relay, a replicated line server without Raft. `keep` stores protocol lines; `3|NAME|TEXT` sends a
+ * message to NAME.
+ */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { measure } from '../../bench/measure.ts';
@@ -31,7 +35,7 @@ describe('BareChat', () => {
     expect(hashOf(linesTo('ann', 'carol'))).not.toBe(whole);
   });
 
-  it('continues in a new slab when the first one is full', () => {
+  it('stores texts beyond the size of its first buffer (slab)', () => {
     const chat = new BareChat();
     const text = 'x'.repeat(1_000);
     const lines = Buffer.from(`3|ann|${text}\n`.repeat(600), 'latin1');

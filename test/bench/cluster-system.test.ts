@@ -1,4 +1,7 @@
-/* Tests the benchmark's load generator against a real cluster of three nodes. */
+/*
+ * Tests the benchmark's load generator against a real cluster of three nodes. The clients connect either all
+ * to the leader or spread over the nodes. `acknowledgedInAll` includes the warm-up.
+ */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { measure } from '../../bench/measure.ts';
@@ -12,7 +15,7 @@ beforeAll(async () => {
 });
 afterAll(() => system.stop());
 
-const load = async (kind: LoadKind) =>
+const measureUnder = async (kind: LoadKind) =>
   measure(system, await system.load(kind), { inFlight: 24, connections: 3 }, { warmMs: 100, runMs: 400 });
 
 describe.runIf(IS_DEEP)('ClusterSystem under load', () => {
@@ -20,7 +23,7 @@ describe.runIf(IS_DEEP)('ClusterSystem under load', () => {
     'stores exactly the acknowledged messages with clients $clients',
     async (kind) => {
       const before = await system.stored();
-      const { acknowledgedInAll, unanswered, refused } = await load(kind);
+      const { acknowledgedInAll, unanswered, refused } = await measureUnder(kind);
       expect(acknowledgedInAll).toBeGreaterThan(0);
       expect({ unanswered, refused }).toEqual({ unanswered: 0, refused: 0 });
       expect(await system.stored()).toBe(before + acknowledgedInAll);
@@ -28,7 +31,7 @@ describe.runIf(IS_DEEP)('ClusterSystem under load', () => {
   );
 
   it('measures the delivery of every message to online recipients', async () => {
-    const { acknowledgedInAll, pushed, unanswered } = await load(LOAD_KINDS['spread-online']);
+    const { acknowledgedInAll, pushed, unanswered } = await measureUnder(LOAD_KINDS['spread-online']);
     expect(acknowledgedInAll).toBeGreaterThan(0);
     expect(unanswered, 'neither an answer nor a push is missing').toBe(0);
     expect(pushed?.count ?? 0).toBeGreaterThan(0);

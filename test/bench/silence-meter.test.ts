@@ -1,3 +1,8 @@
+/*
+ * The failover benchmark disables the leader while it keeps sending messages. `SilenceMeter` measures for how
+ * long no message is acknowledged.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { histogram } from '../../bench/failover/failover-report.ts';
 import { SilenceMeter } from '../../bench/failover/silence-meter.ts';
@@ -47,6 +52,7 @@ describe('SilenceMeter', () => {
 
   it('counts each gap once in the histogram of the report', () => {
     const lines = histogram([5, 12, 14, 31, 5_000]);
+    // Each line ends with its count and a bar.
     const counts = lines.map((line) => Number(/ (\d+) █*$/.exec(line)?.[1] ?? Number.NaN));
     expect(counts.reduce((sum, count) => sum + count, 0)).toBe(5);
     expect(lines[0]).toContain('< 10 ms');

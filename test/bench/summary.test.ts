@@ -1,3 +1,8 @@
+/*
+ * The load benchmark measures each contender (a system under test) once in each round. The contender "relay"
+ * is the baseline without Raft, and `ofRelay` is another contender's rate as a share of the relay's.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { levelName, parseLevels } from '../../bench/levels.ts';
 import type { Sample } from '../../bench/load/run-load.ts';
@@ -5,13 +10,13 @@ import { median, summarize } from '../../bench/load/summary.ts';
 import type { Measurement } from '../../bench/measure.ts';
 import { loadPicture } from '../../bench/report/load-picture.ts';
 
-const quantiles = { count: 1, p50: 1, p99: 2, p999: 3, max: 4 };
+const ANY_LATENCIES = { count: 1, p50: 1, p99: 2, p999: 3, max: 4 };
 const measurement = (rate: number): Measurement => ({
   inFlight: 1,
   connections: 1,
   seconds: 1,
   rate,
-  acknowledged: quantiles,
+  acknowledged: ANY_LATENCIES,
   pushed: null,
   refused: 0,
   acknowledgedInAll: rate,
