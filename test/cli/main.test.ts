@@ -1,24 +1,28 @@
+/* Runs the real `conclave` program from the root of the repository. */
+
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { Command } from '../support/command.ts';
 
-const root = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url));
+const repositoryPath = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 
-interface Ended {
+interface RunResult {
   readonly code: number | null;
   readonly out: string;
   readonly err: string;
 }
 
-async function conclave(...args: string[]): Promise<Ended> {
-  const { code, stdout, stderr } = await Command.run(args, root('.'));
+async function conclave(...args: string[]): Promise<RunResult> {
+  const { code, stdout, stderr } = await Command.run(args, repositoryPath('.'));
   return { code, out: stdout, err: stderr };
 }
 
 describe('conclave command line', () => {
   it('prints its version, and lists the commands in --help', async () => {
-    const { version } = JSON.parse(readFileSync(root('package.json'), 'utf8')) as { version: string };
+    const { version } = JSON.parse(readFileSync(repositoryPath('package.json'), 'utf8')) as {
+      version: string;
+    };
     expect(await conclave('--version')).toEqual({ code: 0, out: `${version}\n`, err: '' });
     expect((await conclave('-v')).out).toBe(`${version}\n`);
     const help = await conclave('--help');
@@ -31,7 +35,7 @@ describe('conclave command line', () => {
   it('prints the schema of the configuration', async () => {
     const { code, out } = await conclave('schema');
     expect(code).toBe(0);
-    expect(JSON.parse(out)).toEqual(JSON.parse(readFileSync(root('cluster.schema.json'), 'utf8')));
+    expect(JSON.parse(out)).toEqual(JSON.parse(readFileSync(repositoryPath('cluster.schema.json'), 'utf8')));
   });
 
   it.each([
@@ -60,7 +64,7 @@ describe('conclave command line', () => {
     const { code, err } = await conclave('node', 'n9');
     expect([code, err]).toEqual([
       2,
-      `conclave: unknown node "n9" in ${root('cluster.config.json')} (nodes: n1, n2, n3). To add a new node, pass --join with the HTTP address of any member.\n`,
+      `conclave: unknown node "n9" in ${repositoryPath('cluster.config.json')} (nodes: n1, n2, n3). To add a new node, pass --join with the HTTP address of any member.\n`,
     ]);
   });
 });

@@ -7,18 +7,27 @@ import { expect, it } from 'vitest';
 import { rewriteCommands, configVariable, jsonLine, ownCommand, visibleJson } from '../../src/cli/output.ts';
 
 const INSTALLED = '/srv/node_modules/conclave';
-const LINK = '/srv/node_modules/.bin/conclave';
+const BIN_LINK = '/srv/node_modules/.bin/conclave';
 const NPX = 'npx --no conclave';
-const BY_NPX = { npm_command: 'exec', PATH: '/srv/node_modules/.bin:/cache/node_modules/.bin' };
+const NPX_ENVIRONMENT = { npm_command: 'exec', PATH: '/srv/node_modules/.bin:/cache/node_modules/.bin' };
 
+// Each case is a label, Conclave's folder, the path by which it was called, the working directory, the
+// environment, and the expected command.
 it.each<[string, string, string, string, NodeJS.ProcessEnv, string]>([
-  ['through npx', INSTALLED, LINK, '/srv', BY_NPX, NPX],
-  ['installed in this folder', INSTALLED, LINK, '/srv', {}, NPX],
-  ['linked into this folder', '/clone', LINK, '/srv', {}, NPX],
+  ['through npx', INSTALLED, BIN_LINK, '/srv', NPX_ENVIRONMENT, NPX],
+  ['installed in this folder', INSTALLED, BIN_LINK, '/srv', {}, NPX],
+  ['linked into this folder', '/clone', BIN_LINK, '/srv', {}, NPX],
   ['in a clone', '/clone', '/clone/bin/conclave.js', '/clone', {}, NPX],
-  ['below a clone', '/clone', '/cache/node_modules/.bin/conclave', '/clone/cluster', BY_NPX, NPX],
+  ['below a clone', '/clone', '/cache/node_modules/.bin/conclave', '/clone/cluster', NPX_ENVIRONMENT, NPX],
   ['outside a clone', '/clone', '/clone/bin/conclave.js', '/srv', {}, '/clone/bin/conclave.js'],
-  ['through npx, from elsewhere', INSTALLED, LINK, '/home', BY_NPX, `${INSTALLED}/bin/conclave.js`],
+  [
+    'through npx, from elsewhere',
+    INSTALLED,
+    BIN_LINK,
+    '/home',
+    NPX_ENVIRONMENT,
+    `${INSTALLED}/bin/conclave.js`,
+  ],
   [
     'on the path',
     '/usr/lib/node_modules/conclave',
@@ -46,7 +55,7 @@ it.each<[string, string, string, string, NodeJS.ProcessEnv, string]>([
   [
     'by a name that would break a line of JSON',
     INSTALLED,
-    LINK,
+    BIN_LINK,
     '/srv',
     { CONCLAVE_COMMAND: 'say "hi"' },
     NPX,

@@ -1,3 +1,8 @@
+/*
+ * A shell sets the variable `_` to the program that it ran. `conclave up` passes nohup on to its nodes in
+ * `HANGUP_VARIABLE`.
+ */
+
 import { expect, it } from 'vitest';
 import { HANGUP_VARIABLE, isHangupIgnored } from '../../src/cli/process-end.ts';
 

@@ -1,3 +1,5 @@
+/* `onStopSignals` turns signals into a graceful stop, or an immediate one if the user insists. */
+
 import { afterEach, expect, it, vi } from 'vitest';
 import { onStopSignals } from '../../src/cli/process-end.ts';
 
@@ -8,7 +10,10 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-function listening(): {
+/**
+ * Subscribes to the stop signals. `signal` emits one at the given fake time, and `calls` logs the reactions.
+ */
+function listenForSignals(): {
   readonly calls: string[];
   readonly signal: (name: NodeJS.Signals, atMs: number) => void;
 } {
@@ -28,7 +33,7 @@ function listening(): {
 }
 
 it('treats several signals within a second as one request for a graceful stop', () => {
-  const { calls, signal } = listening();
+  const { calls, signal } = listenForSignals();
   signal('SIGINT', 0);
   signal('SIGINT', 3);
   signal('SIGTERM', 900);
@@ -36,7 +41,7 @@ it('treats several signals within a second as one request for a graceful stop', 
 });
 
 it('stops immediately on a second signal one second later', () => {
-  const { calls, signal } = listening();
+  const { calls, signal } = listenForSignals();
   signal('SIGTERM', 0);
   signal('SIGTERM', 1_000);
   expect(calls).toEqual(['stop SIGTERM', 'stop now SIGTERM']);
@@ -44,7 +49,7 @@ it('stops immediately on a second signal one second later', () => {
 
 it('ignores SIGHUP under nohup, but still stops on SIGTERM', () => {
   vi.stubEnv('_', '/usr/bin/nohup');
-  const { calls, signal } = listening();
+  const { calls, signal } = listenForSignals();
   signal('SIGHUP', 0);
   expect(calls).toEqual([]);
   signal('SIGTERM', 5_000);
@@ -53,7 +58,7 @@ it('ignores SIGHUP under nohup, but still stops on SIGTERM', () => {
 
 it('removes its signal listeners when unsubscribed', () => {
   const before = process.listenerCount('SIGINT');
-  listening();
+  listenForSignals();
   stopListening();
   expect(process.listenerCount('SIGINT')).toBe(before);
 });

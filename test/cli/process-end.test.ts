@@ -1,3 +1,8 @@
+/*
+ * A node must always be able to exit, and should flush its log first. The child process, ending-process.js,
+ * logs 2,000 lines and calls `endProcess(3)`. In the mode `on-stdin`, it first waits for input.
+ */
+
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

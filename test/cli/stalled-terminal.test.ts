@@ -1,3 +1,8 @@
+/*
+ * Runs writing-process.js on a terminal that nobody reads. The process prints more than a terminal buffers,
+ * and then writes a file to prove that it was not blocked.
+ */
+
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,7 +22,7 @@ describe.runIf(process.platform === 'linux')('output to a terminal that is no lo
     // `script` closes the terminal, which ends the writing process.
     const terminal = spawn('script', ['-qfc', command, '/dev/null'], { stdio: ['pipe', 'pipe', 'ignore'] });
     onTestFinished(() => void terminal.kill('SIGKILL'));
-    await until('it has written all', () => existsSync(file) && readFileSync(file, 'utf8') !== '');
+    await until('the process writes its file', () => existsSync(file) && readFileSync(file, 'utf8') !== '');
     expect(readFileSync(file, 'utf8')).toBe('alive at a terminal');
   });
 });

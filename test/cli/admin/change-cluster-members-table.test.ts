@@ -1,4 +1,8 @@
-/* Tests `renderMembers`, the table that `conclave members` prints. */
+/*
+ * Tests `renderMembers`, the table that `conclave members` prints. It takes the member list and each node's
+ * answer to a status query (`up` or `down`). A node's `standing` is its own report of whether it may vote
+ * yet.
+ */
 
 import { expect, it } from 'vitest';
 import { renderMembers } from '../../../src/cli/admin/change-cluster.ts';

@@ -1,6 +1,8 @@
 /*
- * Before a restore, `possibleSurvivors` lists the voters that may still have the old cluster's data. They could go on
- * running as a second cluster.
+ * Before a restore, `possibleSurvivors` lists the voters that may still have the old cluster's data. They
+ * could go on running as a second cluster. It takes the members, their answers to a status query (`up`,
+ * `down` or `keyRejected`), and the nodes that have a data folder on this machine. The fake answers all name
+ * the same address.
  */
 
 import { describe, expect, it } from 'vitest';

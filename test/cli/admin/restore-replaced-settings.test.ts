@@ -1,3 +1,8 @@
+/*
+ * During a restore, the configuration file can override settings that the backup contains. `describeReplaced`
+ * reports them, given the replaced settings, the configuration and the command-line options.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { describeReplaced } from '../../../src/cli/admin/restore.ts';
 import { resolveConfig } from '../../../src/config/load-config.ts';

@@ -1,3 +1,9 @@
+/*
+ * `sendAdminRequest` sends an operator's request over HTTP and follows redirects to the leader. On failure,
+ * it must report whether the request can still take effect. To get a closed port, the tests start a server
+ * and close it again.
+ */
+
 import { createServer, type Server } from 'node:http';
 import { createServer as createTcpServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -48,16 +54,16 @@ describe('sendAdminRequest', () => {
 
   it('gives up on a redirect loop', async () => {
     const body = { code: 'not-leader', message: 'n2 leads', leader: 'n2', http: '' };
-    const one = await startFakeNode(307, body);
-    body.http = one;
-    expect((await sendAdminRequest(one, request)).code).toBe('not-leader');
+    const selfRedirecting = await startFakeNode(307, body);
+    body.http = selfRedirecting;
+    expect((await sendAdminRequest(selfRedirecting, request)).code).toBe('not-leader');
   });
 
   it('retries during an election, even if the node still redirects to the dead leader', async () => {
-    const gone = await startFakeNode(200, {});
+    const closedAddress = await startFakeNode(200, {});
     servers.pop()?.close();
     const answers = [
-      { code: 'not-leader', message: 'n1 leads', leader: 'n1', http: gone },
+      { code: 'not-leader', message: 'n1 leads', leader: 'n1', http: closedAddress },
       { code: 'no-leader', message: 'no node leads' },
       { code: 'done', message: 'n3 is gone' },
     ];
@@ -69,21 +75,26 @@ describe('sendAdminRequest', () => {
   });
 
   it.runIf(IS_DEEP)('reports that nothing was done if the leader is unreachable', async () => {
-    const gone = await startFakeNode(200, {});
+    const closedAddress = await startFakeNode(200, {});
     servers.pop()?.close();
-    const follower = await startFakeNode(307, { code: 'not-leader', message: '', leader: 'n1', http: gone });
+    const follower = await startFakeNode(307, {
+      code: 'not-leader',
+      message: '',
+      leader: 'n1',
+      http: closedAddress,
+    });
     await expect(sendAdminRequest(follower, request)).rejects.toThrow(
-      `${gone} refuses connections; nothing was done.`,
+      `${closedAddress} refuses connections; nothing was done.`,
     );
   });
 
   it('reports the HTTP status of another program, and that nothing was done on a closed port', async () => {
-    const other = await startFakeNode(404, '<html>');
-    await expect(sendAdminRequest(other, request)).rejects.toThrow('(status 404)');
-    const gone = await startFakeNode(200, {});
+    const otherProgram = await startFakeNode(404, '<html>');
+    await expect(sendAdminRequest(otherProgram, request)).rejects.toThrow('(status 404)');
+    const closedAddress = await startFakeNode(200, {});
     servers.pop()?.close();
-    await expect(sendAdminRequest(gone, request)).rejects.toThrow(
-      `${gone} refuses connections; nothing was done.`,
+    await expect(sendAdminRequest(closedAddress, request)).rejects.toThrow(
+      `${closedAddress} refuses connections; nothing was done.`,
     );
   });
 
@@ -98,15 +109,15 @@ describe('sendAdminRequest', () => {
   });
 
   it('warns that the request may take effect if the response is not HTTP', async () => {
-    const other = createTcpServer((socket) =>
+    const otherProgram = createTcpServer((socket) =>
       socket.end('To get started, log in\n').on('error', () => undefined),
     );
-    await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
-    const address = `127.0.0.1:${(other.address() as { port: number }).port}`;
+    await new Promise<void>((resolve) => otherProgram.listen(0, '127.0.0.1', resolve));
+    const address = `127.0.0.1:${(otherProgram.address() as { port: number }).port}`;
     await expect(sendAdminRequest(address, request)).rejects.toThrow(
       `${address} does not speak HTTP; it may still take effect.`,
     );
-    other.close();
+    otherProgram.close();
   });
 
   it('is addressed to the leader if known, else to any running node (pickNodeAddress)', () => {

@@ -1,3 +1,8 @@
+/*
+ * `queryNode` fetches a node's /status, and classifies the node as up or down. `statusWith` builds the status
+ * of a healthy n1.
+ */
+
 import { createServer, type Server } from 'node:http';
 import { createServer as createTcpServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -27,11 +32,11 @@ async function startServer(code: number, body: string | null): Promise<{ host: s
 /** Listens on the first of these ports that is free. */
 async function listenOnFirst(listener: Server, ports: readonly number[]): Promise<number> {
   for (const port of ports) {
-    const isTaken = await new Promise<boolean>((resolve) => {
+    const isInUse = await new Promise<boolean>((resolve) => {
       listener.once('error', () => resolve(true));
       listener.listen(port, '127.0.0.1', () => resolve(false));
     });
-    if (!isTaken) return port;
+    if (!isInUse) return port;
   }
   throw new Error('all of them are taken');
 }
@@ -43,8 +48,8 @@ describe('queryNode', () => {
   });
 
   it('fills in defaults for the fields that version 0.1.0 does not report', async () => {
-    const { folderGone, time: _, wrongClocks, unreached, ...early } = statusWith({});
-    const answer = await queryNode(nodeId('n1'), await startServer(200, JSON.stringify(early)));
+    const { folderGone, time: _, wrongClocks, unreached, ...oldStatus } = statusWith({});
+    const answer = await queryNode(nodeId('n1'), await startServer(200, JSON.stringify(oldStatus)));
     expect(answer).toMatchObject({ kind: 'up', status: { folderGone, time: '', wrongClocks, unreached } });
     expect(judgeCluster([answer]).hints).toEqual([]);
   });
@@ -78,23 +83,23 @@ describe('queryNode', () => {
   it('rejects a deeply nested response and an endless one', async () => {
     const deep = `{"node":"n1","a":${'['.repeat(200_000)}${']'.repeat(200_000)}}`;
     expect((await queryNode(nodeId('n1'), await startServer(200, deep))).kind).toBe('down');
-    let sent = 0;
+    let sentBytes = 0;
     server?.close();
     server = createServer((_request, reply) => {
-      const more = (): void => {
+      const writeForever = (): void => {
         while (!reply.destroyed) {
-          sent += 65_536;
-          if (!reply.write(Buffer.alloc(65_536, ' '))) return void reply.once('drain', more);
+          sentBytes += 65_536;
+          if (!reply.write(Buffer.alloc(65_536, ' '))) return void reply.once('drain', writeForever);
         }
       };
-      more();
+      writeForever();
     });
     await new Promise<void>((resolve) => server?.listen(0, '127.0.0.1', resolve));
     const address = `127.0.0.1:${(server.address() as { port: number }).port}`;
     await expect(requestHttp(address, '/status', { timeoutMs: 60_000, maxBytes: 1e6 })).rejects.toThrow(
       'too large',
     );
-    expect(sent).toBeLessThan(100e6);
+    expect(sentBytes).toBeLessThan(100e6);
   });
 
   it('does not time out because its own process was blocked', async () => {

@@ -1,4 +1,7 @@
-/* A support bundle contains the nodes' recent log lines. It must not leak secrets or personal data. */
+/*
+ * A support bundle contains the nodes' recent log lines. It must not leak secrets or personal data. Log level
+ * 20 is debug, 30 is info and 40 is warn.
+ */
 
 import { expect, it } from 'vitest';
 import { redacted } from '../../../src/cli/diagnose/bundle.ts';
@@ -12,13 +15,13 @@ it.each([
   ['POST /people/ann/ban, /hooks/k7mq', 'POST /people/[removed] /hooks/[removed]'],
   ['an email to <ann.b+c@example.co.uk> failed', 'an email to <[email]> failed'],
   ['conclave@n1.service at 192.0.2.11:8001', 'conclave@n1.service at 192.0.2.11:8001'],
-])('redacts credentials and personal data, and nothing else (case %#)', (text, shown) => {
-  expect(redacted(text)).toBe(shown);
+])('redacts credentials and personal data, and nothing else (case %#)', (text, expected) => {
+  expect(redacted(text)).toBe(expected);
 });
 
 it('RecentLog keeps the last lines, except debug lines and lines about clients', () => {
   const recent = new RecentLog();
-  for (let at = 0; at <= RECENT_LINES; at++) recent.add(`{"level":30,"msg":"${at}"}\n`);
+  for (let count = 0; count <= RECENT_LINES; count++) recent.add(`{"level":30,"msg":"${count}"}\n`);
   recent.add('{"level":20,"msg":"applied"}\n');
   recent.add('{"level":40,"event":"login-failed","account":"ann"}\n');
   expect([recent.lines.length, recent.lines.at(-1)]).toEqual([

@@ -1,3 +1,12 @@
+/*
+ * `conclave doctor` examines the nodes' status and settings. Its findings are `toDo` (problems), `unknown`
+ * (things that it could not check) and `known` (suggestions that are no failure).
+ *
+ * `up` and `down` build a node's answer to a status query. In a status, `disk.shrunk` is the recent loss of
+ * free space, `files.mostBytes` is the limit for all uploads, and `slowSyncMs` is the 99th percentile of the
+ * time to sync the disk. In `settings`, `of` is the node, and `strangers` is the section for abuse limits.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { examine, report, type Examination, type Findings } from '../../../src/cli/diagnose/doctor.ts';
 import { comparedSettings, resolveConfig } from '../../../src/config/load-config.ts';
@@ -36,25 +45,33 @@ const HEALTHY: Partial<NodeStatus> = {
 };
 
 /** The answers of three healthy nodes, with `changes` applied to n1. */
-const nodes = (changes: Partial<NodeStatus> = {}): Examination['answers'] => [
+const answersWithN1 = (changes: Partial<NodeStatus> = {}): Examination['answers'] => [
   up('n1', { ...HEALTHY, ...changes }),
   up('n2', { ...HEALTHY, role: 'leader' }),
   up('n3', HEALTHY),
 ];
 
 const runDoctor = (changes: Partial<Examination> = {}): Findings =>
-  examine({ answers: nodes(), members, config: null, settings: [], nowMs: Date.parse(NOW), ...changes });
+  examine({
+    answers: answersWithN1(),
+    members,
+    config: null,
+    settings: [],
+    nowMs: Date.parse(NOW),
+    ...changes,
+  });
 
 /** The problems that the doctor reports when `changes` are applied to n1. */
-const toDo = (changes: Partial<NodeStatus>): readonly string[] => runDoctor({ answers: nodes(changes) }).toDo;
+const toDo = (changes: Partial<NodeStatus>): readonly string[] =>
+  runDoctor({ answers: answersWithN1(changes) }).toDo;
 
-const plain = (_style: unknown, text: string): string => text;
+const noColours = (_style: unknown, text: string): string => text;
 
 describe('conclave doctor', () => {
   it('reports nothing to do for a healthy cluster', () => {
     const findings = runDoctor();
     expect(findings).toEqual({ toDo: [], unknown: [] });
-    expect(report(findings, nodes(), plain)).toBe(
+    expect(report(findings, answersWithN1(), noColours)).toBe(
       'Nothing to do: all 3 nodes are healthy (leader n2, term 7, can lose 1 more node).',
     );
   });
@@ -68,7 +85,7 @@ describe('conclave doctor', () => {
       unknown: [],
       known: [expect.stringContaining('people push on')],
     });
-    expect(runDoctor({ answers: nodes({ pushUndecided: true }) }).known).toBeUndefined();
+    expect(runDoctor({ answers: answersWithN1({ pushUndecided: true }) }).known).toBeUndefined();
   });
 
   it("includes the nodes' own warnings", () => {
@@ -78,14 +95,18 @@ describe('conclave doctor', () => {
   });
 
   it('reports a node that is down, with the command to start it', () => {
-    const answers = [...nodes().slice(0, 2), down('n3')];
+    const answers = [...answersWithN1().slice(0, 2), down('n3')];
     expect(runDoctor({ answers }).toDo).toEqual([
       'n3: does not answer (127.0.0.1:8003 refuses connections). Start it on its machine: npx --no conclave node n3',
     ]);
   });
 
   it('suggests systemctl to start a node if systemd runs the others', () => {
-    const answers = [up('n1', { ...HEALTHY, unit: 'chat@n1.service' }), ...nodes().slice(1, 2), down('n3')];
+    const answers = [
+      up('n1', { ...HEALTHY, unit: 'chat@n1.service' }),
+      ...answersWithN1().slice(1, 2),
+      down('n3'),
+    ];
     expect(runDoctor({ answers }).toDo[0]).toContain('Start it on its machine: systemctl start chat@n3');
   });
 
@@ -114,7 +135,7 @@ describe('conclave doctor', () => {
 
   it('does not predict when a disk will be full from less than an hour of data', () => {
     const disk = { freeBytes: 6 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 2 * GB, inMs: HOUR_MS / 2 } };
-    expect(runDoctor({ answers: nodes({ disk }) })).toEqual({
+    expect(runDoctor({ answers: answersWithN1({ disk }) })).toEqual({
       toDo: [],
       unknown: ['when the disks of n1 will be full (needs an hour of data)'],
     });
@@ -130,23 +151,23 @@ describe('conclave doctor', () => {
 
   it('advises a change of limits only while a majority of the disks can store it', () => {
     const disk = { freeBytes: 5 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 0, inMs: DAY_MS } };
-    const small = { ...HEALTHY, disk, files: { count: 1, bytes: GB, missing: 0, mostBytes: 10 * GB } };
-    const full = { ...small, diskFull: true, disk: { ...disk, freeBytes: 0 } };
+    const smallDisk = { ...HEALTHY, disk, files: { count: 1, bytes: GB, missing: 0, mostBytes: 10 * GB } };
+    const fullDisk = { ...smallDisk, diskFull: true, disk: { ...disk, freeBytes: 0 } };
     const advice = (third: Partial<NodeStatus>): string =>
       runDoctor({
-        answers: [up('n1', full), up('n2', { ...small, role: 'leader' }), up('n3', third)],
+        answers: [up('n1', fullDisk), up('n2', { ...smallDisk, role: 'leader' }), up('n3', third)],
       }).toDo.join('\n');
-    expect(advice(small)).toContain('conclave limits');
-    expect(advice(full)).toContain('read-only: disk full on n1 and n3');
-    expect(advice(full)).not.toContain('conclave limits');
+    expect(advice(smallDisk)).toContain('conclave limits');
+    expect(advice(fullDisk)).toContain('read-only: disk full on n1 and n3');
+    expect(advice(fullDisk)).not.toContain('conclave limits');
   });
 
   it('reports the size of uploaded files, and disks too small for the file limit', () => {
     const storedFiles = { count: 1_200, bytes: 3 * GB, missing: 0, mostBytes: 10 * GB };
-    const answers = nodes({ files: storedFiles });
+    const answers = answersWithN1({ files: storedFiles });
     const findings = runDoctor({ answers });
     expect(findings.toDo).toEqual([]);
-    expect(report(findings, answers, plain).split('\n').at(-1)).toBe(
+    expect(report(findings, answers, noColours).split('\n').at(-1)).toBe(
       'Each node stores 1,200 files (3 GB). The limit allows 7 GB more.',
     );
     const disk = { freeBytes: 5 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 0, inMs: DAY_MS } };
@@ -182,8 +203,10 @@ describe('conclave doctor', () => {
       'n1: the TLS certificate expires in 20 days. Renew it',
     ]);
     expect(toDo({ certificateEndsAt: daysFromNow(6) })).toEqual([]);
-    const doubted = runDoctor({ answers: nodes({ certificateDoubt: 'its issuer is not in the file' }) });
-    expect(doubted).toEqual({
+    const withDoubtfulCertificate = runDoctor({
+      answers: answersWithN1({ certificateDoubt: 'its issuer is not in the file' }),
+    });
+    expect(withDoubtfulCertificate).toEqual({
       toDo: [],
       unknown: ['whether all clients accept the certificate. n1: its issuer is not in the file'],
     });
@@ -225,11 +248,13 @@ describe('conclave doctor', () => {
         }),
         '/srv/chat/cluster.config.json',
       );
-    const found = (ids: readonly string[]) =>
+    const ircFindings = (ids: readonly string[]) =>
       runDoctor({ config: withIrc(ids) }).toDo.filter((line) => line.includes('IRC'));
-    expect(found([])).toEqual([]);
-    expect(found(IDS)).toEqual([]);
-    expect(found(['n1', 'n2'])).toEqual([expect.stringMatching(/^n3: .* Add irc to the configuration/)]);
+    expect(ircFindings([])).toEqual([]);
+    expect(ircFindings(IDS)).toEqual([]);
+    expect(ircFindings(['n1', 'n2'])).toEqual([
+      expect.stringMatching(/^n3: .* Add irc to the configuration/),
+    ]);
   });
 
   it('reports nodes that run different versions', () => {
@@ -259,8 +284,8 @@ describe('conclave doctor', () => {
     ]);
     expect(runDoctor({ answers: answersWith({ backupAt: null }) }).toDo[0]).toContain('for at least 30 days');
     // Nodes of older releases forget the time of the last backup when they restart.
-    const young = runDoctor({ answers: answersWith({ backupAt: null, startedAt: daysFromNow(-1) }) });
-    expect(young).toEqual({
+    const justRestarted = runDoctor({ answers: answersWith({ backupAt: null, startedAt: daysFromNow(-1) }) });
+    expect(justRestarted).toEqual({
       toDo: [],
       unknown: [expect.stringContaining('whether there is a recent backup')],
     });
@@ -297,11 +322,15 @@ describe('conclave doctor', () => {
 
   it('reports public addresses that one file lacks, and ignores the order of proxies', () => {
     const node = (id: string, port: number, more = {}) => {
-      const [peer, client, http] = [1, 2, 3].map((it) => `127.0.0.1:${port + it}`);
+      const [peer, client, http] = [1, 2, 3].map((offset) => `127.0.0.1:${port + offset}`);
       return { id, peer, client, http, ...more };
     };
-    const fileOf = (of: string, trustedProxies: string[], ...nodes: object[]) => {
-      const file = { nodes, strangers: { trustedProxies }, tls: { certFile: 'c', keyFile: 'k' } };
+    const fileOf = (of: string, trustedProxies: string[], ...answersWithN1: object[]) => {
+      const file = {
+        nodes: answersWithN1,
+        strangers: { trustedProxies },
+        tls: { certFile: 'c', keyFile: 'k' },
+      };
       return { of, settings: comparedSettings(resolveConfig(JSON.stringify(file), '/srv/c.json')) };
     };
     const [n1, n2] = [node('n1', 7000, { https: 'a.example:443' }), node('n2', 7010)];
@@ -310,7 +339,7 @@ describe('conclave doctor', () => {
       fileOf('n1', ['10.0.0.1', '10.0.0.2'], n1, n2),
       fileOf('n4', ['10.0.0.2', '10.0.0.1'], node('n1', 7000), n2, n4),
     ];
-    expect(runDoctor({ settings }).toDo.map((it) => it.replace(/\. Set .*/, ''))).toEqual([
+    expect(runDoctor({ settings }).toDo.map((finding) => finding.replace(/\. Set .*/, ''))).toEqual([
       'n1.https differs between nodes: "a.example:443" (n1), not set (n4)',
       'n4.publicUrl differs between nodes: not set (n1), "https://d.example" (n4)',
       'n4.clientTls differs between nodes: not set (n1), "d.example:6697" (n4)',
@@ -318,13 +347,13 @@ describe('conclave doctor', () => {
   });
 
   it('reports a local configuration file whose nodes differ from the members', () => {
-    const two = membersAt('127.0.0.1', ['n1', 'n4']).map(({ id }, index) => ({
+    const configuredNodes = membersAt('127.0.0.1', ['n1', 'n4']).map(({ id }, index) => ({
       id,
       peer: `127.0.0.1:${7001 + index}`,
       client: `127.0.0.1:${6001 + index}`,
       http: `127.0.0.1:${8001 + index}`,
     }));
-    const config = resolveConfig(JSON.stringify({ nodes: two }), '/srv/cluster.config.json');
+    const config = resolveConfig(JSON.stringify({ nodes: configuredNodes }), '/srv/cluster.config.json');
     expect(runDoctor({ config }).toDo).toEqual([
       '/srv/cluster.config.json is out of date: add n2 and n3, remove n4',
     ]);

@@ -1,3 +1,9 @@
+/*
+ * Tests what `conclave status` prints about the stored messages (lines): their size, the retention limits
+ * that delete old ones, and the forecast of when space runs out. `limits history=keep` is the command that
+ * raises those limits.
+ */
+
 import { describe, expect, it } from 'vitest';
 import {
   historyFull,
@@ -25,7 +31,11 @@ const HISTORY: HistoryStatus = {
   blockingReads: 0,
 };
 
-function nodes(history: Partial<HistoryStatus> | null): readonly NodeStatus[] {
+/**
+ * The status of a one-node cluster, with these overrides of `HISTORY`. With null, the node reports no history
+ * at all.
+ */
+function statusesWith(history: Partial<HistoryStatus> | null): readonly NodeStatus[] {
   const room = { usedBytes: 90 * 2 ** 20, limitBytes: 360 * 2 ** 20 };
   const answer = up('n1', { room, ...(history && { history: { ...HISTORY, ...history } }) });
   return answer.kind === 'up' ? [answer.status] : [];
@@ -33,38 +43,40 @@ function nodes(history: Partial<HistoryStatus> | null): readonly NodeStatus[] {
 
 describe('status lines about message history', () => {
   it('show only the size if all history is kept', () => {
-    expect(historySize(nodes({}))).toEqual([
+    expect(historySize(statusesWith({}))).toEqual([
       'History: 412,345 lines, space for about 460,000 more; memory limit 25 % used; history file 80 MB (not shown by du)',
     ]);
-    expect([...historyRetention(nodes({})), ...historyFull(nodes({}))]).toEqual([]);
+    expect([...historyRetention(statusesWith({})), ...historyFull(statusesWith({}))]).toEqual([]);
   });
 
   it('are empty if the nodes run an older release', () => {
     for (const report of [historySize, historyRetention, historyFull])
-      expect(report(nodes(null))).toEqual([]);
+      expect(report(statusesWith(null))).toEqual([]);
   });
 
   it("show an older cluster's retention limits, daily deletions and the command to stop them", () => {
-    const earlier = { historyDays: 365, historyLines: 20_000, fullConversations: 2, deletedPerDay: 437 };
-    expect(historyRetention(nodes(earlier))).toEqual([
+    const olderLimits = { historyDays: 365, historyLines: 20_000, fullConversations: 2, deletedPerDay: 437 };
+    expect(historyRetention(statusesWith(olderLimits))).toEqual([
       'Messages are deleted after 365 days and beyond 20,000 lines in a conversation (reached by 2): about 440 a day. To keep them: npx --no conclave limits history=keep',
     ]);
   });
 
   it('suggest a higher limit if a conversation has reached the limit of history=keep', () => {
-    expect(historyRetention(nodes({ fullConversations: 1 }))[0]).toMatch(/limits historyLines=2000000$/);
+    expect(historyRetention(statusesWith({ fullConversations: 1 }))[0]).toMatch(
+      /limits historyLines=2000000$/,
+    );
   });
 
   it('warn eight weeks before memory is full, unless deletions offset the growth', () => {
-    expect(historyFull(nodes({ linesLeft: 100_000 }))[0]).toMatch(
+    expect(historyFull(statusesWith({ linesLeft: 100_000 }))[0]).toMatch(
       /reach memoryMB in about 50 days.*memoryMB=720$/,
     );
-    expect(historyFull(nodes({ linesLeft: 100_000, deletedPerDay: 2_100 }))).toEqual([]);
-    expect(historyFull(nodes({ linesLeft: 100_000, addedPerDay: null }))).toEqual([]);
+    expect(historyFull(statusesWith({ linesLeft: 100_000, deletedPerDay: 2_100 }))).toEqual([]);
+    expect(historyFull(statusesWith({ linesLeft: 100_000, addedPerDay: null }))).toEqual([]);
   });
 
   it('report deletions for lack of space even if the forecast is turned off', () => {
-    const full = nodes({ linesLeft: 0, limitedBy: 'storedMessages', deletedPerDay: 2_000 });
+    const full = statusesWith({ linesLeft: 0, limitedBy: 'storedMessages', deletedPerDay: 2_000 });
     expect(historyFull(full, 0)[0]).toMatch(/oldest messages are deleted: about 2,000 a day.*history=keep$/);
   });
 });

@@ -1,3 +1,5 @@
+/* Each case is a Node.js version, today's date, and the expected advice (undefined for none). */
+
 import { expect, it } from 'vitest';
 import { nodeJsAdvice } from '../../../src/cli/diagnose/node-js-support.ts';
 

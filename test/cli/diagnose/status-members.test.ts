@@ -1,26 +1,33 @@
+/*
+ * Tests how `conclave status` determines the members, and judges the cluster's health from them. `up`, `down`
+ * and `keyRejected` build the answer of a node to a status query. By default, `up` is a healthy follower of
+ * n2 in term 7, with its log applied up to index 120. `standing` says whether a node may vote yet, `doubt` is
+ * its warning about its log, and `disagreement` its warning about its configuration file.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { membersOf } from '../../../src/cli/api/query-node.ts';
 import { judgeCluster } from '../../../src/cli/diagnose/cluster-health.ts';
 import { memberOf } from '../admin/member-fixtures.ts';
 import { down, up } from './node-answers.ts';
 
-const three = [memberOf(1), memberOf(2), memberOf(3)];
-const four = [...three, memberOf(4)];
+const threeMembers = [memberOf(1), memberOf(2), memberOf(3)];
+const fourMembers = [...threeMembers, memberOf(4)];
 const memberIds = (answers: Parameters<typeof membersOf>[0]): readonly string[] =>
   membersOf(answers).map(({ id }) => id);
 
 describe('membersOf', () => {
   it("uses the leader's member list", () => {
     expect(
-      memberIds([up('n1', { members: three }), up('n2', { role: 'leader', members: four })]),
+      memberIds([up('n1', { members: threeMembers }), up('n2', { role: 'leader', members: fourMembers })]),
     ).toHaveLength(4);
   });
 
   it('uses the list of the most up-to-date node while there is no leader', () => {
-    const behind = up('n1', { members: four, commitIndex: 5 });
-    expect(memberIds([behind, up('n2', { members: three, commitIndex: 9 })])).toHaveLength(3);
+    const behind = up('n1', { members: fourMembers, commitIndex: 5 });
+    expect(memberIds([behind, up('n2', { members: threeMembers, commitIndex: 9 })])).toHaveLength(3);
     expect(
-      memberIds([up('n1', { members: four, term: 8 }), up('n2', { members: three, term: 7 })]),
+      memberIds([up('n1', { members: fourMembers, term: 8 }), up('n2', { members: threeMembers, term: 7 })]),
     ).toHaveLength(4);
   });
 
@@ -30,7 +37,7 @@ describe('membersOf', () => {
 });
 
 describe('judgeCluster after a membership change', () => {
-  const leader = up('n2', { role: 'leader', members: four });
+  const leader = up('n2', { role: 'leader', members: fourMembers });
 
   it('counts the members in the log, not the nodes in the configuration file', () => {
     expect(judgeCluster([up('n1'), leader, down('n3')])).toMatchObject({
@@ -40,7 +47,7 @@ describe('judgeCluster after a membership change', () => {
   });
 
   it('does not count a learner or a recovering node towards the majority', () => {
-    const members = [...three, { ...memberOf(4), role: 'learner' as const }];
+    const members = [...threeMembers, { ...memberOf(4), role: 'learner' as const }];
     const answers = [
       up('n1', { standing: 'recovering' }),
       up('n2', { role: 'leader', members }),

@@ -1,3 +1,9 @@
+/*
+ * The nodes authenticate each other with a shared secret, and `conclave status` checks that they agree on it.
+ * In a node's `keys`, `file` is a fingerprint of the secret file, and `secrets` counts the accepted secrets
+ * (two during a rotation). `plainPeers: 'taken'` means that peers without a secret are still accepted.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { compareSecrets } from '../../../src/cli/diagnose/status-hints.ts';
 import type { KeysStatus } from '../../../src/status/node-status.ts';
@@ -6,8 +12,8 @@ import { statusWith } from '../../transport/http/stub-status.ts';
 
 const keys = { file: 'a1', secrets: 1, plainPeers: 'refused' } as const;
 /** Compares the nodes n1, n2, … with these secrets. Null stands for a node without a secret. */
-const compare = (...all: (KeysStatus | null)[]) =>
-  compareSecrets(all.map((own, index) => statusWith({ node: `n${index + 1}`, keys: own })));
+const compare = (...keysByNode: (KeysStatus | null)[]) =>
+  compareSecrets(keysByNode.map((nodeKeys, index) => statusWith({ node: `n${index + 1}`, keys: nodeKeys })));
 
 describe('compareSecrets', () => {
   it('reports nothing if all nodes have the same secret, or none has one', () => {

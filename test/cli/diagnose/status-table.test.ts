@@ -1,3 +1,9 @@
+/*
+ * Tests the table that `conclave status` prints. `up`, `down` and `keyRejected` build the answer of a node to
+ * a status query. By default, `up` is a healthy follower of n2 in term 7, with its log applied up to index
+ * 120.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { withoutColours } from '../../../src/cli/output.ts';
 import type { NodeAnswer } from '../../../src/cli/api/query-node.ts';

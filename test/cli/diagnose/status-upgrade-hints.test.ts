@@ -1,3 +1,9 @@
+/*
+ * In a rolling upgrade, the operator installs the new release on each node, then runs `conclave upgrade` to
+ * switch the data format. In a node's `versions`, `writes` is the format in use, and `highestReadable` the
+ * newest that the node supports. A node's `incarnation` is null until the log has registered its current run.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { stepsBeforeUpgrade } from '../../../src/cli/admin/change-cluster.ts';
 import { judgeCluster } from '../../../src/cli/diagnose/cluster-health.ts';
@@ -39,10 +45,10 @@ describe('status hints for a rolling upgrade', () => {
   it('are empty while newly started nodes have not yet applied the finished upgrade', () => {
     const versions = { writes: 1, behaviour: 1, highestReadable: 2 };
     const starting = { members, versions, incarnation: null };
-    const all = [up('n1', starting), up('n2', { ...starting, role: 'leader' }), up('n3', starting)];
-    expect(judgeCluster(all).hints).toEqual([]);
-    const done = up('n1', { members, versions: { ...versions, writes: 2 } });
-    expect(judgeCluster([done, ...all.slice(1)]).hints).toEqual([]);
+    const startingNodes = [up('n1', starting), up('n2', { ...starting, role: 'leader' }), up('n3', starting)];
+    expect(judgeCluster(startingNodes).hints).toEqual([]);
+    const upgradedNode = up('n1', { members, versions: { ...versions, writes: 2 } });
+    expect(judgeCluster([upgradedNode, ...startingNodes.slice(1)]).hints).toEqual([]);
   });
 
   it('suggest "upgrade" once all nodes support a newer format than the one in use', () => {

@@ -1,6 +1,11 @@
 /*
  * Tests `judgeCluster`, which turns the nodes' answers into the summary line, warnings and hints of
- * `conclave status`.
+ * `conclave status`. `up`, `down` and `keyRejected` build the answer of a node to a status query. By default,
+ * `up` is a healthy follower of n2 in term 7, with its log applied up to index 120.
+ *
+ * Among a node's uploaded `files`, `missing` ones are not on its disk, `overdue` ones should have arrived by
+ * now, `lost` ones are on no node, and `recent` ones were sent in the last minute. `spare` is the number of
+ * nodes that can be lost.
  */
 
 import { describe, expect, it } from 'vitest';

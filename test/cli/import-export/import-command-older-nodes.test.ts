@@ -1,3 +1,8 @@
+/*
+ * Before an import, `conclave import` fetches the "import facts" from a node. Older versions lack that route.
+ * `ask` is the address given with --ask, and the fact `takes` says whether the cluster accepts imports.
+ */
+
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, expect, it } from 'vitest';

@@ -1,3 +1,8 @@
+/*
+ * A Slack export only links to its files, so the import downloads them. Each test sets `respond`, the handler
+ * of a local server. Paths under /elsewhere stand for untrusted addresses.
+ */
+
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
@@ -5,11 +10,11 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { LinkedFiles, isSlackUrl } from '../../../src/cli/import-export/linked-files.ts';
 
 const MAX_BYTES = 1_000;
-const CAT = 'a picture of a cat';
+const FILE_CONTENT = 'a picture of a cat';
 
 let server: Server;
 let origin: string;
-let answer: (request: IncomingMessage, response: ServerResponse) => void;
+let respond: (request: IncomingMessage, response: ServerResponse) => void;
 let requestedPaths: string[];
 let files: LinkedFiles;
 
@@ -17,7 +22,7 @@ beforeEach(async () => {
   requestedPaths = [];
   server = createServer((request, response) => {
     requestedPaths.push(request.url ?? '');
-    answer(request, response);
+    respond(request, response);
   });
   await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
   const { port } = server.address() as AddressInfo;
@@ -38,9 +43,9 @@ async function download(path: string): Promise<string | null> {
 
 describe('LinkedFiles (downloads of files that an export links to)', () => {
   it('follows a redirect and returns the file unchanged', async () => {
-    answer = ({ url }, response) =>
-      url === '/cat' ? response.writeHead(302, { location: '/there/cat' }).end() : response.end(CAT);
-    expect(await download('/cat')).toBe(CAT);
+    respond = ({ url }, response) =>
+      url === '/cat' ? response.writeHead(302, { location: '/there/cat' }).end() : response.end(FILE_CONTENT);
+    expect(await download('/cat')).toBe(FILE_CONTENT);
     expect(requestedPaths).toEqual(['/cat', '/there/cat']);
   });
 
@@ -52,30 +57,31 @@ describe('LinkedFiles (downloads of files that an export links to)', () => {
     ['the link redirects to an untrusted address', 302, { location: '/elsewhere/cat' }],
     ['it exceeds the size limit', 200, { 'content-length': `${MAX_BYTES + 1}` }],
   ])('treats the file as missing if %s', async (_, status, headers) => {
-    answer = (_request, response) => response.writeHead(status, headers).end(status === 200 ? undefined : '');
+    respond = (_request, response) =>
+      response.writeHead(status, headers).end(status === 200 ? undefined : '');
     expect(await download('/cat')).toBeNull();
     expect(requestedPaths).not.toContain('/elsewhere/cat');
   });
 
   it('retries after status 429 or 502', async () => {
-    answer = (_, response) =>
+    respond = (_, response) =>
       requestedPaths.length < 3
         ? response.writeHead(requestedPaths.length === 1 ? 429 : 502).end()
-        : response.end(CAT);
-    expect(await download('/cat')).toBe(CAT);
+        : response.end(FILE_CONTENT);
+    expect(await download('/cat')).toBe(FILE_CONTENT);
   });
 
   it('fails if the response is truncated, too long or stalls', async () => {
-    answer = ({ url }, response) => {
+    respond = ({ url }, response) => {
       if (url === '/short') response.writeHead(200, { 'content-length': '500' });
       if (url === '/long') response.write('x'.repeat(MAX_BYTES + 1), () => response.end());
-      else response.write(CAT, () => url === '/short' && response.destroy());
+      else response.write(FILE_CONTENT, () => url === '/short' && response.destroy());
     };
     for (const path of ['/short', '/long', '/silent']) await expect(download(path)).rejects.toThrow();
   });
 
   it('aborts the import if the server is unreachable, instead of skipping the file', async () => {
-    answer = (_, response) => response.destroy();
+    respond = (_, response) => response.destroy();
     await expect(download('/cat')).rejects.toThrow(
       /so the files of the export cannot be downloaded.*--no-files/,
     );

@@ -1,4 +1,8 @@
-/* An import writes welcome.csv, which lists the new accounts with their one-time passwords. */
+/*
+ * An import writes welcome.csv, which lists the new accounts with their one-time passwords. `welcomeText`
+ * merges rows into the file's existing text. The operator may have saved the file from a spreadsheet since
+ * the last import.
+ */
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,14 +11,14 @@ import { csvField, welcomeText, writeWelcome } from '../../../src/cli/import-exp
 import { ScratchFolder } from '../../import-export/export-fixtures.ts';
 
 const HEADINGS = 'mail,name,account,one-time password,page';
-const ANN = 'ann@example.org,"Lee, Ann",ann,aaaa-2222-bbbb,http://127.0.0.1:8001';
-const BEN = ',,ben,cccc-3333-dddd,';
+const ANN_ROW = 'ann@example.org,"Lee, Ann",ann,aaaa-2222-bbbb,http://127.0.0.1:8001';
+const BEN_ROW = ',,ben,cccc-3333-dddd,';
 
 it('welcomeText has one row for each account, with its newest password', () => {
-  const first = welcomeText('', [ANN, BEN]);
-  expect(first).toBe(`${HEADINGS}\n${ANN}\n${BEN}\n`);
-  const again = ANN.replace('aaaa', 'eeee');
-  expect(welcomeText(first, [again])).toBe(`${HEADINGS}\n${BEN}\n${again}\n`);
+  const first = welcomeText('', [ANN_ROW, BEN_ROW]);
+  expect(first).toBe(`${HEADINGS}\n${ANN_ROW}\n${BEN_ROW}\n`);
+  const annWithNewPassword = ANN_ROW.replace('aaaa', 'eeee');
+  expect(welcomeText(first, [annWithNewPassword])).toBe(`${HEADINGS}\n${BEN_ROW}\n${annWithNewPassword}\n`);
 });
 
 it.each([
@@ -28,7 +32,7 @@ it.each([
 });
 
 describe('writeWelcome', () => {
-  const MARA = `${HEADINGS}\r\nmara@example.org,Müller,mara,xysz-sppf-tws9,\r\n`;
+  const FILE_WITH_MARA = `${HEADINGS}\r\nmara@example.org,Müller,mara,xysz-sppf-tws9,\r\n`;
 
   function folderWith(welcome: Buffer): string {
     const scratch = new ScratchFolder();
@@ -37,21 +41,23 @@ describe('writeWelcome', () => {
   }
 
   it.each([
-    ['semicolons in Windows-1252', Buffer.from(MARA.replaceAll(',', ';'), 'latin1')],
-    ['semicolons in UTF-8', Buffer.from(`\ufeff${MARA.replaceAll(',', ';')}`)],
-    ['commas in Windows-1252', Buffer.from(MARA, 'latin1')],
-    ['UTF-16', Buffer.from(`\ufeff${MARA}`, 'utf16le')],
-    ['another column', Buffer.from(MARA.replace('page', 'page,sent'))],
+    ['semicolons in Windows-1252', Buffer.from(FILE_WITH_MARA.replaceAll(',', ';'), 'latin1')],
+    ['semicolons in UTF-8', Buffer.from(`\ufeff${FILE_WITH_MARA.replaceAll(',', ';')}`)],
+    ['commas in Windows-1252', Buffer.from(FILE_WITH_MARA, 'latin1')],
+    ['UTF-16', Buffer.from(`\ufeff${FILE_WITH_MARA}`, 'utf16le')],
+    ['another column', Buffer.from(FILE_WITH_MARA.replace('page', 'page,sent'))],
   ])('writes a second file instead of changing one that was saved with %s', async (_, saved) => {
     const folder = folderWith(saved);
-    for (const row of [ANN, BEN]) expect(await writeWelcome([row], folder)).toBe('welcome-2.csv');
+    for (const row of [ANN_ROW, BEN_ROW]) expect(await writeWelcome([row], folder)).toBe('welcome-2.csv');
     expect(readFileSync(join(folder, 'welcome.csv'))).toEqual(saved);
-    expect(readFileSync(join(folder, 'welcome-2.csv'), 'utf8')).toBe(`\ufeff${HEADINGS}\n${ANN}\n${BEN}\n`);
+    expect(readFileSync(join(folder, 'welcome-2.csv'), 'utf8')).toBe(
+      `\ufeff${HEADINGS}\n${ANN_ROW}\n${BEN_ROW}\n`,
+    );
   });
 
   it('appends to an existing file that is still in the original format', async () => {
-    const folder = folderWith(Buffer.from(`\ufeff${MARA}`));
-    expect(await writeWelcome([BEN], folder)).toBe('welcome.csv');
+    const folder = folderWith(Buffer.from(`\ufeff${FILE_WITH_MARA}`));
+    expect(await writeWelcome([BEN_ROW], folder)).toBe('welcome.csv');
     expect(readFileSync(join(folder, 'welcome.csv'), 'utf8')).toMatch(/Müller.*\n,,ben,/);
   });
 });

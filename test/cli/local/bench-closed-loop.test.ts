@@ -1,6 +1,8 @@
 /*
  * `runClosedLoop` is the benchmark's load generator. It keeps a fixed number of messages in flight, and sends
- * the next one when a reply arrives.
+ * the next one when a reply arrives. The fake server's callback returns the reply to each line: OK
+ * acknowledges, NO refuses, and null sends nothing. `acknowledgedInAll` also counts messages outside the
+ * measured period.
  */
 
 import { afterEach, describe, expect, it } from 'vitest';

@@ -1,3 +1,9 @@
+/*
+ * The buttons server backs the cluster page of `conclave up`, whose buttons kill local nodes, so no other
+ * site may reach it. `rejectionReason` returns a sentence for a rejected request, and null for an accepted
+ * one.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { rejectionReason } from '../../../src/cli/local/buttons-server.ts';
 

@@ -1,4 +1,8 @@
-/* The buttons server backs the cluster page of `conclave up`, whose buttons kill and restart local nodes. */
+/*
+ * The buttons server backs the cluster page of `conclave up`, whose buttons kill and restart local nodes. The
+ * link to the page contains a one-time token, which the page exchanges for a session. The replay is a page
+ * that shows the last election.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { buildButtonsApp } from '../../../src/cli/local/buttons-server.ts';
@@ -6,6 +10,10 @@ import { LinkTokens, type ControlAnswer } from '../../../src/cli/local/node-cont
 
 const headers = { host: 'localhost:4000', origin: 'http://localhost:4000' };
 
+/**
+ * A server whose node actions all return `answer`. `done` logs each action and each use of a link ("opened").
+ * `session` exchanges a token, and `press` posts a button's request.
+ */
 function createApp(answer: ControlAnswer = { kind: 'done' }) {
   let tokenCount = 0;
   const tokens = new LinkTokens(() => `secret-${(tokenCount += 1)}`);
@@ -63,18 +71,21 @@ describe('buttons server', () => {
   it('rejects actions without a valid session, and unknown actions', async () => {
     const { tokens, done, session, press } = createApp();
     const token = tokens.newToken();
-    for (const wrong of [undefined, '', 'Bearer ', `Bearer ${token}`, 'Bearer secret-2'])
-      expect(await press('/nodes/n2/kill', wrong)).toMatchObject({ status: 401, code: 'no-session' });
-    const { session: good } = await session(token);
-    expect((await press('/nodes/n2/explode', `Bearer ${good}`)).status).toBe(404);
+    for (const invalidAuthorization of [undefined, '', 'Bearer ', `Bearer ${token}`, 'Bearer secret-2'])
+      expect(await press('/nodes/n2/kill', invalidAuthorization)).toMatchObject({
+        status: 401,
+        code: 'no-session',
+      });
+    const { session: validSession } = await session(token);
+    expect((await press('/nodes/n2/explode', `Bearer ${validSession}`)).status).toBe(404);
     expect(done).toEqual(['opened']);
   });
 
   it('responds with 409 and the reason if an action is refused', async () => {
     const why = 'n2 is already running.';
     const { tokens, session, press } = createApp({ kind: 'refused', why });
-    const { session: good } = await session(tokens.newToken());
-    expect(await press('/nodes/n2/bring-back', `Bearer ${good}`)).toEqual({
+    const { session: validSession } = await session(tokens.newToken());
+    expect(await press('/nodes/n2/bring-back', `Bearer ${validSession}`)).toEqual({
       status: 409,
       code: 'refused',
       message: why,

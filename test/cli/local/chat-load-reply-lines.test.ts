@@ -31,21 +31,22 @@ describe('ReplyLines', () => {
     fc.assert(
       fc.property(texts, fc.array(fc.nat({ max: 200 }), { maxLength: 10 }), (lines, cuts) => {
         const bytes = Buffer.from(lines.map((line) => `${line}\n`).join(''));
-        const whole: LineMeaning[] = [];
-        new ReplyLines(classify).push(bytes, (meaning) => whole.push(meaning));
-        const pieces: LineMeaning[] = [];
+        const fromOneChunk: LineMeaning[] = [];
+        new ReplyLines(classify).push(bytes, (meaning) => fromOneChunk.push(meaning));
+        const fromManyChunks: LineMeaning[] = [];
         const reader = new ReplyLines(classify);
-        const edges = [
+        const chunkBoundaries = [
           0,
           ...cuts.filter((cut) => cut < bytes.length).toSorted((a, b) => a - b),
           bytes.length,
         ];
-        edges.forEach((edge, index) => {
-          const end = edges[index + 1];
-          if (end !== undefined) reader.push(bytes.subarray(edge, end), (meaning) => pieces.push(meaning));
+        chunkBoundaries.forEach((edge, index) => {
+          const end = chunkBoundaries[index + 1];
+          if (end !== undefined)
+            reader.push(bytes.subarray(edge, end), (meaning) => fromManyChunks.push(meaning));
         });
-        expect(pieces).toEqual(whole);
-        expect(whole).toHaveLength(lines.length);
+        expect(fromManyChunks).toEqual(fromOneChunk);
+        expect(fromOneChunk).toHaveLength(lines.length);
       }),
     );
   });

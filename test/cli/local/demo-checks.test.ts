@@ -46,6 +46,7 @@ describe('compareMessages', () => {
 });
 
 describe('longestGap', () => {
+  // Each case is a title, the times of the events, the start time and the expected gap.
   it.each<[string, number[], number, number]>([
     ['counts the gap between the start time and the first event after it', [1, 2, 50], 10, 40],
     ['counts the gaps between later events', [11, 12, 90, 91], 10, 78],

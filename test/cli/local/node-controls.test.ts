@@ -1,3 +1,9 @@
+/*
+ * `NodeControls` carries out the buttons of the cluster page of `conclave up`. `cut-off` disconnects a node
+ * from its peers by sending its process "off", and `bring-back` undoes any fault: it resumes, reconnects or
+ * restarts the node.
+ */
+
 import { beforeEach, describe, expect, it } from 'vitest';
 import { NodeControls } from '../../../src/cli/local/node-controls.ts';
 import type { NodeProcess } from '../../../src/cli/local/local-cluster.ts';
@@ -26,20 +32,20 @@ class FakeProcess {
   }
 }
 
-let process: FakeProcess;
+let nodeProcess: FakeProcess;
 let stateInOtherTerminal: 'up' | 'down';
 let controls: NodeControls;
 
 beforeEach(() => {
-  process = new FakeProcess(1);
+  nodeProcess = new FakeProcess(1);
   stateInOtherTerminal = 'down';
   controls = new NodeControls({
     nodes: [n1],
     cluster: {
-      process: () => process as unknown as NodeProcess,
+      process: () => nodeProcess as unknown as NodeProcess,
       start: () => {
-        process = new FakeProcess(process.pid + 1);
-        return process as unknown as NodeProcess;
+        nodeProcess = new FakeProcess(nodeProcess.pid + 1);
+        return nodeProcess as unknown as NodeProcess;
       },
     },
     isUp: async () => stateInOtherTerminal === 'up',
@@ -47,6 +53,7 @@ beforeEach(() => {
   });
 });
 
+/** Each node as "PID STATE". */
 const states = () => controls.nodes.map(({ pid, state }) => `${pid} ${state}`);
 
 describe('NodeControls', () => {
@@ -60,12 +67,12 @@ describe('NodeControls', () => {
       expect(await controls.act('n1', action)).toEqual({ kind: 'done' });
       expect(states()).toEqual([state]);
     }
-    expect(process.done).toEqual(['SIGSTOP', 'SIGCONT', 'off', 'on']);
+    expect(nodeProcess.done).toEqual(['SIGSTOP', 'SIGCONT', 'off', 'on']);
   });
 
   it('kills a paused node, and restarts it as a new process', async () => {
     await controls.act('n1', 'pause');
-    const first = process;
+    const first = nodeProcess;
     await controls.act('n1', 'kill');
     expect(states()).toEqual(['1 ended']);
     expect(controls.hasKilled(first as unknown as NodeProcess)).toBe(true);
@@ -92,12 +99,12 @@ describe('NodeControls', () => {
 
   it('refuses to act on a node that it did not start', async () => {
     expect(await controls.act('n9', 'kill')).toMatchObject({ kind: 'refused' });
-    expect(process.done).toEqual([]);
+    expect(nodeProcess.done).toEqual([]);
   });
 
   it('resumes a paused node when faults are cleared for shutdown', async () => {
     await controls.act('n1', 'pause');
     controls.clearFaults();
-    expect(process.done).toEqual(['SIGSTOP', 'SIGCONT']);
+    expect(nodeProcess.done).toEqual(['SIGSTOP', 'SIGCONT']);
   });
 });

@@ -1,3 +1,8 @@
+/*
+ * `launchCluster` starts and supervises the node processes of `conclave up`. Here they are fake nodes.
+ * `printed` collects the output, in which each log line starts with its node, as in "n1 | …".
+ */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,9 @@
+/*
+ * `ownAddresses` chooses the addresses of a node that joins a cluster. It takes the node's ID, its
+ * command-line options, its previously known addresses if any, and the address of the member that it joins
+ * through.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { ownAddresses } from '../../../src/cli/node/join-cluster.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';

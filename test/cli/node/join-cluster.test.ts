@@ -1,3 +1,10 @@
+/*
+ * `joinCluster` implements `conclave node ID --join ADDRESS`. Its last argument describes the joining
+ * machine: `reads` is the range of data formats that it supports, and `configured` its entry in a
+ * configuration file, if any. The result's `sentences` are printed for the operator. In a status, `room` is
+ * the chat's memory use and limit.
+ */
+
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -43,13 +50,13 @@ afterEach(() => {
 describe('joinCluster', () => {
   it('does not request membership if the node could not start on this machine', async () => {
     const checkCanStart = (): Promise<void> => Promise.reject(new Error('the port is in use'));
-    const local = {
+    const thisMachine = {
       dataDir: '/nowhere',
       configured: undefined,
       reads: { lowest: 1, highest: 1 },
       checkCanStart,
     };
-    await expect(joinCluster(nodeId('n4'), { join: memberAddress }, local)).rejects.toThrow(
+    await expect(joinCluster(nodeId('n4'), { join: memberAddress }, thisMachine)).rejects.toThrow(
       'the port is in use',
     );
     expect(requests).toEqual(['GET /status', 'GET /settings']);
@@ -58,7 +65,7 @@ describe('joinCluster', () => {
   it("refuses to join if the cluster's memory limit exceeds the heap, and suggests fixes", async () => {
     const checkCanStart = (): Promise<void> => Promise.resolve();
     const reads = { lowest: 1, highest: 5 };
-    const local = {
+    const thisMachine = {
       dataDir,
       configured: undefined,
       reads,
@@ -67,7 +74,7 @@ describe('joinCluster', () => {
     };
     const room = { usedBytes: 0, limitBytes: 900 * 2 ** 20 };
     const addresses = { peer: '192.0.2.14:7001', client: '192.0.2.14:6666', http: '192.0.2.14:8001' };
-    const join = () => joinCluster(nodeId('n4'), { join: memberAddress, ...addresses }, local);
+    const join = () => joinCluster(nodeId('n4'), { join: memberAddress, ...addresses }, thisMachine);
     status = { ...status, room, versions: { writes: 5, behaviour: 5, highestReadable: 5 } };
     await expect(join()).rejects.toThrow(
       'n4 has too little memory to join: the chat may use 900 MB, but this process can hold only 450 MB. ' +
@@ -84,7 +91,7 @@ describe('joinCluster', () => {
   ])('prints the command to run on the leader’s machine, including --ask', async (options, verb) => {
     const addresses = { peer: '192.0.2.14:7001', client: '192.0.2.14:6666', http: '192.0.2.14:8001' };
     const checkCanStart = (): Promise<void> => Promise.resolve();
-    const local = {
+    const thisMachine = {
       dataDir,
       configured: undefined,
       reads: { lowest: 1, highest: 1 },
@@ -93,7 +100,7 @@ describe('joinCluster', () => {
     const { sentences } = await joinCluster(
       nodeId('n4'),
       { join: memberAddress, ...addresses, ...options },
-      local,
+      thisMachine,
     );
     expect(sentences[0]).toBe(
       `Nodes can be added only from the leader's machine (n2). Run this there, in the node's folder: npx --no conclave members ${verb} --peer 192.0.2.14:7001 --client 192.0.2.14:6666 --http 192.0.2.14:8001 --ask 127.0.0.1:8002`,
@@ -110,9 +117,9 @@ describe('joinCluster', () => {
       publicUrl: 'https://chat.example.com',
     };
     const checkCanStart = (): Promise<void> => Promise.resolve();
-    const local = { dataDir, configured, reads: { lowest: 1, highest: 1 }, checkCanStart };
+    const thisMachine = { dataDir, configured, reads: { lowest: 1, highest: 1 }, checkCanStart };
     for (const options of [{}, { client: '192.0.2.14:6667' }]) {
-      const { config } = await joinCluster(nodeId('n4'), { join: memberAddress, ...options }, local);
+      const { config } = await joinCluster(nodeId('n4'), { join: memberAddress, ...options }, thisMachine);
       expect(config.nodes.at(-1)).toMatchObject({ clientTls: address(6697), https: address(8443) });
       expect(config.nodes.at(-1)?.publicUrl).toBe(configured.publicUrl);
     }
@@ -125,7 +132,7 @@ describe('joinCluster', () => {
     expect(() => loadJoined(dataDir, nodeId('n4'))).toThrow('start this node with --join ADDRESS again');
     const addresses = { peer: '192.0.2.14:7001', client: '192.0.2.14:6666', http: '192.0.2.14:8001' };
     const checkCanStart = (): Promise<void> => Promise.resolve();
-    const local = {
+    const thisMachine = {
       dataDir,
       configured: undefined,
       reads: { lowest: 1, highest: 1 },
@@ -134,7 +141,7 @@ describe('joinCluster', () => {
     const { sentences, config } = await joinCluster(
       nodeId('n4'),
       { join: memberAddress, ...addresses },
-      local,
+      thisMachine,
     );
     expect(sentences[0]).toBe(`${file} was unreadable and has been rewritten.`);
     expect(loadJoined(dataDir, nodeId('n4'))).toEqual(config);

@@ -1,3 +1,8 @@
+/*
+ * A node runs with certain Node.js flags and environment variables. `conclave up` passes them to its
+ * children, which have an IPC channel (`send`). A node that was started by hand has to apply them itself.
+ */
+
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, vi } from 'vitest';
 import {

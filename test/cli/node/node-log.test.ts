@@ -1,3 +1,8 @@
+/*
+ * `formatLogLine` turns a JSON log record into a line for people. Level 30 is info, 40 is warn and 60 is
+ * fatal.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { formatLogLine } from '../../../src/cli/node/node-log.ts';
 import { withoutColours } from '../../../src/cli/output.ts';

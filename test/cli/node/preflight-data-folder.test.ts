@@ -1,3 +1,8 @@
+/*
+ * Tests where a node stores its data, depending on where Conclave is installed and run. `configToStart` takes
+ * the command-line options, the working directory, and optionally the IDs of the nodes to start.
+ */
+
 import { copyFileSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -5,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type * as preflightModule from '../../../src/cli/node/preflight.ts';
 
-const OWN_FILE = fileURLToPath(new URL('../../../cluster.config.json', import.meta.url));
+const BUNDLED_CONFIG = fileURLToPath(new URL('../../../cluster.config.json', import.meta.url));
 
 /** A temporary folder that contains both the program and the working directory of the command. */
 let root: string;
@@ -23,10 +28,10 @@ afterEach(() => {
 });
 
 /** Imports the preflight module as if Conclave were installed in `folder`. */
-async function programIn(folder: string): Promise<typeof preflightModule> {
+async function preflightInstalledIn(folder: string): Promise<typeof preflightModule> {
   const program = join(root, folder);
   mkdirSync(program, { recursive: true });
-  copyFileSync(OWN_FILE, join(program, 'cluster.config.json'));
+  copyFileSync(BUNDLED_CONFIG, join(program, 'cluster.config.json'));
   vi.resetModules();
   vi.doMock('../../../src/config/folders.ts', async (importOriginal) => ({
     ...(await importOriginal<object>()),
@@ -41,31 +46,31 @@ const INSTALLED = 'lib/node_modules/conclave';
 describe('choice of the data folder', () => {
   it('defaults to ./data in the working directory', async () => {
     for (const program of [INSTALLED, 'copied-program']) {
-      const { configToStart } = await programIn(program);
+      const { configToStart } = await preflightInstalledIn(program);
       expect(configToStart({}, cwd)).toMatchObject({ dataDir: join(cwd, 'data'), notices: [] });
       expect(configToStart({}, cwd, ['n4']).dataDir).toBe(join(cwd, 'data'));
     }
   });
 
   it("uses --data, or else a folder next to the user's configuration file", async () => {
-    const { configToStart } = await programIn(INSTALLED);
+    const { configToStart } = await preflightInstalledIn(INSTALLED);
     expect(configToStart({ data: '../chat' }, cwd).dataDir).toBe(join(root, 'chat'));
     mkdirSync(join(cwd, 'conf'));
-    copyFileSync(OWN_FILE, join(cwd, 'conf/three.json'));
+    copyFileSync(BUNDLED_CONFIG, join(cwd, 'conf/three.json'));
     expect(configToStart({ config: 'conf/three.json' }, cwd).dataDir).toBe(join(cwd, 'conf/data'));
-    copyFileSync(OWN_FILE, join(cwd, 'cluster.config.json'));
+    copyFileSync(BUNDLED_CONFIG, join(cwd, 'cluster.config.json'));
     expect(configToStart({}, cwd).dataDir).toBe(join(cwd, 'data'));
   });
 
   it('uses the data folder of a Git clone when run anywhere inside the clone', async () => {
-    const { configToStart } = await programIn('clone');
+    const { configToStart } = await preflightInstalledIn('clone');
     mkdirSync(join(root, 'clone/docs'));
     for (const folder of ['clone', 'clone/docs'])
       expect(configToStart({}, join(root, folder)).dataDir).toBe(join(root, 'clone/data'));
   });
 
   it("uses a clone's data folder from outside if the nodes have data only there", async () => {
-    const { configToStart } = await programIn('clone');
+    const { configToStart } = await preflightInstalledIn('clone');
     mkdirSync(join(root, 'clone/data/n1'), { recursive: true });
     expect(configToStart({}, cwd).dataDir).toBe(join(root, 'clone/data'));
     expect(configToStart({}, cwd, ['n4']).dataDir).toBe(join(cwd, 'data'));
@@ -76,7 +81,7 @@ describe('choice of the data folder', () => {
 
 describe('data that an earlier release stored inside the installed package', () => {
   it('stops the start, with the command to move the data', async () => {
-    const { configToStart } = await programIn(INSTALLED);
+    const { configToStart } = await preflightInstalledIn(INSTALLED);
     const leftBehind = join(root, INSTALLED, 'data');
     mkdirSync(join(leftBehind, 'n1'), { recursive: true });
     expect(() => configToStart({}, cwd)).toThrow(
@@ -86,7 +91,7 @@ describe('data that an earlier release stored inside the installed package', () 
   });
 
   it('causes only a notice if the working directory has data too', async () => {
-    const { configToStart } = await programIn(INSTALLED);
+    const { configToStart } = await preflightInstalledIn(INSTALLED);
     mkdirSync(join(root, INSTALLED, 'data/n1'), { recursive: true });
     mkdirSync(join(cwd, 'data/n1'), { recursive: true });
     const { dataDir, notices } = configToStart({}, cwd);

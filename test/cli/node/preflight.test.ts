@@ -1,3 +1,9 @@
+/*
+ * `preflight` checks a node's ports and data folder before it starts. Each error must name the setting to
+ * fix. `dataDirSource` says what chose the data folder: the file, the option --data, or the working directory
+ * (`folder`).
+ */
+
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -23,7 +29,9 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-async function configOf(dataDir: string): Promise<{ config: ClusterConfig; ports: readonly number[] }> {
+async function configWithFreePorts(
+  dataDir: string,
+): Promise<{ config: ClusterConfig; ports: readonly number[] }> {
   const ports = await findFreePorts(3);
   const [peer, client, http] = ports.map((port) => `127.0.0.1:${port}`);
   const text = JSON.stringify({ dataDir, nodes: [{ id: 'n1', peer, client, http }] });
@@ -38,13 +46,13 @@ const failureOf = (config: ClusterConfig): Promise<unknown> =>
 
 describe('preflight checks before a node starts', () => {
   it('pass if the ports are free and the data folder can be created, without creating it', async () => {
-    const { config } = await configOf('./new/data');
+    const { config } = await configWithFreePorts('./new/data');
     expect(await failureOf(config)).toBe('no failure');
     expect(readdirSync(folder)).toEqual([]);
   });
 
   it('name the command-line option of a busy port if the node is not in the configuration', async () => {
-    const { config } = await configOf('./data');
+    const { config } = await configWithFreePorts('./data');
     const [node] = config.nodes;
     const cause = Object.assign(new Error(), { code: 'EADDRINUSE' });
     const failure = new ListenError(formatAddress(node!.client), cause);
@@ -59,7 +67,7 @@ describe('preflight checks before a node starts', () => {
     [1, 'client'],
     [2, 'http'],
   ])('name the configuration file and key of a busy port', async (portIndex, key) => {
-    const { config, ports } = await configOf('./data');
+    const { config, ports } = await configWithFreePorts('./data');
     const port = ports[portIndex] ?? 0;
     server = createServer((socket) => socket.destroy());
     await new Promise<void>((resolve) => server?.listen(port, '127.0.0.1', resolve));
@@ -82,14 +90,14 @@ describe('preflight checks before a node starts', () => {
 
   it('name the configuration file and key if the data folder is a regular file', async () => {
     writeFileSync(join(folder, 'data'), '');
-    const { config } = await configOf('./data');
+    const { config } = await configWithFreePorts('./data');
     expect(await failureOf(config)).toMatchObject({
       message: `dataDir in ${join(folder, 'c.json')}: ${join(folder, 'data')} is not a folder. Choose another location for the data.`,
     });
   });
 
   it('reject a data folder inside node_modules, and name the key or option that chose it', async () => {
-    const { config } = await configOf('./node_modules/conclave/data');
+    const { config } = await configWithFreePorts('./node_modules/conclave/data');
     const why = `${config.dataDir} is inside a node_modules folder, where the next install may delete it. Move the data to another folder.`;
     expect(await failureOf(config)).toMatchObject({ message: `dataDir in ${config.file}: ${why}` });
     expect(await failureOf({ ...config, dataDirSource: 'option' })).toMatchObject({
@@ -103,22 +111,26 @@ describe('preflight checks before a node starts', () => {
 
 describe('withConfigKey', () => {
   it("adds the configuration key to a listen error only if the address is the node's own", async () => {
-    const { config, ports } = await configOf('./data');
+    const { config, ports } = await configWithFreePorts('./data');
     const [node] = config.nodes;
-    const busy = new ListenError(
+    const ownPortError = new ListenError(
       `127.0.0.1:${ports[1]}`,
       Object.assign(new Error('busy'), { code: 'EADDRINUSE' }),
     );
-    const elsewhere = new ListenError('127.0.0.1:1', Object.assign(new Error('no'), { code: 'EACCES' }));
-    expect(withConfigKey(busy, config, node!)).toMatchObject({ code: 'CONFIG', key: 'nodes[0].client' });
-    expect(withConfigKey(elsewhere, config, node!)).toBe(elsewhere);
+    const otherPortError = new ListenError('127.0.0.1:1', Object.assign(new Error('no'), { code: 'EACCES' }));
+    expect(withConfigKey(ownPortError, config, node!)).toMatchObject({
+      code: 'CONFIG',
+      key: 'nodes[0].client',
+    });
+    expect(withConfigKey(otherPortError, config, node!)).toBe(otherPortError);
     // The next install would overwrite changes in the package, so the advice is to copy the file.
     const installed = { ...config, file: '/x/node_modules/conclave/cluster.config.json' };
-    expect(withConfigKey(busy, installed, node!)).toMatchObject({
+    expect(withConfigKey(ownPortError, installed, node!)).toMatchObject({
       code: 'CLI',
       message: expect.stringContaining('(cp /x/node_modules/conclave/cluster.config.json .)'),
     });
-    expect(elsewhere.message).toBe(
+    // An error without a key must still be understandable.
+    expect(otherPortError.message).toBe(
       '127.0.0.1:1 may not be used by this user; ports below 1024 need special rights.',
     );
   });

@@ -1,3 +1,8 @@
+/*
+ * Tests a node's integration with systemd: readiness, the watchdog and journal priorities. A fake
+ * `systemd-notify` writes its arguments to the file `notificationsFile`.
+ */
+
 import {
   closeSync,
   existsSync,
@@ -17,20 +22,24 @@ import { until } from '../../support/until.ts';
 import { statusWith } from '../../transport/http/stub-status.ts';
 
 let folder: string;
-let notified: string;
+let notificationsFile: string;
 const logger = { error: vi.fn() };
+/**
+ * The status of a ready node. It may vote, knows a leader, and has caught up far enough to know the number of
+ * its current run (`incarnation`).
+ */
 const VOTING = { standing: 'voting', leader: 'n2', incarnation: 1 } as const;
 const NO_TIMEOUT = Infinity;
 
 /** Puts a fake `systemd-notify` on the PATH. */
-const install = (script: string): void =>
+const installNotifyScript = (script: string): void =>
   writeFileSync(join(folder, 'systemd-notify'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
 const nodeWith = (changes: Partial<NodeStatus>) => ({ status: () => statusWith(changes) });
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'conclave-systemd-'));
-  notified = join(folder, 'notified');
-  install(`echo "$@" > '${notified}'`);
+  notificationsFile = join(folder, 'notified');
+  installNotifyScript(`echo "$@" > '${notificationsFile}'`);
   vi.stubEnv('PATH', folder);
   vi.stubEnv('NOTIFY_SOCKET', join(folder, 'socket'));
   logger.error.mockClear();
@@ -51,28 +60,28 @@ describe('notifyReady', () => {
     ];
     const status = (): NodeStatus => statusWith({ ...VOTING, ...stages.shift() });
     await notifyReady({ status }, logger, NO_TIMEOUT);
-    expect([stages, readFileSync(notified, 'utf8')]).toEqual([[], '--ready\n']);
+    expect([stages, readFileSync(notificationsFile, 'utf8')]).toEqual([[], '--ready\n']);
   });
 
   it('notifies systemd immediately while a new cluster waits for its other nodes', async () => {
     await notifyReady(nodeWith({ standing: 'starting', leader: null }), logger, NO_TIMEOUT);
-    expect(existsSync(notified)).toBe(true);
+    expect(existsSync(notificationsFile)).toBe(true);
   });
 
   it('notifies systemd after a timeout if the node finds no majority', async () => {
     await notifyReady(nodeWith({ ...VOTING, leader: null }), logger, 0);
-    expect(existsSync(notified)).toBe(true);
+    expect(existsSync(notificationsFile)).toBe(true);
   });
 
   it.each([undefined, ''])('does nothing if NOTIFY_SOCKET is %j', async (socket) => {
     vi.stubEnv('NOTIFY_SOCKET', socket);
     await notifyReady(nodeWith(VOTING), logger);
-    expect(existsSync(notified)).toBe(false);
+    expect(existsSync(notificationsFile)).toBe(false);
   });
 });
 
 it('a node logs an error if systemd-notify fails or is missing', async () => {
-  install('exit 1');
+  installNotifyScript('exit 1');
   await notifyReady(nodeWith(VOTING), logger);
   rmSync(join(folder, 'systemd-notify'));
   await notifyReady(nodeWith(VOTING), logger);
@@ -83,7 +92,7 @@ describe('feedWatchdog', () => {
   afterEach(() => void vi.useRealTimers());
 
   it('sends four keep-alives per timeout, and none after it is stopped', async () => {
-    install(`echo "$@" >> '${notified}'`);
+    installNotifyScript(`echo "$@" >> '${notificationsFile}'`);
     vi.stubEnv('WATCHDOG_USEC', '60000000');
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
     const stop = feedWatchdog(logger);
@@ -92,8 +101,8 @@ describe('feedWatchdog', () => {
     expect(vi.getTimerCount()).toBe(0);
     const expected = 'WATCHDOG=1\n'.repeat(4);
     await until(
-      'all have arrived',
-      () => existsSync(notified) && readFileSync(notified, 'utf8') === expected,
+      'four keep-alives are written',
+      () => existsSync(notificationsFile) && readFileSync(notificationsFile, 'utf8') === expected,
     );
   });
 
@@ -106,8 +115,9 @@ describe('feedWatchdog', () => {
 });
 
 it('log lines get a priority only if they go to the journal', () => {
-  const fd = openSync(notified, 'w');
+  const fd = openSync(notificationsFile, 'w');
   const { dev, ino } = fstatSync(fd);
+  // The log levels debug, info, warn, error, fatal and unknown map to syslog priorities.
   const prefixes = (): readonly string[] =>
     [20, 30, 40, 50, 60, NaN].map((level) => journalPrefix(level, fd));
   vi.stubEnv('JOURNAL_STREAM', `${dev}:${ino}`);

@@ -1,6 +1,8 @@
 /*
- * `conclave replay` runs the recorded inputs of each node through the Raft core again, checks every step, and
- * renders an HTML timeline. Most recordings here come from in-memory clusters (`MemoryCluster`).
+ * Each node records its recent inputs to the Raft core, in segments that each start from a saved state.
+ * `conclave replay` runs these recordings through the core again, checks every step, and renders an HTML
+ * timeline. A stretch is a run of segments without a gap. Most recordings here come from in-memory clusters
+ * (`MemoryCluster`).
  */
 
 import { readFileSync, readdirSync } from 'node:fs';
@@ -22,37 +24,38 @@ import { IS_DEEP } from '../../support/test-depth.ts';
 
 const recordingOf = ({ node }: TestNode): Recording => JSON.parse(node.recording ?? '') as Recording;
 const replayOf = (nodes: readonly TestNode[]) => replay({ recordings: nodes.map(recordingOf), missing: [] });
+/** The headings of the timeline's rows. */
 const rowsOf = (page: string): readonly string[] =>
   [...page.matchAll(/<h3>(.*?)<\/h3>/g)].map(([, row]) => row!);
-const CLEAN = { warnings: [], violations: [] };
+const NO_PROBLEMS = { warnings: [], violations: [] };
 
 /** Kills the leader, and waits until another is elected. */
-function failOver(lab: MemoryCluster): {
+function failOver(cluster: MemoryCluster): {
   readonly old: TestNode;
   readonly next: TestNode;
   readonly others: readonly TestNode[];
 } {
-  const old = lab.leader!;
-  lab.kill(old);
-  expect(lab.runTicks(200, () => lab.leader !== undefined)).toBe(true);
-  lab.runTicks(5);
-  const next = lab.leader!;
-  return { old, next, others: lab.running.filter((node) => node !== next) };
+  const old = cluster.leader!;
+  cluster.kill(old);
+  expect(cluster.runTicks(200, () => cluster.leader !== undefined)).toBe(true);
+  cluster.runTicks(5);
+  const next = cluster.leader!;
+  return { old, next, others: cluster.running.filter((node) => node !== next) };
 }
 
-function submit(lab: MemoryCluster, count: number, body: (index: number) => string = String): void {
+function submit(cluster: MemoryCluster, count: number, body: (index: number) => string = String): void {
   for (let index = 0; index < count; index += 1) {
-    lab.submit(lab.leader!, body(index));
-    lab.settle();
+    cluster.submit(cluster.leader!, body(index));
+    cluster.settle();
   }
 }
 
 describe('replay', () => {
   it('shows a failover from the last heartbeat to the first commit', () => {
-    const lab = startMemoryCluster(3);
-    const { old, next, others } = failOver(lab);
-    const { page, title, ...rest } = replayOf(lab.running);
-    expect(rest).toEqual(CLEAN);
+    const cluster = startMemoryCluster(3);
+    const { old, next, others } = failOver(cluster);
+    const { page, title, ...rest } = replayOf(cluster.running);
+    expect(rest).toEqual(NO_PROBLEMS);
     expect(title).toMatch(`${old.id} fell silent. ${next.id} took over in`);
     const expected = [
       `${old.id} leads term 2, and is heard for the last time`,
@@ -75,58 +78,60 @@ describe('replay', () => {
   });
 
   it('shows a leadership transfer, and the first election of a single node', () => {
-    const lab = startMemoryCluster(3);
-    const old = lab.leader!;
+    const cluster = startMemoryCluster(3);
+    const old = cluster.leader!;
     old.node.transfer(null);
-    lab.runTicks(5);
-    expect(replayOf(lab.nodes).title).toMatch(`${old.id} handed over to ${lab.leader!.id}`);
-    expect(replayOf([old]).title).toMatch(`${old.id} handed over to ${lab.leader!.id}`);
+    cluster.runTicks(5);
+    expect(replayOf(cluster.nodes).title).toMatch(`${old.id} handed over to ${cluster.leader!.id}`);
+    expect(replayOf([old]).title).toMatch(`${old.id} handed over to ${cluster.leader!.id}`);
     expect(replayOf(startMemoryCluster(1).nodes)).toMatchObject({
-      ...CLEAN,
+      ...NO_PROBLEMS,
       title: 'n1 was elected for term 2.',
     });
   });
 
   it.runIf(IS_DEEP)("still shows the election after a long load and the old leader's catch-up", () => {
-    const lab = startMemoryCluster(3, {
+    const cluster = startMemoryCluster(3, {
       settings: { ...TEST_SETTINGS, maxAppendBytes: 900, maxInflightBytes: 3_000 },
     });
-    const { old, next } = failOver(lab);
-    submit(lab, 9_000, (index) => 'x'.repeat(index % 97));
-    lab.start(old);
-    expect(lab.runTicks(50, () => lab.isInSync)).toBe(true);
+    const { old, next } = failOver(cluster);
+    // Enough commands, of varying sizes, to leave a gap in the recording after the election.
+    submit(cluster, 9_000, (index) => 'x'.repeat(index % 97));
+    cluster.start(old);
+    expect(cluster.runTicks(50, () => cluster.isInSync)).toBe(true);
     expect(replayRecording(recordingOf(next)).stretches).toHaveLength(2);
-    expect(replayOf(lab.nodes)).toMatchObject({
-      ...CLEAN,
+    expect(replayOf(cluster.nodes)).toMatchObject({
+      ...NO_PROBLEMS,
       title: expect.stringContaining(`${old.id} fell silent`),
     });
   });
 
   it('checks every step of a snapshot installation and a membership change', () => {
-    const lab = startMemoryCluster(3);
-    const { old, next, others } = failOver(lab);
-    submit(lab, 5);
+    const cluster = startMemoryCluster(3);
+    const { old, next, others } = failOver(cluster);
+    submit(cluster, 5);
     next.node.administer({ kind: 'take-snapshot' }, () => undefined);
-    lab.runTicks(5);
-    lab.start(old);
-    lab.runTicks(30);
+    cluster.runTicks(5);
+    cluster.start(old);
+    cluster.runTicks(30);
     next.node.administer({ kind: 'remove-member', id: others[0]!.id }, () => undefined);
-    lab.runTicks(30);
+    cluster.runTicks(30);
     expect(old.events.map(({ kind }) => kind)).toEqual(
       expect.arrayContaining(['snapshot-installed', 'member-removed']),
     );
-    const { page, ...rest } = replayOf(lab.nodes);
-    expect(rest).toMatchObject(CLEAN);
+    const { page, ...rest } = replayOf(cluster.nodes);
+    expect(rest).toMatchObject(NO_PROBLEMS);
     expect(page).toMatch(/>(\d+) of \1 steps passed/);
   });
 
   it('reports two leaders in one term as a violation', () => {
+    // Two identical clusters elect different leaders for the same term, and their recordings are mixed.
     const [one, other] = [startMemoryCluster(3), startMemoryCluster(3)];
     const old = one.leader!;
     const [first, second] = one.nodes.filter((node) => node !== old);
     one.leader!.node.transfer(first!.id);
     other.leader!.node.transfer(second!.id);
-    for (const lab of [one, other]) lab.runTicks(5);
+    for (const cluster of [one, other]) cluster.runTicks(5);
     const { violations, title } = replayOf([first!, other.get(second!.id)]);
     expect(violations).toEqual([expect.stringContaining('Election Safety')]);
     expect(title).toBe(`${second!.id} broke a rule of Raft.`);
@@ -148,21 +153,21 @@ describe('replay', () => {
   });
 
   it('shows the input that crashed a node', () => {
-    const lab = startMemoryCluster(3);
-    const leader = lab.leader!;
-    const other = lab.nodes.find((node) => node !== leader)!;
+    const cluster = startMemoryCluster(3);
+    const leader = cluster.leader!;
+    const other = cluster.nodes.find((node) => node !== leader)!;
     const message = {
       kind: 'append-entries-accepted',
       term: leader.node.core!.term,
       matchIndex: logIndex(99),
     } as const;
-    lab.receive(leader, other.id, encodeFrame({ kind: 'raft', message }));
-    expect(() => lab.settle()).toThrow(RaftInvariantError);
+    cluster.receive(leader, other.id, encodeFrame({ kind: 'raft', message }));
+    expect(() => cluster.settle()).toThrow(RaftInvariantError);
     const { title, page, ...rest } = replay({
       recordings: parseRecordings(leader.recording ?? '', 'file'),
       missing: [],
     });
-    expect(rest).toEqual(CLEAN);
+    expect(rest).toEqual(NO_PROBLEMS);
     expect(title).toMatch(new RegExp(`^${leader.id} stopped: .* has entry 99`));
     expect(page).toMatch(/receives append-entries-accepted[^\n]*matchIndex 99[^\n]*>illegal<[^\n]*<svg/);
   });
@@ -170,14 +175,16 @@ describe('replay', () => {
 
 describe('recording', () => {
   it('contains neither commands nor addresses', () => {
-    const lab = startMemoryCluster(3);
-    submit(lab, 3, () => 'secret');
-    for (const { node } of lab.nodes) expect(node.recording).not.toMatch(/secret|115,101,99|n\d:1|Buffer/);
+    const cluster = startMemoryCluster(3);
+    submit(cluster, 3, () => 'secret');
+    // Matches the command as text or as bytes (115,101,99 is "sec"), and a node's address.
+    for (const { node } of cluster.nodes)
+      expect(node.recording).not.toMatch(/secret|115,101,99|n\d:1|Buffer/);
   });
 
   it('cannot inject markup into the page', () => {
-    const lab = startMemoryCluster(1);
-    const json = lab.at(0).node.recording!.replaceAll('n1@', '</script><img src=x>@');
+    const cluster = startMemoryCluster(1);
+    const json = cluster.at(0).node.recording!.replaceAll('n1@', '</script><img src=x>@');
     expect(replay({ recordings: parseRecordings(json, 'file'), missing: [] }).page).not.toContain('<img');
   });
 
@@ -198,5 +205,5 @@ const FOLDER = new URL('recordings/', import.meta.url);
 
 it.each(readdirSync(FOLDER))('replays %s without differences or violations', (name) => {
   const recordings = parseRecordings(readFileSync(new URL(name, FOLDER), 'utf8'), name);
-  expect(replay({ recordings, missing: [] })).toMatchObject(CLEAN);
+  expect(replay({ recordings, missing: [] })).toMatchObject(NO_PROBLEMS);
 });

@@ -2,8 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { configFor } from '../../../src/cli/setup/init.ts';
 import { resolveConfig } from '../../../src/config/load-config.ts';
 
-const load = (hosts: readonly string[], certificate = {}) =>
-  resolveConfig(JSON.stringify(configFor(hosts, certificate)), '/x/cluster.config.json');
+/** Loads the configuration that `conclave init` would write for these hosts and command-line options. */
+const load = (hosts: readonly string[], options = {}) =>
+  resolveConfig(JSON.stringify(configFor(hosts, options)), '/x/cluster.config.json');
 
 describe('the configuration that conclave init writes', () => {
   it('keeps IRC on loopback, with distinct addresses for nodes that share a machine', () => {
@@ -44,8 +45,8 @@ describe('the configuration that conclave init writes', () => {
     [['192.0.2.11:7001'], {}, 'without a port'],
     [['not a host'], {}, 'without a port'],
     [['192.0.2.11'], { cert: 'a' }, 'used together'],
-  ])('is refused for the hosts %j with the options %j', (hosts, certificate, why) => {
-    expect(() => configFor(hosts, certificate)).toThrow(why);
+  ])('is refused for the hosts %j with the options %j', (hosts, options, why) => {
+    expect(() => configFor(hosts, options)).toThrow(why);
   });
 });
 

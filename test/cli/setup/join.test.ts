@@ -1,3 +1,9 @@
+/*
+ * `conclave join` sets up a new machine for an existing cluster. `planNode` chooses the new node's ID and
+ * addresses, and `withNode` adds it to the text of the configuration file, optionally in place of another
+ * node.
+ */
+
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { ClusterAnswers } from '../../../src/cli/api/query-cluster.ts';
@@ -21,17 +27,17 @@ const entryAt = (id: string, host: string) => ({
 });
 
 /** Three nodes at 198.51.100.1 to 198.51.100.3. */
-function configWith(more: (host: string) => object = () => ({}), tls?: object): ClusterConfig {
+function configWith(extraFields: (host: string) => object = () => ({}), tls?: object): ClusterConfig {
   const nodes = [1, 2, 3].map((n) => ({
     ...entryAt(`n${n}`, `198.51.100.${n}`),
-    ...more(`198.51.100.${n}`),
+    ...extraFields(`198.51.100.${n}`),
   }));
   return resolveConfig(JSON.stringify({ dataDir: '/var/lib/conclave', nodes, tls }), FILE);
 }
 /** A configuration with TLS. `address` overrides the TLS address of n3. */
 const withTls = (tls: object = TLS, address?: string): ClusterConfig =>
   configWith(
-    (own) => ({ clientTls: own === '198.51.100.3' && address !== undefined ? address : `${own}:6696` }),
+    (host) => ({ clientTls: host === '198.51.100.3' && address !== undefined ? address : `${host}:6696` }),
     tls,
   );
 
@@ -55,6 +61,7 @@ const clusterOf = ({ nodes }: ClusterConfig): ClusterAnswers => ({
   credentials: [],
 });
 
+/** The configuration entry that a machine at 127.0.0.1 gets with these command-line options. */
 const plan = async (options: JoinOptions, config = configWith()) =>
   entryOf(await planNode('127.0.0.1', config, clusterOf(config), options));
 
@@ -169,17 +176,17 @@ describe('the configuration after a join', () => {
     ['n2', 'n1,n4,n3'],
     ['n3', 'n1,n2,n4'],
     [undefined, 'n1,n2,n3,n4'],
-  ])('adds the new node once and keeps comments (replaced node: %s)', (old, ids) => {
-    const changed = withNode(text, n4, old);
+  ])('adds the new node once and keeps comments (replaced node: %s)', (replacedId, ids) => {
+    const changed = withNode(text, n4, replacedId);
     expect(idsIn(changed)).toBe(ids);
     expect(changed).toMatch(/^\/\/ ours\n[^]*\/\/ large\n/);
-    expect(withNode(changed, n4, old)).toBe(changed);
+    expect(withNode(changed, n4, replacedId)).toBe(changed);
   });
 
   it.each([
     ['n1', 'n2,n3,n4'],
     ['n3', 'n1,n2,n4'],
-  ])('drops %s if the operator has already added the new node', (old, ids) => {
-    expect(idsIn(withNode(withNode(text, n4, undefined), n4, old))).toBe(ids);
+  ])('drops %s if the operator has already added the new node', (replacedId, ids) => {
+    expect(idsIn(withNode(withNode(text, n4, undefined), n4, replacedId))).toBe(ids);
   });
 });

@@ -15,7 +15,7 @@ import { adminSourceWith } from '../../transport/http/admin/stub-admin-source.ts
 import { statusWith } from '../../transport/http/stub-status.ts';
 
 /** A fake cluster whose leader serves the real HTTP routes. */
-class Cluster implements RestartCluster {
+class FakeCluster implements RestartCluster {
   leader = 'n1';
   term = 1;
   readonly down = new Set<string>();
@@ -80,7 +80,7 @@ afterEach(() => void vi.useRealTimers());
 
 describe('the restart permit', () => {
   it('goes to one of two concurrent requests, and to the other after its release', async () => {
-    const cluster = new Cluster();
+    const cluster = new FakeCluster();
     expect(await Promise.all(['n2', 'n3'].map((id) => cluster.requestPermit(id)))).toEqual([
       null,
       'n2 is restarting.',
@@ -93,7 +93,7 @@ describe('the restart permit', () => {
 
   it('expires if its holder never returns it', async () => {
     vi.useFakeTimers({ toFake: ['performance'] });
-    const cluster = new Cluster();
+    const cluster = new FakeCluster();
     await cluster.requestPermit('n2');
     vi.advanceTimersByTime(PERMIT_MS - 1);
     expect(await cluster.requestPermit('n3')).toBe('n2 is restarting.');
@@ -102,7 +102,7 @@ describe('the restart permit', () => {
   });
 
   it('is refused by a follower, and for an invalid id', async () => {
-    const cluster = new Cluster();
+    const cluster = new FakeCluster();
     expect(await cluster.sendToLeader([], { method: 'POST', path: '/members/N!/restart' })).toMatchObject({
       code: 'bad-request',
     });
@@ -115,7 +115,7 @@ describe('the restart permit', () => {
 
 describe('conclave restart', () => {
   it('transfers leadership first, and then requests the permit from the new leader', async () => {
-    const cluster = new Cluster();
+    const cluster = new FakeCluster();
     expect([await cluster.requestPermit('n1'), cluster.leader]).toEqual([
       'It has transferred leadership.',
       'n2',
@@ -124,13 +124,13 @@ describe('conclave restart', () => {
   });
 
   it('keeps leadership while another node holds the permit', async () => {
-    const cluster = new Cluster();
+    const cluster = new FakeCluster();
     await cluster.requestPermit('n3');
     expect([await cluster.requestPermit('n1'), cluster.leader]).toEqual(['n3 is restarting.', 'n1']);
   });
 
   it('waits while another node is down or recovering, but may restart that node itself', async () => {
-    const [withDown, withRecovering] = [new Cluster(), new Cluster()];
+    const [withDown, withRecovering] = [new FakeCluster(), new FakeCluster()];
     withDown.down.add('n3');
     withRecovering.changes.set('n3', { standing: 'recovering' });
     for (const cluster of [withDown, withRecovering]) {
@@ -140,31 +140,31 @@ describe('conclave restart', () => {
   });
 
   it('restarts one of five nodes while another is down', async () => {
-    const cluster = new Cluster(5);
+    const cluster = new FakeCluster(5);
     cluster.down.add('n5');
     expect(await cluster.requestPermit('n2')).toBeNull();
   });
 
   it('checks the cluster again after getting the permit', async () => {
-    const [failing, electing] = [new Cluster(), new Cluster()];
-    failing.afterResponse = () => failing.down.add('n3');
-    electing.afterResponse = () => (electing.term += 1);
-    expect(await failing.requestPermit('n2')).toContain('The cluster needs it');
-    expect(await electing.requestPermit('n2')).toBe('The leader has changed.');
+    const [losingANode, changingLeader] = [new FakeCluster(), new FakeCluster()];
+    losingANode.afterResponse = () => losingANode.down.add('n3');
+    changingLeader.afterResponse = () => (changingLeader.term += 1);
+    expect(await losingANode.requestPermit('n2')).toContain('The cluster needs it');
+    expect(await changingLeader.requestPermit('n2')).toBe('The leader has changed.');
   });
 
   it('waits if no node responds', async () => {
-    const cluster = new Cluster();
+    const cluster = new FakeCluster();
     for (const id of ['n1', 'n2', 'n3']) cluster.down.add(id);
     expect(await cluster.requestPermit('n2')).toContain('The cluster needs it');
   });
 
   it.each([1, 2])('does not wait in a cluster of %i, which can never spare a node', async (size) => {
-    expect(await new Cluster(size).requestPermit('n1')).toBeNull();
+    expect(await new FakeCluster(size).requestPermit('n1')).toBeNull();
   });
 
   it("staggers restarts by time if the leader's version has no permits", async () => {
-    const cluster = new Cluster();
+    const cluster = new FakeCluster();
     cluster.sendToLeader = async () => ({ code: 'not-found', message: '' });
     const mayRestartAfter = (ms: number) =>
       Promise.all(['n1', 'n2', 'n3'].map(async (id) => (await cluster.requestPermit(id, ms)) === null));
@@ -173,7 +173,7 @@ describe('conclave restart', () => {
   });
 
   it('refuses an unknown node, and one that would not start again', async () => {
-    const cluster = new Cluster();
+    const cluster = new FakeCluster();
     await expect(cluster.requestPermit('n9')).rejects.toThrow('unknown node n9 (nodes: n1, n2, n3).');
     cluster.changes.set('n2', { alarms: [`${DO_NOT_RESTART}: dataDir changed`] });
     await expect(cluster.requestPermit('n2')).rejects.toThrow('dataDir changed');
