@@ -1,4 +1,9 @@
-/* Tests clients that return after missing many messages. */
+/*
+ * Tests clients that return after missing many lines (messages and events of a conversation), against a real
+ * chat server. Both the bot and the terminal chat connect as a "device", a client that receives all
+ * conversations of its account. An account's ID is its name followed by "123". In the terminal,
+ * `type(line, expected)` enters a line and waits until the screen shows `expected`.
+ */
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -30,9 +35,9 @@ afterAll(async () => {
 
 /** Sends `count` numbered messages as ann, and returns their texts. */
 async function sendNumbered(to: string, count: number): Promise<readonly string[]> {
-  const texts = Array.from({ length: count }, (_, at) => `<${at}>`);
-  for (let at = 0; at < count; at += 500)
-    await Promise.all(texts.slice(at, at + 500).map((text) => ann.send(to, text)));
+  const texts = Array.from({ length: count }, (_, index) => `<${index}>`);
+  for (let index = 0; index < count; index += 500)
+    await Promise.all(texts.slice(index, index + 500).map((text) => ann.send(to, text)));
   return texts;
 }
 
@@ -49,6 +54,7 @@ async function createRoomWithMember(
   await client.close();
 }
 
+/** The server's record of this user's conversation, with its unread count. */
 function chatOf(name: string, conversation: string) {
   const account = chat.machine.credentialById(`${name}123`)!.account;
   return chat.machine.conversations()!.chatByName(account, conversation)!;
@@ -66,8 +72,9 @@ describe('catch-up of a bot', () => {
     // A reply arrives after all lines sent before it, so these round trips let the node send all that it
     // will.
     for (let round = 0; round < 5; round += 1) await bot.rooms();
+    // The ID of the last line sent to the bot. Flow control keeps it well below the 3,500 missed lines.
     const sentUpTo = Math.max(
-      ...Array.from(chat.service.all, (it) => (it.wantsAllLines ? it.feed!.upTo : 0)),
+      ...Array.from(chat.service.all, (connection) => (connection.wantsAllLines ? connection.feed!.upTo : 0)),
     );
     expect(sentUpTo).toBeLessThan(2_100);
     const received: string[] = [];
@@ -80,7 +87,7 @@ describe('catch-up of a bot', () => {
     expect(received).toEqual(texts);
   });
 
-  it('reports a gap at the first login, and sends a receipt for a direct message', async () => {
+  it('reports the skipped lines as a gap at the first login, and sends a receipt for a direct message', async () => {
     await createRoomWithMember('fresh', '#old');
     const changes: Change[] = [];
     const onChange = (change: Change) => void changes.push(change);
@@ -93,10 +100,12 @@ describe('catch-up of a bot', () => {
       nodes: nodes(),
       as: 'device',
       onChange,
-      onMessage: (it) => received.push(it.text),
+      onMessage: (message) => received.push(message.text),
     });
     await fresh.login('fresh');
-    await until('the receipt arrives', () => changes.some((it) => it.kind === 'received' && it.upTo === id));
+    await until('the receipt arrives', () =>
+      changes.some((change) => change.kind === 'received' && change.upTo === id),
+    );
     await Promise.all([fresh.close(), sender.close()]);
     expect(received).toEqual(['psst']);
     expect(changes).toContainEqual({ kind: 'gap', after: id - 1, upTo: id + 1_100 });
@@ -150,6 +159,7 @@ describe('catch-up of the terminal chat', () => {
     await max.shows('direct');
     await max.type('/to #muted', 'hidden so far');
     await max.quit();
+    // The text appears exactly once.
     expect(max.screen().split('hidden so far')).toHaveLength(2);
   });
 
@@ -160,6 +170,7 @@ describe('catch-up of the terminal chat', () => {
       write: (text, _, done) => done(String(text).includes('psst') ? new Error('EPIPE') : null),
     });
     const input = new PassThrough();
+    // Command 0 logs in.
     input.write('0|sam123\n');
     await pipedChat({ nodes: nodes() }, { input, output, errors: new PassThrough() });
     const account = chat.machine.credentialById('sam123')!.account;

@@ -1,4 +1,11 @@
-/* Tests the client library's high-level methods against a real chat server. */
+/*
+ * Tests the client library's high-level methods against a real chat server. Most clients connect as a
+ * "device", which receives all conversations of its account as lines (messages and events). A line's `about`
+ * is the ID of the message that it replies to or edits.
+ *
+ * In a room, `rank` is like `role`, but also distinguishes operators and bans. `entry` says who may join,
+ * and `past` whether new members see the earlier history.
+ */
 
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import {
@@ -26,7 +33,8 @@ afterEach(async () => {
 
 afterAll(() => chat.stop());
 
-async function person(name: string, options: Partial<ChatClientOptions> = {}): Promise<DeviceClient> {
+/** Connects a client and creates an account with this name. */
+async function newUser(name: string, options: Partial<ChatClientOptions> = {}): Promise<DeviceClient> {
   const client = createClient({ ...options, nodes: [chat.address], as: 'device' });
   clients.push(client);
   await client.createAccount(name);
@@ -34,8 +42,12 @@ async function person(name: string, options: Partial<ChatClientOptions> = {}): P
 }
 
 /** Creates a room with an owner and a member, and returns their clients. */
-async function inRoom(room: string, owner: string, member: string): Promise<readonly DeviceClient[]> {
-  const both = [await person(owner), await person(member)];
+async function roomWithTwoUsers(
+  room: string,
+  owner: string,
+  member: string,
+): Promise<readonly DeviceClient[]> {
+  const both = [await newUser(owner), await newUser(member)];
   await both[0]?.createRoom(room);
   await both[1]?.joinRoom(room);
   return both;
@@ -44,7 +56,7 @@ async function inRoom(room: string, owner: string, member: string): Promise<read
 /** The error code that the promise rejects with, or 'done' if it resolves. */
 const codeOf = (promise: Promise<unknown>): Promise<string> =>
   within(
-    'it is answered',
+    'the call settles',
     promise.then(
       () => 'done',
       (error: unknown) => (error instanceof ClientError ? error.code : String(error)),
@@ -53,9 +65,9 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
 
 describe('ChatClient message methods', () => {
   it('reply to, edit and delete a message given as an object or an ID, and read its thread', async () => {
-    const [ann, ben] = await inRoom('#tea', 'ann', 'ben');
+    const [ann, ben] = await roomWithTwoUsers('#tea', 'ann', 'ben');
     const incoming = ben!.messages();
-    const next = async () => (await within('a line comes', incoming.next())).value;
+    const next = async () => (await within('a line arrives', incoming.next())).value;
     const original = await ann!.send('#tea', 'tea?');
     const answer = await ben!.reply(await next(), 'yes\nplease');
     expect(await ben!.show(answer)).toMatchObject({ kind: 'text', about: original.id, text: 'yes\nplease' });
@@ -70,6 +82,7 @@ describe('ChatClient message methods', () => {
     expect(await codeOf(ben!.edit(original, 'no'))).toBe('DENIED');
     expect(await codeOf(ben!.show(1_000_000))).toBe('NOT_FOUND');
     const texts = async (options?: object) => (await ann!.thread(original, options)).map(({ text }) => text);
+    // The first line and the lines after the original make up the whole thread.
     const whole = await texts();
     expect(whole).toHaveLength(
       (await texts({ limit: 1 })).length + (await texts({ after: original.id })).length,
@@ -81,9 +94,9 @@ describe('ChatClient message methods', () => {
 
   it('add and remove reactions, and report them to onChange', async () => {
     const changes: Change[] = [];
-    const [cat, dan] = await inRoom('#vote', 'cat', 'dan');
+    const [cat, dan] = await roomWithTwoUsers('#vote', 'cat', 'dan');
     const poll = await cat!.send('#vote', 'pizza?');
-    const eve = await person('eve', { onChange: (change) => changes.push(change) });
+    const eve = await newUser('eve', { onChange: (change) => changes.push(change) });
     await eve.joinRoom('#vote');
     const later = await cat!.send('#vote', 'now?');
     await dan!.react(later, '👍');
@@ -112,8 +125,8 @@ describe('ChatClient message methods', () => {
 
   it('let only room operators pin messages, and report pins to onChange', async () => {
     const changes: Change[] = [];
-    const [fay, gus] = await inRoom('#rules', 'fay', 'gus');
-    const hal = await person('hal', { onChange: (change) => changes.push(change) });
+    const [fay, gus] = await roomWithTwoUsers('#rules', 'fay', 'gus');
+    const hal = await newUser('hal', { onChange: (change) => changes.push(change) });
     await hal.joinRoom('#rules');
     const rule = await fay!.send('#rules', 'be kind');
     expect(await codeOf(gus!.pin(rule))).toBe('DENIED');
@@ -128,12 +141,12 @@ describe('ChatClient message methods', () => {
 
 describe('ChatClient notices', () => {
   it('are delivered only with the notices option, and cannot be replied to', async () => {
-    const [ida, jon] = [await person('ida'), await person('jon', { notices: true })];
-    for (const to of ['ida', 'jon']) await (await person(`to-${to}`)).notice(to, 'disk full');
+    const [ida, jon] = [await newUser('ida'), await newUser('jon', { notices: true })];
+    for (const to of ['ida', 'jon']) await (await newUser(`to-${to}`)).notice(to, 'disk full');
     await jon.send('ida', 'hello');
     const [first, second] = [ida.messages(), jon.messages()];
-    expect((await within('a text comes', first.next())).value).toMatchObject({ kind: 'text' });
-    const { value: notice } = await within('a notice comes', second.next());
+    expect((await within('a text arrives', first.next())).value).toMatchObject({ kind: 'text' });
+    const { value: notice } = await within('a notice arrives', second.next());
     expect(notice).toMatchObject({ kind: 'notice', from: 'to-jon', text: 'disk full' });
     expect(await codeOf(jon.reply(notice, 'thanks'))).toBe('BAD_ARGUMENT');
   });
@@ -142,17 +155,18 @@ describe('ChatClient notices', () => {
 describe('ChatClient people methods', () => {
   it('set and find profiles, and report presence and profile changes to onChange', async () => {
     const changes: Change[] = [];
-    const kim = await person('kim', { onChange: (change) => changes.push(change) });
-    const lea = await person('lea');
+    const kim = await newUser('kim', { onChange: (change) => changes.push(change) });
+    const lea = await newUser('lea');
     await lea.setName('Léa Müller');
     await lea.setStatus('writing');
     await lea.setAway('lunch');
-    const card = { name: 'lea', displayName: 'Léa Müller', status: 'writing', away: 'lunch' };
-    expect(await kim.people('müll')).toEqual([{ ...card, isOnline: true, isBot: false }]);
+    const profile = { name: 'lea', displayName: 'Léa Müller', status: 'writing', away: 'lunch' };
+    expect(await kim.people('müll')).toEqual([{ ...profile, isOnline: true, isBot: false }]);
     await lea.setAway('');
-    expect(await kim.profile('lea')).toMatchObject({ ...card, away: '' });
+    expect(await kim.profile('lea')).toMatchObject({ ...profile, away: '' });
     expect(await lea.profile()).toMatchObject({ name: 'lea' });
     expect(await codeOf(kim.profile('le'))).toBe('NOT_FOUND');
+    // A display name may not be another account's name.
     expect(await codeOf(kim.setName('lea'))).toBe('TAKEN');
     await lea.close();
     await until('kim gets the change', () => changes.some(({ kind }) => kind === 'offline'));
@@ -166,7 +180,8 @@ describe('ChatClient people methods', () => {
   });
 
   it('fetch several pages if the limit exceeds one reply', async () => {
-    const max = await person('max');
+    const max = await newUser('max');
+    // One reply holds at most 100 people.
     await Promise.all(Array.from({ length: 103 }, (_, n) => max.createAccount(`crowd${n}`)));
     expect(await max.people('crowd')).toHaveLength(100);
     expect(await max.people('crowd', { limit: 1_000 })).toHaveLength(103);
@@ -174,13 +189,13 @@ describe('ChatClient people methods', () => {
   });
 
   it('mark an account as a bot if its client has the bot option', async () => {
-    const ned = await person('ned');
-    await person('robot', { bot: true });
+    const ned = await newUser('ned');
+    await newUser('robot', { bot: true });
     await until('the bot is marked', async () => (await ned.profile('robot')).isBot);
   });
 
   it('set the notification level of a room', async () => {
-    const [oda, pat] = await inRoom('#noise', 'oda', 'pat');
+    const [oda, pat] = await roomWithTwoUsers('#noise', 'oda', 'pat');
     await oda!.send('#noise', 'hello @pat');
     expect(await pat!.chats()).toMatchObject([
       { name: '#noise', unread: 1, mentions: 1, notify: 'mentions' },
@@ -191,8 +206,8 @@ describe('ChatClient people methods', () => {
 });
 
 it("changes a room's topic, name and entry rule, and its members' ranks", async () => {
-  const [quinn, ray] = await inRoom('#den', 'quinn', 'ray');
-  const sue = await person('sue');
+  const [quinn, ray] = await roomWithTwoUsers('#den', 'quinn', 'ray');
+  const sue = await newUser('sue');
   await quinn!.setTopic('#den', 'a | b\\n');
   await quinn!.setRank('#den', 'ray', 'operator');
   expect(await sue.rooms()).toContainEqual(
@@ -205,6 +220,7 @@ it("changes a room's topic, name and entry rule, and its members' ranks", async 
   await ray!.changeRoom('#den', { name: '#hall', entry: 'invited', past: 'shown' });
   const [hall] = (await ray!.rooms()).filter(({ name }) => name === '#hall');
   expect(hall).toMatchObject({ entry: 'invited', past: 'shown', rank: 'operator' });
+  // Outsiders are the non-members who are invited or banned.
   await ray!.invite('#hall', 'sue');
   expect(await quinn!.outsiders('#hall')).toEqual([{ name: 'sue', is: 'invited', invitedBy: 'ray' }]);
   await sue.joinRoom('#hall');
@@ -217,7 +233,7 @@ it("changes a room's topic, name and entry rule, and its members' ranks", async 
 });
 
 it('creates webhooks with random paths, which ordinary members cannot delete', async () => {
-  const [tom, uma] = await inRoom('#alerts', 'tom', 'uma');
+  const [tom, uma] = await roomWithTwoUsers('#alerts', 'tom', 'uma');
   const [first, second] = [
     await tom!.createHook('#alerts', 'build'),
     await tom!.createHook('#alerts', 'build'),
@@ -233,8 +249,8 @@ it('creates webhooks with random paths, which ordinary members cannot delete', a
 });
 
 it('welcome() adds a new user to #general, but not a bot', async () => {
-  const fresh = await serveChat();
-  const [ann, robot] = [false, true].map((bot) => createClient({ nodes: [fresh.address], bot }));
+  const emptyServer = await serveChat();
+  const [ann, robot] = [false, true].map((bot) => createClient({ nodes: [emptyServer.address], bot }));
   await ann!.createAccount('ann');
   expect(await ann!.rooms()).toEqual([]);
   await ann!.welcome();
@@ -243,19 +259,24 @@ it('welcome() adds a new user to #general, but not a bot', async () => {
   await robot!.welcome();
   expect(await robot!.rooms()).toMatchObject([{ name: '#general', rank: 'none' }]);
   await Promise.all([ann!.close(), robot!.close()]);
-  await fresh.stop();
+  await emptyServer.stop();
 });
 
-it('works as a bot on a version 3 cluster, which rejects newer commands', async () => {
-  const old = await serveChat(3);
-  const client = createClient({ nodes: [old.address], as: 'device', bot: true, onChange: () => undefined });
+it('works as a bot on version 3 of the chat rules, which rejects newer commands', async () => {
+  const version3Server = await serveChat(3);
+  const client = createClient({
+    nodes: [version3Server.address],
+    as: 'device',
+    bot: true,
+    onChange: () => undefined,
+  });
   await client.createAccount('ann');
   await client.welcome();
   expect(await codeOf(client.setStatus('here'))).toBe('INVALID_COMMAND');
   expect(await client.createRoom('#lobby')).toBeUndefined();
   expect(await client.members('#lobby')).toMatchObject([{ rank: 'owner', displayName: '' }]);
   await client.close();
-  await old.stop();
+  await version3Server.stop();
 });
 
 it.each<[string, (client: ChatClient) => Promise<unknown>]>([

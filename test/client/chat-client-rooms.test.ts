@@ -1,4 +1,12 @@
-/* Tests the client library's methods for rooms, history and search against a real chat server. */
+/*
+ * Tests the client library's methods for rooms, history and search against a real chat server. Most clients
+ * connect as a "device", which receives all conversations of its account as lines (messages and events). A
+ * line's `about` is the ID of the message that it refers to, or 0.
+ *
+ * A room's `entry` says who may join, `past` whether new members see the earlier history, and `writes` and
+ * `topics` who may post and set the topic. `talk` is null except in a group conversation. `role` is a coarser
+ * form of `rank`.
+ */
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -22,7 +30,8 @@ afterEach(async () => {
 
 afterAll(() => chat.stop());
 
-async function person(name: string) {
+/** Connects a client and creates an account with this name. */
+async function newUser(name: string) {
   const client = createClient({ nodes: [chat.address], as: 'device' });
   clients.push(client);
   await client.createAccount(name);
@@ -32,7 +41,7 @@ async function person(name: string) {
 /** The error code that the promise rejects with, or 'done' if it resolves. */
 const codeOf = (promise: Promise<unknown>): Promise<string> =>
   within(
-    'it is answered',
+    'the call settles',
     promise.then(
       () => 'done',
       (error: unknown) => (error instanceof ClientError ? error.code : String(error)),
@@ -43,7 +52,7 @@ const textsOf = (lines: readonly { readonly text: string }[]) => lines.map(({ te
 
 describe('ChatClient rooms', () => {
   it('can be created, joined and left, and refusals reject with an error code', async () => {
-    const [ann, ben] = [await person('ann'), await person('ben')];
+    const [ann, ben] = [await newUser('ann'), await newUser('ben')];
     expect(await codeOf(ben.joinRoom('#tea'))).toBe('NOT_FOUND');
     await ann.createRoom('#tea');
     expect(await codeOf(ben.createRoom('#Tea'))).toBe('TAKEN');
@@ -60,7 +69,7 @@ describe('ChatClient rooms', () => {
   });
 
   it('are listed with their settings, and invite-only rooms are hidden from non-members', async () => {
-    const [cat, dan] = [await person('cat'), await person('dan')];
+    const [cat, dan] = [await newUser('cat'), await newUser('dan')];
     await cat.createRoom('#den', { entry: 'invited' });
     await cat.createRoom('#hall', { past: 'shown' });
     await cat.command('topic|#hall|one | two');
@@ -89,7 +98,7 @@ describe('ChatClient rooms', () => {
   });
 
   it('deliver joins, messages, edits, deletions and leaves to a device as objects', async () => {
-    const [eve, fay] = [await person('eve'), await person('fay')];
+    const [eve, fay] = [await newUser('eve'), await newUser('fay')];
     await eve.createRoom('#news');
     const lines = eve.messages();
     const nextLine = async () => {
@@ -127,11 +136,11 @@ describe('a device with a state file', () => {
   };
 
   it('receives a join that it missed in its next run, even after a new login', async () => {
-    const [first, guest] = [startDevice('ned'), await person('guest')];
+    const [first, visitor] = [startDevice('ned'), await newUser('guest')];
     await first.createAccount('ned');
     await first.createRoom('#door');
     await first.close();
-    await guest.joinRoom('#door');
+    await visitor.joinRoom('#door');
     const second = startDevice('ned');
     await second.login('ned');
     const { value } = await within('a line comes', second.messages().next());
@@ -139,7 +148,7 @@ describe('a device with a state file', () => {
   });
 
   it('receives a message again that it replied to but never acknowledged', async () => {
-    const [first, asker] = [startDevice('oda'), await person('asker')];
+    const [first, asker] = [startDevice('oda'), await newUser('asker')];
     await first.createAccount('oda');
     await asker.send('oda', 'question');
     await first.messages().next();
@@ -154,7 +163,7 @@ describe('a device with a state file', () => {
 
 describe('ChatClient.history', () => {
   it('returns the requested number of lines before or after a given message', async () => {
-    const gil = await person('gil');
+    const gil = await newUser('gil');
     await gil.createRoom('#long');
     const sent = await Promise.all(Array.from({ length: 230 }, (_, n) => gil.send('#long', `line ${n}`)));
     const idOf = (n: number): number => sent[n]!.id;
@@ -171,21 +180,21 @@ describe('ChatClient.history', () => {
   });
 
   it('returns special characters unchanged, to devices and to other clients', async () => {
-    const hal = await person('hal');
+    const hal = await newUser('hal');
     const text = 'a | b\nC:\\new\ttab';
     await hal.createRoom('#raw');
     const { id, time } = await hal.send('#raw', text);
     const line = { id, conversation: '#raw', from: 'hal', time, kind: 'text', about: 0, text };
     expect(await hal.history('#raw', { limit: 1 })).toEqual([line]);
-    const program = createClient({ nodes: [chat.address] });
-    clients.push(program);
-    await program.login('hal');
-    expect(await program.history('#raw', { limit: 1 })).toEqual([line]);
+    const nonDevice = createClient({ nodes: [chat.address] });
+    clients.push(nonDevice);
+    await nonDevice.login('hal');
+    expect(await nonDevice.history('#raw', { limit: 1 })).toEqual([line]);
   });
 });
 
 it('search finds words in all conversations or in one, and pages with "before"', async () => {
-  const [ida, jon] = [await person('ida'), await person('jon')];
+  const [ida, jon] = [await newUser('ida'), await newUser('jon')];
   await ida.createRoom('#food');
   for (const text of ['green tea', 'black coffee', 'Black Tea']) await ida.send('#food', text);
   await ida.send('jon', 'tea|time?');
@@ -199,7 +208,7 @@ it('search finds words in all conversations or in one, and pages with "before"',
 });
 
 it('search fetches several pages if the limit exceeds one reply', async () => {
-  const kim = await person('kim');
+  const kim = await newUser('kim');
   await kim.createRoom('#many');
   await Promise.all(Array.from({ length: 130 }, (_, n) => kim.send('#many', `word ${n}`)));
   expect(await kim.search('word', { in: '#many' })).toHaveLength(50);
@@ -209,7 +218,7 @@ it('search fetches several pages if the limit exceeds one reply', async () => {
 });
 
 it('chats reports unread counts until markRead is called', async () => {
-  const [lea, max] = [await person('lea'), await person('max')];
+  const [lea, max] = [await newUser('lea'), await newUser('max')];
   await max.send('lea', 'one');
   const { id, time } = await max.send('lea', 'two');
   expect(await lea.chats()).toMatchObject([{ name: 'max', last: id, time, unread: 2, readUpTo: 0 }]);
@@ -233,9 +242,11 @@ it.each<[string, (client: ChatClient) => Promise<unknown>]>([
   expect(await codeOf(invalidCall(client))).toBe('BAD_ARGUMENT');
 });
 
-it('refuses rooms on a version 1 cluster, but still delivers direct messages to a device', async () => {
-  const old = await serveChat(1);
-  const [ann, ben] = ['ann', 'ben'].map(() => createClient({ nodes: [old.address], as: 'device' }));
+it('refuses rooms under version 1 of the chat rules, but still delivers direct messages to a device', async () => {
+  const version1Server = await serveChat(1);
+  const [ann, ben] = ['ann', 'ben'].map(() =>
+    createClient({ nodes: [version1Server.address], as: 'device' }),
+  );
   await ann!.createAccount('ann');
   await ben!.createAccount('ben');
   expect(await codeOf(ann!.joinRoom('#lobby'))).toBe('INVALID_COMMAND');
@@ -243,5 +254,5 @@ it('refuses rooms on a version 1 cluster, but still delivers direct messages to 
   const { value } = await within('a line comes', ben!.messages().next());
   expect(value).toMatchObject({ conversation: 'ann', kind: 'text', from: 'ann', about: 0, text: 'hello' });
   await Promise.all([ann!.close(), ben!.close()]);
-  await old.stop();
+  await version1Server.stop();
 });

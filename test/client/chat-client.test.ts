@@ -1,3 +1,10 @@
+/*
+ * Tests the client library's accounts, sending and receiving against a real chat server. An account's ID is
+ * its name followed by "123". A sent message is `pushed` to an online recipient, or `kept` in the mailbox of
+ * an offline one. By default a client receives only direct messages. As a "device", it receives all
+ * conversations of its account. In raw commands, 2 lists accounts and 3 sends a message.
+ */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -47,7 +54,7 @@ async function newPerson(options: Partial<ChatClientOptions> = {}) {
 /** The error code that the promise rejects with, or 'done' if it resolves. */
 const codeOf = (promise: Promise<unknown>): Promise<string> =>
   within(
-    'it is answered',
+    'the call settles',
     promise.then(
       () => 'done',
       (error: unknown) => (error instanceof ClientError ? error.code : String(error)),
@@ -55,7 +62,7 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
   );
 
 /** The texts of the next `count` messages, or fewer if the iteration ends. */
-async function take(
+async function takeTexts(
   client: ChatClient,
   count: number,
   options: MessagesOptions = {},
@@ -98,9 +105,9 @@ describe('ChatClient accounts', () => {
     const [ann, ben] = [await newPerson(), await newPerson()];
     await ann.client.send(ben.name, 'hello');
     expect(await codeOf(ben.client.deleteAccount())).toBe('NOT_EMPTY');
-    await take(ben.client, 1);
+    await takeTexts(ben.client, 1);
     // Requesting the next message acknowledges the previous one.
-    await take(ben.client, 1, { signal: AbortSignal.abort() });
+    await takeTexts(ben.client, 1, { signal: AbortSignal.abort() });
     await ben.client.deleteAccount();
     expect(ben.client.account).toBeNull();
     expect(await ann.client.listAccounts(ben.name)).toEqual([]);
@@ -168,8 +175,8 @@ describe('ChatClient.messages', () => {
   it('yields messages in order, and resumes where the last loop stopped', async () => {
     const [ann, ben] = [await newPerson(), await newPerson()];
     await Promise.all(['1', '2', '3', '4'].map((text) => ann.client.send(ben.name, text)));
-    expect(await take(ben.client, 3)).toEqual(['1', '2', '3']);
-    expect(await take(ben.client, 1)).toEqual(['4']);
+    expect(await takeTexts(ben.client, 3)).toEqual(['1', '2', '3']);
+    expect(await takeTexts(ben.client, 1)).toEqual(['4']);
   });
 
   it('redelivers unfinished messages to the next client, but not acknowledged ones', async () => {
@@ -181,7 +188,7 @@ describe('ChatClient.messages', () => {
     await ben.client.close();
     const next = connect();
     await next.login(ben.id);
-    expect(await take(next, 2)).toEqual(['in work', 'waiting']);
+    expect(await takeTexts(next, 2)).toEqual(['in work', 'waiting']);
   });
 
   it('redelivers only the unacknowledged message when acknowledging by hand', async () => {
@@ -198,7 +205,7 @@ describe('ChatClient.messages', () => {
       const next = connect({ stateFile: join(folder, 'state.json') });
       await next.login(ben.id);
       await ann.client.send(ben.name, '4');
-      expect(await take(next, 2)).toEqual(['2', '4']);
+      expect(await takeTexts(next, 2)).toEqual(['2', '4']);
     } finally {
       rmSync(folder, { recursive: true });
     }
@@ -207,24 +214,24 @@ describe('ChatClient.messages', () => {
   it('ends when the signal is aborted or the client is closed', async () => {
     const { client } = await newPerson();
     const controller = new AbortController();
-    const [aborted, closed] = [take(client, 1, { signal: controller.signal }), take(client, 1)];
+    const [aborted, closed] = [takeTexts(client, 1, { signal: controller.signal }), takeTexts(client, 1)];
     controller.abort();
     expect(await within('the loop ends', aborted)).toEqual([]);
     await client.close();
     expect(await within('the loop ends', closed)).toEqual([]);
-    expect(await take(client, 1)).toEqual([]);
+    expect(await takeTexts(client, 1)).toEqual([]);
   });
 
   it('throws LOGGED_OUT if another client takes over the account, until the next login', async () => {
     const [ann, ben] = [await newPerson(), await newPerson()];
-    const loop = codeOf(take(ben.client, 1));
+    const loop = codeOf(takeTexts(ben.client, 1));
     const other = connect();
     await other.login(ben.id);
     expect(await loop).toBe('LOGGED_OUT');
-    expect(await codeOf(take(ben.client, 1))).toBe('LOGGED_OUT');
+    expect(await codeOf(takeTexts(ben.client, 1))).toBe('LOGGED_OUT');
     await ben.client.login(ben.id);
     await ann.client.send(ben.name, 'back');
-    expect(await take(ben.client, 1)).toEqual(['back']);
+    expect(await takeTexts(ben.client, 1)).toEqual(['back']);
   });
 
   it('throws if onMessage is set, which receives the messages instead', async () => {
@@ -235,7 +242,7 @@ describe('ChatClient.messages', () => {
         return ann.client.send(name, 'hello');
       });
     });
-    expect(await within('it is heard', received)).toBe('hello');
+    expect(await within('onMessage is called', received)).toBe('hello');
   });
 });
 
@@ -269,12 +276,12 @@ describe('ChatClient as a device', () => {
 
   it("omits its account's own lines by default, so that a bot does not reply to itself", async () => {
     const { client: bot } = await newPerson({ as: 'device' });
-    const { client: guest, name } = await newPerson({ as: 'device' });
+    const { client: otherUser, name } = await newPerson({ as: 'device' });
     const received = bot.messages();
     await bot.command('create|#bots');
     await bot.send('#bots', 'anybody here?');
-    await guest.command('join|#bots');
-    await guest.send('#bots', 'one line\nand another');
+    await otherUser.command('join|#bots');
+    await otherUser.send('#bots', 'one line\nand another');
     for (const [kind, text] of [
       ['joined', ''],
       ['text', 'one line\nand another'],

@@ -1,7 +1,15 @@
 /*
  * Tests the client's state machine on a fake network. Protocol lines: `#N|…` is a numbered command or its
  * reply, `@…` a pushed message, `!…` a notice. Command 0 logs in, 1 creates an account, 2 lists accounts and
- * 3 sends a message. `hello|ID|FLOOR` identifies the client; FLOOR is its lowest unanswered command number.
+ * 3 sends a message. `hello|ID|FLOOR` identifies the client; FLOOR is its lowest unanswered command number. A
+ * device is a client that receives all conversations of its account. A `ticket` is the caller's ID for a
+ * request.
+ *
+ * `loggedIn()` returns a test driver that is logged in as ann123, which used command number 1. Its `wire` is
+ * the current connection, with the undelivered text in `toNode` and `connection.output`. `exchange` delivers
+ * both ways, `cut` breaks the connection, and `heal` clears all faults and runs until the client is idle.
+ * `command` takes an optional deadline in milliseconds. In the fake cluster, `nextOutcomes` scripts the next
+ * replies, and `sends` lists the messages that took effect.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -194,7 +202,7 @@ describe('ClientMachine failover', () => {
       waits.push(wait);
       client.tick(wait);
     }
-    expect(waits.every((wait, at) => wait >= (waits[at - 1] ?? 0))).toBe(true);
+    expect(waits.every((wait, index) => wait >= (waits[index - 1] ?? 0))).toBe(true);
     expect(waits[0]).toBeGreaterThan(0);
     expect(last(waits)).toBeGreaterThan(10 * waits[0]!);
   });
@@ -236,6 +244,7 @@ describe('ClientMachine retries', () => {
       exchange(client);
       client.command('3|zoe|two');
       expect(client.wire?.toNode).not.toContain('two');
+      // `held` means that a command waits for a retry.
       expect(client.statuses).toContain('held');
       client.heal();
       expect(client.cluster.sends).toEqual(['ann123: one', 'ann123: two']);
@@ -354,6 +363,7 @@ describe('ClientMachine retries', () => {
   });
 });
 
+/** Delivers the client's hello and the node's reply, but not the commands that follow. */
 function exchangeHello(client: DrivenClient): void {
   client.deliverToNode();
   client.deliverToClient();

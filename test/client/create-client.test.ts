@@ -1,3 +1,10 @@
+/*
+ * Runs the client over real sockets against two fake nodes that share one fake cluster. Command 1 creates an
+ * account (whose ID is its name plus "123"), 2 lists accounts and 3 sends a message. In the cluster, `give`
+ * delivers a message to an account, `sends` lists the messages that took effect, and the outcome `mute`
+ * leaves a command unanswered.
+ */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -24,7 +31,7 @@ afterEach(async () => {
 });
 
 const nodes = () => servers.map(({ node }) => node);
-const lastNode = (connected: readonly string[]): FakeServer =>
+const currentServer = (connected: readonly string[]): FakeServer =>
   servers.find(({ node }) => node.id === connected.at(-1))!;
 
 describe('createCommandClient over real sockets', () => {
@@ -40,7 +47,7 @@ describe('createCommandClient over real sockets', () => {
     cluster.give('ann123', 'kept');
     await client.send('3|zoe|before');
     const inFlight = Array.from({ length: 50 }, (_, n) => client.send(`3|zoe|${n}`));
-    const stopped = lastNode(connected);
+    const stopped = currentServer(connected);
     await stopped.stop();
     const replies = await Promise.all(inFlight);
     servers = servers.filter((server) => server !== stopped);
@@ -77,17 +84,18 @@ describe('createCommandClient over real sockets', () => {
       cluster.nextOutcomes.push('mute', 'mute');
       const interrupted = first.send('3|zoe|hello');
       expect(await first.close(1)).toBe('some-unanswered');
+      // `kept` means that the command is saved for the next run.
       expect((await interrupted).code).toBe('kept');
-      const late: ClientReply[] = [];
+      const lateReplies: ClientReply[] = [];
       cluster.nextOutcomes.length = 0;
       const second = createCommandClient({
         nodes: nodes(),
         stateFile,
-        onLateReply: (reply) => void late.push(reply),
+        onLateReply: (reply) => void lateReplies.push(reply),
       });
       expect(await second.close()).toBe('all-answered');
       expect(cluster.sends).toEqual(['ann123: hello']);
-      expect(late.map(({ line, code }) => [line, code])).toContainEqual(['3|zoe|hello', 'ok']);
+      expect(lateReplies.map(({ line, code }) => [line, code])).toContainEqual(['3|zoe|hello', 'ok']);
     } finally {
       rmSync(folder, { recursive: true });
     }

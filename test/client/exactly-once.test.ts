@@ -1,6 +1,7 @@
 /*
  * Property tests: the client runs random schedules of traffic and faults against a fake cluster. Every
- * command must take effect once, and every incoming message must be shown once.
+ * command must take effect once, and every incoming message must be shown once. Command 0 logs in, and 3
+ * sends a message.
  */
 
 import * as fc from 'fast-check';
@@ -10,10 +11,17 @@ import { DrivenClient, clientOptions } from './driven-client.ts';
 import { FakeCluster, type CommandOutcome } from './fake-cluster.ts';
 import { randomRuns } from '../support/test-depth.ts';
 
+/**
+ * One step of a schedule. `incoming` sends the account a message from another user. `to-node` and `to-client`
+ * deliver part of the pending text. `cut` breaks the connection, and `abandoned` settles the text left on a
+ * broken one. `next-outcome` scripts the cluster's response to the next command. `restart` restarts the
+ * client from its saved state. With `read-on` the user starts or finishes reading a message, and with
+ * `answer` replies to it.
+ */
 type Step =
   | { readonly kind: 'send' }
   | { readonly kind: 'login'; readonly id: string }
-  | { readonly kind: 'give'; readonly id: string }
+  | { readonly kind: 'incoming'; readonly id: string }
   | { readonly kind: 'to-node'; readonly characters: number }
   | { readonly kind: 'to-client'; readonly characters: number }
   | { readonly kind: 'cut' }
@@ -21,7 +29,7 @@ type Step =
   | { readonly kind: 'kill'; readonly node: string }
   | { readonly kind: 'revive'; readonly node: string }
   | { readonly kind: 'wait'; readonly ms: number }
-  | { readonly kind: 'mood'; readonly mood: CommandOutcome }
+  | { readonly kind: 'next-outcome'; readonly outcome: CommandOutcome }
   | { readonly kind: 'restart' }
   | { readonly kind: 'read-on' }
   | { readonly kind: 'answer' };
@@ -43,7 +51,7 @@ const faults: fc.Arbitrary<Step>[] = [
 
 const traffic: fc.Arbitrary<Step>[] = [
   fc.constant<Step>({ kind: 'send' }),
-  fc.record({ kind: fc.constant('give' as const), id: account }),
+  fc.record({ kind: fc.constant('incoming' as const), id: account }),
   fc.record({ kind: fc.constant('to-node' as const), characters }),
   fc.record({ kind: fc.constant('to-client' as const), characters }),
 ];
@@ -52,8 +60,14 @@ const logins = fc.record({ kind: fc.constant('login' as const), id: account });
 const readings = fc.constantFrom<Step>({ kind: 'read-on' }, { kind: 'answer' });
 const restarts = fc.constant<Step>({ kind: 'restart' });
 const refusals = fc.record({
-  kind: fc.constant('mood' as const),
-  mood: fc.constantFrom<CommandOutcome>('unavailable', 'busy', 'unknown, not done', 'unknown, done', 'mute'),
+  kind: fc.constant('next-outcome' as const),
+  outcome: fc.constantFrom<CommandOutcome>(
+    'unavailable',
+    'busy',
+    'unknown, not done',
+    'unknown, done',
+    'mute',
+  ),
 });
 
 /** Traffic has double weight, so that faults tend to hit data in flight. */
@@ -67,6 +81,7 @@ interface Run {
   readonly sent: readonly string[];
 }
 
+/** Runs the schedule, then clears all faults and lets the client finish. */
 function run(
   schedule: readonly Step[],
   maxInFlight: number,
@@ -79,19 +94,19 @@ function run(
   });
   const sent: string[] = [];
   let login = 'ann123';
-  let texts = 0;
+  let textCount = 0;
   client.command(`0|${login}`);
   for (const step of schedule) {
     switch (step.kind) {
       case 'send':
-        sent.push(`${login}: text ${texts}`);
-        client.command(`3|zoe|text ${texts++}`);
+        sent.push(`${login}: text ${textCount}`);
+        client.command(`3|zoe|text ${textCount++}`);
         break;
       case 'login':
         login = step.id;
         client.command(`0|${login}`);
         break;
-      case 'give':
+      case 'incoming':
         cluster.give(step.id, `gift ${cluster.given.length}`);
         break;
       case 'to-node':
@@ -115,8 +130,8 @@ function run(
       case 'wait':
         client.tick(step.ms);
         break;
-      case 'mood':
-        cluster.nextOutcomes.push(step.mood);
+      case 'next-outcome':
+        cluster.nextOutcomes.push(step.outcome);
         break;
       case 'restart':
         client.restart();
@@ -125,7 +140,7 @@ function run(
         client.advanceReading();
         break;
       case 'answer':
-        if (client.answer(`3|zoe|text ${texts}`)) sent.push(`${login}: text ${texts++}`);
+        if (client.answer(`3|zoe|text ${textCount}`)) sent.push(`${login}: text ${textCount++}`);
         break;
       default:
         step satisfies never;
@@ -159,7 +174,7 @@ describe('exactly-once delivery under node and network faults', () => {
     );
   });
 
-  it('holds when the client switches accounts while both receive messages', () => {
+  it('applies commands and shows messages once while the client switches accounts', () => {
     fc.assert(
       fc.property(steps([logins]), (schedule) => {
         const outcome = run(schedule, 256);

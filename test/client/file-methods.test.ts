@@ -1,3 +1,8 @@
+/*
+ * To send a file, the client gets an upload URL with the command `upload|…`, uploads the file over HTTP, and
+ * then posts the message. A retry gets a new URL, which may be on another node.
+ */
+
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer as createTlsServer } from 'node:https';
@@ -16,13 +21,13 @@ describe('sendFile retries', () => {
   });
 
   /**
-   * Starts one HTTP server for each handler. The returned sender issues each upload ticket for the next
-   * server.
+   * Starts one HTTP server for each handler. Returns a fake command sender, whose upload URLs point to each
+   * server in turn.
    */
-  const startNodes = async (...answers: readonly RequestListener[]): Promise<CommandSender> => {
+  const startNodes = async (...handlers: readonly RequestListener[]): Promise<CommandSender> => {
     const urls: string[] = [];
-    for (const answer of answers) {
-      const server = createServer(answer).listen(0, '127.0.0.1');
+    for (const handler of handlers) {
+      const server = createServer(handler).listen(0, '127.0.0.1');
       servers.push(server);
       await once(server, 'listening');
       urls.push(`http://127.0.0.1:${(server.address() as AddressInfo).port}/files?ticket=t`);
@@ -39,11 +44,11 @@ describe('sendFile retries', () => {
 
   it('gives up after two nodes drop the connection, since the file may be crashing them', async () => {
     let dropped = 0;
-    const die: RequestListener = (request) => {
+    const dropConnection: RequestListener = (request) => {
       dropped += 1;
       request.socket.destroy();
     };
-    const sender = await startNodes(die, die, die);
+    const sender = await startNodes(dropConnection, dropConnection, dropConnection);
     await expect(fileMethods(sender).sendFile('#hall', FILE)).rejects.toMatchObject({
       code: 'NOT_DONE',
       message: expect.stringContaining('The connection broke 2 times during the upload of photo.jpg'),

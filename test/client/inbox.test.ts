@@ -1,3 +1,8 @@
+/*
+ * `Inbox` queues pushed messages until a caller takes them with `next`. `withdraw` drops messages that went
+ * back to the server's mailbox, unless a caller is already handling them.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { Inbox } from '../../src/client/inbox.ts';
 
@@ -10,7 +15,7 @@ describe('Inbox', () => {
     const [first, second, third] = [inbox.next(), inbox.next(), inbox.next()];
     inbox.add(message(2));
     inbox.add(message(3));
-    expect((await Promise.all([first, second, third])).map((it) => it?.id)).toEqual([1, 2, 3]);
+    expect((await Promise.all([first, second, third])).map((received) => received?.id)).toEqual([1, 2, 3]);
   });
 
   it('ignores a redelivered message until its first copy is finished or withdrawn', async () => {

@@ -1,4 +1,7 @@
-/* Checks the protocol lines that the client's methods send, and that a node can parse them. */
+/*
+ * Checks the protocol lines that the client's methods send, and that a node can parse them. `talk` opens a
+ * group conversation, and Activity is the user's feed of mentions and replies.
+ */
 
 import { expect, it } from 'vitest';
 import { parseLine } from '../../src/chat/protocol/requests.ts';
@@ -10,11 +13,11 @@ import { roomMethods } from '../../src/client/room-methods.ts';
 /** A fake command sender that records each line and replies with success. */
 function recordingSender() {
   const lines: string[] = [];
-  const done = async (line: string) => {
+  const recordLine = async (line: string) => {
     lines.push(line);
     return { ticket: 1, number: 1, line, code: 'ok', lines: ['room=#ann-ben-zoe~17'], text: '' };
   };
-  return { lines, parts: { runCommand: done, escapeField: (text: string) => text } };
+  return { lines, parts: { runCommand: recordLine, escapeField: (text: string) => text } };
 }
 
 it('sends valid lines for room settings, group conversations, read marks and stars', async () => {
@@ -65,7 +68,7 @@ it('sends valid lines for comments, Activity, display names and quiet hours', as
     expect(parseLine(line, { maxPatternLength: 100 }).request, line).not.toMatchObject({ kind: 'invalid' });
 });
 
-it('parses the rules and activity-marks notices into changes', () => {
+it('parses the notices about the version of the chat rules and the read marks of Activity', () => {
   expect(readChange('rules', '6')).toEqual({ kind: 'rules', version: 6 });
   expect(readChange('activity-marks', '17|20,23|')).toEqual({
     kind: 'activity-marks',

@@ -6,8 +6,8 @@ import { NodeConnection } from '../../src/client/create-client.ts';
  * Connects to a server that runs `behave`, and returns the reason that `NodeConnection` gives for the
  * disconnect.
  */
-async function whyEnded(behave: (socket: Socket) => void): Promise<string> {
-  const server = createServer((socket) => behave(socket.on('error', () => undefined)));
+async function disconnectReason(handleSocket: (socket: Socket) => void): Promise<string> {
+  const server = createServer((socket) => handleSocket(socket.on('error', () => undefined)));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
   const why = await new Promise<string>((ended) => {
@@ -31,5 +31,5 @@ it.each<[string, string, string]>([
   ],
   ['the client port of a node', 'Welcome\n', 'it closed the connection'],
 ])('explains a connection closed by %s', async (_, answer, why) => {
-  expect(await whyEnded((socket) => socket.end(answer))).toBe(why);
+  expect(await disconnectReason((socket) => socket.end(answer))).toBe(why);
 });

@@ -1,3 +1,10 @@
+/*
+ * A client learns the cluster's current nodes from the notice `!nodes|ID ADDRESS,…`, or from the application.
+ * `NodeRotation` chooses the node to try next. Its `advanceAfterFailure` returns the delay before that
+ * attempt, which is 0 until all nodes have failed. `loggedIn()` returns a client on a fake network, whose
+ * `wire` is its current connection.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { NodeRotation, parseNodesNotice } from '../../src/client/nodes.ts';
 import { loggedIn } from './logged-in-client.ts';
@@ -67,7 +74,9 @@ describe('node discovery', () => {
     client.handle({ kind: 'nodes', nodes });
     for (const node of ['n1', 'n2', 'n3']) client.down.add(node);
     client.handle({ kind: 'disconnected', attempt: client.wire!.attempt, why: 'it is gone' });
-    const dialled = client.effects.flatMap((effect) => (effect.kind === 'connect' ? [effect.node.id] : []));
-    expect(dialled).toContain('n4');
+    const attemptedNodes = client.effects.flatMap((effect) =>
+      effect.kind === 'connect' ? [effect.node.id] : [],
+    );
+    expect(attemptedNodes).toContain('n4');
   });
 });

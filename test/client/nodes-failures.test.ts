@@ -1,3 +1,8 @@
+/*
+ * `FailedNodes` collects the client's failed connection attempts, and `why` summarizes them for the user. The
+ * nodes n1, n2 and n3 have the ports 1, 2 and 3.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { FailedNodes } from '../../src/client/nodes.ts';
 import { threeNodes } from './driven-client.ts';

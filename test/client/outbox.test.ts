@@ -1,7 +1,13 @@
 /*
  * Tests the client's queue of commands through `ClientMachine`, on a fake network. Command 2 lists accounts,
- * 3 sends a message, 4 reads the mailbox, 5 deletes the account, and 6 acknowledges pushed messages. `#N|`
- * numbers a command.
+ * 3 sends a message, 4 reads the mailbox, 5 deletes the account, and 6 acknowledges pushed messages
+ * (`@ID|…`). `#N|` numbers a command. The cluster stores replies to detect duplicates, from the client's
+ * floor (its lowest unanswered number) upwards. `hello` reports that floor.
+ *
+ * `loggedIn()` returns a test driver that is logged in as ann123, and `wire.toNode` is its undelivered
+ * output. `exchange` delivers both ways, `cut` breaks the connection, and `heal` clears all faults and runs
+ * until the client is idle. `cluster.give` sends the account a message. A `ticket` is the caller's ID for a
+ * request, counted from 0.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,3 +1,8 @@
+/*
+ * Tests the client's parsers. In the server's lines, `#N|+|…` is part of the reply to command N, `#N|CODE|…`
+ * ends that reply, `!…` is a notice and `@…` a pushed message.
+ */
+
 import { describe, expect, it } from 'vitest';
 import * as fc from 'fast-check';
 import { logoutReasonText } from '../../src/client/notices.ts';
@@ -35,11 +40,11 @@ describe('LineDecoder', () => {
     fc.assert(
       fc.property(texts, fc.infiniteStream(fc.integer({ min: 1, max: 9 })), (lines, chunkSizes) => {
         const bytes = new TextEncoder().encode(lines.map((line) => `${line}\n`).join(''));
-        const splitter = new LineDecoder(10_000);
+        const decoder = new LineDecoder(10_000);
         const found: string[] = [];
         for (let offset = 0; offset < bytes.length;) {
           const size = chunkSizes.next().value ?? 1;
-          const split = splitter.push(bytes.subarray(offset, offset + size));
+          const split = decoder.push(bytes.subarray(offset, offset + size));
           if (split.kind === 'lines') found.push(...split.lines);
           offset += size;
         }

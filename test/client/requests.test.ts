@@ -1,3 +1,9 @@
+/*
+ * `assertOk` turns a refusal by the server into a `ClientError`. The reply code `taken` means that a name is
+ * in use, and `kept` that the command is saved for the client's next run. Every reply here answers a command
+ * that contains the password "secret".
+ */
+
 import { describe, expect, it } from 'vitest';
 import {
   accountId,

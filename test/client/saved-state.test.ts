@@ -1,3 +1,9 @@
+/*
+ * A client saves its state, so that its next run can resend the `unanswered` commands under the same numbers,
+ * send the `waiting` ones, and skip the message IDs that were already `shown`. The protocol lines are
+ * arbitrary examples.
+ */
+
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -56,8 +62,8 @@ describe('client state file', () => {
 
 describe('parseSavedState', () => {
   it('rejects inconsistent command numbers, invalid JSON and an invalid client ID', () => {
-    const twice = { ...state, unanswered: [state.unanswered[0], state.unanswered[0]] };
-    expect(parseSavedState(JSON.stringify(twice))).toBeUndefined();
+    const withDuplicateNumber = { ...state, unanswered: [state.unanswered[0], state.unanswered[0]] };
+    expect(parseSavedState(JSON.stringify(withDuplicateNumber))).toBeUndefined();
     expect(parseSavedState(JSON.stringify({ ...state, nextNumber: 4 }))).toBeUndefined();
     expect(parseSavedState('not json')).toBeUndefined();
     expect(parseSavedState(JSON.stringify({ ...state, clientId: 'short' }))).toBeUndefined();

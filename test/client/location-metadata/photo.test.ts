@@ -1,3 +1,8 @@
+/*
+ * Before an upload, `removePhotoLocation` erases the location from a photo's metadata (Exif, XMP and IPTC) in
+ * place. It returns whether it changed anything.
+ */
+
 import { crc32 } from 'node:zlib';
 import { describe, expect, it, vi } from 'vitest';
 import { removePhotoLocation } from '../../../src/client/location-metadata/photo.ts';
@@ -10,25 +15,28 @@ const TIFF_BYTES = 120;
  */
 function exif(isLittleEndian: boolean): Buffer {
   const tiff = Buffer.alloc(TIFF_BYTES);
-  const short = (offset: number, value: number): unknown =>
+  const writeShort = (offset: number, value: number): unknown =>
     isLittleEndian ? tiff.writeUInt16LE(value, offset) : tiff.writeUInt16BE(value, offset);
-  const long = (offset: number, value: number): unknown =>
+  const writeLong = (offset: number, value: number): unknown =>
     isLittleEndian ? tiff.writeUInt32LE(value, offset) : tiff.writeUInt32BE(value, offset);
-  const entry = (offset: number, tag: number, type: number, count: number, value: number): void => {
-    short(offset, tag);
-    short(offset + 2, type);
-    long(offset + 4, count);
-    long(offset + 8, value);
+  const writeEntry = (offset: number, tag: number, type: number, count: number, value: number): void => {
+    writeShort(offset, tag);
+    writeShort(offset + 2, type);
+    writeLong(offset + 4, count);
+    writeLong(offset + 8, value);
   };
+  // The header: byte order, magic number, and the offset of the first table.
   tiff.write(isLittleEndian ? 'II' : 'MM');
-  short(2, 42);
-  long(4, 8);
-  short(8, 2);
-  entry(10, 0x010f, 2, 6, 90);
-  entry(22, 0x8825, 4, 1, 40);
-  short(40, 1);
-  entry(42, 2, 5, 3, 60);
-  [59, 1, 54, 1, 30, 1].forEach((value, index) => long(60 + 4 * index, value));
+  writeShort(2, 42);
+  writeLong(4, 8);
+  // The first table has two entries.
+  writeShort(8, 2);
+  writeEntry(10, 0x010f, 2, 6, 90);
+  writeEntry(22, 0x8825, 4, 1, 40);
+  // The GPS table has one entry: the latitude, as three fractions at offset 60.
+  writeShort(40, 1);
+  writeEntry(42, 2, 5, 3, 60);
+  [59, 1, 54, 1, 30, 1].forEach((value, index) => writeLong(60 + 4 * index, value));
   tiff.write('Nokia', 90);
   return tiff;
 }
@@ -94,6 +102,7 @@ describe('removePhotoLocation', () => {
   });
 
   it('erases the IPTC city and country, and keeps the other fields', () => {
+    // IPTC datasets: 5 is the title, 80 the author, 90 the city and 101 the country.
     const field = (dataset: number, text: string): Buffer =>
       Buffer.concat([Buffer.from([0x1c, 2, dataset, 0, text.length]), Buffer.from(text)]);
     const fields = Buffer.concat([
@@ -102,6 +111,7 @@ describe('removePhotoLocation', () => {
       field(101, 'Norway'),
       field(80, 'Ann'),
     ]);
+    // The fields are inside a Photoshop resource (8BIM), whose name is padded to an even length.
     for (const name of ['', 'odd', 'even']) {
       const paddedName = Buffer.from([
         name.length,
@@ -138,6 +148,7 @@ describe('removePhotoLocation', () => {
     expect(textOf(png)).toContain('My holiday');
     expect(textOf(png)).not.toMatch(/packed|zTXt|iTXt/);
     expect(removePhotoLocation(png)).toBe(false);
+    // After the 8-byte signature, each chunk is a length, a type, the content and a checksum.
     const view = new DataView(png.buffer);
     for (let offset = 8; offset < png.length;) {
       const end = offset + 8 + view.getUint32(offset);
@@ -147,9 +158,10 @@ describe('removePhotoLocation', () => {
   });
 
   it('does a bounded amount of work on a file full of Exif headers', () => {
+    // Reads stand for work. Each header claims a table with 65,535 entries.
     const read = vi.spyOn(DataView.prototype, 'getUint16');
-    const head = Buffer.from('49492a0008000000ffff', 'hex');
-    removePhotoLocation(new Uint8Array(Buffer.alloc(2 ** 21, head)));
+    const exifHeader = Buffer.from('49492a0008000000ffff', 'hex');
+    removePhotoLocation(new Uint8Array(Buffer.alloc(2 ** 21, exifHeader)));
     expect(read.mock.calls.length).toBeLessThan(1_000_000);
     read.mockRestore();
   });

@@ -1,6 +1,7 @@
 /*
- * An MP4 file is a tree of boxes, each with a 4-byte length and a 4-byte name. `mdat` holds the media data,
- * and `moov` the metadata and the tracks. The tests build small files as latin1 strings.
+ * Before an upload, `withoutVideoLocation` erases the location from an MP4 file. Such a file is a tree of
+ * boxes, each with a 4-byte length and a 4-byte name. `mdat` holds the media data, `moov` the metadata and
+ * the tracks (`trak`), and `free` is padding. The tests build small files as latin1 strings.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -16,6 +17,7 @@ const video = (...boxes: readonly string[]): Blob => new Blob([Buffer.from(boxes
 const textOf = async (blob: Blob): Promise<string> =>
   Buffer.from(await blob.arrayBuffer()).toString('latin1');
 
+/** Media data that happens to look like a location, and must not change. */
 const MEDIA_DATA = box('mdat', 'pictures +11.1111+011.1111/');
 
 describe('withoutVideoLocation', () => {
@@ -25,19 +27,19 @@ describe('withoutVideoLocation', () => {
     '-3351-07040/',
     '+40.20361-075.00417CRSWGS_84/',
   ])('blanks the ISO 6709 location %s and changes nothing else', async (location) => {
-    const sent = await textOf(
+    const cleaned = await textOf(
       await withoutVideoLocation(video(MEDIA_DATA, box('moov', `Phone ${location} 2026`))),
     );
-    expect(sent).toBe(MEDIA_DATA + box('moov', `Phone ${' '.repeat(location.length)} 2026`));
+    expect(cleaned).toBe(MEDIA_DATA + box('moov', `Phone ${' '.repeat(location.length)} 2026`));
   });
 
   it('replaces a binary location box (loci) with padding', async () => {
     const location = box('loci', '\0\0\0\0\x15\xc7Berlin\0\0\0\x0d\x67\xae\0\x34\x85\x1e\0\0\0\0earth\0\0');
-    const sent = await textOf(
+    const cleaned = await textOf(
       await withoutVideoLocation(video(MEDIA_DATA, box('moov', `Phone ${location} 2026`))),
     );
     const padding = box('free', '\0'.repeat(location.length - 8));
-    expect(sent).toBe(MEDIA_DATA + box('moov', `Phone ${padding} 2026`));
+    expect(cleaned).toBe(MEDIA_DATA + box('moov', `Phone ${padding} 2026`));
   });
 
   describe('GPS tracks of action cameras and drones', () => {
@@ -50,18 +52,19 @@ describe('withoutVideoLocation', () => {
         })
         .join('');
     /**
-     * A track with samples of these sizes: two in the first chunk, and one in each later chunk. `chunks` are
-     * file offsets.
+     * A track with samples of these sizes: two in the first chunk, and one in each later chunk. `handler` is
+     * the track's type, such as `vide` for video. Its tables are `stco` or `co64` (the chunks' file offsets),
+     * `stsc` (samples per chunk) and `stsz` (sample sizes).
      */
     const track = (
       handler: string,
       sizes: readonly number[],
-      chunks: readonly number[],
+      chunkOffsets: readonly number[],
       is64Bit = false,
     ): string => {
       const starts = is64Bit
-        ? box('co64', uint32s(0, chunks.length, ...chunks.flatMap((at) => [0, at])))
-        : box('stco', uint32s(0, chunks.length, ...chunks));
+        ? box('co64', uint32s(0, chunkOffsets.length, ...chunkOffsets.flatMap((offset) => [0, offset])))
+        : box('stco', uint32s(0, chunkOffsets.length, ...chunkOffsets));
       const samples =
         box('stsc', uint32s(0, 2, 1, 2, 1, 2, 1, 1)) +
         box('stsz', uint32s(0, 0, sizes.length, ...sizes)) +
@@ -71,22 +74,23 @@ describe('withoutVideoLocation', () => {
       return box('trak', box('mdia', media));
     };
     /** Video frames interleaved with location samples. The data starts at offset 8, after the box header. */
-    const recorded = box('mdat', 'PICTURE59.9N10.7EPICTURE60.0N');
+    const interleavedData = box('mdat', 'PICTURE59.9N10.7EPICTURE60.0N');
     const videoTrack = track('vide', [7, 0, 7], [8, 25]);
 
     it.each([false, true])('are erased while the video track stays (64-bit offsets: %s)', async (is64Bit) => {
+      // The track types that can carry locations. A text track counts only if it mentions GPS.
       for (const handler of ['meta', 'camm', 'text']) {
-        const mediaData = handler === 'text' ? recorded.replaceAll('59.9N', 'GPS59') : recorded;
-        const sent = await textOf(
+        const mediaData = handler === 'text' ? interleavedData.replaceAll('59.9N', 'GPS59') : interleavedData;
+        const cleaned = await textOf(
           await withoutVideoLocation(
             video(mediaData, box('moov', videoTrack + track(handler, [5, 5, 5], [15, 32], is64Bit))),
           ),
         );
-        expect(sent.slice(0, recorded.length)).toBe(
-          recorded.replace('59.9N10.7E', '\0'.repeat(10)).replace('60.0N', '\0'.repeat(5)),
+        expect(cleaned.slice(0, interleavedData.length)).toBe(
+          interleavedData.replace('59.9N10.7E', '\0'.repeat(10)).replace('60.0N', '\0'.repeat(5)),
         );
-        expect(sent.match(/trak|free/g)).toEqual(['trak', 'free']);
-        expect(sent).toHaveLength(
+        expect(cleaned.match(/trak|free/g)).toEqual(['trak', 'free']);
+        expect(cleaned).toHaveLength(
           Buffer.from(
             mediaData + box('moov', videoTrack + track(handler, [5, 5, 5], [15, 32], is64Bit)),
             'latin1',
@@ -98,9 +102,11 @@ describe('withoutVideoLocation', () => {
     it('are erased if the metadata precedes the media data, but ordinary subtitles stay', async () => {
       const metadata = (shift: number): string =>
         box('moov', videoTrack + track('meta', [5, 5, 5], [15 + shift, 32 + shift]));
-      const sent = await textOf(await withoutVideoLocation(video(metadata(metadata(0).length), recorded)));
-      expect(sent.slice(metadata(0).length)).not.toMatch(/59|10|60/);
-      const subtitled = video(recorded, box('moov', videoTrack + track('text', [5, 5, 5], [15, 32])));
+      const cleaned = await textOf(
+        await withoutVideoLocation(video(metadata(metadata(0).length), interleavedData)),
+      );
+      expect(cleaned.slice(metadata(0).length)).not.toMatch(/59|10|60/);
+      const subtitled = video(interleavedData, box('moov', videoTrack + track('text', [5, 5, 5], [15, 32])));
       expect(await withoutVideoLocation(subtitled)).toBe(subtitled);
     });
 
@@ -109,16 +115,18 @@ describe('withoutVideoLocation', () => {
       const offsets = box('stco', uint32s(0, chunks) + uint32s(15).repeat(chunks));
       const samples = box('stsc', uint32s(0, 1, 1, 1, 1)) + box('stsz', uint32s(0, 10, chunks)) + offsets;
       const media = box('hdlr', `${uint32s(0, 0)}meta`) + box('minf', box('stbl', samples));
-      const sent = await withoutVideoLocation(video(recorded, box('moov', box('trak', box('mdia', media)))));
-      expect(await textOf(sent.slice(0, recorded.length))).not.toContain('59.9N');
+      const cleaned = await withoutVideoLocation(
+        video(interleavedData, box('moov', box('trak', box('mdia', media)))),
+      );
+      expect(await textOf(cleaned.slice(0, interleavedData.length))).not.toContain('59.9N');
     });
 
     it('cause no error if their tables point outside the file', async () => {
-      const huge = track('meta', [0xffffffff, 5], [4_000_000_000, 9, 1]).replace(
+      const oversizedTrack = track('meta', [0xffffffff, 5], [4_000_000_000, 9, 1]).replace(
         uint32s(1, 2, 1),
         uint32s(1, 0xffffffff, 1),
       );
-      const whole = video(recorded, box('moov', huge));
+      const whole = video(interleavedData, box('moov', oversizedTrack));
       expect((await withoutVideoLocation(whole)).size).toBe(whole.size);
     });
   });

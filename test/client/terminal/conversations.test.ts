@@ -1,6 +1,7 @@
 /*
- * `Conversations` is the terminal client's record of the open conversation (`partner`), the unread ones, and
- * the messages on the screen.
+ * `Conversations` is the terminal client's record of the open conversation (`currentName`), the unread ones,
+ * and the messages on the screen. A direct conversation is named after the other user. A line's `about` is
+ * the ID of the message that it replies to, or 0. The last argument of most methods is the user's own name.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -40,8 +41,8 @@ describe('Conversations.prompt', () => {
 describe('Conversations with shown messages', () => {
   const conversations = new Conversations();
   conversations.currentName = '#tea';
-  for (const it of [line(1, '#tea', 'ann'), line(2, '#tea'), line(3, '#tea', 'me'), line(4, '#den')])
-    conversations.recordShown(it);
+  for (const shown of [line(1, '#tea', 'ann'), line(2, '#tea'), line(3, '#tea', 'me'), line(4, '#den')])
+    conversations.recordShown(shown);
   conversations.recordShown({ ...line(5, '#tea', 'eve'), kind: 'joined' });
 
   it('finds a message by ID, author or time, or the last one in the open conversation', () => {
@@ -88,13 +89,14 @@ it('does not list a muted conversation as unread', () => {
 
 describe('PasteSplitter', () => {
   it('separates keys from pasted text however the input is split into chunks', () => {
+    // A terminal wraps pasted text in ESC[200~ and ESC[201~. ESC[A is the up arrow.
     const typed = 'a\u001b[200~one\r\ntwo\t\u001b[201~b\u001b[A';
     for (let size = 1; size <= typed.length; size++) {
       const keys = new PasteSplitter();
       const chunks = typed.match(new RegExp(`[^]{1,${size}}`, 'g')) ?? [];
       const inputs = chunks.flatMap((chunk) => keys.take(chunk));
-      const pasted = inputs.flatMap((it) => (it.kind === 'paste' ? [it.text] : []));
-      const pressed = inputs.map((it) => (it.kind === 'keys' ? it.keys : '')).join('');
+      const pasted = inputs.flatMap((input) => (input.kind === 'paste' ? [input.text] : []));
+      const pressed = inputs.map((input) => (input.kind === 'keys' ? input.keys : '')).join('');
       expect([pasted, pressed]).toEqual([['one\ntwo\t'], 'ab\u001b[A']);
     }
   });
@@ -103,8 +105,9 @@ describe('PasteSplitter', () => {
 it('forgets the text of messages that an operator purged from a room', () => {
   const conversations = new Conversations();
   conversations.currentName = '#tea';
-  for (const it of [line(1, '#tea', 'eve'), line(2, '#tea'), line(3, '#den', 'eve')])
-    conversations.recordShown(it);
+  for (const shown of [line(1, '#tea', 'eve'), line(2, '#tea'), line(3, '#den', 'eve')])
+    conversations.recordShown(shown);
+  // A `clearing` line announces a purge, with the author and the range of message IDs.
   const text = 'removed what eve wrote from 1 to 3';
   conversations.recordShown({ ...line(4, '#tea', 'an operator'), kind: 'clearing', text });
   expect([1, 2, 3].map((id) => conversations.textOf(id))).toEqual([undefined, 'hi', 'hi']);

@@ -1,3 +1,8 @@
+/*
+ * The terminal client looks up an author's display name before it prints a line. Here the lookup never
+ * finishes.
+ */
+
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { DisplayNames } from '../../../src/client/terminal/display-names.ts';
 

@@ -1,6 +1,7 @@
 /*
  * Drives `conclave chat` on a fake terminal against a real chat server. `type(line, expected)` enters a line
- * and waits until the screen shows `expected`.
+ * and waits until the screen shows `expected`. The `tagged` painter renders styles as tags, such as
+ * `<bold>…</>`. An account's ID is its name followed by "123".
  */
 
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -26,24 +27,25 @@ afterAll(async () => {
   await chat.stop();
 });
 
-const open = (paint?: Paint) =>
+const openTerminal = (paint?: Paint) =>
   fakeTerminal({ nodes: [{ id: 'n1', host: '127.0.0.1', port: chat.port }] }, paint);
 
+/** Opens a terminal, and creates an account without a password in it. */
 async function signedUp(name: string, paint?: Paint) {
-  const terminal = open(paint);
+  const terminal = openTerminal(paint);
   await terminal.type(name, `${name} is a new account`);
   await terminal.type('', `${name}> `);
   return terminal;
 }
 
 it('prompts for a name, creates the account, and logs in to it the next time', async () => {
-  const first = open();
+  const first = openTerminal();
   await first.shows('Your name: ');
   await first.type('Zoë Weiß', 'Try Zoe.Weiss.');
   await first.type('zoe', 'zoe is a new account');
   await first.type('open sesame', 'zoe> ');
   await first.quit();
-  const second = open();
+  const second = openTerminal();
   await second.type('Zoe', 'Password for Zoe');
   await second.type('wrong', 'Wrong password');
   await second.type('zoe123', 'Password for zoe123');
@@ -53,8 +55,9 @@ it('prompts for a name, creates the account, and logs in to it the next time', a
 });
 
 it('creates no account for a mistyped name if the password prompt is canceled', async () => {
-  const terminal = open();
+  const terminal = openTerminal();
   await terminal.type('anm', 'anm is a new account');
+  // Ctrl-C, after which the end of the password prompt is followed by a new line.
   await terminal.type('\u0003', 'back): \n');
   await terminal.logIn('ann');
   await terminal.quit();

@@ -19,20 +19,23 @@ function terminal() {
   });
   const send = async (text: string, bytes: number): Promise<void> => {
     const all = Buffer.from(text);
-    for (let at = 0; at < all.length; at += bytes) input.write(all.subarray(at, at + bytes));
+    for (let offset = 0; offset < all.length; offset += bytes)
+      input.write(all.subarray(offset, offset + bytes));
     await new Promise((resolve) => setImmediate(resolve));
   };
   return { entered, keyboard, send };
 }
 
-const LONG = '今日はとても良い天気です。👩‍🚀 Grüße! '.repeat(140);
+const LONG_TEXT = '今日はとても良い天気です。👩‍🚀 Grüße! '.repeat(140);
 
 it.each([1, 7, 1_022, 4_096])(
   'reads a long pasted text intact if it arrives in chunks of %d bytes',
   async (bytes) => {
     const { entered, keyboard, send } = terminal();
-    for (const text of [LONG, `${LONG}\n${LONG}`]) await send(`\u001b[200~${text}\u001b[201~\r`, bytes);
-    expect(entered).toEqual([LONG.trimEnd(), `${LONG}\n${LONG}`.trimEnd()]);
+    // A terminal wraps pasted text in ESC[200~ and ESC[201~.
+    for (const text of [LONG_TEXT, `${LONG_TEXT}\n${LONG_TEXT}`])
+      await send(`\u001b[200~${text}\u001b[201~\r`, bytes);
+    expect(entered).toEqual([LONG_TEXT.trimEnd(), `${LONG_TEXT}\n${LONG_TEXT}`.trimEnd()]);
     keyboard.close();
   },
 );

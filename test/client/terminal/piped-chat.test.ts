@@ -1,3 +1,8 @@
+/*
+ * `pipedChat` is the terminal client for scripts. The input here is two protocol commands, and `serveMs`
+ * limits the wait for an available node.
+ */
+
 import { PassThrough, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';

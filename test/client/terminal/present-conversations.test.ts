@@ -1,6 +1,8 @@
 /*
  * Tests how the terminal client formats conversation lines and lists. A line's `about` is the ID of the
- * message that it refers to. The third argument of `presentConversationLine` is that message's text.
+ * message that it refers to, and a `clearing` line announces an operator's purge. `formatConversationLine`
+ * takes a line, where it is shown (`here` is in its own conversation), and the text of the message that it
+ * refers to.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -20,6 +22,7 @@ const line = (overrides: Partial<ConversationLine>): ConversationLine => ({
   ...overrides,
 });
 
+/** A successful reply to `command`, with these lines in the protocol's format (see docs/protocol.md). */
 const reply = (command: string, ...lines: readonly string[]): ClientReply => ({
   ticket: 1,
   number: 1,
@@ -29,7 +32,7 @@ const reply = (command: string, ...lines: readonly string[]): ClientReply => ({
   text: 'end',
 });
 
-describe('presentConversationLine', () => {
+describe('formatConversationLine', () => {
   it.each<[Partial<ConversationLine>, string]>([
     [{}, 'ann: yes'],
     [{ about: 3 }, 'ann on "lunch?": yes'],
@@ -60,7 +63,7 @@ describe('presentConversationLine', () => {
   });
 });
 
-describe('presentFields', () => {
+describe('formatReplyFields', () => {
   it('formats display names, ranks, profiles and unread counts', () => {
     const members = reply('members|#den', 'ann|role=member;online=yes;rank=operator|Anna Müller');
     expect(formatReplyFields(members)).toBe('ann (Anna Müller), operator, online');
@@ -86,7 +89,7 @@ describe('presentFields', () => {
   });
 });
 
-describe('formatting of version 6 features', () => {
+describe('formatting of file messages and of rooms with display names', () => {
   const FILE = `/files/${'a'.repeat(32)}/plan.pdf?bytes=2000`;
 
   it.each([

@@ -1,3 +1,9 @@
+/*
+ * Tests the terminal client's output: replies and messages, reports on the connection, printing above the
+ * input line, and hidden password input. In a reply, `line` is the command that it answers (3 sends a
+ * message, 4 reads the mailbox).
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { ClientNode, ClientReply, ClientStatus } from '../../../src/client/client-types.ts';
 import { emptyHiddenInput, insertAbove, typeHidden } from '../../../src/client/terminal/keyboard.ts';
@@ -20,7 +26,11 @@ const reply = (overrides: Partial<ClientReply>): ClientReply => ({
   ...overrides,
 });
 
-const sent = (state: string): ClientReply =>
+/**
+ * The reply to a sent message. Its state is `pushed` if the recipient is online, or `kept` if it went to the
+ * mailbox.
+ */
+const sendReply = (state: string): ClientReply =>
   reply({
     line: '3|wayne|hi',
     lines: [`id=12;at=2026-01-01T00:00:00.000Z;state=${state}`],
@@ -31,7 +41,7 @@ const message = { id: 1, from: 'mason', time: '2026-01-01T12:05:00.000Z', text: 
 
 describe('formatting of replies and messages', () => {
   it("prints a reply's text without its machine-readable fields", () => {
-    expect(formatPlainReply(sent('pushed'))).toBe('Sender mason sends a new message hi to wayne');
+    expect(formatPlainReply(sendReply('pushed'))).toBe('Sender mason sends a new message hi to wayne');
     const mail = reply({
       line: '4|wayne123',
       lines: ['undelivered message for user ID wayne123: '],
@@ -41,8 +51,8 @@ describe('formatting of replies and messages', () => {
   });
 
   it('summarizes a delivery, and prints a refusal in full', () => {
-    expect(formatDeliveryStatus(sent('pushed'), 'wayne')).toBe('sent to wayne');
-    expect(formatDeliveryStatus(sent('kept'), 'wayne')).toBe('wayne is offline: saved in their mailbox');
+    expect(formatDeliveryStatus(sendReply('pushed'), 'wayne')).toBe('sent to wayne');
+    expect(formatDeliveryStatus(sendReply('kept'), 'wayne')).toBe('wayne is offline: saved in their mailbox');
     const refused = reply({ line: '3|nobody|hi', code: 'not-found', text: "Receiver: nobody doesn't exist" });
     expect(formatDeliveryStatus(refused, 'nobody')).toBe("Receiver: nobody doesn't exist");
   });
@@ -54,11 +64,11 @@ describe('formatting of replies and messages', () => {
   });
 
   it('shows the time, adds the date if it is not today, and omits an invalid time', () => {
-    const at = (hour: number, day = 2, year = 2026) => new Date(year, 0, day, hour, 5);
+    const localTime = (hour: number, day = 2, year = 2026) => new Date(year, 0, day, hour, 5);
     const sentAt = (when: Date) => ({ ...message, time: when.toISOString() });
-    expect(formatMessageTime(sentAt(at(9)), at(23))).toBe('09:05');
-    expect(formatMessageTime(sentAt(at(9, 1)), at(0))).toBe('Thu 1 Jan 09:05');
-    expect(formatMessageTime(sentAt(at(9, 1, 2025)), at(0))).toBe('Wed 1 Jan 2025 09:05');
+    expect(formatMessageTime(sentAt(localTime(9)), localTime(23))).toBe('09:05');
+    expect(formatMessageTime(sentAt(localTime(9, 1)), localTime(0))).toBe('Thu 1 Jan 09:05');
+    expect(formatMessageTime(sentAt(localTime(9, 1, 2025)), localTime(0))).toBe('Wed 1 Jan 2025 09:05');
     expect(formatMessageTime({ ...message, time: 'yesterday' })).toBe('');
   });
 
@@ -129,7 +139,8 @@ describe('StatusReporter', () => {
 });
 
 const ESCAPE = '\u001b';
-const PIECES = new RegExp(`${ESCAPE}\\[(\\d*)([A-Z])|[^${ESCAPE}]`, 'gs');
+/** Matches one escape sequence, with its count and its letter, or one other character. */
+const TERMINAL_TOKENS = new RegExp(`${ESCAPE}\\[(\\d*)([A-Z])|[^${ESCAPE}]`, 'gs');
 
 /**
  * A minimal terminal emulator. Applies `written` to the rows, and returns them followed by the cursor's row.
@@ -138,7 +149,7 @@ const PIECES = new RegExp(`${ESCAPE}\\[(\\d*)([A-Z])|[^${ESCAPE}]`, 'gs');
 function screenAfter(rows: readonly string[], cursorRow: number, written: string): readonly string[] {
   const screen = [...rows];
   let row = cursorRow;
-  for (const [piece, count, verb] of written.matchAll(PIECES)) {
+  for (const [piece, count, verb] of written.matchAll(TERMINAL_TOKENS)) {
     if (verb === 'A') row -= Number(count);
     else if (verb === 'J') screen.length = row;
     else if (piece === '\n') row += 1;

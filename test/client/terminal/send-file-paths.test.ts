@@ -1,3 +1,8 @@
+/*
+ * A user can drop a file on the terminal after typing /send. Each terminal quotes the path differently, and
+ * `resolveTypedPaths` must find the file in every case. The action `explain` prints a usage hint.
+ */
+
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +13,7 @@ import { readTypedLine } from '../../../src/client/terminal/typed-line.ts';
 
 const context = { mode: 'person', currentConversation: '#lobby', login: 'ann123' } as const;
 
-const NAMES = [
+const AWKWARD_NAMES = [
   'notes.txt',
   "fred's dog.png",
   "'quoted'.png",
@@ -37,12 +42,12 @@ describe('paths after /send', () => {
   beforeAll(() => {
     folder = join(mkdtempSync(join(tmpdir(), 'conclave-send-')), "ann's files");
     mkdirSync(folder);
-    for (const name of NAMES) writeFileSync(join(folder, name), name);
+    for (const name of AWKWARD_NAMES) writeFileSync(join(folder, name), name);
   });
   afterAll(() => rmSync(join(folder, '..'), { recursive: true }));
 
   it.each(Object.keys(TERMINALS))('are resolved as written by %s', async (terminal) => {
-    for (const name of NAMES) {
+    for (const name of AWKWARD_NAMES) {
       const path = join(folder, name);
       const typed = readTypedLine(`/send ${TERMINALS[terminal]?.(path)} `, context);
       expect(typed).toMatchObject({ kind: 'file' });
@@ -51,7 +56,7 @@ describe('paths after /send', () => {
   });
 
   it('can name several files', async () => {
-    const paths = NAMES.slice(0, 3).map((name) => join(folder, name));
+    const paths = AWKWARD_NAMES.slice(0, 3).map((name) => join(folder, name));
     const typed = paths.map((path) => `'${path.replaceAll("'", String.raw`'\''`)}'`).join(' ');
     expect(await resolveTypedPaths(typed)).toEqual(paths);
   });

@@ -1,8 +1,14 @@
+/*
+ * Tests Tab completion in the terminal client. Each case is the typed text, the open conversation, and the
+ * expected completions.
+ */
+
 import { expect, it } from 'vitest';
 import type { ClientReply } from '../../../src/client/client-types.ts';
 import { completions } from '../../../src/client/terminal/slash-commands.ts';
 
-const ANSWERS: Readonly<Record<string, Partial<ClientReply>>> = {
+/** The fake server's replies by command. `2|PATTERN` lists the accounts that match. */
+const REPLIES: Readonly<Record<string, Partial<ClientReply>>> = {
   'members|#den': { lines: ['Ann|role=owner;online=yes', 'andy|role=member;online=no|Andy B.'] },
   'members|#gone': { code: 'denied' },
   '2|(?i)an.*': { text: 'Account matched: Ann,andy,anton' },
@@ -11,7 +17,7 @@ const ANSWERS: Readonly<Record<string, Partial<ClientReply>>> = {
 };
 
 const sendCommand = (line: string): Promise<ClientReply> =>
-  Promise.resolve({ ticket: 1, number: 1, line, code: 'ok', lines: [], text: 'none: ', ...ANSWERS[line] });
+  Promise.resolve({ ticket: 1, number: 1, line, code: 'ok', lines: [], text: 'none: ', ...REPLIES[line] });
 
 it.each<[string, string | null, readonly string[]]>([
   // In a room, a mention completes to matching members if there are any.

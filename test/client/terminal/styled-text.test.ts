@@ -1,3 +1,8 @@
+/*
+ * `styledText` renders a message's Markdown for the terminal. The `tagged` painter writes styles as tags,
+ * such as `<bold>…</>`, in place of escape sequences.
+ */
+
 import { expect, it } from 'vitest';
 import { styledText } from '../../../src/client/terminal/styled-text.ts';
 import { tagged } from './fake-terminal.ts';

@@ -1,7 +1,7 @@
 /*
  * `TypedChat` turns the lines that a user types into protocol commands, and prints the results. In `sent`,
- * command 0 logs in, 1 creates an account, 2 lists accounts, 3 sends a message and 5 deletes an account. In
- * `shown`, hints are in parentheses and errors start with "!".
+ * command 0 logs in, 1 creates an account, 2 lists accounts, 3 sends a message and 5 deletes an account. An
+ * account's ID is its name followed by "123". In `shown`, hints are in parentheses and errors start with "!".
  */
 
 import { describe, expect, it } from 'vitest';
@@ -17,8 +17,12 @@ interface ChatFixture {
 }
 
 /**
- * A `TypedChat` whose fake client replies from `answers`, or else succeeds with `text`. Password prompts
- * return `password`, where null means canceled.
+ * A `TypedChat` with a fake client. The client rejects any line that contains "refused".
+ * @param answers overrides of the successful reply, by command.
+ * @param password the input at a password prompt; null cancels it.
+ * @param mode whether a person or a script is typing.
+ * @param as a `device` also receives rooms and can send several lines, unlike a `program`.
+ * @param text the text of the default reply.
  */
 function createChat(
   answers: Record<string, Partial<ClientReply>> = {},
@@ -86,19 +90,19 @@ describe('TypedChat', () => {
 
   it('prompts for the password on /login, and never prints it', async () => {
     const unknown = { code: 'not-found', text: 'not recognized' };
-    const open = createChat({}, '');
-    await open.conversation.enter('/login open123');
-    expect(open.sent).toEqual(['0|open123']);
-    const wrong = createChat({ '0|wayne123|secret': unknown }, 'secret');
-    expect(await wrong.conversation.enter('/login wayne')).toBe('refused');
-    expect(wrong.sent).toEqual(['0|wayne123|secret']);
-    expect(wrong.shown).toEqual([
+    const withoutPassword = createChat({}, '');
+    await withoutPassword.conversation.enter('/login open123');
+    expect(withoutPassword.sent).toEqual(['0|open123']);
+    const wrongPassword = createChat({ '0|wayne123|secret': unknown }, 'secret');
+    expect(await wrongPassword.conversation.enter('/login wayne')).toBe('refused');
+    expect(wrongPassword.sent).toEqual(['0|wayne123|secret']);
+    expect(wrongPassword.shown).toEqual([
       'Password for wayne (Enter: none): ',
       '! Wrong password, or there is no account wayne.',
     ]);
-    const declined = createChat({}, null);
-    expect(await declined.conversation.enter('/login wayne123')).toBe('not-sent');
-    expect(declined.sent).toEqual([]);
+    const canceled = createChat({}, null);
+    expect(await canceled.conversation.enter('/login wayne123')).toBe('not-sent');
+    expect(canceled.sent).toEqual([]);
   });
 
   it('applies /edit and /undo only to the last message that was typed', async () => {
@@ -123,11 +127,11 @@ describe('TypedChat', () => {
   });
 
   it('sends replies and reactions, and confirms them by quoting the original message', async () => {
-    const sent7 = ['id=7;at=2026-01-31T12:00:00.000Z;state=said'];
+    const sentAsMessage7 = ['id=7;at=2026-01-31T12:00:00.000Z;state=said'];
     const { conversation, sent, shown } = createChat(
       {
         'history|#den|10': { lines: ['5|#den|ann||text|0|lunch?'] },
-        'reply|5|see you': { lines: sent7, text: '[answered in #den]' },
+        'reply|5|see you': { lines: sentAsMessage7, text: '[answered in #den]' },
         'react|5|👍': { text: '[you reacted to message 5]' },
         'pin|5': {
           code: 'invalid',

@@ -1,3 +1,8 @@
+/*
+ * `readTypedLine` parses one line typed into the terminal client. In the mode `script`, a line may be a raw
+ * protocol command, but in the mode `person` it never is. An account's ID is its name followed by "123".
+ */
+
 import { describe, expect, it } from 'vitest';
 import {
   passwordPromptFor,
@@ -62,6 +67,7 @@ describe('readTypedLine', () => {
     ['/name', 'explain'],
     ['/people', 'people|'],
   ])('parses %j in #den, after messages 17 (ann), 20 (ben) and 21 (own), as %j', (typed, expected) => {
+    // Resolves an author or an ID to a message ID. With no word, it returns the last message.
     const find = (word: string | null, by: 'anybody' | 'others') =>
       word === null ? (by === 'others' ? 20 : 21) : { ann: 17, '17': 17 }[word];
     expect(parse(typed, { mode: 'person', currentConversation: '#den', login: 'mason123', find })).toBe(
@@ -136,6 +142,7 @@ describe('readTypedLine', () => {
     expect(readTypedLine('/to ann', withWayne)).toMatchObject({ kind: 'partner', name: 'ann' });
   });
 
+  // `first` is a command to send before the conversation opens. `rewrite` edits or deletes the last message.
   it.each([
     ['/to @ann: see you, bye', { name: 'ann', text: 'see you, bye', first: null }],
     ['/to #den', { name: '#den', text: '', first: null }],
@@ -158,7 +165,7 @@ describe('readTypedLine', () => {
   });
 });
 
-describe('passwordQuestion', () => {
+describe('passwordPromptFor', () => {
   it.each([
     ['/login anna', 'Password for anna (Enter: none): '],
     ['/create anna ', 'Password for anna (Enter: none): '],
