@@ -1,4 +1,11 @@
-/* An import must not give anyone access that they lacked in Slack or Mattermost. */
+/*
+ * An import must not give anyone access that they lacked in Slack or Mattermost. The tests build small
+ * exports, and import them into an in-memory chat. "Here" means in Conclave. An author who gets no account is
+ * shown with a "~" after the name.
+ *
+ * The chat runs version 5 of the chat rules, under which a repeated import only reports excess access and
+ * does not revoke it.
+ */
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { accessReport } from '../../src/import-export/access-report.ts';
@@ -31,19 +38,23 @@ function rooms(): Readonly<Record<string, string>> {
   return Object.fromEntries(
     view
       .rooms()
-      .map((room) => [
-        room.name,
-        [room.entry, ...view.membersOf(room).map((it) => view.accountName(it))].join(' '),
+      .map((mattermostChannel) => [
+        mattermostChannel.name,
+        [
+          mattermostChannel.entry,
+          ...view.membersOf(mattermostChannel).map((account) => view.accountName(account)),
+        ].join(' '),
       ]),
   );
 }
 
+/** The messages of a room, as "AUTHOR: TEXT". */
 function texts(name: string): readonly string[] {
   const view = chat.machine.exportViews();
-  const room = view.rooms().find((it) => it.name === name);
-  return room === undefined
+  const mattermostChannel = view.rooms().find((candidate) => candidate.name === name);
+  return mattermostChannel === undefined
     ? []
-    : Array.from(view.textsIn(room.index), ({ from, text }) => `${from}: ${text}`);
+    : Array.from(view.textsIn(mattermostChannel.index), ({ from, text }) => `${from}: ${text}`);
 }
 
 /** The output of a dry run: its report on access and on earlier imports. */
@@ -68,7 +79,7 @@ const slack = (channels: readonly object[], users = USERS, overrides: Contents =
   ...overrides,
 });
 /** An export file with one message, on the given day of September 2020. */
-const day = (folder: string, date: number, text: string, author = 'ann'): Contents => ({
+const messageOn = (folder: string, date: number, text: string, author = 'ann'): Contents => ({
   [`${folder}/2020-09-${date}.json`]: [
     { user: author, text, ts: `${Date.UTC(2020, 8, date) / 1_000}.000100` },
   ],
@@ -88,7 +99,9 @@ describe('importing from Slack', () => {
       channel('D1', ['ann', 'ben'], { is_im: true }),
       channel('mpdm', ['ann', 'cem'], { is_mpim: true }),
     ];
-    await runImport(slack(channels, USERS, { ...day('D1', 13, 'one'), ...day('mpdm', 13, 'two') }));
+    await runImport(
+      slack(channels, USERS, { ...messageOn('D1', 13, 'one'), ...messageOn('mpdm', 13, 'two') }),
+    );
     expect(Object.values(rooms())).toEqual(['invited ann cem']);
     expect(chat.machine.exportViews().pairs()).toHaveLength(1);
   });
@@ -96,12 +109,16 @@ describe('importing from Slack', () => {
   it('treats a channel listed twice as private, and gives a shared folder to the private one', async () => {
     const groups = [channel('den', ['ann']), channel('plans', ['ann'], { id: 'G2' })];
     const channels = [channel('den', ['ann']), channel('plans', ['ann', 'ben'])];
-    await runImport(slack(channels, USERS, { 'groups.json': groups, ...day('plans', 13, 'secret') }));
+    await runImport(slack(channels, USERS, { 'groups.json': groups, ...messageOn('plans', 13, 'secret') }));
     expect(rooms()).toEqual({ '#den': 'invited ann', '#plans': 'open ann ben', '#plans2': 'invited ann' });
     expect([texts('#plans'), texts('#plans2')]).toEqual([[], ['ann: secret']]);
   });
 
-  const OUTSIDERS = [
+  /**
+   * The usual users, plus Slack's guests (`is_restricted`, `is_ultra_restricted`) and users of other
+   * workspaces (another `team_id`, `is_stranger`).
+   */
+  const USERS_WITH_OUTSIDERS = [
     user('eve', { team_id: 'T9' }),
     ...USERS,
     user('gus', { is_restricted: true }),
@@ -112,8 +129,8 @@ describe('importing from Slack', () => {
   it('creates no account for guests and external users, and lists them', async () => {
     const contents = slack(
       [channel('shared', ['eve', 'gus', 'ann'])],
-      OUTSIDERS,
-      day('shared', 13, 'hi', 'gus'),
+      USERS_WITH_OUTSIDERS,
+      messageOn('shared', 13, 'hi', 'gus'),
     );
     expect(await report(contents)).toMatch(
       /Guests get no account: gus, uli\n.*workspace get no account: eve, sam/,
@@ -124,9 +141,12 @@ describe('importing from Slack', () => {
   });
 
   it('admits the guests that the operator names, but not as owners', async () => {
-    await runImport(slack([channel('shared', ['eve', 'gus', 'ann'], { creator: 'gus' })], OUTSIDERS), {
-      guests: ['Gus'],
-    });
+    await runImport(
+      slack([channel('shared', ['eve', 'gus', 'ann'], { creator: 'gus' })], USERS_WITH_OUTSIDERS),
+      {
+        guests: ['Gus'],
+      },
+    );
     expect(rooms()).toEqual({ '#shared': 'open ann gus' });
   });
 
@@ -166,9 +186,9 @@ describe('importing from Slack', () => {
     ];
     await runImport(
       slack(channels, USERS, {
-        ...day('lobby', 13, text),
-        ...day('few', 13, text),
-        ...day('many', 13, text),
+        ...messageOn('lobby', 13, text),
+        ...messageOn('few', 13, text),
+        ...messageOn('many', 13, text),
       }),
     );
     expect(['#lobby', '#many', '#few'].flatMap(texts)).toEqual([
@@ -180,7 +200,9 @@ describe('importing from Slack', () => {
 
   it('does not turn a mention of a former member into one of a user with the same name', async () => {
     const users = [...USERS, user('old', { name: 'ben', deleted: true })];
-    await runImport(slack([channel('lobby', ['ann'])], users, day('lobby', 13, '<@old> left, <@ben> came')));
+    await runImport(
+      slack([channel('lobby', ['ann'])], users, messageOn('lobby', 13, '<@old> left, <@ben> came')),
+    );
     expect(texts('#lobby')).toEqual(['ann: @ben~ left, @ben came']);
   });
 
@@ -199,7 +221,7 @@ describe('importing from Slack', () => {
       'teams/berlin/channels.json': [channel('general', ['ann'], { id: 'C1' })],
       'teams/paris/users.json': [ben],
       'teams/paris/channels.json': [channel('general', ['ben'], { id: 'C2' })],
-      ...day('teams/paris/general', 13, 'salut', 'ben'),
+      ...messageOn('teams/paris/general', 13, 'salut', 'ben'),
     });
     expect(rooms()).toEqual({
       '#all-hands': 'open ann ben',
@@ -214,8 +236,8 @@ describe('importing from Slack', () => {
     const users = [...USERS, user('太郎', { deleted: true }), user('花子', { deleted: true })];
     await runImport(
       slack([channel('a1', ['ann'])], users, {
-        ...day('a1', 13, 'one', '太郎'),
-        ...day('a1', 14, 'two', '花子'),
+        ...messageOn('a1', 13, 'one', '太郎'),
+        ...messageOn('a1', 14, 'two', '花子'),
       }),
     );
     expect(texts('#a1')).toEqual(['somebody~: one', 'somebody2~: two']);
@@ -238,14 +260,25 @@ describe('importing from Slack', () => {
   });
 });
 
+/**
+ * A Mattermost export with these records. A team's type is I (invite-only) or O (open), and a channel's is O
+ * (public) or P (private).
+ */
 const mattermost = (...records: readonly Record<string, object>[]): Contents => ({
-  'import.jsonl': records.map((it) => JSON.stringify({ type: Object.keys(it)[0], ...it })).join('\n'),
+  'import.jsonl': records
+    .map((record) => JSON.stringify({ type: Object.keys(record)[0], ...record }))
+    .join('\n'),
 });
 const team = (name: string, overrides: object = {}) => ({ team: { name, type: 'I', ...overrides } });
-const room = (teamName: string, name: string, overrides: object = {}) => ({
+const mattermostChannel = (teamName: string, name: string, overrides: object = {}) => ({
   channel: { team: teamName, name, type: 'O', ...overrides },
 });
-const member = (username: string, teamName: string, channels: readonly string[], overrides: object = {}) => ({
+const mattermostUser = (
+  username: string,
+  teamName: string,
+  channels: readonly string[],
+  overrides: object = {},
+) => ({
   user: {
     username,
     teams: [{ name: teamName, roles: 'team_user', channels: channels.map((name) => ({ name })) }],
@@ -262,9 +295,9 @@ describe('importing from Mattermost', () => {
     await runImport(
       mattermost(
         team('board', settings),
-        room('board', 'pay'),
-        member('bea', 'board', ['pay']),
-        member('nils', 'acme', []),
+        mattermostChannel('board', 'pay'),
+        mattermostUser('bea', 'board', ['pay']),
+        mattermostUser('nils', 'acme', []),
       ),
     );
     expect(rooms()).toEqual({ '#pay': `${entry} bea` });
@@ -274,12 +307,12 @@ describe('importing from Mattermost', () => {
     await runImport(
       mattermost(
         team('acme'),
-        room('acme', 'lunch'),
-        room('acme', 'odd', { type: undefined }),
-        member('ann', 'acme', ['lunch', 'odd']),
-        member('root', 'acme', [], { roles: 'system_user system_admin' }),
-        member('gus', 'acme', ['lunch'], { roles: 'system_guest' }),
-        member('rem:other', 'acme', ['lunch']),
+        mattermostChannel('acme', 'lunch'),
+        mattermostChannel('acme', 'odd', { type: undefined }),
+        mattermostUser('ann', 'acme', ['lunch', 'odd']),
+        mattermostUser('root', 'acme', [], { roles: 'system_user system_admin' }),
+        mattermostUser('gus', 'acme', ['lunch'], { roles: 'system_guest' }),
+        mattermostUser('rem:other', 'acme', ['lunch']),
         { user: { username: 'removed', teams: null } },
       ),
     );
@@ -291,9 +324,9 @@ describe('importing from Mattermost', () => {
     await runImport(
       mattermost(
         { scheme: { name: 's1', default_channel_user_role: { permissions: ['read_channel'] } } },
-        room('acme', 'news', { scheme: 's1', display_name: '営業', header: 'Read this' }),
-        room('acme', 'town-square', { display_name: 'Town Square' }),
-        member('ann', 'acme', ['news', 'town-square']),
+        mattermostChannel('acme', 'news', { scheme: 's1', display_name: '営業', header: 'Read this' }),
+        mattermostChannel('acme', 'town-square', { display_name: 'Town Square' }),
+        mattermostUser('ann', 'acme', ['news', 'town-square']),
       ),
     );
     expect(chat.machine.exportViews().rooms()).toMatchObject([
@@ -303,7 +336,11 @@ describe('importing from Mattermost', () => {
   });
 
   it('recognizes the same server if a later export lists a new team first', async () => {
-    const records = [team('acme'), room('acme', 'plans'), member('ann', 'acme', ['plans'])];
+    const records = [
+      team('acme'),
+      mattermostChannel('acme', 'plans'),
+      mattermostUser('ann', 'acme', ['plans']),
+    ];
     await runImport(mattermost(...records));
     await runImport(mattermost(team('beta'), ...records));
     expect(rooms()).toEqual({ '#plans': 'open ann' });
@@ -314,17 +351,17 @@ describe('a username that has another email address in a later export', () => {
   const directPost = (message: string, at: number) => ({
     direct_post: { channel_members: ['max', 'eva'], user: 'eva', message, create_at: 1_600_000_000_000 + at },
   });
-  const eva = member('eva', 'acme', [], { email: 'eva@example.org' });
+  const eva = mattermostUser('eva', 'acme', [], { email: 'eva@example.org' });
   const first = mattermost(
     team('acme'),
     eva,
-    member('max', 'acme', [], { email: 'max@example.org' }),
+    mattermostUser('max', 'acme', [], { email: 'max@example.org' }),
     directPost('one', 1),
   );
   const second = mattermost(
-    room('acme', 'pay', { type: 'P' }),
+    mattermostChannel('acme', 'pay', { type: 'P' }),
     eva,
-    member('max', 'acme', ['pay'], { email: 'new@example.org' }),
+    mattermostUser('max', 'acme', ['pay'], { email: 'new@example.org' }),
     directPost('two', 2),
   );
   const directMessages = (): readonly string[] => {
@@ -367,9 +404,12 @@ describe('importing again', () => {
       READ_BYTES,
     );
     const ben = facts.people.filter(({ name }) => name === 'ben').map(({ account }) => account);
-    const withBen = facts.rooms.map((it) => ({ ...it, access: { ...it.access!, invited: ben } }));
+    const roomsWithBenInvited = facts.rooms.map((imported) => ({
+      ...imported,
+      access: { ...imported.access!, invited: ben },
+    }));
     const plan = planFor(archive, facts, { samePersonNames: null, takeNames: false });
-    const review = reviewAccess(archive, plan, { ...facts, rooms: withBen });
+    const review = reviewAccess(archive, plan, { ...facts, rooms: roomsWithBenInvited });
     const commands = { cluster: String, importAgain: String };
     const text = accessReport(archive, plan, { review, gaps: [], joined: new Map() }, commands).join('\n');
     expect(text).toMatch(
@@ -380,9 +420,13 @@ describe('importing again', () => {
   it('lists a room that is private in Slack but open here, and who has joined it', async () => {
     await runImport(slack([channel('den', ['ann'])]));
     const [nosy, shy] = [chat.createUser('nosy'), chat.createUser('shy')];
-    for (const seat of [nosy, shy]) chat.do(seat, { kind: 'join', room: '#den' });
+    for (const joiner of [nosy, shy]) chat.do(joiner, { kind: 'join', room: '#den' });
     chat.do(shy, { kind: 'leave', room: '#den' });
-    const closed = slack([channel('den', ['ann'], { is_private: true })], USERS, day('den', 14, 'secret'));
+    const closed = slack(
+      [channel('den', ['ann'], { is_private: true })],
+      USERS,
+      messageOn('den', 14, 'secret'),
+    );
     const text = await report(closed);
     expect(text).toContain('#den is private in Slack and open here. Joined since the import: nosy, shy');
     expect(text).toMatch(/no access in Slack: nosy\n.*\n.*\$ import --restrict=den/);
@@ -394,11 +438,11 @@ describe('importing again', () => {
     await runImport(slack([channel('den', ['ann', 'ben'], { is_private: true })]));
     const users = [user('ann'), user('ben', { deleted: true })];
     const channels = ['den', 'new'].map((name) => channel(name, ['ann', 'ben'], { is_private: true }));
-    const friday = slack(channels, users, day('den', 14, 'about ben'));
-    expect(await report(friday)).toMatch(
+    const laterExport = slack(channels, users, messageOn('den', 14, 'about ben'));
+    expect(await report(laterExport)).toMatch(
       /ben is deactivated.*\n.*\$ people ban ben\n.*cem is not in the export/,
     );
-    await runImport(friday);
+    await runImport(laterExport);
     expect([texts('#den'), rooms()['#new']]).toEqual([[], 'invited ann']);
   });
 
@@ -422,7 +466,7 @@ describe('importing again', () => {
     const contents = slack(
       [channel('a1', ['ann']), channel('den', ['ben'], { is_private: true })],
       USERS,
-      day('a1', 13, 'hi'),
+      messageOn('a1', 13, 'hi'),
     );
     await runImport(contents);
     chat.do(chat.createUser('zoe'), { kind: 'join', room: '#a1' });
@@ -434,7 +478,7 @@ describe('importing again', () => {
       slack(
         [channel('a1', ['ann'])],
         USERS,
-        Object.assign({}, ...dates.map((date) => day('a1', date, 'hi'))),
+        Object.assign({}, ...dates.map((date) => messageOn('a1', date, 'hi'))),
       );
     await runImport(days(12, 15));
     expect(await report(days(11, 12, 14, 15))).toMatch(

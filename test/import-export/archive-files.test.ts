@@ -1,3 +1,8 @@
+/*
+ * Tests how an import opens an export as a zip file or a folder. `slackWith` builds a small Slack export,
+ * with optional extra files. `READ_BYTES` is the size limit for reading one file.
+ */
+
 import { mkdirSync, symlinkSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -18,7 +23,8 @@ const textsIn = async (path: string): Promise<readonly string[]> => {
   }
 };
 
-const HELLO = ['hello', 'hi @U1'];
+/** The texts of the two messages in that export. */
+const DEFAULT_TEXTS = ['hello', 'hi @U1'];
 
 /** Moves all files into a top-level folder, as unpacking and zipping an export again does. */
 const inFolder = (folder: string, contents: Contents): Contents =>
@@ -26,8 +32,8 @@ const inFolder = (folder: string, contents: Contents): Contents =>
 
 describe('reading the files of an export', () => {
   it('reads a zip file or an unpacked folder', async () => {
-    expect(await textsIn(await scratch.zip('slack.zip', slackWith()))).toEqual(HELLO);
-    expect(await textsIn(scratch.unpacked('slack', slackWith()))).toEqual(HELLO);
+    expect(await textsIn(await scratch.zip('slack.zip', slackWith()))).toEqual(DEFAULT_TEXTS);
+    expect(await textsIn(scratch.unpacked('slack', slackWith()))).toEqual(DEFAULT_TEXTS);
   });
 
   it('reads an export that was zipped again on macOS', async () => {
@@ -37,7 +43,7 @@ describe('reading the files of an export', () => {
       'Our export/.DS_Store': 'Bud1',
       ...inFolder('Our export', slackWith()),
     });
-    expect(await textsIn(path)).toEqual(HELLO);
+    expect(await textsIn(path)).toEqual(DEFAULT_TEXTS);
   });
 
   it('matches folder names in another Unicode normalization form', async () => {
@@ -64,7 +70,7 @@ describe('reading the files of an export', () => {
     );
     const files = await openFiles(folder);
     expect([...files.names].sort()).toEqual(['channels.json', 'general/2020-09-13.json', 'users.json']);
-    expect(await textsIn(folder)).toEqual(HELLO);
+    expect(await textsIn(folder)).toEqual(DEFAULT_TEXTS);
   });
 
   it('rejects a folder with file names that are not UTF-8', async () => {
@@ -89,8 +95,8 @@ describe('reading the files of an export', () => {
     );
     const nested = await scratch.zip('outer.zip', { 'slack.zip': 'PK' });
     await expect(textsIn(nested)).rejects.toThrow('and import slack.zip');
-    const odd = await scratch.zip('odd.zip', { '\u{1b}[2Jslack.zip': 'PK' });
-    await expect(textsIn(odd)).rejects.toThrow('and import \\u{1b}[2Jslack.zip');
+    const withControlCharacters = await scratch.zip('odd.zip', { '\u{1b}[2Jslack.zip': 'PK' });
+    await expect(textsIn(withControlCharacters)).rejects.toThrow('and import \\u{1b}[2Jslack.zip');
     writeFileSync(join(scratch.folder, 'half.zip'), 'PK but not really');
     await expect(textsIn(join(scratch.folder, 'half.zip'))).rejects.toThrow(
       'is not a zip file, or is damaged',
@@ -122,7 +128,7 @@ describe('reading the files of an export', () => {
       }),
     );
     const archive = await openArchive(path, READ_BYTES);
-    expect((await linesIn(archive)).map(({ text }) => text)).toEqual(HELLO);
+    expect((await linesIn(archive)).map(({ text }) => text)).toEqual(DEFAULT_TEXTS);
     expect(archive.notes.malformedSamples).toEqual([
       'general/2020-09-14.json is larger than the read limit of 0 MB: add --read-mb 1 to read it',
     ]);

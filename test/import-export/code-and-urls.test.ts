@@ -33,7 +33,8 @@ const fromSlack = (text: string): Promise<string> =>
   textOf(slackWith({ 'general/2020-09-13.json': [{ user: 'U1', ts: '1600000000.1', text }] }));
 
 describe('text of a Mattermost post', () => {
-  const CODE = 'app:lock:1 ~docs @ann';
+  // Outside code, this would be converted as an emoji (:lock:), a room and a mention.
+  const CONVERTIBLE = 'app:lock:1 ~docs @ann';
 
   it.each([
     'https://example.org/~docs/a',
@@ -44,34 +45,36 @@ describe('text of a Mattermost post', () => {
     '/home/~docs',
     '[page](/search?q=user:id:7)',
     '<mailto:ann@example.org?subject=a:id:7>',
-    `\`${CODE}\``,
-    `\`\`a \` ${CODE}\`\``,
-    `\`a\n${CODE}\``,
-    `run\`${CODE}\``,
-    `don\`t\n\`${CODE}\``,
-    `see \`\`\`a\n\n${CODE}\`\`\``,
-    `\`\`\`sh\n${CODE}\n\`\`\``,
-    `\`\`\`\n${CODE}\`\`\``,
-    `\`\`\`\`\n\`\`\`\n${CODE}\n\`\`\`\n\`\`\`\``,
-    `~~~\n${CODE}\n~~~`,
-    `~~~ text\n\`\`\`\n  | ~~~\n     ~~~\n\n${CODE}\n~~~~`,
-    `> ~~~\n> ${CODE}\n> ~~~`,
-    `- ~~~\n  ${CODE}\n  ~~~`,
-    `    ${CODE}\n\n    - ${CODE}`,
-    `try:\n\t${CODE}`,
-    `>     ${CODE}`,
-    `1. run\n\n       ${CODE}`,
+    `\`${CONVERTIBLE}\``,
+    `\`\`a \` ${CONVERTIBLE}\`\``,
+    `\`a\n${CONVERTIBLE}\``,
+    `run\`${CONVERTIBLE}\``,
+    `don\`t\n\`${CONVERTIBLE}\``,
+    `see \`\`\`a\n\n${CONVERTIBLE}\`\`\``,
+    `\`\`\`sh\n${CONVERTIBLE}\n\`\`\``,
+    `\`\`\`\n${CONVERTIBLE}\`\`\``,
+    `\`\`\`\`\n\`\`\`\n${CONVERTIBLE}\n\`\`\`\n\`\`\`\``,
+    `~~~\n${CONVERTIBLE}\n~~~`,
+    `~~~ text\n\`\`\`\n  | ~~~\n     ~~~\n\n${CONVERTIBLE}\n~~~~`,
+    `> ~~~\n> ${CONVERTIBLE}\n> ~~~`,
+    `- ~~~\n  ${CONVERTIBLE}\n  ~~~`,
+    `    ${CONVERTIBLE}\n\n    - ${CONVERTIBLE}`,
+    `try:\n\t${CONVERTIBLE}`,
+    `>     ${CONVERTIBLE}`,
+    `1. run\n\n       ${CONVERTIBLE}`,
   ])('keeps %j unchanged, and converts the prose around it', async (verbatim) => {
     const text = await fromMattermost(`:tada:\n${verbatim}\n:tada: ~docs @ann`);
     expect(text).toBe(`🎉\n${verbatim}\n🎉 #lobby @ann2`);
   });
 
   it.each(['```', '~~~'])('keeps code unchanged if its fence %s is never closed', async (fence) => {
-    expect(await fromMattermost(`${fence}\n${CODE}`)).toBe(`${fence}\n${CODE}`);
+    expect(await fromMattermost(`${fence}\n${CONVERTIBLE}`)).toBe(`${fence}\n${CONVERTIBLE}`);
   });
 
   it('recognizes fences in a text with CRLF', async () => {
-    expect(await fromMattermost(`~~~\r\n${CODE}\r\n~~~\r\n:tada:`)).toBe(`~~~\n${CODE}\n~~~\n🎉`);
+    expect(await fromMattermost(`~~~\r\n${CONVERTIBLE}\r\n~~~\r\n:tada:`)).toBe(
+      `~~~\n${CONVERTIBLE}\n~~~\n🎉`,
+    );
   });
 
   it.each(['- a\n    - ', '[a](https://example.org) ', '~~gone~~ ', '```a``` ', 'don`t\n\nwon`t '])(
@@ -86,12 +89,12 @@ describe('text of a Mattermost post', () => {
   });
 
   it('keeps the code of an attachment unchanged', async () => {
-    const text = `~~~\nls *a* &amp; ${CODE}\n~~~`;
+    const text = `~~~\nls *a* &amp; ${CONVERTIBLE}\n~~~`;
     expect(await textOf(mattermostWith({ props: { attachments: [{ text }] } }))).toBe(text);
   });
 
   it.each(['`', '` ``', '`a\n', '> ', '- ', ' ', '~', '](', 'a.b', '://', '1'])(
-    'is parsed at nearly the maximum length if it only repeats %j',
+    'is parsed at nearly the limit of 100,000 characters if it only repeats %j',
     async (unit) => {
       expect(await fromMattermost(`${unit.repeat(99_000 / unit.length)}x`)).toMatch(/x$/);
     },
@@ -101,8 +104,8 @@ describe('text of a Mattermost post', () => {
 describe('text of a Conclave export', () => {
   it('renames mentioned people only outside code and URLs', async () => {
     const text = mattermostText({ message: '@ann `@ann` https://example.org/?by=@ann' });
-    const ours = text.replace('"version":1', '"version":1,"info":{"generator":"conclave"}');
-    expect(await textOf({ 'import.jsonl': ours })).toBe('@ann2 `@ann` https://example.org/?by=@ann');
+    const conclaveText = text.replace('"version":1', '"version":1,"info":{"generator":"conclave"}');
+    expect(await textOf({ 'import.jsonl': conclaveText })).toBe('@ann2 `@ann` https://example.org/?by=@ann');
   });
 });
 
@@ -120,7 +123,7 @@ describe('text of a Slack message', () => {
     ['<https://example.org/a:id:7|`abc`>', '[`abc`](https://example.org/a:id:7)'],
     ['*run `a:id:7` now*', '**run `a:id:7` now**'],
     ['``a:id:7 *b*``', '``a:id:7 *b*``'],
-  ])('keeps the URL or code in %j', async (slackText, ours) => {
-    expect(await fromSlack(slackText)).toBe(ours);
+  ])('keeps the URL or code in %j', async (slackText, conclaveText) => {
+    expect(await fromSlack(slackText)).toBe(conclaveText);
   });
 });

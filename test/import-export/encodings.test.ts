@@ -1,3 +1,8 @@
+/*
+ * An export may have been saved again in another text encoding. The import must decode it correctly or refuse
+ * it. `slack` and `mattermost` build an export with one message in the given encoding.
+ */
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openArchive } from '../../src/import-export/survey.ts';
 import { chatWithNextRules } from '../chat/harness.ts';
@@ -17,9 +22,9 @@ afterEach(() => scratch.remove());
 
 type Encode = (text: string) => Buffer;
 
-const DAY = 'general/2020-09-13.json';
+const SLACK_DAY_FILE = 'general/2020-09-13.json';
 const slack = (encode: Encode, text: string): Contents => {
-  const files = Object.entries(slackWith({ [DAY]: [{ user: 'U1', ts: '1600000000.1', text }] }));
+  const files = Object.entries(slackWith({ [SLACK_DAY_FILE]: [{ user: 'U1', ts: '1600000000.1', text }] }));
   return Object.fromEntries(files.map(([name, content]) => [name, encode(JSON.stringify(content))]));
 };
 const mattermost = (encode: Encode, message: string): Contents => ({
@@ -31,10 +36,11 @@ async function textsIn(contents: Contents): Promise<readonly string[]> {
   return (await linesIn(archive)).map(({ text }) => text);
 }
 
-const utf32: Encode = (text) => Buffer.from(Uint32Array.from(text, (it) => it.codePointAt(0) ?? 0).buffer);
+const utf32: Encode = (text) =>
+  Buffer.from(Uint32Array.from(text, (character) => character.codePointAt(0) ?? 0).buffer);
 
 describe.each([
-  ['Slack', slack, DAY],
+  ['Slack', slack, SLACK_DAY_FILE],
   ['Mattermost', mattermost, 'import.jsonl, line 4'],
 ])('encoding of a %s export', (_, exportOf, location) => {
   it.each<[string, Encode]>([

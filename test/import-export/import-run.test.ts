@@ -1,7 +1,13 @@
 /*
  * Imports small Slack exports into an in-memory chat. The default export has ann (U1), ben (U2), the
  * deactivated cem (U3), a bot (B9), and two messages in #general. Authors without an account get a "~" after
- * their name.
+ * their name. "Here" means in Conclave.
+ *
+ * The option `same` lists existing accounts that are the same people as in the export. In the result, `lines`
+ * counts the imported messages, `changedRooms` lists rooms that local posts kept from being updated, and
+ * `desertedRooms` counts private rooms skipped because no member has an account. A room's `talk` lists the
+ * accounts of a group conversation, and is null otherwise. "Version 5" refers to the chat rules; the other
+ * tests use the newest.
  */
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -14,7 +20,7 @@ import { chatOfVersion5, importInto, type ImportChoices } from './import-target.
 import { SLACK_PEOPLE, ScratchFolder, slackWith, type Contents } from './export-fixtures.ts';
 
 const NODE: TestConnection = { node: n1, number: 0 };
-const ALL = { direction: 'before', from: Infinity, max: 100 } as const;
+const WHOLE_HISTORY = { direction: 'before', from: Infinity, max: 100 } as const;
 
 let scratch: ScratchFolder;
 let chat: Chat;
@@ -43,8 +49,9 @@ function messagesSeenBy(
     source.machine
       .exportViews()
       .facts()
-      .people.find((it) => it.name === name)?.account ?? 0;
-  const page = source.machine.conversations()?.page(accountIndex(account), conversation, ALL) ?? 'no-room';
+      .people.find((person) => person.name === name)?.account ?? 0;
+  const page =
+    source.machine.conversations()?.page(accountIndex(account), conversation, WHOLE_HISTORY) ?? 'no-room';
   return typeof page === 'string' ? page : page.lines.map(({ from, text }) => [from, text] as const);
 }
 
@@ -55,10 +62,11 @@ const groupName = (prefix: string): string =>
     .rooms()
     .find(({ name }) => name.startsWith(prefix))?.name ?? '';
 
-const HELLO = [
+const DEFAULT_MESSAGES = [
   ['ann', 'hello'],
   ['ben', 'hi @ann'],
 ];
+/** The export's file for the next day in #general, with these messages. */
 const day = (...messages: readonly (readonly [user: string, text: string, second: number])[]): Contents => ({
   'general/2020-09-14.json': messages.map(([user, text, second]) => ({
     user,
@@ -71,7 +79,7 @@ describe('ImportRun', () => {
   it('imports rooms, and keeps the names of former members without creating accounts', async () => {
     const path = await scratch.zip('a.zip', slackWith(day(['U3', 'bye', 1])));
     expect(await runImport(path)).toMatchObject({ lines: 3, alreadyImported: 0, changedRooms: [] });
-    expect(messagesSeenBy('ann', '#general')).toEqual([...HELLO, ['cem~', 'bye']]);
+    expect(messagesSeenBy('ann', '#general')).toEqual([...DEFAULT_MESSAGES, ['cem~', 'bye']]);
     expect(chat.names()).toEqual(['ann', 'ben']);
   });
 
@@ -91,11 +99,12 @@ describe('ImportRun', () => {
         'other/2020-09-14.json': [{ user: 'U2', text: 'there', ts: '1600084800.1' }],
       }),
     );
+    // Simulates a lost connection after two batches.
     await expect(runImport(path, { maxBatches: 2 })).rejects.toThrow('the cable is out');
     expect(messagesSeenBy('ann', '#general')).toBe('no-room');
     expect(await runImport(path)).toMatchObject({ lines: 0, alreadyImported: 3 });
     expect([messagesSeenBy('ann', '#general'), messagesSeenBy('ann', '#other')]).toEqual([
-      HELLO,
+      DEFAULT_MESSAGES,
       [['ben', 'there']],
     ]);
   });
@@ -113,26 +122,26 @@ describe('ImportRun', () => {
     const zoe = chat.createUser('zoe');
     for (const room of ['#general', '#other']) chat.do(zoe, { kind: 'join', room });
     chat.do(zoe, send('#other', 'first here'));
-    const friday = rooms({
+    const laterExport = rooms({
       ...day(['U1', 'a week later', 1]),
       'other/2020-09-14.json': [{ user: 'U2', text: 'too late', ts: '1600084800.1' }],
     });
-    expect(await runImport(await scratch.zip('friday.zip', friday))).toMatchObject({
+    expect(await runImport(await scratch.zip('friday.zip', laterExport))).toMatchObject({
       lines: 1,
       alreadyImported: 3,
       changedRooms: ['#other'],
     });
-    expect(messagesSeenBy('ann', '#general')).toEqual([...HELLO, ['ann', 'a week later']]);
+    expect(messagesSeenBy('ann', '#general')).toEqual([...DEFAULT_MESSAGES, ['ann', 'a week later']]);
   });
 
   it('does not count lines as imported if a user posts before their batch is applied', async () => {
     await runImport(await scratch.zip('monday.zip', slackWith()));
     const zoe = chat.createUser('zoe');
     chat.do(zoe, { kind: 'join', room: '#general' });
-    const newer = Array.from({ length: 600 }, (_, at) => ['U1', `line ${at}`, at + 1] as const);
-    const friday = await scratch.zip('friday.zip', slackWith(day(...newer)));
+    const newer = Array.from({ length: 600 }, (_, index) => ['U1', `line ${index}`, index + 1] as const);
+    const laterExport = await scratch.zip('friday.zip', slackWith(day(...newer)));
     const beforeBatch = (): void => void chat.do(zoe, send('#general', 'first'));
-    expect(await runImport(friday, { beforeBatch })).toMatchObject({
+    expect(await runImport(laterExport, { beforeBatch })).toMatchObject({
       lines: 0,
       alreadyImported: 2,
       changedRooms: ['#general'],
@@ -170,12 +179,12 @@ describe('ImportRun', () => {
       }),
     );
     expect(await runImport(path)).toMatchObject({ lines: 5, desertedRooms: 1 });
-    const PSST = [['ann', 'psst']];
+    const SECRET_MESSAGE = [['ann', 'psst']];
     expect([
       messagesSeenBy('ben', 'ann'),
       messagesSeenBy('ann', groupName('#ann-cem~')),
       messagesSeenBy('ben', groupName('#ann-ben-cem~')),
-    ]).toEqual([PSST, PSST, PSST]);
+    ]).toEqual([SECRET_MESSAGE, SECRET_MESSAGE, SECRET_MESSAGE]);
     expect(messagesSeenBy('ben', groupName('#ann-cem~'))).toBe('no-room');
     const rooms = chat.machine.exportViews().rooms();
     expect(rooms.toSorted((a, b) => (a.name < b.name ? -1 : 1))).toMatchObject([
@@ -186,7 +195,11 @@ describe('ImportRun', () => {
   });
 
   it('skips an empty group conversation, and turns an oversized one into a private room', async () => {
-    const people = Array.from({ length: 21 }, (_, at) => ({ id: `U${at}`, team_id: 'T1', name: `p${at}` }));
+    const people = Array.from({ length: 21 }, (_, index) => ({
+      id: `U${index}`,
+      team_id: 'T1',
+      name: `p${index}`,
+    }));
     const members = people.map(({ id }) => id);
     const path = await scratch.zip('a.zip', {
       'users.json': people,
@@ -201,17 +214,19 @@ describe('ImportRun', () => {
   });
 
   it('adds new workspace members to their rooms, but not users who left a room here', async () => {
-    const monday = { id: 'C1', name: 'general', members: ['U1', 'U2'] };
+    const generalChannel = { id: 'C1', name: 'general', members: ['U1', 'U2'] };
     const [ann, ben] = [chat.createUser('ann'), chat.createUser('ben')];
     const same = ['ann', 'ben'];
-    await runImport(await scratch.zip('monday.zip', slackWith({ 'channels.json': [monday] })), { same });
+    await runImport(await scratch.zip('monday.zip', slackWith({ 'channels.json': [generalChannel] })), {
+      same,
+    });
     chat.do(ann, send('#general', 'first here'));
     chat.do(ben, { kind: 'leave', room: '#general' });
-    const friday = slackWith({
+    const laterExport = slackWith({
       'users.json': [...SLACK_PEOPLE, { id: 'U7', team_id: 'T0001', name: 'zoe' }],
-      'channels.json': [{ ...monday, members: ['U1', 'U2', 'U7'] }],
+      'channels.json': [{ ...generalChannel, members: ['U1', 'U2', 'U7'] }],
     });
-    await runImport(await scratch.zip('friday.zip', friday));
+    await runImport(await scratch.zip('friday.zip', laterExport));
     expect(messagesSeenBy('zoe', '#general')).toContainEqual(['ann', 'first here']);
     expect(messagesSeenBy('ben', '#general')).toBe('not-a-member');
   });
@@ -259,11 +274,14 @@ describe('ImportRun', () => {
       ['ann123', 'ann'],
       ['ann123', 'ann2'],
     ],
-  ])('gives %j different accounts, although one name is the ID of the other', async (names, accounts) => {
-    const users = names.map((name, at) => ({ id: `U${at + 1}`, name }));
-    await runImport(await scratch.zip('a.zip', slackWith({ 'users.json': users })));
-    expect(chat.names()).toEqual(accounts);
-  });
+  ])(
+    'gives %j different accounts, although one name is the other\'s ID (name plus "123")',
+    async (names, accounts) => {
+      const users = names.map((name, index) => ({ id: `U${index + 1}`, name }));
+      await runImport(await scratch.zip('a.zip', slackWith({ 'users.json': users })));
+      expect(chat.names()).toEqual(accounts);
+    },
+  );
 
   it('restores the same chat from its own export', async () => {
     await runImport(await scratch.zip('a.zip', slackWith(day(['U3', '*bye* :tada:', 1]))));
@@ -277,7 +295,7 @@ describe('ImportRun', () => {
     other.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
     await runImport(path, { into: other });
     expect(messagesSeenBy('ben', '#general', other)).toEqual(messagesSeenBy('ben', '#general'));
-    const [before, after] = [chat, other].map((it) => it.machine.exportViews().rooms()[0]);
+    const [before, after] = [chat, other].map(({ machine }) => machine.exportViews().rooms()[0]);
     expect(after).toMatchObject({
       name: before?.name,
       topic: before?.topic,

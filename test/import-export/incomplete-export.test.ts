@@ -1,3 +1,8 @@
+/*
+ * Tests exports with missing, damaged or unexpected parts. The default Slack export (`slackWith`) lists ann
+ * (U1), ben (U2) and the deactivated cem (U3). Authors without an account get a "~" after their name.
+ */
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { planFor } from '../../src/import-export/plan.ts';
 import { dryRunReport } from '../../src/import-export/report.ts';
@@ -10,13 +15,14 @@ let scratch: ScratchFolder;
 beforeEach(() => (scratch = new ScratchFolder()));
 afterEach(() => scratch.remove());
 
+/** The report that a dry run prints for this export. */
 async function reportFor(contents: Contents, chat: Chat = chatWithNextRules()): Promise<string> {
   const archive = await openArchive(await scratch.zip('export.zip', contents), READ_BYTES);
   const facts = chat.machine.exportViews().facts();
   const plan = planFor(archive, facts, { samePersonNames: null, takeNames: false });
-  const found = await survey(archive, plan, () => undefined);
-  const lines = dryRunReport(archive, found, plan, facts, 0);
-  found.lines.close();
+  const surveyed = await survey(archive, plan, () => undefined);
+  const lines = dryRunReport(archive, surveyed, plan, facts, 0);
+  surveyed.lines.close();
   await archive.close();
   return lines.join('\n');
 }
@@ -74,7 +80,7 @@ describe('import report', () => {
     expect(report).toContain('ends of messages above 100,000 characters: 1');
   });
 
-  it('warns that threads become replies only under version 5', async () => {
+  it('warns that threads become replies only under version 5 of the chat rules', async () => {
     const replies = [{ user: 'ann', message: 'yes', create_at: 1_600_000_000_001 }];
     const contents = mattermostWith({ message: 'lunch?', replies });
     expect(await reportFor(contents)).not.toContain('Threads');

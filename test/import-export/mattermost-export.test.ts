@@ -1,3 +1,12 @@
+/*
+ * Tests reading and writing Mattermost's bulk format, a file with one JSON record on each line. `linesIn`
+ * returns the parsed messages. A person's `category` is `here` if active and `left` if deactivated. A
+ * message's `by` is its author's ID, and `from` the name to show.
+ *
+ * `TypingUsers` drives an in-memory chat. `typeAll(user, …)` runs protocol commands as that user, and
+ * `3|TO|TEXT` sends a message.
+ */
+
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -18,7 +27,7 @@ afterEach(async () => {
   scratch.remove();
 });
 
-const AT = 1_600_000_000_000;
+const BASE_TIME_MS = 1_600_000_000_000;
 const channel = (name: string, more: object = {}): object => ({
   type: 'channel',
   channel: { team: 'crew', name, display_name: name, type: 'O', header: '', purpose: '', ...more },
@@ -37,7 +46,7 @@ const user = (username: string, more: object = {}): object => ({
 });
 const post = (message: string, more: object = {}): object => ({
   type: 'post',
-  post: { team: 'crew', channel: 'town-square', user: 'ann', message, create_at: AT, ...more },
+  post: { team: 'crew', channel: 'town-square', user: 'ann', message, create_at: BASE_TIME_MS, ...more },
 });
 
 /** Opens a bulk export with one team, one channel and three users, followed by `records`. */
@@ -48,10 +57,10 @@ async function openExport(...records: readonly unknown[]): Promise<Archive> {
     channel('town-square', { header: 'Everything' }),
     user('ann', { first_name: 'Ann', last_name: 'Lee' }),
     user('ben', { teams: [{ name: 'crew', channels: [{ name: 'town-square', roles: 'channel_admin' }] }] }),
-    user('cem', { delete_at: AT }),
+    user('cem', { delete_at: BASE_TIME_MS }),
     ...records,
   ];
-  const text = all.map((it) => (typeof it === 'string' ? it : JSON.stringify(it))).join('\n');
+  const text = all.map((record) => (typeof record === 'string' ? record : JSON.stringify(record))).join('\n');
   const path = await scratch.zip('export.zip', { 'import.jsonl': text, 'data/2020/ab12/cat.png': 'a cat' });
   return (openedArchive = await openArchive(path, READ_BYTES));
 }
@@ -65,7 +74,7 @@ describe('reading a Mattermost export', () => {
       },
       {
         type: 'direct_post',
-        direct_post: { channel_members: ['ann', 'ann'], user: 'ann', message: 'x', create_at: AT },
+        direct_post: { channel_members: ['ann', 'ann'], user: 'ann', message: 'x', create_at: BASE_TIME_MS },
       },
     );
     expect(origin).toBe('mattermost crew');
@@ -84,23 +93,23 @@ describe('reading a Mattermost export', () => {
   it('sorts posts by time, and reads replies, reactions, pins and files', async () => {
     const archive = await openExport(
       post('second', {
-        create_at: AT + 5,
+        create_at: BASE_TIME_MS + 5,
         is_pinned: true,
         reactions: [
-          { user: 'ben', emoji_name: '+1', create_at: AT + 6 },
-          { user: 'ann', emoji_name: '+1', create_at: AT + 7 },
+          { user: 'ben', emoji_name: '+1', create_at: BASE_TIME_MS + 6 },
+          { user: 'ann', emoji_name: '+1', create_at: BASE_TIME_MS + 7 },
         ],
-        replies: [{ user: 'ben', message: 'an answer', create_at: AT + 9 }],
+        replies: [{ user: 'ben', message: 'an answer', create_at: BASE_TIME_MS + 9 }],
       }),
       post('a cat\0', { attachments: [{ path: '2020/ab12/cat.png' }] }),
-      post('a dog', { attachments: [{ path: '../../etc/dog.png' }], create_at: AT + 20 }),
+      post('a dog', { attachments: [{ path: '../../etc/dog.png' }], create_at: BASE_TIME_MS + 20 }),
       post('joined', { type: 'system_join_channel' }),
-      post('*waves*', { type: 'me', create_at: AT + 10 }),
+      post('*waves*', { type: 'me', create_at: BASE_TIME_MS + 10 }),
     );
     expect(await linesIn(archive)).toMatchObject([
       { text: 'a cat', file: { name: 'cat.png', bytes: 5, from: 'archive', at: 'data/2020/ab12/cat.png' } },
       { text: 'second', isPinned: true, reactions: [{ emoji: '👍', by: ['ben', 'ann'] }] },
-      { text: 'an answer', by: 'ben', replyToMs: AT + 5 },
+      { text: 'an answer', by: 'ben', replyToMs: BASE_TIME_MS + 5 },
       { text: '/me waves' },
       { text: 'a dog', file: { name: 'dog.png', bytes: 0, at: '' } },
     ]);
@@ -110,7 +119,10 @@ describe('reading a Mattermost export', () => {
   it('rewrites mentions to the new names, and turns webhook posts into notices', async () => {
     const archive = await openExport(
       post('@ben, see ~town-square. `@ben` @here! ann@ben.example :tada:'),
-      post('ok', { props: { from_webhook: 'true', override_username: 'Build' }, create_at: AT + 1 }),
+      post('ok', {
+        props: { from_webhook: 'true', override_username: 'Build' },
+        create_at: BASE_TIME_MS + 1,
+      }),
     );
     const names = { person: (id: string) => `${id}2`, room: () => 'lobby' };
     expect(await linesIn(archive, names)).toMatchObject([
@@ -127,7 +139,7 @@ describe('reading a Mattermost export', () => {
       post(''),
       'null',
       post('fine'),
-      post('nanoseconds', { create_at: AT * 1_000_000 }),
+      post('nanoseconds', { create_at: BASE_TIME_MS * 1_000_000 }),
     );
     expect((await linesIn(archive)).map(({ text }) => text)).toEqual(['fine']);
     expect(archive.notes.malformedSamples).toEqual([
@@ -148,7 +160,10 @@ describe('reading a Mattermost export', () => {
 
   it('rejects times in seconds, and ignores Conclave properties in a foreign export', async () => {
     const props = { conclave: { from: 'boss', kind: 'notice' } };
-    const archive = await openExport(post('seconds', { create_at: AT / 1_000 }), post('hi', { props }));
+    const archive = await openExport(
+      post('seconds', { create_at: BASE_TIME_MS / 1_000 }),
+      post('hi', { props }),
+    );
     expect(await linesIn(archive)).toMatchObject([{ from: 'ann', kind: 'text' }]);
     expect(archive.notes.malformedSamples).toEqual([
       expect.stringContaining('create_at must be in milliseconds'),
@@ -158,7 +173,7 @@ describe('reading a Mattermost export', () => {
   it('finds attachments if the zip file has a top-level folder', async () => {
     const records = [channel('town-square'), post('', { attachments: [{ path: 'a/cat.png' }] })];
     const path = await scratch.zip('export.zip', {
-      'export/import.jsonl': records.map((it) => JSON.stringify(it)).join('\n'),
+      'export/import.jsonl': records.map((record) => JSON.stringify(record)).join('\n'),
       'export/data/a/cat.png': 'a cat',
     });
     openedArchive = await openArchive(path, READ_BYTES);
@@ -168,7 +183,7 @@ describe('reading a Mattermost export', () => {
   it('reads a post with 150,000 reactions', async () => {
     const reactions = Array.from({ length: 150_000 }, () => ({ emoji_name: '+1', user: 'b' }));
     const text = [channel('town-square'), post('hi', { reactions })]
-      .map((it) => JSON.stringify(it))
+      .map((record) => JSON.stringify(record))
       .join('\n');
     openedArchive = await openArchive(await scratch.zip('many.zip', { 'a.jsonl': text }), 10_000_000);
     const [line] = await linesIn(openedArchive);
@@ -186,7 +201,7 @@ describe('reading a Mattermost export', () => {
   });
 
   it('detects the format even if an attachment is named channels.json', async () => {
-    const records = [channel('town-square'), post('hi')].map((it) => JSON.stringify(it)).join('\n');
+    const records = [channel('town-square'), post('hi')].map((record) => JSON.stringify(record)).join('\n');
     const path = await scratch.zip('export.zip', {
       'import.jsonl': records,
       'data/files/1/channels.json': '[]',
@@ -198,11 +213,11 @@ describe('reading a Mattermost export', () => {
 });
 
 describe("exporting a chat in Mattermost's format", () => {
-  const ID = 'ab'.repeat(16);
+  const FILE_ID = 'ab'.repeat(16);
 
   function sampleChat(): TypingUsers {
     const driver = new TypingUsers('ann', 'Ben.B', 'cem');
-    driver.asNode({ kind: 'clock', wallTimeMs: AT });
+    driver.asNode({ kind: 'clock', wallTimeMs: BASE_TIME_MS });
     driver.typeAll('ann', 'create|#Lobby', 'topic|#Lobby|all things', 'create|#den|invited');
     driver.typeAll('Ben.B', 'join|#Lobby', '3|#Lobby|hello');
     driver.type('cem', 'join|#Lobby');
@@ -210,7 +225,7 @@ describe("exporting a chat in Mattermost's format", () => {
   }
 
   function sendCat(driver: TypingUsers): void {
-    const file = { id: ID, name: 'a cat.png', type: 'image/png', bytes: 5, checksum: 'c' };
+    const file = { id: FILE_ID, name: 'a cat.png', type: 'image/png', bytes: 5, checksum: 'c' };
     const text = textWithFile('look', { ...file, width: null, height: null, isGone: false });
     driver.do('ann', { kind: 'file', to: '#Lobby', text, file });
   }
@@ -218,7 +233,7 @@ describe("exporting a chat in Mattermost's format", () => {
   async function exportChat(driver: TypingUsers): Promise<string> {
     const files = join(scratch.folder, 'saved.files');
     mkdirSync(files);
-    writeFileSync(join(files, ID), 'a cat');
+    writeFileSync(join(files, FILE_ID), 'a cat');
     const path = join(scratch.folder, 'chat.zip');
     await writeMattermost(
       {
@@ -226,7 +241,7 @@ describe("exporting a chat in Mattermost's format", () => {
         identity: 'f00d',
         version: '1',
         files,
-        existingFileIds: new Set([ID]),
+        existingFileIds: new Set([FILE_ID]),
       },
       path,
     );
@@ -236,10 +251,10 @@ describe("exporting a chat in Mattermost's format", () => {
   it('leaves no output file if an uploaded file cannot be read', async () => {
     const driver = sampleChat();
     sendCat(driver);
-    mkdirSync(join(scratch.folder, 'saved.files', ID), { recursive: true });
+    mkdirSync(join(scratch.folder, 'saved.files', FILE_ID), { recursive: true });
     const source = { chat: driver.chat.machine.exportViews(), identity: 'f00d', version: '1' };
     const path = join(scratch.folder, 'chat.zip');
-    const files = { files: join(scratch.folder, 'saved.files'), existingFileIds: new Set([ID]) };
+    const files = { files: join(scratch.folder, 'saved.files'), existingFileIds: new Set([FILE_ID]) };
     await expect(writeMattermost({ ...source, ...files }, path)).rejects.toThrow(/cannot be read/);
     expect(readdirSync(scratch.folder)).toEqual(['saved.files']);
   });
@@ -247,7 +262,8 @@ describe("exporting a chat in Mattermost's format", () => {
   it('writes people, rooms and messages that read back unchanged', async () => {
     const driver = sampleChat();
     const idOf = (text: string): number =>
-      driver.views.linesAfter(driver.account('ann'), 0, 100, 'all').find((it) => it.text === text)?.id ?? 0;
+      driver.views.linesAfter(driver.account('ann'), 0, 100, 'all').find((line) => line.text === text)?.id ??
+      0;
     const id = idOf('hello');
     driver.typeAll(
       'ann',
@@ -281,10 +297,10 @@ describe("exporting a chat in Mattermost's format", () => {
     ]);
     // Moves the direct messages, which have the earliest timestamps, after the room's lines.
     const lines = (await linesIn(openedArchive)).toSorted(
-      (a, b) => Number(b.atMs > AT) - Number(a.atMs > AT),
+      (a, b) => Number(b.atMs > BASE_TIME_MS) - Number(a.atMs > BASE_TIME_MS),
     );
     const textAt = (ms: number): string => lines.find(({ atMs }) => atMs === ms)?.text ?? '';
-    expect(lines.map((it) => [it.room, it.by, it.text, textAt(it.replyToMs), it.kind])).toEqual([
+    expect(lines.map((line) => [line.room, line.by, line.text, textAt(line.replyToMs), line.kind])).toEqual([
       ['Lobby', 'ben.b', 'hello there', '', 'edited'],
       ['Lobby', 'ann', 'an answer', 'hello there', 'text'],
       ['Lobby', 'cem', 'an answer to the answer', 'an answer', 'text'],
@@ -302,7 +318,9 @@ describe("exporting a chat in Mattermost's format", () => {
     const records = (await readText(files, 'import.jsonl', READ_BYTES))
       .trim()
       .split('\n')
-      .map((it) => JSON.parse(it) as { type: string; user?: { email: string }; channel?: { name: string } });
+      .map(
+        (json) => JSON.parse(json) as { type: string; user?: { email: string }; channel?: { name: string } },
+      );
     const kinds = records.map(({ type }) => type);
     expect(kinds.filter((kind, at) => kind !== kinds[at - 1])).toEqual([
       'version',
@@ -311,8 +329,8 @@ describe("exporting a chat in Mattermost's format", () => {
       'user',
       'post',
     ]);
-    expect(records.flatMap((it) => it.user?.email ?? [])).toContain('ben.b@conclave.invalid');
-    expect(records.flatMap((it) => it.channel?.name ?? [])).toEqual(['lobby', 'den']);
+    expect(records.flatMap((record) => record.user?.email ?? [])).toContain('ben.b@conclave.invalid');
+    expect(records.flatMap((record) => record.channel?.name ?? [])).toEqual(['lobby', 'den']);
     files.close();
   });
 });

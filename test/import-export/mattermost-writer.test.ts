@@ -1,6 +1,7 @@
 /*
  * Builds one chat full of edge cases, exports it in Mattermost's bulk format, and checks that Mattermost
- * could import the result. `driver.all(user, …)` runs protocol commands as that user; `3|…` sends a message.
+ * could import the result. `driver.typeAll(user, …)` runs protocol commands as that user; `3|TO|TEXT` sends a
+ * message. In Mattermost, town-square is the default channel, and the channel type P means private.
  */
 
 import { join } from 'node:path';
@@ -25,7 +26,7 @@ interface Post {
   readonly replies: readonly Post[];
   readonly reactions: readonly { readonly user: string; readonly emoji_name: string }[];
 }
-interface Line {
+interface BulkRecord {
   readonly user?: User;
   readonly post?: Post;
   readonly channel?: { readonly name: string; readonly type: string };
@@ -35,21 +36,26 @@ const scratch = new ScratchFolder();
 afterAll(() => scratch.remove());
 
 let exported: ExportSummary;
-let lines: readonly Line[];
+let records: readonly BulkRecord[];
 let users: ReadonlyMap<string, User>;
 let posts: readonly Post[];
 
 beforeAll(async () => {
   const driver = new TypingUsers('Ann', 'system', 'troll', 'quiet', 'spammer', 'j..r');
   driver.asNode({ kind: 'clock', wallTimeMs: Date.now() });
-  const former = ['olga', 'otto', 'ann'];
+  // An import leaves authors who have no account. One of them shares a name with Ann.
+  const formerMembers = ['olga', 'otto', 'ann'];
   const path = scratch.unpacked('slack', {
     'users.json': [
       { id: 'U1', name: 'mara', profile: { email: 'mara@example.org' } },
-      ...former.map((name) => ({ id: name, name, deleted: true })),
+      ...formerMembers.map((name) => ({ id: name, name, deleted: true })),
     ],
     'channels.json': [{ id: 'C1', name: 'plans', members: ['U1'] }],
-    'plans/2020-09-13.json': former.map((user, at) => ({ user, text: `by ${user}`, ts: `160000000${at}.1` })),
+    'plans/2020-09-13.json': formerMembers.map((user, index) => ({
+      user,
+      text: `by ${user}`,
+      ts: `160000000${index}.1`,
+    })),
   });
   await importInto(driver.chat, path);
   driver.typeAll(
@@ -61,11 +67,28 @@ beforeAll(async () => {
   );
   const hello = driver.views
     .linesAfter(driver.account('Ann'), 0, 100, 'all')
-    .find((it) => it.text === 'hello');
-  driver.typeAll('quiet', 'join|#lobby', `react|${hello?.id}|👍🏽`);
-  driver.typeAll('troll', 'create|#odd|all', '3|#odd|+1', '3|#odd|+1', `3|#odd|${'word '.repeat(8_000)}word`);
-  const odd = driver.views.linesAfter(driver.account('troll'), 0, 100, 'all').find((it) => it.text === '+1');
-  driver.typeAll('troll', `reply|${odd?.id}|ok`, `reply|${odd?.id}|ok`, `react|${odd?.id}|🧑🏼‍🦼‍➡️`);
+    .find((line) => line.text === 'hello');
+  /* quiet reacts, and later deletes the account. */ driver.typeAll(
+    'quiet',
+    'join|#lobby',
+    `react|${hello?.id}|👍🏽`,
+  );
+  /* troll posts identical messages, a very long one, and an emoji with a long name. */ driver.typeAll(
+    'troll',
+    'create|#odd|all',
+    '3|#odd|+1',
+    '3|#odd|+1',
+    `3|#odd|${'word '.repeat(8_000)}word`,
+  );
+  const repeatedMessage = driver.views
+    .linesAfter(driver.account('troll'), 0, 100, 'all')
+    .find((line) => line.text === '+1');
+  driver.typeAll(
+    'troll',
+    `reply|${repeatedMessage?.id}|ok`,
+    `reply|${repeatedMessage?.id}|ok`,
+    `react|${repeatedMessage?.id}|🧑🏼‍🦼‍➡️`,
+  );
   driver.do('quiet', { kind: 'delete', id: 'quiet123' });
   driver.asNode({ kind: 'operate', operator: 'root', command: { kind: 'ban', name: 'spammer', note: '' } });
 
@@ -75,12 +98,12 @@ beforeAll(async () => {
   const files = await openFiles(zip);
   const text = await readText(files, 'import.jsonl', READ_BYTES);
   files.close();
-  lines = text
+  records = text
     .trim()
     .split('\n')
-    .map((line) => JSON.parse(line) as Line);
-  users = new Map(lines.flatMap(({ user }) => (user === undefined ? [] : [[user.username, user]])));
-  posts = lines.flatMap(({ post }) => post ?? []);
+    .map((line) => JSON.parse(line) as BulkRecord);
+  users = new Map(records.flatMap(({ user }) => (user === undefined ? [] : [[user.username, user]])));
+  posts = records.flatMap(({ post }) => post ?? []);
 });
 
 it('exports each author without an account as a separate deactivated user', () => {
@@ -105,17 +128,17 @@ it('lists the deleted user of a reaction, and keeps the skin tone', () => {
 
 it('deactivates banned accounts, and makes a room private if it has a ban', () => {
   expect([users.get('spammer')?.delete_at === 0, users.get('troll')?.delete_at === 0]).toEqual([false, true]);
-  expect(lines.find(({ channel }) => channel?.name === 'lobby')?.channel?.type).toBe('P');
+  expect(records.find(({ channel }) => channel?.name === 'lobby')?.channel?.type).toBe('P');
   expect(exported).toMatchObject({ closed: ['#lobby'], withHiddenHistory: ['#town-square'] });
 });
 
 it("does not merge a private #town-square into Mattermost's default channel", () => {
-  expect(lines.map(({ channel }) => channel?.name)).not.toContain('town-square');
+  expect(records.map(({ channel }) => channel?.name)).not.toContain('town-square');
 });
 
 it('gives each message of a channel a unique time, since Mattermost merges equal posts', () => {
   const [first, ...others] = posts.filter(({ channel }) => channel === 'odd');
-  const times = [first!, ...others, ...first!.replies].map((it) => it.create_at);
+  const times = [first!, ...others, ...first!.replies].map((post) => post.create_at);
   expect(first?.replies).toHaveLength(2);
   expect(times).toEqual([...new Set(times)].toSorted((a, b) => a - b));
 });
@@ -124,7 +147,7 @@ it('splits long messages, and keeps emoji names and email addresses valid for Ma
   const parts = posts.filter(({ message }) => message.startsWith('word')).map(({ message }) => message);
   expect(parts.join(' ')).toBe(`${'word '.repeat(8_000)}word`);
   for (const { length } of parts) expect(length).toBeLessThanOrEqual(16_383);
-  const names = posts.flatMap(({ reactions }) => reactions.map((it) => it.emoji_name));
+  const names = posts.flatMap(({ reactions }) => reactions.map((reaction) => reaction.emoji_name));
   expect(names).toHaveLength(2);
   for (const name of names) expect(name).toMatch(/^[\w+-]{1,64}$/);
   expect(users.get('j..r')?.email).toBe('j++r@conclave.invalid');

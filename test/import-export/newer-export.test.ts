@@ -1,6 +1,10 @@
 /*
- * Imports a workspace, then a later export of the same workspace. `driver.type` and `driver.all` run protocol
- * commands as a local user in between; `3|…` sends a message. "Here" means in Conclave.
+ * Imports a workspace, then a later export of the same workspace. `driver.type` and `driver.typeAll` run
+ * protocol commands as a local user in between; `3|TO|TEXT` sends a message. "Here" means in Conclave.
+ * `driver.asNode` applies a raw log command: `bring` imports messages, and `unbring` undoes an import. A
+ * room's `origin` identifies its channel in the export.
+ *
+ * After each test, a copy of the chat must arrive at the same state hash.
  */
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -32,18 +36,19 @@ const runImport = (contents: Contents) => importInto(driver.chat, folderWith(con
 const dryRun = (contents: Contents): Promise<string> => dryRunIn(driver.chat, folderWith(contents));
 
 const view = () => driver.chat.machine.exportViews();
-const den = () =>
+const denRoom = () =>
   view()
     .rooms()
     .find(({ name }) => name === '#den')!;
 const members = () =>
   view()
-    .membersOf(den())
-    .map((it) => view().accountName(it));
-const lines = () => [...view().textsIn(den().index)];
+    .membersOf(denRoom())
+    .map((account) => view().accountName(account));
+const lines = () => [...view().textsIn(denRoom().index)];
 const texts = () => lines().map(({ text }) => text);
 
 const tsOf = (date: number): string => `${Date.UTC(2020, 8, date) / 1_000}.000100`;
+/** A Slack message by ann on this day of September 2020. */
 const message = (date: number, text: string, more: object = {}) => ({
   user: 'ann',
   text,
@@ -87,6 +92,7 @@ describe('revoking rights that a later export no longer grants', () => {
       ['ann', 'cem'],
       ['one', 'two'],
     ]);
+    // A string in place of a list is a refusal: ben can no longer read the room.
     expect(driver.texts('ben', '#den')).toBeTypeOf('string');
     expect(driver.chat.machine.people()?.byName('dora')?.ban).toBe('deactivated in Slack');
     expect(await dryRun(laterExport)).toBe('');
@@ -113,8 +119,9 @@ describe('revoking rights that a later export no longer grants', () => {
     driver.type('zoe', 'join|#den');
     expect(await dryRun(slack(['ann'], TWO_MESSAGES))).toBe('');
     await runImport(slack(['ann'], TWO_MESSAGES));
+    // Even an explicit command to remove zoe has no effect.
     const zoe = [{ account: driver.account('zoe'), rank: 'none' }] as const;
-    const { origin } = den();
+    const { origin } = denRoom();
     driver.asNode({
       kind: 'revoke-imported',
       operator: 'root',
@@ -135,14 +142,14 @@ describe('revoking rights that a later export no longer grants', () => {
     driver.type('ann', 'invite|#den|cem');
     for (const name of ['ben', 'cem']) driver.type(name, 'join|#den');
     await runImport(slack(['ann'], TWO_MESSAGES));
-    expect([den().entry, members(), texts()]).toEqual(['invited', ['ann', 'cem'], ['one', 'two']]);
+    expect([denRoom().entry, members(), texts()]).toEqual(['invited', ['ann', 'cem'], ['one', 'two']]);
   });
 
   it('leaves a room open that its owner opened here, and adds no private messages to it', async () => {
     await runImport(slack(['ann']));
     driver.type('ann', 'room|#den|entry|open');
     await runImport(slack(['ann'], TWO_MESSAGES));
-    expect([den().entry, texts()]).toEqual(['open', ['one']]);
+    expect([denRoom().entry, texts()]).toEqual(['open', ['one']]);
   });
 
   it.each([
@@ -152,7 +159,7 @@ describe('revoking rights that a later export no longer grants', () => {
     await runImport(slack(['ann']));
     driver.typeAll('ann', ...typed);
     await runImport(slack(['ann'], { channel: { is_archived: true } }));
-    expect(den().writes).toBe(writes);
+    expect(denRoom().writes).toBe(writes);
   });
 
   it('revokes the rank of a former channel admin, but not a rank granted here', async () => {
@@ -169,13 +176,16 @@ describe('revoking rights that a later export no longer grants', () => {
           };
         }),
       ]
-        .map((it) => JSON.stringify(it))
+        .map((record) => JSON.stringify(record))
         .join('\n'),
     });
     await runImport(mattermost('ann', 'ben'));
     driver.type('ann', 'rank|#den|cem|operator');
     await runImport(mattermost('ann', 'dora'));
-    expect(EVERYONE.filter((name) => view().isOperator(den(), driver.account(name)))).toEqual(['ann', 'cem']);
+    expect(EVERYONE.filter((name) => view().isOperator(denRoom(), driver.account(name)))).toEqual([
+      'ann',
+      'cem',
+    ]);
   });
 
   it.each([
@@ -184,9 +194,9 @@ describe('revoking rights that a later export no longer grants', () => {
       'Most people are deactivated',
       slack(EVERYONE, { ...TWO_MESSAGES, deactivated: ['ben', 'cem', 'dora'] }),
     ],
-  ])('revokes nothing if the export looks wrong: %s', async (doubt, contents) => {
+  ])('revokes nothing if the export looks wrong: %s', async (warning, contents) => {
     await runImport(slack(EVERYONE, TWO_MESSAGES));
-    expect(await dryRun(contents)).toContain(doubt);
+    expect(await dryRun(contents)).toContain(warning);
     await runImport(contents);
     expect(members()).toEqual(EVERYONE);
   });
@@ -281,25 +291,25 @@ describe('imported messages that are older than a local post', () => {
   });
 
   it('are not appended twice if the import command is repeated', () => {
-    const plain = { by: 0, answersBeforeMs: 0, reactions: [], file: null, isPinned: false };
-    const late = {
+    const lineDefaults = { by: 0, answersBeforeMs: 0, reactions: [], file: null, isPinned: false };
+    const lateImport = {
       kind: 'bring',
-      origin: den().origin,
+      origin: denRoom().origin,
       beginning: { kind: 'room', name: '#den', topic: '', aside: '' },
       after: lines()[0]!.wallTimeMs,
       authors: [{ account: driver.account('ann'), name: 'ann' }],
-      lines: [{ ...plain, kind: 'text', laterMs: 1, text: 'late' }],
+      lines: [{ ...lineDefaults, kind: 'text', laterMs: 1, text: 'late' }],
       opening: null,
       isLate: true,
     } as const;
-    driver.asNode(late);
-    driver.asNode(late);
+    driver.asNode(lateImport);
+    driver.asNode(lateImport);
     expect(texts()).toEqual(['one', 'here', 'late']);
   });
 
   it('do not cause an undo of the import to remove local posts', async () => {
     await runImport(slack(['ann', 'ben'], { messages }));
-    driver.asNode({ kind: 'unbring', operator: 'root', from: 'slack', origins: [den().origin] });
+    driver.asNode({ kind: 'unbring', operator: 'root', from: 'slack', origins: [denRoom().origin] });
     expect(texts()).toContain('here');
   });
 
@@ -323,6 +333,7 @@ it('counts the reactions of people who left, without their names', async () => {
   );
   const [line] = lines();
   driver.type('ann', `react|${line?.id}|🎉`);
+  // Only ann, who is account 0, is stored as having reacted with 🎉.
   expect(line?.metadata?.reactions[1]?.by).toEqual([accountIndex(0)]);
   expect(driver.views.reactionsTo(driver.account('ann'), line!.id)?.reactions).toEqual([
     { emoji: '👍', count: 3, names: ['ben'] },

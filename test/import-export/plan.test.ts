@@ -1,7 +1,11 @@
 /*
- * `planFor` maps an export's people and rooms to accounts and rooms in the cluster. Each gets a status: `new`
- * (to be created), `known` (from an earlier import) or `same` (an existing account that the operator
- * matched).
+ * `planFor` maps an export's people and rooms to accounts and rooms in the cluster. It takes the export, the
+ * `facts` about the cluster, and the operator's choices. Each person and room gets a status: `new` (to be
+ * created), `known` (from an earlier import) or `same` (an existing account that the operator matched).
+ *
+ * An `origin` names the workspace and the ID that something was imported from, and is empty if it was created
+ * locally. A person's `category` is `here` if active and `left` if deactivated. A direct conversation has an
+ * empty name.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -32,7 +36,8 @@ const ARCHIVE = {
   people: [person('ann'), person('Zoë Weiß'), person('cem', { category: 'left' })],
   rooms: [room('general'), room('büro'), room('', { id: 'D1', kind: 'direct' })],
 };
-const EARLIER_IMPORT = { lastMs: 1, broughtMs: 1, isComing: false };
+/** The fields about a room's last import, which don't matter to these tests. */
+const IMPORT_FIELDS = { lastMs: 1, broughtMs: 1, isComing: false };
 const EMPTY_CLUSTER = { people: [], rooms: [] };
 const NO_CHOICE = { samePersonNames: null, takeNames: false };
 const namesWithStatus = (entries: readonly { readonly name: string; readonly status: string }[]) =>
@@ -52,13 +57,13 @@ describe('planFor', () => {
   });
 
   it('numbers 50,000 people with the same name uniquely', () => {
-    const people = Array.from({ length: 50_000 }, (_, at) =>
-      person(at % 2 === 0 ? 'sam' : 'Sam', { id: `${at}` }),
+    const people = Array.from({ length: 50_000 }, (_, index) =>
+      person(index % 2 === 0 ? 'sam' : 'Sam', { id: `${index}` }),
     );
     const plan = planFor({ ...ARCHIVE, people }, EMPTY_CLUSTER, NO_CHOICE);
     expect(new Set(plan.people.map(({ name }) => name.toLowerCase())).size).toBe(people.length);
     expect(plan.people.slice(0, 3).map(({ name }) => name)).toEqual(['sam', 'Sam2', 'sam3']);
-    // 49 names are skipped, because they are the IDs of others, as Sam2123 is of Sam2.
+    // 49 names are skipped. An account's ID is its name plus "123", so Sam2123 would clash with Sam2.
     expect(plan.people.at(-1)?.name).toBe('Sam50049');
   });
 
@@ -79,8 +84,8 @@ describe('planFor', () => {
         { account: 2, name: 'cem', origin: 'slack T1 U-cem' },
       ],
       rooms: [
-        { name: '#lobby', lines: 7, ...EARLIER_IMPORT, origin: 'slack T1 C-general' },
-        { name: '#general', lines: 3, ...EARLIER_IMPORT, origin: 'slack T2 C-general' },
+        { name: '#lobby', lines: 7, ...IMPORT_FIELDS, origin: 'slack T1 C-general' },
+        { name: '#general', lines: 3, ...IMPORT_FIELDS, origin: 'slack T2 C-general' },
       ],
     };
     const plan = planFor(ARCHIVE, facts, NO_CHOICE);
@@ -90,10 +95,10 @@ describe('planFor', () => {
   });
 
   it('numbers an imported room whose name is taken, or renames the old one with takeNames', () => {
-    const general = { name: '#General', lines: 12, ...EARLIER_IMPORT, origin: '' };
+    const general = { name: '#General', lines: 12, ...IMPORT_FIELDS, origin: '' };
     const facts = {
       ...EMPTY_CLUSTER,
-      rooms: [general, { name: '#general.old', lines: 1, ...EARLIER_IMPORT, origin: '' }],
+      rooms: [general, { name: '#general.old', lines: 1, ...IMPORT_FIELDS, origin: '' }],
     };
     const plan = planFor(ARCHIVE, facts, NO_CHOICE);
     expect([plan.conflictingRooms, namesWithStatus(plan.rooms)[0]]).toEqual([[general], '#general2 new']);

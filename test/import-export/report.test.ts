@@ -1,3 +1,8 @@
+/*
+ * A dry run of an import warns if the export does not fit the cluster's limits. `storedMessages` is the limit
+ * on the total number of messages.
+ */
+
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { planFor } from '../../src/import-export/plan.ts';
 import { dryRunReport } from '../../src/import-export/report.ts';
@@ -19,9 +24,9 @@ async function reportFor(storedMessages: number, size: Partial<Survey> = {}): Pr
   const archive = await openArchive(await scratch.zip('a.zip', slackWith()), READ_BYTES);
   const facts = chatWithNextRules({ storedMessages }).machine.exportViews().facts();
   const plan = planFor(archive, facts, { samePersonNames: null, takeNames: false });
-  const found = await survey(archive, plan, () => undefined);
-  const lines = dryRunReport(archive, { ...found, ...size }, plan, facts, 0);
-  found.lines.close();
+  const surveyed = await survey(archive, plan, () => undefined);
+  const lines = dryRunReport(archive, { ...surveyed, ...size }, plan, facts, 0);
+  surveyed.lines.close();
   await archive.close();
   return lines.join('\n');
 }

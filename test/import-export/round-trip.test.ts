@@ -1,6 +1,8 @@
 /*
- * Builds a chat that uses every feature, exports it, and imports it into an empty chat. `driver.all(user, …)`
- * runs protocol commands as that user; `3|…` sends a message.
+ * Builds a chat that uses every feature, exports it, and imports it into an empty chat.
+ * `driver.typeAll(user, …)` runs protocol commands as that user. `3|TO|TEXT` sends a message, and
+ * `talk|NAMES` opens a group conversation. A message's `about` is the ID of the one that it replies to, or 0.
+ * `pairs` are direct conversations.
  */
 
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -16,8 +18,8 @@ import { n1, chatWithNextRules } from '../chat/harness.ts';
 import { importInto } from './import-target.ts';
 import { ScratchFolder } from './export-fixtures.ts';
 
-const AT = 1_700_000_000_000;
-const ID = 'ab'.repeat(16);
+const START_TIME_MS = 1_700_000_000_000;
+const FILE_ID = 'ab'.repeat(16);
 
 let scratch: ScratchFolder;
 beforeEach(() => {
@@ -48,6 +50,7 @@ function visibleState(machine: ChatMachine) {
       .rooms()
       .toSorted((a, b) => (a.name < b.name ? -1 : 1))
       .map((room) => ({
+        // The name of a group conversation ends in a number that differs between chats.
         name: room.groupAccounts === null ? room.name : room.name.replace(/~\d+$/, ''),
         displayName: room.displayName,
         topic: room.topic,
@@ -69,10 +72,10 @@ function visibleState(machine: ChatMachine) {
 
 it('restores the same chat from its own export', async () => {
   const driver = new TypingUsers('ann', 'Ben.B', 'cem').upgraded();
-  driver.asNode({ kind: 'clock', wallTimeMs: AT });
+  driver.asNode({ kind: 'clock', wallTimeMs: START_TIME_MS });
   const idOf = (text: string): number =>
-    driver.views.linesAfter(driver.account('ann'), 0, 200, 'all').find((it) => it.text === text)?.id ?? 0;
-  const file = { id: ID, name: 'a cat.png', type: 'image/png', bytes: 5, checksum: 'c' };
+    driver.views.linesAfter(driver.account('ann'), 0, 200, 'all').find((line) => line.text === text)?.id ?? 0;
+  const file = { id: FILE_ID, name: 'a cat.png', type: 'image/png', bytes: 5, checksum: 'c' };
   driver.typeAll(
     'ann',
     'profile|name|Anna Müller',
@@ -132,12 +135,12 @@ it('restores the same chat from its own export', async () => {
 
   const files = join(scratch.folder, 'saved.files');
   mkdirSync(files);
-  writeFileSync(join(files, ID), 'a cat');
+  writeFileSync(join(files, FILE_ID), 'a cat');
   const path = join(scratch.folder, 'chat.zip');
   const source = { chat: driver.chat.machine.exportViews(), identity: 'f00d', version: '1', files };
-  await writeMattermost({ ...source, existingFileIds: new Set([ID]) }, path);
-  const other = chatWithNextRules();
-  other.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: AT + 3_600_000 });
-  await importInto(other, path);
-  expect(visibleState(other.machine)).toEqual(before);
+  await writeMattermost({ ...source, existingFileIds: new Set([FILE_ID]) }, path);
+  const importedChat = chatWithNextRules();
+  importedChat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: START_TIME_MS + 3_600_000 });
+  await importInto(importedChat, path);
+  expect(visibleState(importedChat.machine)).toEqual(before);
 });

@@ -1,3 +1,10 @@
+/*
+ * Tests the parser of Slack exports. The default export (`slackWith`) has ann (U1), ben (U2), the deactivated
+ * cem (U3), a bot (B9), and two messages in #general. `linesIn` returns the parsed messages. A message's `by`
+ * is its author's ID, `from` the name to show, and `replyToMs` the time of its parent, or 0. A person's
+ * `category` is `here` if active and `left` if deactivated.
+ */
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Archive } from '../../src/import-export/archive.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
@@ -25,11 +32,11 @@ const openExport = async (changes: Contents = {}): Promise<Archive> =>
 
 /** Reads an export that has these messages in #general, one second apart. */
 async function linesOf(...messages: readonly object[]): Promise<readonly ReadLine[]> {
-  const timed = messages.map((it, at) => ({
+  const timed = messages.map((message, index) => ({
     type: 'message',
     user: 'U1',
-    ts: `160000000${at}.000100`,
-    ...it,
+    ts: `160000000${index}.000100`,
+    ...message,
   }));
   return linesIn(await openExport({ 'general/2020-09-13.json': timed }));
 }
@@ -226,8 +233,9 @@ describe('reading a Slack export', () => {
     ]);
   });
 
-  const section = (text: string): object => ({ type: 'section', text: { type: 'mrkdwn', text } });
-  const rich = (...elements: readonly object[]): object => ({
+  // Slack messages can carry layout blocks and attachments besides their plain text.
+  const sectionBlock = (text: string): object => ({ type: 'section', text: { type: 'mrkdwn', text } });
+  const richTextBlock = (...elements: readonly object[]): object => ({
     type: 'rich_text',
     elements: [{ type: 'rich_text_section', elements }],
   });
@@ -235,21 +243,21 @@ describe('reading a Slack export', () => {
   it.each([
     [
       'a placeholder',
-      { text: "This content can't be displayed.", blocks: [section('*Disk* full')] },
+      { text: "This content can't be displayed.", blocks: [sectionBlock('*Disk* full')] },
       '**Disk** full',
     ],
-    ['a summary', { text: 'Alert', blocks: [section('Disk full')] }, 'Alert\nDisk full'],
+    ['a summary', { text: 'Alert', blocks: [sectionBlock('Disk full')] }, 'Alert\nDisk full'],
     [
       'a generated text',
       {
         text: 'Disk full on db7, with interactive elements',
-        blocks: [section('Disk full'), section('on db7')],
+        blocks: [sectionBlock('Disk full'), sectionBlock('on db7')],
       },
       'Disk full\non db7',
     ],
     [
       'typed text',
-      { text: '*hi*', blocks: [rich({ type: 'text', text: 'hi', style: { bold: true } })] },
+      { text: '*hi*', blocks: [richTextBlock({ type: 'text', text: 'hi', style: { bold: true } })] },
       '**hi**',
     ],
     [
@@ -272,7 +280,11 @@ describe('reading a Slack export', () => {
     ],
     [
       'the summary of a bot',
-      { bot_id: 'B1', text: 'Build failed', blocks: [rich({ type: 'text', text: 'Step 3 timed out' })] },
+      {
+        bot_id: 'B1',
+        text: 'Build failed',
+        blocks: [richTextBlock({ type: 'text', text: 'Step 3 timed out' })],
+      },
       'Build failed\nStep 3 timed out',
     ],
     [
@@ -281,7 +293,10 @@ describe('reading a Slack export', () => {
         bot_id: 'B1',
         text: '<https://a.example|Build> *ok*',
         blocks: [
-          rich({ type: 'link', url: 'https://a.example', text: 'Build' }, { type: 'text', text: ' ok' }),
+          richTextBlock(
+            { type: 'link', url: 'https://a.example', text: 'Build' },
+            { type: 'text', text: ' ok' },
+          ),
         ],
       },
       '[Build](https://a.example) **ok**',
@@ -292,7 +307,7 @@ describe('reading a Slack export', () => {
 
   it('resolves mentions and emoji in blocks', async () => {
     const blocks = [
-      rich(
+      richTextBlock(
         { type: 'user', user_id: 'U2' },
         { type: 'channel', channel_id: 'C1' },
         { type: 'emoji', name: 'tada' },
@@ -356,8 +371,8 @@ describe('reading a Slack export', () => {
   });
 
   it('drops a duplicate message', async () => {
-    const day = { user: 'U1', text: 'once', ts: '1600000000.1' };
-    expect(await textsOf(day, day)).toEqual(['once']);
+    const message = { user: 'U1', text: 'once', ts: '1600000000.1' };
+    expect(await textsOf(message, message)).toEqual(['once']);
   });
 
   it('splits a text that is too long into several messages', async () => {

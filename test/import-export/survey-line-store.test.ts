@@ -1,6 +1,7 @@
 /*
- * `LineStore` holds the messages of an export in a temporary file, and sorts them for the import. `add` takes
- * a room number, the line, and the index of the line that it replies to (-1 for none).
+ * `LineStore` holds the messages (lines) of an export in a temporary file, and sorts them for the import into
+ * ranges, each of one room. Its constructor takes the target number of lines in a range. `add` takes a room
+ * number, the line, and the index of the line that it replies to (-1 for none).
  */
 
 import { readdirSync } from 'node:fs';
@@ -20,7 +21,7 @@ const SEPTEMBER = Date.UTC(2020, 8, 1);
 const textsByRange = () =>
   [...store.ranges()].map(({ room, start, end }) => [
     room,
-    ...Array.from({ length: end - start }, (_, at) => store.lineAt(start + at).text),
+    ...Array.from({ length: end - start }, (_, offset) => store.lineAt(start + offset).text),
   ]);
 
 it('orders lines by month, then by room, then by time', () => {
@@ -39,15 +40,15 @@ it('orders lines by month, then by room, then by time', () => {
 });
 
 it('merges months that have few lines into one range for each room', () => {
-  const quiet = new LineStore();
-  for (const room of [0, 1, 0]) quiet.add(room, line('a', { atMs: AUGUST }), -1);
-  quiet.add(0, line('b', { atMs: SEPTEMBER }), -1);
-  quiet.finish();
-  expect([...quiet.ranges()]).toEqual([
+  const storeWithLargeRanges = new LineStore();
+  for (const room of [0, 1, 0]) storeWithLargeRanges.add(room, line('a', { atMs: AUGUST }), -1);
+  storeWithLargeRanges.add(0, line('b', { atMs: SEPTEMBER }), -1);
+  storeWithLargeRanges.finish();
+  expect([...storeWithLargeRanges.ranges()]).toEqual([
     { room: 0, start: 0, end: 3 },
     { room: 1, start: 3, end: 4 },
   ]);
-  quiet.close();
+  storeWithLargeRanges.close();
 });
 
 it('makes timestamps unique within a room, and keeps the order of ties', () => {
@@ -78,7 +79,7 @@ it('round-trips long texts, files, pins and reactions', () => {
     reactions: [{ emoji: '👍', by: ['U1'] }],
     kind: 'notice',
   });
-  for (let at = 0; at < 40; at += 1) store.add(0, { ...fullLine, atMs: AUGUST + at }, -1);
+  for (let offset = 0; offset < 40; offset += 1) store.add(0, { ...fullLine, atMs: AUGUST + offset }, -1);
   store.finish();
   expect(store.lineAt(0)).toEqual({ ...fullLine, atMs: AUGUST, replyToMs: 0 });
   expect(store.lineAt(39).text).toBe(long);

@@ -1,3 +1,8 @@
+/*
+ * Tests how an import preserves threads. A stored message's `about` is the ID of its parent, or 0. "Version
+ * 5" is the last version of the chat rules without thread-only replies.
+ */
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { FLAG } from '../../src/chat/state/messages/message-codec.ts';
 import { n1, chatWithNextRules, type Chat } from '../chat/harness.ts';
@@ -28,11 +33,14 @@ async function runImport(contents: Contents): Promise<readonly string[]> {
 }
 
 const tsOf = (second: number): string => `${1_600_000_000 + second}.000100`;
-const message = (second: number, text: string, thread?: number, more: object = {}): object => ({
+/**
+ * A Slack message sent at `second`, which also identifies it. `rootSecond` identifies the root of its thread.
+ */
+const message = (second: number, text: string, rootSecond?: number, more: object = {}): object => ({
   user: 'U1',
   text,
   ts: tsOf(second),
-  ...(thread !== undefined && { thread_ts: tsOf(thread) }),
+  ...(rootSecond !== undefined && { thread_ts: tsOf(rootSecond) }),
   ...more,
 });
 const slack = (...messages: readonly object[]): Contents =>
@@ -90,7 +98,7 @@ describe('import of Slack threads', () => {
 describe('import of Mattermost threads', () => {
   const AT = 1_600_000_000_000;
   // Mattermost lists replies in the order of their random IDs.
-  const replies = [2, 1].map((it) => ({ user: 'ann', message: `A${it}`, create_at: AT + it }));
+  const replies = [2, 1].map((n) => ({ user: 'ann', message: `A${n}`, create_at: AT + n }));
 
   it('keeps replies in their thread', async () => {
     const lines = await runImport(mattermostWith({ message: 'root', replies }));
