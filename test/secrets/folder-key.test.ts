@@ -1,7 +1,7 @@
 /*
  * A folder key is a credential that is stored in one node's data folder, and is meant only for that node.
- * `holderKey(secret, name, host)` derives a key for a user on a host, or with `FOLDER_HOST` for a node's
- * folder. The argument 'taken' means that unencrypted peers are accepted, and does not matter here.
+ * `secretReaderKey(secret, name, host)` derives a key for a user on a host, or with `FOLDER_HOST` for a
+ * node's folder. The argument 'taken' means that unencrypted peers are accepted, and does not matter here.
  */
 
 import { expect, it } from 'vitest';

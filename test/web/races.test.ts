@@ -119,7 +119,7 @@ describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chro
     const writer = await cluster.connect('n1');
     writer.write('1|writer\n3|eva|unread\n');
     await page.getByRole('link', { name: /writer/ }).waitFor();
-    // Holds the last of the timers that repeat the scroll to the divider (`SETTLING_MS`).
+    // Holds the last of the timers that repeat the scroll to the divider.
     const held = await page.evaluateHandle(() => {
       const callbacks: (() => void)[] = [];
       const realSetTimeout = setTimeout;

@@ -4,7 +4,7 @@
  * `people.ts`; single values in `ConversationScalars` and `PeopleScalars`.
  *
  * To add a field, append it as `addedWithDefault(unset, field)`. While it is unset, it is in neither
- * snapshots nor the hash, so older data stays valid. Set it only in `changes/change.ts`, through
+ * snapshots nor the hash, so older data stays valid. Set it only in `changes/`, through
  * `alterAccount` and the like, which update the hash.
  *
  * To add a kind of thing, declare a record with new codes and a table: `tables.of(Hook, (it) => it.key)`,

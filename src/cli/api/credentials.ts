@@ -1,7 +1,7 @@
 /*
  * Finds the keys with which a command authenticates to nodes. There are three sources, in this order:
  * 1. An operator key, in the file that `CONCLAVE_KEY` names.
- * 2. The cluster's secret file, from which `holderKey` derives a key for a given user and host.
+ * 2. The cluster's secret file, from which `secretReaderKey` derives a key for a given user and host.
  * 3. Folder keys, which nodes write into their data folders while the cluster has no secret.
  * The result is a list of credentials to try in turn. It ends with an unauthenticated ("plain") connection if
  * that is allowed: `taken` means allowed, and `refused` forbidden, as in the secret file's `plainPeers`.

@@ -35,8 +35,9 @@ function commitWithout(cluster: MemoryCluster, absent: TestNode, commands = COMM
 
 const entriesInMemory = ({ node }: TestNode): number => {
   const { log } = node.core!;
-  return log.slice(log.firstIndex, log.lastIndex, Number.MAX_SAFE_INTEGER).filter((entry) => !isOnlyOnDisk(entry))
-    .length;
+  return log
+    .slice(log.firstIndex, log.lastIndex, Number.MAX_SAFE_INTEGER)
+    .filter((entry) => !isOnlyOnDisk(entry)).length;
 };
 
 it('applied commands leave memory, and a lagging follower gets them from the leader’s disk', () => {

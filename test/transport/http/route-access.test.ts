@@ -2,7 +2,7 @@
  * Every HTTP route declares who may use it (`admits`): anyone, programs on the node's own host, or operators.
  *
  * Without a cluster secret, a node trusts programs on its own host. With a secret, it trusts only callers
- * with a key, such as `holderKey`, which is derived from the secret.
+ * with a key, such as `secretReaderKey`, which is derived from the secret.
  */
 
 import { once } from 'node:events';

@@ -1,7 +1,7 @@
 /*
  * `Submissions` remembers the purpose of each command that a node has submitted to the log. `settle(id)`
- * returns that purpose once, when the outcome is known. The tests use the `era` field of a logout's purpose
- * only as a marker, to recognize it again.
+ * returns that purpose once, when the outcome is known. The tests use the `endedIncarnations` field of a
+ * logout's purpose only as a marker, to recognize it again.
  */
 
 import fc from 'fast-check';

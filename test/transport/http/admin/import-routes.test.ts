@@ -1,7 +1,7 @@
 /*
  * `conclave import` reads the chat's current users and rooms from `GET /import`, and posts another chat's
- * history in batches. `adminSourceWith` is a stub node that refuses all commands. `holderKey` is the TLS key
- * of an operator who has the cluster secret.
+ * history in batches. `adminSourceWith` is a stub node that refuses all commands. `secretReaderKey` is the
+ * TLS key of an operator who has the cluster secret.
  */
 
 import { fastify } from 'fastify';

@@ -2,8 +2,8 @@
  * In a cluster with a secret, operators authenticate with TLS and a pre-shared key that is derived from the
  * secret.
  *
- * `operatorKey` is the revocable key of one named operator. `holderKey(secret, user, host)` is the key of
- * anyone who has the secret itself. The argument `'refused'` rules out unencrypted connections.
+ * `operatorKey` is the revocable key of one named operator. `secretReaderKey(secret, user, host)` is the key
+ * of anyone who has the secret itself. The argument `'refused'` rules out unencrypted connections.
  */
 
 import { connect } from 'node:net';

@@ -14,7 +14,7 @@ it.each([
   expect(deriveAccountName(typed)).toEqual({ account, displayName });
 });
 
-it('nextAccount numbers a name that is taken, and shortens a long one', () => {
+it('nextAccountName numbers a name that is taken, and shortens a long one', () => {
   expect(['ann', 'ann2', 'ann9', 'a'.repeat(32)].map(nextAccountName)).toEqual([
     'ann2',
     'ann3',

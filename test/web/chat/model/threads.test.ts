@@ -1,6 +1,6 @@
 /*
- * `summarizeReplies` computes the "3 replies" link below a message. `threadNow` brings a loaded thread up to
- * date with the conversation's lines.
+ * `summarizeReplies` computes the "3 replies" link below a message. `currentThreadLines` brings a loaded
+ * thread up to date with the conversation's lines.
  *
  * A line is one entry of a conversation's history, such as a message, an edit or a join.
  */
@@ -44,7 +44,7 @@ it('summarizeReplies skips a single reply directly below its message, and delete
   expect([...summarizeReplies(pages(line(11), picture(12), line(13), picture(14))).keys()]).toEqual([11]);
 });
 
-it('threadNow applies later edits and replies to a loaded thread', () => {
+it('currentThreadLines applies later edits and replies to a loaded thread', () => {
   const loadedThread = [line(3), line(12, 3)];
   const edited = { ...line(12, 3, 'edited'), text: 'better' };
   const now = currentThreadLines(loadedThread, pages(edited, line(13), line(14, 12), line(15, 14)));
@@ -56,10 +56,8 @@ it('threadNow applies later edits and replies to a loaded thread', () => {
   ]);
 });
 
-it('threadNow drops messages that an operator purged', () => {
+it('currentThreadLines drops messages that an operator purged', () => {
   const eve = { ...line(12, 3), from: 'eve' };
   const purge = { ...line(14, 0, 'clearing'), text: 'removed what eve wrote from 1 to 13' };
-  expect(currentThreadLines([line(3), eve], pages(line(13, 3), purge)).map(({ id }) => id)).toEqual([
-    3, 13,
-  ]);
+  expect(currentThreadLines([line(3), eve], pages(line(13, 3), purge)).map(({ id }) => id)).toEqual([3, 13]);
 });

@@ -1,6 +1,6 @@
 /*
  * `parseSearch` and `formatSearch` convert between a typed search and the fields of the search form.
- * `queryOf` turns it into the query for the node, which parses it with `searchTerms`.
+ * `searchArguments` turns it into the query for the node, which parses it with `searchTerms`.
  */
 
 import { expect, it } from 'vitest';
@@ -33,7 +33,7 @@ it('parseSearch and formatSearch round-trip the filters, and keep invalid ones a
   });
 });
 
-it('queryOf appends a known in: conversation after a |, and keeps an unknown one as a word', () => {
+it('searchArguments appends a known in: conversation after a |, and keeps an unknown one as a word', () => {
   expect(searchArguments('tea in:#lobby', state)).toBe('tea|#Lobby');
   expect(searchArguments('tea|cake in:#nowhere', state)).toBe('tea cake in:#nowhere');
 });
@@ -43,7 +43,7 @@ it('a date filter starts at local midnight', () => {
   expect(searchTerms(`after:${time}`).sinceMs).toBe(new Date(2026, 2, 1).getTime());
 });
 
-it('queryOf resolves from:me, partial user names and room names without #', () => {
+it('searchArguments resolves from:me, partial user names and room names without #', () => {
   const people = ['anna.muller', 'bob', 'bobby'].map((name) => [name, readPerson(`${name}||`)] as const);
   const known = {
     ...withConversation(state, 'bob', (conversation) => conversation),
