@@ -4,8 +4,9 @@
  * protocol" is the chat's line protocol.
  *
  * To add a setting, copy how `strangers.httpProxies` is done:
- * 1. Declare it with a description and `.optional()`, not `.default()`. Joining nodes copy the settings, and
- *    version 0.3.0 rejects unknown keys.
+ * 1. Declare it with a description and `.optional()`, not `.default()`. Joining nodes copy the settings,
+ *    defaults included, and version 0.3.0 rejects unknown keys. The settings below that have `.default()` are
+ *    safe only because joining nodes already know them.
  * 2. Apply the default where you read it, and don't cache the value, because the file is reloaded. Read it
  *    from `pipeOptions` (`node/settings/settings.ts`) in the pipe service, and elsewhere from `inForce`
  *    (`node/settings/settings-file.ts`). `timings`, `storage` and `PEER_LIMITS` need a restart.
@@ -253,6 +254,7 @@ export const TimingsSchema = z
       description:
         "Milliseconds of silence after which the leader ends a node's client sessions, so that its users no longer appear online.",
     }).default(3_000),
+    // The "original client" is the first client of the pipe protocol, which ends no command with a newline.
     unframedAfterMs: wholeNumber({
       min: 0,
       max: 1_000,

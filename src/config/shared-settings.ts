@@ -47,6 +47,7 @@ const SCHEMAS: ReadonlyMap<string, z.ZodType> = new Map<string, z.ZodType>([
 
 /** Returns the node ID in a setting name such as `n1.publicUrl`; null for any other name. */
 export function nodeInSettingName(name: string): string | null {
+  // Cut off as many characters as the suffix has, and then check that they were the suffix.
   const node = name.slice(0, -`.${PUBLIC_URL}`.length);
   return name === `${node}.${PUBLIC_URL}` && NODE_ID_PATTERN.test(node) ? node : null;
 }
@@ -144,7 +145,8 @@ export function overridesOf(config: ClusterConfig, stored: SharedValues): Shared
   const inFile = nonDefaultSharedValues(config);
   const isUrl = (name: string): boolean => name === PUBLIC_URL || nodeInSettingName(name) !== null;
   const replacedUrls = Object.keys(inFile).some(isUrl) ? Object.keys(stored).filter(isUrl) : [];
-  // A default that the file spells out also overrides the backup.
+  // The keys that a running cluster would ignore are the ones that win in a restore. They include defaults
+  // that the file spells out. All are reset, and `inFile` then sets those with other values.
   const namedInFile = ignoredSettings(config, stored).map(({ name }) => name);
   const resets = Object.fromEntries([...replacedUrls, ...namedInFile].map((name) => [name, null]));
   return { ...resets, ...inFile };
@@ -174,6 +176,7 @@ export interface IgnoredSetting {
  */
 export function ignoredSettings(config: ClusterConfig, shared: SharedValues): readonly IgnoredSetting[] {
   const fileJson: unknown = config.origin === 'file' ? parse(config.text ?? '{}') : {};
+  // Follows a dotted name into the file's JSON. `Object()` turns a missing group into an empty one.
   const isWritten = (name: string): boolean =>
     name.split('.').reduce((group, key) => Object(group)[key], fileJson) !== undefined;
   const all = withDefaults(shared);

@@ -2,7 +2,7 @@
  * Authentication within a cluster, for nodes and for operators (the people who run it). Every key is derived
  * from the cluster's shared secret, and used as a TLS pre-shared key (PSK). This file has three parts:
  * 1. The keys: `peerKey` for nodes, `operatorKey` for a named operator, and `secretReaderKey` for any user
- *    who can read the secret itself.
+ *    who can read the secret itself (a *secret reader*, spelled `holder` in key identities and derivations).
  * 2. `Credentials`, the list of keys (or plaintext) that one end tries or accepts.
  * 3. Both sides of the TLS handshake.
  */
@@ -136,8 +136,8 @@ export function operatorFinder({ secrets, operators }: ClusterKeys): FindOperato
  * accepts anyone who knows it as an operator, because a user who can read the data folder can already read
  * all messages.
  *
- * The file is in a subfolder so that it can be deleted. A running node restores files that are deleted from
- * the data folder itself, but no release looks into subfolders.
+ * The file is in a subfolder so that deleting it is harmless. A running node watches the files at the top
+ * level of its data folder, and restores any that disappear. No release watches subfolders.
  */
 export const folderKeyFile = (nodeFolder: string): string => join(nodeFolder, 'notes', 'operator.key');
 
@@ -165,6 +165,7 @@ export const credentialsForNode = (
   credentials.filter(
     (credential) =>
       credential.kind === 'plain' ||
+      // Keep a key that is no folder key (`… NODE@folder …`), or that is this node's own.
       !credential.key.identity.includes(`@${FOLDER_HOST} `) ||
       credential.key.identity.includes(` ${node}@${FOLDER_HOST} `),
   );

@@ -193,12 +193,12 @@ export class PushNotices {
     const integrations = views.integrations();
     if (notice === null || integrations === null || integrations.key === null) return;
     const { key, contact, services } = integrations;
-    const sent = await sender.send(browser, notice, { key, contact, services });
-    if ('why' in sent) this.#warn(sent.why);
+    const outcome = await sender.send(browser, notice, { key, contact, services });
+    if ('why' in outcome) this.#warn(outcome.why);
     // `end-push` deletes the subscription.
-    if (sent.kind === 'gone') submit({ kind: 'end-push', address: browser.address });
-    else if (sent.kind === 'later' && nowMs() + sent.afterMs <= untilMs)
-      this.#enqueue({ account, id, browser: browser.address, dueMs: nowMs() + sent.afterMs, untilMs });
+    if (outcome.kind === 'gone') submit({ kind: 'end-push', address: browser.address });
+    else if (outcome.kind === 'later' && nowMs() + outcome.afterMs <= untilMs)
+      this.#enqueue({ account, id, browser: browser.address, dueMs: nowMs() + outcome.afterMs, untilMs });
   }
 
   #warn(why: string): void {
@@ -233,6 +233,7 @@ const TTL_S = 24 * 3_600;
 const MAX_CHARACTERS = 500;
 /** Every service accepts 4,096 bytes, of which encryption takes 103 (RFC 8291 §4). */
 const MAX_PAYLOAD_BYTES = 3_993;
+/** Logged if a service refuses the request's token. Apple's requires a real contact address in it. */
 const CONTACT_ADVICE =
   'Apple takes notices only from who names a real mail address: npx --no conclave people push on --contact ADDRESS';
 const DEFAULT_BACKOFF_MS = 60_000;
@@ -265,9 +266,9 @@ export class PushSender {
     const { origin } = target.url;
     const pauseMs = (this.#backoffUntilMs.get(origin) ?? 0) - performance.now();
     if (pauseMs > 0) return { kind: 'later', afterMs: pauseMs };
-    let sent = await this.#attempt(target, to, notice, rules);
-    if (sent === 'too-large') sent = await this.#attempt(target, to, { ...notice, text: '' }, rules);
-    return sent === 'too-large' ? { kind: 'lost', why: `${origin} takes no notice, however short` } : sent;
+    let reply = await this.#attempt(target, to, notice, rules);
+    if (reply === 'too-large') reply = await this.#attempt(target, to, { ...notice, text: '' }, rules);
+    return reply === 'too-large' ? { kind: 'lost', why: `${origin} takes no notice, however short` } : reply;
   }
 
   async #attempt(

@@ -22,13 +22,13 @@ interface PeopleQuery {
 export const people = defineQuery<'people', PeopleQuery>('people', {
   syntax: 'people|words',
   parse(rest) {
-    const [words = '', after = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
+    const [search = '', after = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
     return others.length > 0 || (after !== '' && !DIGITS.test(after))
       ? fault('people takes a part of a name, and a number to go on from, as in people|ann or people|ann|117')
-      : { words: foldForSearch(words), after: Number(after) };
+      : { words: foldForSearch(search), after: Number(after) };
   },
   sinceVersion: 4,
-  help: { coveredBy: 'profile|name|words' }, // Explained in that command's help.
+  help: { coveredBy: 'profile|name|words' }, // No help row of its own: that of `profile` explains it.
   slashCommand: {
     usage: '/people [WORDS]',
     line: 'people|WORDS',
@@ -44,6 +44,7 @@ export const people = defineQuery<'people', PeopleQuery>('people', {
         personLine(it, reader, it.name === ownName ? views.privateProfile(account) : null),
       ),
       end: next === 0 ? 'end' : `more|${next}`,
+      // The reply's last line for people. Programs get `end` instead.
       words: next === 0 ? summary : `${summary}; more: people|${query.words}|${next}`,
     };
   },

@@ -1,7 +1,9 @@
 /*
  * The command `room|#room|setting|value`, and the rule for each setting. A change is announced by an event
- * line in the room. Some settings were added by later versions of the rules. Such an "extension" names that
- * version, and the error with which a cluster on an older version replies.
+ * line in the room. Each rule passes that line's `eventText` to `applySetting`, or `''` if the setting
+ * already has the value, in which case nothing is changed or announced. Some settings were added by later
+ * versions of the rules. Such an "extension" names that version, and the error with which a cluster on an
+ * older version replies.
  *
  * Two settings affect who may read old messages. `opensFrom` is the first message that new members may read,
  * and the change `preserveReadAccess` lets current members keep what they can read now.
@@ -41,7 +43,10 @@ const POSTING_EXTENSION = {
 
 const USAGE =
   'room changes name, entry, shows, writes or topics, as in room|#room|name|#new, room|#room|writes|operators';
-/** When the setting `display` was added, and the error that older versions return for it. */
+/**
+ * When the setting `display` was added, and the error that older versions return for it. It came with version
+ * 6, whose constant is named after another of its features.
+ */
 const DISPLAY_EXTENSION = { sinceVersion: VERSION_WITH_COMMENTS, ifUnsupported: USAGE };
 
 const parseRoom = lineReader('room|#room');

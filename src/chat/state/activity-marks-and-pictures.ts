@@ -57,9 +57,9 @@ export function setPicture(
   pendingChanges.profile(account, ['picture']);
 }
 
-/** The file of a message or the picture with this ID; null if there is none. */
+/** The file with this ID, whether attached to a message or used as a picture; null if there is none. */
 export function fileWithId(state: ChatState, id: string): StoredFile | null {
   const message = state.files.messageWith(id);
-  const owner = message === undefined ? state.picturesByFile.of(id)[0] : state.messageMetadata.get(message);
-  return owner?.file ?? null;
+  const found = message === undefined ? state.picturesByFile.of(id)[0] : state.messageMetadata.get(message);
+  return found?.file ?? null;
 }

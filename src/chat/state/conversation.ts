@@ -4,8 +4,9 @@
  *
  * A "line" is a message or event in a conversation, and a "device" is a client that receives all its
  * account's conversations. In `record`, `item` and `fact` are the type's codes in snapshots and in the
- * state's hash, and `bytes` estimates its memory use. `addedWithDefault` marks a field that older snapshots
- * lack.
+ * state's hash, and `bytes` estimates its memory use. `added` and `addedWithDefault` mark a field that older
+ * snapshots lack, and which is then undefined or has the default. A `word` field holds one of the listed
+ * strings, and a `whole` field a whole number.
  */
 
 import {
@@ -71,7 +72,8 @@ export const Pair = record(
     /** The conversation's identity in the export that it was imported from; empty: not imported. */
     origin: addedWithDefault('', text),
     /**
-     * The original time of the last line that an import appended after lines written in this chat; 0: none.
+     * An imported line is "late" if it had to be appended after lines written in this chat. This is the
+     * original time of the last late line; 0: none.
      */
     lateMs: addedWithDefault(0, whole),
   },
@@ -133,7 +135,9 @@ export const Room = record(
     kind: constant('room'),
     /** The name in its original case, including the `#`. */
     name: text,
+    /** Who may join. */
     entry,
+    /** How much history members may read. */
     shows,
     owner: account,
     topic: initially('', text),
@@ -148,7 +152,9 @@ export const Room = record(
     opensFrom: addedWithDefault(0, messageOrNone),
     /** The previous name, which still finds the room. */
     formerName: addedWithDefault('', text),
+    /** Who may post. */
     writes: addedWithDefault<RoomWriters>('all', word(...WRITERS)),
+    /** Who may set the topic. */
     topics: addedWithDefault<TopicSetters>('all', word(...TOPIC_SETTERS)),
     /**
      * The accounts for which a group conversation was created, ascending. They are its lookup key. Null: a
@@ -172,7 +178,8 @@ export const Room = record(
      */
     displayName: addedWithDefault('', text),
     /**
-     * The original time of the last line that an import appended after lines written in this chat; 0: none.
+     * An imported line is "late" if it had to be appended after lines written in this chat. This is the
+     * original time of the last late line; 0: none.
      */
     lateMs: addedWithDefault(0, whole),
   },

@@ -82,7 +82,10 @@ export const webhookText = (messages: readonly unknown[], maxCharacters: number)
 
 /**
  * Converts Slack messages to lines of text. Budgets for parts and characters bound its work, whatever the
- * shape of the message.
+ * shape of the message. It has three modes:
+ * - An import (`#importContext` is set) lets the context convert the markup.
+ * - A webhook (`#isWebhook`) also shows colors, cleans up command output, and falls back to unknown fields.
+ * - With neither, it reads only Slack's own fields, and converts the markup itself.
  */
 class SlackReader {
   readonly #maxCharacters: number;
@@ -125,30 +128,35 @@ class SlackReader {
     const { attachments, username } = message;
     const body = this.#body(message);
     yield* body;
-    // Many senders repeat the message's text at the start of the first attachment.
-    const repeated = new Set(body);
+    // Many senders repeat the body at the start of the first attachment. Such lines are skipped, until the
+    // first new line clears this set.
+    const linesToSkip = new Set(body);
     for (const attachment of this.#objects(attachments)) {
       // The attachment's color becomes a colored circle. It goes at the end of the first line, because bots
       // and the web client match the beginning of an alert.
       let colorSymbol = this.#isWebhook ? colorMark(asText(attachment['color'])) : '';
       for (const line of this.#attachment(attachment, asText(username))) {
-        if (repeated.has(line)) continue;
-        repeated.clear();
+        if (linesToSkip.has(line)) continue;
+        linesToSkip.clear();
+        // Only the first line gets the circle. Beside a code fence, it needs a line of its own.
         if (colorSymbol === '') yield line;
         else yield* line.includes('```') ? [colorSymbol, line] : [`${line} ${colorSymbol}`];
         colorSymbol = '';
       }
+      // The attachment had no new line, so its circle follows the body.
       if (colorSymbol !== '' && body.length > 0) yield colorSymbol;
     }
   }
 
   /**
-   * Returns the lines of a message's `text` and `blocks`. With blocks, Slack shows `text` only in
-   * notifications, so it is kept only if it adds something.
+   * Returns the lines of a message's `text`, its `blocks`, or both. The two often have the same content,
+   * which should appear once. The blocks are preferred, because Slack then shows `text` only in
+   * notifications. An import prefers `text` if the blocks merely copy it.
    */
   #body({ text, blocks, bot_id: bot }: Fields): readonly string[] {
     const textLines = this.takeWithinLimit(this.#textLines(text));
-    // An export stores a plain message twice: as `text`, and as `rich_text` blocks.
+    // An export stores a plain message twice: as `text`, and as `rich_text` blocks. For a person's message,
+    // the text is enough.
     const isStoredTwice =
       this.#importContext !== undefined &&
       Array.isArray(blocks) &&
@@ -158,9 +166,12 @@ class SlackReader {
     if (blockLines.length === 0) return textLines;
     // If a bot sends only `text` or only `blocks`, Slack generates the other. Avoid showing both.
     if (this.#importContext !== undefined && containsAllWords(textLines, blockLines)) {
+      // The blocks add no word to the text.
       if (isStoredTwice) return textLines;
+      // Nor does the text add a word to the blocks, so keep the blocks for their layout.
       if (containsAllWords(blockLines, textLines)) return blockLines;
     }
+    // In all other cases show the blocks, preceded by the text if it has a line that they lack.
     const known = new Set(blockLines.map(withoutMarks));
     const addsNothing = textLines.every((line) => known.has(withoutMarks(line)) || STUB_TEXT.test(line));
     return addsNothing ? blockLines : [...textLines, ...blockLines];
@@ -397,14 +408,18 @@ const MAX_CHARACTERS = 40_000;
 /** The maximum number of URLs that are appended to one line. */
 const MAX_LINKS = 20;
 /**
- * `<` starts a link or mention only if the rest looks like one, because many senders do not escape their
- * text.
+ * Matches an entity (`&lt;`, `&gt;`, `&amp;`) or a reference, whose inside it captures: `<@user>`,
+ * `<#channel>`, a keyword such as `<!here>`, or a link (`<scheme://…>`, `<mailto:…>`, `<tel:…>`). Any other
+ * `<` is left alone, because many senders do not escape their text.
  */
 const MARKUP =
   /<((?:[@#](?=\w)|!(?=(?:all|here|channel|everyone|group|subteam|date)\b)|[a-z][a-z0-9+.-]{0,20}:\/\/|mailto:|tel:)[^<>\n]*)>|&(?:lt|gt|amp);/gi;
 const ENTITIES: Readonly<Record<string, string>> = { '&lt;': '<', '&gt;': '>', '&amp;': '&' };
 
-/** Matches Slack's `*bold*`, which Conclave would show as italic. */
+/**
+ * Matches Slack's `*bold*`, which Conclave would show as italic, and captures the inside. That is on one
+ * line, and neither starts nor ends with white space. No word character or further `*` may touch the outside.
+ */
 export const BOLD = /(?<![\w*])\*(?=[^\s*])([^*\n]{1,2000})(?<=\S)\*(?![\w*])/g;
 /** Code and URLs, in which markup has no meaning. */
 const VERBATIM = /```[^]*?```|`[^`\n]*`|https?:\/\/[^\s|>]*/;

@@ -139,12 +139,13 @@ async function runDemo({ config, cluster, say: print, signal }: DemoContext): Pr
     senders.flatMap((sender) => sender.acknowledgedAt),
     killedAt,
   );
+  // `verdict` returns the cluster's health, which names the current leader.
   const successor = (await cluster.verdict()).leader ?? 'no node';
   print(
     `The chat paused for ${Math.round(pauseMs)} ms. Then ${successor} took over, and ${countAcknowledged(senders) - acknowledgedBeforeKill} more messages were acknowledged.`,
   );
 
-  cluster.start(nodeNamed(config, leader.node));
+  cluster.start(leaderConfig(config, leader.node));
   await failIfAnyExits(cluster, cluster.untilReady(signal));
   print(
     `${leader.node} has restarted and caught up. ${READER} connects to ${leader.node} and reads all messages.`,
@@ -213,12 +214,13 @@ function countAcknowledged(senders: readonly DemoSender[]): number {
 
 async function leaderProcess(config: ClusterConfig, cluster: LocalCluster): Promise<NodeProcess> {
   const { leader } = await cluster.verdict();
-  const process = cluster.process(nodeNamed(config, leader ?? '').id);
+  const process = cluster.process(leaderConfig(config, leader ?? '').id);
   if (process === undefined) throw new Error('the leader has already exited');
   return process;
 }
 
-function nodeNamed(config: ClusterConfig, id: string): NodeConfig {
+/** Returns the configuration of the leader with this ID. Throws for an unknown ID, such as `''` for none. */
+function leaderConfig(config: ClusterConfig, id: string): NodeConfig {
   const node = config.nodes.find((candidate) => candidate.id === id);
   if (node === undefined) throw new Error(`the cluster has no leader at the moment`);
   return node;
@@ -320,7 +322,7 @@ export function isClean(report: DeliveryReport): boolean {
 }
 
 /**
- * Returns the longest time without an acknowledgement since `from`, including the wait for the first one.
+ * Returns the longest time without an acknowledgement since `startMs`, including the wait for the first one.
  * Infinity if there was none.
  */
 export function longestGap(acknowledgedAt: readonly number[], startMs: number): number {

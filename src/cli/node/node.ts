@@ -93,7 +93,8 @@ interface NodeSetup {
 
 /** Finds the node's configuration: the file that lists it, or the settings that it saved when it joined. */
 async function configFor(id: string, options: NodeOptions, release: Release): Promise<NodeSetup> {
-  // A join writes new settings, so it needs a valid file.
+  // Both functions load the file. If it has an error, `configToRun` falls back to the last valid settings,
+  // and `configToStart` throws. A join writes new settings, so it needs a valid file.
   const config =
     options.join === undefined
       ? configToRun(options, process.cwd(), id)
@@ -122,7 +123,7 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
   // The usual case: the file lists the node. `origin` is `joined` for settings that `--join` has saved.
   if (configured !== undefined && config.origin === 'file')
     return setupFrom(withUsableKeyFiles(config, id), id, notices);
-  const saved = NODE_ID_PATTERN.test(id) ? savedSettings(config, nodeId(id)) : null;
+  const saved = NODE_ID_PATTERN.test(id) ? configOfUnlistedNode(config, nodeId(id)) : null;
   return setupFrom(saved === null ? config : { ...saved, dataDirSource }, id, notices);
 }
 
@@ -131,6 +132,7 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
  * an unusable one.
  */
 function withUsableKeyFiles(config: ClusterConfig, node: string): ClusterConfig {
+  // The copy of its last valid settings that the node keeps in its data folder.
   const saved = savedConfig(config, node);
   const fault = saved?.origin === 'file' ? movedKeyFileError(saved, config) : null;
   return saved === null || fault === null
@@ -140,9 +142,10 @@ function withUsableKeyFiles(config: ClusterConfig, node: string): ClusterConfig 
 
 /**
  * Returns the saved settings of a node that the file does not list, because it joined later or its id is
- * misspelled there.
+ * misspelled there. Those saved by `--join` come first. Otherwise `lastValidConfig` finds the copy from the
+ * node's last run, and attaches the given error to it.
  */
-function savedSettings({ file, dataDir }: ClusterConfig, node: NodeId): ClusterConfig | null {
+function configOfUnlistedNode({ file, dataDir }: ClusterConfig, node: NodeId): ClusterConfig | null {
   try {
     return loadJoined(dataDir, node) ?? lastValidConfig(missingNodeError(file, node), { node, dataDir });
   } catch (error) {

@@ -43,7 +43,7 @@ const MAX_PROXIES = 4;
 
 /**
  * The active warnings for the operator. Each is logged when it begins and ends, and listed in the status in
- * between. Each method is named after the subject of the warning that it raises or clears.
+ * between. Each method raises or clears the warning about one subject.
  */
 export class Alarms {
   readonly #logger: Logger;
@@ -61,6 +61,7 @@ export class Alarms {
     return [...this.#active.values()];
   }
 
+  /** Raises or clears a warning about the disk or the data folder. */
   disk({ about: subject, state, message }: DiskAlarm): void {
     const key = subject === 'log' ? 'disk' : subject;
     if (state === 'begun') this.#raise(key, message);
@@ -359,7 +360,8 @@ export class RaftLogLines {
 }
 
 /**
- * Logs what recovery found in the data folder: a torn tail from a crash, or a sign of lost data (`doubt`).
+ * Logs what recovery found in the data folder: a torn tail from a crash, or a `doubt`, which is evidence that
+ * the folder may have lost data.
  */
 export function logRecovered(
   logger: Logger,
@@ -415,7 +417,7 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
         `${event.node} is lagging, and stays a learner until it catches up`,
       );
       return;
-    // Two processes run under the same node ID.
+    // "Twins" are two processes that run under the same node ID. `what` describes them.
     case 'twins-seen':
       logger.error({ of: event.node }, event.what);
       return;
@@ -448,6 +450,7 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
       logger.info({ writes, behaviour }, `the cluster now uses data format ${writes}`);
       return;
     }
+    // A node's free disk space ("room") has run out (`short`), or is back.
     case 'disk-room':
       logger[event.room === 'short' ? 'warn' : 'info'](
         { of: event.node },
@@ -482,7 +485,8 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
       return;
     case 'membership-changed':
     case 'standing-changed':
-      // The events above report these changes once they are final.
+      // The `member-…` events report changes of membership. `recovering` and `readmitted` report changes of
+      // this node's right to vote (its "standing").
       return;
     case 'sent':
     case 'received':

@@ -51,23 +51,23 @@ export interface Peer {
   /** Whether it has sent this leader a vote or any other message. */
   hasAnswered: boolean;
   /**
-   * The number of consecutive failed ("vain") rounds, in which it rejected pipelined entries without making
-   * progress.
+   * How often in a row it rejected pipelined entries in vain, that is, without `matchIndex` advancing in
+   * between.
    */
   vainRounds: number;
 }
 
 /**
- * One failed round may be a lost connection. Two suggest that the follower's disk is full, which may last for
+ * One vain round may be a lost connection. Two suggest that the follower's disk is full, which may last for
  * days.
  */
-const MAX_FAILED_ROUNDS = 2;
+const MAX_VAIN_ROUNDS = 2;
 
 /**
  * Whether the follower has repeatedly failed to accept any entry. It is then sent one entry at a time, until
  * it accepts one.
  */
-export const isStalled = ({ vainRounds }: Peer): boolean => vainRounds >= MAX_FAILED_ROUNDS;
+export const isStalled = ({ vainRounds }: Peer): boolean => vainRounds >= MAX_VAIN_ROUNDS;
 
 export function newPeer(
   id: NodeId,
@@ -128,6 +128,7 @@ export function acknowledge(peer: Peer, matchIndex: LogIndex, base: LogIndex): v
   if (advanced) peer.matchIndex = matchIndex;
   if (advanced) peer.vainRounds = 0;
   if (peer.progress.kind === 'replicate' && advanced) peer.progress.ticksWithoutAck = 0;
+  // Each of the other three states ends once the follower has confirmed the index that it was waiting for.
   if (peer.progress.kind === 'probe' && matchIndex >= peer.nextIndex - 1) {
     peer.progress = { kind: 'replicate', ticksWithoutAck: 0 };
   }
@@ -138,6 +139,7 @@ export function acknowledge(peer: Peer, matchIndex: LogIndex, base: LogIndex): v
     peer.progress = { kind: 'replicate', ticksWithoutAck: 0 };
     peer.nextIndex = logIndex(peer.matchIndex + 1);
   }
+  // In every state, `nextIndex` stays above `matchIndex`.
   if (peer.nextIndex <= peer.matchIndex) peer.nextIndex = logIndex(peer.matchIndex + 1);
 }
 

@@ -35,14 +35,18 @@ export interface NodeSelf {
   /** True if it only joins an existing cluster, and never bootstraps one. */
   readonly joining: boolean;
   /**
-   * True if its folder held a cluster's log that was set aside (renamed and no longer used). It then takes no
-   * part in bootstrapping another cluster.
+   * True if the node once belonged to a cluster, but has "forgotten" it: its folder no longer has that
+   * cluster's log, as when the log was set aside (renamed and no longer used). It then takes no part in
+   * bootstrapping another cluster.
    */
   readonly forgotCluster: boolean;
 }
 
 type BootstrapDecision =
-  /** Bootstrap ("found") the cluster now, because all configured nodes are connected with empty folders. */
+  /**
+   * Bootstrap the cluster now, because all configured nodes are connected with empty folders. The tag is the
+   * verb "to found", not the past of "to find".
+   */
   | { readonly kind: 'found'; readonly members: readonly ClusterMember[] }
   | { readonly kind: 'wait'; readonly for: string };
 
@@ -108,8 +112,8 @@ export function isInitialMember(self: NodeSelf, members: MembersPayload): boolea
 }
 
 /**
- * Describes the mismatch if this node's configured nodes differ from the cluster's initial members. Returns
- * null if they match.
+ * Describes the mismatch if this node's configured nodes differ from the cluster's initial members. The text
+ * completes the message "waiting for …". Returns null if they match.
  */
 function configurationMismatch(self: NodeSelf, { members }: MembersPayload): string | null {
   const initial = members.map(({ id }) => id).toSorted();

@@ -1,10 +1,11 @@
 /*
  * Opens the Raft log on disk (`openLog`, `startLog`), and appends to it (`LogWriter`).
  *
- * The log is a series of preallocated files, called *segments*. A *batch* is the records of one synced write.
- * A *mark* in each segment's header block records how far the segment is durable, so that a later loss can be
- * detected. A *sealed* mark adds that the log continues in the next segment. A segment is *covered* once a
- * snapshot includes all its entries, and can then be deleted.
+ * The log is a series of preallocated files, called *segments*. Each `append` is queued, and the queued
+ * appends that share one synced write form a numbered *batch* on disk. To *reserve* a segment is to
+ * preallocate its file. A *mark* in each segment's header block records how far the segment is durable, so
+ * that a later loss can be detected. A *sealed* mark adds that the log continues in the next segment. A
+ * segment is *covered* once a snapshot includes all its entries, and can then be deleted.
  */
 
 import { alignLogWithSnapshot } from '../core/align-log.ts';
@@ -134,14 +135,14 @@ function makeDurable(disk: Disk, found: FoundLog): FoundLog {
   return { ...found, current: mark.segment };
 }
 
-/** A batch that waits to be written. */
-interface QueuedBatch {
+/** One call of `append`, which waits to be written. */
+interface QueuedAppend {
   readonly bodies: readonly RecordBody[];
   readonly bytes: number;
-  /** The log's end, and its term and vote, once this batch has been written. */
+  /** The log's end, and its term and vote, once this append has been written. */
   readonly end: Omit<LogEnd, 'batch'>;
   readonly hardState: HardState;
-  /** The batch's truncations and resets, which may drop entries in earlier segments. */
+  /** Its truncations and resets, which may drop entries in earlier segments. */
   readonly drops: readonly LogRecord[];
   readonly done: () => void;
 }
@@ -157,14 +158,14 @@ interface BlockedWrite {
 }
 
 /**
- * The space that the last available segment keeps for votes, no-ops, memberships and resets. It is `bytes`,
- * or the fraction `ofSegment` of a segment if that is less.
+ * The space that is withheld from commands in the last available segment, for votes, no-ops, memberships and
+ * resets. It is `bytes`, or the fraction `ofSegment` of a segment if that is less.
  */
-const ESSENTIAL_RESERVE_LIMITS = { bytes: 1024 * 1024, ofSegment: 1 / 4 };
+const WITHHELD_SPACE = { bytes: 1024 * 1024, ofSegment: 1 / 4 };
 
 /**
- * Writes batches in order, with one sync per write. Batches that arrive meanwhile are queued, and written
- * together with the next one. When a segment is full, the log continues in the next one. `DiskLogStore`
+ * Writes appends in order, with one sync per batch. Appends that arrive during a write are queued, and
+ * together form the next batch. When a segment is full, the log continues in the next one. `DiskLogStore`
  * documents the public methods.
  *
  * A mark must never claim more than is durable. So it is written after the sync of its records, and becomes
@@ -181,10 +182,10 @@ class LogWriter implements DiskLogStore {
   readonly #folderId: Uint8Array;
   readonly #reserver: SegmentReserver;
   readonly #olderSegments: OlderSegments;
-  /** The terms of the log, including the queued batches. */
+  /** The terms of the log, including the queued appends. */
   readonly #terms: TermRuns;
   #queuedHardState: HardState;
-  readonly #queue: QueuedBatch[] = [];
+  readonly #queue: QueuedAppend[] = [];
   #queuedBytes = 0;
   /** Bytes being written after the segment's position, which advances only once they are durable. */
   #writingBytes = 0;
@@ -267,7 +268,7 @@ class LogWriter implements DiskLogStore {
     const sequence = this.#segment?.sequence;
     if (sequence === undefined || this.lacks !== 'nothing') return;
     this.#mustEndSegment = true;
-    // Append an empty batch. It writes the term and vote to the new segment, without which the earlier ones
+    // An empty append writes the term and vote to the new segment, without which the earlier ones
     // cannot be removed.
     this.append({ hardState: null, reset: null, truncateFrom: null, entries: [] }, () => {
       if (this.#segment?.sequence !== sequence) done(this.#olderSegments.list.at(-1)?.neededUpTo ?? 0);
@@ -298,7 +299,7 @@ class LogWriter implements DiskLogStore {
       this.#isMarked = true;
       proceed();
     };
-    // Nothing depends on the mark, so if it cannot be written, continue with the queued batches at once.
+    // Nothing depends on the mark, so if it cannot be written, continue with the queued appends at once.
     const onShortage = (lack: Lack): void => {
       this.#setBlockedWrite({ lack, retry: () => this.markEnd() });
       proceed();
@@ -311,19 +312,20 @@ class LogWriter implements DiskLogStore {
   }
 
   /**
-   * The bytes still available for commands, including the rest of the last segment when the disk is full. It
-   * is unlimited while a spare segment is ready and nothing is queued. `roomBytes` is the same, but 0 during
-   * a shortage.
+   * The bytes that commands may still use, even while the disk is full. Despite the name, this is free space,
+   * not a reservation. `roomBytes` is the same, but 0 during a shortage.
    */
   get reserveBytes(): number {
     const spareBytes = this.#reserver.readyBytes;
     if (this.#state === 'failed' || this.#blockedWrite !== null) return 0;
+    // With the next segment ready and nothing queued, there is no limit.
     if (spareBytes > 0 && this.#queuedBytes === 0 && this.lacks === 'nothing') return Number.MAX_SAFE_INTEGER;
     const { capacity = 0, position = 0 } = this.#segment ?? {};
+    // Count the last available segment: the next one if it is ready, otherwise the rest of the current one.
     const freeBytes = spareBytes > 0 ? spareBytes - RECORDS_START : capacity - position - this.#writingBytes;
-    const { bytes, ofSegment } = ESSENTIAL_RESERVE_LIMITS;
-    const essentialBytes = Math.min(bytes, this.#options.segmentBytes * ofSegment);
-    return Math.max(0, Math.floor(freeBytes - essentialBytes - this.#queuedBytes));
+    const { bytes, ofSegment } = WITHHELD_SPACE;
+    const withheldBytes = Math.min(bytes, this.#options.segmentBytes * ofSegment);
+    return Math.max(0, Math.floor(freeBytes - withheldBytes - this.#queuedBytes));
   }
 
   get lacks(): Lack {
@@ -340,22 +342,28 @@ class LogWriter implements DiskLogStore {
     this.#reserver.retry();
   }
 
-  /** Writes as many queued batches as fit into the segment, or starts the next segment. */
+  /**
+   * Writes as many queued appends as fit into the current segment. If none fits, or `endSegment` was called,
+   * it begins the next segment instead, and runs again when that is done.
+   */
   #writeNext(): void {
     const [first] = this.#queue;
     if (this.#state !== 'idle' || first === undefined) return;
     const segment = this.#segment;
+    // A segment ends early only if the next one is ready, and it is not empty itself.
     const startsNewSegment =
       this.#mustEndSegment && this.#reserver.readyBytes > 0 && segment?.position !== RECORDS_START;
     this.#mustEndSegment = false;
     const count = segment === null || startsNewSegment ? 0 : this.#countThatFit(segment);
     if (segment !== null && count > 0) {
       this.#state = 'busy';
-      const group = this.#queue.splice(0, count);
-      for (const { bytes } of group) this.#queuedBytes -= bytes;
-      this.#writeBatch(segment, group);
+      const appends = this.#queue.splice(0, count);
+      for (const { bytes } of appends) this.#queuedBytes -= bytes;
+      this.#writeBatch(segment, appends);
       return;
     }
+    // The next segment must hold its header, the term and vote, and the first append. If no such segment is
+    // ready yet, the reserver's `onReady` calls this method again.
     const reserved = this.#reserver.take(
       RECORDS_START + bytesOf([hardStateBody(this.#hardState)]) + first.bytes,
     );
@@ -381,12 +389,12 @@ class LogWriter implements DiskLogStore {
   }
 
   /**
-   * Writes the queued batches in `group` as one numbered batch, along with the mark for the previous write.
+   * Writes the appends as one numbered batch, along with the mark for the previous write.
    */
-  #writeBatch(segment: OpenSegment, group: readonly QueuedBatch[]): void {
-    const last = group.at(-1);
+  #writeBatch(segment: OpenSegment, appends: readonly QueuedAppend[]): void {
+    const last = appends.at(-1);
     if (last === undefined) return;
-    const bodies = this.#segmentPreamble(segment).concat(...group.map((waiting) => waiting.bodies));
+    const bodies = this.#segmentPreamble(segment).concat(...appends.map((waiting) => waiting.bodies));
     const batch = this.#highestBatch + 1;
     const stamp = { identity: segment.identity, batch, previousBatch: this.#end.batch };
     const { chunks, bytes } = encodeBatch(bodies, stamp);
@@ -400,11 +408,11 @@ class LogWriter implements DiskLogStore {
       this.#writingBytes = 0;
       this.#end = { index: last.end.index, term: last.end.term, batch };
       this.#hardState = last.hardState;
-      for (const { drops } of group) for (const record of drops) this.#olderSegments.apply(record);
+      for (const { drops } of appends) for (const record of drops) this.#olderSegments.apply(record);
       this.#dropCovered();
       this.#state = 'idle';
       this.#writeNext();
-      for (const { done } of group) done();
+      for (const { done } of appends) done();
     });
   }
 
@@ -473,8 +481,8 @@ class LogWriter implements DiskLogStore {
     };
   }
 
-  #setBlockedWrite(onShortage: BlockedWrite | null): void {
-    this.#blockedWrite = onShortage;
+  #setBlockedWrite(blocked: BlockedWrite | null): void {
+    this.#blockedWrite = blocked;
     this.#reportShortage();
   }
 

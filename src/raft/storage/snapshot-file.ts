@@ -4,7 +4,8 @@
  * - `VerifiedFile` reads its raw bytes, to send them to a follower.
  * - `scanSnapshots` finds and verifies the newest one at startup.
  *
- * The *start* of a file is its first 20 bytes, and the *head* is the metadata that follows them.
+ * A file consists of, in order: the *start* (20 fixed bytes), the *head* (the snapshot's metadata), the
+ * pieces, each behind its own 8-byte *piece header*, and the *trailer*.
  */
 
 import { crc32 } from 'node:zlib';
@@ -77,7 +78,7 @@ export function isSnapshotFileName(name: string): boolean {
   return FILE_NAME.test(name);
 }
 
-/** Encodes everything before the first piece. */
+/** Encodes the start and the head, which is everything before the first piece. */
 export function encodeHead({ index, term, clusterTimeMs, members }: SnapshotMeta): Uint8Array {
   const bytes = new Uint8Array(HEAD_START + META_BYTES + members.byteLength);
   const view = viewOf(bytes);
@@ -202,7 +203,7 @@ export class PieceReader implements SnapshotReader {
    */
   #readBuffer: Uint8Array;
   #callerBuffer: Uint8Array;
-  /** Where the next piece begins; 0 before the head was read. */
+  /** Where the next piece begins; 0 before the head was skipped. */
   #offset = 0;
   #pieceCount = 0;
   #isClosed = false;
@@ -220,7 +221,7 @@ export class PieceReader implements SnapshotReader {
 
   next(done: PiecesDone): void {
     if (this.#offset > 0) this.#readPieces(done);
-    else this.#readHead(done);
+    else this.#skipHead(done);
   }
 
   close(): void {
@@ -229,7 +230,8 @@ export class PieceReader implements SnapshotReader {
     this.#onClose();
   }
 
-  #readHead(done: PiecesDone): void {
+  /** Reads the file's start to learn the head's length, and continues with the pieces behind the head. */
+  #skipHead(done: PiecesDone): void {
     this.#disk.read(this.#name, 0, new Uint8Array(HEAD_START), (error, bytes) => {
       if (error !== null || bytes === null) return done(error, null);
       const start = readStart(bytes);
@@ -347,7 +349,8 @@ export class VerifiedFile implements SnapshotFile {
     this.#checksum = continueChecksum(this.#checksum, bytes.subarray(0, dataBytes));
     this.#verifiedBytes += bytes.byteLength;
     if (this.#verifiedBytes < checksumOffset) return true;
-    // The file's last 4 bytes store the checksum of the rest. Compare those that are in this chunk.
+    // The file's last 4 bytes store the checksum of the rest. A chunk may end among them, so compare only
+    // those that it has, each with the expected byte at the same distance from `checksumOffset`.
     const expectedTail = new Uint8Array(CHECKSUM_BYTES);
     viewOf(expectedTail).setUint32(0, this.stored.checksum, true);
     const storedChecksumMatches = bytes

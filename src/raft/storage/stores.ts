@@ -40,8 +40,8 @@ export interface RecoveredLog {
  * and `no-folder` a missing folder. A suffix says which write failed, and each has its own all-clear:
  * - No suffix: the log's next segment cannot be reserved. The space kept for votes remains. It ends with
  *   `room-again`.
- * - `-for-note`: identity.json cannot be written. Nothing that depends on it is acknowledged. It ends with
- *   `noted-again`.
+ * - `-for-note`: the "note", which is the folder's identity.json, cannot be written. Nothing that depends on
+ *   it is acknowledged. It ends with `noted-again`, once that file has been written.
  * - `-for-snapshot`: a snapshot cannot be written, and the next one tries again. It ends with
  *   `snapshot-written-again`.
  */
@@ -76,15 +76,16 @@ export interface DiskLogStore extends LogStore {
    */
   endSegment?(done: (lastIndex: number) => void): void;
   /**
-   * The free space for commands: the bytes of `commands` entries that may be appended now, or 0 while the
-   * next segment cannot be reserved. It excludes the space kept for votes, no-ops, memberships and resets,
-   * which may always be appended. A larger append may wait for space, and so may all later ones.
+   * The free space ("room") for new commands: the bytes of `commands` entries that may be appended now, or 0
+   * while the next segment cannot be reserved. It excludes the space kept for votes, no-ops, memberships and
+   * resets, which may always be appended. A larger append may wait for space, and so may all later ones.
    */
   readonly roomBytes: number;
   /**
-   * Bytes of `commands` entries of earlier terms that may be appended now, at least `roomBytes`. They get
-   * more space, because a new leader's entries cannot be accepted without them. While the disk is full, this
-   * is the rest of the last segment.
+   * The free space for `commands` entries of earlier terms. It equals `roomBytes`, but does not drop to 0
+   * just because the next segment cannot be reserved. These entries may use up the last space, because a new
+   * leader's entries cannot be accepted without them. While the disk is full, this is the rest of the last
+   * segment.
    */
   readonly reserveBytes: number;
   /**

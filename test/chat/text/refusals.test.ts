@@ -1,7 +1,8 @@
 /*
  * `refusalIn` parses the text of a refusal back into its reason, as clients need it. Each entry of `REFUSALS`
- * holds a sentence with the placeholders {subject} and {limit}, and may have a variant for an empty subject.
- * `refused(reason, subject, limit)` builds a refusal.
+ * is `[reply code, sentence, variant for an empty subject?]`. A sentence may have the placeholders {subject}
+ * and {limit}. `refused(reason, subject, limit)` builds a refusal, and the `…Reply` functions wrap one in the
+ * reply that a client receives.
  */
 
 import { expect, it } from 'vitest';
@@ -31,16 +32,21 @@ it('refusalIn recovers the reason, subject and limit from every refusal text', (
   }
 });
 
+// Each row is a reply's text, and the fields expected from it.
 it.each([
+  // A room name with a letter that is not allowed.
   [invalidReply(nameFault('büro', 'bad-room-name') ?? '').text, { reason: 'bad-room-name', subject: 'büro' }],
+  // Too many wrong guesses.
   [
     busyReply(refusalText('guessed-too-often', { limit: 8 })).text,
     { reason: 'guessed-too-often', limit: '8' },
   ],
+  // A reply with an unknown outcome, prefixed with the node's address.
   [
     `127.0.0.1:8001: ${inDoubtReply(refusalText('no-majority', { limit: 5 })).text}`,
     { reason: 'no-majority' },
   ],
+  // The subject is the operator's free text.
   [
     '[an operator has closed this account: ann owns the room]',
     { reason: 'banned', subject: 'ann owns the room' },

@@ -7,6 +7,8 @@
  * `accepted(leader, matchIndex)`, `heartbeat(term, commitIndex, readSeq)`,
  * `appendEntries(term, previous, entries, leaderCommit)`, `requestVote(term, lastEntry)`,
  * `heartbeatResponse(leader, readSeq)`.
+ * In `leader({ members, snapshot })`, `members` lists only the voters that elect it. The empty snapshot
+ * supplies the whole membership, with the learner.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -96,11 +98,14 @@ describe('learners (dissertation §4.2.1)', () => {
   });
 
   it('throw DifferentHistoryError if the leader contradicts their committed entries', () => {
+    // The learner n1 stores three entries of term 1. The first message to each server commits them all.
     const stored = { snapshot: snapshotOf(0, 0, [learner(n1), voter(n2)]), log: logOf(1, 1, 1), term: 1 };
     const server = new Server(stored);
     server.receive(n2, appendEntries(1, { index: 3, term: 1 }, [], 3));
+    // First case: a leader of term 2 replaces the committed entry 2.
     const overwrite = appendEntries(2, { index: 1, term: 1 }, [entryOf(2, 2)]);
     expect(() => server.receive(n2, overwrite)).toThrow(DifferentHistoryError);
+    // Second case: it sends no entries, but claims that the committed entry 3 has term 2.
     const probed = new Server(stored);
     probed.receive(n2, appendEntries(1, { index: 3, term: 1 }, [], 3));
     expect(() => probed.receive(n2, appendEntries(2, { index: 3, term: 2 }))).toThrow(DifferentHistoryError);

@@ -33,6 +33,8 @@ describe('stalled log reads', () => {
     = role=pre-candidate
   `);
 
+  // The ticks add up to one election timeout, after which the silent n3 counts as unresponsive. n2 answers
+  // just before, so that the leader keeps its quorum. But n2 alone is no majority to elect a successor.
   it('do not make a leader step down if no responsive majority remains without it', () => script`
     leader
     disk

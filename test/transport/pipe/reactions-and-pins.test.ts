@@ -10,7 +10,7 @@
  * runs the nodes until they are idle, and returns the lines received.
  *
  * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account. `hello|clientId|1`
- * identifies a client, which then numbers its requests (`#1|…`).
+ * identifies a client, which then numbers ("tags") its requests (`#1|…`).
  */
 
 import { describe, expect, it } from 'vitest';
@@ -101,9 +101,11 @@ describe('reactions and pins on a device', () => {
     const [ann, bob] = [connectDevice(chat, 'ann'), connectDevice(chat, 'bob', chat.n2)];
     ann.send('#2|create|#hall');
     bob.send('#2|join|#hall');
+    // Request `#3` runs command `3` (send). The message happens to get the ID 3 too.
     ann.send('#3|3|#hall|tea?');
     bob.read();
     ann.read();
+    // Each client numbers its own requests. These are bob's third and fourth, both about message 3.
     bob.send('#3|react|3|👍', '#4|react|3|🎉');
     expect(notices(ann.read()).at(-1)).toBe('!reactions|#hall|3|👍 1 bob|🎉 1 bob');
     bob.send('#5|unreact|3|👍', '#6|unreact|3|🎉');
@@ -139,6 +141,9 @@ describe('reactions and pins on a device', () => {
     const chat = newChat();
     const ann = connectDevice(chat, 'ann');
     ann.send('#2|create|#hall', '#3|3|#hall|tea?', '#4|reply|2|or\\ncake?', '#5|react|2|👍', '#6|pin|3');
+    // Ann is alone, so "tea?" is message 2 and her reply is 3. `1|99` is a range of message IDs.
+    // `+` marks a row of a reply. A message's row is `id|room|sender|time|kind|ID replied to|text`, and its
+    // time is replaced by `AT` here.
     const replies = ann.send('#7|show|3', '#8|reactions|#hall|1|99', '#9|pins|#hall');
     expect(replies.map((line) => line.replace(/\|20\d\d-[^|]+Z\|/, '|AT|'))).toEqual([
       '#7|+|3|#hall|ann|AT|text|2|or\\ncake?',

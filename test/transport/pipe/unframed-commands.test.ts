@@ -47,6 +47,7 @@ describe('unframed commands', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
     client.sendRaw('1|ma');
+    // Unlike `advance`, this skips 500 ms without a tick, as if the node were frozen. One late tick follows.
     chat.nowMs += 500;
     chat.n1.service.tick();
     chat.settle();
@@ -62,7 +63,8 @@ describe('unframed commands', () => {
       client.sendRaw('1|mason');
       chat.advance(60);
       client.stopReading();
-      // Send commands until the unread replies make the node stop reading. The last command then has to wait.
+      // Send `2` every 60 ms, until the unread replies exceed the output limit and the node stops reading the
+      // socket (`isPaused`). The last `2` then has to wait, for less or more than the 40 ms pause.
       for (client.sendRaw('2'); !client.isPaused; client.sendRaw('2')) chat.advance(60);
       chat.advance(waitMs);
       client.resumeReading();

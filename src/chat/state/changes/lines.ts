@@ -1,8 +1,12 @@
 /*
- * The functions that add, edit and remove lines, which are the messages and events of a conversation. They
- * also keep two sets of counters. A direct message is `waiting` until its recipient has received it, and
- * counts as unread against its sender's quota. Every other line counts as history, which the retention limits
- * apply to. Unread messages are counted from the ID `people.countedFrom` on, and not at all while that is 0.
+ * The functions that add, edit and remove lines, which are the messages and events of a conversation. Lines
+ * of both kinds have a `MessageId`, and are stored in `state.messages`. A *fact* is a record's contribution
+ * to the state's hash, with its size. Each change removes the old fact from the hash, and adds the new one.
+ *
+ * The functions also keep two sets of counters. A direct message is `waiting` (in a mailbox) until its
+ * recipient has received it. The sender's quota limits such messages, and calls them "unread". Every other
+ * line counts as history, which the retention limits apply to. Waiting messages are counted from the ID
+ * `people.countedFrom` on, and not at all while that is 0.
  */
 
 import { Hour, countAsHistory, uncountAsHistory } from '../conversation-tables.ts';
@@ -89,7 +93,7 @@ export function addLine(
 }
 
 /**
- * Removes at most `max` of the oldest lines above `limit`, and stops at one that is still undelivered. Pinned
+ * Removes at most `max` of the oldest lines above `limit`, and stops at one that is still waiting. Pinned
  * lines stay, and do not count. Returns `longer` if there are more lines to remove.
  */
 export function trimToLineLimit(
@@ -134,7 +138,7 @@ export function rewrite(
   rewrites.set(line.conversation, (rewrites.get(line.conversation) ?? 0) + 1);
 }
 
-/** Removes lines that are in no mailbox, and leaves no deletion marker. */
+/** Removes lines that are not waiting, and leaves no deletion marker. */
 export function dropLines(state: ChatState, { messages }: { messages: readonly MessageId[] }): void {
   for (const id of messages) dropLine(state, id);
 }
@@ -165,7 +169,10 @@ function latestTimeOf({ conversations, messages }: ChatState, index: Conversatio
   return last === undefined ? 0 : (messages.line(last)?.wallTimeMs ?? 0);
 }
 
-/** Removes the conversation's record and its index entries. */
+/**
+ * Removes the conversation's record and index entries and, for a direct conversation (`pair`), both sides'
+ * notification levels.
+ */
 function removeConversation(state: ChatState, conversation: Readonly<Conversation>): void {
   const { conversations, hash } = state;
   const position = conversations.ended.indexOf(conversation.index);
@@ -226,7 +233,7 @@ export function recordHour({ conversations, hash, atMs }: ChatState, first: Mess
   hash.add(Hour.fact(entry));
 }
 
-/** Counts an unread message against its sender's quota. */
+/** Counts a waiting message against its sender's quota. */
 export const countAsUnread = (state: ChatState, id: MessageId): void => updateUnreadCount(state, id, 'begin');
 
 /** Like `countAsUnread`, for the message that was just stored, whose fields the caller already has. */

@@ -67,9 +67,9 @@ export class AdminGuard {
   }
 
   /** Returns whether the request is allowed. If not, it also sends a 403 response. */
-  allows(request: FastifyRequest, reply: FastifyReply, admits: Admits): boolean {
-    if (admits === 'anyone') return true;
-    const caller = this.#authorize(request, admits);
+  allows(request: FastifyRequest, reply: FastifyReply, who: Admits): boolean {
+    if (who === 'anyone') return true;
+    const caller = this.#authorize(request, who);
     if (caller.kind === 'refused') send(reply, { code: 'not-allowed', message: caller.why });
     return caller.kind === 'operator';
   }
@@ -88,7 +88,7 @@ export class AdminGuard {
     return caller.kind === 'operator' ? caller.name : 'nobody';
   }
 
-  #authorize(request: FastifyRequest, admits: Exclude<Admits, 'anyone'>): Caller {
+  #authorize(request: FastifyRequest, who: Exclude<Admits, 'anyone'>): Caller {
     if (isFromBrowser(request)) return refused(WEB_PAGE_REFUSED);
     const { find, keySource } = this.#rules;
     const identity = identities.get(request.socket);
@@ -96,7 +96,7 @@ export class AdminGuard {
     const operator = identity === undefined ? null : (find?.(identity) ?? null);
     if (operator !== null) return { kind: 'operator', name: operator.name };
     if (keySource === 'secret') return refused(NEEDS_KEY);
-    return admits === 'operators' ? refused(NEEDS_FOLDER_ACCESS) : this.#authorizeLocal(request);
+    return who === 'operators' ? refused(NEEDS_FOLDER_ACCESS) : this.#authorizeLocal(request);
   }
 
   #authorizeLocal(request: FastifyRequest): Caller {
@@ -130,7 +130,8 @@ export type Admits =
   /** Everyone who can reach the port. */
   | 'anyone'
   /**
-   * Operators. If the cluster has no secret, also programs on the node's machine, except proxies and
+   * Wider than `operators`, despite its name. It admits operators with a key from any machine and, if the
+   * cluster has no secret, also programs without a key on the node's own machine, except proxies and
    * browsers.
    */
   | 'own-machine'

@@ -163,6 +163,7 @@ export const toApiUser = (person: PersonSummary) => ({
   lastLogin: isoTimeOrNull(person.loginMs),
   online: person.isOnline,
   logins: person.logins,
+  // Only the kind of password, never the password or its hash: `none`, `own` or `to-choose` (one-time).
   password: person.password,
   banned: person.ban,
   mail: person.mail === '' ? null : person.mail,

@@ -1,7 +1,12 @@
 /*
  * The IRC commands for rooms (channels). Strings such as `join|#room` are commands of the pipe protocol, the
- * chat's own line protocol. Generators yield to let other clients run, and `when: 'open'` means that a
- * command needs a login.
+ * chat's own line protocol. Generators yield to let other clients run.
+ *
+ * `session.request(command, onReply)` sends such a command. `session.requestAndEcho(command, onRefused)`
+ * shows the resulting line to the client on success, and calls back only on a refusal.
+ * The chat stores no reason for a part, kick or rename. So `session.shareReason(key, reason, next)` first
+ * sends it to all nodes, under a key that `actions` builds, and then calls `next` to perform the action.
+ *
  * A user's `role` in a room says whether they are its owner, a member or invited. Their `rank` is what a room
  * operator has assigned: `operator`, `speaker` (IRC's voice), `member`, `banned` or `none`.
  * Three-digit strings are IRC numeric replies. Those whose text does not explain them are 221 (user modes),
@@ -22,7 +27,7 @@ const ROOM_NAME = /^#[A-Za-z0-9_.-]{1,32}$/;
 /** The name of a group conversation, as in `#ann-ben-zoe~17`. */
 const GROUP_CONVERSATION = /^#[A-Za-z0-9_.-]+~\d+$/;
 
-/** Commands for rooms and their members. */
+/** Commands for rooms and their members. `when: 'open'` requires an open session, that is, a login. */
 export const roomCommands: Commands = {
   JOIN: { when: 'open', minParams: 1, run: join },
   PART: {
