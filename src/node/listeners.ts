@@ -97,7 +97,7 @@ export async function openTlsListeners(
         logger.info(`reloaded the certificate ${certFile}`);
         warnAboutChain();
       },
-      onProblem: (sentence) => alarms.file(certFile, sentence),
+      onProblem: (sentence) => alarms.setFileAlarm(certFile, sentence),
     },
     hostsToCover,
   );

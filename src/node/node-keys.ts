@@ -60,11 +60,11 @@ class NodeKeys {
           logger.info(`reloaded ${file}`);
           this.#checkPermissions(alarms);
         } catch (error) {
-          alarms.file(file, `${(error as Error).message} The previous keys are still in use.`);
+          alarms.setFileAlarm(file, `${(error as Error).message} The previous keys are still in use.`);
         }
       },
       failed: () =>
-        alarms.file(
+        alarms.setFileAlarm(
           file,
           `${file} cannot be read. The previous keys are still in use, but do not restart this node. Copy the file to its machine from another one, and let the node's user read it`,
         ),
@@ -106,7 +106,7 @@ class NodeKeys {
   }
 
   #checkPermissions(alarms: Alarms): void {
-    alarms.file(this.#file, permissionWarning(this.#file));
+    alarms.setFileAlarm(this.#file, permissionWarning(this.#file));
   }
 }
 

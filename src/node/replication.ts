@@ -395,7 +395,7 @@ export class Replication {
     this.#parts.folder.tend();
     this.history.poll(nowMs);
     this.#purge.poll(nowMs);
-    this.#parts.alarms.clients((problem) => this.#service.hasProblem(problem));
+    this.#parts.alarms.setClientAlarms((problem) => this.#service.hasProblem(problem));
     if (!this.#isShuttingDown) this.ssoAndMail.poll(this.node.core?.role === 'leader' ? 'leader' : 'other');
     this.#clockLog.check();
     this.membershipMonitor.warnIfRemoved();

@@ -101,8 +101,8 @@ export async function startNode(options: StartNodeOptions): Promise<RunningNode>
     nodeId,
     segmentBytes: config.storage.segmentBytes,
     configured: config.nodes.map(({ id }) => id),
-    onAlarm: (alarm, message) => alarms.disk(diskAlarm(alarm, message)),
-    onFolder: (alarm) => alarms.disk(alarm),
+    onAlarm: (alarm, message) => alarms.setDiskAlarm(diskAlarm(alarm, message)),
+    onFolder: (alarm) => alarms.setDiskAlarm(alarm),
     onFailure: (error) => halt.trigger(error),
   });
   logRecovered(logger, folder);

@@ -223,7 +223,7 @@ interface PushRules {
  * The outcome of sending a notification. `sent`: the service has accepted it. `gone`: the subscription has
  * expired. `later`: retry after `afterMs`. `lost`: it was dropped. `why` is for the log.
  */
-export type Sent =
+export type SendOutcome =
   | { readonly kind: 'sent' | 'gone' }
   | { readonly kind: 'later'; readonly afterMs: number; readonly why?: string }
   | { readonly kind: 'lost'; readonly why: string };
@@ -260,7 +260,7 @@ export class PushSender {
     this.#ca = ca;
   }
 
-  async send(to: Subscription, notice: PushNotice, rules: PushRules): Promise<Sent> {
+  async send(to: Subscription, notice: PushNotice, rules: PushRules): Promise<SendOutcome> {
     const target = pushTarget(to.address, rules.services);
     if (target === null) return { kind: 'lost', why: 'nodes may not call the address of this browser' };
     const { origin } = target.url;
@@ -276,7 +276,7 @@ export class PushSender {
     to: Subscription,
     notice: PushNotice,
     { key, contact }: PushRules,
-  ): Promise<Sent | 'too-large'> {
+  ): Promise<SendOutcome | 'too-large'> {
     const { origin } = target.url;
     let body: Buffer;
     try {
@@ -310,7 +310,7 @@ export class PushSender {
     }
   }
 
-  #backOff(origin: string, requestedMs: number): Extract<Sent, { kind: 'later' }> {
+  #backOff(origin: string, requestedMs: number): Extract<SendOutcome, { kind: 'later' }> {
     const afterMs = Math.min(requestedMs, MAX_BACKOFF_MS);
     if (this.#backoffUntilMs.size >= MAX_BACKOFF_ENTRIES) this.#backoffUntilMs.clear();
     this.#backoffUntilMs.set(origin, performance.now() + afterMs);

@@ -12,7 +12,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { messageId } from '../../src/chat/ids.ts';
 import type { PushNotice } from '../../src/chat/views/integration-views.ts';
-import { PushNotices, type Sent } from '../../src/transport/push-notices.ts';
+import { PushNotices, type SendOutcome } from '../../src/transport/push-notices.ts';
 import type { ExternalCommand } from '../../src/transport/pipe/submissions.ts';
 import { TypingUsers } from '../chat/conversations/typing-users.ts';
 
@@ -26,7 +26,7 @@ let nowMs: number;
 let notifications: string[];
 let commands: ExternalCommand[];
 let warnings: string[];
-let nextSendResults: Sent[];
+let nextSendResults: SendOutcome[];
 let notices: PushNotices;
 
 beforeEach(() => {

@@ -62,7 +62,7 @@ export const send = defineCommand('send', {
   slashCommand: {
     usage: '/to NAME [TEXT]',
     line: '3|TO|TEXT',
-    action: 'talk',
+    action: 'switch',
     help: 'open a conversation with a user or a #ROOM',
     helpPage: 'talk',
   },

@@ -359,7 +359,7 @@ export type TerminalAction =
   /** Prompt for confirmation. */
   | 'delete'
   /** Switch to this person or room, and send the text, if there is one. */
-  | 'talk'
+  | 'switch'
   /** Send the line, and switch to the room. */
   | 'enter'
   /** Continue where the last page ended. */

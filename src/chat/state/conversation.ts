@@ -342,13 +342,13 @@ export function setLevel(state: ChatState, { level }: { level: Level }): void {
   const conversation = state.conversations.table.get(level.conversation);
   if (conversation === undefined) return;
   if (level.level === defaultLevel(conversation) && !level.star)
-    dropLevel(state, level.conversation, level.account);
+    dropNotificationLevel(state, level.conversation, level.account);
   else state.levels.set(level);
   state.pendingChanges.listChanged(level.account);
 }
 
 /** Removes the account's level and star, because it has left the conversation or chosen the default. */
-export function dropLevel(
+export function dropNotificationLevel(
   { levels }: ChatState,
   conversation: ConversationIndex,
   account: AccountIndex,

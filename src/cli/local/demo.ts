@@ -158,12 +158,12 @@ async function runDemo({ config, cluster, say: print, signal }: DemoContext): Pr
 /** Creates the recipient, who then goes offline, and one sender for each node. */
 async function createUsers(config: ClusterConfig): Promise<readonly DemoSender[]> {
   const reader = new Reader(READER, addressesFrom(config));
-  await reader.join();
+  await reader.signUp();
   await reader.close();
   const senders = SENDERS.map(
     (name, index) => new DemoSender(name, READER, addressesFrom(config, config.nodes[index]?.id)),
   );
-  for (const sender of senders) await sender.join();
+  for (const sender of senders) await sender.signUp();
   return senders;
 }
 
@@ -176,7 +176,7 @@ async function verifyDelivery(
   nodes: readonly ClientNode[],
 ): Promise<DeliveryReport> {
   const markerSender = new DemoSender('the-end', READER, nodes);
-  await markerSender.join();
+  await markerSender.signUp();
   const markerText = await markerSender.sendOnce('that was all');
   await markerSender.close();
   const reader = new Reader(READER, nodes);
@@ -358,7 +358,7 @@ export class DemoSender {
    * Creates the account, with command `1`.
    * @throws if the cluster refuses.
    */
-  async join(): Promise<void> {
+  async signUp(): Promise<void> {
     const { code, text } = await this.#client.send(`1|${this.name}`);
     if (code !== 'ok') throw new Error(`${this.name} cannot join: ${text}`);
   }
@@ -418,7 +418,7 @@ export class Reader {
   }
 
   /** Creates the account. @throws if the cluster refuses. */
-  async join(): Promise<void> {
+  async signUp(): Promise<void> {
     await this.#sendOrThrow(`1|${this.#name}`);
   }
 

@@ -130,7 +130,7 @@ function readAction(action: KnownForm['action'], parts: readonly string[], conte
       return { kind: 'login', id: first, password: second };
     case 'delete':
       return { kind: 'delete', id: first };
-    case 'talk':
+    case 'switch':
       return { kind: 'partner', name: first, text: second, first: null };
     case 'enter':
       return { kind: 'partner', name: first, text: '', first: line };

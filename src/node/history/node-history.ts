@@ -105,7 +105,7 @@ export class NodeHistory {
     this.#keeper.poll(nowMs, lastNumber - this.#lastMessageNumber > BUSY_MESSAGES ? 'busy' : 'idle');
     this.#lastMessageNumber = lastNumber;
     const { writeError } = this.file.status;
-    alarms.history(
+    alarms.setHistoryAlarm(
       writeError === null
         ? null
         : `cannot write the history file in ${folderPath} (${writeError}). Old messages stay in memory, and the node retries every second. Free some disk space`,

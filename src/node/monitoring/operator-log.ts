@@ -62,20 +62,20 @@ export class Alarms {
   }
 
   /** Raises or clears a warning about the disk or the data folder. */
-  disk({ about: subject, state, message }: DiskAlarm): void {
+  setDiskAlarm({ about: subject, state, message }: DiskAlarm): void {
     const key = subject === 'log' ? 'disk' : subject;
     if (state === 'begun') this.#raise(key, message);
     else this.#clear(key, message);
   }
 
   /** Sets the reason why the history file cannot be written. Null clears it. */
-  history(problem: string | null): void {
+  setHistoryAlarm(problem: string | null): void {
     if (problem === null) this.#clear('history', 'the history file can be written again');
     else this.#raise('history', problem);
   }
 
   /** Updates the warnings about clients. Call it periodically. */
-  clients(hasProblem: (problem: Problem) => boolean): void {
+  setClientAlarms(hasProblem: (problem: Problem) => boolean): void {
     for (const problem of Object.keys(CLIENT_WARNINGS) as Problem[]) {
       if (hasProblem(problem)) this.#raise(problem, CLIENT_WARNINGS[problem]);
       else this.#clear(problem, CLIENT_RECOVERIES[problem]);
@@ -93,13 +93,13 @@ export class Alarms {
   }
 
   /** Sets the problem with a file that the node reloads on change. Null clears it. */
-  file(file: string, problem: string | null): void {
+  setFileAlarm(file: string, problem: string | null): void {
     if (problem === null) this.#clear(file, `${file} is valid again`);
     else this.#raise(file, problem);
   }
 
   /** Sets the reason why the node could not restart with its current configuration file. Null clears it. */
-  restart(problem: string | null): void {
+  setRestartAlarm(problem: string | null): void {
     if (problem === null) this.#clear('restart', 'this node can be restarted again');
     else this.#raise('restart', problem);
   }
@@ -107,7 +107,7 @@ export class Alarms {
   /**
    * Sets the warnings about edits of the configuration file that have no effect, by the name of the setting.
    */
-  ignored(warnings: ReadonlyMap<string, string>): void {
+  setIgnoredAlarms(warnings: ReadonlyMap<string, string>): void {
     for (const name of this.#ignoredSettings.filter((previous) => !warnings.has(previous)))
       this.#clear(`setting ${name}`, `${name} in the file no longer differs, or has been superseded`);
     for (const [name, warning] of warnings) this.#raise(`setting ${name}`, warning);

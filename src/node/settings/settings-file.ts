@@ -33,7 +33,7 @@ import { movedKeyFileError, restartAlarm } from './start-check.ts';
 const USES_LAST_VALID = 'The last valid settings are in use.';
 const CHECK_EVERY_MS = 5_000;
 
-type FileAlarms = Pick<Alarms, 'file' | 'restart' | 'ignored'>;
+type FileAlarms = Pick<Alarms, 'setFileAlarm' | 'setRestartAlarm' | 'setIgnoredAlarms'>;
 
 /**
  * A node's effective configuration. The file is reloaded when it changes. Settings that can change at run
@@ -85,7 +85,7 @@ export class SettingsFile {
     const saved = readSaved(config.file, config.dataDir, self);
     this.#lastCompared = saved?.config ?? config;
     this.#editWarnings = [...(saved?.edits ?? [])];
-    if (config.fault !== undefined) alarms.file(config.file, `${config.fault} ${USES_LAST_VALID}`);
+    if (config.fault !== undefined) alarms.setFileAlarm(config.file, `${config.fault} ${USES_LAST_VALID}`);
     // A pipe, such as /dev/stdin, can be read only once.
     const isPipe = statSync(config.file, { throwIfNoEntry: false })?.isFile() === false;
     // Pass no known contents, because the file may have changed since it was loaded.
@@ -143,7 +143,7 @@ export class SettingsFile {
   /** Warns if the node could not start with the waiting settings. The checks run one at a time. */
   #checkRestart(): void {
     this.#restartCheck = this.#restartCheck.then(async () =>
-      this.#alarms.restart(
+      this.#alarms.setRestartAlarm(
         this.#configAtRestart && (await restartAlarm(this.started, this.#configAtRestart, this.#self)),
       ),
     );
@@ -182,9 +182,9 @@ export class SettingsFile {
         throw keyFileError;
       }
     } catch (error) {
-      return this.#alarms.file(file, `${(error as Error).message} ${USES_LAST_VALID}`);
+      return this.#alarms.setFileAlarm(file, `${(error as Error).message} ${USES_LAST_VALID}`);
     }
-    this.#alarms.file(file, null);
+    this.#alarms.setFileAlarm(file, null);
     if (fileConfig.text !== this.#lastValidText) {
       this.#lastValidText = fileConfig.text;
       this.#save();
@@ -204,7 +204,7 @@ export class SettingsFile {
   #warnAboutIgnored(fileConfig: ClusterConfig): void {
     const shared = this.#shared;
     // No operator writes `joined.json`.
-    if (shared === null || fileConfig.origin === 'joined') return this.#alarms.ignored(new Map());
+    if (shared === null || fileConfig.origin === 'joined') return this.#alarms.setIgnoredAlarms(new Map());
     const previouslyIgnored = ignoredSettings(this.#lastCompared, shared);
     const nowIgnored = ignoredSettings(fileConfig, shared);
     const editWarnings = new Map<string, string>();
@@ -219,7 +219,7 @@ export class SettingsFile {
       else notes.push(note);
     }
     for (const note of notes) if (!this.#loggedNotes.includes(note)) this.#logger.warn(note);
-    this.#alarms.ignored(editWarnings);
+    this.#alarms.setIgnoredAlarms(editWarnings);
     const hadEdits = this.#editWarnings.length > 0;
     this.#lastCompared = fileConfig;
     this.#editWarnings = [...editWarnings.values()];
@@ -279,7 +279,7 @@ export class SettingsFile {
     const code = (error as NodeJS.ErrnoException).code ?? 'unknown error';
     // `joined.json` disappears with the data folder, which has its own warning.
     if (this.#readFailures < 2 || (origin === 'joined' && code === 'ENOENT')) return;
-    this.#alarms.file(file, `${file} cannot be read (${code}). ${USES_LAST_VALID}`);
+    this.#alarms.setFileAlarm(file, `${file} cannot be read (${code}). ${USES_LAST_VALID}`);
   }
 }
 

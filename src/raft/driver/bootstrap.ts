@@ -47,7 +47,7 @@ type BootstrapDecision =
    * Bootstrap the cluster now, because all configured nodes are connected with empty folders. The tag is the
    * verb "to found", not the past of "to find".
    */
-  | { readonly kind: 'found'; readonly members: readonly ClusterMember[] }
+  | { readonly kind: 'bootstrap'; readonly members: readonly ClusterMember[] }
   | { readonly kind: 'wait'; readonly for: string };
 
 /** The node that bootstraps the cluster is the first by name, so that there is exactly one. */
@@ -98,7 +98,7 @@ export function decideBootstrap(
   };
   const byName = self.nodes.toSorted((a, b) => (a.id < b.id ? -1 : 1));
   return {
-    kind: 'found',
+    kind: 'bootstrap',
     members: byName.map((node) => initialMember(addressesOf(node), folderOf(node.id))),
   };
 }
@@ -170,7 +170,7 @@ export function admitToCluster(
 /** What a node with an empty folder learns about its cluster from a frame. */
 export type DiscoveredCluster =
   /** It is an initial member ("founder") of the cluster, with its current folder. */
-  | { readonly kind: 'founder'; readonly firstEntry: Entry; readonly clusterId: string }
+  | { readonly kind: 'initial-member'; readonly firstEntry: Entry; readonly clusterId: string }
   /** It is listed as an initial member, but its own configuration lists other nodes, so it must not join. */
   | { readonly kind: 'misfit'; readonly why: string }
   /** An existing cluster has a member with its name. It copies everything from the leader. */
@@ -204,7 +204,7 @@ function clusterFromFirstEntry(self: NodeSelf, bytes: Uint8Array): DiscoveredClu
   if (!isInitialMember(self, members)) return { kind: 'nothing' };
   const why = configurationMismatch(self, members);
   return why === null
-    ? { kind: 'founder', firstEntry, clusterId: members.clusterId }
+    ? { kind: 'initial-member', firstEntry, clusterId: members.clusterId }
     : { kind: 'misfit', why };
 }
 

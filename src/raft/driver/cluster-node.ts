@@ -450,9 +450,9 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   #onFrameWhileBootstrapping(from: NodeId, bytes: Uint8Array): void {
     try {
       const cluster = discoverCluster(this.#parts.self, bytes);
-      // `misfit`: this node's configuration does not match. `founder`: it is an initial member.
+      // `misfit`: this node's configuration does not match.
       if (cluster.kind === 'misfit') this.#configMismatch = cluster.why;
-      else if (cluster.kind === 'founder')
+      else if (cluster.kind === 'initial-member')
         this.#startAsInitialMember(cluster.firstEntry, cluster.clusterId, from);
       else if (cluster.kind === 'member') this.#startAsMember(cluster.clusterId);
       this.#parts.schedule();

@@ -228,7 +228,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     breaks:
       'A truncation does not update the index of older segments, so new entries are looked up in the wrong segment.',
     file: 'src/raft/storage/log-writer.ts',
-    find: '      for (const { drops } of group) for (const record of drops) this.#olderSegments.apply(record);\n',
+    find: '      for (const { drops } of appends) for (const record of drops) this.#olderSegments.apply(record);\n',
     replace: '',
     heldBy: 'test/raft/storage/log-reader.test.ts',
   },

@@ -35,7 +35,7 @@ export const resourceLimitBugs: readonly Mutant[] = [
     breaks:
       'A leader never backs off from a follower with a full disk, and resends all missing entries many times a second.',
     file: 'src/raft/core/progress.ts',
-    find: 'vainRounds >= MAX_FAILED_ROUNDS;',
+    find: 'vainRounds >= MAX_VAIN_ROUNDS;',
     replace: 'vainRounds < 0;',
     heldBy: 'test/raft/driver/overload-and-full-disks.test.ts',
   },

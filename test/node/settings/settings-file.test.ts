@@ -38,9 +38,9 @@ function start(file: object): void {
     { write: (line) => logLines.push((JSON.parse(line) as { msg: string }).msg) },
   );
   settings = new SettingsFile(resolveConfig(JSON.stringify(file), FILE), nodeId('n1'), logger, {
-    file: (_: string, problem: string | null) => (warning = problem),
-    restart: () => undefined,
-    ignored: () => undefined,
+    setFileAlarm: (_: string, problem: string | null) => (warning = problem),
+    setRestartAlarm: () => undefined,
+    setIgnoredAlarms: () => undefined,
   });
   void settings.close();
   settings.whenChanged((changed) => changedKeys.push(...changed));

@@ -1,6 +1,6 @@
 /*
  * Bootstrap is the first start of a cluster. Each node decides from its peers' greetings (the first message
- * on a connection) whether to create the cluster (kind 'found') or to wait.
+ * on a connection) whether to create the cluster or to wait.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -57,7 +57,7 @@ describe('cluster bootstrap', () => {
 
   it('is done by the first node by name, once all nodes are present and empty', () => {
     expect(decideBootstrap(ownState(n1), greetings(greeting(n2), greeting(n3)), noRefusals)).toEqual({
-      kind: 'found',
+      kind: 'bootstrap',
       members: initialMembership.members,
     });
     expect(decideBootstrap(ownState(n2), greetings(greeting(n1), greeting(n3)), noRefusals)).toEqual({
@@ -84,7 +84,7 @@ describe('cluster bootstrap', () => {
 
   it('starts at once for a single node', () => {
     expect(decideBootstrap(ownState(n1, [n1]), new Map(), noRefusals)).toEqual({
-      kind: 'found',
+      kind: 'bootstrap',
       members: [initialMember(addressesOf(n1), folderOf(n1))],
     });
   });

@@ -14,7 +14,7 @@ import {
   blockFact,
   blocksOf,
   conversationFact,
-  dropLevel,
+  dropNotificationLevel,
   firstReadable,
   isBeingImported,
   marksIn,
@@ -191,7 +191,7 @@ export function leavePairs(state: ChatState, account: AccountIndex): void {
   for (const index of state.conversations.of(account).filter((it) => state.conversations.isPair(it))) {
     const conversation = state.conversations.table.get(index);
     if (conversation?.kind !== 'pair') continue;
-    dropLevel(state, index, account);
+    dropNotificationLevel(state, index, account);
     const other = otherSide(conversation, account).account;
     if (other === account || state.accounts.get(other) === undefined) endConversation(state, index);
     else state.pendingChanges.listChanged(other);
@@ -278,7 +278,7 @@ export function setMembership(
   if (before === undefined && membership !== null) state.conversations.addForAccount(account, index);
   if (before !== undefined && membership === null) state.conversations.removeForAccount(account, index);
   // Only members have a notification level.
-  if (membership?.kind !== 'member') dropLevel(state, index, account);
+  if (membership?.kind !== 'member') dropNotificationLevel(state, index, account);
   if (!isMember && before?.kind === 'member' && state.presence.online.has(account))
     markReaderDirty(state, account);
   state.presence.roomChanged(state, index, account);

@@ -10,7 +10,7 @@
  */
 
 import { Hour, countAsHistory, uncountAsHistory } from '../conversation-tables.ts';
-import { conversationFact, dropLevel, otherSide, type Conversation } from '../conversation.ts';
+import { conversationFact, dropNotificationLevel, otherSide, type Conversation } from '../conversation.ts';
 import { textInPlace, type TextInPlace } from '../../bytes/byte-writer.ts';
 import { dropMetadata, dropPin, pinsOf } from '../message-metadata.ts';
 import {
@@ -181,7 +181,7 @@ function removeConversation(state: ChatState, conversation: Readonly<Conversatio
   hash.remove(conversationFact(conversation));
   if (conversation.kind === 'pair')
     for (const { account } of [conversation.first, conversation.second])
-      dropLevel(state, conversation.index, account);
+      dropNotificationLevel(state, conversation.index, account);
   conversations.table.remove(conversation.index);
   conversations.rewrites.delete(conversation.index);
   conversations.lines.close(conversation.index);
