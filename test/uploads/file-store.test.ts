@@ -296,10 +296,10 @@ describe('FileStore with a file that a message references', () => {
     stores = await FileStoreCluster.open(2);
     const sent = await stores.upload('n1', ID, bodyOf(BYTES));
     await until('n2 has the file', () => filesAt('n2').includes(ID));
+    // Until its first tick, a store has not read the log and knows no other member to fetch a file from.
+    stores.at('n2').tickIfDue();
     for (const age of [0, 3_600_000]) {
       const id = age === 0 ? 'b'.repeat(32) : 'c'.repeat(32);
-      // Make the store read the log first, so that the next reference arrives as a change.
-      await until('the store has read the log', () => stores.at('n2').countMissing().missing >= 0);
       stores.setReachable('n1', false);
       stores.addReference({ ...sent, id }, Date.now() - age);
       expect(stores.at('n2').countMissing().overdue).toBe(age === 0 ? 0 : 1);
