@@ -5,7 +5,7 @@
  *
  * The option `same` lists existing accounts that are the same people as in the export. In the result, `lines`
  * counts the imported messages, `changedRooms` lists rooms that local posts kept from being updated, and
- * `desertedRooms` counts private rooms skipped because no member has an account. A room's `talk` lists the
+ * `desertedRooms` counts private rooms skipped because no member has an account. A room's `groupAccounts` lists the
  * accounts of a group conversation, and is null otherwise. "Version 5" refers to the chat rules; the other
  * tests use the newest.
  */
@@ -188,9 +188,9 @@ describe('ImportRun', () => {
     expect(messagesSeenBy('ben', groupName('#ann-cem~'))).toBe('no-room');
     const rooms = chat.machine.exportViews().rooms();
     expect(rooms.toSorted((a, b) => (a.name < b.name ? -1 : 1))).toMatchObject([
-      { topic: 'from Slack, with cem~', talk: [1, 2] },
-      { topic: 'from Slack, with cem~', talk: [1] },
-      { name: '#general', talk: null },
+      { topic: 'from Slack, with cem~', groupAccounts: [1, 2] },
+      { topic: 'from Slack, with cem~', groupAccounts: [1] },
+      { name: '#general', groupAccounts: null },
     ]);
   });
 
@@ -210,7 +210,7 @@ describe('ImportRun', () => {
       'loud/2020-09-13.json': [{ user: 'U1', text: 'psst', ts: '1600000000.1' }],
     });
     await runImport(path);
-    expect(chat.machine.exportViews().rooms()).toMatchObject([{ talk: null, entry: 'invited', members: 21 }]);
+    expect(chat.machine.exportViews().rooms()).toMatchObject([{ groupAccounts: null, entry: 'invited', members: 21 }]);
   });
 
   it('adds new workspace members to their rooms, but not users who left a room here', async () => {

@@ -43,10 +43,7 @@ export interface NodeSelf {
 }
 
 type BootstrapDecision =
-  /**
-   * Bootstrap the cluster now, because all configured nodes are connected with empty folders. The tag is the
-   * verb "to found", not the past of "to find".
-   */
+  /** Bootstrap the cluster now, because all configured nodes are connected with empty folders. */
   | { readonly kind: 'bootstrap'; readonly members: readonly ClusterMember[] }
   | { readonly kind: 'wait'; readonly for: string };
 

@@ -354,5 +354,5 @@ it('the private profile shows when an SSO login expires, and whether there is a 
   const { ssoLoginMs, loginsExpireMs, ...others } = profileOf('ann');
   expect(loginsExpireMs - ssoLoginMs).toBe(30 * DAY_MS);
   expect(others).toEqual({ quietUntilMs: 0, quietHours: '', mail: 'ann@example.com', password: 'none' });
-  expect(profileOf('bob')).toMatchObject({ mail: '', lapsesMs: 0, password: 'own' });
+  expect(profileOf('bob')).toMatchObject({ mail: '', loginsExpireMs: 0, password: 'own' });
 });
