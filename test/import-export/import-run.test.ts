@@ -210,7 +210,9 @@ describe('ImportRun', () => {
       'loud/2020-09-13.json': [{ user: 'U1', text: 'psst', ts: '1600000000.1' }],
     });
     await runImport(path);
-    expect(chat.machine.exportViews().rooms()).toMatchObject([{ groupAccounts: null, entry: 'invited', members: 21 }]);
+    expect(chat.machine.exportViews().rooms()).toMatchObject([
+      { groupAccounts: null, entry: 'invited', members: 21 },
+    ]);
   });
 
   it('adds new workspace members to their rooms, but not users who left a room here', async () => {
