@@ -5,9 +5,9 @@
  *
  * The option `same` lists existing accounts that are the same people as in the export. In the result, `lines`
  * counts the imported messages, `changedRooms` lists rooms that local posts kept from being updated, and
- * `desertedRooms` counts private rooms skipped because no member has an account. A room's `groupAccounts` lists the
- * accounts of a group conversation, and is null otherwise. "Version 5" refers to the chat rules; the other
- * tests use the newest.
+ * `desertedRooms` counts private rooms skipped because no member has an account. A room's `groupAccounts`
+ * lists the accounts of a group conversation, and is null otherwise. "Version 5" refers to the chat rules;
+ * the other tests use the newest.
  */
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
