@@ -4,8 +4,7 @@
  * declarations of operator commands, which are the changes that an operator can make, such as a ban.
  */
 
-import type { Command } from 'commander';
-import { Argument } from 'commander';
+import { type Command, Argument } from 'commander';
 import { NEWEST } from '../../chat/newest-version.ts';
 import type { DeclaredOperatorCommand } from '../../chat/operator/operator-command.ts';
 import type { ClusterOptions } from '../api/query-cluster.ts';
