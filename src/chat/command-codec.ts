@@ -14,7 +14,7 @@ import { limits, type ChatLimits } from './state/records.ts';
 /**
  * The layout of a command in the log: this format byte, the command's code, the connection number, the
  * client's request number and fingerprint, and the fields. A new layout needs a new format byte, and old
- * layouts must stay readable for ever.
+ * layouts must stay readable forever.
  */
 const FORMAT = 1;
 /** The high bit of the code. It is set if the request number and fingerprint are present. */

@@ -1,7 +1,6 @@
 /*
  * Two paged queries, newest first: `activity` (a user's mentions and thread replies) and `threads`. `below`
- * is the paging cursor: only messages with a lower ID are listed. A returned cursor of 0 means that there are
- * no more.
+ * is the paging cursor: only messages with a lower ID are listed. A returned cursor of 0 marks the last page.
  */
 
 import type { Pause } from '../../base/cold-store.ts';
