@@ -31,7 +31,8 @@ import {
 import type { ChatResult } from './state/result.ts';
 import type { AccountIndex, ClientKey, ConnectionNumber, NodeId } from './ids.ts';
 import { PeopleViews } from './views/people-views.ts';
-import { FileViews, IntegrationViews } from './views/integration-views.ts';
+import { FileViews } from './views/file-views.ts';
+import { IntegrationViews } from './views/integration-views.ts';
 import { ConversationViews } from './views/conversation-views.ts';
 import { historyStats, type HistoryStats } from './views/history-stats.ts';
 import { deletionsByLimit } from './views/limit-deletions.ts';

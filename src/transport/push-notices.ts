@@ -162,7 +162,7 @@ export class PushNotices {
     const { views } = this.#parts;
     const conversations = views.conversations();
     if (conversations === null) return null;
-    const activityMatch = await runView(conversations.activityMatch(account, id));
+    const activityMatch = (await runView(conversations.activityMatch(account, id))) ?? undefined;
     const integrations = views.integrations();
     return integrations?.isPushEnabled === true ? integrations.noticeFor(account, id, activityMatch) : null;
   }

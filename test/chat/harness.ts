@@ -5,9 +5,10 @@ import type { ChatLimits } from '../../src/chat/state/records.ts';
 import type { ChatResult, Message } from '../../src/chat/state/result.ts';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { clientKey, connectionNumber, messageId, type NodeId } from '../../src/chat/ids.ts';
-import type { ConnectionView, InFlight } from '../../src/chat/views/chat-views.ts';
+import type { ConnectionView } from '../../src/chat/views/chat-views.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
+import type { InFlight } from '../../src/chat/views/message-reader.ts';
 
 export const n1 = nodeId('n1');
 export const n2 = nodeId('n2');

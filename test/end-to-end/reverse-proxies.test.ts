@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { FileViews } from '../../src/chat/views/integration-views.ts';
+import type { FileViews } from '../../src/chat/views/file-views.ts';
 import type { FileStore } from '../../src/uploads/file-store.ts';
 import { signUploadTicket } from '../../src/transport/http/file-routes.ts';
 import { startHttpServer, type HttpServer } from '../../src/transport/http/http-server.ts';

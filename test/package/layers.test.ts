@@ -4,10 +4,18 @@
  */
 
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
 const ROOT = join(import.meta.dirname, '../..');
 const config = JSON.parse(readFileSync(join(ROOT, '.oxlintrc.json'), 'utf8')) as {
@@ -52,10 +60,19 @@ const FORBIDDEN: Record<string, string[]> = {
   'web/chat/model': [...NOT_IN_BROWSERS, ...COMPONENTS, 'web/chat/session'],
 };
 
-/** Lints one file in each layer, and returns its findings of forbidden imports by layer and import. */
-function lintImports(folder: string, imports: Record<string, string[]>): Map<string, string[]> {
+type Diagnostic = { code: string; filename: string; labels: { span: { line: number } }[] };
+
+/** Lints the folder's `src` by the project's rules. */
+function lint(folder: string): Diagnostic[] {
   // The imported files do not exist, so there are no types to check.
   writeFileSync(join(folder, '.oxlintrc.json'), JSON.stringify({ ...config, options: {} }));
+  const oxlint = join(ROOT, 'node_modules/.bin/oxlint');
+  const { stdout } = spawnSync(oxlint, ['--format=json', 'src'], { cwd: folder, encoding: 'utf8' });
+  return (JSON.parse(stdout) as { diagnostics: Diagnostic[] }).diagnostics;
+}
+
+/** Lints one file in each layer, and returns its findings of forbidden imports by layer and import. */
+function lintImports(folder: string, imports: Record<string, string[]>): Map<string, string[]> {
   for (const [layer, targets] of Object.entries(imports)) {
     const file = join(folder, 'src', layer, 'example.ts');
     mkdirSync(dirname(file), { recursive: true });
@@ -64,11 +81,7 @@ function lintImports(folder: string, imports: Record<string, string[]>): Map<str
     );
     writeFileSync(file, lines.join(''));
   }
-  const oxlint = join(ROOT, 'node_modules/.bin/oxlint');
-  const { stdout } = spawnSync(oxlint, ['--format=json', 'src'], { cwd: folder, encoding: 'utf8' });
-  const { diagnostics } = JSON.parse(stdout) as {
-    diagnostics: { code: string; filename: string; labels: { span: { line: number } }[] }[];
-  };
+  const diagnostics = lint(folder);
   const rejected = new Map(Object.keys(imports).map((layer) => [layer, [] as string[]]));
   for (const { code, filename, labels } of diagnostics) {
     const layer = relative('src', dirname(filename));
@@ -115,5 +128,62 @@ describe('layer rules of the linter', () => {
       .flat(2)
       .filter((path) => !path.startsWith('node:'));
     expect(paths.filter((path) => !existsSync(join(ROOT, 'src', path)))).toEqual([]);
+  });
+});
+
+describe('the rules of the linter around the message store', () => {
+  /** The views that read the store directly. docs/design.md gives the reason for each. */
+  const EXEMPT_VIEWS = [
+    'message-reader',
+    'visibility',
+    'last-edits',
+    'activity-index',
+    'push-subscribers',
+    'export-views',
+    'authored-lines',
+    'file-views',
+    'history-stats',
+    'limit-deletions',
+  ].map((name) => `src/chat/views/${name}.ts`);
+  const VIEW_BYPASSES = [
+    'export const a = (state) => state.messages.line(1);',
+    'export const b = ({ messages }) => messages.line(1);',
+    "export const c = (reader) => reader.state['messages'];",
+    'export const d = (state) => state.messageMetadata.get(1);',
+    'export const e = (state) => state.freeze();',
+    "export * from './visibility.ts';",
+    "export * from './export-views.ts';",
+    "export * from '../state/changes/imported.ts';",
+  ];
+  const TRANSPORT_BYPASSES = ['exportViews()', 'freeze()', 'coldMessages', 'people().writtenBy()'].map(
+    (use, index) => `export const use${index} = (machine) => machine.${use};`,
+  );
+
+  /** Writes the lines to each file, and returns how many of them are rejected in each. */
+  function rejectedIn(files: readonly string[], lines: readonly string[]): Record<string, number> {
+    const folder = mkdtempSync(join(tmpdir(), 'conclave-gate-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    for (const file of files) {
+      mkdirSync(dirname(join(folder, file)), { recursive: true });
+      writeFileSync(join(folder, file), lines.join('\n'));
+    }
+    const findings = lint(folder).filter(({ code }) => code.includes('no-restricted'));
+    return Object.fromEntries(
+      files.map((file) => [file, findings.filter((it) => it.filename === file).length]),
+    );
+  }
+
+  it('reject direct reads in every view but the exempt ones', () => {
+    const views = [...readdirSync(join(ROOT, 'src/chat/views')), 'new-view.ts'].map(
+      (name) => `src/chat/views/${name}`,
+    );
+    expect(views).toEqual(expect.arrayContaining(EXEMPT_VIEWS));
+    const expected = views.map((file) => [file, EXEMPT_VIEWS.includes(file) ? 0 : VIEW_BYPASSES.length]);
+    expect(rejectedIn(views, VIEW_BYPASSES)).toEqual(Object.fromEntries(expected));
+  });
+
+  it("reject operators' views in every transport but the admin routes", () => {
+    const files = ['pipe', 'irc', 'mail', 'http', 'http/admin'].map((name) => `src/transport/${name}/new.ts`);
+    expect(Object.values(rejectedIn(files, TRANSPORT_BYPASSES))).toEqual([4, 4, 4, 4, 0]);
   });
 });

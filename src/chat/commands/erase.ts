@@ -14,8 +14,9 @@ import type { ChatState } from '../state/chat-state.ts';
 import { isOperatorOf } from '../state/conversation.ts';
 import { isPinned } from '../state/message-metadata.ts';
 import type { Account } from '../state/records.ts';
-import { isText, sees, viewerIn } from '../views/visibility.ts';
+import { sees, viewerIn } from '../views/visibility.ts';
 import { seesMessage } from './visible-message.ts';
+import { isText } from '../state/messages/message-codec.ts';
 
 /**
  * Deletes a message's text, reactions, file and pin. Users delete their own messages, and room operators also

@@ -4,8 +4,6 @@ import type { PageQuery } from '../views/conversation-types.ts';
 
 const DEFAULT_LINES = 20;
 const MAX_LINES = 100;
-/** How many lines that are hidden from the account are skipped before other work gets to run. */
-const HIDDEN_LINES_PER_TURN = 500;
 
 /**
  * Lists a conversation's history: the newest lines (`history|#room|50`), or those before or after a message
@@ -42,17 +40,7 @@ export const history = defineQuery('history', {
     helpPage: 'talk',
   },
   *answer(context, { conversation, query }) {
-    function* readPage(from: number) {
-      yield* context.views.loadPage(context.account, conversation, { ...query, from });
-      return context.views.page(context.account, conversation, { ...query, from }, HIDDEN_LINES_PER_TURN);
-    }
-    let page = yield* readPage(query.from);
-    // A string is a refusal. A page with `hiddenTo` had only lines that the account may not see, so let other
-    // work run and continue past them.
-    while (typeof page !== 'string' && page.hiddenTo !== undefined) {
-      yield;
-      page = yield* readPage(page.hiddenTo);
-    }
+    const page = yield* context.views.loadPage(context.account, conversation, query);
     if (typeof page === 'string') return { refused: page, subject: conversation };
     const { lines, more } = page;
     const isBefore = query.direction === 'before';

@@ -5,8 +5,8 @@
  * 2. `answer` returns the reply's lines and its last line (a summary for people, `end` for clients), or a
  *    refusal from `state/result.ts`. `listAnswer` and `namesAnswer` build the usual lists, and `formatLazily`
  *    builds lines as the reader takes them.
- * 3. If it can take over a millisecond, write `*answer` and `yield` that often, as `search` does. The state
- *    may change at each `yield`.
+ * 3. A view reads messages through a `MessageReader`. If its work grows with the chat, it is a generator
+ *    whose loops begin with `while (reader.turn.isOver()) yield;`. The state may change at each `yield`.
  * 4. List it in `index.ts`, in the order of `help`, and in docs/protocol.md. `transport/pipe/answers.ts`
  *    handles ReadIndex and fair scheduling.
  */
@@ -25,8 +25,8 @@ export const pins = defineQuery<'pins', { readonly conversation: string }>('pins
     help: 'list the pinned messages here',
     helpPage: 'messages',
   },
-  answer(context, { conversation }) {
-    const pinned = context.views.pins(context.account, conversation);
+  *answer(context, { conversation }) {
+    const pinned = yield* context.views.pins(context.account, conversation);
     return typeof pinned === 'string'
       ? { refused: pinned, subject: conversation }
       : {

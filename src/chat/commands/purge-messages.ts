@@ -11,9 +11,10 @@ import type { MailboxEntry } from '../state/changes/mailbox.ts';
 import { otherSide, sideOf } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
 import { clearingText } from '../text/room-events.ts';
-import { isAuthoredBy, isText } from '../views/visibility.ts';
+import { isAuthoredBy } from '../views/visibility.ts';
 import type { ConversationIndex, MessageId } from '../ids.ts';
 import { operatorResult } from '../state/result.ts';
+import { isText } from '../state/messages/message-codec.ts';
 
 /** A conversation whose purge is complete. */
 const purgedRange = group('purgedRange', {

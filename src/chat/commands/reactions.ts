@@ -1,17 +1,12 @@
-import type { MessageReactions } from '../views/conversation-types.ts';
 import { reactionFields, reactionLine } from '../views/format-lines.ts';
 import { counted, formatLazily, defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
 
 const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
-/** How many lines are scanned before other work gets to run, and how many in total. */
-const LINES_PER_TURN = 10;
-const MAX_SCANNED = 1_000;
 
 /**
  * Lists the reactions to a range of messages in a conversation. Without a range, it lists those to the newest
- * messages. `next` is the message at which the scan continues; it is 0 at the start, and again when the scan
- * is complete.
+ * messages. `next` is the message at which the scan continues; it is 0 when the scan is complete.
  */
 export const reactions = defineQuery('reactions', {
   // The line that clients send. `with` stands for a room or a user.
@@ -36,19 +31,9 @@ export const reactions = defineQuery('reactions', {
     helpPage: 'messages',
   },
   *answer(context, { conversation, between: range }) {
-    const messages: MessageReactions[] = [];
-    let next = 0;
-    for (let scanned = 0; scanned < MAX_SCANNED; scanned += LINES_PER_TURN) {
-      const page = context.views.reactions(context.account, conversation, range, {
-        from: next,
-        scanBudget: LINES_PER_TURN,
-      });
-      if (typeof page === 'string') return { refused: page, subject: conversation };
-      messages.push(...page.messages);
-      next = page.next;
-      if (next === 0) break;
-      yield;
-    }
+    const page = yield* context.views.reactions(context.account, conversation, range);
+    if (typeof page === 'string') return { refused: page, subject: conversation };
+    const { messages, next } = page;
     const count = counted(messages.length, 'message with reactions', 'messages with reactions');
     return {
       lines: formatLazily(messages, (it) =>

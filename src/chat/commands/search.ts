@@ -1,18 +1,8 @@
 import { linesFor, defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
-import type { Shortlist } from '../state/messages/cold-messages.ts';
 import { searchTerms } from '../text/search-terms.ts';
-import type { Line } from '../views/conversation-types.ts';
 
 const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
-/**
- * How many lines (history entries) are scanned before other work gets to run, about a millisecond's worth.
- * Smaller steps would merge the conversations' lists too often, which is slow with hundreds of conversations.
- */
-const LINES_PER_TURN = 1_000;
-/** After this many lines, the search stops and returns a cursor to continue from. */
-const MAX_SCANNED = 100_000;
-const MAX_FOUND = 50;
 
 /**
  * Finds messages that contain all the words, newest first. It can filter by sender, time range, file and
@@ -45,32 +35,13 @@ export const search = defineQuery('search', {
     helpPage: 'talk',
   },
   *answer(ctx, { terms, conversation, below }) {
-    const query = yield* ctx.views.buildSearchQuery(ctx.account, terms, conversation);
-    if (typeof query === 'string') return { refused: query, subject: conversation ?? '' };
-    const found: Line[] = [];
-    let cursor = below;
-    let shortlist: Shortlist | undefined;
-    for (let scanned = 0; scanned < MAX_SCANNED; scanned += LINES_PER_TURN) {
-      // A cursor of 0 means that no older lines are left.
-      if (cursor === 0 || found.length >= MAX_FOUND) break;
-      // The shortlist holds the candidate lines for a range of message IDs. It is rebuilt when the search has
-      // passed that range.
-      if (shortlist === undefined || cursor <= shortlist.downTo)
-        shortlist = yield* ctx.views.shortlist(ctx.account, { ...query, below: cursor });
-      const step = ctx.views.search(ctx.account, { ...query, below: cursor, shortlist }, LINES_PER_TURN);
-      if (typeof step === 'string') return { refused: step, subject: conversation ?? '' };
-      found.push(...step.found);
-      cursor = step.below;
-      // Once the query has used up its time, return what was found so far.
-      if (ctx.isLate()) break;
-      yield;
-    }
-    const shown = found.slice(0, MAX_FOUND);
-    if (found.length > MAX_FOUND) cursor = shown.at(-1)?.id ?? 0;
+    const page = yield* ctx.views.search(ctx.account, { terms, conversation, below, isLate: ctx.isLate });
+    if (typeof page === 'string') return { refused: page, subject: conversation ?? '' };
+    const { found, below: cursor } = page;
     return {
-      lines: linesFor(ctx, shown, true),
+      lines: linesFor(ctx, found, true),
       end: cursor === 0 ? 'end' : `more|${cursor}`,
-      words: `${shown.length} found${cursor === 0 ? '' : ` down to message ${cursor}, and there may be more`}`,
+      words: `${found.length} found${cursor === 0 ? '' : ` down to message ${cursor}, and there may be more`}`,
     };
   },
 });

@@ -4,9 +4,9 @@ import { isRefusal, refuse, type Decision } from '../rules/command.ts';
 import type { MessageId } from '../ids.ts';
 import { isBlocked, otherSide, type Conversation } from '../state/conversation.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import type { LineHead } from '../state/messages/message-codec.ts';
+import { isText, type LineHead } from '../state/messages/message-codec.ts';
 import type { Account } from '../state/records.ts';
-import { isText, sees, seesText, viewerIn } from '../views/visibility.ts';
+import { sees, seesText, viewerIn } from '../views/visibility.ts';
 
 /** The message that a command refers to, as the caller sees it. */
 export interface VisibleMessage {

@@ -149,6 +149,8 @@ export class ChatState {
   readonly pendingChanges = new PendingChanges();
   /** The cluster time of the entry that is being applied. Not part of the state. */
   atMs = 0;
+  /** How many changes this replica has applied. It invalidates caches of views, and is not replicated. */
+  revision = 0;
 
   constructor(cold: ColdStore | null = null) {
     this.messages = new MessageStore(cold);
@@ -160,6 +162,11 @@ export class ChatState {
 
   get nextMessage(): MessageId {
     return messageId(this.messages.length + 1);
+  }
+
+  /** The highest ID that was assigned to a message. */
+  get lastMessage(): MessageId {
+    return messageId(this.messages.length);
   }
 
   connection(ref: ConnectionRef): Readonly<Connection> | undefined {

@@ -1,3 +1,4 @@
+import { countBytes, countEntries } from '../../base/work.ts';
 import { codeIn } from './code-spans.ts';
 import { isWordChar, visibleBefore } from './letters.ts';
 import { webAddressAt } from './links.ts';
@@ -5,12 +6,15 @@ import { webAddressAt } from './links.ts';
 /* Finds the `@name` mentions in a message. Only its prose counts, not code or URLs. */
 
 const URL_START = /https?:\/\/|www\./gi;
+/** Finding the code and URLs in a text takes this many times as long as reading it. */
+const PARSING_PASSES = 3;
 
 /**
  * Splits a text into parts that concatenate to it. Prose is at even indexes, and code and URLs are at odd
  * ones.
  */
 export function splitProse(text: string): readonly string[] {
+  countBytes(PARSING_PASSES * text.length);
   const codes = codeIn(text);
   const nonProse: { readonly start: number; readonly end: number }[] = [];
   // The index of the first code that is not in `nonProse` yet.
@@ -40,6 +44,8 @@ export function splitProse(text: string): readonly string[] {
 const MENTION = /(?:^|[^\w.-])@([\w.-]+)/g;
 
 const LONGEST_NAME = 32;
+/** The work of making one variant of a name. */
+const VARIANT_UNITS = 2;
 
 /**
  * Yields every name that a text may mention, in lower case. Trailing dots and dashes may be part of a name,
@@ -51,6 +57,7 @@ export function* mentionedNames(text: string): Iterable<string> {
     let name = typed.slice(0, LONGEST_NAME).toLowerCase();
     yield name;
     while (name.endsWith('.') || name.endsWith('-')) {
+      countEntries(VARIANT_UNITS);
       name = name.slice(0, -1);
       yield name;
     }

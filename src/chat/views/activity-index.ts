@@ -4,24 +4,19 @@
  *
  * A "line" is one item of a conversation's history, and a "text" is a line that is a message. A line's
  * `about` is the message that it replies to or edits, or 0. `cold` is the part of history that is on disk.
- * Generators yield so that the event loop can run, and a "turn" is the work between two yields.
+ * The index is shared by all accounts, so it reads the store directly, and its scans apply a reader's rights.
  */
 
 import type { Pause } from '../../base/cold-store.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
+import { Turn, budgets } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { Column, PairIndex, type MemoryMeter } from '../state/containers/columns.ts';
-import type { LineHead, MayRead } from '../state/messages/message-codec.ts';
+import { isText, type LineHead } from '../state/messages/message-codec.ts';
 import { nameKey } from '../state/people.ts';
 import { mentionedNames } from '../text/mentions.ts';
-import { isText } from './visibility.ts';
+import { loadWithParents, type MessageReader } from './message-reader.ts';
 
-/** A text costs one unit of work, plus one for every 200 characters. */
-const CHARACTERS_PER_UNIT = 200;
-export const scanCost = (text: string): number => 1 + Math.floor(text.length / CHARACTERS_PER_UNIT);
-
-/** Lines read in one turn of the event loop. */
-const LINES_PER_TURN = 250;
 /**
  * An index begins this many lines before the newest one, which bounds its memory and the time to build it.
  */
@@ -30,11 +25,6 @@ const INDEXED_LINES = 1_000_000;
 const MAX_BYTES = 128 * 2 ** 20;
 /** An index with fewer lines is never rebuilt, even if all of them were removed. */
 const MIN_LINES_FOR_REBUILD = 10_000;
-/** Looking up this many names costs one unit of work. */
-const NAMES_PER_UNIT = 8;
-/** A scan of the index pauses after this many rows, or candidates. */
-const ROWS_PER_BATCH = 8_192;
-const CANDIDATES_PER_BATCH = 50;
 /** A stand-in for the sender in `#posters`. Its entry holds the room's last row, whoever sent it. */
 const ANY_SENDER = -1;
 
@@ -58,9 +48,10 @@ export class ActivityIndexer {
   }
 
   /**
-   * Indexes the new lines, at least those up to the ID `upTo`, and returns the index. Does not yield if they
-   * are few and in memory. All callers share the progress.
-   * @returns null if `isLate`, the caller's deadline check, stopped it.
+   * Indexes the new lines, at least those up to the ID `upTo`, and returns the index. All callers share the
+   * progress.
+   * @returns null if `isLate`, the caller's deadline check, stopped it. It is called after each batch of
+   *   lines, whatever they contain.
    */
   *current(
     state: ChatState,
@@ -70,17 +61,19 @@ export class ActivityIndexer {
     }: { readonly upTo?: number; readonly isLate?: (() => boolean) | undefined } = {},
   ): Generator<Pause, ActivityIndex | null> {
     const isBehind = (index: ActivityIndex): boolean => index.upTo < Math.min(upTo, state.messages.length);
+    const turn = new Turn();
     for (;;) {
       const index = this.#withinLimits(state);
       if (!isBehind(index)) return index;
-      const from = index.upTo;
-      const ids = idsAfter(state, from);
+      const ids = idsAfter(state, index.upTo);
       yield* loadWithParents(state, ids);
-      // Another caller may have indexed these lines while they were loading.
-      if (index.upTo === from) index.read(state, ids);
+      for (const id of ids) {
+        while (turn.isOver()) yield;
+        // Another caller may have indexed the line meanwhile.
+        if (id > index.upTo) index.add(state, id);
+      }
       if (!isBehind(index)) return index;
       if (isLate?.() === true) return null;
-      yield;
     }
   }
 
@@ -117,22 +110,15 @@ function idBeforeNewest({ messages }: ChatState, lines: number): number {
   return low;
 }
 
-/** The next IDs to index, as many as one turn of the event loop handles. */
+/** The next batch of IDs to index. */
 function idsAfter({ messages }: ChatState, after: number): readonly MessageId[] {
   const ids: MessageId[] = [];
-  for (let id = after; id < messages.length && ids.length < LINES_PER_TURN;) {
+  for (let id = after; id < messages.length && ids.length < budgets.batchLines;) {
     // Skip unused IDs. After a restore from a backup, IDs continue hundreds of millions higher.
     id = Math.min(messages.skipGap(messageId(id + 1)), messages.length);
     ids.push(messageId(id));
   }
   return ids;
-}
-
-/** Loads lines, and the messages that they reply to or edit, from the history file into the cache. */
-export function* loadWithParents({ messages }: ChatState, ids: readonly MessageId[]): Generator<Pause, void> {
-  if (messages.cold.isEmpty) return;
-  yield* messages.cold.load(ids);
-  yield* messages.cold.load(ids.flatMap((id) => messages.lineHead(id)?.about || []));
 }
 
 /**
@@ -190,56 +176,38 @@ export class ActivityIndex {
     this.upTo = after;
   }
 
-  /**
-   * Indexes these lines in order. Stops early once one turn's work is done, which happens if they are long.
-   */
-  read(state: ChatState, ids: readonly MessageId[]): void {
-    let scanned = 0;
-    for (const id of ids) {
-      const head = state.messages.lineHead(id);
-      const isInRoom =
-        head !== undefined && state.conversations.table.get(head.conversation)?.kind === 'room';
-      scanned += isInRoom ? this.#indexLine(state, id, head) : 1;
-      this.upTo = id;
-      if (scanned >= LINES_PER_TURN) return;
-    }
+  /** Indexes the next line. */
+  add(state: ChatState, id: MessageId): void {
+    const head = state.messages.lineHead(id);
+    if (head !== undefined && state.conversations.table.get(head.conversation)?.kind === 'room')
+      this.#indexLine(state, id, head);
+    this.upTo = id;
   }
 
-  /** Yields the candidates for the account's Activity whose IDs are less than `below`. */
-  entriesFor(account: AccountIndex, below: number, mayRead: MayRead): Generator<Candidates> {
-    return this.#scan(
-      account,
-      this.#rowBelow(below),
-      0,
-      null,
-      (row) =>
-        (this.#mayMention(account, row) || this.#isReplyInOwnThread(account, row)) &&
-        this.#isReadable(row, mayRead),
-    );
+  /** Yields the candidates for the reader's Activity whose IDs are less than `below`. */
+  entriesFor(reader: MessageReader, below: number): Generator<Candidates> {
+    const isOwnThread = (row: number): boolean => this.#isReplyInOwnThread(reader.account, row);
+    return this.#scan(this.#rowBelow(below), 0, null, this.#readableMatches(reader, isOwnThread));
   }
 
   /**
    * Yields the last reply of each thread in which the account has written, if its ID is less than `below`.
+   * That depends on no text.
    */
   lastRepliesFor(account: AccountIndex, below: number): Generator<Candidates> {
-    return this.#scan(account, this.#rowBelow(below), 0, null, (row) => {
+    return this.#scan(this.#rowBelow(below), 0, null, (row) => {
       const thread = this.#threadOfRow.get(row);
-      return this.#lastReplies.get(thread) === row && this.#writers.find(thread, account) !== 0;
+      return (
+        thread !== 0 && this.#lastReplies.get(thread) === row && this.#writers.find(thread, account) !== 0
+      );
     });
   }
 
-  /** Yields the texts of one room, with IDs above `after`, that may mention the account or reply to it. */
-  mentionsIn(
-    room: ConversationIndex,
-    account: AccountIndex,
-    after: number,
-    mayRead: MayRead,
-  ): Generator<Candidates> {
-    const matches = (row: number): boolean =>
-      (this.#mayMention(account, row) || this.#parentAuthors.get(row) === account) &&
-      this.#isReadable(row, mayRead);
+  /** Yields the texts of one room, with IDs above `after`, that may mention the reader or reply to it. */
+  mentionsIn(reader: MessageReader, room: ConversationIndex, after: number): Generator<Candidates> {
+    const matches = this.#readableMatches(reader, (row) => this.#parentAuthors.get(row) === reader.account);
     const last = this.#lastPosts.get(this.#posters.find(room, ANY_SENDER));
-    return this.#scan(account, last, this.#rowBelow(after + 1), this.#previousInRoom, matches);
+    return this.#scan(last, this.#rowBelow(after + 1), this.#previousInRoom, matches);
   }
 
   /** The account's last text in a room that is not a reply, or 0. Everything before it counts as read. */
@@ -272,27 +240,42 @@ export class ActivityIndex {
    * gives the next row to visit after each row. With null, all rows are visited.
    */
   *#scan(
-    account: AccountIndex,
     from: number,
     above: number,
     links: Column | null,
     matches: (row: number) => boolean,
   ): Generator<Candidates> {
-    const bits = bitsOf(account);
+    const { indexRows, indexCandidates } = budgets;
     for (let row = from; row > above;) {
       const ids: MessageId[] = [];
-      for (let left = ROWS_PER_BATCH; left > 0 && row > above && ids.length < CANDIDATES_PER_BATCH; left--) {
-        if (hasAll(this.#scanFilter.get(row), bits) && matches(row)) ids.push(messageId(this.#ids.get(row)));
+      for (let left = indexRows; left > 0 && row > above && ids.length < indexCandidates; left--) {
+        if (matches(row)) ids.push(messageId(this.#ids.get(row)));
         row = links === null ? row - 1 : links.get(row);
       }
       yield { ids, downTo: row > above ? this.#ids.get(row) + 1 : 0 };
     }
   }
 
-  #isReadable(row: number, mayRead: MayRead): boolean {
-    const conversation = this.#rooms.get(row) as ConversationIndex;
-    const sender = this.#senders.get(row) as AccountIndex;
-    return mayRead(messageId(this.#ids.get(row)), { conversation, sender });
+  /**
+   * Builds the test for rows that the reader may read, and that may mention it or pass `isReplyToReader`. The
+   * rights come first, so that not even the work of a scan depends on a hidden text.
+   */
+  #readableMatches(
+    reader: MessageReader,
+    isReplyToReader: (row: number) => boolean,
+  ): (row: number) => boolean {
+    const bits = bitsOf(reader.account);
+    return (row) => {
+      const id = messageId(this.#ids.get(row));
+      const conversation = this.#rooms.get(row) as ConversationIndex;
+      const sender = this.#senders.get(row) as AccountIndex;
+      return (
+        reader.mayRead(id, { conversation, sender }) &&
+        hasAll(this.#scanFilter.get(row), bits) &&
+        (this.#mayMention(reader.account, row) || isReplyToReader(row)) &&
+        reader.isStored(id)
+      );
+    };
   }
 
   /** Whether a row may mention the account. */
@@ -326,12 +309,11 @@ export class ActivityIndex {
     return this.#ids.get(row) === id ? row : 0;
   }
 
-  /** Indexes one line. @returns the units of work that it took. */
-  #indexLine(state: ChatState, id: MessageId, { kind, about, sender, conversation }: LineHead): number {
+  #indexLine(state: ChatState, id: MessageId, { kind, about, sender, conversation }: LineHead): void {
     this.indexedCount += 1;
     if (kind === 'edit' || kind === 'deletion') return this.#indexNames(state, this.#rowOf(messageId(about)));
     // A deleted reply stays in its thread, because others may have replied to it.
-    if (!isText(kind) && kind !== 'deleted') return 1;
+    if (!isText(kind) && kind !== 'deleted') return;
     const row = (this.#rowCount += 1);
     const room = this.#posters.add(conversation, ANY_SENDER);
     this.#ids.set(row, id);
@@ -341,7 +323,7 @@ export class ActivityIndex {
     this.#lastPosts.set(room, row);
     if (about === 0) this.#lastPosts.set(this.#posters.add(conversation, sender), row);
     else this.#indexReply(row, sender, about, state.messages.lineHead(about)?.sender);
-    return this.#indexNames(state, row);
+    this.#indexNames(state, row);
   }
 
   /** Adds a reply to its parent's thread. The first reply creates the thread. */
@@ -362,16 +344,14 @@ export class ActivityIndex {
     this.#writerBits.set(thread, this.#writerBits.get(thread) | bitsOf(account));
   }
 
-  /** Sets a row's names from its current text. @returns the units of work that it took. */
-  #indexNames(state: ChatState, row: number): number {
-    if (row === 0) return 1;
+  /** Sets a row's names from its current text. */
+  #indexNames(state: ChatState, row: number): void {
+    if (row === 0) return;
     const text = state.messages.line(messageId(this.#ids.get(row)))?.text ?? '';
     let low = 0;
     let high = 0;
-    let nameCount = 0;
     for (const name of mentionedNames(text)) {
       const mentioned = name === 'all' ? name : state.accountByNameKey.get(nameKey(name));
-      nameCount += 1;
       if (mentioned === undefined) continue;
       // -1 has all bits set.
       low |= mentioned === 'all' ? -1 : bitsOf(mentioned);
@@ -380,7 +360,6 @@ export class ActivityIndex {
     this.#namesLow.set(row, low);
     this.#namesHigh.set(row, high);
     this.#scanFilter.set(row, low | this.#writerBits.get(this.#threadOfRow.get(row)));
-    return scanCost(text) + Math.floor(nameCount / NAMES_PER_UNIT);
   }
 }
 

@@ -3,46 +3,32 @@
  * on, refines the count of unread mentions in a room's summary. `ActivityIndex` proposes candidates, and this
  * file checks them.
  *
- * A "line" is one item of a conversation's history, and a "text" is a line that is a message. `cold` is the
- * part of history that is on disk. Generators yield so that the event loop can run.
+ * A "line" is one item of a conversation's history, and a "text" is a line that is a message. Generators
+ * yield so that the event loop can run.
  */
 
 import type { Pause } from '../../base/cold-store.ts';
-import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
+import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
-import type { ChatState } from '../state/chat-state.ts';
-import { FLAG } from '../state/messages/message-codec.ts';
 import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
+import { budgets } from '../state/budgets.ts';
+import { FLAG } from '../state/messages/message-codec.ts';
 import { HERE, mentionMatcher } from '../text/mentions.ts';
-import { loadWithParents, scanCost, type ActivityIndex } from './activity-index.ts';
+import type { ActivityIndex, ActivityIndexer } from './activity-index.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
-import type { ViewCaches } from './history-views.ts';
+import type { MessageReader } from './message-reader.ts';
 import { MAX_UNREAD_COUNT, isMention } from './unread-texts.ts';
-import { mayRead, visibleLine, seesText, viewerIn, type LastEdits } from './visibility.ts';
 
-/** Lines checked in one turn of the event loop. Finding code and URLs in a long text takes a millisecond. */
-const LINES_PER_TURN = 50;
-/** After this many lines, the scan stops and returns a cursor to continue from. */
-const MAX_SCANNED = 100_000;
-/**
- * A scan that stops early continues down to an ID that is a multiple of this. An exact cursor could reveal
- * the ID of a message that is hidden from the account.
- */
-const CURSOR_STEP = 1_024;
-const MAX_PAGE_LINES = 50;
+/** Towards the limit of a scan, this many characters of visible text count as one more line. */
+const CHARACTERS_PER_LINE = 200;
 /** Replies that are listed with each thread, and how many are checked to find them. */
 const LAST_REPLIES = 3;
 const REPLIES_CHECKED = 10;
 /**
- * Counting mentions waits at most this many turns for the index. The index keeps its progress for the next
- * request.
+ * Counting mentions waits until the index has read at most this many batches. The index keeps its progress
+ * for the next request.
  */
-const MAX_INDEX_TURNS = 1_000;
-/**
- * The most candidate mentions checked in one room. Only false candidates, such as names in code, can exhaust
- * it.
- */
-const MAX_CANDIDATES = 2_000;
+const MAX_INDEX_BATCHES = 1_000;
 
 export interface ActivityEntry extends Line {
   /** The first message of its thread, or 0 if it is not a reply. */
@@ -70,42 +56,34 @@ export interface ActivityQuery {
 
 /** Lists an account's Activity in all its rooms, newest first. The state may change at each `yield`. */
 export function* activityOf(
-  state: ChatState,
-  { edits, activity }: ViewCaches,
-  account: AccountIndex,
+  reader: MessageReader,
+  indexer: ActivityIndexer,
   { of, below, isLate }: ActivityQuery,
 ): Generator<Pause, Activity> {
-  const index = yield* activity.current(state, { isLate });
+  const index = yield* indexer.current(reader.state, { isLate });
   // The index was not ready in time. Return an empty page, from whose cursor the client tries again.
-  if (index === null) return { lines: [], below: Math.min(below, state.messages.length + 1) };
-  const reader = new ActivityReader(state, edits, index, account);
+  if (index === null) return { lines: [], below: Math.min(below, reader.state.nextMessage) };
+  const checker = new CandidateChecker(reader, index);
   const lines: ActivityEntry[] = [];
-  let scanned = 0;
-  let yieldAt = LINES_PER_TURN;
-  // 0 until the scan decides to stop early. Then it is the ID at which the scan stops.
+  // 0 until the scan decides to stop early. Then it is the ID at which the scan stops. That is rounded,
+  // because an exact cursor could reveal the ID of a message that is hidden from the account.
   let stopAt = 0;
+  const rounded = (id: number): number => id - (id % budgets.cursorStep);
   const batches =
-    of === 'entries'
-      ? index.entriesFor(account, below, mayRead(state, edits, account))
-      : index.lastRepliesFor(account, below);
+    of === 'entries' ? index.entriesFor(reader, below) : index.lastRepliesFor(reader.account, below);
   for (const { ids, downTo } of batches) {
-    if (of === 'entries') yield* state.messages.cold.load(ids);
+    if (of === 'entries') yield* reader.load(ids);
     for (const id of ids) {
       if (id < stopAt) return { lines, below: stopAt };
-      const found = of === 'entries' ? reader.entry(id) : yield* reader.threadEndingWith(id);
-      lines.push(...found);
-      scanned += reader.takeWork();
-      if (lines.length >= MAX_PAGE_LINES) return { lines, below: id };
-      if (scanned >= MAX_SCANNED || (scanned >= yieldAt && isLate?.() === true))
-        stopAt = id - (id % CURSOR_STEP);
-      if (scanned < yieldAt) continue;
-      yieldAt = scanned + LINES_PER_TURN;
-      yield;
+      lines.push(...(of === 'entries' ? checker.entry(id) : yield* checker.threadEndingWith(id)));
+      if (lines.length >= budgets.foundLines) return { lines, below: id };
+      if (checker.scannedLines >= budgets.scannedLines) stopAt = rounded(id);
+      while (reader.turn.isOver()) yield;
     }
     if (downTo === 0) break;
     if (downTo <= stopAt) return { lines, below: stopAt };
-    if (isLate?.() === true) stopAt = downTo - (downTo % CURSOR_STEP);
-    yield;
+    if (isLate?.() === true) stopAt = rounded(downTo);
+    while (reader.turn.isOver()) yield;
   }
   return { lines, below: 0 };
 }
@@ -120,52 +98,47 @@ export interface ActivityMatch {
 
 export const NO_ACTIVITY_MATCH: ActivityMatch = { isEntry: false, thread: 0 };
 
-/** Returns the `ActivityMatch` of one line. Does not yield if the index is up to date. */
+/** Returns the `ActivityMatch` of one line. Null if `isLate` stopped the index before it reached the line. */
 export function* activityMatchOf(
-  state: ChatState,
-  { edits, activity }: ViewCaches,
-  account: AccountIndex,
+  reader: MessageReader,
+  indexer: ActivityIndexer,
   id: MessageId,
-): Generator<Pause, ActivityMatch> {
-  yield* loadWithParents(state, [id]);
-  const head = state.messages.lineHead(id);
-  const isInRoom = head !== undefined && state.conversations.table.get(head.conversation)?.kind === 'room';
-  const index = isInRoom ? yield* activity.current(state, { upTo: id }) : null;
-  if (index === null) return NO_ACTIVITY_MATCH;
-  const reader = new ActivityReader(state, edits, index, account);
-  const isAnswer = index.relevanceTo(account, id) === 'answer';
-  return { isEntry: reader.entry(id).length > 0, isAnswer, thread: index.threadOf(id) };
+  isLate?: () => boolean,
+): Generator<Pause, ActivityMatch | null> {
+  yield* reader.loadWithParents([id]);
+  const head = reader.head(id);
+  if (head === undefined || reader.accessTo(head.conversation)?.conversation.kind !== 'room')
+    return NO_ACTIVITY_MATCH;
+  const index = yield* indexer.current(reader.state, { upTo: id, isLate });
+  if (index === null) return null;
+  const isEntry = new CandidateChecker(reader, index).entry(id).length > 0;
+  return {
+    isEntry,
+    isAnswer: index.relevanceTo(reader.account, id) === 'answer',
+    thread: index.threadOf(id),
+  };
 }
 
 /** Checks the index's candidates against the current texts, memberships, blocks and muted threads. */
-class ActivityReader {
-  readonly #state: ChatState;
-  readonly #edits: LastEdits;
+class CandidateChecker {
+  /** How many lines were checked. Long ones count several times, but only if they are visible. */
+  scannedLines = 0;
+  readonly #reader: MessageReader;
   readonly #index: ActivityIndex;
-  readonly #account: AccountIndex;
   readonly #isMentioned: (text: string) => boolean;
-  #work = 0;
 
-  constructor(state: ChatState, edits: LastEdits, index: ActivityIndex, account: AccountIndex) {
-    this.#state = state;
-    this.#edits = edits;
+  constructor(reader: MessageReader, index: ActivityIndex) {
+    const { state, account } = reader;
+    this.#reader = reader;
     this.#index = index;
-    this.#account = account;
     this.#isMentioned = mentionMatcher(
       state.accounts.get(account)?.name ?? '',
       state.people.personOf(account).isBot,
     );
   }
 
-  /** Returns the units of work done since the last call, at least 1, and resets the count. */
-  takeWork(): number {
-    const work = Math.max(1, this.#work);
-    this.#work = 0;
-    return work;
-  }
-
   #isMuted(thread: MessageId | 0): boolean {
-    return thread !== 0 && activityMarksOf(this.#state, this.#account).muted.includes(thread);
+    return thread !== 0 && activityMarksOf(this.#reader.state, this.#reader.account).muted.includes(thread);
   }
 
   /**
@@ -174,8 +147,9 @@ class ActivityReader {
    */
   entry(id: MessageId): readonly ActivityEntry[] {
     // `answer` is a reply in one of the account's threads, and `no` is neither that nor a mention.
-    const relevance = this.#index.relevanceTo(this.#account, id);
-    const isFromOtherUser = relevance !== 'no' && this.#state.messages.lineHead(id)?.sender !== this.#account;
+    const relevance = this.#index.relevanceTo(this.#reader.account, id);
+    const isFromOtherUser = relevance !== 'no' && this.#reader.head(id)?.sender !== this.#reader.account;
+    if (!isFromOtherUser) this.scannedLines += 1;
     return (isFromOtherUser ? this.#visibleText(id, this.#index.threadOf(id)) : []).filter(
       ({ thread, text }) => (relevance === 'answer' && !this.#isMuted(thread)) || this.#isMentioned(text),
     );
@@ -185,7 +159,7 @@ class ActivityReader {
   *threadEndingWith(id: MessageId): Generator<Pause, readonly ActivityEntry[]> {
     const first = messageId(this.#index.threadOf(id));
     const ids = this.#index.repliesUpTo(id, REPLIES_CHECKED);
-    yield* this.#state.messages.cold.load([first, ...ids]);
+    yield* this.#reader.load([first, ...ids]);
     const lastReplies = ids.flatMap((replyId) => this.#visibleText(replyId, first)).slice(-LAST_REPLIES);
     return lastReplies.length === 0 ? [] : [...this.#visibleText(first, first), ...lastReplies];
   }
@@ -195,8 +169,8 @@ class ActivityReader {
    * message's additional files.
    */
   #visibleText(id: MessageId, thread: MessageId | 0): readonly ActivityEntry[] {
-    const line = textSeenBy(this.#state, this.#edits, this.#account, id);
-    this.#work += scanCost(line?.text ?? '');
+    const line = visibleText(this.#reader, id);
+    this.scannedLines += 1 + Math.floor((line?.text.length ?? 0) / CHARACTERS_PER_LINE);
     return line === null || ((line.flags ?? 0) & FLAG.continued) !== 0 ? [] : [{ ...line, thread }];
   }
 }
@@ -212,16 +186,15 @@ const countsInRoom = ({ flags = 0 }: Line): boolean => flags === 0;
  * in the older unread texts to the summary.
  */
 export function* withOlderMentions(
-  state: ChatState,
-  caches: ViewCaches,
-  account: AccountIndex,
+  reader: MessageReader,
+  indexer: ActivityIndexer,
   room: ConversationIndex,
   summary: ChatSummary,
 ): Generator<Pause, ChatSummary> {
   const { notifications, unread } = summary;
   if (notifications === null || unread < MAX_UNREAD_COUNT || notifications.mentions >= MAX_UNREAD_COUNT)
     return summary;
-  const mentions = yield* unreadMentions(state, caches, account, room, summary, countsInRoom);
+  const mentions = yield* unreadMentions(reader, indexer, room, summary, countsInRoom);
   return {
     ...summary,
     notifications: { ...notifications, mentions: Math.max(mentions, notifications.mentions) },
@@ -230,17 +203,16 @@ export function* withOlderMentions(
 
 /** Removes the mentions that are only `@here` from a room's summary, for email reminders. */
 export function* withoutHereMentions(
-  state: ChatState,
-  caches: ViewCaches,
-  account: AccountIndex,
+  reader: MessageReader,
+  indexer: ActivityIndexer,
   room: ConversationIndex,
   summary: ChatSummary,
 ): Generator<Pause, ChatSummary> {
   const { notifications } = summary;
   if (notifications === null || notifications.mentions === 0) return summary;
   const hasHere = ({ text }: Line): boolean => text.includes(HERE);
-  if ((yield* unreadMentions(state, caches, account, room, summary, hasHere)) === 0) return summary;
-  const mentions = yield* unreadMentions(state, caches, account, room, summary, countsInRoom, true);
+  if ((yield* unreadMentions(reader, indexer, room, summary, hasHere)) === 0) return summary;
+  const mentions = yield* unreadMentions(reader, indexer, room, summary, countsInRoom, true);
   return { ...summary, notifications: { ...notifications, mentions } };
 }
 
@@ -250,21 +222,20 @@ export function* withoutHereMentions(
  * terminal show it in the room, and never mark Activity as read.
  */
 export function* withCommentMentions(
-  state: ChatState,
-  caches: ViewCaches,
-  account: AccountIndex,
+  reader: MessageReader,
+  indexer: ActivityIndexer,
   room: ConversationIndex,
   summary: ChatSummary,
 ): Generator<Pause, ChatSummary> {
+  const { state, account } = reader;
   const { notifications, unread, last } = summary;
   const { readUpTo, opened } = activityMarksOf(state, account);
   const lastRead = readUpTo !== 0 && readUpTo > summary.readUpTo ? readUpTo : summary.readUpTo;
   if (state.rules < VERSION_WITH_COMMENTS || notifications === null || last <= lastRead) return summary;
   const isUnopenedComment = ({ id, flags }: Line): boolean => flags === FLAG.thread && !opened.includes(id);
   const comments = yield* unreadMentions(
-    state,
-    caches,
-    account,
+    reader,
+    indexer,
     room,
     { ...summary, readUpTo: lastRead },
     isUnopenedComment,
@@ -279,47 +250,38 @@ export function* withCommentMentions(
  * `@here` is not a mention.
  */
 function* unreadMentions(
-  state: ChatState,
-  { edits, activity }: ViewCaches,
-  account: AccountIndex,
+  reader: MessageReader,
+  indexer: ActivityIndexer,
   room: ConversationIndex,
   summary: ChatSummary,
   isCounted: (line: Line) => boolean,
   ignoresHere = false,
 ): Generator<Pause, number> {
+  const { state, account, turn } = reader;
   if (state.conversations.table.get(room)?.kind !== 'room') return 0;
-  let turns = 0;
-  const index = yield* activity.current(state, { isLate: () => (turns += 1) > MAX_INDEX_TURNS });
+  let batches = 0;
+  const index = yield* indexer.current(state, { isLate: () => (batches += 1) > MAX_INDEX_BATCHES });
   if (index === null) return 0;
   const lastOwnPost = index.lastPostIn(room, account);
   // `unreadFrom` is set if the user marked a message as unread. Otherwise, posting counts as reading.
   const lastRead = summary.unreadFrom > 0 ? summary.unreadFrom - 1 : Math.max(summary.readUpTo, lastOwnPost);
   let mentions = 0;
   let checked = 0;
-  let scanned = 0;
-  for (const batch of index.mentionsIn(room, account, lastRead, mayRead(state, edits, account))) {
+  for (const batch of index.mentionsIn(reader, room, lastRead)) {
     const ids = batch.ids.filter((id) => id <= summary.last);
-    yield* loadWithParents(state, ids);
+    yield* reader.loadWithParents(ids);
     for (const id of ids) {
-      const line =
-        state.messages.lineHead(id)?.sender === account ? null : textSeenBy(state, edits, account, id);
-      if (line !== null && isCounted(line) && isMention(state, account, line, ignoresHere)) mentions += 1;
-      scanned += scanCost(line?.text ?? '');
-      if (scanned < LINES_PER_TURN) continue;
-      scanned = 0;
-      yield;
+      const line = reader.head(id)?.sender === account ? null : visibleText(reader, id);
+      if (line !== null && isCounted(line) && isMention(reader, line, ignoresHere)) mentions += 1;
+      while (turn.isOver()) yield;
     }
     checked += ids.length;
-    if (batch.downTo === 0 || mentions >= MAX_UNREAD_COUNT || checked >= MAX_CANDIDATES) break;
-    yield;
+    if (mentions >= MAX_UNREAD_COUNT || checked >= budgets.mentionCandidates) break;
+    while (turn.isOver()) yield;
   }
   return Math.min(mentions, MAX_UNREAD_COUNT);
 }
 
 /** Returns the line as the account sees it. Returns null if it is hidden or not a text. */
-function textSeenBy(state: ChatState, edits: LastEdits, account: AccountIndex, id: MessageId): Line | null {
-  const head = state.messages.lineHead(id);
-  if (head === undefined) return null;
-  const viewer = viewerIn(state, edits, account, head.conversation);
-  return viewer !== null && seesText(viewer, id, head) ? visibleLine(viewer, id) : null;
-}
+const visibleText = (reader: MessageReader, id: MessageId): Line | null =>
+  reader.seesText(id) ? reader.line(id) : null;

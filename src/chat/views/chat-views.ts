@@ -7,15 +7,17 @@
  */
 
 import type { ClientRequest } from '../rules/command.ts';
-import type { ChatResult, Message } from '../state/result.ts';
+import type { ChatResult } from '../state/result.ts';
 import type { ConversationViews } from './conversation-views.ts';
 import type { AccountIndex, ClientKey, ConnectionNumber, MessageId, NodeId } from '../ids.ts';
-import type { FileViews, IntegrationViews } from './integration-views.ts';
+import type { FileViews } from './file-views.ts';
+import type { IntegrationViews } from './integration-views.ts';
 import type { PeopleViews } from './people-views.ts';
 import type { Connection, ConnectionRef, LoggedOutBecause, ConnectionStatus } from '../state/records.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { InFlightEntry } from '../state/containers/message-lists.ts';
 import { currentClient } from '../state/presence.ts';
+import { messagesInFlight, type InFlight } from './message-reader.ts';
 
 /** The entry point to all read-only views of the chat state. */
 export interface ChatViews {
@@ -79,18 +81,6 @@ export interface ClientView {
   readonly receivedUpTo: MessageId | null;
 }
 
-/** A message that is being delivered to a connection, and is not yet acknowledged. */
-export interface InFlight {
-  /** The sequence number among all deliveries to this connection, from 1. */
-  readonly ordinal: number;
-  /**
-   * `push`: the node sends the message unasked. `collect`: it is in the reply to the command that reads the
-   * mailbox.
-   */
-  readonly by: 'push' | 'collect';
-  readonly message: Message;
-}
-
 /** What a password is checked against. */
 export interface CredentialView {
   readonly account: AccountIndex;
@@ -147,12 +137,7 @@ export class ConnectionView {
    * those messages are stored with that command's result instead, and are not included.
    */
   inFlightAfter(ordinal: number, max: number): readonly InFlight[] {
-    const found: InFlight[] = [];
-    for (const { ordinal: entryOrdinal, by, message: id } of this.#connection.inFlight.after(ordinal, max)) {
-      const message = this.#state.messages.get(id);
-      if (message !== undefined) found.push({ ordinal: entryOrdinal, by, message });
-    }
-    return found;
+    return messagesInFlight(this.#state, this.#connection, ordinal, max);
   }
 
   /** Like `inFlightAfter`, but with the messages' IDs instead of their texts. */

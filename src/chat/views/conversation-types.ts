@@ -157,15 +157,6 @@ export interface ReactionPage {
   readonly next: number;
 }
 
-/**
- * The limits of one step of a scan for reactions. `from` is the message to continue from. `scanBudget` is the
- * maximum number of lines to scan, 1,000 by default.
- */
-export interface ReactionStep {
-  readonly from?: number;
-  readonly scanBudget?: number;
-}
-
 export interface PinnedMessages {
   readonly conversation: string;
   readonly messages: readonly MessageId[];

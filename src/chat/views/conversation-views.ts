@@ -1,8 +1,7 @@
-import { messageId, type AccountIndex, type ConversationIndex, type MessageId, type NodeId } from '../ids.ts';
+import type { AccountIndex, ConversationIndex, MessageId, NodeId } from '../ids.ts';
 import { blocksOf, type ConversationLimits } from '../state/conversation.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { findConversation, isRoomVisible } from '../state/conversation-tables.ts';
-import type { StoredFile } from '../state/message-metadata.ts';
 import type { AppPassword } from '../state/people.ts';
 import { activityMarksOf, type ActivityMarks } from '../state/activity-marks-and-pictures.ts';
 import { unreceivedBy, type ChangeSet } from '../state/presence.ts';
@@ -18,7 +17,7 @@ import {
   type ActivityQuery,
   type ActivityMatch,
 } from './activity.ts';
-import { AccountLines, type LinesQuery, type NextLines } from './next-lines.ts';
+import { isBehind, nextLines, pushedLine, type LinesQuery, type NextLines } from './next-lines.ts';
 import {
   publicProfileByName,
   findPeople,
@@ -28,17 +27,10 @@ import {
   type PrivateProfile,
   type PeopleQuery,
 } from './people-views.ts';
-import { ViewCaches, firstSince, loadPage, marksOf, pageOf, summaryOf } from './history-views.ts';
+import { firstSince, marksOf, pageOf, summaryOf } from './history-views.ts';
 import { threadOf, type Thread, type ThreadQuery } from './thread-views.ts';
-import {
-  buildSearchQuery,
-  searchStep,
-  shortlistFor,
-  type SearchQuery,
-  type SearchStep,
-} from './search-views.ts';
+import { searchPage, type SearchPage, type SearchQuery } from './search-views.ts';
 import type { Pause } from '../../base/cold-store.ts';
-import type { Shortlist } from '../state/messages/cold-messages.ts';
 import {
   hooksIn,
   memberByName,
@@ -51,14 +43,16 @@ import {
   reactionsTo,
   roomFor,
   roomCountFor,
-  roomsFor,
   roomNamesOf,
   roomsInSteps,
   shareRoom,
   storedEmoji,
 } from './room-views.ts';
-import type { SearchTerms } from '../text/search-terms.ts';
-import { visibleLine, sees, viewerIn } from './visibility.ts';
+import { ActivityIndexer } from './activity-index.ts';
+import { LastEdits } from './last-edits.ts';
+import { MessageReader, readWithoutBlocking } from './message-reader.ts';
+import { UnreadTexts } from './unread-texts.ts';
+import { withoutYielding } from '../../base/work.ts';
 import {
   type Line,
   type Page,
@@ -70,7 +64,6 @@ import {
   type MemberSummary,
   type MessageReactions,
   type ReactionPage,
-  type ReactionStep,
   type PinnedMessages,
   type OutsiderSummary,
   type HookSummary,
@@ -78,7 +71,7 @@ import {
 
 /**
  * Read-only access to the current conversations, for the code that serves connections. It is a facade: most
- * methods pass the state and this node's caches to a function of the same folder.
+ * methods pass an account's `MessageReader` and this node's caches to a function of the same folder.
  *
  * A "line" is one item of a conversation's history, and a "chat" is a conversation's summary in an account's
  * list. A `Refusal` is a string that names why the account gets no result. Methods that are generators yield
@@ -86,7 +79,10 @@ import {
  */
 export class ConversationViews {
   readonly #state: ChatState;
-  readonly #caches = new ViewCaches();
+  // This node's caches. They are not replicated, and no command's result depends on them.
+  readonly #edits = new LastEdits();
+  readonly #unread = new UnreadTexts();
+  readonly #activity = new ActivityIndexer();
 
   constructor(state: ChatState) {
     this.#state = state;
@@ -120,7 +116,7 @@ export class ConversationViews {
 
   /** The ID of the newest message. */
   get last(): MessageId {
-    return messageId(this.#state.messages.length);
+    return this.#state.lastMessage;
   }
 
   /** Returns what may have changed since this node's last call, except for new lines. */
@@ -133,28 +129,23 @@ export class ConversationViews {
    * rooms.
    */
   linesAfter(account: AccountIndex, after: number, max: number, of: 'all' | 'rooms'): readonly Line[] {
-    return this.nextLines(account, after, { max, of, scanBudget: Infinity }).lines;
+    return withoutYielding(this.loadLines(account, after, { max, of, scanBudget: Infinity })).lines;
   }
 
   /**
-   * Like `linesAfter`, but scans at most `query.scanBudget` lines, including those that the account may not
-   * see.
+   * Like `linesAfter`, but it yields, and scans at most `query.scanBudget` lines, including those that the
+   * account may not see.
    */
-  nextLines(account: AccountIndex, after: number, query: LinesQuery): NextLines {
-    return this.#linesOf(account).after(after, query);
-  }
-
-  /** Like `nextLines`, but yields while it reads from the disk or skips hidden lines. */
   loadLines(account: AccountIndex, after: number, query: LinesQuery): Generator<Pause, NextLines> {
-    return this.#linesOf(account).load(after, query);
+    return nextLines(this.#reader(account), after, query);
   }
 
   /**
-   * Runs `view`, a function that calls this class's synchronous methods. If they need history that is on disk
-   * (`cold`), it yields while that loads, so `view` may run several times.
+   * Runs `view`, a function that calls this class's synchronous methods. If they need history that is on
+   * disk, it yields while that loads, so `view` may run several times.
    */
   read<Result>(view: () => Result): Generator<Pause, Result> {
-    return this.#state.messages.cold.read(view);
+    return readWithoutBlocking(this.#state, view);
   }
 
   /**
@@ -162,7 +153,7 @@ export class ConversationViews {
    * ones.
    */
   isBehind(account: AccountIndex, after: number, max: number): Generator<Pause, boolean> {
-    return this.#linesOf(account).isBehind(after, max);
+    return isBehind(this.#reader(account), after, max);
   }
 
   /** The IDs of all direct messages that the account has not received yet, in order. */
@@ -181,11 +172,12 @@ export class ConversationViews {
     max: number,
     characters = Infinity,
   ): readonly Line[] {
+    const reader = this.#reader(account);
     const lines: Line[] = [];
     let length = 0;
     for (const id of unreceivedBy(this.#state, account)) {
       if (id > upTo || lines.length >= max || length >= characters) break;
-      const line = id > after ? this.#linesOf(account).read(id) : null;
+      const line = id > after ? pushedLine(reader, id) : null;
       if (line !== null) lines.push(line);
       length += line?.text.length ?? 0;
     }
@@ -194,12 +186,17 @@ export class ConversationViews {
 
   /** Returns a page of history. `scanBudget` is roughly the most hidden lines to skip. */
   page(account: AccountIndex, conversation: string, query: PageQuery, scanBudget?: number): Page | Refusal {
-    return pageOf(this.#state, this.#caches, account, conversation, query, scanBudget);
+    return withoutYielding(this.loadPage(account, conversation, query, scanBudget));
   }
 
-  /** Reads the lines of a page from the disk, so that `page` does not block. */
-  loadPage(account: AccountIndex, conversation: string, query: PageQuery): Generator<Pause, void> {
-    return loadPage(this.#state, account, conversation, query);
+  /** Like `page`, but yields. */
+  loadPage(
+    account: AccountIndex,
+    conversation: string,
+    query: PageQuery,
+    scanBudget?: number,
+  ): Generator<Pause, Page | Refusal> {
+    return pageOf(this.#reader(account), conversation, query, scanBudget);
   }
 
   /** The conversations that the account takes part in, as the state has them now. */
@@ -219,18 +216,17 @@ export class ConversationViews {
    * `marks` instead.
    */
   chat(account: AccountIndex, conversation: ConversationIndex): ChatSummary | null {
-    const loading = this.loadChat(account, conversation);
-    for (let step = loading.next(); ; step = loading.next()) if (step.done === true) return step.value;
+    return withoutYielding(this.loadChat(account, conversation));
   }
 
-  /** Like `chat`, but yields about every millisecond. */
+  /** Like `chat`, but yields. */
   loadChat(account: AccountIndex, conversation: ConversationIndex): Generator<Pause, ChatSummary | null> {
-    return summaryOf(this.#state, this.#caches, account, conversation);
+    return summaryOf(this.#reader(account), this.#unread, conversation);
   }
 
   /** How far the account has read a conversation, and how far others have received its messages. */
   marks(account: AccountIndex, conversation: ConversationIndex): ChatMarks | null {
-    return marksOf(this.#state, account, conversation);
+    return marksOf(this.#reader(account), conversation);
   }
 
   /**
@@ -244,11 +240,12 @@ export class ConversationViews {
     conversation: ConversationIndex,
     counts: 'unread' | 'unseen' = 'unread',
   ): Generator<Pause, ChatSummary | null> {
-    const chat = yield* summaryOf(this.#state, this.#caches, account, conversation, counts);
-    const full = chat && (yield* withOlderMentions(this.#state, this.#caches, account, conversation, chat));
+    const reader = this.#reader(account);
+    const chat = yield* summaryOf(reader, this.#unread, conversation, counts);
+    const full = chat && (yield* withOlderMentions(reader, this.#activity, conversation, chat));
     if (full === null || counts === 'unread') return full;
-    const withoutHere = yield* withoutHereMentions(this.#state, this.#caches, account, conversation, full);
-    return yield* withCommentMentions(this.#state, this.#caches, account, conversation, withoutHere);
+    const withoutHere = yield* withoutHereMentions(reader, this.#activity, conversation, full);
+    return yield* withCommentMentions(reader, this.#activity, conversation, withoutHere);
   }
 
   /** Like `chat`, by the account's name for the conversation. */
@@ -268,15 +265,15 @@ export class ConversationViews {
    * there is none, the result is above all IDs.
    */
   firstSince(account: AccountIndex, conversation: string, wallTimeMs: number): number {
-    return firstSince(this.#state, account, conversation, wallTimeMs);
+    return firstSince(this.#reader(account), conversation, wallTimeMs);
   }
 
   /** Open rooms, and rooms that the account is in or invited to, sorted by name. */
   rooms(account: AccountIndex): readonly RoomSummary[] {
-    return roomsFor(this.#state, account);
+    return withoutYielding(this.roomsInSteps(account));
   }
 
-  /** Like `rooms`, but yields about every millisecond. */
+  /** Like `rooms`, but yields. */
   roomsInSteps(account: AccountIndex): Generator<undefined, readonly RoomSummary[]> {
     return roomsInSteps(this.#state, account);
   }
@@ -339,25 +336,23 @@ export class ConversationViews {
     return publicProfileByName(this.#state, name);
   }
 
-  /** A message and its replies. Null if the account does not see it. Yields about every millisecond. */
+  /** A message and its replies. Null if the account does not see it. */
   thread(account: AccountIndex, query: ThreadQuery): Generator<Pause, Thread | null> {
-    return threadOf(this.#state, this.#caches.edits, account, query);
+    return threadOf(this.#reader(account), query);
   }
 
-  /**
-   * Lists the account's Activity (mentions and thread replies) in all its rooms. Yields about every
-   * millisecond.
-   */
+  /** Lists the account's Activity (mentions and thread replies) in all its rooms. */
   activity(account: AccountIndex, query: ActivityQuery): Generator<Pause, Activity> {
-    return activityOf(this.#state, this.#caches, account, query);
+    return activityOf(this.#reader(account), this.#activity, query);
   }
 
-  /**
-   * Whether one line belongs to the account's Activity. Yields only if the node has to read other lines
-   * first.
-   */
-  activityMatch(account: AccountIndex, id: MessageId): Generator<Pause, ActivityMatch> {
-    return activityMatchOf(this.#state, this.#caches, account, id);
+  /** Whether one line belongs to the account's Activity. Null if `isLate` ended the wait for the index. */
+  activityMatch(
+    account: AccountIndex,
+    id: MessageId,
+    isLate?: () => boolean,
+  ): Generator<Pause, ActivityMatch | null> {
+    return activityMatchOf(this.#reader(account), this.#activity, id, isLate);
   }
 
   /** What the account has read in its Activity, and which threads it has muted. */
@@ -365,26 +360,9 @@ export class ConversationViews {
     return activityMarksOf(this.#state, account);
   }
 
-  /** Builds a search query from parsed terms. Yields about every millisecond. */
-  buildSearchQuery(
-    account: AccountIndex,
-    terms: SearchTerms,
-    conversation: string | null,
-  ): Generator<undefined, Omit<SearchQuery, 'below'> | Refusal> {
-    return buildSearchQuery(this.#state, account, terms, conversation);
-  }
-
-  /**
-   * Preselects the next lines that may match and loads them from the disk, so that `search` does not block.
-   * Undefined if all lines are in memory.
-   */
-  shortlist(account: AccountIndex, query: SearchQuery): Generator<Pause, Shortlist | undefined> {
-    return shortlistFor(this.#state, this.#caches, account, query);
-  }
-
-  /** Scans at most `scanBudget` lines, newest first, and fewer if they are long. */
-  search(account: AccountIndex, query: SearchQuery, scanBudget: number): SearchStep | Refusal {
-    return searchStep(this.#state, this.#caches, account, query, scanBudget);
+  /** Finds one page of messages, newest first. */
+  search(account: AccountIndex, query: SearchQuery): Generator<Pause, SearchPage | Refusal> {
+    return searchPage(this.#reader(account), query);
   }
 
   /**
@@ -397,23 +375,12 @@ export class ConversationViews {
 
   /** Whether the account can see any of this line, if it exists. */
   seesLine(account: AccountIndex, id: MessageId): boolean {
-    const head = this.#state.messages.lineHead(id);
-    const viewer =
-      head === undefined ? null : viewerIn(this.#state, this.#caches.edits, account, head.conversation);
-    return head !== undefined && viewer !== null && sees(viewer, id, head);
+    return this.#reader(account).head(id) !== undefined;
   }
 
   /** The line with this ID as the account sees it, or null. */
   line(account: AccountIndex, id: MessageId): Line | null {
-    const index = this.#state.messages.lineHead(id)?.conversation;
-    const viewer = index === undefined ? null : viewerIn(this.#state, this.#caches.edits, account, index);
-    return viewer === null ? null : visibleLine(viewer, id);
-  }
-
-  /** The file with this ID, as long as its message exists. Anyone who knows its address may open it. */
-  file(id: string): StoredFile | null {
-    const message = this.#state.files.messageWith(id);
-    return message === undefined ? null : (this.#state.messageMetadata.get(message)?.file ?? null);
+    return this.#reader(account).line(id);
   }
 
   /**
@@ -421,12 +388,12 @@ export class ConversationViews {
    * reacts.
    */
   storedEmoji(account: AccountIndex | null, message: MessageId, emoji: string): string {
-    return storedEmoji(this.#state, account, message, emoji);
+    return account === null ? emoji : storedEmoji(this.#reader(account), message, emoji);
   }
 
   /** The reactions to one message. Null if the account does not see the message. */
   reactionsTo(account: AccountIndex, message: MessageId): MessageReactions | null {
-    return reactionsTo(this.#state, this.#caches.edits, account, message);
+    return reactionsTo(this.#reader(account), message);
   }
 
   /** Returns the reactions to a range of message IDs, or to the newest messages if `between` is null. */
@@ -434,18 +401,17 @@ export class ConversationViews {
     account: AccountIndex,
     conversation: string,
     between: { readonly first: number; readonly last: number } | null,
-    step?: ReactionStep,
-  ): ReactionPage | Refusal {
-    return reactionsIn(this.#state, this.#caches.edits, account, conversation, between, step);
+  ): Generator<Pause, ReactionPage | Refusal> {
+    return reactionsIn(this.#reader(account), conversation, between);
   }
 
-  pins(account: AccountIndex, conversation: string): readonly Line[] | Refusal {
-    return pinnedLines(this.#state, this.#caches.edits, account, conversation);
+  pins(account: AccountIndex, conversation: string): Generator<Pause, readonly Line[] | Refusal> {
+    return pinnedLines(this.#reader(account), conversation);
   }
 
   /** The IDs of a conversation's pinned messages. Null if the account does not take part in it. */
   pinnedIn(account: AccountIndex, conversation: ConversationIndex): PinnedMessages | null {
-    return pinnedIn(this.#state, this.#caches.edits, account, conversation);
+    return pinnedIn(this.#reader(account), conversation);
   }
 
   /** The names of the users whom the account currently blocks. */
@@ -475,7 +441,7 @@ export class ConversationViews {
     return this.#state.presence.online.has(account);
   }
 
-  #linesOf(account: AccountIndex): AccountLines {
-    return new AccountLines(this.#state, this.#caches.edits, account);
+  #reader(account: AccountIndex): MessageReader {
+    return new MessageReader(this.#state, this.#edits, account);
   }
 }

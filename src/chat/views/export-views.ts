@@ -31,9 +31,8 @@ import {
   type Room,
 } from '../state/conversation.ts';
 import { UPLOAD_KEY, fileLimits, isPinned, type MessageMetadata } from '../state/message-metadata.ts';
-import type { StoredLine } from '../state/messages/message-codec.ts';
+import { isText, type StoredLine } from '../state/messages/message-codec.ts';
 import { roomEventIn, type RoomEvent } from '../text/room-events.ts';
-import { isText } from './visibility.ts';
 
 /** An account in an export. */
 export interface PersonForExport {

@@ -1,13 +1,12 @@
 /*
  * Read-only access to the chat state for features beyond chat connections. `IntegrationViews` serves webhooks
- * and Web Push, the functions below it decide who is notified of a message, and `FileViews` serves the file
- * store.
+ * and Web Push, and the functions below it decide whether a user is notified of a message.
  *
  * A "line" is one item of a conversation's history, and a `pair` is the direct conversation of two users.
  * "Activity" is a user's feed of mentions and thread replies.
  */
 
-import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
+import type { AccountIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import {
   PUSH,
@@ -19,33 +18,20 @@ import {
   type Subscription,
   type SuspendedFeatures,
 } from '../state/settings-and-hooks.ts';
-import {
-  levelOf,
-  memberOf,
-  sideOf,
-  type Conversation,
-  type Level,
-  type Room,
-} from '../state/conversation.ts';
+import { levelOf, memberOf, sideOf, type Conversation, type Level } from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
 import { plainText } from '../text/markup.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
-import { FLAG } from '../state/messages/message-codec.ts';
+import { FLAG, isText } from '../state/messages/message-codec.ts';
 import { HERE, mentionMatcher, withoutHere } from '../text/mentions.ts';
 import type { Line } from './conversation-types.ts';
 import { findAccount } from '../state/people.ts';
-import { activityMarksOf, fileWithId } from '../state/activity-marks-and-pictures.ts';
+import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
 import { safeLines } from '../text/visible-text.ts';
 import { NO_ACTIVITY_MATCH, type ActivityMatch } from './activity.ts';
 import { isMention } from './unread-texts.ts';
-import { isText, visibleLine, viewerOf } from './visibility.ts';
-import {
-  UPLOAD_KEY,
-  fileLimits,
-  type FileLimits,
-  type FileChanges,
-  type StoredFile,
-} from '../state/message-metadata.ts';
+import { MessageReader } from './message-reader.ts';
+import { Subscribers, pushCandidates } from './push-subscribers.ts';
 
 /** Read-only access to the current state, for serving webhooks and sending push notifications. */
 export class IntegrationViews {
@@ -107,7 +93,7 @@ export class IntegrationViews {
 
   /** The push notification about a message for an account, or null. */
   noticeFor(account: AccountIndex, id: MessageId, activityMatch = NO_ACTIVITY_MATCH): PushNotice | null {
-    return buildNotification(this.#state, account, id, activityMatch);
+    return buildNotification(new MessageReader(this.#state, null, account), id, activityMatch);
   }
 
   /** When the account's notification pause or quiet hours end, in wall-clock time. 0 if it has neither. */
@@ -137,42 +123,27 @@ export interface PushNotice {
 /** How many lines after a message are scanned for the account's own response. */
 const RESPONSE_WINDOW = 64;
 
-/** A cheap preselection of the accounts whose browsers may need a push notification about a message. */
-function pushCandidates(state: ChatState, subscribers: Subscribers, id: MessageId): readonly AccountIndex[] {
-  const { messages, conversations, subscriptionsOf } = state;
-  const head = subscriptionsOf.size === 0 ? undefined : messages.lineHead(id);
-  const conversation = head === undefined ? undefined : conversations.table.get(head.conversation);
-  if (head === undefined || conversation === undefined) return [];
-  const isRecipient = (user: AccountIndex): boolean =>
-    user !== head.sender && subscriptionsOf.count(user) > 0;
-  if (conversation.kind === 'pair')
-    return [conversation.first.account, conversation.second.account].filter(isRecipient);
-  return subscribers.in(state, conversation).filter((user) => user !== head.sender);
-}
-
 /**
  * Builds the push notification for an account. Returns null if it has read the message, cannot see it, or
  * does not want to be notified.
  */
 function buildNotification(
-  state: ChatState,
-  account: AccountIndex,
+  reader: MessageReader,
   id: MessageId,
   activityMatch: ActivityMatch,
 ): PushNotice | null {
-  const index = state.messages.lineHead(id)?.conversation;
-  const conversation = index === undefined ? undefined : state.conversations.table.get(index);
+  const { state, account } = reader;
+  const head = reader.head(id);
+  const conversation = head && reader.accessTo(head.conversation)?.conversation;
   const person = state.accounts.get(account);
   if (conversation === undefined || person === undefined) return null;
-  const viewer = viewerOf(state, null, account, conversation);
-  const line = viewer === null ? null : visibleLine(viewer, id);
-  if (line === null || !['text', 'edited', 'notice'].includes(line.kind)) return null;
-  const level = levelForLine(state, conversation, account, line);
+  const line = reader.line(id);
+  if (line === null || !isText(line.kind)) return null;
+  const level = levelForLine(reader, conversation, line);
   // `@here` alone puts a line in Activity, but is no reason for a push notification.
   const isEntry = activityMatch.isEntry && (activityMatch.isAnswer === true || !line.text.includes(HERE));
-  const isWanted =
-    level === 'all' || (level === 'mentions' && (isEntry || isMention(state, account, line, true)));
-  if (!isWanted || hasRead(state, conversation, account, line, activityMatch)) return null;
+  const isWanted = level === 'all' || (level === 'mentions' && (isEntry || isMention(reader, line, true)));
+  if (!isWanted || hasRead(reader, conversation, line, activityMatch)) return null;
   const { from } = line;
   const text = plainText(safeLines(line.text));
   const displayName = conversation.kind === 'room' ? conversation.displayName : '';
@@ -190,11 +161,11 @@ const MAX_DEPTH = 100;
  * threads.
  */
 function levelForLine(
-  state: ChatState,
+  reader: MessageReader,
   conversation: Readonly<Conversation>,
-  account: AccountIndex,
   { about, text, flags = 0 }: Line,
 ): Level['level'] {
+  const { state, account } = reader;
   const level = levelOf(state, conversation, account);
   if (level === 'none' || (flags & FLAG.continued) !== 0) return 'none';
   const { muted } = activityMarksOf(state, account);
@@ -206,7 +177,7 @@ function levelForLine(
       );
       return isMentionedIn(withoutHere(text)) ? 'mentions' : 'none';
     }
-    ancestor = state.messages.lineHead(ancestor)?.about ?? 0;
+    ancestor = reader.link(ancestor)?.about ?? 0;
   }
   return (flags & FLAG.thread) === 0 ? level : 'mentions';
 }
@@ -216,12 +187,12 @@ function levelForLine(
  * replying marks only that thread. A room's read mark does not cover thread-only replies.
  */
 function hasRead(
-  state: ChatState,
+  reader: MessageReader,
   conversation: Readonly<Conversation>,
-  account: AccountIndex,
   { id, flags = 0 }: Line,
   { isEntry, thread }: ActivityMatch,
 ): boolean {
+  const { state, account } = reader;
   const { readUpTo, opened } = activityMarksOf(state, account);
   if (isEntry && (id <= readUpTo || opened.includes(id))) return true;
   const isInRoom = (flags & FLAG.thread) === 0;
@@ -230,110 +201,9 @@ function hasRead(
   if (isInRoom && (member?.readUpTo ?? 0) >= id) return true;
   const newerLines = state.conversations.lines.of(conversation.index).after(id, RESPONSE_WINDOW);
   return newerLines.some((newerId) => {
-    const head = state.messages.lineHead(newerId);
+    const head = reader.head(newerId);
     if (head?.sender !== account || !isText(head.kind)) return false;
     // `about` is the message that the account replied to, or 0 for a post in the conversation itself.
     return head.about === 0 ? isInRoom : head.about === id || head.about === thread;
   });
-}
-
-/** The cached subscribers of a room. */
-interface CachedSubscribers {
-  /** The version of all subscriptions when these accounts were found. */
-  readonly version: number;
-  readonly accounts: AccountIndex[];
-  /** Includes everyone who joined up to this line. */
-  upTo: number;
-}
-
-/** The most new lines scanned for joins. With more, the room's list is rebuilt. */
-const MAX_LINES_FOR_JOINS = 64;
-
-/**
- * Caches the members of each room who have push subscriptions, so that a message needs no scan of all
- * members. Some may have left since.
- */
-class Subscribers {
-  readonly #cache = new Map<ConversationIndex, CachedSubscribers>();
-
-  /**
-   * Returns a room's subscribers. The cached list is extended with new joins, and rebuilt if any subscription
-   * changed.
-   */
-  in(state: ChatState, { index, memberships }: Readonly<Room>): readonly AccountIndex[] {
-    const { subscriptionsOf, conversations, messages } = state;
-    const cached = this.#cache.get(index);
-    const lines = conversations.lines.of(index);
-    const newerLines =
-      cached?.version === subscriptionsOf.version ? lines.after(cached.upTo, MAX_LINES_FOR_JOINS) : null;
-    if (cached === undefined || newerLines === null || newerLines.length === MAX_LINES_FOR_JOINS) {
-      const accounts = subscriptionsOf.fields().filter((account) => memberships.has(account));
-      this.#cache.set(index, { version: subscriptionsOf.version, accounts, upTo: lines.last ?? 0 });
-      return accounts;
-    }
-    for (const id of newerLines) {
-      cached.upTo = id;
-      const head = messages.lineHead(id);
-      if (
-        head?.kind === 'joined' &&
-        subscriptionsOf.count(head.sender) > 0 &&
-        !cached.accounts.includes(head.sender)
-      )
-        cached.accounts.push(head.sender);
-    }
-    return cached.accounts;
-  }
-}
-
-/** Read-only access to the metadata of files. Their bytes are on the node's disk. */
-export class FileViews {
-  readonly #state: ChatState;
-
-  constructor(state: ChatState) {
-    this.#state = state;
-  }
-
-  get limits(): FileLimits {
-    return fileLimits(this.#state);
-  }
-
-  /** The key that signs upload tickets, which authorize uploads. Null if no node has generated it yet. */
-  get uploadKey(): string | null {
-    return this.#state.settings.get(UPLOAD_KEY)?.value ?? null;
-  }
-
-  get count(): number {
-    return this.#state.files.size + this.#state.pictures.size;
-  }
-
-  get bytes(): number {
-    return this.#state.files.bytes;
-  }
-
-  /** Returns a file by ID, or null if no message or profile picture currently uses it. */
-  find(id: string): StoredFile | null {
-    return fileWithId(this.#state, id);
-  }
-
-  *all(): Iterable<StoredFile> {
-    for (const [id] of this.#state.files.entries()) {
-      const file = this.find(id);
-      if (file !== null) yield file;
-    }
-    for (const { file } of this.#state.pictures.values()) yield file;
-  }
-
-  /**
-   * Returns when the file's message was sent, in milliseconds since 1970. Returns 0 if no message has the
-   * file.
-   */
-  sentMs(id: string): number {
-    const message = this.#state.files.messageWith(id);
-    return message === undefined ? 0 : (this.#state.messages.line(message)?.wallTimeMs ?? 0);
-  }
-
-  /** The files that were added and removed since the last call. */
-  takeChanges(): FileChanges {
-    return this.#state.files.takeChanges();
-  }
 }

@@ -4,79 +4,97 @@
  * merge is lazy, because callers usually need only the first few.
  */
 
-import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
-import type { ChatState } from '../state/chat-state.ts';
+import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { IdList } from '../state/containers/message-lists.ts';
 import { unreceivedBy } from '../state/presence.ts';
+import { countCopy, countEntries } from '../../base/work.ts';
+import type { MessageReader } from './message-reader.ts';
 
 /**
  * Up to this many new messages per conversation, scanning all messages is faster than merging the
  * conversations.
  */
 const FULL_SCAN_THRESHOLD = 2;
-/** The first and the largest batch of IDs read from a conversation. */
-const FIRST_BATCH = 4;
+/** Each batch of IDs from a conversation is this many times as large as the last, up to `MAX_BATCH`. */
+const BATCH_GROWTH = 4;
 const MAX_BATCH = 32;
 
 /**
- * Yields candidate IDs above `after` for the account's conversations, in order. The caller must check that
- * the account may read each.
+ * Returns the candidate IDs above `after` for the reader's conversations, in order, up to the newest message
+ * at the time of the call. The reader must still check each.
  */
 export function* idsAfter(
-  state: ChatState,
-  account: AccountIndex,
+  reader: MessageReader,
   after: number,
   of: 'all' | 'rooms',
-): Generator<MessageId> {
-  const { conversations, messages } = state;
+): Generator<undefined, Iterator<MessageId>> {
+  const { state, account } = reader;
+  const { conversations, lastMessage } = state;
   const { firstLine } = conversations;
-  if (of === 'all' && after + 1 < firstLine) {
-    // Messages from before conversations existed (IDs below `firstLine`) are included only until they are
-    // received.
-    for (const id of unreceivedBy(state, account)) if (id > after && id < firstLine) yield id;
-  }
+  // Messages from before conversations existed (IDs below `firstLine`) are included only until they are
+  // received.
+  const legacy = of === 'all' && after + 1 < firstLine ? unreceivedBy(state, account) : [];
   const start = Math.max(after, firstLine - 1);
-  const ownConversations = conversations.of(account);
-  if (messages.length - start <= FULL_SCAN_THRESHOLD * ownConversations.length) {
-    for (let id = start + 1; id <= messages.length; id++) yield messageId(id);
-    return;
+  const indexes = conversations.of(account);
+  const span = { first: start + 1, below: lastMessage + 1 };
+  const spanOf = (index: ConversationIndex): Span | null =>
+    conversations.lines.lastId(index) <= start || (of === 'rooms' && conversations.isPair(index))
+      ? null
+      : span;
+  const isFullScan = lastMessage - start <= FULL_SCAN_THRESHOLD * indexes.length;
+  const merged = isFullScan ? null : yield* mergeConversationIds(reader, indexes, 'after', spanOf);
+  return (function* () {
+    for (const id of legacy) if (id > after && id < firstLine) yield id;
+    if (merged !== null) yield* merged;
+    else for (let id = span.first; id < span.below; id++) yield messageId(id);
+  })();
+}
+
+/** Takes at most `max` IDs from a sequence, and leaves the rest in it. */
+export function takeIds(ids: Iterator<MessageId>, max: number): readonly MessageId[] {
+  const taken: MessageId[] = [];
+  while (taken.length < max) {
+    const next = ids.next();
+    if (next.done === true) break;
+    taken.push(next.value);
   }
-  const wanted =
-    of === 'all' ? ownConversations : ownConversations.filter((index) => !conversations.isPair(index));
-  yield* mergeConversationIds(state, wanted, start, 'after');
+  return taken;
 }
 
 /**
- * Merges the line IDs of these conversations into one sorted sequence, ascending above `from` or descending
- * below it.
- * @param spanOf gives the range of each conversation in a descending merge. Null leaves a conversation out.
+ * Returns the line IDs of these conversations as one sequence, ascending (`after`) or descending (`before`).
+ * It yields while it prepares the merge, because an account may have thousands of conversations.
+ * @param spanOf gives the range of each conversation. Null leaves it out.
  */
 export function* mergeConversationIds(
-  state: ChatState,
+  { state, turn }: Pick<MessageReader, 'state' | 'turn'>,
   indexes: readonly ConversationIndex[],
-  from: number,
   direction: 'after' | 'before',
-  spanOf?: (index: ConversationIndex) => Span | null,
-): Generator<MessageId> {
+  spanOf: (index: ConversationIndex) => Span | null,
+): Generator<undefined, Generator<MessageId>> {
   const sign = direction === 'after' ? 1 : -1;
   const sources: MergeSource[] = [];
-  // Only the first ID of each list is read now, because a caller needs few of an account's thousands of
-  // lists.
-  for (const index of indexes) {
-    if (direction === 'after' && state.conversations.lines.lastId(index) <= from) continue;
-    const span = spanOf?.(index);
+  // The list may change during a yield, so it is copied.
+  countCopy(indexes.length);
+  for (const index of indexes.slice()) {
+    while (turn.isOver()) yield;
+    const span = spanOf(index);
     if (span === null) continue;
-    const lines = state.conversations.lines.of(index);
-    const first = lines[direction](Math.min(from, span?.below ?? from), 1)[0];
-    if (first === undefined || first < (span?.first ?? 0)) continue;
-    const rest = span === undefined ? idsFrom(lines, first, direction) : idsWithin(lines, span, first);
-    sources.push({ next: sign * first, rest });
+    const rest = idsWithin(state.conversations.lines.of(index), span, direction);
+    const first = rest.next();
+    if (first.done !== true) sources.push({ next: sign * first.value, rest });
   }
   // Build a min-heap of the sources. Each ID then takes few steps, however many conversations there are.
   for (let at = sources.length >> 1; at >= 0; at -= 1) {
+    while (turn.isOver()) yield;
     const source = sources[at];
     if (source !== undefined) siftDown(sources, source, at);
   }
+  return drain(sources, sign);
+}
+
+/** Yields the IDs of a heap of sources in order. */
+function* drain(sources: MergeSource[], sign: number): Generator<MessageId> {
   for (let source = sources[0]; source !== undefined; source = sources[0]) {
     yield messageId(sign * source.next);
     const next = source.rest.next();
@@ -96,14 +114,6 @@ export interface Span {
   readonly below: number;
 }
 
-/** Yields the IDs of a span that are less than `below`, descending. */
-function* idsWithin(lines: IdList, { first }: Span, below: number): Generator<MessageId, undefined> {
-  for (const id of idsFrom(lines, below, 'before')) {
-    if (id < first) return;
-    yield id;
-  }
-}
-
 /** One input of the merge. */
 interface MergeSource {
   /** Its next ID, negated if the order is descending. */
@@ -115,6 +125,7 @@ interface MergeSource {
 function siftDown(heap: MergeSource[], source: MergeSource, start = 0): void {
   let at = start;
   for (;;) {
+    countEntries(1);
     const left = heap[2 * at + 1];
     const right = heap[2 * at + 2];
     const isRight = right !== undefined && left !== undefined && right.next < left.next;
@@ -126,17 +137,19 @@ function siftDown(heap: MergeSource[], source: MergeSource, start = 0): void {
   heap[at] = source;
 }
 
-/** Yields a list's IDs, read in growing batches, because callers usually need only a few. */
-function* idsFrom(
+/** Yields a list's IDs within a span, read in growing batches, because callers usually need only a few. */
+function* idsWithin(
   lines: IdList,
-  from: number,
+  { first, below }: Span,
   direction: 'after' | 'before',
 ): Generator<MessageId, undefined> {
-  let last = from;
-  for (let batchSize = FIRST_BATCH; ; batchSize = Math.min(2 * batchSize, MAX_BATCH)) {
+  let last = direction === 'after' ? first - 1 : below;
+  for (let batchSize = 1; ; batchSize = Math.min(BATCH_GROWTH * batchSize, MAX_BATCH)) {
     const batch = lines[direction](last, batchSize);
-    yield* batch;
+    for (last of batch) {
+      if (last < first || last >= below) return;
+      yield messageId(last);
+    }
     if (batch.length < batchSize) return;
-    last = batch.at(-1) ?? last;
   }
 }

@@ -7,13 +7,7 @@
 import { VERSION_WITH_SHARED_SETTINGS } from '../newest-version.ts';
 import type { Pause } from '../../base/cold-store.ts';
 import { logOut } from '../rules/logins.ts';
-import {
-  accountIndex,
-  conversationIndex,
-  type AccountIndex,
-  type ConversationIndex,
-  type MessageId,
-} from '../ids.ts';
+import { accountIndex, type AccountIndex } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { memberOf } from '../state/conversation.ts';
 import {
@@ -46,7 +40,7 @@ import type { HookSummary } from './conversation-types.ts';
 import { hookSummary } from './room-views.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
 import { foldForSearch } from '../text/search-terms.ts';
-import { isAuthoredBy, isText } from './visibility.ts';
+import { writtenBy, type AuthoredLines, type WrittenQuery } from './authored-lines.ts';
 
 /** A webhook, for an operator. */
 export interface WebhookSummary extends HookSummary {
@@ -376,70 +370,3 @@ function publicProfileOf(state: ChatState, { index, name }: Readonly<Account>): 
     isOnline: state.presence.online.has(index),
   };
 }
-
-/** Lines scanned in one turn of the event loop. */
-const LINES_PER_TURN = 1_000;
-
-/** The stored lines that one account wrote in one conversation. */
-export interface AuthoredLines {
-  readonly conversation: ConversationIndex;
-  /** The undelivered lines, in ascending order. */
-  readonly waiting: readonly MessageId[];
-  readonly received: readonly MessageId[];
-  /** How many of the lines are texts, rather than events or deleted messages. */
-  readonly texts: number;
-}
-
-interface WrittenQuery {
-  /** The name or ID of an account. */
-  readonly name: string;
-  /** Limits the search to this room. Empty for all conversations. */
-  readonly room: string;
-  readonly sinceMs: number;
-}
-
-/**
- * Finds the lines that an account wrote, even in rooms that it has left. There is no index for this, so it
- * scans all lines of the room or of the chat. Yields about every millisecond.
- */
-export function* writtenBy(
-  state: ChatState,
-  { name, room, sinceMs }: WrittenQuery,
-): Generator<Pause, readonly AuthoredLines[]> {
-  const author = findAccount(state, name)?.index;
-  const { conversations, messages } = state;
-  // Null stands for all conversations, and undefined for a room that does not exist.
-  const roomIndex = room === '' ? null : conversations.findRoom(room);
-  if (author === undefined || roomIndex === undefined) return [];
-  const written: AuthoredLines[] = [];
-  let scannedLines = 0;
-  const last = roomIndex ?? conversationIndex(conversations.createdCount);
-  for (let index = roomIndex ?? conversationIndex(1); index <= last; index = conversationIndex(index + 1)) {
-    const waiting: MessageId[] = [];
-    const received: MessageId[] = [];
-    let texts = 0;
-    for (let batch = linesAfter(state, index, 0); batch.length > 0;) {
-      yield* messages.cold.load(batch);
-      for (const id of batch) {
-        const head = messages.lineHead(id);
-        if (head === undefined || !isAuthoredBy(head, author)) continue;
-        if (sinceMs > 0 && (messages.line(id)?.wallTimeMs ?? 0) < sinceMs) continue;
-        (messages.isWaiting(id) ? waiting : received).push(id);
-        if (isText(head.kind)) texts += 1;
-      }
-      scannedLines += batch.length;
-      if (scannedLines >= LINES_PER_TURN) {
-        scannedLines = 0;
-        yield;
-      }
-      batch = linesAfter(state, index, batch.at(-1) ?? Infinity);
-    }
-    scannedLines += 1;
-    if (waiting.length + received.length === 0) continue;
-    written.push({ conversation: index, waiting, received, texts });
-  }
-  return written;
-}
-
-const linesAfter = ({ conversations }: ChatState, index: ConversationIndex, after: number) =>
-  conversations.lines.of(index).after(after, LINES_PER_TURN);

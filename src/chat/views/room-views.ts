@@ -2,8 +2,8 @@
  * Reads rooms as one account may see them. In this order: lists and summaries of rooms, their members and
  * webhooks, reactions, and pinned messages.
  *
- * A `Refusal` is a string that names why the account gets no result. A `Viewer` is one account's view of one
- * conversation. A group conversation is stored as a room with `groupAccounts`.
+ * A `Refusal` is a string that names why the account gets no result. A group conversation is stored as a room
+ * with `groupAccounts`.
  */
 
 import {
@@ -26,44 +26,27 @@ import type {
   OutsiderSummary,
   PinnedMessages,
   ReactionPage,
-  ReactionStep,
   ReactionSummary,
   RoomSummary,
 } from './conversation-types.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
+import type { Pause } from '../../base/cold-store.ts';
+import { Turn, budgets } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { pinsOf, type Reaction } from '../state/message-metadata.ts';
+import { countEntries } from '../../base/work.ts';
 import { normalizeEmoji } from '../text/letters.ts';
-import {
-  visibleLine,
-  sees,
-  seesText,
-  viewerIn,
-  viewerOf,
-  type LastEdits,
-  type Viewer,
-} from './visibility.ts';
+import type { Access, MessageReader } from './message-reader.ts';
 
 /** Open rooms, and rooms that the account is in or invited to. */
-export function roomsFor(state: ChatState, account: AccountIndex): readonly RoomSummary[] {
-  const steps = roomsInSteps(state, account);
-  for (;;) {
-    const { done, value } = steps.next();
-    if (done === true) return value;
-  }
-}
-
-/** Rooms summarized between two yields to the event loop. */
-const ROOMS_PER_TURN = 500;
-
-/** Like `roomsFor`, but yields about every millisecond. */
 export function* roomsInSteps(
   state: ChatState,
   account: AccountIndex,
 ): Generator<undefined, readonly RoomSummary[]> {
   const rooms: RoomSummary[] = [];
-  for (const [at, index] of [...state.conversations.roomIndexes()].entries()) {
-    if (at % ROOMS_PER_TURN === ROOMS_PER_TURN - 1) yield;
+  const turn = new Turn();
+  for (const index of Array.from(state.conversations.roomIndexes())) {
+    while (turn.isOver()) yield;
     const room = state.conversations.table.get(index);
     if (room?.kind !== 'room') continue;
     const summary = summaryFor(state, room, account);
@@ -72,7 +55,7 @@ export function* roomsInSteps(
   return rooms.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** How many rooms `roomsFor` lists. */
+/** How many rooms `roomsInSteps` lists. */
 export function roomCountFor({ conversations }: ChatState, account: AccountIndex): number {
   let count = 0;
   for (const index of conversations.roomIndexes()) {
@@ -112,10 +95,14 @@ function roomNamed({ conversations }: ChatState, name: string): Readonly<Room> |
   return room?.kind === 'room' ? room : null;
 }
 
+/** Building a room's summary takes as long as looking up this many entries. */
+const SUMMARY_UNITS = 7;
+
 function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountIndex): RoomSummary | null {
   const { name, entry, shows, members, topic, writes, topics } = room;
   const role = roleIn(room, account);
   if (role === 'none' && entry === 'invited') return null;
+  countEntries(SUMMARY_UNITS);
   const speaks = memberOf(room, account)?.speaks ?? false;
   const rank = rankIn(room, account);
   const summary = {
@@ -185,13 +172,19 @@ export function shareRoom(state: ChatState, account: AccountIndex, other: Accoun
  * Finds a conversation by this account's name for it, or returns the refusal. A room that is hidden from the
  * account is reported as not existing.
  */
-export function conversationFor(
+function conversationFor(
   state: ChatState,
   account: AccountIndex,
   name: string,
 ): ReturnType<typeof findConversation> {
   const found = findConversation(state, account, name);
   return found === 'not-a-member' && !isRoomVisible(state, account, name) ? 'no-room' : found;
+}
+
+/** Like `conversationFor`, but returns what the reader may read there. */
+export function accessByName(reader: MessageReader, name: string): Access | Refusal {
+  const found = conversationFor(reader.state, reader.account, name);
+  return typeof found === 'string' ? found : (reader.accessTo(found.index) ?? 'not-a-member');
 }
 
 /** The members of a room. Only a member may list them. */
@@ -301,63 +294,50 @@ function rankIn(room: Readonly<Room>, account: AccountIndex): RoomSummary['rank'
 
 /** The most names listed for one emoji, except where `reactionsIn` lists them all. */
 const MAX_NAMES = 5;
-/** The most lines scanned by default. */
-const MAX_SCANNED = 1_000;
 /** How many of the newest lines are scanned if no range is given. */
 const NEWEST_LINES = 100;
 
-/** The reactions to a message, as the account sees them; null if it does not see the message. */
-export function reactionsTo(
-  state: ChatState,
-  edits: LastEdits,
-  account: AccountIndex,
-  message: MessageId,
-): MessageReactions | null {
-  const index = state.messages.lineHead(message)?.conversation;
-  const viewer = index === undefined ? null : viewerIn(state, edits, account, index);
-  return viewer === null ? null : reactionsFor(viewer, message, MAX_NAMES);
-}
-
 /** The reactions to a range of messages in a conversation. `between` is null for the newest messages. */
-export function reactionsIn(
-  state: ChatState,
-  edits: LastEdits,
-  account: AccountIndex,
+export function* reactionsIn(
+  reader: MessageReader,
   name: string,
   between: { readonly first: number; readonly last: number } | null,
-  { from = 0, scanBudget = MAX_SCANNED }: ReactionStep = {},
-): ReactionPage | Refusal {
-  const conversation = conversationFor(state, account, name);
-  if (typeof conversation === 'string') return conversation;
-  const viewer = viewerOf(state, edits, account, conversation);
-  if (viewer === null) return 'not-a-member';
-  const lines = state.conversations.lines.of(conversation.index);
+): Generator<Pause, ReactionPage | Refusal> {
+  const access = accessByName(reader, name);
+  if (typeof access === 'string') return access;
+  const lines = reader.state.conversations.lines.of(access.conversation.index);
   const ids =
     between === null
-      ? lines
-          .before(Infinity, NEWEST_LINES)
-          .filter((id) => id >= from)
-          .toReversed()
-          .slice(0, scanBudget)
-      : lines.after(Math.max(between.first, from) - 1, scanBudget).filter((id) => id <= between.last);
+      ? lines.before(Infinity, NEWEST_LINES).toReversed()
+      : lines.after(between.first - 1, budgets.reactionLines).filter((id) => id <= between.last);
   // All names are listed for a single message, and if there is no range.
   const maxNames = between?.first === between?.last ? Infinity : MAX_NAMES;
-  const messages = ids.flatMap((id) => {
-    const found = state.messageMetadata.has(id) ? reactionsFor(viewer, id, maxNames) : null;
-    return found === null || found.reactions.length === 0 ? [] : [found];
-  });
-  const next = ids.length === scanBudget ? (ids.at(-1) ?? 0) + 1 : 0;
-  return { messages, next: next <= (between?.last ?? lines.last ?? 0) ? next : 0 };
+  const messages: MessageReactions[] = [];
+  for (const id of ids) {
+    while (reader.turn.isOver()) yield;
+    if (!reader.mayHaveReactions(id)) continue;
+    yield* reader.load([id]);
+    const found = reactionsTo(reader, id, maxNames);
+    if (found !== null && found.reactions.length > 0) messages.push(found);
+  }
+  const next = ids.length === budgets.reactionLines ? (ids.at(-1) ?? 0) + 1 : 0;
+  return { messages, next: next <= (between?.last ?? 0) ? next : 0 };
 }
 
 /**
- * Summarizes a message's reactions, without those of users whom the viewer currently blocks. `by` lists who
- * reacted.
+ * Summarizes a message's reactions, without those of users whom the account currently blocks. `by` lists who
+ * reacted. Returns null if the account does not see the message.
  */
-function reactionsFor(viewer: Viewer, id: MessageId, maxNames: number): MessageReactions | null {
-  const { state, account, conversation } = viewer;
-  const head = state.messages.lineHead(id);
-  if (head === undefined || !seesText(viewer, id, head)) return null;
+export function reactionsTo(
+  reader: MessageReader,
+  id: MessageId,
+  maxNames = MAX_NAMES,
+): MessageReactions | null {
+  const { state, account } = reader;
+  const stored = reader.reactions(id);
+  const head = reader.head(id);
+  const conversation = head && reader.accessTo(head.conversation)?.conversation;
+  if (stored === null || conversation === undefined) return null;
   const blocks = blocksOf(state, account);
   const isShown = (who: AccountIndex): boolean =>
     !blocksAgainst(blocks, who).some(({ upTo }) => upTo === null);
@@ -369,7 +349,7 @@ function reactionsFor(viewer: Viewer, id: MessageId, maxNames: number): MessageR
     const names = [...listed].slice(0, maxNames).map((who) => state.accounts.get(who)?.name ?? '');
     return shown.length === 0 ? [] : [{ emoji, count: shown.length, names }];
   };
-  const reactions = withoutDeletedAccounts(state, state.messageMetadata.get(id)?.reactions ?? []);
+  const reactions = withoutDeletedAccounts(state, stored);
   return { id, conversation: nameFor(state, account, conversation), reactions: reactions.flatMap(summarize) };
 }
 
@@ -420,51 +400,34 @@ function mergeEncodings(reactions: readonly Reaction[]): readonly Reaction[] {
  * Returns the encoding (with or without variation selectors) in which an emoji is stored on a message, so
  * that a command can name it exactly. The account's own reaction is preferred.
  */
-export function storedEmoji(
-  state: ChatState,
-  account: AccountIndex | null,
-  message: MessageId,
-  emoji: string,
-): string {
-  const matching = (state.messageMetadata.get(message)?.reactions ?? []).filter(
-    (reaction) => normalizeEmoji(reaction.emoji) === emoji,
-  );
-  const own = matching.find(({ by }) => account !== null && by.includes(account));
+export function storedEmoji(reader: MessageReader, message: MessageId, emoji: string): string {
+  const stored = reader.mayHaveReactions(message) ? reader.reactions(message) : null;
+  const matching = (stored ?? []).filter((reaction) => normalizeEmoji(reaction.emoji) === emoji);
+  const own = matching.find(({ by }) => by.includes(reader.account));
   return (own ?? matching[0])?.emoji ?? emoji;
 }
 
 /** The pinned messages of a conversation that the account sees, in the order of pinning. */
-export function pinnedLines(
-  state: ChatState,
-  edits: LastEdits,
-  account: AccountIndex,
+export function* pinnedLines(
+  reader: MessageReader,
   name: string,
-): readonly Line[] | Refusal {
-  const conversation = conversationFor(state, account, name);
-  if (typeof conversation === 'string') return conversation;
-  const viewer = viewerOf(state, edits, account, conversation);
-  return viewer === null ? 'not-a-member' : pinnedFor(viewer);
+): Generator<Pause, readonly Line[] | Refusal> {
+  const access = accessByName(reader, name);
+  return typeof access === 'string'
+    ? access
+    : yield* reader.lines(pinsOf(reader.state, access.conversation.index));
 }
 
 /**
  * The IDs of the pinned messages that the account sees, by the conversation's index. Null if it does not take
  * part in the conversation.
  */
-export function pinnedIn(
-  state: ChatState,
-  edits: LastEdits,
-  account: AccountIndex,
-  index: ConversationIndex,
-): PinnedMessages | null {
-  const viewer = viewerIn(state, edits, account, index);
-  if (viewer === null) return null;
-  const conversation = nameFor(state, account, viewer.conversation);
-  const messages = pinsOf(state, index).filter((id) => {
-    const head = state.messages.lineHead(id);
-    return head !== undefined && sees(viewer, id, head);
-  });
-  return { conversation, messages };
+export function pinnedIn(reader: MessageReader, index: ConversationIndex): PinnedMessages | null {
+  const access = reader.accessTo(index);
+  if (access === null) return null;
+  const conversation = nameFor(reader.state, reader.account, access.conversation);
+  return {
+    conversation,
+    messages: pinsOf(reader.state, index).filter((id) => reader.head(id) !== undefined),
+  };
 }
-
-const pinnedFor = (viewer: Viewer): readonly Line[] =>
-  pinsOf(viewer.state, viewer.conversation.index).flatMap((id) => visibleLine(viewer, id) ?? []);

@@ -4,27 +4,22 @@
  *
  * A count scans from the newest line backwards, and is cached, so that the next one scans only new lines. The
  * scan is a generator (`Scan`) that announces the IDs it is about to read. `finish` drives it: it loads those
- * lines from the disk (`cold`), and yields to the event loop now and then. A scan in progress is cached too,
- * so another query can continue it.
+ * lines from the disk, and yields to the event loop at the end of each turn. A scan in progress is cached
+ * too, so another query can continue it.
  */
 
 import type { Pause } from '../../base/cold-store.ts';
 import type { Block, Marks } from '../state/conversation.ts';
-import type { LineHead } from '../state/messages/message-codec.ts';
+import { isText, type LineHead } from '../state/messages/message-codec.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
-import { isText, wasVisibleTo, seesLine, seesText, type Viewer } from './visibility.ts';
+import type { Access, MessageReader } from './message-reader.ts';
 import type { Line } from './conversation-types.ts';
-import type { ChatState } from '../state/chat-state.ts';
+import { budgets } from '../state/budgets.ts';
 import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
 import { mentionMatcher, withoutHere } from '../text/mentions.ts';
 
 /** Unread texts are counted up to this number. */
 export const MAX_UNREAD_COUNT = 100;
-/** The most lines of a conversation that are loaded together, and how many are scanned between two pauses. */
-const MAX_BATCH = 128;
-const LINES_PER_TURN = 500;
-/** Finding the mentions in this many characters can take a few milliseconds. */
-const CHARACTERS_PER_TURN = 16_000;
 /**
  * The most cached counts, one per account and conversation, each with up to 100 texts. Evicted ones are
  * counted again.
@@ -83,15 +78,13 @@ interface CachedCount {
   readonly ownLastText: MessageId | 0;
 }
 
-/**
- * A computation that yields the IDs of messages before it reads them, or `pause` to let the event loop run.
- */
-type Scan<Result> = Generator<readonly MessageId[] | 'pause', Result>;
+/** A computation that yields the IDs of messages before it reads them. It may be paused at each yield. */
+type Scan<Result> = Generator<readonly MessageId[], Result>;
 
 /** A count in progress, and its next step. */
 interface RunningCount {
   readonly scan: Scan<CachedCount>;
-  step: IteratorResult<readonly MessageId[] | 'pause', CachedCount>;
+  step: IteratorResult<readonly MessageId[], CachedCount>;
 }
 
 /** What is known about one account in one conversation. */
@@ -119,22 +112,23 @@ export class UnreadTexts {
    * a message as unread, it counts from there. Also returns the last visible line. Lines that arrive while it
    * yields are left to the next call.
    */
-  *count(viewer: Viewer, marks: Marks): Generator<Pause, Unread> {
-    const ofAccount = this.#countsOf(viewer.account);
-    const entry = ofAccount.get(viewer.conversation.index) ?? { count: undefined, running: undefined };
-    if (!ofAccount.has(viewer.conversation.index)) this.#size += 1;
-    ofAccount.set(viewer.conversation.index, entry);
-    const previous = entry.count !== undefined && isReusable(entry.count, viewer) ? entry.count : undefined;
-    const inputs = inputsOf(viewer, marks);
+  *count(reader: MessageReader, access: Access, marks: Marks): Generator<Pause, Unread> {
+    const { index } = access.conversation;
+    const ofAccount = this.#countsOf(reader.account);
+    const entry = ofAccount.get(index) ?? { count: undefined, running: undefined };
+    if (!ofAccount.has(index)) this.#size += 1;
+    ofAccount.set(index, entry);
+    const previous = entry.count && isReusable(entry.count, reader, access) ? entry.count : undefined;
+    const inputs = inputsOf(reader, access, marks);
     if (previous !== undefined && isSameInputs(previous.inputs, inputs)) return previous.unread;
-    const scan = countUnread(viewer, inputs, previous);
-    return yield* finish(viewer.state, entry, { scan, step: scan.next() });
+    const scan = countUnread(reader, access, inputs, previous);
+    return yield* finish(reader, entry, { scan, step: scan.next() });
   }
 
   /** Finishes any count that an earlier query has begun, so that a timeout loses no work. */
-  *resume(state: ChatState, account: AccountIndex, conversation: ConversationIndex): Generator<Pause, void> {
-    const entry = this.#cache.get(account)?.get(conversation);
-    if (entry?.running !== undefined) yield* finish(state, entry, entry.running);
+  *resume(reader: MessageReader, conversation: ConversationIndex): Generator<Pause, void> {
+    const entry = this.#cache.get(reader.account)?.get(conversation);
+    if (entry?.running !== undefined) yield* finish(reader, entry, entry.running);
   }
 
   /**
@@ -156,21 +150,16 @@ export class UnreadTexts {
 }
 
 /** Runs a count to its end, and caches the result. Several queries may drive the same count. */
-function* finish({ messages }: ChatState, entry: CacheEntry, count: RunningCount): Generator<Pause, Unread> {
-  for (let linesSincePause = 0; ;) {
+function* finish(reader: MessageReader, entry: CacheEntry, count: RunningCount): Generator<Pause, Unread> {
+  for (;;) {
     const { step } = count;
     if (step.done === true) {
       entry.count = step.value;
       return step.value.unread;
     }
     entry.running = count;
-    if (step.value === 'pause' || linesSincePause >= LINES_PER_TURN) {
-      linesSincePause = 0;
-      yield;
-    }
-    const ids = step.value === 'pause' ? [] : step.value;
-    yield* messages.cold.load(ids);
-    linesSincePause += ids.length;
+    while (reader.turn.isOver()) yield;
+    yield* reader.load(step.value);
     // Unset during the step, because a scan that has thrown cannot be resumed. Another query may have taken
     // the step while this one yielded.
     entry.running = undefined;
@@ -179,33 +168,30 @@ function* finish({ messages }: ChatState, entry: CacheEntry, count: RunningCount
 }
 
 function* countUnread(
-  viewer: Viewer,
+  reader: MessageReader,
+  { conversation: { index }, blocks }: Access,
   inputs: CountInputs,
   previous: CachedCount | undefined,
 ): Scan<CachedCount> {
-  const { state, account, blocks } = viewer;
   // A scan cannot be reused after the account has marked another message as unread.
   const reusable = previous?.inputs.unreadFrom === inputs.unreadFrom ? previous : undefined;
-  const { unread: texts, ...counted } = yield* scanUnread(viewer, inputs, reusable);
-  const last = yield* lastVisible(viewer, inputs.lastLine, previous);
+  const { unread: texts, ...counted } = yield* scanUnread(reader, index, inputs, reusable);
+  const last = yield* lastVisible(reader, index, inputs.lastLine, previous);
   // Load the texts and the messages that they reply to, which `isMention` reads.
   yield texts;
-  yield texts.flatMap((id) => state.messages.lineHead(id)?.about || []);
+  yield texts.flatMap((id) => reader.head(id)?.about || []);
   let mentions = 0;
-  let characters = 0;
   for (const id of inputs.hasMentions ? texts : []) {
-    const line = state.messages.line(id);
-    if (line !== undefined && isMention(state, account, line)) mentions += 1;
-    characters += line?.text.length ?? 0;
-    if (characters < CHARACTERS_PER_TURN) continue;
-    characters = 0;
-    yield 'pause';
+    const line = reader.line(id);
+    if (line !== null && isMention(reader, line)) mentions += 1;
+    yield [];
   }
   return { ...counted, inputs, blocks, unread: { texts: texts.length, mentions, last } };
 }
 
 const inputsOf = (
-  { state, account, conversation, readsFrom }: Viewer,
+  { state, account }: MessageReader,
+  { conversation, readsFrom }: Access,
   { readUpTo, unreadFrom }: Marks,
 ): CountInputs => ({
   lastLine: state.conversations.lines.lastId(conversation.index),
@@ -233,36 +219,36 @@ const isSameInputs = (one: CountInputs, other: CountInputs): boolean =>
   one.hasMentions === other.hasMentions;
 
 /** Whether a new scan can build on this cached count. */
-const isReusable = ({ blocks, ownLastText }: CachedCount, viewer: Viewer): boolean =>
-  blocks === viewer.blocks && (ownLastText === 0 || viewer.state.messages.has(ownLastText));
+const isReusable = ({ blocks, ownLastText }: CachedCount, reader: MessageReader, access: Access): boolean =>
+  blocks === access.blocks && (ownLastText === 0 || reader.isStored(ownLastText));
 
 /**
  * Scans from the newest line down to the first one that is read, or until `MAX_UNREAD_COUNT` is reached.
  * Reuses the `previous` scan.
  */
 function* scanUnread(
-  viewer: Viewer,
+  reader: MessageReader,
+  conversation: ConversationIndex,
   { readUpTo: readMark, unreadFrom, lastLine }: CountInputs,
   previous: CachedCount | undefined,
 ): Scan<Pick<CachedCount, 'texts' | 'below' | 'ownLastText'> & { readonly unread: readonly MessageId[] }> {
-  const { state, account } = viewer;
   const readUpTo = unreadFrom === 0 ? readMark : unreadFrom - 1;
-  // `texts` is cached for the next scan. `unread` is the part of it whose text the viewer can see now.
+  // `texts` is cached for the next scan. `unread` is the part of it whose text the account can see now.
   const texts: MessageId[] = [];
   const unread: MessageId[] = [];
   let ownLastText: MessageId | 0 = 0;
-  const addText = (id: MessageId, head: LineHead): void => {
+  const addText = (id: MessageId): void => {
     texts.push(id);
-    if (seesText(viewer, id, head)) unread.push(id);
+    if (reader.seesText(id)) unread.push(id);
   };
   /** Collects the unread texts between two IDs, both exclusive. Returns whether older ones may exist. */
   function* scan(from: number, downTo: number): Scan<CachedCount['below']> {
-    for (const ids of linesBelow(viewer, from, Math.max(downTo, readUpTo))) {
+    for (const ids of linesBelow(reader, conversation, from, Math.max(downTo, readUpTo))) {
       yield ids;
       for (const id of ids) {
-        const head = state.messages.lineHead(id);
+        const head = reader.head(id);
         if (head === undefined || !isTextOrDeleted(head)) continue;
-        if (head.sender === account) {
+        if (head.sender === reader.account) {
           // Writing counts as reading. Replying does not: the author may have seen only the thread.
           if (unreadFrom !== 0 || head.about !== 0) continue;
           ownLastText = id;
@@ -270,7 +256,7 @@ function* scanUnread(
         }
         // Thread-only replies do not count, and neither do the lines that carry a message's additional files.
         if (head.flags !== 0) continue;
-        if (head.kind !== 'deleted' && wasVisibleTo(viewer, id, head.sender)) addText(id, head);
+        if (head.kind !== 'deleted') addText(id);
         if (unread.length === MAX_UNREAD_COUNT) return 'more';
       }
     }
@@ -282,8 +268,7 @@ function* scanUnread(
   if (previous !== undefined && below === 'more' && unread.length < MAX_UNREAD_COUNT) {
     yield previous.texts;
     for (const id of previous.texts) {
-      const head = id > readUpTo ? state.messages.lineHead(id) : undefined;
-      if (head !== undefined) addText(id, head);
+      if (id > readUpTo && reader.isStored(id)) addText(id);
       if (unread.length === MAX_UNREAD_COUNT) break;
     }
     const oldestCached = previous.texts.at(-1) ?? 0;
@@ -295,19 +280,20 @@ function* scanUnread(
   return { texts, below, ownLastText, unread };
 }
 
-/** Returns the newest line that the viewer can see, or 0. */
+/** Returns the newest line that the account can see, or 0. */
 function* lastVisible(
-  viewer: Viewer,
+  reader: MessageReader,
+  conversation: ConversationIndex,
   lastLine: number,
   previous: CachedCount | undefined,
 ): Scan<MessageId | 0> {
-  const ranges = [linesBelow(viewer, lastLine + 1, previous?.inputs.lastLine ?? 0)];
+  const ranges = [linesBelow(reader, conversation, lastLine + 1, previous?.inputs.lastLine ?? 0)];
   // If no new line is visible, search down from the previous result, which may have been removed since.
-  if (previous !== undefined) ranges.push(linesBelow(viewer, previous.unread.last + 1, 0));
+  if (previous !== undefined) ranges.push(linesBelow(reader, conversation, previous.unread.last + 1, 0));
   for (const range of ranges)
     for (const ids of range) {
       yield ids;
-      const last = ids.find((id) => seesLine(viewer, id));
+      const last = ids.find((id) => reader.head(id) !== undefined);
       if (last !== undefined) return last;
     }
   return 0;
@@ -317,13 +303,14 @@ const isTextOrDeleted = ({ kind }: LineHead): boolean => isText(kind) || kind ==
 
 /** The conversation's lines between two IDs, descending. The batches grow, because most scans end early. */
 function* linesBelow(
-  { state, conversation }: Viewer,
+  { state }: MessageReader,
+  conversation: ConversationIndex,
   from: number,
   downTo: number,
 ): Generator<readonly MessageId[]> {
   let cursor = from;
-  for (let batchSize = 1; ; batchSize = Math.min(8 * batchSize, MAX_BATCH)) {
-    const lines = state.conversations.lines.of(conversation.index);
+  for (let batchSize = 1; ; batchSize = Math.min(8 * batchSize, budgets.batchLines)) {
+    const lines = state.conversations.lines.of(conversation);
     const ids = lines.before(cursor, batchSize).filter((id) => id > downTo);
     yield ids;
     if (ids.length < batchSize) return;
@@ -336,16 +323,16 @@ function* linesBelow(
  * @param ignoresHere whether to leave out `@here`, as emails and push notifications do.
  */
 export function isMention(
-  state: ChatState,
-  account: AccountIndex,
+  reader: MessageReader,
   line: Pick<Line, 'about' | 'text'>,
   ignoresHere = false,
 ): boolean {
-  const { accounts, people, messages } = state;
+  const { state, account } = reader;
+  const { accounts, people } = state;
   const name = accounts.get(account)?.name;
   if (name === undefined) return false;
   const { muted } = activityMarksOf(state, account);
-  const parentLine = line.about === 0 ? undefined : messages.lineHead(line.about);
+  const parentLine = line.about === 0 ? undefined : reader.link(line.about);
   // A reply counts unless its thread is muted. Only the parent and grandparent are checked, because most
   // replies are that close to the start of their thread.
   if (parentLine?.sender === account && !muted.some((id) => id === line.about || id === parentLine.about))

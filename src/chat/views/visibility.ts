@@ -9,16 +9,17 @@ import {
   type Conversation,
 } from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
-import { isText, type LineHead, type MayRead } from '../state/messages/message-codec.ts';
+import { isText, type LineHead } from '../state/messages/message-codec.ts';
 import type { Line } from './conversation-types.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { parseFileText, withFileGone } from '../text/file-address.ts';
+import type { LastEdits } from './last-edits.ts';
 
 /**
- * Decides which lines (the messages and events of a conversation's history) an account sees. Everything that
- * shows messages uses it: pushes, history, search, unread counts and reactions. So do the "rules", the
- * versioned code that decides commands, to check who may reply, react or pin.
+ * Decides which lines (the messages and events of a conversation's history) an account sees. Views use it
+ * through a `MessageReader`. The "rules", the versioned code that decides commands, use it to check who may
+ * reply, react or pin, so the results of `viewerIn`, `sees`, `seesText` and `isAuthoredBy` must never change.
  *
  * 1. Membership: the line is in the account's direct messages (a `pair`), or in a room that it is in and
  *    within the history that it may read there.
@@ -49,7 +50,7 @@ export interface Viewer {
 const NO_BLOCKS: readonly Block[] = [];
 
 /** Builds the account's `Viewer`. Returns null if the account does not take part in the conversation. */
-export function viewerOf(
+function viewerOf(
   state: ChatState,
   edits: LastEdits | null,
   account: AccountIndex,
@@ -115,13 +116,8 @@ function lastEditOf({ state, edits, conversation }: Viewer, message: MessageId):
  * Whether the viewer was shown the message when it was written, or may look it up. This never changes while
  * the viewer stays in the conversation.
  */
-export const wasVisibleTo = (
-  { readsFrom, blocks }: Viewer,
-  message: MessageId,
-  sender: AccountIndex,
-): boolean => message >= readsFrom && !isHidden(blocks, sender, message);
-
-export { isText };
+const wasVisibleTo = ({ readsFrom, blocks }: Viewer, message: MessageId, sender: AccountIndex): boolean =>
+  message >= readsFrom && !isHidden(blocks, sender, message);
 
 /** The kinds of lines that hold their sender's words, or remnants of them. */
 const AUTHORED_KINDS: ReadonlySet<LineHead['kind']> = new Set([
@@ -142,16 +138,9 @@ export const isAuthoredBy = (head: LineHead, author: AccountIndex): boolean =>
 export const seesText = (viewer: Viewer, id: MessageId, { kind, sender }: LineHead): boolean =>
   isText(kind) && visibilityOf(viewer, id, sender) === 'whole';
 
-/**
- * Returns a predicate for whether the account may read a message. A search must apply it before it loads or
- * counts a match, or its cursor would reveal hidden text.
- */
-export const mayRead =
-  (state: ChatState, edits: LastEdits, account: AccountIndex): MayRead =>
-  (id, { conversation, sender }) => {
-    const viewer = viewerIn(state, edits, account, conversation);
-    return viewer !== null && state.messages.has(id) && visibilityOf(viewer, id, sender) === 'whole';
-  };
+/** Like `seesText`, for a line that is known to be a text by this sender. */
+export const seesTextBy = (viewer: Viewer, id: MessageId, sender: AccountIndex): boolean =>
+  visibilityOf(viewer, id, sender) === 'whole';
 
 /** Whether the viewer can see any of the line. */
 export function sees(viewer: Viewer, id: MessageId, { kind, sender, about }: LineHead): boolean {
@@ -159,12 +148,6 @@ export function sees(viewer: Viewer, id: MessageId, { kind, sender, about }: Lin
   if (about === 0 || isText(kind) || kind === 'deleted') return wasVisibleTo(viewer, id, sender);
   // An edit line shows the message's current text, and is hidden if the message was removed.
   return wasVisibleTo(viewer, about, sender) && (kind !== 'edit' || viewer.state.messages.has(about));
-}
-
-/** Like `sees`, for a line of the viewer's conversation that may have been removed. */
-export function seesLine(viewer: Viewer, id: MessageId): boolean {
-  const head = viewer.state.messages.lineHead(id);
-  return head !== undefined && sees(viewer, id, head);
 }
 
 /** Returns the line as the viewer sees it, or null if it is hidden. */
@@ -213,57 +196,4 @@ export function withFileStatus(state: ChatState, text: string): string {
   if (found === null || found.file.isGone || state.files.messageWith(found.file.id) !== undefined)
     return text;
   return withFileGone(text, found.file);
-}
-
-/** Lines scanned in one batch. */
-const LINES_PER_BATCH = 256;
-/** The most cached conversations. Beyond that, the cache is cleared. */
-const MAX_CONVERSATIONS = 1_000;
-
-/** The edited messages that have been found in a conversation so far. */
-interface CachedEdits {
-  /** All lines up to this one were scanned. */
-  upTo: number;
-  /** For each message, the line that changed it last. */
-  readonly edits: Map<MessageId, MessageId>;
-}
-
-/**
- * Caches the line of each message's last edit, by scanning `edit` lines on demand. It is not part of the
- * state, and replicas may have scanned different parts. From version 4 of the rules on, message metadata
- * records edits, so only earlier ones are looked up here.
- */
-export class LastEdits {
-  readonly #cache = new Map<ConversationIndex, CachedEdits>();
-
-  /** Returns the line of the message's last edit, or 0 if it is unedited. */
-  of(state: ChatState, conversation: ConversationIndex, message: MessageId): MessageId | 0 {
-    return this.#scan(state, conversation).edits.get(message) ?? 0;
-  }
-
-  #scan(state: ChatState, conversation: ConversationIndex): CachedEdits {
-    const lines = state.conversations.lines.of(conversation);
-    const cached = this.#cache.get(conversation) ?? this.#createEntry(conversation);
-    const { metadataFrom } = state.conversations;
-    const last = Math.min(lines.last ?? 0, metadataFrom === 0 ? Infinity : metadataFrom - 1);
-    while (cached.upTo < last) {
-      for (const id of lines.after(cached.upTo, LINES_PER_BATCH)) {
-        const head = state.messages.lineHead(id);
-        if (head?.kind === 'edit' && head.about !== 0) cached.edits.set(head.about, id);
-        cached.upTo = id;
-      }
-    }
-    // Drop the entries of removed messages once they outnumber the lines.
-    if (cached.edits.size > lines.size)
-      for (const message of cached.edits.keys())
-        if (!state.messages.has(message)) cached.edits.delete(message);
-    return cached;
-  }
-
-  #createEntry(conversation: ConversationIndex): CachedEdits {
-    if (this.#cache.size >= MAX_CONVERSATIONS) this.#cache.clear();
-    const cached = { upTo: 0, edits: new Map<MessageId, MessageId>() };
-    this.#cache.set(conversation, cached);
-    return cached;
-  }
 }

@@ -11,7 +11,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runView } from '../../base/run-view.ts';
 import type { OperatorCommand } from '../../chat/operator/index.ts';
-import type { AuthoredLines } from '../../chat/views/people-views.ts';
+import type { AuthoredLines } from '../../chat/views/authored-lines.ts';
 import { messageId, type AccountIndex, type MessageId } from '../../chat/ids.ts';
 import type { NodeCommands, ExternalCommand, TaskDone } from '../../transport/pipe/submissions.ts';
 import type { Replication } from '../replication.ts';

@@ -10,7 +10,7 @@ import fastifySend from '@fastify/send';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { Busboy, type BusboyHeaders, type BusboyInstance } from '@fastify/busboy';
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import type { FileViews } from '../../chat/views/integration-views.ts';
+import type { FileViews } from '../../chat/views/file-views.ts';
 import type { StoredFile } from '../../chat/state/message-metadata.ts';
 import { sanitizeFileName, fileUrlPath } from '../../chat/text/file-address.ts';
 import {

@@ -18,6 +18,7 @@ import { CONCATENATED, MULTILINE } from './ircv3.ts';
 import type { IrcSession } from './session.ts';
 import type { PublicProfile } from '../../chat/views/people-views.ts';
 import { idOfName } from '../../chat/state/people.ts';
+import { withoutYielding } from '../../base/work.ts';
 
 /** The default reason of a KICK, which clients display after the name. */
 export const NO_REASON = 'no reason given';
@@ -280,7 +281,9 @@ export class Reactions {
       ? null
       : session.views.line(session.account, id as Line['id']);
     if (lineForNotice !== null && !session.isMe(lineForNotice.from)) return;
-    const page = session.views.reactions(session.account, conversation, { first: id, last: id });
+    const page = withoutYielding(
+      session.views.reactions(session.account, conversation, { first: id, last: id }),
+    );
     if (typeof page === 'string') return;
     const current = new Set(
       (page.messages[0]?.reactions ?? []).flatMap(({ emoji, names }) => names.map((by) => `${emoji} ${by}`)),

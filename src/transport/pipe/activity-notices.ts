@@ -1,30 +1,46 @@
-import type { AccountIndex } from '../../chat/ids.ts';
+/*
+ * A connection that watches its Activity (the list of mentions and thread replies) gets an `!activity` notice
+ * before each pushed line that belongs there.
+ *
+ * A push cannot wait long for the index behind that list. If the index is more than one batch of lines
+ * behind, an empty notice ends the subscription, and the client's next query lets the index catch up.
+ */
+
+import type { Pause } from '../../base/cold-store.ts';
+import type { AccountIndex, MessageId } from '../../chat/ids.ts';
+import { isText } from '../../chat/state/messages/message-codec.ts';
+import type { ActivityMatch } from '../../chat/views/activity.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import { fieldsOf } from '../../chat/views/format-lines.ts';
-import { isText } from '../../chat/views/visibility.ts';
 import type { Connection } from './connection.ts';
 
 /**
- * Returns the `!activity` notice to send before a pushed line that belongs in the user's Activity (the list
- * of mentions and thread replies), or an empty string for other lines.
- *
- * A push cannot wait for the index behind that list. If the index is not up to date, an empty notice ends the
- * subscription, and the client's next query lets the index catch up.
+ * Looks up the lines that may be in the account's Activity. Null marks one that the index has not reached.
  */
-export function activityNotice(
-  connection: Connection,
+export function* activityMatches(
   views: ConversationViews,
   account: AccountIndex,
-  line: Line,
-): string {
-  if (!connection.watchesActivity || !isText(line.kind)) return '';
-  // Fast path for most lines, which are neither replies nor mentions.
-  if (line.about === 0 && !line.text.includes('@')) return '';
-  // The generator is done after one step only if the index is up to date.
-  const { done, value } = views.activityMatch(account, line.id).next();
-  if (done === true)
-    return value.isEntry ? `!activity|${value.thread}|${fieldsOf(line, connection.wantsFlags)}\n` : '';
-  connection.watchesActivity = false;
-  return '!activity|\n';
+  lines: readonly Line[],
+): Generator<Pause, ReadonlyMap<MessageId, ActivityMatch | null>> {
+  const matches = new Map<MessageId, ActivityMatch | null>();
+  for (const { id, kind, about, text } of lines) {
+    // Most lines are neither replies nor mentions.
+    if (!isText(kind) || (about === 0 && !text.includes('@'))) continue;
+    const match = yield* views.activityMatch(account, id, () => true);
+    matches.set(id, match);
+    if (match === null) break;
+  }
+  return matches;
+}
+
+/** Returns the notice to send before a line, or an empty string. `match` is from `activityMatches`. */
+export function activityNotice(connection: Connection, line: Line, match?: ActivityMatch | null): string {
+  if (match === null) {
+    connection.watchesActivity = false;
+    return '!activity|\n';
+  }
+  return match?.isEntry === true
+    ? `!activity|${match.thread}|${fieldsOf(line, connection.wantsFlags)}\n`
+    : '';
 }

@@ -7,14 +7,15 @@
  * itself. A device may also limit how many lines it accepts, with its `lineCredit`.
  */
 
-import type { Pause, PendingReads } from '../../base/cold-store.ts';
+import type { Pause } from '../../base/cold-store.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import { gapNotice, historyNotice, statusNotices } from '../../chat/protocol/replies.ts';
+import type { ActivityMatch } from '../../chat/views/activity.ts';
 import type { ConnectionView } from '../../chat/views/chat-views.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import { devicePushLine, roomPushLine } from '../../chat/views/format-lines.ts';
-import { activityNotice } from './activity-notices.ts';
+import { activityMatches, activityNotice } from './activity-notices.ts';
 import type { Connection } from './connection.ts';
 import { withFileUrl } from './files.ts';
 import type { PipeService } from './pipe-service.ts';
@@ -26,9 +27,12 @@ const BATCH_CHARACTERS = 16_384;
 
 /**
  * The result of sending one batch. `done`: up to date. `held`: the output buffer is full, or the credit is
- * used up. `more`: lines remain, but other connections go first. `loading`: a disk read is pending.
+ * used up. `more`: lines remain, but other connections go first. `loading`: a read is suspended.
  */
 type Outcome = 'done' | 'held' | 'more' | 'loading';
+
+/** Formats a line for a connection. `match` is its result of `activityMatches`, if it has one. */
+type Format = (line: Line, match?: ActivityMatch | null) => string;
 
 /** A connection's position in the lines of its account's conversations. */
 export interface Feed {
@@ -43,13 +47,13 @@ export interface Feed {
   /** True until the feed has checked whether the device is far enough behind for a gap. */
   mayHaveGap: boolean;
   /**
-   * A read that is suspended until `reads` from the disk are done. The other fields do not change until it
-   * has finished.
+   * A read that is suspended until the next turn, or until `reads` from the disk are done. The other fields
+   * do not change until it has finished.
    */
   loading: {
     readonly views: ConversationViews;
     readonly reading: Generator<Pause, unknown>;
-    readonly reads: PendingReads;
+    readonly reads: Pause;
   } | null;
 }
 
@@ -99,11 +103,9 @@ export class Feeds {
     views: ConversationViews,
   ): Outcome {
     if (account === null) return 'done';
-    const format = (stored: Line): string => {
+    const format: Format = (stored, match) => {
       const line = withFileUrl(stored, this.#service.context.files, 'program');
-      return (
-        activityNotice(connection, views, account.index, line) + devicePushLine(line, connection.wantsFlags)
-      );
+      return activityNotice(connection, line, match) + devicePushLine(line, connection.wantsFlags);
     };
     // Start a new feed after a login.
     let { feed } = connection;
@@ -176,24 +178,28 @@ export class Feeds {
     feed: Feed,
     views: ConversationViews,
     of: 'all' | 'rooms',
-    format: (line: Line) => string,
+    format: Format,
   ): Outcome {
     const account = feed.account as AccountIndex;
     if (feed.upTo >= views.last) return 'done';
     if (this.#isFull(connection)) return 'held';
     const query = { max: batchSizeFor(connection), of, scanBudget: 4 * BATCH, characters: BATCH_CHARACTERS };
-    const next = this.#read(connection, feed, views, () => views.loadLines(account, feed.upTo, query));
+    const next = this.#read(connection, feed, views, function* () {
+      const { lines, upTo } = yield* views.loadLines(account, feed.upTo, query);
+      const isWatching = of === 'all' && connection.watchesActivity;
+      return { lines, upTo, matches: isWatching ? yield* activityMatches(views, account, lines) : null };
+    });
     if (next === null) return 'loading';
-    // The device may have set a credit limit during the disk read.
+    // The device may have set a credit limit while the read was suspended.
     if (next.lines.length > batchSizeFor(connection)) return 'more';
-    this.#writeAll(connection, next.lines, format);
+    this.#writeAll(connection, next.lines, (line) => format(line, next.matches?.get(line.id)));
     feed.upTo = next.upTo;
     return feed.upTo < views.last ? 'more' : 'done';
   }
 
   /**
-   * Starts a read with `begin`, or resumes the feed's suspended one. Returns null while it waits for the
-   * disk. `send` is then called again, and reaches the same call of this method, because the feed has not
+   * Starts a read with `begin`, or resumes the feed's suspended one. Returns null while it is suspended.
+   * `send` is then called again, and reaches the same call of this method, because the feed has not
    * changed.
    */
   #read<Result>(
@@ -204,20 +210,22 @@ export class Feeds {
   ): Result | null {
     // Discard the suspended read if a snapshot has replaced the state.
     const loading = feed.loading?.views === views ? feed.loading : null;
-    if (loading?.reads.isDone === false && !this.#mayBlock) return null;
+    if (loading?.reads?.isDone === false && !this.#mayBlock) return null;
     const reading = (loading?.reading as Generator<Pause, Result> | undefined) ?? begin();
     feed.loading = null;
     for (;;) {
       const { done, value } = reading.next();
       if (done === true) return value;
-      if (value === undefined || value.isDone || this.#mayBlock) continue;
+      if (value?.isDone === true || this.#mayBlock) continue;
       feed.loading = { views, reading, reads: value };
-      value.whenDone(() => this.#service.pushes.markStale(connection));
+      const resume = (): void => this.#service.pushes.markStale(connection);
+      if (value === undefined) resume();
+      else value.whenDone(resume);
       return null;
     }
   }
 
-  #writeAll(connection: Connection, lines: readonly Line[], format: (line: Line) => string): void {
+  #writeAll(connection: Connection, lines: readonly Line[], format: Format): void {
     let text = '';
     for (const line of lines) text += format(line);
     if (connection.lineCredit !== null) connection.lineCredit -= lines.length;

@@ -35,13 +35,14 @@ import {
 } from '../../chat/protocol/replies.ts';
 import type { Request } from '../../chat/protocol/requests.ts';
 import type { ChangeSet } from '../../chat/state/presence.ts';
-import type { ConnectionView, InFlight } from '../../chat/views/chat-views.ts';
+import type { ConnectionView } from '../../chat/views/chat-views.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import type { Connection } from './connection.ts';
 import { Feeds } from './feeds.ts';
 import { withFileUrl } from './files.ts';
 import type { PipeService } from './pipe-service.ts';
 import { TimeBudget, type Turn } from './request-flow.ts';
+import type { InFlight } from '../../chat/views/message-reader.ts';
 
 /** How many messages are read from the state at a time. */
 const MESSAGES_PER_BATCH = 64;

@@ -21,6 +21,7 @@ import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { Chat, n1, chatWithNextRules, send, type TestConnection } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
+import { withoutYielding } from '../../../src/base/work.ts';
 
 type ImportBatch = Extract<CommandBody, { readonly kind: 'bring' }>;
 type Line = ImportBatch['lines'][number];
@@ -119,7 +120,7 @@ describe('import of a batch of lines', () => {
       { from: 'ann', text: 'look', kind: 'notice' },
     ]);
     expect(yes).toMatchObject({ about: (hello as { id: number }).id });
-    expect(views(chat).pins(BEN, '#lobby')).toMatchObject([{ text: 'hello' }]);
+    expect(withoutYielding(views(chat).pins(BEN, '#lobby'))).toMatchObject([{ text: 'hello' }]);
     expect(chat.machine.files()?.find(file.id)).toEqual(file);
     expectConsistent(chat);
   });
@@ -291,7 +292,7 @@ describe('import of a batch of lines', () => {
     const lines = Array.from({ length: 30 }, (_, at) => line(at));
     const withEmptyReaction = textLine('last', { reactions: [{ emoji: '👍', by: [] }] });
     chat.do(NODE, batch({ lines: [...lines, withEmptyReaction], opening: OPENING }));
-    const pins = views(chat).pins(BEN, '#lobby');
+    const pins = withoutYielding(views(chat).pins(BEN, '#lobby'));
     expect(
       (pins as readonly { text: string }[]).map(({ text }) => Number(text)).sort((a, b) => a - b),
     ).toEqual(Array.from({ length: 20 }, (_, at) => at + 10));

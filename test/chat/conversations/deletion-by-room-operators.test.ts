@@ -13,6 +13,7 @@ import { historyLine } from '../../../src/chat/views/format-lines.ts';
 import { send } from '../harness.ts';
 import { NamedUsers } from './named-users.ts';
 import { TypingUsers } from './typing-users.ts';
+import { withoutYielding } from '../../../src/base/work.ts';
 
 /** Ann owns #den, bob and cleo are room operators, and dan is a member. Each has written one message. */
 function usersInDen(): TypingUsers {
@@ -71,7 +72,7 @@ describe('message deletion by room operators', () => {
     const id = messageIdOf(users, 'dan');
     users.typeAll('ann', `react|${id}|👍`, `pin|${id}`);
     users.type('bob', `delete|${id}`);
-    expect(users.views.pins(users.account('ann'), '#den')).toEqual([]);
+    expect(withoutYielding(users.views.pins(users.account('ann'), '#den'))).toEqual([]);
     expect(users.chat.machine.recomputeHash()).toBe(users.chat.machine.stateHash());
   });
 

@@ -16,6 +16,8 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { send, type Chat, type TestConnection } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { NamedUsers } from './named-users.ts';
+import { searchAll } from '../views/search-all.ts';
+import { withoutYielding } from '../../../src/base/work.ts';
 
 const DAY_MS = 86_400_000;
 /** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
@@ -121,10 +123,9 @@ describe('notices', () => {
     const hall = users.views.chats(users.account('bob')).find(({ name }) => name === '#hall');
     expect(hall).toMatchObject({ unread: 1, last: id });
     users.do('ann', edit(id, 'the disk is nearly full'));
-    const query = { conversation: null, words: ['nearly'], below: Infinity };
-    expect(users.views.search(users.account('bob'), query, 100)).toMatchObject({
-      found: [{ id, kind: 'notice', text: 'the disk is nearly full' }],
-    });
+    expect(searchAll(users.views, users.account('bob'), 'nearly')).toMatchObject([
+      { id, kind: 'notice', text: 'the disk is nearly full' },
+    ]);
   });
 
   it('bypass the mailbox, and are refused if the recipient blocks the sender', () => {
@@ -150,7 +151,9 @@ describe('reactions', () => {
     expect(users.chat.machine.stateHash()).toBe(hash);
     users.do('bob', react(id, '🎉'));
     expect(users.reactions('bob', id)).toEqual(['👍 7 bob,dora,emil,finn,gina', '🎉 1 bob']);
-    const all = users.views.reactions(users.account('bob'), '#hall', { first: id, last: id });
+    const all = withoutYielding(
+      users.views.reactions(users.account('bob'), '#hall', { first: id, last: id }),
+    );
     expect(all).toMatchObject({ messages: [{ reactions: [{ names: ['bob', ...MORE_PEOPLE] }, {}] }] });
     users.do('bob', unreact(id, '🎉'));
     expect(users.reactions('ann', id)).toEqual(['👍 7 dora,emil,finn,gina,hugo']);
@@ -207,11 +210,13 @@ describe('pinned messages', () => {
     const id = users.say('bob', send('#hall', 'the plan'));
     expect(users.do('bob', pin(id))).toMatchObject({ why: 'not-an-operator', subject: '#hall' });
     expect(users.do('ann', pin(id))).toMatchObject({ action: 'pinned' });
-    expect(users.views.pins(users.account('bob'), '#hall')).toMatchObject([{ id, text: 'the plan' }]);
-    expect(users.views.pins(users.account('cleo'), '#hall')).toBe('not-a-member');
+    expect(withoutYielding(users.views.pins(users.account('bob'), '#hall'))).toMatchObject([
+      { id, text: 'the plan' },
+    ]);
+    expect(withoutYielding(users.views.pins(users.account('cleo'), '#hall'))).toBe('not-a-member');
     const direct = users.say('ann', send('bob', 'our plan'));
     expect(users.do('bob', pin(direct))).toMatchObject({ action: 'pinned' });
-    expect(users.views.pins(users.account('ann'), 'bob')).toMatchObject([{ id: direct }]);
+    expect(withoutYielding(users.views.pins(users.account('ann'), 'bob'))).toMatchObject([{ id: direct }]);
   });
 
   it('are limited to 20 per conversation', () => {
@@ -242,8 +247,8 @@ describe('pinned messages', () => {
     users.chat.advanceTime(400 * DAY_MS);
     for (const text of ['a', 'b']) users.do('ann', send('#hall', text));
     users.do('bob', block('cleo'));
-    expect(users.views.pins(users.account('bob'), '#hall')).toEqual([]);
-    expect(users.views.pins(users.account('ann'), '#hall')).toHaveLength(1);
+    expect(withoutYielding(users.views.pins(users.account('bob'), '#hall'))).toEqual([]);
+    expect(withoutYielding(users.views.pins(users.account('ann'), '#hall'))).toHaveLength(1);
   });
 
   it('outlive historyDays until they are unpinned or deleted', () => {
@@ -345,7 +350,7 @@ describe('files', () => {
   };
   /** Those of the IDs whose files are still stored, separated by spaces. */
   const storedFiles = (users: HallUsers, ...ids: readonly string[]) =>
-    ids.filter((id) => users.views.file(id) !== null).join(' ');
+    ids.filter((id) => users.chat.machine.files()!.find(id) !== null).join(' ');
 
   it('are deleted when their message is deleted or edited to drop their address', () => {
     const users = new HallUsers();
@@ -409,7 +414,7 @@ describe('files', () => {
     for (const chat of [users.chat, restored]) {
       chat.do(NODE, { kind: 'limit-files', file: 50, inAll: 90, ofSender: 90 });
       chat.do(NODE, { kind: 'trim' });
-      expect(chat.machine.conversations()!.file('a')).toBeNull();
+      expect(chat.machine.files()!.find('a')).toBeNull();
     }
     expect(restored.machine.stateHash()).toBe(users.chat.machine.stateHash());
   });

@@ -16,6 +16,8 @@ import { fingerprintOf, LIMITS, type Chat } from '../harness.ts';
 import { mailOf } from '../mail-of.ts';
 import { applyStep, type Step } from '../random-log.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
+import { searchAll } from '../views/search-all.ts';
+import { withoutYielding } from '../../../src/base/work.ts';
 
 const ALL = 10_000;
 
@@ -81,13 +83,13 @@ export class ModelChecker {
         const lines = readable.filter((it) => it.id >= conversations.first && it.conversation === chat.name);
         expect(page, `the history of ${chat.name} for ${name}`).toEqual({ lines, more: false });
         const pinned = conversations.pins.flatMap((id) => lines.find((it) => it.id === id) ?? []);
-        expect(views.pins(account, chat.name), `what is pinned in ${chat.name}`).toEqual(pinned);
+        expect(withoutYielding(views.pins(account, chat.name)), `what is pinned in ${chat.name}`).toEqual(
+          pinned,
+        );
       }
-      const query = { conversation: null, words: ['x'], below: Infinity };
-      expect(views.search(account, query, ALL)).toEqual({
-        found: readable.filter((it) => it.id >= conversations.first && isFound(it)).toReversed(),
-        below: 0,
-      });
+      expect(searchAll(views, account, 'x')).toEqual(
+        readable.filter((it) => it.id >= conversations.first && isFound(it)).toReversed(),
+      );
       expect(views.blocked(account).toSorted()).toEqual(
         (conversations.blocks.get(index) ?? [])
           .flatMap(({ who, upTo }) => (upTo === null ? (state.accounts.get(who)?.name ?? []) : []))

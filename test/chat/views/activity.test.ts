@@ -207,7 +207,7 @@ describe('unread mentions', () => {
     hall.says('ben', '`@ann` is code');
     for (let at = 0; at < 2_000; at += 1) hall.says('ben', 'hello');
     expect(hall.counts('cleo').turns).toBeGreaterThanOrEqual(8);
-    expect(hall.counts('ann')).toEqual({ unread: 100, mentions: 3, turns: 1 });
+    expect(hall.counts('ann')).toEqual({ unread: 100, mentions: 3, turns: 2 });
     hall.do('ann', { kind: 'read', conversation: '#hall', message: messageId(first), seen: false });
     expect(hall.counts('ann').mentions).toBe(2);
     hall.do('ben', { kind: 'edit', message: messageId(second), text: 'hello' });

@@ -1,7 +1,6 @@
 /*
  * Queries run in steps, so that they do not block the event loop. These tests bound the work of one step:
- * they require a minimum number of steps, or count calls with a spy. A search step takes a budget of work as
- * its last argument, and returns the cursor `below`, which is 0 at the end.
+ * they require a minimum number of steps, or count calls with a spy.
  *
  * `PipeHarness` runs a node whose users send lines of the pipe protocol. The line `3|#hall|TEXT` sends a
  * message. A device is a client that receives the lines of all its account's conversations.
@@ -13,7 +12,11 @@ import { PipeHarness } from '../../transport/pipe/pipe-harness.ts';
 import { mergeConversationIds } from '../../../src/chat/views/merge-line-ids.ts';
 import { MessageStore } from '../../../src/chat/state/messages/message-store.ts';
 import type { ChatState } from '../../../src/chat/state/chat-state.ts';
-import type { ConversationIndex, MessageId } from '../../../src/chat/ids.ts';
+import type { AccountIndex, ConversationIndex } from '../../../src/chat/ids.ts';
+import { searchTerms } from '../../../src/chat/text/search-terms.ts';
+import { Turn } from '../../../src/chat/state/budgets.ts';
+import { withoutYielding } from '../../../src/base/work.ts';
+import type { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
 
 /** A stub state whose conversations hold these IDs, with only the parts that `mergeConversationIds` reads. */
 const stateOf = (conversations: readonly (readonly number[])[]): ChatState =>
@@ -32,6 +35,10 @@ const stateOf = (conversations: readonly (readonly number[])[]): ChatState =>
     },
   }) as unknown as ChatState;
 
+/** Begins a search of #hall. */
+const search = (views: ConversationViews, account: AccountIndex, typed: string) =>
+  views.search(account, { terms: searchTerms(typed), conversation: '#hall', below: Infinity });
+
 describe('query cost', () => {
   it('mergeConversationIds yields all lines in ID order, in both directions', () => {
     fc.assert(
@@ -49,9 +56,10 @@ describe('query cost', () => {
             direction === 'after'
               ? ids.filter((id) => id > from)
               : ids.filter((id) => id < from).toReversed();
-          const found: MessageId[] = [
-            ...mergeConversationIds(stateOf(conversations), indexes, from, direction),
-          ];
+          const span =
+            direction === 'after' ? { first: from + 1, below: Infinity } : { first: 0, below: from };
+          const reader = { state: stateOf(conversations), turn: new Turn() };
+          const found = [...withoutYielding(mergeConversationIds(reader, indexes, direction, () => span))];
           expect(found).toEqual(expected);
         },
       ),
@@ -63,15 +71,10 @@ describe('query cost', () => {
     const ann = chat.createUser('ann');
     ann.send('create|#hall');
     const long = 'ß'.repeat(4_000);
-    for (let at = 0; at < 100; at += 1) ann.send(`3|#hall|${long}`);
+    for (let at = 0; at < 200; at += 1) ann.send(`3|#hall|${long}`);
     const views = chat.cluster.machine.conversations()!;
     const account = chat.cluster.machine.credentialById('ann123')!.account;
-    let steps = 0;
-    for (let below: number = Infinity; below !== 0; steps += 1) {
-      const step = views.search(account, { conversation: '#hall', words: ['nowhere'], below }, 100);
-      if (typeof step === 'string') throw new Error(step);
-      below = step.below;
-    }
+    const steps = [...search(views, account, 'nowhere')].length;
     expect(steps).toBeGreaterThanOrEqual(20);
   });
 
@@ -79,21 +82,15 @@ describe('query cost', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
     const ann = chat.createUser('ann');
     ann.send('create|#hall');
-    for (let at = 0; at < 50; at += 1) ann.send(`3|#hall|${'ß'.repeat(4_000)}`);
+    for (let at = 0; at < 100; at += 1) ann.send(`3|#hall|${'ß'.repeat(4_000)}`);
     const views = chat.cluster.machine.conversations()!;
     const account = chat.cluster.machine.credentialById('ann123')!.account;
-    const stepsFor = (from: ReadonlyMap<string, string | null>): number => {
-      let steps = 0;
-      for (let below: number = Infinity; below !== 0; steps += 1) {
-        const step = views.search(account, { conversation: '#hall', words: [], below, from }, 100);
-        if (typeof step === 'string') throw new Error(step);
-        below = step.below;
-      }
-      return steps;
-    };
-    expect(stepsFor(new Map([['ann', null]]))).toBeGreaterThanOrEqual(10);
-    const unknownAuthors = Array.from({ length: 100 }, (_, at) => [`x${at}`, `from:x${at}`] as const);
-    expect(stepsFor(new Map(unknownAuthors))).toBeGreaterThanOrEqual(50);
+    const stepsFor = (typed: string): number => [...search(views, account, typed)].length;
+    expect(stepsFor('from:ann has:file')).toBeGreaterThanOrEqual(10);
+    // One text is then more than a step's work, and 25 of them end the page.
+    expect(stepsFor(Array.from({ length: 100 }, (_, at) => `from:x${at}`).join(' '))).toBeGreaterThanOrEqual(
+      12,
+    );
   });
 
   it('a search step is bounded, however many words the query has', () => {
@@ -105,14 +102,12 @@ describe('query cost', () => {
     const includes = vi.spyOn(String.prototype, 'includes');
     const views = chat.cluster.machine.conversations()!;
     const account = chat.cluster.machine.credentialById('ann123')!.account;
-    const step = views.search(
-      account,
-      { conversation: '#hall', words: [...words, 'none'], below: Infinity },
-      250,
-    );
+    const steps = search(views, account, `${words.join(' ')} none`);
+    includes.mockClear();
+    const step = steps.next();
     const comparisons = includes.mock.calls.length;
     vi.restoreAllMocks();
-    expect(step).toMatchObject({ found: [] });
+    expect(step).toMatchObject({ done: false });
     expect(comparisons).toBeLessThan(1_100);
   });
 
@@ -129,9 +124,9 @@ describe('query cost', () => {
     const lineReads = vi.spyOn(MessageStore.prototype, 'line');
     const headerReads = vi.spyOn(MessageStore.prototype, 'lineHead');
     expect(machine.conversations()!.chats(account)).toEqual([first]);
-    // One read remains, for the time of the last line.
+    // Only the last line is read, for its time.
     expect(lineReads).toHaveBeenCalledTimes(1);
-    expect(headerReads).not.toHaveBeenCalled();
+    expect(headerReads.mock.calls).toEqual(lineReads.mock.calls);
     vi.restoreAllMocks();
   });
 
@@ -146,14 +141,14 @@ describe('query cost', () => {
     chat.createUser('zoe').send('3|bob|see you');
     const account = machine.credentialById('bob123')!.account;
     const lines = vi.spyOn(MessageStore.prototype, 'line');
-    expect(machine.conversations()!.isBehind(account, from, 1_000).next().value).toBe(true);
+    expect(withoutYielding(machine.conversations()!.isBehind(account, from, 1_000))).toBe(true);
     expect(lines.mock.calls.length).toBeLessThanOrEqual(5_000);
     lines.mockClear();
     const query = { max: 64, of: 'all', scanBudget: 256 } as const;
     let steps = 0;
     const found: string[] = [];
     for (let upTo: number = from; upTo < machine.conversations()!.last; steps += 1) {
-      const next = machine.conversations()!.nextLines(account, upTo, query);
+      const next = withoutYielding(machine.conversations()!.loadLines(account, upTo, query));
       found.push(...next.lines.map(({ text }) => text));
       upTo = next.upTo;
     }

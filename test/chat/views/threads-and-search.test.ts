@@ -8,11 +8,11 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId } from '../../../src/chat/ids.ts';
-import { searchTerms } from '../../../src/chat/text/search-terms.ts';
 import type { Line } from '../../../src/chat/views/conversation-types.ts';
 import type { Thread } from '../../../src/chat/views/thread-views.ts';
 import { NamedUsers } from '../conversations/named-users.ts';
 import { send } from '../harness.ts';
+import { searchAll } from './search-all.ts';
 
 const reply = (id: number, text: string): CommandBody => ({ kind: 'reply', message: messageId(id), text });
 const deleteMessage = (id: number): CommandBody => ({ kind: 'erase', message: messageId(id) });
@@ -52,13 +52,7 @@ class HallUsers extends NamedUsers {
   }
 
   search(name: string, typed: string, conversation: string | null = null): readonly Line[] {
-    const { result } = runToEnd(
-      this.views.buildSearchQuery(this.account(name), searchTerms(typed), conversation),
-    );
-    if (typeof result === 'string') throw new Error(result);
-    const step = this.views.search(this.account(name), { ...result, below: Infinity }, 100_000);
-    if (typeof step === 'string') throw new Error(step);
-    return step.found;
+    return searchAll(this.views, this.account(name), typed, { conversation });
   }
 }
 

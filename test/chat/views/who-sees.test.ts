@@ -20,6 +20,7 @@ import { randomRuns } from '../../support/test-depth.ts';
 import { send } from '../harness.ts';
 import { NamedUsers } from '../conversations/named-users.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
+import { searchAll } from './search-all.ts';
 
 const PEOPLE = ['ann', 'bob', 'cleo'] as const;
 const ROOMS = ['#hall', '#open'] as const;
@@ -116,7 +117,7 @@ function expectViewsAgree(users: ThreeUsers, device: Device): void {
   const { views } = users;
   const name = views.accountName(account)!;
   // Every generated text contains a "t", so this finds them all.
-  const found = views.search(account, { conversation: null, words: ['t'], below: Infinity }, NO_LIMIT);
+  const found = searchAll(views, account, 't');
   const texts: Line[] = [];
   for (const { name: conversation, last, lastMs, unread, readUpTo } of views.chats(account)) {
     const lines = users.history(name, conversation);
@@ -138,10 +139,7 @@ function expectViewsAgree(users: ThreeUsers, device: Device): void {
       messages.filter(({ id, kind }) => id > Math.max(readUpTo, lastOwnId) && isText(kind)).length,
     );
   }
-  expect(found, `the search results of ${name}`).toEqual({
-    found: texts.sort((a, b) => b.id - a.id),
-    below: 0,
-  });
+  expect(found, `the search results of ${name}`).toEqual(texts.sort((a, b) => b.id - a.id));
 }
 
 const user = fc.constantFrom(...PEOPLE);

@@ -20,6 +20,7 @@ import { checkConversations } from '../../chat/conversations/conversation-invari
 import { checkedLogin, delivered, n1, type TestConnection } from '../../chat/harness.ts';
 import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
 import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
+import { withoutYielding } from '../../../src/base/work.ts';
 
 type PurgeCommand = Extract<OperatorCommand, { readonly kind: 'unsay' }>;
 const START_MS = 1_700_000_000_000;
@@ -172,7 +173,7 @@ describe('purgeMessages', () => {
       'ann: never',
       expect.stringMatching(/^an operator removed/),
     ]);
-    expect(chat.views.pins(chat.account('ann'), '#hall')).toEqual([]);
+    expect(withoutYielding(chat.views.pins(chat.account('ann'), '#hall'))).toEqual([]);
   });
 
   it('shows the notice to users who block the account', async () => {

@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { FileViews } from '../../../src/chat/views/integration-views.ts';
+import type { FileViews } from '../../../src/chat/views/file-views.ts';
 import { FileFolder } from '../../../src/uploads/file-folder.ts';
 import type { FilePeers, ReferencedFile } from '../../../src/uploads/upload.ts';
 import { inspectBytes } from '../../../src/uploads/file-look.ts';

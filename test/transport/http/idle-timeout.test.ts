@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { FileViews } from '../../../src/chat/views/integration-views.ts';
+import type { FileViews } from '../../../src/chat/views/file-views.ts';
 import type { PeopleViews } from '../../../src/chat/views/people-views.ts';
 import { requestHttp } from '../../../src/cli/api/query-node.ts';
 import type { FileStore } from '../../../src/uploads/file-store.ts';

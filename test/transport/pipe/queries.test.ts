@@ -13,6 +13,17 @@
 import { describe, expect, it, vi } from 'vitest';
 import { QUERIES } from '../../../src/chat/commands/index.ts';
 import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
+import { Turn } from '../../../src/chat/state/budgets.ts';
+
+/** Starts to count how often queries yield. The returned function stops, and returns the count. */
+function countYields(): () => number {
+  const isOver = vi.spyOn(Turn.prototype, 'isOver');
+  return () => {
+    const count = isOver.mock.results.filter(({ value }) => value === true).length;
+    isOver.mockRestore();
+    return count;
+  };
+}
 
 describe('queries', () => {
   it.each(QUERIES.map(({ kind, protocol }) => [kind, protocol.syntax] as const))(
@@ -71,34 +82,29 @@ describe('queries', () => {
     ann.send('join|#open', '3|#open|the first');
     bob.send('block|ann');
     ann.send(...Array.from({ length: 4_000 }, (_, at) => `3|#open|${at}`));
-    const page = vi.spyOn(chat.cluster.machine.conversations()!, 'page');
+    const yields = countYields();
     expect(bob.send('#1|history|#open|before|3999|1').at(-1)).toMatch(/^#1\|ok\|/);
-    // Each call of `page` is one step through the 4,000 messages from the blocked user.
-    expect(page.mock.calls.length).toBeGreaterThanOrEqual(7);
-    page.mockRestore();
+    expect(yields()).toBeGreaterThanOrEqual(7);
   });
 
-  it('reactions reads in small batches, and covers at most 1,000 messages', () => {
+  it('reactions reads in several steps, and covers at most 1,000 messages', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
     const ann = chat.createUser('ann');
     ann.send('create|#hall');
     const first = chat.cluster.machine.conversations()!.last + 1;
     ann.send(...Array.from({ length: 1_200 }, () => '3|#hall|hi'));
     ann.send(...Array.from({ length: 1_200 }, (_, at) => `react|${first + at}|👍`));
-    const reactionReads = vi.spyOn(chat.cluster.machine.conversations()!, 'reactions');
+    const yields = countYields();
     const lines = ann.send(`#1|reactions|#hall|${first}|${first + 5_000}`);
     expect(lines).toHaveLength(1_001);
     expect(lines.at(-1)).toBe(`#1|ok|more|${first + 1_000}`);
-    // Ten messages in each read.
-    expect(reactionReads).toHaveBeenCalledTimes(100);
+    expect(yields()).toBeGreaterThanOrEqual(4);
     // Without a range, the query covers the newest 100 messages.
     const newest = ann.send('#3|reactions|#hall');
     expect(newest.map((line) => line.split('|')[2])).toEqual([
       ...Array.from({ length: 100 }, (_, at) => `${first + 1_100 + at}`),
       'end',
     ]);
-    expect(reactionReads).toHaveBeenCalledTimes(110);
-    reactionReads.mockRestore();
     expect(ann.send(`#2|reactions|#hall|${first + 1_000}|${first + 5_000}`)).toHaveLength(201);
   });
 

@@ -176,5 +176,6 @@ export type Change = {
 
 /** Applies one change of a decision to the state. Cannot fail. */
 export function applyChange(state: ChatState, change: Change): void {
+  state.revision += 1;
   (CHANGES[change.kind] as (state: ChatState, change: Change) => void)(state, change);
 }

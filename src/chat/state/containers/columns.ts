@@ -1,7 +1,11 @@
 /* Tables of numbers outside the JavaScript heap. They grow in chunks, so nothing is copied or rehashed. */
 
+import { countCopy } from '../../../base/work.ts';
+
 const CHUNK_BITS = 12;
 const CHUNK = 2 ** CHUNK_BITS;
+/** Reading or writing a cell takes as long as copying this many entries. */
+const CELL_COPIES = 2;
 const BUCKETS = 2 ** 18;
 
 /** Adds up the memory of the columns that share it. */
@@ -21,10 +25,12 @@ export class Column {
   }
 
   get(row: number): number {
+    countCopy(CELL_COPIES);
     return this.#chunks[row >>> CHUNK_BITS]?.[row & (CHUNK - 1)] ?? 0;
   }
 
   set(row: number, value: number): void {
+    countCopy(CELL_COPIES);
     let chunk = this.#chunks[row >>> CHUNK_BITS];
     if (chunk === undefined) {
       chunk = this.#chunks[row >>> CHUNK_BITS] = new this.#type(CHUNK);

@@ -6,6 +6,8 @@
  * copied before it is changed.
  */
 
+import { countBytes, countCopy, countEntries } from '../../../base/work.ts';
+
 const SHARDS = 256;
 
 interface Shard<K, V> {
@@ -68,6 +70,7 @@ export class CowMap<K extends string | number, V> {
     const shard = this.#shards[index];
     if (shard?.version === this.#version) return shard.entries;
     const entries = new Map(shard?.entries);
+    countCopy(entries.size);
     this.#shards[index] = { version: this.#version, entries };
     return entries;
   }
@@ -93,13 +96,18 @@ export class FrozenMap<K extends string | number, V> {
 }
 
 function* valuesOf<K, V>(shards: Shards<K, V>): Generator<V> {
-  for (const shard of shards) {
-    if (shard !== undefined) yield* shard.entries.values();
-  }
+  for (const shard of shards)
+    for (const value of shard?.entries.values() ?? []) {
+      countEntries(1);
+      yield value;
+    }
 }
 
+/** Every access to a map begins here, so this counts its work. */
 function shardOf(key: string | number): number {
+  countEntries(1);
   if (typeof key === 'number') return key % SHARDS;
+  countBytes(key.length);
   let hash = key.length;
   for (let i = 0; i < key.length; i++) hash = (Math.imul(hash, 31) + key.charCodeAt(i)) | 0;
   return (hash ^ (hash >>> 15)) & (SHARDS - 1);

@@ -8,6 +8,7 @@ import type { AccountIndex, ConversationIndex, MessageId } from '../../ids.ts';
 import { copyIntoLarger } from '../../../base/memory.ts';
 import { account, message, whole, word, type ValueOf } from '../../schema/field.ts';
 import { group } from '../../schema/group.ts';
+import { countCopy, countEntries } from '../../../base/work.ts';
 
 /**
  * IDs in a chunk. A contiguous list would be copied whenever it outgrows its buffer, and lists of equal
@@ -49,6 +50,7 @@ export class IdList {
 
   /** Adds an ID that is above all others. */
   add(id: MessageId): void {
+    countEntries(1);
     // Copy the tail if it is the shared empty one, or if a copy of this list has appended to it.
     if (this.#tail === NO_TAIL || this.#tail.length !== this.#tailSize)
       this.#tail = this.#tail.slice(0, this.#tailSize);
@@ -98,6 +100,7 @@ export class IdList {
       for (let at = indexAbove(ids, start, end, id); at < end; at++) {
         const next = ids[at];
         if (next === undefined || found.length >= max) return found;
+        countEntries(1);
         found.push(next);
       }
     }
@@ -112,6 +115,7 @@ export class IdList {
       for (let at = indexAbove(ids, start, end, id - 1) - 1; at >= start; at--) {
         const next = ids[at];
         if (next === undefined || found.length >= max) return found;
+        countEntries(1);
         found.push(next);
       }
     }
@@ -133,6 +137,7 @@ export class IdList {
    * list grows.
    */
   get lists(): readonly (readonly MessageId[])[] {
+    countCopy(this.#size);
     return Array.from({ length: this.#chunks.length + 1 }, (_, chunk) => {
       const { ids, start, end } = this.#rangeOf(chunk);
       // A copy may add to the tail.
@@ -174,6 +179,7 @@ export class IdList {
     const position = indexAbove(ids, start, end, id - 1);
     if (position >= end || ids[position] !== id) return;
     const remaining = ids.slice(0, end).toSpliced(position, 1);
+    countCopy(remaining.length + this.#chunks.length);
     this.#size -= 1;
     if (chunk < this.#chunks.length)
       this.#chunks =
@@ -189,6 +195,7 @@ export class IdList {
    * chunks means the tail.
    */
   #chunkWith(id: number): number {
+    countEntries(1);
     let low = 0;
     let high = this.#chunks.length;
     while (low < high) {
@@ -280,6 +287,7 @@ export class LineIndex {
 
   /** The ID of the conversation's last line; 0 if it has none. */
   lastId(conversation: ConversationIndex): number {
+    countCopy(1);
     return this.#lastIds[conversation] ?? 0;
   }
 
@@ -410,6 +418,7 @@ export class InFlightQueue {
   *[Symbol.iterator](): Generator<InFlightEntry> {
     for (let at = this.#head; at < this.#entries.length; at++) {
       const entry = this.#entries[at];
+      countEntries(1);
       if (entry !== undefined) yield entry;
     }
   }

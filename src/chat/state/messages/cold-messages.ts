@@ -9,6 +9,7 @@
 
 import { PendingReads, type ColdStore, type Pause } from '../../../base/cold-store.ts';
 import type { MessageId } from '../../ids.ts';
+import { budgets } from '../budgets.ts';
 import { CacheMiss, withoutBlocking } from './cold-reads.ts';
 import type { MayRead, TextOrigin } from './message-codec.ts';
 import type { MessageHeap } from './message-heap.ts';
@@ -18,12 +19,6 @@ import { messagesWith } from './search-texts.ts';
 
 /** Reading this many messages of a slab one by one costs about as much as reading its search texts. */
 const READS_PER_SEARCH_TEXTS = 16;
-/**
- * One shortlist covers at most this many lines, and reads about this many pages. Each takes a millisecond or
- * two.
- */
-const SHORTLIST_LINES = 8_000;
-const SHORTLIST_PAGES = 128;
 
 /**
  * `read` runs its view again for each uncached page. It blocks instead after this many attempts, or after
@@ -81,12 +76,9 @@ export class ColdMessages {
     return this.#heap.slabs.reduce((sum, it) => sum + (isUnprepared(it) ? it.usedBytes : 0), 0);
   }
 
-  /**
-   * Loads up to a few hundred messages into the cache. Does not yield if they are in memory. Returns whether
-   * it yielded.
-   */
-  *load(ids: readonly MessageId[]): Generator<Pause, boolean> {
-    if (this.isEmpty) return false;
+  /** Loads up to a few hundred messages into the cache. Does not yield if they are in memory. */
+  *load(ids: readonly MessageId[]): Generator<Pause, void> {
+    if (this.isEmpty) return;
     // Two rounds, because a message's length is known only once its header has been read.
     for (let round = 0; round < 2; round++) {
       const pending = new PendingReads();
@@ -94,18 +86,16 @@ export class ColdMessages {
         const location = this.#index.find(id);
         this.#heap.at(slabOf(location))?.prefetch(offsetOf(location), pending);
       }
-      if (pending.isDone) return round > 0;
+      if (pending.isDone) return;
       yield pending;
     }
-    return true;
   }
 
   /**
    * Runs `view` and returns its result in the same event loop turn. On a cache miss, it yields until the read
    * is done and then runs `view` again, so `view` must have no side effects.
-   * @param likely the messages that `view` probably reads. They are loaded together, which saves attempts.
    */
-  *read<Result>(view: () => Result, likely?: () => readonly MessageId[]): Generator<Pause, Result> {
+  *read<Result>(view: () => Result): Generator<Pause, Result> {
     for (let attempt = 0, previousHits = -1; !this.isEmpty && attempt < MAX_ATTEMPTS; attempt++) {
       const result = withoutBlocking(view);
       if (!(result instanceof CacheMiss)) return result;
@@ -114,7 +104,6 @@ export class ColdMessages {
       previousHits = result.hits;
       yield result.reads;
       if (!result.reads.isDone) break;
-      if (attempt === 0 && likely !== undefined) yield* this.load(likely());
     }
     return view();
   }
@@ -125,13 +114,14 @@ export class ColdMessages {
    * nothing about such texts.
    * @param word normalized by `foldForSearch`; empty to keep all lines.
    */
-  *shortlist(descending: Iterable<MessageId>, word: string, mayRead: MayRead): Generator<Pause, Shortlist> {
+  *shortlist(descending: Iterator<MessageId>, word: string, mayRead: MayRead): Generator<Pause, Shortlist> {
     const candidates: MessageId[] = [];
     const slabs = new Map<MessageSlab, SlabLines>();
     let pages = 0;
     let downTo = 0;
     // Take lines until the budget of lines or pages is used up, and count them per cold slab.
-    for (const id of descending) {
+    for (let next = descending.next(); next.done !== true; next = descending.next()) {
+      const id = next.value;
       candidates.push(id);
       const slab = this.#heap.at(slabOf(this.#index.find(id)));
       if (slab !== undefined && slab.cold !== null) {
@@ -140,7 +130,7 @@ export class ColdMessages {
         lines.count += 1;
         if (lines.count <= READS_PER_SEARCH_TEXTS) pages += 1;
       }
-      if (candidates.length < SHORTLIST_LINES && pages <= SHORTLIST_PAGES) continue;
+      if (candidates.length < budgets.shortlistLines && pages <= budgets.shortlistPages) continue;
       downTo = id;
       break;
     }

@@ -24,9 +24,12 @@ import { MessageHeap, type FrozenSlabs } from './message-heap.ts';
 import { MessageIndex, isWaiting, offsetOf, slabOf, type FrozenIndex } from './message-index.ts';
 import { newSlabRecord, readRecord, type MessageSlab, type SlabRecord } from './message-slab.ts';
 import type { Fact } from '../../schema/state-hash.ts';
+import { countBytes, countEntries } from '../../../base/work.ts';
 
 /** The approximate maximum size of a run of records that are read together. */
 const RUN_BYTES = 8 * 1_024;
+/** Decoding a line's head takes as long as looking up this many entries. */
+const HEAD_UNITS = 15;
 /** How many cold slabs a snapshot reads ahead. */
 const SLABS_AHEAD = 8;
 /**
@@ -92,7 +95,7 @@ export class MessageStore {
   /** The bytes of a stored message in the format of `encodeMessage`, not copied. Use them immediately. */
   bytesOf(id: MessageId): BytesInPlace | undefined {
     const location = this.#index.find(id);
-    return this.#heap.at(slabOf(location))?.bytesAt(offsetOf(location));
+    return counted(this.#heap.at(slabOf(location))?.bytesAt(offsetOf(location)));
   }
 
   /** Like `bytesOf`, but the bytes stay valid even if the message is changed or removed. */
@@ -118,6 +121,7 @@ export class MessageStore {
   lineHead(id: MessageId): LineHead | undefined {
     const location = this.#index.find(id);
     const bytes = this.#heap.at(slabOf(location))?.firstBytesAt(offsetOf(location), MAX_LINE_HEAD_BYTES);
+    countEntries(HEAD_UNITS);
     return bytes === undefined ? undefined : (decodeLineHead(bytes) ?? undefined);
   }
 
@@ -262,6 +266,7 @@ export class MessageStore {
   }
 
   #slabFor(from: string, text: TextInPlace): MessageSlab {
+    countBytes(text.end - text.start);
     return this.#heap.slabFor(MAX_OVERHEAD_BYTES + 3 * from.length + text.end - text.start);
   }
 
@@ -289,6 +294,12 @@ export class MessageStore {
       this.#heap.discard(slabNumber, at);
     }
   }
+}
+
+/** Counts reading these bytes as work, and returns them. */
+function counted(bytes: BytesInPlace | undefined): BytesInPlace | undefined {
+  if (bytes !== undefined) countBytes(bytes.end - bytes.start);
+  return bytes;
 }
 
 /** A version of a `MessageStore` that no longer changes. */

@@ -264,10 +264,7 @@ class HistoryReader {
     let cursor = fromId;
     while (found.length < max) {
       const query = { direction, from: cursor, max: MAX_HISTORY };
-      yield* this.#session.views.loadPage(account, this.#name, query);
-      const page = yield* readView(this.#session, (views) =>
-        views.page(account, this.#name, query, MAX_HISTORY),
-      );
+      const page = yield* this.#session.views.loadPage(account, this.#name, query, MAX_HISTORY);
       // A string is a refusal, for example if the user may not read the conversation.
       if (typeof page === 'string') break;
       // `hiddenTo` is set if the scan stopped among lines that this user may not see. It continues there.

@@ -25,26 +25,12 @@ import { AllCommands } from '../../all-commands.ts';
 import { Chat, collect, textsOf } from '../../harness.ts';
 import { applyStep } from '../../random-log.ts';
 import { piecesOf, restore } from '../../snapshot/snapshot-helpers.ts';
+import { searchAll } from '../../views/search-all.ts';
 
 const ANN = accountIndex(1);
 
-/**
- * Runs a search to its end, as the search command does. `below` is the cursor, which is 0 at the end, and the
- * shortlist holds the candidate IDs from the search index.
- */
-function search(machine: ChatMachine, history: SmallHistory, account: AccountIndex, word: string): Line[] {
-  const views = machine.conversations()!;
-  const found: Line[] = [];
-  for (let below = Infinity; below !== 0;) {
-    const query = { conversation: null, words: [word], below };
-    const shortlist = history.finish(views.shortlist(account, query));
-    const step = views.search(account, { ...query, shortlist }, 500);
-    if (typeof step === 'string') break;
-    found.push(...step.found);
-    below = step.below;
-  }
-  return found;
-}
+const search = (machine: ChatMachine, history: SmallHistory, account: AccountIndex, word: string): Line[] =>
+  searchAll(machine.conversations()!, account, word, { finish: (steps) => history.finish(steps) });
 
 /** A chat with a history file, in which ann writes to #tea. */
 class TeaRoom {
@@ -191,9 +177,9 @@ describe('messages in the history file', () => {
     room.say('needle');
     room.fill(2_000);
     room.idle();
-    const views = room.chat.machine.conversations()!;
-    const query = { conversation: null, words: ['needle'], below: 300 };
-    expect(room.history.finish(views.shortlist(ANN, query))?.ids.length).toBeLessThan(20);
+    const cold = room.chat.machine.coldMessages;
+    const descending = Array.from({ length: 299 }, (_, at) => messageId(299 - at)).values();
+    expect(room.history.finish(cold.shortlist(descending, 'needle', () => true)).ids.length).toBeLessThan(20);
     expect(room.find('needle')).toEqual(['needle']);
   });
 

@@ -254,7 +254,7 @@ describe('Activity read marks and muted threads', () => {
     team.ben.send(`comment|${post}|me`);
     team.ann.send(`comment|${post}|thanks`);
     const [ben, id] = [team.account('ben'), messageId(post + 2)];
-    const match = await runView(team.machine.conversations()!.activityMatch(ben, id));
+    const match = (await runView(team.machine.conversations()!.activityMatch(ben, id)))!;
     const pushed = () => team.machine.integrations()?.noticeFor(ben, id, match)?.text;
     team.ben.send(`read|#hall|${id}`);
     expect(pushed()).toBe('thanks');
@@ -276,7 +276,7 @@ it('@here counts as a mention, but notifies only users with another reason to be
   const { team, post } = withPost();
   const isPushed = async (name: string): Promise<boolean> => {
     const [account, id] = [team.account(name), messageId(team.lastMessageId)];
-    const match = await runView(team.machine.conversations()!.activityMatch(account, id));
+    const match = (await runView(team.machine.conversations()!.activityMatch(account, id)))!;
     return team.machine.integrations()!.noticeFor(account, id, match) !== null;
   };
   // Sends the line as ben, and returns whether ann and cleo are notified.

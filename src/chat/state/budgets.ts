@@ -1,0 +1,50 @@
+import { workDone } from '../../base/work.ts';
+
+/**
+ * The sizes by which queries pace and page their work. No command's result depends on them. Only tests change
+ * them, so that a small chat reaches every limit.
+ */
+export const budgets = {
+  /** The units of counted work (`base/work.ts`) between two yields. They take a few milliseconds at worst. */
+  turn: 4_096,
+  /** The most lines that are loaded from the disk together. */
+  batchLines: 256,
+  /** A search, an Activity page or a thread stops after this many lines, and returns a cursor. */
+  scannedLines: 100_000,
+  /** A search checks its deadline after this many lines. */
+  searchStep: 1_000,
+  /** The most lines in one page of search results or of Activity, and in one page of a thread. */
+  foundLines: 50,
+  threadLines: 100,
+  /** A list of reactions stops after this many lines, and returns a cursor. */
+  reactionLines: 1_000,
+  /** One shortlist of a search covers at most this many lines, and reads about this many pages. */
+  shortlistLines: 8_000,
+  shortlistPages: 128,
+  /** A batch of the Activity index ends after this many rows, or with this many candidates. */
+  indexRows: 8_192,
+  indexCandidates: 50,
+  /** An Activity page that ends early continues down to an ID that is a multiple of this. */
+  cursorStep: 1_024,
+  /**
+   * The most candidate mentions checked in one room. Only false candidates, such as names in code, can
+   * exhaust it.
+   */
+  mentionCandidates: 2_000,
+};
+
+/** Tells a generator when to yield to the event loop: `while (turn.isOver()) yield;` */
+export class Turn {
+  /** Null between a turn's end and the next call, because others work meanwhile. */
+  #endsAt: number | null = workDone() + budgets.turn;
+
+  /**
+   * Whether the turn's budget is used up. The caller must then yield, and the next call begins a new turn.
+   */
+  isOver(): boolean {
+    this.#endsAt ??= workDone() + budgets.turn;
+    if (workDone() < this.#endsAt) return false;
+    this.#endsAt = null;
+    return true;
+  }
+}

@@ -1,0 +1,65 @@
+import { fileWithId } from '../state/activity-marks-and-pictures.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import {
+  UPLOAD_KEY,
+  fileLimits,
+  type FileLimits,
+  type FileChanges,
+  type StoredFile,
+} from '../state/message-metadata.ts';
+
+/**
+ * Read-only access to the metadata of files. Their bytes are on the node's disk. Anyone who knows a file's ID
+ * may open it, so these views are not bound to an account.
+ */
+export class FileViews {
+  readonly #state: ChatState;
+
+  constructor(state: ChatState) {
+    this.#state = state;
+  }
+
+  get limits(): FileLimits {
+    return fileLimits(this.#state);
+  }
+
+  /** The key that signs upload tickets, which authorize uploads. Null if no node has generated it yet. */
+  get uploadKey(): string | null {
+    return this.#state.settings.get(UPLOAD_KEY)?.value ?? null;
+  }
+
+  get count(): number {
+    return this.#state.files.size + this.#state.pictures.size;
+  }
+
+  get bytes(): number {
+    return this.#state.files.bytes;
+  }
+
+  /** Returns a file by ID, or null if no message or profile picture currently uses it. */
+  find(id: string): StoredFile | null {
+    return fileWithId(this.#state, id);
+  }
+
+  *all(): Iterable<StoredFile> {
+    for (const [id] of this.#state.files.entries()) {
+      const file = this.find(id);
+      if (file !== null) yield file;
+    }
+    for (const { file } of this.#state.pictures.values()) yield file;
+  }
+
+  /**
+   * Returns when the file's message was sent, in milliseconds since 1970. Returns 0 if no message has the
+   * file.
+   */
+  sentMs(id: string): number {
+    const message = this.#state.files.messageWith(id);
+    return message === undefined ? 0 : (this.#state.messages.line(message)?.wallTimeMs ?? 0);
+  }
+
+  /** The files that were added and removed since the last call. */
+  takeChanges(): FileChanges {
+    return this.#state.files.takeChanges();
+  }
+}

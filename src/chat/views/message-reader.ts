@@ -1,0 +1,237 @@
+/*
+ * The one gate between views and stored messages. A `MessageReader` is bound to an account, and returns only
+ * what `visibility.ts` lets that account see. The linter keeps all other views away from the store, except
+ * for those named in docs/design.md.
+ *
+ * A "line" is one item of a conversation's history, and a "text" is a line that is a message. The IDs of a
+ * conversation's lines are not secret, so views take them from `state.conversations.lines`.
+ */
+
+import type { Pause } from '../../base/cold-store.ts';
+import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
+import { firstLineSince } from '../state/changes/imported.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import type { Reaction } from '../state/message-metadata.ts';
+import type { Shortlist } from '../state/messages/cold-messages.ts';
+import { decodeText, type LineHead, type TextOrigin } from '../state/messages/message-codec.ts';
+import { unreceivedBy } from '../state/presence.ts';
+import type { Connection } from '../state/records.ts';
+import type { Message } from '../state/result.ts';
+import { Turn } from '../state/budgets.ts';
+import { countEntries } from '../../base/work.ts';
+import type { Line } from './conversation-types.ts';
+import type { LastEdits } from './last-edits.ts';
+import {
+  sees,
+  seesText,
+  seesTextBy,
+  viewerIn,
+  visibleLine,
+  withFileStatus,
+  type Viewer,
+} from './visibility.ts';
+
+/** What an account may read in one conversation. */
+export type Access = Omit<Viewer, 'state' | 'edits'>;
+
+/**
+ * Reads messages as one account. It always applies the current rights, so a query may keep it across yields.
+ */
+export class MessageReader {
+  readonly state: ChatState;
+  readonly account: AccountIndex;
+  /** Paces the query that uses this reader. */
+  readonly turn = new Turn();
+  readonly #edits: LastEdits | null;
+  /** The account's rights in each conversation, as of `#revision` of the state. */
+  readonly #viewers = new Map<ConversationIndex, Viewer | null>();
+  /** The head that was read last, because a view asks several things about one line. */
+  #last: { readonly id: MessageId; readonly head: LineHead | undefined } | null = null;
+  #revision: number;
+
+  constructor(state: ChatState, edits: LastEdits | null, account: AccountIndex) {
+    this.state = state;
+    this.account = account;
+    this.#edits = edits;
+    this.#revision = state.revision;
+  }
+
+  /** Null if the account does not take part in the conversation. */
+  accessTo(conversation: ConversationIndex): Access | null {
+    return this.#viewerIn(conversation);
+  }
+
+  /** The line's fields without its text. Undefined if it is hidden or gone. */
+  head(id: MessageId): LineHead | undefined {
+    const head = this.#storedHead(id);
+    const viewer = head && this.#viewerIn(head.conversation);
+    return head && viewer && sees(viewer, id, head) ? head : undefined;
+  }
+
+  /** The line as the account sees it. Null if it is hidden or gone. */
+  line(id: MessageId): Line | null {
+    const head = this.head(id);
+    const viewer = head && this.#viewerIn(head.conversation);
+    return viewer ? visibleLine(viewer, id) : null;
+  }
+
+  /** The visible lines among a few hundred. Yields while they load, and at the end of each turn. */
+  *lines(ids: readonly MessageId[]): Generator<Pause, readonly Line[]> {
+    yield* this.loadWithParents(ids);
+    const lines: Line[] = [];
+    for (const id of ids) {
+      if (this.turn.isOver()) yield;
+      const line = this.line(id);
+      if (line !== null) lines.push(line);
+    }
+    return lines;
+  }
+
+  /** Whether the line is a message whose current text the account may read. */
+  seesText(id: MessageId): boolean {
+    const head = this.#storedHead(id);
+    const viewer = head && this.#viewerIn(head.conversation);
+    return head && viewer ? seesText(viewer, id, head) : false;
+  }
+
+  /** Only the text of a message. Null unless `seesText`. */
+  text(id: MessageId): string | null {
+    const bytes = this.seesText(id) ? this.state.messages.bytesOf(id) : undefined;
+    return bytes === undefined ? null : withFileStatus(this.state, decodeText(bytes));
+  }
+
+  /** The stored reactions to a message. Null unless `seesText`. */
+  reactions(id: MessageId): readonly Reaction[] | null {
+    if (!this.seesText(id)) return null;
+    const reactions = this.state.messageMetadata.get(id)?.reactions ?? [];
+    for (const { by } of reactions) countEntries(by.length);
+    return reactions;
+  }
+
+  /** False if a message certainly has no reactions. That saves reading it from the disk. */
+  mayHaveReactions(id: MessageId): boolean {
+    return this.state.messageMetadata.has(id);
+  }
+
+  /** Like `seesText`, for an index that knows where and by whom a text was written. Reads no message. */
+  mayRead(id: MessageId, { conversation, sender }: TextOrigin): boolean {
+    const viewer = this.#viewerIn(conversation);
+    return viewer !== null && seesTextBy(viewer, id, sender);
+  }
+
+  /**
+   * The kind, author and parent of a line in one of the account's conversations, even if it is hidden. A
+   * chain of replies can lead through such a line, so the shape of threads is not secret.
+   */
+  link(id: MessageId): Pick<LineHead, 'kind' | 'sender' | 'about'> | undefined {
+    const head = this.#storedHead(id);
+    return head && this.#viewerIn(head.conversation) ? head : undefined;
+  }
+
+  /** Whether a line is still stored. */
+  isStored(id: MessageId): boolean {
+    return this.state.messages.has(id);
+  }
+
+  /** Whether a direct message still waits for its recipient. */
+  isWaiting(id: MessageId): boolean {
+    return this.state.messages.isWaiting(id);
+  }
+
+  /** A message to the account from before conversations existed. Null once the account has received it. */
+  legacyMessage(id: MessageId): Message | null {
+    const { state, account } = this;
+    const isOwn = state.accounts.get(account)?.mailbox.has(id) || unreceivedBy(state, account).includes(id);
+    return isOwn ? (state.messages.get(id) ?? null) : null;
+  }
+
+  /** The conversation's first line at or after this time, even if it is hidden. Above all IDs if none is. */
+  firstSince(conversation: ConversationIndex, wallTimeMs: number): number {
+    return this.#viewerIn(conversation) === null
+      ? this.state.nextMessage
+      : firstLineSince(this.state, conversation, wallTimeMs);
+  }
+
+  /** Loads lines from the disk, so that reading them does not block. Does not yield if they are in memory. */
+  *load(ids: readonly MessageId[]): Generator<Pause, void> {
+    yield* this.state.messages.cold.load(ids);
+  }
+
+  /** Like `load`, and also loads the messages that the lines reply to or edit. */
+  loadWithParents(ids: readonly MessageId[]): Generator<Pause, void> {
+    return loadWithParents(this.state, ids);
+  }
+
+  /**
+   * Takes the next IDs from `descending`, and loads the readable texts among them that may contain the word.
+   * Returns null if all messages are in memory.
+   */
+  *shortlist(descending: Iterator<MessageId>, word: string): Generator<Pause, Shortlist | null> {
+    const { cold } = this.state.messages;
+    if (cold.isEmpty) return null;
+    return yield* cold.shortlist(descending, word, (id, origin) => this.mayRead(id, origin));
+  }
+
+  #dropStaleCaches(): void {
+    if (this.#revision === this.state.revision) return;
+    this.#revision = this.state.revision;
+    this.#viewers.clear();
+    this.#last = null;
+  }
+
+  #storedHead(id: MessageId): LineHead | undefined {
+    this.#dropStaleCaches();
+    if (this.#last?.id !== id) this.#last = { id, head: this.state.messages.lineHead(id) };
+    return this.#last.head;
+  }
+
+  #viewerIn(conversation: ConversationIndex): Viewer | null {
+    this.#dropStaleCaches();
+    const cached = this.#viewers.get(conversation);
+    if (cached !== undefined) return cached;
+    const viewer = viewerIn(this.state, this.#edits, this.account, conversation);
+    this.#viewers.set(conversation, viewer);
+    return viewer;
+  }
+}
+
+/** Loads lines, and the messages that they reply to or edit, from the history file into the cache. */
+export function* loadWithParents({ messages }: ChatState, ids: readonly MessageId[]): Generator<Pause, void> {
+  if (messages.cold.isEmpty) return;
+  yield* messages.cold.load(ids);
+  yield* messages.cold.load(ids.flatMap((id) => messages.lineHead(id)?.about || []));
+}
+
+/**
+ * Runs a synchronous view. If it needs messages from the disk, this yields while they load, and runs it
+ * again.
+ */
+export const readWithoutBlocking = <Result>(state: ChatState, view: () => Result): Generator<Pause, Result> =>
+  state.messages.cold.read(view);
+
+/** A message that is being delivered to a connection, and is not yet acknowledged. */
+export interface InFlight {
+  /** The sequence number among all deliveries to this connection, from 1. */
+  readonly ordinal: number;
+  /**
+   * `push`: the node sends the message unasked. `collect`: it is in the reply to the command that reads the
+   * mailbox.
+   */
+  readonly by: 'push' | 'collect';
+  readonly message: Message;
+}
+
+/** Reads the messages in flight to a connection. A command has already decided that it receives them. */
+export function messagesInFlight(
+  { messages }: ChatState,
+  { inFlight }: Readonly<Connection>,
+  afterOrdinal: number,
+  max: number,
+): readonly InFlight[] {
+  const found: InFlight[] = [];
+  for (const { ordinal, by, message: id } of inFlight.after(afterOrdinal, max)) {
+    const message = messages.get(id);
+    if (message !== undefined) found.push({ ordinal, by, message });
+  }
+  return found;
+}
