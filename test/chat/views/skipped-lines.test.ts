@@ -134,7 +134,7 @@ describe('an unread count that takes many steps', () => {
     const chat = flooded(FLOODS['comments']!).restartWith('memory');
     const [room] = chat.views.conversationsOf(chat.account('eve'));
     const abandoned = chat.views.fullChat(chat.account('eve'), room!);
-    for (let at = 0; at < 2; at += 1) expect(abandoned.next().done).toBe(false);
+    for (let at = 0; at < 4; at += 1) expect(abandoned.next().done).toBe(false);
     chat.type('ben', '3|#hall|new');
     const reads = countReads();
     expect(chat.query('eve', 'chats').lines).toEqual([expect.stringContaining('unread=3;')]);
