@@ -27,6 +27,15 @@ type Makers<Union extends { readonly kind: string }> = {
   readonly [Kind in Union['kind']]: () => Fields<Union, Kind>;
 };
 
+/** Replacements for the built-in pools. Each function draws one value, and may depend on the current state. */
+export interface CommandPools {
+  readonly name?: () => string;
+  readonly room?: () => string;
+  readonly message?: () => number;
+  /** The text of a message, or a topic. */
+  readonly text?: () => string;
+}
+
 const NAMES = ['ann', 'Bob', 'cleo', 'dan', 'eve', 'fay'];
 const ROOMS = ['#hall', '#Den', '#nook', '#general', '#attic'];
 const SECRETS = ['s1', 's2', 's3', 's4', 's5', 's6', 's7'].map(clientKey);
@@ -40,6 +49,7 @@ const START_MS = 1.7e12;
 export class AllCommands {
   readonly #chat: Chat;
   readonly #random: Random;
+  readonly #pools: CommandPools;
   readonly #bodies: Makers<CommandBody>;
   readonly #operatorCommands: Makers<OperatorCommand>;
   readonly #nodeKinds: readonly CommandBody['kind'][];
@@ -50,7 +60,8 @@ export class AllCommands {
   ]);
 
   /** `nodeKinds` are the kinds of commands that nodes submit themselves. */
-  constructor(chat: Chat, random: Random, nodeKinds: ReadonlySet<string>) {
+  constructor(chat: Chat, random: Random, nodeKinds: ReadonlySet<string>, pools: CommandPools = {}) {
+    this.#pools = pools;
     this.#chat = chat;
     this.#random = random;
     this.#operatorCommands = this.#operatorCommandMakers();
@@ -64,14 +75,14 @@ export class AllCommands {
     if (this.#oneIn(150)) return { kind: 'restart', node: this.#pick(n1, n2) };
     if (this.#oneIn(25)) return { kind: 'pass', ms: this.#pick(1_000, HOUR_MS, 24 * HOUR_MS) };
     const node = this.#pick(n1, n2);
-    if (this.#oneIn(10)) return command({ node, number: 0 }, this.#make(this.#pick(...this.#nodeKinds)));
+    if (this.#oneIn(10)) return command({ node, number: 0 }, this.make(this.#pick(...this.#nodeKinds)));
     const before = this.#connections.get(node) ?? 0;
     if (before < 3 || this.#oneIn(20)) {
       this.#connections.set(node, before + 1);
-      return command({ node, number: before + 1 }, this.#make(this.#pick('hello', 'hello-device', 'create')));
+      return command({ node, number: before + 1 }, this.make(this.#pick('hello', 'hello-device', 'create')));
     }
     const connection = { node, number: Math.max(1, before - this.#random.below(4)) };
-    const body = this.#withRoomSetup(connection, this.#make(this.#kindFor(connection)));
+    const body = this.#withRoomSetup(connection, this.make(this.#kindFor(connection)));
     const client = this.#chat.machine.clientAt(node, connectionNumber(connection.number));
     const next = client === undefined ? null : (this.#chat.machine.client(client)?.next ?? null);
     return command(connection, body, next === null || !this.#oneIn(20) ? next : Math.max(1, next - 1));
@@ -98,7 +109,8 @@ export class AllCommands {
     return body;
   }
 
-  #make(kind: CommandBody['kind']): CommandBody {
+  /** Generates a command of this kind. */
+  make(kind: CommandBody['kind']): CommandBody {
     return { kind, ...this.#bodies[kind]() } as CommandBody;
   }
 
@@ -114,16 +126,17 @@ export class AllCommands {
     return Array.from({ length: this.#random.below(maxLength + 1) }, make);
   }
 
-  #name = (): string => this.#pick(...NAMES);
+  #name = (): string => this.#pools.name?.() ?? this.#pick(...NAMES);
   #id = (): string => `${this.#name()}123`;
   #key = (): string => this.#pick('k1', 'k2', 'k3', 'k4');
   #text = (): string =>
-    this.#pick('x', '@ann and @all', 'ünï ✓ 𝒳', 'a somewhat longer text', '/files/f1/cake.jpg');
+    this.#pools.text?.() ?? this.#pick('x', '@ann and @all', 'ünï ✓ 𝒳', 'a somewhat longer text', '/files/f1/cake.jpg');
   #address = (): string => this.#pick('a@example.com', 'A@example.com', 'b@example.com');
   #push = () => ({ address: `https://push.example/${this.#random.below(9)}` });
   #wallTime = () => ({ wallTimeMs: START_MS + this.#chat.nowMs + this.#pick(0, 0, 0, 9_000) });
 
   #room = (): string => {
+    if (this.#pools.room !== undefined) return this.#pools.room();
     const groups = this.#chat.machine
       .exportViews()
       .rooms()
@@ -134,6 +147,7 @@ export class AllCommands {
 
   /** Usually a recent message, because older ones have been trimmed. */
   #message = () => {
+    if (this.#pools.message !== undefined) return messageId(this.#pools.message());
     const last = this.#chat.machine.conversations()?.last ?? 0;
     return messageId(Math.max(1, last - this.#random.below(this.#oneIn(6) ? 200 : 12)));
   };
@@ -304,7 +318,7 @@ export class AllCommands {
       talk: () => ({ names: this.#listOf(4, this.#name) }),
       join: room,
       leave: room,
-      topic: () => ({ ...room(), topic: pick('', 'tea') }),
+      topic: () => ({ ...room(), topic: pick('', this.#pools.text?.() ?? 'tea') }),
       invite: inRoom,
       remove: inRoom,
       'hand-on': inRoom,

@@ -1,0 +1,144 @@
+/* The open connections of one user: a device, a plain connection as with `nc`, and an IRC client. */
+
+import type { IrcContext } from '../../../src/transport/irc/irc-context.ts';
+import { CAPABILITIES } from '../../../src/transport/irc/ircv3.ts';
+import { clientKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
+import { SimulatedIrcClient } from '../../transport/irc/simulated-irc-client.ts';
+import type { PipeHarness, SimulatedConnection } from '../../transport/pipe/pipe-harness.ts';
+import { PASSWORD, type Client } from './run.ts';
+
+/** Receives what a client was sent. */
+export type Recorder = (channel: string, lines: readonly string[]) => void;
+
+interface ClientsParts {
+  readonly name: string;
+  readonly harness: PipeHarness;
+  /** What all IRC sessions of the node share, such as caches. */
+  readonly irc: Partial<IrcContext>;
+  /** Runs the node until it is idle. */
+  readonly settle: () => void;
+  readonly record: Recorder;
+}
+
+export class Clients {
+  readonly #parts: ClientsParts;
+  #plain: SimulatedConnection | null = null;
+  #device: { readonly connection: SimulatedConnection; number: number; received: number } | null = null;
+  #irc: { readonly client: SimulatedIrcClient; read: number } | null = null;
+
+  constructor(parts: ClientsParts) {
+    this.#parts = parts;
+  }
+
+  get #login(): string {
+    return `0|${this.#parts.name}123|${PASSWORD}`;
+  }
+
+  /** Opens a connection, and closes the previous one of that kind. */
+  connect(client: Client): void {
+    if (client === 'plain') this.#connectPlain();
+    else if (client === 'device') this.#connectDevice();
+    else this.#connectIrc(client === 'irc with history');
+    this.#parts.settle();
+  }
+
+  #connectPlain(): void {
+    this.#plain?.drop();
+    this.#plain = this.#parts.harness.connect();
+    // The first query starts the lines of rooms.
+    this.#plain.sendRaw(`${this.#login}\nwho|on\n`);
+  }
+
+  #connectDevice(): void {
+    const { harness, name, settle } = this.#parts;
+    if (this.#device !== null) {
+      this.#sendFromDevice(`6|${Math.max(1, this.#device.received)}`);
+      this.#device.connection.drop();
+    }
+    const clientId = `the-device-of-${name}`.padEnd(24, '-');
+    const number = harness.cluster.machine.client(clientKeyOf(clientId))?.next ?? 1;
+    this.#device = { connection: harness.connect(), number, received: 0 };
+    this.#device.connection.sendRaw(`#h|hello|${clientId}|${number}|device\n#f|flags|on\n`);
+    settle();
+    for (const line of [this.#login, 'who|on', 'activity|watch']) this.#sendFromDevice(line);
+  }
+
+  #sendFromDevice(line: string): void {
+    if (this.#device === null) return;
+    this.#device.connection.sendRaw(`#${this.#device.number++}|${line}\n`);
+    this.#parts.settle();
+  }
+
+  #connectIrc(fetchesHistory: boolean): void {
+    this.#irc?.client.disconnect();
+    const client = new SimulatedIrcClient(this.#parts.harness);
+    Object.assign(client.session.context, this.#parts.irc);
+    const capabilities = Object.keys(CAPABILITIES).filter(
+      (it) => !it.includes('implicit') && (fetchesHistory || it !== 'draft/chathistory'),
+    );
+    client.send(`CAP REQ :${capabilities.join(' ')}`);
+    this.#irc = { client: client.logIn(this.#parts.name), read: 0 };
+  }
+
+  disconnect(): void {
+    this.#plain?.drop();
+    this.#device?.connection.drop();
+    this.#irc?.client.disconnect();
+    this.#plain = this.#device = this.#irc = null;
+  }
+
+  /** Sends a line on the plain connection, after a new login if necessary. Returns the reply. */
+  request(line: string, isLoggedIn: boolean): readonly string[] {
+    if (this.#plain === null || !isLoggedIn) this.connect('plain');
+    this.collect();
+    this.#plain!.sendRaw(`${line}\n`);
+    this.#parts.settle();
+    return this.#plain!.read();
+  }
+
+  sendIrc(line: string): void {
+    if (this.#irc === null) this.connect('irc with history');
+    this.#irc!.client.send(line);
+    this.#parts.settle();
+  }
+
+  /** Lets the IRC session work. Returns whether it did anything. */
+  turn(): boolean {
+    if (this.#irc === null) return false;
+    const { client } = this.#irc;
+    client.deliver();
+    return client.session.work(Infinity) > 0;
+  }
+
+  /** Records what has arrived without a request, and confirms it. */
+  collect(): void {
+    const { record } = this.#parts;
+    record('plain connection', this.#plain?.read() ?? []);
+    if (this.#device !== null) {
+      const lines = this.#device.connection.read();
+      // The order between pushed lines and other notices depends on timing, so each kind is a channel.
+      for (const kind of new Set(lines.map(kindOf).toSorted()))
+        record(
+          `device ${kind}`,
+          lines.filter((line) => kindOf(line) === kind),
+        );
+      const last = lines.findLast((line) => kindOf(line) === '!line');
+      if (last !== undefined) this.#device.received = Number(last.split('|')[1]);
+      // An empty notice has ended the subscription.
+      if (lines.includes('!activity|')) this.#sendFromDevice('activity|watch');
+    }
+    if (this.#irc !== null) {
+      const { client, read } = this.#irc;
+      const lines = client.received.slice(read).split('\r\n').slice(0, -1);
+      this.#irc.read = client.received.length;
+      record('IRC', lines);
+      for (const line of lines) {
+        const [, token] = /^(?::\S+ )?PING (.*)$/.exec(line) ?? [];
+        if (token !== undefined) client.send(`PONG ${token}`);
+      }
+    }
+  }
+}
+
+/** Notices begin with a word such as `!line`. */
+const kindOf = (line: string): string => (line.startsWith('!') ? line.split('|', 1)[0]! : 'reply');

@@ -1,0 +1,178 @@
+/*
+ * Finds the content of a run that is hidden from the observer. The reference model executes every command of
+ * the first twin, with a unique label in place of each text. A label that the model never shows to the
+ * observer marks hidden content. The views under test have no part in that decision.
+ */
+
+import type { ChatCommand, CommandBody } from '../../../src/chat/commands/index.ts';
+import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
+import type { ChatLimits } from '../../../src/chat/state/records.ts';
+import type { ChatResult } from '../../../src/chat/state/result.ts';
+import type { MessageId } from '../../../src/chat/ids.ts';
+import { ReferenceChat } from '../../simulation/oracle/reference-chat.ts';
+import type { RefLine, ReferenceConversations } from '../../simulation/oracle/reference-conversations.ts';
+import { roomsFor, seenOf } from '../../simulation/oracle/reference-reading.ts';
+import { mapPieces, otherEmoji, variedContent } from './content.ts';
+import { Dice } from './dice.ts';
+import { OBSERVER, type Run, type Step } from './run.ts';
+
+/** Why a line is hidden from the observer. */
+export const ROLES = [
+  'visitor',
+  'member who joined later',
+  'invited user',
+  'former member',
+  'removed member',
+  'banned member',
+  'blocker',
+  'successor of a name',
+  'outsider of a direct conversation',
+] as const;
+type Role = (typeof ROLES)[number];
+
+const labelOf = (step: number, piece: number): string => `<${step}.${piece}>`;
+
+/** The part of a result that cannot depend on content. */
+export const outcomeOf = (result: ChatResult): string =>
+  [result.kind, 'why' in result && result.why, 'action' in result && result.action, 'id' in result && result.id]
+    .filter((it) => it !== false)
+    .join(' ');
+
+export class HiddenContent {
+  readonly #model: ReferenceChat;
+  readonly #conversations: ReferenceConversations;
+  #observer: number | null = null;
+  /** The labels that the observer has written, or was allowed to read at some time. */
+  readonly #known = new Set<string>();
+  /** The lines that the observer was allowed to see at some time. */
+  readonly #seenLines = new Set<number>();
+  /** The versions of lines that need no further check. The model replaces a line to edit it. */
+  readonly #checked = new WeakSet<RefLine>();
+  /** For each label in a line, the observer's roles while it was hidden. */
+  readonly #roles = new Map<string, Set<Role>>();
+  /** By account, the conversations that it has written in or joined. */
+  readonly #tookPart = new Set<string>();
+  readonly #holdersOfName = new Set<number>();
+
+  constructor(limits: ChatLimits, rules: number) {
+    this.#model = new ReferenceChat(limits);
+    this.#model.enableVersion2(DEFAULT_CONVERSATION_LIMITS);
+    this.#model.enableVersion3();
+    this.#conversations = this.#model.state.conversations!;
+    this.upgrade(rules);
+  }
+
+  upgrade(rules: number): void {
+    if (rules >= 4) this.#model.enableVersion4();
+    if (rules >= 5) this.#model.enableVersion5();
+    if (rules >= 6) this.#model.enableVersion6();
+  }
+
+  /** Content that the observer could read only before this call counts as hidden. */
+  observe(account: number): void {
+    this.#observer = account;
+    this.#noteReadable(account);
+  }
+
+  skipIds(count: number): void {
+    const { messages } = this.#model.state;
+    for (let left = count; left > 0; left -= 1)
+      messages.push({ id: (messages.length + 1) as MessageId, from: '', wallTimeMs: 0, text: '', account: 0 });
+  }
+
+  /**
+   * Executes a command that the real chat has applied with `result`. Throws if the model disagrees.
+   * @param step the position and sender of the command in the run; null if the node has submitted it itself.
+   */
+  applied(
+    node: string,
+    command: ChatCommand,
+    atMs: number,
+    result: ChatResult,
+    step: { readonly at: number; readonly by: string } | null,
+  ): void {
+    const isOwn = step?.by === OBSERVER && this.#observer !== null;
+    const body = mapPieces(asModeled(command.body), (piece, number) => {
+      const text = labelOf(step?.at ?? -1, number);
+      if (isOwn) this.#known.add(text);
+      return { ...piece, text };
+    });
+    const firstNew = this.#conversations.nextLine;
+    const expected = this.#model.apply(node, { ...command, body }, atMs, result);
+    if (outcomeOf(expected) !== outcomeOf(result))
+      throw new ModelDisagrees(
+        `${JSON.stringify(command.body)} came to "${outcomeOf(result)}", and the model says "${outcomeOf(expected)}"`,
+      );
+    // Anyone may read the mailbox of an account without a password.
+    if (isOwn && expected.kind === 'collected') for (const { text } of expected.messages) this.#known.add(text);
+    for (let id = firstNew; id < this.#conversations.nextLine; id += 1) {
+      const line = this.#conversations.lines.get(id);
+      if (line?.from !== OBSERVER) continue;
+      this.#holdersOfName.add(line.sender);
+      this.#tookPart.add(`${line.sender} ${line.conversation.number}`);
+    }
+    if (this.#observer !== null) this.#noteReadable(this.#observer);
+  }
+
+  #noteReadable(account: number): void {
+    const conversations = this.#conversations;
+    for (const line of conversations.lines.values()) {
+      if (this.#checked.has(line)) continue;
+      const seen = seenOf(conversations, account, line);
+      if (seen !== null) this.#seenLines.add(line.id);
+      if (seen?.text === line.text) {
+        this.#known.add(line.text);
+        this.#checked.add(line);
+      } else if (line.text.startsWith('<')) {
+        const roles = this.#roles.get(line.text) ?? new Set();
+        this.#roles.set(line.text, roles.add(this.#roleFor(account, line)));
+      }
+    }
+    for (const { topic } of roomsFor(this.#model.state, conversations, account)) this.#known.add(topic);
+  }
+
+  #roleFor(account: number, { id, conversation, from, sender }: RefLine): Role {
+    if (from === OBSERVER && sender !== account && this.#holdersOfName.has(sender))
+      return 'successor of a name';
+    if (conversation.kind === 'pair') return 'outsider of a direct conversation';
+    const membership = conversation.memberships.get(account);
+    if (membership === undefined)
+      return this.#tookPart.has(`${account} ${conversation.number}`) ? 'former member' : 'visitor';
+    if (membership.kind === 'member') return id < membership.from ? 'member who joined later' : 'blocker';
+    return ({ invited: 'invited user', barred: 'removed member', banned: 'banned member' } as const)[
+      membership.kind
+    ];
+  }
+
+  /**
+   * Returns the second twin, in which all hidden content differs. `report` is called with the roles of the
+   * observer and the kinds of content that this covers.
+   */
+  twinOf(run: Run, report: (covered: string) => void): Run {
+    const dice = new Dice(run.budgetSeed);
+    let isObserved = false;
+    const vary = (step: Step, at: number): Step => {
+      isObserved ||= step.kind === 'observe';
+      if (step.kind !== 'command' || (isObserved && step.by === OBSERVER)) return step;
+      if ('emoji' in step.body && !this.#seenLines.has(step.body.message))
+        return { ...step, body: { ...step.body, emoji: otherEmoji(step.body.emoji) } };
+      const body = mapPieces(step.body, (piece, number) => {
+        const label = labelOf(at, number);
+        if (this.#known.has(label)) return piece;
+        const varied = variedContent(piece, run.variation, dice);
+        const roles = varied.text === piece.text ? undefined : this.#roles.get(label);
+        for (const role of roles ?? []) report(`hidden from a ${role}`);
+        if (roles !== undefined) report(`varied in ${step.body.kind}`);
+        return varied;
+      });
+      return { ...step, body };
+    };
+    return { ...run, steps: run.steps.map(vary) };
+  }
+}
+
+export class ModelDisagrees extends Error {}
+
+/** The model lacks the login of IRC clients, which differs only in the device's first position. */
+const asModeled = (body: CommandBody): CommandBody =>
+  body.kind === 'attach' ? { kind: 'login', id: body.id, proof: body.proof } : body;

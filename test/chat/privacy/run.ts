@@ -1,0 +1,94 @@
+/* A "run" is the input of the privacy property: what users do in one chat, and what one of them requests. */
+
+import type { CommandBody } from '../../../src/chat/commands/index.ts';
+
+/** The name of the user whose output is compared. */
+export const OBSERVER = 'eve';
+export const OTHERS = ['ann', 'Bob', 'cleo', 'dan'] as const;
+/** The wall-clock time at which a run begins. Each step takes `STEP_MS`. */
+export const START_MS = 1.7e12;
+export const STEP_MS = 1_000;
+/** The password of every account that has one, and its hash in `PipeHarness`. */
+export const PASSWORD = 'secret';
+export const PASSWORD_HASH = `hash of ${PASSWORD}`;
+
+/** The senders of commands that come from no account. */
+export const NODE = '(node)';
+export const ANONYMOUS = '(anonymous)';
+
+/** The connections that stay open and receive pushed lines. */
+export type Client = 'device' | 'plain' | 'irc' | 'irc with history';
+
+/** The arguments with which every method of the views is called. */
+export interface ViewArguments {
+  readonly name: string;
+  readonly room: string;
+  readonly conversation: string;
+  readonly message: number;
+  readonly word: string;
+  readonly timeMs: number;
+  readonly max: number;
+}
+
+export interface CommandStep {
+  readonly kind: 'command';
+  /** An account's name, `NODE` or `ANONYMOUS`. */
+  readonly by: string;
+  readonly body: CommandBody;
+  /** The ID of the next message. Skipping to it keeps references valid when shrinking removes steps. */
+  readonly id: number;
+  /** Whether the next step follows in the same turn of the event loop. */
+  readonly isInBurst: boolean;
+}
+
+export interface QueryStep {
+  readonly kind: 'query';
+  readonly by: string;
+  readonly line: string;
+  /** A `late` query has passed its deadline. An `anonymous` one comes from a connection without a login. */
+  readonly as: 'program' | 'person' | 'late' | 'anonymous';
+}
+
+export type Step =
+  | CommandStep
+  | QueryStep
+  /** From here on, everything that the account with the name `OBSERVER` receives is recorded. */
+  | { readonly kind: 'observe' }
+  | { readonly kind: 'connect'; readonly by: string; readonly client: Client }
+  | { readonly kind: 'disconnect'; readonly by: string }
+  | { readonly kind: 'irc'; readonly by: string; readonly line: string }
+  | ({ readonly kind: 'views'; readonly by: string } & ViewArguments)
+  /** The node sends the push notifications that are due, or an email, or builds the user's export. */
+  | { readonly kind: 'notifications' | 'email' | 'export' }
+  /** The node prepares the history file for searches, or replaces its state with a snapshot. */
+  | { readonly kind: 'idle' | 'snapshot' }
+  | { readonly kind: 'upgrade' }
+  | { readonly kind: 'pass'; readonly ms: number };
+
+export interface Run {
+  readonly storage: 'memory' | 'history file';
+  readonly slabBytes: number;
+  /** Selects the sizes of turns, pages and scans. */
+  readonly budgetSeed: number;
+  /** The version of the rules until the step `upgrade`. */
+  readonly firstRules: number;
+  /** What replaces hidden content in the second twin. See `variedContent`. */
+  readonly variation: Variation;
+  readonly steps: readonly Step[];
+}
+
+export type Variation = 'blank' | 'loud' | 'redrawn';
+
+/** Formats a run with one line for each step. */
+export const formatRun = ({ steps, ...settings }: Run): string =>
+  [JSON.stringify(settings), ...steps.map((step, at) => `${at}. ${formatStep(step)}`)].join('\n');
+
+export function formatStep(step: Step): string {
+  if (step.kind === 'command') {
+    const { kind, ...fields } = step.body;
+    return `${step.by}: ${kind} ${JSON.stringify(fields)} (next ID ${step.id})`;
+  }
+  if (step.kind === 'query') return `${step.by}: ${step.line} (${step.as})`;
+  const { kind, ...fields } = step;
+  return Object.keys(fields).length === 0 ? kind : `${kind} ${JSON.stringify(fields)}`;
+}

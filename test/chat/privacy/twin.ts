@@ -1,0 +1,400 @@
+/*
+ * Plays a run on one in-process node with a fixed clock, and records everything that the observer receives.
+ * Users connect to the harness's first node. Commands without a connection enter the log through its second.
+ */
+
+import { getActiveResourcesInfo } from 'node:process';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Pause } from '../../../src/base/cold-store.ts';
+import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
+import { decodeCommand, encodeCommand } from '../../../src/chat/command-codec.ts';
+import { COMMANDS, type CommandBody } from '../../../src/chat/commands/index.ts';
+import { connectionNumber, messageId, type AccountIndex } from '../../../src/chat/ids.ts';
+import { commandWordOf } from '../../../src/chat/schema/line.ts';
+import type { ConnectionRef } from '../../../src/chat/state/records.ts';
+import type { ChatResult } from '../../../src/chat/state/result.ts';
+import { exportPage } from '../../../src/transport/http/admin/person-export.ts';
+import { GuestList } from '../../../src/transport/irc/guest-list.ts';
+import { LocalClients } from '../../../src/transport/irc/local-clients.ts';
+import { ReadMarks } from '../../../src/transport/irc/read-marks.ts';
+import { TopicSetters } from '../../../src/transport/irc/topic-setters.ts';
+import { MissedMail } from '../../../src/transport/mail/missed-mail.ts';
+import { PushNotices } from '../../../src/transport/push-notices.ts';
+import { SmallHistory } from '../../support/history-in-file.ts';
+import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
+import { plainly } from '../../support/plain-command.ts';
+import { LIMITS, PipeHarness } from '../../transport/pipe/pipe-harness.ts';
+import { Clients, type Recorder } from './clients.ts';
+import { outcomeOf, type HiddenContent } from './hidden-content.ts';
+import { answerTo, nextPage, parsed, queryKindOf } from './queries.ts';
+import { ANONYMOUS, NODE, OBSERVER, START_MS, STEP_MS } from './run.ts';
+import type { CommandStep, QueryStep, Run, Step } from './run.ts';
+import { callViews } from './view-calls.ts';
+
+/** Something that the observer has received during one step. */
+export interface Observation {
+  readonly step: number;
+  readonly channel: string;
+  /** What the observer had sent, if anything. */
+  readonly request: string;
+  readonly lines: readonly string[];
+}
+
+export const CHAT_LIMITS = { ...LIMITS, clientsPerAccount: 16 };
+const PIPE_OPTIONS = { commandsPerSecond: 1e6, commandBurst: 1e6, maxLinesBehind: 30 };
+/** The most pages of one query that are requested. */
+const MAX_PAGES = 6;
+/** How far the node's monotonic clock advances in a step. That keeps IRC clients within their rate limit. */
+const TICK_MS = 200;
+const MINUTE_MS = 60_000;
+
+export class Twin {
+  readonly observations: Observation[] = [];
+  readonly machine: ChatMachine;
+  readonly #harness: PipeHarness;
+  readonly #disk: SmallHistory;
+  readonly #model: HiddenContent | null;
+  readonly #clients = new Map<string, Clients>();
+  readonly #irc;
+  readonly #notices: PushNotices;
+  readonly #notifications: string[] = [];
+  #observer: AccountIndex | null = null;
+  #at = -1;
+  /** The command step that has not reached the chat yet. */
+  #pending: CommandStep | null = null;
+  #result: ChatResult = { kind: 'noted' };
+  #connections = 0;
+  #noticesMs = 0;
+
+  /** @param model is shown every command that the chat applies. */
+  constructor({ storage, slabBytes, firstRules }: Omit<Run, 'steps'>, model: HiddenContent | null = null) {
+    this.#model = model;
+    this.#disk = new SmallHistory({ slabBytes, pageBytes: 256, cachedPages: 64 });
+    // The harness activates the last rules of the list, and the machine looks up later ones in it.
+    const rules = NEXT_RULES.slice(0, firstRules);
+    const cold = storage === 'memory' ? undefined : this.#disk.file;
+    this.#harness = new PipeHarness(PIPE_OPTIONS, CHAT_LIMITS, rules, undefined, [], {}, cold);
+    rules.push(...NEXT_RULES.slice(firstRules));
+    this.machine = this.#harness.cluster.machine;
+    const clock = Object.assign(this.#harness.n1.service.context.clock, { wallTimeMs: () => this.wallTimeMs });
+    this.#irc = {
+      clock,
+      guestList: new GuestList(),
+      topics: new TopicSetters(),
+      readMarks: new ReadMarks(),
+      localClients: new LocalClients(),
+    };
+    this.#notices = this.#newPushNotices();
+    this.#watchCommands();
+  }
+
+  get wallTimeMs(): number {
+    return START_MS + this.#harness.cluster.timeMs;
+  }
+
+  get lastId(): number {
+    return this.machine.conversations()!.last;
+  }
+
+  async play(steps: readonly Step[]): Promise<readonly Observation[]> {
+    for (const step of steps) {
+      if (step.kind === 'notifications') await this.#sendNotifications();
+      else if (step.kind === 'email') await this.#sendEmail();
+      this.take(step);
+    }
+    return this.observations;
+  }
+
+  /** Takes a step, except for the asynchronous parts in `play`. */
+  take(step: Step): void {
+    this.#at += 1;
+    this.#harness.cluster.timeMs += STEP_MS;
+    this.#harness.nowMs += TICK_MS;
+    const mayConnect = 'by' in step && (step.by !== OBSERVER || this.#observer !== null);
+    switch (step.kind) {
+      case 'command':
+        this.#command(step);
+        if (step.isInBurst) return;
+        break;
+      case 'query':
+        this.#query(step);
+        // A query changes nothing.
+        return;
+      case 'views':
+        this.#callViews(step);
+        return;
+      case 'observe':
+        this.#observer = this.#accountOf(OBSERVER);
+        if (this.#observer !== null) this.#model?.observe(this.#observer);
+        break;
+      case 'connect':
+        if (mayConnect) this.#clientsOf(step.by).connect(step.client);
+        break;
+      case 'irc':
+        if (mayConnect) this.#clientsOf(step.by).sendIrc(step.line);
+        break;
+      case 'disconnect':
+        this.#disconnect(step.by);
+        break;
+      case 'export':
+        this.#export();
+        break;
+      case 'idle':
+        this.#disk.idle(this.machine);
+        break;
+      case 'snapshot':
+        this.#harness.cluster.jump(this.#harness.n1.log.node);
+        break;
+      case 'upgrade':
+        this.machine.behaviourChanged(NEXT);
+        this.#model?.upgrade(NEXT);
+        break;
+      case 'pass':
+        this.#harness.cluster.timeMs += step.ms;
+        break;
+      case 'notifications':
+      case 'email':
+        break;
+      default:
+        step satisfies never;
+    }
+    if (this.#clients.size === 0) return;
+    this.#harness.n1.service.tick();
+    this.#settle();
+    for (const clients of this.#clients.values()) clients.collect();
+  }
+
+  #record(channel: string, lines: readonly string[], request = ''): void {
+    if (lines.length > 0) this.observations.push({ step: this.#at, channel, request, lines });
+  }
+
+  #accountOf(name: string): AccountIndex | null {
+    return this.machine.credentialById(`${name}123`)?.account ?? null;
+  }
+
+  #isObserved(name: string): boolean {
+    return name === OBSERVER && this.#observer !== null;
+  }
+
+  #clientsOf(name: string): Clients {
+    const record: Recorder = (channel, lines) => {
+      if (name === OBSERVER) this.#record(channel, lines);
+    };
+    const parts = { name, harness: this.#harness, irc: this.#irc, settle: () => this.#settle(), record };
+    const clients = this.#clients.get(name) ?? new Clients(parts);
+    this.#clients.set(name, clients);
+    return clients;
+  }
+
+  /** Runs the node, its disk and its IRC sessions until all are idle. */
+  #settle(): void {
+    for (let isBusy = true; isBusy; ) {
+      this.#harness.settle();
+      isBusy = false;
+      for (const clients of this.#clients.values()) isBusy = clients.turn() || isBusy;
+      isBusy = this.#finishReads() || isBusy;
+    }
+  }
+
+  /** Completes the disk's pending work. Returns whether there was any. */
+  #finishReads(): boolean {
+    const { isBusy } = this.#disk.raw;
+    this.#disk.raw.settle();
+    return isBusy;
+  }
+
+  // ---- commands ----
+
+  /** Passes every applied command to the model and to the push notifications. */
+  #watchCommands(): void {
+    const apply = this.machine.apply.bind(this.machine);
+    this.machine.apply = (committed) => {
+      const { node, bytes, start, end, clusterTimeMs } = committed;
+      const firstNew = this.lastId + 1;
+      const result = apply(committed);
+      const command = plainly(decodeCommand(bytes, start, end))!;
+      const step = command.body.kind === this.#pending?.body.kind ? this.#pending : null;
+      this.#model?.applied(node, command, clusterTimeMs, result, step && { at: this.#at, by: step.by });
+      if (step !== null) [this.#pending, this.#result] = [null, result];
+      if (this.#observer !== null)
+        for (let id = firstNew; id <= this.lastId; id += 1) this.#notices.onMessage(messageId(id));
+      return result;
+    };
+  }
+
+  #command(step: CommandStep): void {
+    const { by, id } = step;
+    const body = 'wallTimeMs' in step.body ? { ...step.body, wallTimeMs: this.wallTimeMs } : step.body;
+    const gap = id - 1 - this.lastId;
+    if (gap > 0) {
+      this.machine.skipMessageNumbers(gap);
+      this.#model?.skipIds(gap);
+    }
+    const line = this.#isObserved(by) ? protocolLineOf(body) : null;
+    const at = line === null ? this.#connectionFor(by) : null;
+    this.#pending = step;
+    this.#result = { kind: 'noted' };
+    if (at === null) this.#record('reply to a command', this.#request(line!), line!);
+    else this.#submit(at, body);
+    this.#pending = null;
+    if (this.#isObserved(by) && at !== null) this.#record('result', [JSON.stringify(this.#result, listed)]);
+    // Nobody receives this. It checks that the two runs are twins.
+    this.#record('outcome', [outcomeOf(this.#result)]);
+  }
+
+  /** Returns a connection for this sender, which is logged in if the account can log in. */
+  #connectionFor(sender: string): ConnectionRef {
+    const { node } = this.#harness.n2.log;
+    if (sender === NODE) return { node, number: connectionNumber(0) };
+    const credential = sender === ANONYMOUS ? undefined : this.machine.credentialById(`${sender}123`);
+    const login = credential && this.machine.plainLoginOf(credential.account);
+    if (login) return login;
+    const at = { node, number: connectionNumber((this.#connections += 1)) };
+    if (credential === undefined) return at;
+    const { account, credentialVersion } = credential;
+    const proof = { kind: 'checked', account, credentialVersion, passwordMatches: true } as const;
+    this.#submit(at, { kind: 'login', id: `${sender}123`, proof });
+    return at;
+  }
+
+  #submit({ node, number }: ConnectionRef, body: CommandBody): void {
+    const { log } = this.#harness.nodes.find((it) => it.log.node === node)!;
+    log.submit(encodeCommand({ connection: number, request: null, body }));
+    log.run();
+  }
+
+  #disconnect(name: string): void {
+    this.#clients.get(name)?.disconnect();
+    this.#settle();
+    const account = this.#accountOf(name);
+    const login = account === null ? null : this.machine.plainLoginOf(account);
+    if (login !== null) this.#submit(login, { kind: 'logout' });
+  }
+
+  // ---- queries and views ----
+
+  /** Sends a line on the observer's plain connection, and returns the reply. */
+  #request(line: string): readonly string[] {
+    const isLoggedIn = this.machine.plainLoginOf(this.#observer!)?.node === this.#harness.n1.log.node;
+    return this.#clientsOf(OBSERVER).request(line, isLoggedIn);
+  }
+
+  #query({ by, line: first, as }: QueryStep): void {
+    const account = this.#accountOf(by);
+    if (account === null) return;
+    const answer = (line: string): readonly string[] =>
+      this.#disk.finish(answerTo(line, this.machine.conversations()!, account, as === 'late'));
+    // The queries of other users fill the caches that the node shares among accounts.
+    if (!this.#isObserved(by)) return void answer(first);
+    const replyTo = (line: string): readonly string[] => {
+      if (as === 'late') return answer(line);
+      if (as !== 'anonymous') return this.#request(as === 'program' ? `#q|${line}` : line);
+      const connection = this.#harness.connect();
+      const reply = connection.send(line);
+      connection.drop();
+      return reply;
+    };
+    let line: string | null = first;
+    for (let page = 0; line !== null && page < MAX_PAGES; page += 1) {
+      const reply = replyTo(line);
+      this.#record(`${queryKindOf(line)} (${as})`, reply, line);
+      line = nextPage(line, reply);
+    }
+  }
+
+  #callViews(step: Extract<Step, { readonly kind: 'views' }>): void {
+    const account = this.#accountOf(step.by);
+    if (account === null) return;
+    const finish = <Result>(view: Generator<Pause, Result>): Result => this.#disk.finish(view);
+    for (const [method, result] of callViews(this.machine, account, step, finish))
+      if (this.#isObserved(step.by)) this.#record(`view ${method}`, [JSON.stringify(result ?? null, listed)]);
+  }
+
+  // ---- output without a connection ----
+
+  #export(): void {
+    const people = this.machine.people()!;
+    const person = this.#observer === null ? null : people.at(this.#observer);
+    for (let after: number | null = 0; person !== null && after !== null; ) {
+      const view = exportPage(person, this.machine.conversations()!, people.webhooksBy(person.name), after);
+      const { records, next }: { records: readonly object[]; next: number | null } = this.#disk.finish(view);
+      this.#record('export', [...records.map((it) => JSON.stringify(it)), `next ${next}`]);
+      after = next;
+    }
+  }
+
+  #newPushNotices(): PushNotices {
+    return new PushNotices({
+      views: this.machine,
+      sender: {
+        send: async ({ account, address }, notice) => {
+          if (account === this.#observer) this.#notifications.push(`${address} ${JSON.stringify(notice)}`);
+          return { kind: 'sent' };
+        },
+      },
+      submit: () => undefined,
+      warn: () => undefined,
+      nowMs: () => this.#noticesMs,
+      wallTimeMs: () => this.wallTimeMs,
+    });
+  }
+
+  async #sendNotifications(): Promise<void> {
+    this.#noticesMs += MINUTE_MS;
+    this.#notices.poll();
+    await this.#drain();
+    // They are sent concurrently, so their order is timing.
+    this.#record('push notification', this.#notifications.splice(0).toSorted());
+  }
+
+  /** Lets the observer be absent for two hours. The email is not recorded in the log, so more can follow. */
+  async #sendEmail(): Promise<void> {
+    if (this.#observer === null) return;
+    this.#disconnect(OBSERVER);
+    const address = this.machine.people()!.at(this.#observer)?.mail;
+    let nowMs = 0;
+    const missed = new MissedMail({
+      views: this.machine,
+      recordMailed: () => undefined,
+      send: async ({ to, subject, text }) => {
+        if (to === address) this.#record('email', [subject, ...text.split('\n')]);
+        return 'taken';
+      },
+      unsubscribeUrlOf: () => 'https://chat.example/unsubscribe',
+      site: () => 'https://chat.example',
+      nowMs: () => nowMs,
+      wallTimeMs: () => this.wallTimeMs,
+    });
+    for (; nowMs <= 80 * MINUTE_MS; nowMs += 40 * MINUTE_MS) {
+      // One poll does a bounded part of a scan, and no new scan begins at the same time.
+      for (let polls = 0; polls < 200; polls += 1) {
+        missed.poll();
+        this.#disk.raw.settle();
+      }
+      await this.#drain();
+    }
+  }
+
+  /** Waits until asynchronous jobs have nothing left to do. */
+  async #drain(): Promise<void> {
+    do await nextTurn();
+    while (this.#finishReads() || getActiveResourcesInfo().includes('Immediate'));
+  }
+}
+
+/** Makes `JSON.stringify` list the items of maps, sets and mailboxes, and read the getter `talk` of rooms. */
+function listed(_key: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  if (Symbol.iterator in value) return [...(value as Iterable<unknown>)];
+  return 'talk' in value ? { ...value, talk: value.talk } : value;
+}
+
+/** Returns the protocol line of a command that consists of its fields in order, and otherwise null. */
+function protocolLineOf({ kind, ...fields }: CommandBody): string | null {
+  const syntax = COMMANDS.find((it) => it.kind === kind)?.protocol.syntax;
+  if (syntax === undefined) return null;
+  const typed = Object.entries(fields).filter(([key]) => key !== 'wallTimeMs');
+  const line = [commandWordOf(syntax), ...typed.map(([, value]) => String(value))].join('|');
+  const request: Readonly<Record<string, unknown>> = { ...parsed(line) };
+  return request['kind'] === kind && typed.every(([key, value]) => request[key] === value) ? line : null;
+}

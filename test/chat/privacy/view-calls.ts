@@ -1,0 +1,172 @@
+/*
+ * Calls every method of the views that serve one account. Transports may send a user any of these results,
+ * so twins must agree on them all. A new method does not compile until it has a call or an exemption here.
+ */
+
+import type { Pause } from '../../../src/base/cold-store.ts';
+import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
+import { conversationIndex, messageId } from '../../../src/chat/ids.ts';
+import type { AccountIndex, ConversationIndex, MessageId } from '../../../src/chat/ids.ts';
+import { searchTerms } from '../../../src/chat/text/search-terms.ts';
+import type { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
+import type { IntegrationViews } from '../../../src/chat/views/integration-views.ts';
+import type { ViewArguments } from './run.ts';
+
+interface Arguments extends Omit<ViewArguments, 'message'> {
+  readonly account: AccountIndex;
+  readonly other: AccountIndex;
+  readonly message: MessageId;
+  /** `message`, and the IDs after it. */
+  readonly messages: readonly MessageId[];
+  /** The first conversations of the chat, whoever takes part in them. */
+  readonly indexes: readonly ConversationIndex[];
+  readonly conversations: ConversationViews;
+  /** Runs a generator to its end. */
+  readonly finish: <Result>(view: Generator<Pause, Result>) => Result;
+}
+
+/** For each method, a call or the reason why it needs none. Getters are read without arguments. */
+type Calls<Views> = {
+  readonly [Method in keyof Views]: Views[Method] extends (...args: never[]) => unknown
+    ? ((views: Views, args: Arguments) => unknown) | { readonly exempt: string }
+    : 'getter';
+};
+
+const late = (): boolean => true;
+const DIRECTIONS = ['before', 'after'] as const;
+
+const CONVERSATION_CALLS: Calls<ConversationViews> = {
+  isViewOf: { exempt: 'It compares two states.' },
+  takeChanges: { exempt: 'A call would take the changes from the node. Devices receive what it returns.' },
+  read: { exempt: 'It returns the result of other methods.' },
+  rules: 'getter',
+  limits: 'getter',
+  needsTrimming: 'getter',
+  hasDepartures: 'getter',
+  last: 'getter',
+  onlineCount: 'getter',
+
+  linesAfter: (views, { account, message, max }) => views.linesAfter(account, message, max, 'rooms'),
+  loadLines: (views, { account, message, max, finish }) =>
+    [max, 30].map((scanBudget) =>
+      finish(views.loadLines(account, message, { max, of: 'all', scanBudget, characters: 100 })),
+    ),
+  isBehind: (views, { account, message, max, finish }) => finish(views.isBehind(account, message, max)),
+  unreceived: (views, { account }) => views.unreceived(account),
+  unreceivedLines: (views, { account, max }) => views.unreceivedLines(account, 0, Infinity, max, 100),
+  page: (views, { account, conversation, message, max }) =>
+    DIRECTIONS.map((direction) => views.page(account, conversation, { direction, from: message, max }, 5)),
+  loadPage: (views, { account, room, max, finish }) =>
+    finish(views.loadPage(account, room, { direction: 'before', from: Infinity, max })),
+  firstSince: (views, { account, conversation, timeMs }) => views.firstSince(account, conversation, timeMs),
+  line: (views, { account, messages }) => messages.map((id) => views.line(account, id)),
+  seesLine: (views, { account, messages }) => messages.map((id) => views.seesLine(account, id)),
+  thread: (views, { account, message, finish }) => finish(views.thread(account, { message, after: 0 })),
+  search: (views, { account, word, conversation, finish }) =>
+    finish(views.search(account, { terms: searchTerms(word), conversation, below: Infinity, isLate: late })),
+
+  conversationsOf: (views, { account }) => views.conversationsOf(account),
+  chats: (views, { account }) => views.chats(account),
+  chat: (views, { account, indexes }) => indexes.map((index) => views.chat(account, index)),
+  loadChat: (views, { account, indexes, finish }) => indexes.map((it) => finish(views.loadChat(account, it))),
+  fullChat: (views, { account, indexes, finish }) =>
+    indexes.map((it) => [finish(views.fullChat(account, it)), finish(views.fullChat(account, it, 'unseen'))]),
+  chatByName: (views, { account, conversation }) => views.chatByName(account, conversation),
+  marks: (views, { account, indexes }) => indexes.map((index) => views.marks(account, index)),
+  marksByName: (views, { account, conversation }) => views.marksByName(account, conversation),
+
+  activity: (views, { account, finish }) =>
+    (['entries', 'threads'] as const).map((of) => finish(views.activity(account, { of, below: Infinity }))),
+  activityMatch: (views, { account, messages, finish }) =>
+    messages.map((id) => finish(views.activityMatch(account, id))),
+  activityMarks: (views, { account }) => views.activityMarks(account),
+
+  storedEmoji: (views, { account, message }) => views.storedEmoji(account, message, '👍'),
+  reactionsTo: (views, { account, messages }) => messages.map((id) => views.reactionsTo(account, id)),
+  reactions: (views, { account, conversation, finish }) =>
+    finish(views.reactions(account, conversation, { first: 1, last: views.last })),
+  pins: (views, { account, conversation, finish }) => finish(views.pins(account, conversation)),
+  pinnedIn: (views, { account, indexes }) => indexes.map((index) => views.pinnedIn(account, index)),
+
+  rooms: (views, { account }) => views.rooms(account),
+  roomsInSteps: (views, { account, finish }) => finish(views.roomsInSteps(account)),
+  roomCount: (views, { account }) => views.roomCount(account),
+  roomNamesOf: (views, { account }) => views.roomNamesOf(account),
+  room: (views, { account, room }) => views.room(account, room),
+  canSeeRoom: (views, { account, room }) => views.canSeeRoom(account, room),
+  ownerOf: (views, { account, room }) => views.ownerOf(account, room),
+  shareRoom: (views, { account, other }) => views.shareRoom(account, other),
+  members: (views, { account, room }) => views.members(account, room),
+  member: (views, { account, room, name }) => views.member(account, room, name),
+  outsiders: (views, { account, room }) => views.outsiders(account, room),
+  hooks: (views, { account, room }) => views.hooks(account, room),
+
+  apps: (views, { account }) => views.apps(account),
+  findPeople: (views, { finish }) => finish(views.findPeople({ words: '', after: 0 })),
+  publicProfile: (views, { name }) => views.publicProfile(name),
+  privateProfile: (views, { account }) => views.privateProfile(account),
+  blocked: (views, { account }) => views.blocked(account),
+  online: (views) => views.online(),
+  accountName: (views, { other }) => views.accountName(other),
+  isOnline: (views, { other }) => views.isOnline(other),
+};
+
+const INTEGRATION_CALLS: Calls<IntegrationViews> = {
+  isViewOf: { exempt: 'It compares two states.' },
+  isPushEnabled: 'getter',
+  isPushDecided: 'getter',
+  undecided: 'getter',
+  key: 'getter',
+  contact: 'getter',
+  services: 'getter',
+  hasHook: (views) => views.hasHook('k1'),
+  hasAccount: (views, { name }) => views.hasAccount(name),
+  pushCandidates: { exempt: 'It only preselects accounts for `noticeFor`.' },
+  noticeFor: (views, { account, messages, conversations, finish }) =>
+    messages.map((id) => views.noticeFor(account, id, finish(conversations.activityMatch(account, id))!)),
+  quietUntilMs: (views, { account, timeMs }) => views.quietUntilMs(account, timeMs),
+  subscriptions: (views, { account }) => views.subscriptions(account),
+};
+
+const MESSAGES_PER_CALL = 12;
+const INDEXES = Array.from({ length: 10 }, (_, at) => conversationIndex(at + 1));
+
+/** Yields the name and the result of each method. */
+export function* callViews(
+  machine: ChatMachine,
+  account: AccountIndex,
+  drawn: ViewArguments,
+  finish: Arguments['finish'],
+): Generator<readonly [method: string, result: unknown]> {
+  const conversations = machine.conversations()!;
+  const args: Arguments = {
+    ...drawn,
+    account,
+    other: machine.credentialById(`${drawn.name}123`)?.account ?? account,
+    message: messageId(drawn.message),
+    messages: Array.from({ length: MESSAGES_PER_CALL }, (_, at) => messageId(drawn.message + at)),
+    indexes: INDEXES,
+    conversations,
+    finish,
+  };
+  yield* callAll(conversations, CONVERSATION_CALLS, args);
+  const integrations = machine.integrations();
+  if (integrations !== null) yield* callAll(integrations, INTEGRATION_CALLS, args);
+}
+
+function* callAll<Views>(views: Views, calls: Calls<Views>, args: Arguments) {
+  for (const method of Object.keys(calls) as (keyof Views & string)[]) {
+    const call: unknown = calls[method];
+    if (call === 'getter') yield [method, views[method]] as const;
+    else if (typeof call === 'function') yield [method, call(views, args) as unknown] as const;
+  }
+}
+
+/** The methods of these views that have neither a call nor an exemption. Tests run without a type check. */
+export const forgottenMethods = (machine: ChatMachine): readonly string[] => [
+  ...methodsOf(machine.conversations()).filter((method) => !(method in CONVERSATION_CALLS)),
+  ...methodsOf(machine.integrations()).filter((method) => !(method in INTEGRATION_CALLS)),
+];
+
+const methodsOf = (views: object | null): readonly string[] =>
+  Object.getOwnPropertyNames(Object.getPrototypeOf(views));
