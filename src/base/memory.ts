@@ -4,7 +4,6 @@
  *   garbage collections.
  * - `SlabAllocator` and `ReusedSlabs`: allocators that cut small arrays out of large blocks ("slabs").
  * - `copyIntoLarger`: grows a typed array.
- * - `RecentMap`: a map of limited size.
  */
 
 /** The size of a slab: a block of memory that is allocated at once and then cut into pieces. */
@@ -176,26 +175,4 @@ export function copyIntoLarger<Numbers extends Uint32Array | Float64Array>(
 ): Numbers {
   larger.set(old);
   return larger;
-}
-
-/** A map of limited size. When it is full, it evicts the least recently set entry. */
-export class RecentMap<Key, Value> extends Map<Key, Value> {
-  readonly #capacity: number;
-
-  constructor(capacity: number) {
-    super();
-    this.#capacity = capacity;
-  }
-
-  /** Setting an existing key makes it the newest entry. */
-  override set(key: Key, value: Value): this {
-    this.delete(key);
-    super.set(key, value);
-    if (this.size <= this.#capacity) return this;
-    for (const oldest of this.keys()) {
-      this.delete(oldest);
-      break;
-    }
-    return this;
-  }
 }

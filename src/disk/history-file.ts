@@ -1,6 +1,7 @@
 import { crc32 } from 'node:zlib';
 import type { ColdBytes, ColdStore, ColdWindow, PendingReads } from '../base/cold-store.ts';
-import { RecentMap, SLAB_BYTES } from '../base/memory.ts';
+import { BoundedCache } from '../base/caches.ts';
+import { SLAB_BYTES } from '../base/memory.ts';
 import type { RawFile } from './unnamed-file.ts';
 
 export interface HistoryFileSizes {
@@ -117,7 +118,7 @@ export class HistoryFile implements ColdStore {
    */
   readonly #freeExtents = new Map<number, number[]>();
   /** Cached pages, keyed by their number in the file. */
-  readonly #cache: RecentMap<number, DataView>;
+  readonly #cache: BoundedCache<number, DataView>;
   /** The write queue. An extent without `bytes` has been released, and is overwritten with zeros. */
   readonly #writes = new Set<Extent>();
   readonly #reads: PageRead[] = [];
@@ -141,7 +142,9 @@ export class HistoryFile implements ColdStore {
     this.slabBytes = sizes.slabBytes;
     this.warmBytes = sizes.warmBytes;
     this.#pageBytes = sizes.pageBytes;
-    this.#cache = new RecentMap(sizes.cachedPages);
+    // A page also takes a few objects on the heap.
+    const entryBytes = sizes.pageBytes + 400;
+    this.#cache = new BoundedCache('history pages', sizes.cachedPages * entryBytes, () => entryBytes);
   }
 
   get status(): HistoryFileStatus {

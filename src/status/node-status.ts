@@ -79,6 +79,11 @@ export interface NodeStatus {
    * equal on all nodes.
    */
   readonly room: { readonly usedBytes: number; readonly limitBytes: number };
+  /**
+   * The memory of this node's indexes and caches, which `room` does not count, and the sum of their bounds.
+   * Earlier releases omit it.
+   */
+  readonly caches?: { readonly usedBytes: number; readonly limitBytes: number };
   /** The disk is full, so the node stores no new entries and does not count toward their majority. */
   readonly diskFull: boolean;
   /**

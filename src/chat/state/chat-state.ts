@@ -55,7 +55,7 @@ import {
   type FrozenList,
   type FrozenMap,
 } from './containers/copy-on-write.ts';
-import { FileIndex, MessageMetadata, Pins } from './message-metadata.ts';
+import { FileIndex, MessageMetadata, Pins, newReactionCache } from './message-metadata.ts';
 import { ActivityMarks, Picture } from './activity-marks-and-pictures.ts';
 import { MAX_EXEMPT_FACTOR } from './retention.ts';
 import { Hook, Setting, Subscription } from './settings-and-hooks.ts';
@@ -93,10 +93,6 @@ export class ChatState {
    * suffix.
    */
   readonly accountByNameKey = new CowMap<string, AccountIndex>();
-  /**
-   * A cache of recent account lookups by name; not part of the state. The code that fills it limits its size.
-   */
-  readonly nameCache = new Map<string, AccountIndex>();
   /** Names in order of creation. An account's name is at position `index - 1`. */
   readonly nameList = new ChunkedList<string>();
   readonly messages: MessageStore;
@@ -122,6 +118,8 @@ export class ChatState {
   readonly people = new PeopleTables(this.tables);
   /** The reactions, last edit and file of each message that has any. */
   readonly messageMetadata = this.tables.of(MessageMetadata, (it) => it.message);
+  /** The views' cache of summarized reactions, keyed by a message's stored ones. Not part of the state. */
+  readonly reactionCache = newReactionCache();
   /** Derived: the files of messages. */
   readonly files = new FileIndex();
   readonly pins = this.tables.of(Pins, (it) => it.conversation);

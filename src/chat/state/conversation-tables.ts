@@ -150,22 +150,15 @@ export class ConversationTables implements ConversationScalars {
 
   /**
    * Per conversation and sender, the ID up to which all of the sender's messages were received. A cache for
-   * views; no decision depends on it.
+   * views; no decision depends on it. The key is the conversation's index, negated for its second account.
    */
-  readonly receipts = new Map<ConversationIndex, Map<AccountIndex, MessageId | 0>>();
+  readonly receipts = new Map<number, MessageId | 0>();
 
   /**
    * How often texts of a conversation were changed or deleted. For caches of views; no decision depends on
    * it.
    */
   readonly rewrites = new Map<ConversationIndex, number>();
-
-  cacheReceipt(conversation: ConversationIndex, account: AccountIndex, upTo: MessageId | 0): MessageId | 0 {
-    const before = this.receipts.get(conversation);
-    if (before === undefined) this.receipts.set(conversation, new Map([[account, upTo]]));
-    else before.set(account, upTo);
-    return upTo;
-  }
 
   /** The index that the next new conversation gets. */
   get next(): ConversationIndex {
@@ -309,7 +302,7 @@ export class ConversationTables implements ConversationScalars {
     }
     const { first, second, index } = conversation;
     this.#pairs.delete(pairKey(first.account, second.account));
-    this.receipts.delete(index);
+    for (const key of [index, -index]) this.receipts.delete(key);
     this.removeForAccount(first.account, index);
     this.removeForAccount(second.account, index);
   }

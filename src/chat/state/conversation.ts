@@ -387,43 +387,40 @@ const NO_BLOCKS: readonly Block[] = [];
 export const blocksOf = ({ conversations }: ChatState, account: AccountIndex): readonly Block[] =>
   conversations.blocks.get(account)?.blocks ?? NO_BLOCKS;
 
-/** Caches an index per list of blocks. The lists are immutable, so an index is never stale. */
-const blockIndexCache = new WeakMap<readonly Block[], ReadonlyMap<AccountIndex, readonly Block[]>>();
+/**
+ * Each list of blocks, sorted by the blocked account. The lists are immutable, so a copy is never stale. It
+ * takes 8 bytes a block, and is freed with its list.
+ */
+const sortedBlocks = new WeakMap<readonly Block[], readonly Block[]>();
 
-/** The blocks in this list that are against one account. */
-export function blocksAgainst(blocks: readonly Block[], blocked: AccountIndex): readonly Block[] {
-  if (blocks.length === 0) return NO_BLOCKS;
-  const cached = blockIndexCache.get(blocks);
-  if (cached !== undefined) return cached.get(blocked) ?? NO_BLOCKS;
-  const index = new Map<AccountIndex, Block[]>();
-  for (const it of blocks) {
-    const same = index.get(it.blocked);
-    if (same === undefined) index.set(it.blocked, [it]);
-    else same.push(it);
+/** The last block against an account that began before the line with this ID was written. */
+export function lastBlock(blocks: readonly Block[], blocked: AccountIndex, id = Infinity): Block | undefined {
+  if (blocks.length === 0) return undefined;
+  let sorted = sortedBlocks.get(blocks);
+  // The sort is stable, so the blocks against one account stay in the order in which they began.
+  if (sorted === undefined)
+    sortedBlocks.set(blocks, (sorted = blocks.toSorted((a, b) => a.blocked - b.blocked)));
+  // A binary search, because there may be thousands.
+  let low = 0;
+  for (let high = sorted.length; low < high;) {
+    const middle = (low + high) >>> 1;
+    const { blocked: other = 0, after = 0 } = sorted[middle] ?? {};
+    if (other < blocked || (other === blocked && after < id)) low = middle + 1;
+    else high = middle;
   }
-  blockIndexCache.set(blocks, index);
-  return index.get(blocked) ?? NO_BLOCKS;
+  return low > 0 && sorted[low - 1]?.blocked === blocked ? sorted[low - 1] : undefined;
 }
 
 /** Whether `account` currently blocks `other`. */
 export const isBlocked = (state: ChatState, account: AccountIndex, other: AccountIndex): boolean =>
   // Blocks are rare.
-  state.conversations.blocks.size > 0 &&
-  blocksAgainst(blocksOf(state, account), other).some(({ upTo }) => upTo === null);
+  state.conversations.blocks.size > 0 && lastBlock(blocksOf(state, account), other)?.upTo === null;
 
 /** Whether one of these blocks against the sender was active when the line with this ID was written. */
 export function isHidden(blocks: readonly Block[], sender: AccountIndex, id: number): boolean {
-  // A binary search, because there may be thousands. Blocks against one account are ascending and do not
-  // overlap.
-  const againstSender = blocksAgainst(blocks, sender);
-  for (let low = 0, high = againstSender.length; low < high;) {
-    const middle = (low + high) >>> 1;
-    const { after = 0, upTo = null } = againstSender[middle] ?? {};
-    if (id <= after) high = middle;
-    else if (id <= (upTo ?? Infinity)) return true;
-    else low = middle + 1;
-  }
-  return false;
+  // Blocks against one account do not overlap.
+  const block = lastBlock(blocks, sender, id);
+  return block !== undefined && id <= (block.upTo ?? Infinity);
 }
 
 /** The limits for conversations. They are part of the state, and an operator's command changes them. */

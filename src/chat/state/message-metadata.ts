@@ -21,6 +21,7 @@ import {
 import { group } from '../schema/group.ts';
 import { initially, record } from '../schema/record.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
+import { BoundedCache } from '../../base/caches.ts';
 import type { BytesInPlace } from '../bytes/byte-writer.ts';
 import { decodeLineHead } from './messages/message-codec.ts';
 import type { ChatState } from './chat-state.ts';
@@ -91,6 +92,18 @@ export const Pins = record(
 
 /** The maximum number of pinned messages per conversation. */
 export const MAX_PINS = 20;
+
+/** A message's reactions without deleted accounts. `deleted` is the number of those when it was computed. */
+interface CachedReactions {
+  readonly deleted: number;
+  readonly reactions: readonly Reaction[];
+}
+
+/** An entry also keeps its key in memory, which is the stored reactions before a later change. */
+export const newReactionCache = (): BoundedCache<readonly Reaction[], CachedReactions> =>
+  new BoundedCache('reactions', 4 * 2 ** 20, (_, stored) =>
+    stored.reduce((bytes, { by }) => bytes + 500 + 24 * by.length, 400),
+  );
 
 const NO_PINS: readonly MessageId[] = [];
 

@@ -356,8 +356,6 @@ const counterIndex = (
 ): number => 2 * conversation + (sender > recipient ? 1 : 0);
 
 const ID_SUFFIX = '123';
-/** The maximum size of the cache of lookups by name. */
-const NAME_CACHE_SIZE = 4_096;
 
 /** The ID of the account with this name. The pipe protocol defines it as the name followed by `123`. */
 export const idOfName = (name: string): string => name + ID_SUFFIX;
@@ -386,28 +384,15 @@ export function accountWithId(state: ChatState, id: string): Readonly<Account> |
 
 /**
  * The account with this name or ID, ignoring case. Names and IDs share one namespace, so at most one account
- * matches. A name refers to the same account for as long as that exists, so recent lookups can be cached.
+ * matches.
  */
 export function findAccount(state: ChatState, nameOrId: string): Readonly<Account> | undefined {
-  const cached = state.nameCache.get(nameOrId);
-  if (cached !== undefined) {
-    const account = state.accounts.get(cached);
-    if (account !== undefined) return account;
-  }
-  const account =
-    accountAt(state, state.accountByNameKey.get(nameKey(nameOrId))) ?? accountWithId(state, nameOrId);
-  if (account !== undefined) cacheLookup(state, nameOrId, account);
-  return account;
+  return accountAt(state, state.accountByNameKey.get(nameKey(nameOrId))) ?? accountWithId(state, nameOrId);
 }
 
 /** Whether the name, or its ID, is taken. */
 export function isTaken(state: ChatState, name: string): boolean {
   return findAccount(state, name) !== undefined || state.accountByNameKey.has(nameKey(idOfName(name)));
-}
-
-function cacheLookup({ nameCache }: ChatState, nameOrId: string, { index }: Readonly<Account>): void {
-  if (nameCache.size >= NAME_CACHE_SIZE) nameCache.clear();
-  nameCache.set(nameOrId, index);
 }
 
 function accountAt(state: ChatState, index: AccountIndex | undefined): Readonly<Account> | undefined {

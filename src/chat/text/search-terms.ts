@@ -54,8 +54,8 @@ const HAS_EQUIVALENT = /[‘’‚‛ʼ′“”„‟″«»‐‑‒–—−�
 /** A cache of folded pieces, because the same few letters recur. */
 const foldCache = new Map<string, string>();
 const MAX_CACHED = 4_096;
-/** Longer pieces are rare, and would fill the memory. */
-const LONGEST_CACHED = 16;
+/** Longer pieces are rare. V8 would also store them as slices, which keep the whole text in memory. */
+const LONGEST_CACHED = 12;
 
 /** Normalizes a text for search, so that case, accents and Unicode composition do not matter. */
 export function foldForSearch(text: string): string {

@@ -7,6 +7,7 @@
  * The index is shared by all accounts, so it reads the store directly, and its scans apply a reader's rights.
  */
 
+import { meterFor } from '../../base/caches.ts';
 import type { Pause } from '../../base/cold-store.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import { Turn, budgets } from '../state/budgets.ts';
@@ -21,8 +22,10 @@ import { loadWithParents, type MessageReader } from './message-reader.ts';
  * An index begins this many lines before the newest one, which bounds its memory and the time to build it.
  */
 const INDEXED_LINES = 1_000_000;
-/** An index is rebuilt at this size. A line takes 44 to 108 bytes, so `INDEXED_LINES` always fit. */
-const MAX_BYTES = 128 * 2 ** 20;
+/** An index is rebuilt above this size. A line takes 44 to 108 bytes, so `INDEXED_LINES` always fit. */
+const MAX_BYTES = 124 * 2 ** 20;
+/** The most that one batch of lines adds: a chunk of each column, and all buckets. */
+const BATCH_BYTES = 4 * 2 ** 20;
 /** An index with fewer lines is never rebuilt, even if all of them were removed. */
 const MIN_LINES_FOR_REBUILD = 10_000;
 /** A stand-in for the sender in `#posters`. Its entry holds the room's last row, whoever sent it. */
@@ -40,11 +43,13 @@ export interface Candidates {
 export class ActivityIndexer {
   readonly #maxLines: number;
   readonly #maxBytes: number;
+  readonly #meter: MemoryMeter;
   #index: ActivityIndex | null = null;
 
   constructor(lines = INDEXED_LINES, maxBytes = MAX_BYTES) {
     this.#maxBytes = maxBytes;
     this.#maxLines = lines;
+    this.#meter = meterFor(this, 'Activity', maxBytes + BATCH_BYTES);
   }
 
   /**
@@ -71,6 +76,7 @@ export class ActivityIndexer {
         while (turn.isOver()) yield;
         // Another caller may have indexed the line meanwhile.
         if (id > index.upTo) index.add(state, id);
+        this.#meter.bytes = index.memory.bytes;
       }
       if (!isBehind(index)) return index;
       if (isLate?.() === true) return null;

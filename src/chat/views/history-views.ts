@@ -15,7 +15,7 @@ import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import { unreceivedBy } from '../state/presence.ts';
 import { readWithoutBlocking, type MessageReader } from './message-reader.ts';
 import { accessByName, participantsIn } from './room-views.ts';
-import { UnreadTexts, type Unread } from './unread-texts.ts';
+import type { Unread, UnreadTexts } from './unread-texts.ts';
 
 /**
  * Returns a page of history before or after a message, or why the account may not read it. Gives up after
@@ -75,8 +75,8 @@ export function* summaryOf(
     counts === 'unread' || stored.unreadFrom === 0
       ? stored
       : { readUpTo: messageId(Math.max(stored.readUpTo, stored.unreadFrom)), unreadFrom: 0 };
-  // The shared cache holds counts for the stored read marks only, so adjusted marks get a throwaway one.
-  const counted = yield* (marks === stored ? unread : new UnreadTexts()).count(reader, access, marks);
+  // A count from adjusted marks is cached apart from the one for the stored marks.
+  const counted = yield* unread.count(reader, access, marks, marks === stored ? index : -index);
   return yield* readWithoutBlocking(reader.state, () => summarize(reader, index, marks, counted));
 }
 
@@ -149,7 +149,8 @@ function receivedUpTo(reader: MessageReader, pair: Readonly<Pair>): MessageId | 
     reader.isWaiting(id) && ownMailbox?.has(id) !== true && reader.head(id)?.sender === account;
   const lines = state.conversations.lines.of(pair.index);
   // Received messages stay received, so the next call continues from there.
-  const cached = state.conversations.receipts.get(pair.index)?.get(account) ?? 0;
+  const key = account === pair.first.account ? pair.index : -pair.index;
+  const cached = state.conversations.receipts.get(key) ?? 0;
   const newLines = lines.after(cached, MAX_LINES_FOR_RECEIPTS);
   let undelivered = newLines.find(isUndelivered);
   if (newLines.length === MAX_LINES_FOR_RECEIPTS)
@@ -157,5 +158,6 @@ function receivedUpTo(reader: MessageReader, pair: Readonly<Pair>): MessageId | 
       (id) => id > cached && lines.has(id) && isUndelivered(id),
     );
   const [upTo = 0] = lines.before(undelivered ?? Infinity, 1);
-  return state.conversations.cacheReceipt(pair.index, account, upTo > cached ? upTo : cached);
+  if (upTo > cached) state.conversations.receipts.set(key, upTo);
+  return upTo > cached ? upTo : cached;
 }

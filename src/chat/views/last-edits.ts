@@ -1,10 +1,14 @@
+import { BoundedCache } from '../../base/caches.ts';
 import type { ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 
 /** Lines scanned in one batch. */
 const LINES_PER_BATCH = 256;
-/** The most cached conversations. Beyond that, the cache is cleared. */
-const MAX_CONVERSATIONS = 1_000;
+/** It fits the edits of the longest conversation, which has a million lines. */
+const MAX_BYTES = 32 * 2 ** 20;
+
+/** A map has slots of 28 bytes, and doubles their number when it is full. */
+const bytesOf = ({ edits }: CachedEdits): number => 500 + 28 * 2 ** Math.ceil(Math.log2(edits.size));
 
 /** The edited messages that have been found in a conversation so far. */
 interface CachedEdits {
@@ -20,7 +24,7 @@ interface CachedEdits {
  * records edits, so only earlier ones are looked up here.
  */
 export class LastEdits {
-  readonly #cache = new Map<ConversationIndex, CachedEdits>();
+  readonly #cache = new BoundedCache<ConversationIndex, CachedEdits>('old edits', MAX_BYTES, bytesOf);
 
   /** Returns the line of the message's last edit, or 0 if it is unedited. */
   of(state: ChatState, conversation: ConversationIndex, message: MessageId): MessageId | 0 {
@@ -29,9 +33,10 @@ export class LastEdits {
 
   #scan(state: ChatState, conversation: ConversationIndex): CachedEdits {
     const lines = state.conversations.lines.of(conversation);
-    const cached = this.#cache.get(conversation) ?? this.#createEntry(conversation);
+    const cached = this.#cache.get(conversation) ?? { upTo: 0, edits: new Map<MessageId, MessageId>() };
     const { metadataFrom } = state.conversations;
     const last = Math.min(lines.last ?? 0, metadataFrom === 0 ? Infinity : metadataFrom - 1);
+    if (cached.upTo >= last) return cached;
     while (cached.upTo < last) {
       for (const id of lines.after(cached.upTo, LINES_PER_BATCH)) {
         const head = state.messages.lineHead(id);
@@ -43,12 +48,6 @@ export class LastEdits {
     if (cached.edits.size > lines.size)
       for (const message of cached.edits.keys())
         if (!state.messages.has(message)) cached.edits.delete(message);
-    return cached;
-  }
-
-  #createEntry(conversation: ConversationIndex): CachedEdits {
-    if (this.#cache.size >= MAX_CONVERSATIONS) this.#cache.clear();
-    const cached = { upTo: 0, edits: new Map<MessageId, MessageId>() };
     this.#cache.set(conversation, cached);
     return cached;
   }

@@ -3,6 +3,7 @@
  * lines were written, and no text. A `pair` is the direct conversation of two users.
  */
 
+import { BoundedCache } from '../../base/caches.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Room } from '../state/conversation.ts';
@@ -41,21 +42,25 @@ const MAX_LINES_FOR_JOINS = 64;
  * members. Some may have left since.
  */
 export class Subscribers {
-  readonly #cache = new Map<ConversationIndex, CachedSubscribers>();
+  readonly #cache = new BoundedCache<ConversationIndex, CachedSubscribers>(
+    'push subscribers',
+    4 * 2 ** 20,
+    ({ accounts }) => 400 + 12 * accounts.length,
+  );
 
   /**
    * Returns a room's subscribers. The cached list is extended with new joins, and rebuilt if any subscription
    * changed.
    */
-  in(state: ChatState, { index, memberships }: Readonly<Room>): readonly AccountIndex[] {
+  in(state: ChatState, { index, memberships, owner }: Readonly<Room>): readonly AccountIndex[] {
     const { subscriptionsOf, conversations, messages } = state;
-    const cached = this.#cache.get(index);
+    const cached = this.#cache.get(index, owner);
     const lines = conversations.lines.of(index);
     const newerLines =
       cached?.version === subscriptionsOf.version ? lines.after(cached.upTo, MAX_LINES_FOR_JOINS) : null;
     if (cached === undefined || newerLines === null || newerLines.length === MAX_LINES_FOR_JOINS) {
       const accounts = subscriptionsOf.fields().filter((account) => memberships.has(account));
-      this.#cache.set(index, { version: subscriptionsOf.version, accounts, upTo: lines.last ?? 0 });
+      this.#cache.set(index, { version: subscriptionsOf.version, accounts, upTo: lines.last ?? 0 }, owner);
       return accounts;
     }
     for (const id of newerLines) {
@@ -68,6 +73,7 @@ export class Subscribers {
       )
         cached.accounts.push(head.sender);
     }
+    this.#cache.set(index, cached, owner);
     return cached.accounts;
   }
 }

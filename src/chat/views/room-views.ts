@@ -7,7 +7,7 @@
  */
 
 import {
-  blocksAgainst,
+  lastBlock,
   blocksOf,
   isOperatorOf,
   memberOf,
@@ -339,8 +339,7 @@ export function reactionsTo(
   const conversation = head && reader.accessTo(head.conversation)?.conversation;
   if (stored === null || conversation === undefined) return null;
   const blocks = blocksOf(state, account);
-  const isShown = (who: AccountIndex): boolean =>
-    !blocksAgainst(blocks, who).some(({ upTo }) => upTo === null);
+  const isShown = (who: AccountIndex): boolean => lastBlock(blocks, who)?.upTo !== null;
   const summarize = ({ emoji, by }: Reaction): ReactionSummary[] => {
     const shown = blocks.length === 0 ? by : by.filter(isShown);
     // The account's own name comes first, so that its own reaction is never cut off.
@@ -349,7 +348,7 @@ export function reactionsTo(
     const names = [...listed].slice(0, maxNames).map((who) => state.accounts.get(who)?.name ?? '');
     return shown.length === 0 ? [] : [{ emoji, count: shown.length, names }];
   };
-  const reactions = withoutDeletedAccounts(state, stored);
+  const reactions = withoutDeletedAccounts(state, stored, conversation.index);
   return { id, conversation: nameFor(state, account, conversation), reactions: reactions.flatMap(summarize) };
 }
 
@@ -357,30 +356,22 @@ export function reactionsTo(
 const WITHOUT_ACCOUNT = 0 as AccountIndex;
 
 /**
- * A cache keyed by a message's immutable array of reactions. `deleted` is the number of deleted accounts when
- * the entry was computed.
- */
-const reactionCache = new WeakMap<
-  readonly Reaction[],
-  { readonly deleted: number; readonly reactions: readonly Reaction[] }
->();
-
-/**
  * Drops the reactions of deleted accounts. Cached, because each device in a room is sent the reactions
  * whenever they change.
  */
 function withoutDeletedAccounts(
-  { accounts, nameList }: ChatState,
+  { accounts, nameList, reactionCache }: ChatState,
   stored: readonly Reaction[],
+  conversation: ConversationIndex,
 ): readonly Reaction[] {
   const deleted = nameList.length - accounts.size;
-  const cached = reactionCache.get(stored);
+  const cached = reactionCache.get(stored, conversation);
   if (cached?.deleted === deleted) return cached.reactions;
   const reactions = mergeEncodings(stored).map(({ emoji, by }) => ({
     emoji,
     by: by.filter((who) => who === WITHOUT_ACCOUNT || accounts.get(who) !== undefined),
   }));
-  reactionCache.set(stored, { deleted, reactions });
+  reactionCache.set(stored, { deleted, reactions }, conversation);
   return reactions;
 }
 

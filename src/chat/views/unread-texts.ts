@@ -8,10 +8,11 @@
  * too, so another query can continue it.
  */
 
+import { BoundedCache } from '../../base/caches.ts';
 import type { Pause } from '../../base/cold-store.ts';
 import type { Block, Marks } from '../state/conversation.ts';
 import { isText, type LineHead } from '../state/messages/message-codec.ts';
-import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
+import type { ConversationIndex, MessageId } from '../ids.ts';
 import type { Access, MessageReader } from './message-reader.ts';
 import type { Line } from './conversation-types.ts';
 import { budgets } from '../state/budgets.ts';
@@ -20,11 +21,8 @@ import { mentionMatcher, withoutHere } from '../text/mentions.ts';
 
 /** Unread texts are counted up to this number. */
 export const MAX_UNREAD_COUNT = 100;
-/**
- * The most cached counts, one per account and conversation, each with up to 100 texts. Evicted ones are
- * counted again.
- */
-const MAX_CACHED = 100_000;
+/** It fits about 50,000 counts without unread texts. Evicted ones are counted again. */
+const MAX_CACHED_BYTES = 32 * 2 ** 20;
 
 /** An account's unread counts in one conversation. */
 export interface Unread {
@@ -63,8 +61,11 @@ interface CountInputs {
 interface CachedCount {
   readonly inputs: CountInputs;
   readonly unread: Unread;
-  /** The users that the account has blocked. Blocks hide lines, so a change invalidates the count. */
-  readonly blocks: readonly Block[];
+  /**
+   * The users that the account has blocked. Blocks hide lines, so a change invalidates the count. The
+   * reference is weak, because each count could otherwise keep another outdated list in memory.
+   */
+  readonly blocks: WeakRef<readonly Block[]>;
   /** Unread texts of others, the newest first. */
   readonly texts: readonly MessageId[];
   /**
@@ -84,6 +85,8 @@ type Scan<Result> = Generator<readonly MessageId[], Result>;
 /** A count in progress, and its next step. */
 interface RunningCount {
   readonly scan: Scan<CachedCount>;
+  /** The memory that the suspended scan holds. */
+  readonly bytes: number;
   step: IteratorResult<readonly MessageId[], CachedCount>;
 }
 
@@ -93,77 +96,61 @@ interface CacheEntry {
   running: RunningCount | undefined;
 }
 
+const bytesOf = ({ count, running }: CacheEntry): number =>
+  650 + 12 * (count?.texts.length ?? 0) + 8 * (count?.inputs.muted.length ?? 0) + (running?.bytes ?? 0);
+
 /**
  * Counts each account's unread texts. Counts are cached, so only new lines are scanned, however many older
  * ones are hidden or are not texts. The cache is not part of the state.
  */
 export class UnreadTexts {
-  /** In least-recently-used order, with the most recent account last. */
-  readonly #cache = new Map<AccountIndex, Map<ConversationIndex, CacheEntry>>();
-  readonly #capacity: number;
-  #size = 0;
-
-  constructor(capacity = MAX_CACHED) {
-    this.#capacity = capacity;
-  }
+  readonly #cache = new BoundedCache<number, CacheEntry>('unread counts', MAX_CACHED_BYTES, bytesOf);
 
   /**
    * Counts other users' texts after both the read mark and the account's own last text. If the account marked
    * a message as unread, it counts from there. Also returns the last visible line. Lines that arrive while it
    * yields are left to the next call.
+   * @param key identifies the count among those of the account.
    */
-  *count(reader: MessageReader, access: Access, marks: Marks): Generator<Pause, Unread> {
-    const { index } = access.conversation;
-    const ofAccount = this.#countsOf(reader.account);
-    const entry = ofAccount.get(index) ?? { count: undefined, running: undefined };
-    if (!ofAccount.has(index)) this.#size += 1;
-    ofAccount.set(index, entry);
+  *count(reader: MessageReader, access: Access, marks: Marks, key: number): Generator<Pause, Unread> {
+    const entry = this.#cache.get(key, reader.account) ?? { count: undefined, running: undefined };
     const previous = entry.count && isReusable(entry.count, reader, access) ? entry.count : undefined;
     const inputs = inputsOf(reader, access, marks);
     if (previous !== undefined && isSameInputs(previous.inputs, inputs)) return previous.unread;
     const scan = countUnread(reader, access, inputs, previous);
-    return yield* finish(reader, entry, { scan, step: scan.next() });
+    const bytes = 10_000 + 64 * access.blocks.length;
+    return yield* this.#finish(reader, key, entry, { scan, bytes, step: scan.next() });
   }
 
   /** Finishes any count that an earlier query has begun, so that a timeout loses no work. */
   *resume(reader: MessageReader, conversation: ConversationIndex): Generator<Pause, void> {
-    const entry = this.#cache.get(reader.account)?.get(conversation);
-    if (entry?.running !== undefined) yield* finish(reader, entry, entry.running);
+    const entry = this.#cache.get(conversation, reader.account);
+    if (entry?.running !== undefined) yield* this.#finish(reader, conversation, entry, entry.running);
   }
 
-  /**
-   * Returns the account's cached counts and marks them as recently used. Evicts the least recently used
-   * accounts while the cache is full.
-   */
-  #countsOf(account: AccountIndex): Map<ConversationIndex, CacheEntry> {
-    const accountCounts = this.#cache.get(account) ?? new Map<ConversationIndex, CacheEntry>();
-    this.#cache.delete(account);
-    this.#cache.set(account, accountCounts);
-    for (const [oldest, counts] of this.#cache) {
-      if (this.#size < this.#capacity) break;
-      this.#size -= counts.size;
-      counts.clear();
-      if (oldest !== account) this.#cache.delete(oldest);
+  /** Runs a count to its end, and caches the result. Several queries may drive the same count. */
+  *#finish(
+    reader: MessageReader,
+    key: number,
+    entry: CacheEntry,
+    count: RunningCount,
+  ): Generator<Pause, Unread> {
+    this.#cache.set(key, Object.assign(entry, { running: count }), reader.account);
+    for (;;) {
+      const { step } = count;
+      if (step.done === true) {
+        entry.count = step.value;
+        this.#cache.set(key, entry, reader.account);
+        return step.value.unread;
+      }
+      entry.running = count;
+      while (reader.turn.isOver()) yield;
+      yield* reader.load(step.value);
+      // Unset during the step, because a scan that has thrown cannot be resumed. Another query may have taken
+      // the step while this one yielded.
+      entry.running = undefined;
+      if (count.step === step) count.step = count.scan.next();
     }
-    return accountCounts;
-  }
-}
-
-/** Runs a count to its end, and caches the result. Several queries may drive the same count. */
-function* finish(reader: MessageReader, entry: CacheEntry, count: RunningCount): Generator<Pause, Unread> {
-  for (;;) {
-    const { step } = count;
-    if (step.done === true) {
-      entry.count = step.value;
-      return step.value.unread;
-    }
-    entry.running = count;
-    while (reader.turn.isOver()) yield;
-    yield* reader.load(step.value);
-    // Unset during the step, because a scan that has thrown cannot be resumed. Another query may have taken
-    // the step while this one yielded.
-    entry.running = undefined;
-    if (count.step === step) count.step = count.scan.next();
   }
 }
 
@@ -186,7 +173,7 @@ function* countUnread(
     if (line !== null && isMention(reader, line)) mentions += 1;
     yield [];
   }
-  return { ...counted, inputs, blocks, unread: { texts: texts.length, mentions, last } };
+  return { ...counted, inputs, blocks: new WeakRef(blocks), unread: { texts: texts.length, mentions, last } };
 }
 
 const inputsOf = (
@@ -220,7 +207,7 @@ const isSameInputs = (one: CountInputs, other: CountInputs): boolean =>
 
 /** Whether a new scan can build on this cached count. */
 const isReusable = ({ blocks, ownLastText }: CachedCount, reader: MessageReader, access: Access): boolean =>
-  blocks === access.blocks && (ownLastText === 0 || reader.isStored(ownLastText));
+  blocks.deref() === access.blocks && (ownLastText === 0 || reader.isStored(ownLastText));
 
 /**
  * Scans from the newest line down to the first one that is read, or until `MAX_UNREAD_COUNT` is reached.

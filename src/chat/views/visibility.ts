@@ -1,5 +1,5 @@
 import {
-  blocksAgainst,
+  lastBlock,
   blocksOf,
   firstReadable,
   isHidden,
@@ -96,7 +96,7 @@ function visibilityOf(viewer: Viewer, message: MessageId, sender: AccountIndex):
   const { blocks } = viewer;
   if (!wasVisibleTo(viewer, message, sender)) return 'unseen';
   // Without blocks, the time of an edit does not matter. That is the usual case.
-  if (blocksAgainst(blocks, sender).length === 0) return 'whole';
+  if (lastBlock(blocks, sender) === undefined) return 'whole';
   const lastEdit = lastEditOf(viewer, message);
   return lastEdit !== 0 && isHidden(blocks, sender, lastEdit) ? 'hidden-by-edit' : 'whole';
 }

@@ -261,6 +261,16 @@ const CHAT: readonly Definition[] = [
     // 0.
     ({ status }) => status.room.limitBytes || null,
   ),
+  gauge(
+    'conclave_caches_used_bytes',
+    'Memory of indexes and caches.',
+    ({ status }) => status.caches?.usedBytes ?? null,
+  ),
+  gauge(
+    'conclave_caches_limit_bytes',
+    'Bound of indexes and caches.',
+    ({ status }) => status.caches?.limitBytes ?? null,
+  ),
   ...(
     [
       [gauge, 'lines', 'lines', 'Stored lines of history.'],

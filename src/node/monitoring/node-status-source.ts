@@ -4,6 +4,7 @@
  * returns one of them, or an empty list if all is well.
  */
 
+import { allMeters } from '../../base/caches.ts';
 import { limitChat } from '../../chat/commands/limits.ts';
 import { suspendedWarning } from '../../chat/state/settings-and-hooks.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
@@ -118,6 +119,7 @@ function statusOf(parts: StatusParts): NodeStatus {
     accounts,
     messages,
     room: parts.views.memoryUse(),
+    caches: { usedBytes: sumOfMeters('bytes'), limitBytes: sumOfMeters('limitBytes') },
     diskFull: raft.shortOfRoom.includes(raft.node),
     folderGone: parts.folder.isGone(),
     longestPauseMs: parts.watch.longestPauseMs,
@@ -146,6 +148,9 @@ function statusOf(parts: StatusParts): NodeStatus {
     ],
   };
 }
+
+const sumOfMeters = (field: 'bytes' | 'limitBytes'): number =>
+  allMeters().reduce((sum, meter) => sum + meter[field], 0);
 
 const asList = (sentence: string | null): readonly string[] => (sentence === null ? [] : [sentence]);
 

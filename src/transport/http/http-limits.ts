@@ -3,7 +3,7 @@
  * rates.
  */
 
-import { RecentMap } from '../../base/memory.ts';
+import { BoundedCache } from '../../base/caches.ts';
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
@@ -142,13 +142,11 @@ export class FairSlots<Holder> {
   }
 }
 
-const MAX_LIMITER_KEYS = 10_000;
-
 /** A rate limiter with one token bucket per key, such as an address. It keeps a bounded number of keys. */
 export class KeyedRateLimiter {
   readonly #limit: RateLimit;
   /** When the map is full, the least recently used key is dropped. */
-  readonly #buckets = new RecentMap<string, TokenBucket>(MAX_LIMITER_KEYS);
+  readonly #buckets = new BoundedCache<string, TokenBucket>('HTTP rate limits', 3 * 2 ** 20, () => 300);
 
   constructor(atOnce: number, perSecond: number) {
     this.#limit = { atOnce, perSecond };

@@ -7,7 +7,7 @@
  * a `#room` or, for direct messages, the other user's name.
  */
 
-import { RecentMap } from '../../base/memory.ts';
+import { BoundedCache } from '../../base/caches.ts';
 import { withAbsoluteFileAddress, plainFileText } from '../../chat/text/file-address.ts';
 import { roomEventIn, type RoomEvent } from '../../chat/text/room-events.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
@@ -252,7 +252,8 @@ export const realNameOf = ({ context }: IrcSession, { name, displayName }: Publi
   displayName === '' ? (context.guestList.guest(name)?.realName ?? name) : displayName;
 
 /** The number of messages whose reactions are cached, in order to detect which reaction has changed. */
-const MAX_CACHED_MESSAGES = 100;
+/** The bound for each connection. It fits one message with the most reactions, or hundreds of usual ones. */
+const MAX_CACHED_BYTES = 256 * 1_024;
 
 /** A message's reactions, each in the form `👍 ann`. */
 type ReactionSet = ReadonlySet<string>;
@@ -263,7 +264,11 @@ type ReactionSet = ReadonlySet<string>;
  */
 export class Reactions {
   readonly #session: IrcSession;
-  readonly #cache = new RecentMap<number, ReactionSet>(MAX_CACHED_MESSAGES);
+  readonly #cache = new BoundedCache<number, ReactionSet>(
+    'IRC reactions',
+    MAX_CACHED_BYTES,
+    ({ size }) => 400 + 200 * size,
+  );
 
   constructor(session: IrcSession) {
     this.#session = session;

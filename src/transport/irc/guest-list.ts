@@ -1,4 +1,4 @@
-import { RecentMap } from '../../base/memory.ts';
+import { BoundedCache } from '../../base/caches.ts';
 
 /**
  * The names that a guest (a client with a temporary account) sent in `NICK` and `USER`. Regular accounts use
@@ -25,26 +25,33 @@ export const actions = {
   deleted: (id: number): string => `deleted ${id}`,
 } as const;
 
-const MAX_GUESTS = 10_000;
+/** The bound of the guests, and of the quits. Each fits over 10,000 usual ones. */
+const MAX_BYTES = 6 * 2 ** 20;
 /** How many names are kept for `WHOWAS`. */
 const MAX_PAST_GUESTS = 200;
-/** How many reasons are kept, and for how long. */
-const MAX_REASONS = 200;
+/** How long a reason is kept. */
 const REASON_TTL_MS = 10_000;
+
+/** The memory of an entry. Its texts must be copies, because a slice keeps a whole line in memory. */
+const bytesOf = (entry: object): number => 300 + 2 * JSON.stringify(entry).length;
 
 /**
  * Holds IRC data that the chat does not store. Besides guests' names, that is every user's last quit message,
  * and the reasons given for parts, kicks, renames and deletions.
  */
 export class GuestList {
-  readonly #guests = new RecentMap<string, Guest>(MAX_GUESTS);
+  readonly #guests = new BoundedCache<string, Guest>('IRC guests', MAX_BYTES, bytesOf);
   #pastGuests: readonly Departure[] = [];
   /** The last quit of each account. */
-  readonly #quits = new RecentMap<string, Departure>(MAX_GUESTS);
-  readonly #reasons = new RecentMap<string, { readonly why: string; readonly atMs: number }>(MAX_REASONS);
+  readonly #quits = new BoundedCache<string, Departure>('IRC quits', MAX_BYTES, bytesOf);
+  readonly #reasons = new BoundedCache<string, Pick<Departure, 'why' | 'atMs'>>(
+    'IRC reasons',
+    2 ** 18,
+    bytesOf,
+  );
 
   enter(guest: Guest): void {
-    this.#guests.set(guest.name.toLowerCase(), guest);
+    this.#guests.set(structuredClone(guest.name.toLowerCase()), structuredClone(guest));
   }
 
   /** Returns the guest with this name, or undefined if the name is not a guest's. */
@@ -60,12 +67,12 @@ export class GuestList {
   /** Removes a guest whose account is deleted, and records it for `WHOWAS`. */
   leave(guest: Departure): void {
     this.forget(guest.name);
-    this.#pastGuests = [guest, ...this.#pastGuests].slice(0, MAX_PAST_GUESTS);
+    this.#pastGuests = [structuredClone(guest), ...this.#pastGuests].slice(0, MAX_PAST_GUESTS);
   }
 
   /** Records that an account's client has quit. */
   quit(person: Departure): void {
-    this.#quits.set(person.name.toLowerCase(), person);
+    this.#quits.set(structuredClone(person.name.toLowerCase()), structuredClone(person));
   }
 
   /**
@@ -74,7 +81,7 @@ export class GuestList {
    */
   setReason(action: string, why: string, atMs: number): boolean {
     if (why === '') return this.#reasons.delete(action);
-    this.#reasons.set(action, { why, atMs });
+    this.#reasons.set(action, { why: structuredClone(why), atMs });
     return true;
   }
 

@@ -1,4 +1,4 @@
-import { RecentMap } from '../../base/memory.ts';
+import { BoundedCache } from '../../base/caches.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import type { MessageId } from '../../chat/ids.ts';
 import type { IrcSession } from './session.ts';
@@ -6,7 +6,8 @@ import type { IrcSession } from './session.ts';
 /** How many lines of a room's history (messages and events) are searched for the one that set its topic. */
 const MAX_LINES = 500;
 const PAGE_SIZE = 100;
-const MAX_ROOMS = 1_000;
+/** Every entry counts as a topic of the greatest length, so that no topic decides what is evicted. */
+const ENTRY_BYTES = 1_500;
 /** The cost of examining one line against the client's rate limit. */
 const WORK_PER_LINE = 10;
 
@@ -22,7 +23,7 @@ interface CachedTopic {
  * instead of on every join.
  */
 export class TopicSetters {
-  readonly #rooms = new RecentMap<string, CachedTopic>(MAX_ROOMS);
+  readonly #rooms = new BoundedCache<string, CachedTopic>('IRC topics', 2 * 2 ** 20, () => ENTRY_BYTES);
 
   /** Records a line that has set a topic. */
   record({ conversation, text, id }: Pick<Line, 'conversation' | 'text' | 'id'>): void {
@@ -56,6 +57,7 @@ export class TopicSetters {
   }
 
   #cache(room: string, cached: CachedTopic): void {
-    this.#rooms.set(room.toLowerCase(), cached);
+    // Copies, because a slice of a string would keep the whole line in memory.
+    this.#rooms.set(structuredClone(room.toLowerCase()), structuredClone(cached));
   }
 }

@@ -5,7 +5,7 @@
  */
 
 import { isIPv6 } from 'node:net';
-import { RecentMap } from '../../base/memory.ts';
+import { BoundedCache } from '../../base/caches.ts';
 import type { Connection } from './connection.ts';
 import type { PipeOptions } from './pipe-context.ts';
 
@@ -70,8 +70,8 @@ export class TokenBucket {
 }
 
 const SECONDS_PER_HOUR = 3_600;
-/** How many addresses are remembered after their last connection has ended. */
-const MAX_ADDRESSES = 10_000;
+/** The memory for addresses whose last connection may have ended. It fits over 10,000. */
+const MAX_QUOTA_BYTES = 5 * 2 ** 20;
 
 /** The shared limits of all connections from one address: on commands, and on creating accounts. */
 export interface Quota {
@@ -83,7 +83,7 @@ export interface Quota {
 export class AddressQuotas {
   readonly #commands: RateLimit;
   readonly #accounts: RateLimit;
-  readonly #byAddress = new RecentMap<string, Quota>(MAX_ADDRESSES);
+  readonly #byAddress = new BoundedCache<string, Quota>('address quotas', MAX_QUOTA_BYTES, () => 500);
 
   constructor(options: PipeOptions) {
     this.#commands = {
@@ -121,9 +121,9 @@ const LONGEST_WAIT_MS = 60_000;
 /** Failures are forgotten after this time without a wrong password. */
 const FORGOTTEN_AFTER_MS = 15 * 60_000;
 /**
- * The most entries that are kept. Passwords are checked slowly, so an attacker needs minutes to evict one.
+ * It fits over 10,000 entries. Passwords are checked slowly, so an attacker needs minutes to evict one.
  */
-const MAX_GUESSERS = 10_000;
+const MAX_GUESSER_BYTES = 3 * 2 ** 20;
 
 /** An address that has given wrong passwords for an account. */
 interface Guesser {
@@ -137,7 +137,7 @@ interface Guesser {
  * a bounded number of entries.
  */
 export class LoginThrottle {
-  readonly #guessers = new RecentMap<string, Guesser>(MAX_GUESSERS);
+  readonly #guessers = new BoundedCache<string, Guesser>('wrong passwords', MAX_GUESSER_BYTES, () => 300);
   readonly #options: Pick<PipeOptions, 'freeGuesses'>;
 
   constructor(options: Pick<PipeOptions, 'freeGuesses'>) {

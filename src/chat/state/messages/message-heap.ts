@@ -1,3 +1,4 @@
+import { meterFor } from '../../../base/caches.ts';
 import type { ColdStore } from '../../../base/cold-store.ts';
 import { SLAB_BYTES } from '../../../base/memory.ts';
 import type { MessageIndex } from './message-index.ts';
@@ -29,7 +30,7 @@ export class MessageHeap {
   readonly #cold: ColdStore | null;
   /** The numbers of the full slabs that are still in memory, the oldest first, and their bytes. */
   readonly #warm = new Set<number>();
-  #warmBytes = 0;
+  readonly #warmMeter: { bytes: number };
   #coldSlabs = 0;
   /** The memory of slabs that have moved to disk. Reusing it saves about as much time as the write cost. */
   readonly #spare: Uint8Array[] = [];
@@ -40,6 +41,8 @@ export class MessageHeap {
   constructor(index: MessageIndex, cold: ColdStore | null) {
     this.#index = index;
     this.#cold = cold;
+    // Without a cold store, the slabs are the only copy of the messages, and no cache.
+    this.#warmMeter = cold === null ? { bytes: 0 } : meterFor(this, 'newest messages', cold.warmBytes);
   }
 
   get hasColdSlabs(): boolean {
@@ -129,7 +132,7 @@ export class MessageHeap {
     this.#slabs[this.#newest] = this.#current;
     if (number === 0) return;
     this.#warm.add(number);
-    this.#warmBytes += sealed.usedBytes;
+    this.#warmMeter.bytes += sealed.usedBytes;
     if (sealed.liveBytes === 0) this.#free(number, sealed);
     if (this.#cold !== null) this.#moveToColdStore(this.#cold.warmBytes);
   }
@@ -138,9 +141,9 @@ export class MessageHeap {
   #moveToColdStore(warmBytes: number): void {
     for (const number of this.#warm) {
       const slab = this.#slabs[number];
-      if (this.#warmBytes <= warmBytes || slab === undefined) return;
+      if (this.#warmMeter.bytes <= warmBytes || slab === undefined) return;
       this.#warm.delete(number);
-      this.#warmBytes -= slab.usedBytes;
+      this.#warmMeter.bytes -= slab.usedBytes;
       this.#coldSlabs += 1;
       this.store(number, slab);
     }
@@ -148,7 +151,7 @@ export class MessageHeap {
 
   #free(number: number, slab: MessageSlab): void {
     this.#sealedBytes -= slab.usedBytes;
-    if (this.#warm.delete(number)) this.#warmBytes -= slab.usedBytes;
+    if (this.#warm.delete(number)) this.#warmMeter.bytes -= slab.usedBytes;
     else this.#coldSlabs -= 1;
     this.#slabs[number] = undefined;
     this.#freeNumbers.push(number);

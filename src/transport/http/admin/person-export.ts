@@ -5,7 +5,7 @@
  */
 
 import type { Pause } from '../../../base/cold-store.ts';
-import { RecentMap } from '../../../base/memory.ts';
+import { BoundedCache } from '../../../base/caches.ts';
 import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
 import type { PersonSummary, WebhookSummary } from '../../../chat/views/people-views.ts';
 import { streamJsonList } from './json-stream.ts';
@@ -15,13 +15,18 @@ import { idOfName } from '../../../chat/state/people.ts';
  * The number of exports tracked. If more run at once, one may be recorded in the audit log more than once.
  */
 const MAX_TRACKED = 100;
+const ENTRY_BYTES = 400;
 
 /**
  * Tracks how far each operator has read an export. Only the next page of the same export can be read without
  * a new audit entry.
  */
 export class ExportPages {
-  readonly #nextPageStart = new RecentMap<string, number>(MAX_TRACKED);
+  readonly #nextPageStart = new BoundedCache<string, number>(
+    'exports',
+    MAX_TRACKED * ENTRY_BYTES,
+    () => ENTRY_BYTES,
+  );
 
   /** Whether this page follows the one that this operator read last. */
   isNextPage(operator: string, name: string, after: number): boolean {

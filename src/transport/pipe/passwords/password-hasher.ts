@@ -5,7 +5,7 @@
 
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { limitCombiningMarks } from '../../../chat/text/search-terms.ts';
-import { RecentMap } from '../../../base/memory.ts';
+import { BoundedCache } from '../../../base/caches.ts';
 import type { PasswordAnswer } from '../pipe-context.ts';
 import { ScryptPool, type ScryptJob } from './scrypt-pool.ts';
 
@@ -50,7 +50,7 @@ export class PasswordHasher {
   readonly #pool: ScryptPool;
   readonly #nowMs: () => number;
   /** For each stored hash, the start time of its last check. A successful check removes the entry. */
-  readonly #lastAttemptMs = new RecentMap<string, number>(CACHE_SIZE);
+  readonly #lastAttemptMs = new BoundedCache<string, number>('password checks', 3 * 2 ** 20, () => 300);
 
   constructor(nowMs: () => number = () => performance.now(), pool = new ScryptPool()) {
     this.#pool = pool;
@@ -147,8 +147,7 @@ const parseStoredHash = (text: string): StoredHash | null => {
 
 const base64 = (bytes: Buffer): string => bytes.toString('base64').replaceAll('=', '');
 
-/** How many verified passwords are cached, and for how long after the last full check. */
-const CACHE_SIZE = 10_000;
+/** How long a verified password is cached after its last full check. */
 const CACHE_TTL_MS = 12 * 60 * 60_000;
 
 /** A cache entry. It holds a digest of a verified password, never the password itself. */
@@ -165,7 +164,7 @@ interface CacheEntry {
 class PasswordCache {
   readonly #key = randomBytes(32);
   /** Keyed by the stored hash, so an entry stops matching when the password changes. */
-  readonly #entries = new RecentMap<string, CacheEntry>(CACHE_SIZE);
+  readonly #entries = new BoundedCache<string, CacheEntry>('verified passwords', 6 * 2 ** 20, () => 600);
   readonly #nowMs: () => number;
 
   constructor(nowMs: () => number) {

@@ -1,0 +1,109 @@
+/*
+ * Bounds and meters the memory of derived data: the indexes and caches that `memoryMB` does not count. Each
+ * one has a `Meter`, and a node's status shows the sum of all meters in its process. docs/design.md lists
+ * them.
+ *
+ * Anybody can read that sum, so the size of an entry must not depend on what a message says.
+ */
+
+/** The memory of one index or cache, and its bound. Both are upper estimates of what V8 allocates. */
+export interface Meter {
+  readonly name: string;
+  bytes: number;
+  limitBytes: number;
+}
+
+const meters = new Set<Meter>();
+const collected = new FinalizationRegistry<Meter>((meter) => meters.delete(meter));
+
+/** Creates the meter of an index or cache. It counts until `holder` is garbage-collected. */
+export function meterFor(holder: object, name: string, limitBytes: number): Meter {
+  const meter = { name, bytes: 0, limitBytes };
+  meters.add(meter);
+  collected.register(holder, meter);
+  return meter;
+}
+
+/** The meters of this process, oldest first. */
+export const allMeters = (): readonly Meter[] => [...meters];
+
+/** Whose request added an entry, usually an account. Null in a cache whose entries belong to nobody. */
+type Owner = number | string | null;
+
+/** One owner's entries, least recently set first. */
+interface Share<Key, Value> {
+  readonly entries: Map<Key, { readonly value: Value; readonly bytes: number }>;
+  bytes: number;
+}
+
+/** The memory of an empty `Share`. */
+const SHARE_BYTES = 400;
+
+/**
+ * A map with a bound in bytes. When it is full, an owner with more than an even share loses its own least
+ * recently set entries. So one account cannot evict the entries of an account that has fewer.
+ */
+export class BoundedCache<Key, Value> {
+  readonly #meter: Meter;
+  readonly #bytesOf: (value: Value, key: Key) => number;
+  readonly #shares = new Map<Owner, Share<Key, Value>>();
+
+  /** @param bytesOf the memory of an entry, including its key and about 100 bytes for its slot. */
+  constructor(name: string, limitBytes: number, bytesOf: (value: Value, key: Key) => number) {
+    this.#meter = meterFor(this, name, limitBytes);
+    this.#bytesOf = bytesOf;
+  }
+
+  get(key: Key, owner: Owner = null): Value | undefined {
+    return this.#shares.get(owner)?.entries.get(key)?.value;
+  }
+
+  /** Makes this the owner's newest entry, unless it alone exceeds the bound. Set a changed value again. */
+  set(key: Key, value: Value, owner: Owner = null): void {
+    this.delete(key, owner);
+    const bytes = this.#bytesOf(value, key);
+    if (bytes + overheadOf(owner) > this.#meter.limitBytes) return;
+    const share = this.#shares.get(owner) ?? { entries: new Map(), bytes: 0 };
+    this.#charge(share, bytes + (share.entries.size === 0 ? overheadOf(owner) : 0));
+    share.entries.set(key, { value, bytes });
+    this.#shares.set(owner, share);
+    while (this.#meter.bytes > this.#meter.limitBytes) {
+      const isLarge = share.entries.size > 1 && share.bytes * this.#shares.size >= this.#meter.bytes;
+      const victim = isLarge ? owner : this.#largeOwnerBesides(share);
+      const [oldest] = this.#shares.get(victim)?.entries.keys() ?? [];
+      this.delete(oldest as Key, victim);
+    }
+  }
+
+  /** Returns whether the entry existed. */
+  delete(key: Key, owner: Owner = null): boolean {
+    const share = this.#shares.get(owner);
+    const entry = share?.entries.get(key);
+    if (share === undefined || entry === undefined) return false;
+    share.entries.delete(key);
+    this.#charge(share, -entry.bytes - (share.entries.size === 0 ? overheadOf(owner) : 0));
+    if (share.entries.size === 0) this.#shares.delete(owner);
+    return true;
+  }
+
+  #charge(share: Share<Key, Value>, bytes: number): void {
+    share.bytes += bytes;
+    this.#meter.bytes += bytes;
+  }
+
+  /**
+   * Finds another owner that holds at least the average of the others. Those that it passes move to the end,
+   * so that the next search does not pass them again.
+   */
+  #largeOwnerBesides(own: Share<Key, Value>): Owner {
+    for (const [owner, share] of this.#shares) {
+      if (share !== own && share.bytes * (this.#shares.size - 1) >= this.#meter.bytes - own.bytes)
+        return owner;
+      this.#shares.delete(owner);
+      this.#shares.set(owner, share);
+    }
+    throw new Error('a full cache has no entries');
+  }
+}
+
+const overheadOf = (owner: Owner): number => (owner === null ? 0 : SHARE_BYTES);

@@ -1,0 +1,83 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { allMeters, BoundedCache } from '../../src/base/caches.ts';
+import { collectGarbage } from '../support/heap.ts';
+
+const SEED = { seed: 1 };
+const LIMIT = 10_000;
+
+/** A cache whose values are their own sizes. */
+function cacheOfSizes(limitBytes = LIMIT) {
+  const cache = new BoundedCache<number, number>('test', limitBytes, (bytes) => bytes);
+  return { cache, meter: allMeters().at(-1)! };
+}
+
+const keys = (count: number): number[] => Array.from({ length: count }, (_, key) => key);
+
+describe('BoundedCache', () => {
+  it('keeps the most recently set keys that fit its bound (property)', () => {
+    fc.assert(
+      fc.property(fc.integer({ min: 1, max: 5 }), fc.array(fc.nat({ max: 9 })), (limit, used) => {
+        const { cache } = cacheOfSizes(10 * limit);
+        for (const key of used) cache.set(key, 10);
+        const newest = [...new Set(used.toReversed())].slice(0, limit);
+        expect(new Set(keys(10).filter((key) => cache.get(key) !== undefined))).toEqual(new Set(newest));
+      }),
+      SEED,
+    );
+  });
+
+  it('meters every entry, stays within its bound, and never evicts the entry just set (property)', () => {
+    const entry = fc.record({
+      owner: fc.nat({ max: 7 }),
+      key: fc.nat({ max: 4 }),
+      bytes: fc.integer({ min: 1, max: 6_000 }),
+    });
+    fc.assert(
+      fc.property(fc.array(entry, { minLength: 20, maxLength: 60 }), (entries) => {
+        const { cache, meter } = cacheOfSizes();
+        for (const { owner, key, bytes } of entries) {
+          cache.set(key, bytes, owner);
+          expect(cache.get(key, owner)).toBe(bytes);
+          const held = entries.map((it) => [`${it.owner} ${it.key}`, cache.get(it.key, it.owner)] as const);
+          const heldBytes = [...new Map(held).values()].reduce((sum: number, it) => sum + (it ?? 0), 0);
+          expect(meter.bytes).toBeGreaterThan(heldBytes);
+          expect(meter.bytes).toBeLessThanOrEqual(LIMIT);
+        }
+        for (const { owner, key } of entries) cache.delete(key, owner);
+        expect(meter.bytes).toBe(0);
+      }),
+      SEED,
+    );
+  });
+
+  it('evicts the entries of a flooding owner, and none of owners with less than an even share', () => {
+    const { cache } = cacheOfSizes();
+    for (const owner of ['ann', 'bob']) for (const key of keys(20)) cache.set(key, 100, owner);
+    for (const key of keys(1_000)) cache.set(key, 100, 'eve');
+    for (const owner of ['ann', 'bob']) for (const key of keys(20)) expect(cache.get(key, owner)).toBe(100);
+    expect(cache.get(0, 'eve')).toBeUndefined();
+  });
+
+  it('makes space for a new owner at the expense of the one that filled it', () => {
+    const { cache } = cacheOfSizes();
+    cache.set(0, 100, 'ann');
+    for (const key of keys(1_000)) cache.set(key, 100, 'eve');
+    for (const key of keys(20)) cache.set(key, 100, 'bob');
+    expect(keys(20).map((key) => cache.get(key, 'bob'))).toEqual(keys(20).map(() => 100));
+    expect(cache.get(0, 'ann')).toBe(100);
+  });
+
+  it('does not store an entry that exceeds the bound, and drops its earlier value', () => {
+    const { cache } = cacheOfSizes();
+    for (const key of [1, 2]) cache.set(key, 100);
+    cache.set(1, LIMIT + 1);
+    expect([cache.get(1), cache.get(2)]).toEqual([undefined, 100]);
+  });
+
+  it('leaves the sum of the meters once it is garbage-collected', async () => {
+    const { meter } = cacheOfSizes();
+    expect(allMeters()).toContain(meter);
+    await expect.poll(() => collectGarbage().then(allMeters), { timeout: 60_000 }).not.toContain(meter);
+  });
+});
