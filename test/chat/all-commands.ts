@@ -27,7 +27,9 @@ type Makers<Union extends { readonly kind: string }> = {
   readonly [Kind in Union['kind']]: () => Fields<Union, Kind>;
 };
 
-/** Replacements for the built-in pools. Each function draws one value, and may depend on the current state. */
+/**
+ * Replacements for the built-in pools. Each function draws one value, and may depend on the current state.
+ */
 export interface CommandPools {
   readonly name?: () => string;
   readonly room?: () => string;
@@ -130,7 +132,8 @@ export class AllCommands {
   #id = (): string => `${this.#name()}123`;
   #key = (): string => this.#pick('k1', 'k2', 'k3', 'k4');
   #text = (): string =>
-    this.#pools.text?.() ?? this.#pick('x', '@ann and @all', 'ünï ✓ 𝒳', 'a somewhat longer text', '/files/f1/cake.jpg');
+    this.#pools.text?.() ??
+    this.#pick('x', '@ann and @all', 'ünï ✓ 𝒳', 'a somewhat longer text', '/files/f1/cake.jpg');
   #address = (): string => this.#pick('a@example.com', 'A@example.com', 'b@example.com');
   #push = () => ({ address: `https://push.example/${this.#random.below(9)}` });
   #wallTime = () => ({ wallTimeMs: START_MS + this.#chat.nowMs + this.#pick(0, 0, 0, 9_000) });

@@ -3,7 +3,9 @@ import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-/** Collects all garbage. It waits for the next turn first, because a `WeakRef` holds its target until then. */
+/**
+ * Collects all garbage. It waits for the next turn first, because a `WeakRef` holds its target until then.
+ */
 export async function collectGarbage(): Promise<void> {
   setFlagsFromString('--expose-gc');
   const gc = runInNewContext('gc') as () => void;

@@ -21,6 +21,10 @@ export const budgets = {
   /** One shortlist of a search covers at most this many lines, and reads about this many pages. */
   shortlistLines: 8_000,
   shortlistPages: 128,
+  /** Reading this many messages of a slab one by one costs about as much as reading its search texts. */
+  readsPerSearchTexts: 16,
+  /** Unread texts and mentions are counted up to this number. */
+  unreadTexts: 100,
   /** A batch of the Activity index ends after this many rows, or with this many candidates. */
   indexRows: 8_192,
   indexCandidates: 50,

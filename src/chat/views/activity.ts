@@ -17,7 +17,7 @@ import { HERE, mentionMatcher } from '../text/mentions.ts';
 import type { ActivityIndex, ActivityIndexer } from './activity-index.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
 import type { MessageReader } from './message-reader.ts';
-import { MAX_UNREAD_COUNT, isMention } from './unread-texts.ts';
+import { isMention } from './unread-texts.ts';
 
 /** Towards the limit of a scan, this many characters of visible text count as one more line. */
 const CHARACTERS_PER_LINE = 200;
@@ -182,8 +182,8 @@ class CandidateChecker {
 const countsInRoom = ({ flags = 0 }: Line): boolean => flags === 0;
 
 /**
- * The ordinary count of a room stops after `MAX_UNREAD_COUNT` unread texts. If it did, this adds the mentions
- * in the older unread texts to the summary.
+ * The ordinary count of a room stops after `budgets.unreadTexts` unread texts. If it did, this adds the
+ * mentions in the older unread texts to the summary.
  */
 export function* withOlderMentions(
   reader: MessageReader,
@@ -192,7 +192,7 @@ export function* withOlderMentions(
   summary: ChatSummary,
 ): Generator<Pause, ChatSummary> {
   const { notifications, unread } = summary;
-  if (notifications === null || unread < MAX_UNREAD_COUNT || notifications.mentions >= MAX_UNREAD_COUNT)
+  if (notifications === null || unread < budgets.unreadTexts || notifications.mentions >= budgets.unreadTexts)
     return summary;
   const mentions = yield* unreadMentions(reader, indexer, room, summary, countsInRoom);
   return {
@@ -246,8 +246,8 @@ export function* withCommentMentions(
 }
 
 /**
- * Counts the unread mentions in a room that pass `isCounted`, up to `MAX_UNREAD_COUNT`. With `ignoresHere`,
- * `@here` is not a mention.
+ * Counts the unread mentions in a room that pass `isCounted`, up to `budgets.unreadTexts`. With
+ * `ignoresHere`, `@here` is not a mention.
  */
 function* unreadMentions(
   reader: MessageReader,
@@ -276,10 +276,10 @@ function* unreadMentions(
       while (turn.isOver()) yield;
     }
     checked += ids.length;
-    if (mentions >= MAX_UNREAD_COUNT || checked >= budgets.mentionCandidates) break;
+    if (mentions >= budgets.unreadTexts || checked >= budgets.mentionCandidates) break;
     while (turn.isOver()) yield;
   }
-  return Math.min(mentions, MAX_UNREAD_COUNT);
+  return Math.min(mentions, budgets.unreadTexts);
 }
 
 /** Returns the line as the account sees it. Returns null if it is hidden or not a text. */

@@ -49,7 +49,6 @@ import {
   storedEmoji,
 } from './room-views.ts';
 import { ActivityIndexer } from './activity-index.ts';
-import { LastEdits } from './last-edits.ts';
 import { MessageReader, readWithoutBlocking } from './message-reader.ts';
 import { UnreadTexts } from './unread-texts.ts';
 import { withoutYielding } from '../../base/work.ts';
@@ -80,7 +79,6 @@ import {
 export class ConversationViews {
   readonly #state: ChatState;
   // This node's caches. They are not replicated, and no command's result depends on them.
-  readonly #edits = new LastEdits();
   readonly #unread = new UnreadTexts();
   readonly #activity = new ActivityIndexer();
 
@@ -442,6 +440,6 @@ export class ConversationViews {
   }
 
   #reader(account: AccountIndex): MessageReader {
-    return new MessageReader(this.#state, this.#edits, account);
+    return new MessageReader(this.#state, account);
   }
 }

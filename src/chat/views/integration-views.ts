@@ -93,7 +93,7 @@ export class IntegrationViews {
 
   /** The push notification about a message for an account, or null. */
   noticeFor(account: AccountIndex, id: MessageId, activityMatch = NO_ACTIVITY_MATCH): PushNotice | null {
-    return buildNotification(new MessageReader(this.#state, null, account), id, activityMatch);
+    return buildNotification(new MessageReader(this.#state, account), id, activityMatch);
   }
 
   /** When the account's notification pause or quiet hours end, in wall-clock time. 0 if it has neither. */

@@ -20,7 +20,7 @@ import type { Message } from '../state/result.ts';
 import { Turn } from '../state/budgets.ts';
 import { countEntries } from '../../base/work.ts';
 import type { Line } from './conversation-types.ts';
-import type { LastEdits } from './last-edits.ts';
+import { lastEditsOf } from './last-edits.ts';
 import {
   sees,
   seesText,
@@ -42,17 +42,15 @@ export class MessageReader {
   readonly account: AccountIndex;
   /** Paces the query that uses this reader. */
   readonly turn = new Turn();
-  readonly #edits: LastEdits | null;
   /** The account's rights in each conversation, as of `#revision` of the state. */
   readonly #viewers = new Map<ConversationIndex, Viewer | null>();
   /** The head that was read last, because a view asks several things about one line. */
   #last: { readonly id: MessageId; readonly head: LineHead | undefined } | null = null;
   #revision: number;
 
-  constructor(state: ChatState, edits: LastEdits | null, account: AccountIndex) {
+  constructor(state: ChatState, account: AccountIndex) {
     this.state = state;
     this.account = account;
-    this.#edits = edits;
     this.#revision = state.revision;
   }
 
@@ -189,7 +187,7 @@ export class MessageReader {
     this.#dropStaleCaches();
     const cached = this.#viewers.get(conversation);
     if (cached !== undefined) return cached;
-    const viewer = viewerIn(this.state, this.#edits, this.account, conversation);
+    const viewer = viewerIn(this.state, lastEditsOf(this.state), this.account, conversation);
     this.#viewers.set(conversation, viewer);
     return viewer;
   }

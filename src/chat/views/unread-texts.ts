@@ -19,8 +19,6 @@ import { budgets } from '../state/budgets.ts';
 import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
 import { mentionMatcher, withoutHere } from '../text/mentions.ts';
 
-/** Unread texts are counted up to this number. */
-export const MAX_UNREAD_COUNT = 100;
 /** It fits about 50,000 counts without unread texts. Evicted ones are counted again. */
 const MAX_CACHED_BYTES = 32 * 2 ** 20;
 
@@ -74,7 +72,7 @@ interface CachedCount {
   readonly below: 'more' | 'nothing';
   /**
    * The account's own last text. While it exists, nothing below it is unread. 0 if the scan stopped at the
-   * read mark or at `MAX_UNREAD_COUNT`.
+   * read mark or at `budgets.unreadTexts`.
    */
   readonly ownLastText: MessageId | 0;
 }
@@ -210,7 +208,7 @@ const isReusable = ({ blocks, ownLastText }: CachedCount, reader: MessageReader,
   blocks.deref() === access.blocks && (ownLastText === 0 || reader.isStored(ownLastText));
 
 /**
- * Scans from the newest line down to the first one that is read, or until `MAX_UNREAD_COUNT` is reached.
+ * Scans from the newest line down to the first one that is read, or until `budgets.unreadTexts` is reached.
  * Reuses the `previous` scan.
  */
 function* scanUnread(
@@ -244,7 +242,7 @@ function* scanUnread(
         // Thread-only replies do not count, and neither do the lines that carry a message's additional files.
         if (head.flags !== 0) continue;
         if (head.kind !== 'deleted') addText(id);
-        if (unread.length === MAX_UNREAD_COUNT) return 'more';
+        if (unread.length === budgets.unreadTexts) return 'more';
       }
     }
     return downTo > readUpTo ? 'more' : 'nothing';
@@ -252,14 +250,14 @@ function* scanUnread(
   // Scan the new lines first, then recheck the cached texts, and scan older lines only if the count is still
   // incomplete.
   let below = yield* scan(lastLine + 1, previous?.inputs.lastLine ?? 0);
-  if (previous !== undefined && below === 'more' && unread.length < MAX_UNREAD_COUNT) {
+  if (previous !== undefined && below === 'more' && unread.length < budgets.unreadTexts) {
     yield previous.texts;
     for (const id of previous.texts) {
       if (id > readUpTo && reader.isStored(id)) addText(id);
-      if (unread.length === MAX_UNREAD_COUNT) break;
+      if (unread.length === budgets.unreadTexts) break;
     }
     const oldestCached = previous.texts.at(-1) ?? 0;
-    if (unread.length < MAX_UNREAD_COUNT) {
+    if (unread.length < budgets.unreadTexts) {
       ownLastText = previous.ownLastText;
       below = previous.below === 'more' ? yield* scan(oldestCached, 0) : 'nothing';
     }

@@ -17,9 +17,6 @@ import { offsetOf, slabOf, type MessageIndex } from './message-index.ts';
 import type { MessageSlab } from './message-slab.ts';
 import { messagesWith } from './search-texts.ts';
 
-/** Reading this many messages of a slab one by one costs about as much as reading its search texts. */
-const READS_PER_SEARCH_TEXTS = 16;
-
 /**
  * `read` runs its view again for each uncached page. It blocks instead after this many attempts, or after
  * `MAX_HITS` cached reads in one.
@@ -128,7 +125,7 @@ export class ColdMessages {
         let lines = slabs.get(slab);
         if (lines === undefined) slabs.set(slab, (lines = { count: 0, matches: null }));
         lines.count += 1;
-        if (lines.count <= READS_PER_SEARCH_TEXTS) pages += 1;
+        if (lines.count <= budgets.readsPerSearchTexts) pages += 1;
       }
       if (candidates.length < budgets.shortlistLines && pages <= budgets.shortlistPages) continue;
       downTo = id;
@@ -137,7 +134,7 @@ export class ColdMessages {
     const pending = new PendingReads();
     // Where a slab has many of these lines, scan its search texts instead of reading each line.
     for (const [{ searchTexts }, lines] of slabs) {
-      if (word === '' || lines.count < READS_PER_SEARCH_TEXTS || !searchTexts) continue;
+      if (word === '' || lines.count < budgets.readsPerSearchTexts || !searchTexts) continue;
       const finish = pending.add();
       searchTexts.readAll((bytes) => {
         lines.matches = messagesWith(word, bytes);
