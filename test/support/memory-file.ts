@@ -21,11 +21,6 @@ export class MemoryFile implements RawFile {
     this.#later = later ?? ((complete) => this.#queued.push(complete));
   }
 
-  /** Whether an asynchronous call waits for `settle`. */
-  get isBusy(): boolean {
-    return this.#queued.length > 0;
-  }
-
   /** Completes all asynchronous calls, including those that their callbacks start. */
   settle(): void {
     for (let next = this.#queued.shift(); next !== undefined; next = this.#queued.shift()) next();

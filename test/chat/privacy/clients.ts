@@ -38,7 +38,7 @@ export class Clients {
   connect(client: Client): void {
     if (client === 'plain') this.#connectPlain();
     else if (client === 'device') this.#connectDevice();
-    else this.#connectIrc(client === 'irc with history');
+    else this.#connectIrc(client);
     this.#parts.settle();
   }
 
@@ -69,14 +69,14 @@ export class Clients {
     this.#parts.settle();
   }
 
-  #connectIrc(fetchesHistory: boolean): void {
+  #connectIrc(kind: Client): void {
     this.#irc?.client.disconnect();
     const client = new SimulatedIrcClient(this.#parts.harness);
     Object.assign(client.session.context, this.#parts.irc);
     const capabilities = Object.keys(CAPABILITIES).filter(
-      (it) => !it.includes('implicit') && (fetchesHistory || it !== 'draft/chathistory'),
+      (it) => !it.includes('implicit') && (kind === 'IRCv3 with history' || it !== 'draft/chathistory'),
     );
-    client.send(`CAP REQ :${capabilities.join(' ')}`);
+    if (kind !== 'old IRC') client.send(`CAP REQ :${capabilities.join(' ')}`);
     this.#irc = { client: client.logIn(this.#parts.name), read: 0 };
   }
 
@@ -97,7 +97,7 @@ export class Clients {
   }
 
   sendIrc(line: string): void {
-    if (this.#irc === null) this.connect('irc with history');
+    if (this.#irc === null) this.connect('old IRC');
     this.#irc!.client.send(line);
     this.#parts.settle();
   }
@@ -122,10 +122,8 @@ export class Clients {
           `device ${kind}`,
           lines.filter((line) => kindOf(line) === kind),
         );
-      const last = lines.findLast((line) => kindOf(line) === '!line');
-      if (last !== undefined) this.#device.received = Number(last.split('|')[1]);
-      // An empty notice has ended the subscription.
-      if (lines.includes('!activity|')) this.#sendFromDevice('activity|watch');
+      const last = lines.findLast((line) => kindOf(line) === 'line');
+      if (last !== undefined) this.#device.received = Number.parseInt(last.slice(1), 10);
     }
     if (this.#irc !== null) {
       const { client, read } = this.#irc;
@@ -140,5 +138,8 @@ export class Clients {
   }
 }
 
-/** Notices begin with a word such as `!line`. */
-const kindOf = (line: string): string => (line.startsWith('!') ? line.split('|', 1)[0]! : 'reply');
+/** A pushed line begins with `@`, and a notice with a word such as `!read`. */
+function kindOf(line: string): string {
+  if (line.startsWith('!')) return line.split('|', 1)[0]!;
+  return line.startsWith('@') ? 'line' : 'reply';
+}

@@ -1,6 +1,4 @@
-import { budgets } from '../../../src/chat/state/budgets.ts';
-import { Dice } from './dice.ts';
-import { HiddenContent } from './hidden-content.ts';
+import { HiddenContent, type Varied } from './hidden-content.ts';
 import { formatStep, type Run } from './run.ts';
 import { CHAT_LIMITS, Twin, type Observation } from './twin.ts';
 
@@ -8,40 +6,31 @@ export interface Comparison {
   /** Describes the first output that differs between the twins. Null if there is none. */
   readonly leak: string | null;
   readonly observations: readonly Observation[];
-  /** The observer's roles, and the commands whose content differs. */
-  readonly varied: ReadonlySet<string>;
+  readonly varied: readonly Varied[];
 }
 
 /** Plays a run, and then its twin, in which the content that is hidden from the observer differs. */
 export async function compareTwins(run: Run): Promise<Comparison> {
-  const defaults = { ...budgets };
-  shrinkBudgets(new Dice(run.budgetSeed));
-  try {
-    const hidden = new HiddenContent(CHAT_LIMITS, run.firstRules);
-    const observations = await new Twin(run, hidden).play(run.steps);
-    const varied = new Set<string>();
-    const twin = hidden.twinOf(run, (it) => varied.add(it));
-    const others = await new Twin(twin).play(twin.steps);
-    return { leak: firstDifference(run, observations, others), observations, varied };
-  } finally {
-    Object.assign(budgets, defaults);
-  }
+  const hidden = new HiddenContent(CHAT_LIMITS, run.firstRules);
+  const observations = await new Twin(run, hidden).play(run.steps);
+  const varied: Varied[] = [];
+  const twin = hidden.twinOf(run, (it) => varied.push(it));
+  const others = await new Twin(twin).play(twin.steps);
+  return { leak: firstDifference(run, observations, others), observations, varied };
 }
 
-/** Sets each budget between 2 and four times its square root, and more often to a small value. */
-function shrinkBudgets(dice: Dice): void {
-  for (const key of Object.keys(budgets) as (keyof typeof budgets)[]) {
-    const max = Math.min(budgets[key], 4 * Math.sqrt(budgets[key]));
-    budgets[key] = Math.round(2 * (max / 2) ** (dice.below(100) / 100));
-  }
-}
-
-function firstDifference(run: Run, first: readonly Observation[], second: readonly Observation[]): string | null {
+function firstDifference(
+  run: Run,
+  first: readonly Observation[],
+  second: readonly Observation[],
+): string | null {
   for (let at = 0; at < Math.max(first.length, second.length); at += 1) {
     const pair = [first[at], second[at]];
     if (JSON.stringify(pair[0]) === JSON.stringify(pair[1])) continue;
     // One twin may have received something in a step in which the other received nothing.
-    const { step, channel, request } = pair.filter((it) => it !== undefined).sort((a, b) => a.step - b.step)[0]!;
+    const { step, channel, request } = pair
+      .filter((it) => it !== undefined)
+      .sort((a, b) => a.step - b.step)[0]!;
     const [one = [], other = []] = pair.map((it) => (it?.step === step ? it.lines : []));
     const line = Math.max(
       0,

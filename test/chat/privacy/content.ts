@@ -14,6 +14,8 @@ export const WORDS = ['cake', 'safe', '6543', 'tür'] as const;
 const MENTIONS = [`@${OBSERVER}`, `@${OBSERVER}`, `@${OBSERVER}`, '@all', '@ann', HERE, `\`@${OBSERVER}\``];
 /** These have the same length in bytes. */
 const FILE_NAMES = ['cake.jpg', 'safe.jpg', '6543.pdf'] as const;
+/** Occurs only in blank content. It has two bytes, so twins also differ in their numbers of characters. */
+export const BLANK_LETTER = 'ж';
 const BLANK_FILE_NAME = 'zzzz.zzz';
 
 /** A text or a topic. If it has a file, it ends with that file's address. */
@@ -48,7 +50,7 @@ const drawToken = (dice: Dice): string => (dice.oneIn(3) ? dice.pick(...MENTIONS
 
 /** Draws a text of a few words and mentions. Some are long, because long texts count as more work. */
 export function drawText(dice: Dice): string {
-  const length = dice.oneIn(25) ? 60 : 1 + dice.below(5);
+  const length = dice.oneIn(25) ? 60 : 1 + dice.below(7);
   return Array.from({ length }, () => drawToken(dice)).join(' ');
 }
 
@@ -68,24 +70,22 @@ export const drawFile = (dice: Dice, number: number): StoredFile => ({
 
 /**
  * Returns other content with the same length in bytes. `blank` content matches no search and mentions nobody,
- * `loud` content matches as much as fits, and `redrawn` content is random.
+ * and `loud` content matches as much as fits.
  */
-export function variedContent({ text, file }: Piece, variation: Variation, dice: Dice): Piece {
-  if (file === null) return { text: variedText(text, variation, dice), file };
-  const name = variation === 'blank' ? BLANK_FILE_NAME : dice.pick(...FILE_NAMES);
-  return withFile(variedText(parseFileText(text)!.caption, variation, dice), { ...file, name });
+export function variedContent({ text, file }: Piece, variation: Variation): Piece {
+  if (file === null) return { text: variedText(text, variation), file };
+  const name = variation === 'blank' ? BLANK_FILE_NAME : FILE_NAMES.find((it) => it !== file.name)!;
+  return withFile(variedText(parseFileText(text)!.caption, variation), { ...file, name });
 }
 
 const LOUD = [`@${OBSERVER}`, ...WORDS, '@all'];
 
-function variedText(text: string, variation: Variation, dice: Dice): string {
+function variedText(text: string, variation: Variation): string {
   const bytes = Buffer.byteLength(text);
-  // A letter of two bytes, so that the twins also differ in their numbers of characters.
-  if (variation === 'blank') return 'ж'.repeat(bytes >> 1) + 'z'.repeat(bytes & 1);
+  if (variation === 'blank') return BLANK_LETTER.repeat(bytes >> 1) + 'z'.repeat(bytes & 1);
   let varied = '';
   for (let count = 0; ; count += 1) {
-    const token = variation === 'loud' ? LOUD[count % LOUD.length]! : drawToken(dice);
-    const longer = count === 0 ? token : `${varied} ${token}`;
+    const longer = `${varied} ${LOUD[count % LOUD.length]}`.trimStart();
     if (Buffer.byteLength(longer) > bytes) return varied + '!'.repeat(bytes - Buffer.byteLength(varied));
     varied = longer;
   }

@@ -2,10 +2,14 @@ import { seededRandom, type Random } from '../../../src/raft/core/random.ts';
 
 /** Seeded random choices. */
 export class Dice implements Random {
-  readonly below: Random['below'];
+  readonly #random: Random;
 
   constructor(seed: number) {
-    this.below = seededRandom(seed).below;
+    this.#random = seededRandom(seed);
+  }
+
+  below(bound: number): number {
+    return this.#random.below(bound);
   }
 
   oneIn(chances: number): boolean {

@@ -4,18 +4,18 @@
  * most of them name a room or a message that their sender may use.
  */
 
-import { LOGGED_COMMANDS, type CommandBody } from '../../../src/chat/commands/index.ts';
+import { LOGGED_COMMANDS, QUERIES, type CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId, type AccountIndex } from '../../../src/chat/ids.ts';
 import type { Room } from '../../../src/chat/state/conversation.ts';
 import { NEXT } from '../../support/next-rules.ts';
 import { AllCommands } from '../all-commands.ts';
-import { AllQueries, type QueryKind } from '../all-queries.ts';
+import { AllQueries, type QueryKind, type QueryPools } from '../all-queries.ts';
 import { Chat } from '../harness.ts';
 import { WORDS, drawFile, drawText, mapPieces, withFile } from './content.ts';
 import { Dice } from './dice.ts';
 import { drawIrcLine } from './irc-lines.ts';
-import { ANONYMOUS, NODE, OBSERVER, OTHERS, PASSWORD_HASH, START_MS, STEP_MS } from './run.ts';
-import type { Run, Step } from './run.ts';
+import { ANONYMOUS, IRC_CLIENTS, NODE, OBSERVER, OTHERS, PASSWORD_HASH, START_MS, STEP_MS } from './run.ts';
+import type { QueryStep, Run, Step } from './run.ts';
 import { Twin } from './twin.ts';
 
 type Kind = CommandBody['kind'];
@@ -24,53 +24,88 @@ type Weights<Key extends string> = Readonly<Partial<Record<Key, number>>>;
 const ROOMS = ['#hall', '#den', '#nook'] as const;
 /** A valid private key for Web Push. */
 const PUSH_KEY = Buffer.alloc(32, 7).toString('base64url');
-const MOVES = 110;
+const EPISODES = 12;
 
-/** How often each kind of move occurs. `anyCommand` draws evenly from all kinds of commands. */
-const MOVE_WEIGHTS = {
-  write: 30,
-  thread: 5,
-  burst: 7,
-  changeRights: 14,
-  ownCommand: 8,
-  anyCommand: 16,
-  look: 6,
-  connect: 5,
-  background: 5,
-};
 const WRITES: Weights<Kind> = {
-  ...{ send: 8, reply: 5, comment: 3, edit: 5, topic: 4, notice: 1, erase: 1 },
-  ...{ file: 2, files: 1, answer: 1, react: 3, pin: 3 },
+  send: 5,
+  reply: 6,
+  comment: 2,
+  edit: 7,
+  topic: 3,
+  notice: 1,
+  erase: 1,
+  file: 2,
+  files: 1,
+  answer: 1,
+  react: 3,
+  pin: 3,
 };
+const WRITES_BEFORE_VERSION_4: Weights<Kind> = { send: 4, edit: 6, topic: 1, erase: 1 };
 const BURSTS: Weights<Kind> = { send: 6, reply: 3, comment: 2, edit: 3, topic: 1, file: 1 };
 /** The observer's commands that filter what it is sent, or that name a message which may be hidden. */
 const OWN_COMMANDS: Weights<Kind> = {
-  ...{ send: 3, reply: 4, comment: 1, edit: 1, erase: 1, react: 1, pin: 1, collect: 1 },
-  ...{ unread: 2, read: 1, mute: 1, notify: 1, 'activity-read': 1 },
+  send: 3,
+  reply: 5,
+  comment: 1,
+  edit: 1,
+  erase: 1,
+  react: 1,
+  pin: 1,
+  collect: 1,
+  unread: 3,
+  read: 1,
+  mute: 1,
+  notify: 1,
+  'activity-read': 1,
 };
-/** Queries that filter by content occur more often than the others. */
-const FREQUENT_QUERIES: Weights<QueryKind> = {
-  ...{ search: 12, history: 3, thread: 3, show: 3, activity: 2, threads: 1, chats: 1 },
-  ...{ pins: 1, reactions: 1 },
+/** Queries that filter by content are frequent, and those about accounts are rare. A new one gets 4. */
+const QUERY_WEIGHTS: Weights<QueryKind> = {
+  ...Object.fromEntries(QUERIES.map(({ kind }) => [kind, 4])),
+  search: 36,
+  activity: 15,
+  history: 9,
+  thread: 9,
+  show: 6,
+  threads: 6,
+  pins: 6,
+  reactions: 6,
+  list: 1,
+  apps: 1,
+  members: 1,
+  outsiders: 1,
+  hooks: 1,
+  upload: 1,
+  blocked: 1,
+  who: 1,
+  people: 1,
+  'push-key': 1,
 };
+const QUERY_STYLES: Weights<QueryStep['as']> = { direct: 12, late: 12, program: 4, person: 3, anonymous: 1 };
 
-export function generateRun(seed: number): Run {
+/** The choices that a test makes itself, so that few runs cover them all. */
+export interface Scenario {
+  readonly storage: Run['storage'];
+  /**
+   * What happens before the observation. Under `older rules`, the cluster is upgraded from version 3, whose
+   * edits have a cache of their own. A `predecessor` has the observer's name, and is deleted.
+   */
+  readonly past: 'none or its own' | 'older rules' | 'predecessor';
+}
+
+export function generateRun({ storage, past }: Scenario, seed: number): Run {
   const dice = new Dice(seed);
   const settings = {
-    storage: dice.pick('memory', 'history file', 'history file'),
-    slabBytes: dice.pick(400, 1_500, 4_000),
-    budgetSeed: dice.below(2 ** 31),
-    // Edits from before version 4 have a cache of their own.
-    firstRules: dice.oneIn(6) ? 3 : NEXT,
-    variation: dice.pick('blank', 'blank', 'blank', 'loud', 'loud', 'redrawn'),
+    storage,
+    slabBytes: dice.pick(400, 2_000, 4_000, 4_000),
+    firstRules: past === 'older rules' ? 3 : NEXT,
+    variation: dice.pick('blank', 'blank', 'blank', 'loud'),
   } as const;
-  return { ...settings, steps: new Script(settings, dice).write() };
+  return { ...settings, steps: new Script(settings, dice).write(past) };
 }
 
 /** Writes the steps of one run. */
 class Script {
   readonly #dice: Dice;
-  readonly #firstRules: number;
   readonly #chat: Twin;
   readonly #commands: AllCommands;
   readonly #queries: AllQueries;
@@ -78,36 +113,38 @@ class Script {
   /** The sender and the kind of the command that is being drawn. */
   #sender: string = NODE;
   #kind: Kind = 'send';
+  /** The room in which most happens at present, and the user who writes most there. */
+  #focus = { room: 0, author: OTHERS[0] as string };
   #isObserved = false;
   #files = 0;
+  /** The messages that commands have referred to. Using them again combines edits, replies and pins. */
+  readonly #referenced: number[] = [];
 
   constructor(settings: Omit<Run, 'steps'>, dice: Dice) {
     this.#dice = dice;
-    this.#firstRules = settings.firstRules;
     this.#chat = new Twin({ ...settings, storage: 'memory' });
     const chat = new Chat().withMachine(this.#chat.machine);
     this.#commands = new AllCommands(chat, dice, new Set(), {
       name: this.#name,
-      room: this.#roomOfSender,
+      room: this.#room,
       message: this.#messageForSender,
       text: this.#text,
     });
     this.#queries = new AllQueries(this.#queryPools, dice);
   }
 
-  write(): readonly Step[] {
+  write(past: Scenario['past']): readonly Step[] {
     const dice = this.#dice;
     this.#command(NODE, { kind: 'clock', wallTimeMs: START_MS });
     for (const name of [...OTHERS, OBSERVER]) this.#createAccount(name);
     for (const room of ROOMS) this.#createRoom(room);
-    const isUpgraded = this.#firstRules < NEXT;
-    const hasSuccessor = dice.oneIn(4);
-    const earlierMoves = isUpgraded || hasSuccessor || dice.oneIn(3) ? 15 + dice.below(30) : 0;
-    for (let move = 0; move < earlierMoves; move += 1) this.#move();
-    if (isUpgraded) this.#add({ kind: 'upgrade' });
-    if (hasSuccessor) this.#operate({ kind: 'delete', name: OBSERVER });
+    const earlier = past !== 'none or its own' || dice.oneIn(3) ? 3 + dice.below(3) : 0;
+    for (let count = 0; count < earlier; count += 1) this.#episode();
+    if (past === 'older rules') this.#add({ kind: 'upgrade' });
+    if (past === 'predecessor') this.#operate({ kind: 'delete', name: OBSERVER });
     this.#observe();
-    for (let move = earlierMoves; move < MOVES; move += 1) this.#move();
+    if (earlier > 0) this.#look();
+    for (let count = earlier; count < EPISODES; count += 1) this.#episode();
     this.#finish();
     return this.#steps;
   }
@@ -128,38 +165,48 @@ class Script {
     return this.#chat.machine.credentialById(`${name}123`)?.account ?? (0 as AccountIndex);
   }
 
+  #ownerOf({ owner }: Readonly<Room>): string {
+    return this.#chat.machine.exportViews().accountName(owner) ?? this.#focus.author;
+  }
+
   #isIn(room: Readonly<Room>, name: string): boolean {
     return room.memberships.get(this.#accountOf(name))?.kind === 'member';
   }
 
-  #other = (): string => this.#dice.pick(...OTHERS, OTHERS[0], OTHERS[1]);
-  #name = (): string => (this.#dice.oneIn(4) ? OBSERVER : this.#other());
-  #room = (): string => (this.#dice.oneIn(12) ? undefined : this.#dice.among(this.#rooms)?.name) ?? '#attic';
+  get #focusRoom(): Readonly<Room> | undefined {
+    return this.#rooms.find(({ index }) => index === this.#focus.room);
+  }
 
-  #roomOfSender = (): string => {
-    const own = this.#rooms.filter((room) => this.#isIn(room, this.#sender));
-    return (this.#dice.oneIn(8) ? undefined : this.#dice.among(own)?.name) ?? this.#room();
+  #other = (): string => (this.#dice.oneIn(2) ? this.#focus.author : this.#dice.pick(...OTHERS));
+  #name = (): string => (this.#dice.oneIn(3) ? OBSERVER : this.#other());
+
+  #room = (): string => {
+    const dice = this.#dice;
+    const room = dice.oneIn(5) ? dice.among(this.#rooms) : this.#focusRoom;
+    return room === undefined || dice.oneIn(30) ? '#attic' : room.name;
   };
 
-  /** An ID of any line, more often a recent one. */
+  /** The ID of any line, usually a recent one. */
   #message = (): number => {
+    const referenced = this.#dice.oneIn(3) ? this.#dice.among(this.#referenced.slice(-15)) : undefined;
+    if (referenced !== undefined) return referenced;
     const last = this.#chat.lastId;
-    return Math.max(1, last + 1 - this.#dice.below(this.#dice.oneIn(2) ? last + 1 : 30));
+    return Math.max(1, last + 1 - this.#dice.below(this.#dice.pick(8, 25, 40, last + 1)));
   };
 
-  /** Usually a message that the sender may use. Replies prefer those of the observer, and other replies. */
+  /** Usually a message that the sender may use. Those of the observer, and edited ones, are preferred. */
   #messageForSender = (): number => {
     const dice = this.#dice;
     const sender = this.#accountOf(this.#sender);
     const exported = this.#chat.machine.exportViews();
     const views = this.#chat.machine.conversations()!;
     const needsOwn = this.#kind === 'edit' || this.#kind === 'erase';
-    const prefersThread = !needsOwn && dice.oneIn(2);
+    const isPicky = dice.oneIn(2);
     for (let left = dice.oneIn(this.#sender === OBSERVER ? 3 : 12) ? 0 : 40; left > 0; left -= 1) {
       const id = messageId(this.#message());
       const line = exported.text(id);
       if (line === null || (needsOwn && line.sender !== sender) || views.line(sender, id) === null) continue;
-      if (!prefersThread || left < 10 || line.from === OBSERVER || line.about !== 0) return id;
+      if (!isPicky || left < 15 || line.from === OBSERVER || line.metadata !== undefined) return id;
     }
     return this.#message();
   };
@@ -179,20 +226,22 @@ class Script {
   #text = (): string => {
     const dice = this.#dice;
     const text = drawText(dice);
-    if (!dice.oneIn(12) || this.#kind === 'topic') return text.slice(0, this.#kind === 'topic' ? 99 : undefined);
+    if (!dice.oneIn(12) || this.#kind === 'topic')
+      return text.slice(0, this.#kind === 'topic' ? 99 : undefined);
     // An edit removes its message's file unless the text links to it, and twins must keep the same files.
     return withFile(text, drawFile(dice, this.#kind === 'edit' ? 0 : dice.below(this.#files + 1))).text;
   };
 
-  get #queryPools() {
-    return {
-      name: this.#name,
-      room: this.#room,
-      message: this.#messageToRequest,
-      word: () => this.#dice.pick(...WORDS, ...WORDS, `@${OBSERVER}`, '.jpg'),
-      timeMs: () => this.#chat.wallTimeMs - STEP_MS * this.#dice.below(this.#steps.length),
-    };
-  }
+  #word = (): string => this.#dice.pick(...WORDS, ...WORDS, `@${OBSERVER}`, '.jpg');
+  #timeMs = (): number => this.#chat.wallTimeMs - STEP_MS * this.#dice.below(this.#steps.length);
+
+  readonly #queryPools: QueryPools = {
+    name: this.#name,
+    room: this.#room,
+    message: this.#messageToRequest,
+    word: this.#word,
+    timeMs: this.#timeMs,
+  };
 
   // ---- commands ----
 
@@ -207,6 +256,7 @@ class Script {
     const body = mapPieces(withinModel(withKnownPassword(drawn)), (piece) =>
       piece.file === null ? piece : withFile(piece.text, drawFile(this.#dice, (this.#files += 1))),
     );
+    if ('message' in body) this.#referenced.push(body.message);
     this.#add({ kind: 'command', by, body, id: this.#chat.lastId + 1, isInBurst });
   }
 
@@ -221,10 +271,10 @@ class Script {
   #createRoom(room: string): void {
     const dice = this.#dice;
     const owner = this.#other();
-    const entry = dice.pick('invited', 'invited', 'open');
+    const entry = dice.pick('invited', 'invited', 'invited', 'open');
     this.#command(owner, { kind: 'found', room, entry, shows: dice.pick('joining', 'joining', 'all') });
     for (const name of [...OTHERS, OBSERVER]) {
-      if (name === owner || dice.oneIn(name === OBSERVER ? 2 : 5)) continue;
+      if (name === owner || dice.oneIn(name === OBSERVER ? 2 : 10)) continue;
       this.#command(owner, { kind: 'invite', room, name });
       this.#command(name, { kind: 'join', room });
     }
@@ -244,39 +294,54 @@ class Script {
       this.#command(name, { kind: 'push', address: `https://push.example/${name}`, key: 'k', auth: 'a' });
     this.#add({ kind: 'observe' });
     this.#isObserved = true;
-    for (const client of ['device', 'plain', 'irc'] as const)
-      if (!this.#dice.oneIn(3)) this.#add({ kind: 'connect', by: OBSERVER, client });
+    this.#connect();
   }
 
-  #move(): void {
+  #connect(): void {
+    const by = this.#dice.oneIn(5) ? this.#other() : OBSERVER;
+    for (const client of ['device', 'plain', this.#dice.pick(...IRC_CLIENTS)] as const)
+      if (!this.#dice.oneIn(3)) this.#add({ kind: 'connect', by, client });
+  }
+
+  /**
+   * Changes the observer's rights in a room, lets users write, and makes the observer's requests. Several
+   * episodes in a row have the same room and main author, so that hidden lines refer to visible ones, and
+   * the reverse.
+   */
+  #episode(): void {
     const dice = this.#dice;
-    const move = dice.weighted(MOVE_WEIGHTS);
-    switch (move) {
-      case 'write':
-        return this.#commandOfKind(this.#other(), dice.weighted(WRITES));
-      case 'thread':
-        return this.#thread();
-      case 'burst':
-        return this.#burst();
-      case 'changeRights':
-        return this.#changeRights();
-      case 'ownCommand':
-        return this.#commandOfKind(OBSERVER, dice.weighted(OWN_COMMANDS));
-      case 'anyCommand':
-        return this.#anyCommand();
-      case 'look':
-        return this.#look(12);
-      case 'connect': {
-        const by = dice.oneIn(4) ? this.#other() : OBSERVER;
-        const client = dice.pick('device', 'device', 'plain', 'irc', 'irc with history');
-        return this.#add(dice.oneIn(4) ? { kind: 'disconnect', by } : { kind: 'connect', by, client });
-      }
-      case 'background': {
-        const kind = dice.weighted({ notifications: 6, email: 3, export: 1, idle: 3, snapshot: 1, pass: 1 });
-        return this.#add(kind === 'pass' ? { kind, ms: dice.pick(3_600_000, 86_400_000) } : { kind });
-      }
-      default:
-        return move satisfies never;
+    if (this.#focusRoom === undefined || dice.oneIn(4)) this.#changeFocus();
+    const mayLoseRights = this.#isObserved && this.#focusRoom && this.#isIn(this.#focusRoom, OBSERVER);
+    for (let left = mayLoseRights ? 8 : 0; left > 0; left -= 1)
+      this.#query('slow', dice.weighted({ ...QUERY_WEIGHTS, search: 8, history: 60 }));
+    this.#changeRights();
+    for (let left = 6 + dice.below(8); left > 0; left -= 1) this.#write();
+    for (let left = dice.below(4); left > 0; left -= 1) this.#anyCommand();
+    if (dice.oneIn(12)) this.#add({ kind: 'snapshot' });
+    if (dice.oneIn(12)) this.#add({ kind: 'pass', ms: dice.pick(3_600_000, 86_400_000) });
+    this.#look();
+    if (dice.oneIn(4)) this.#connect();
+  }
+
+  #changeFocus(): void {
+    const dice = this.#dice;
+    if (this.#rooms.length < 2) this.#createRoom(dice.pick(...ROOMS));
+    const room = dice.among(this.#rooms.filter((it) => OTHERS.some((name) => this.#isIn(it, name))));
+    if (room === undefined) return;
+    this.#focus = { room: room.index, author: dice.pick(...OTHERS.filter((name) => this.#isIn(room, name))) };
+    // The observer's next rights then apply to a thread of its own.
+    for (const name of [OBSERVER, this.#focus.author]) this.#commandOfKind(name, 'send');
+  }
+
+  #write(): void {
+    const dice = this.#dice;
+    const isOld = this.#chat.machine.rulesVersion < 4;
+    if (dice.oneIn(20)) this.#burst();
+    else if (dice.oneIn(7)) this.#commandOfKind(OBSERVER, dice.weighted(OWN_COMMANDS));
+    else {
+      const kind = dice.weighted(isOld ? WRITES_BEFORE_VERSION_4 : WRITES);
+      const room = this.#focusRoom;
+      this.#commandOfKind(kind === 'pin' && room !== undefined ? this.#ownerOf(room) : this.#other(), kind);
     }
   }
 
@@ -288,31 +353,15 @@ class Script {
   }
 
   #commandOfKind(sender: string, kind: Kind): void {
-    this.#command(sender, this.#drawWrite(sender, kind));
+    this.#command(sender, this.#drawWrite(sender, kind), !this.#dice.oneIn(3));
   }
 
   #anyCommand(): void {
-    const { kind, sender } = this.#dice.pick(...LOGGED_COMMANDS);
+    const { sender, ...declared } = this.#dice.pick(...LOGGED_COMMANDS);
+    const kind = declared.kind as Kind;
     if (sender === 'node') return this.#commandOfKind(NODE, kind);
     if (sender === 'account') return this.#commandOfKind(this.#name(), kind);
     return this.#commandOfKind(this.#dice.oneIn(2) ? ANONYMOUS : this.#other(), kind);
-  }
-
-  /** A message in a room, and then commands of several users that refer to it or to the newest message. */
-  #thread(): void {
-    const dice = this.#dice;
-    const room = dice.among(this.#rooms);
-    const members = [...OTHERS, OBSERVER, OBSERVER].filter((name) => room && this.#isIn(room, name));
-    if (room === undefined || members.length === 0) return;
-    const author = dice.pick(...members);
-    this.#command(author, { ...this.#draw(author, 'send'), to: room.name } as CommandBody);
-    const first = this.#chat.lastId;
-    for (let left = 2 + dice.below(5); left > 0; left -= 1) {
-      const kind = dice.weighted<Kind>({ reply: 4, comment: 2, react: 2, pin: 1, edit: 1 });
-      const sender = kind === 'edit' ? author : dice.pick(...members);
-      const message = kind === 'edit' || dice.oneIn(2) ? first : this.#chat.lastId;
-      this.#command(sender, { ...this.#draw(sender, kind), message } as CommandBody);
-    }
   }
 
   /** Repeats one command often enough to fill the steps of a query, with the same message or with others. */
@@ -321,7 +370,7 @@ class Script {
     const sender = dice.oneIn(8) ? OBSERVER : this.#other();
     const body = this.#drawWrite(sender, dice.weighted(BURSTS));
     const hasOneMessage = body.kind !== 'edit' && dice.oneIn(2);
-    for (let left = 4 + dice.below(dice.pick(8, 24, 40)); left > 0; left -= 1) {
+    for (let left = 4 + dice.below(dice.pick(8, 16, 32)); left > 0; left -= 1) {
       const next = 'message' in body && !hasOneMessage ? { message: this.#messageForSender() } : {};
       this.#command(sender, { ...body, ...next } as CommandBody, left > 1);
     }
@@ -330,22 +379,27 @@ class Script {
   /** Changes what the observer may read. */
   #changeRights(): void {
     const dice = this.#dice;
-    const target = dice.among(this.#rooms);
-    if (target === undefined) return this.#createRoom(dice.pick(...ROOMS));
+    const target = this.#focusRoom;
+    if (target === undefined) return;
     const { name: room } = target;
-    const owner = this.#chat.machine.exportViews().accountName(target.owner) ?? this.#other();
+    const { author } = this.#focus;
+    const owner = this.#ownerOf(target);
     const name = OBSERVER;
-    const blocked = this.#chat.machine.conversations()!.blocked(this.#accountOf(name));
-    const change = dice.weighted({
-      ...(this.#isIn(target, name) ? { leave: 2, remove: 2, ban: 2 } : { join: 9, invite: 2, ban: 1 }),
-      ...{ block: blocked.length < 2 ? 4 : 0, unblock: blocked.length, setting: 1 },
-    });
-    if (change === 'block') this.#command(name, { kind: 'block', name: this.#other() });
-    if (change === 'unblock') this.#command(name, { kind: 'unblock', name: dice.pick(...blocked) });
+    const isBlocked = this.#chat.machine.conversations()!.blocked(this.#accountOf(name)).includes(author);
+    const change = dice.weighted<string>(
+      this.#isIn(target, name)
+        ? { [isBlocked ? 'unblock' : 'block']: 10, leave: 2, remove: 2, ban: 3, setting: 1, nothing: 1 }
+        : { join: 12, invite: 2, ban: 2, nothing: 1 },
+    );
+    const isBlocking = change === 'block' || change === 'unblock';
+    if (isBlocking) this.#command(name, { kind: change, name: author });
     if (change === 'leave') this.#command(name, { kind: 'leave', room });
     if (change === 'remove') this.#command(owner, { kind: 'remove', room, name });
     if (change === 'ban') this.#command(owner, { kind: 'rank', room, name, rank: 'banned' });
     if (change === 'setting') this.#command(owner, { ...this.#draw(owner, 'room'), room } as CommandBody);
+    // A topic stays hidden only if it is set after the observer has gone, and replaced before it returns.
+    if (!isBlocking && !dice.oneIn(4))
+      this.#command(owner, { kind: 'topic', room, topic: drawText(dice).slice(0, 99) });
     if (change !== 'join' && change !== 'invite') return;
     if (target.memberships.get(this.#accountOf(name))?.kind === 'banned')
       this.#command(owner, { kind: 'rank', room, name, rank: 'none' });
@@ -357,42 +411,64 @@ class Script {
 
   /** Another user often sends the same request first, which fills the node's caches with their results. */
   #request(step: Extract<Step, { readonly kind: 'query' | 'views' | 'irc' }>): void {
-    if (this.#dice.oneIn(3)) this.#add({ ...step, by: step.kind === 'irc' ? OTHERS[0] : this.#other() });
+    if (this.#dice.oneIn(step.kind === 'irc' ? 2 : 7))
+      this.#add({ ...step, by: step.kind === 'irc' ? OTHERS[0] : this.#other() });
     this.#add(step);
   }
 
-  #query(kind?: QueryKind): void {
-    const as = this.#dice.weighted({ program: 10, person: 3, late: 8, anonymous: 1 });
-    this.#request({ kind: 'query', by: OBSERVER, line: this.#queries.next(kind), as });
+  #query(as: QueryStep['as'], kind = this.#dice.weighted(QUERY_WEIGHTS)): void {
+    const budgetSeed = this.#dice.below(1_000_000);
+    this.#request({ kind: 'query', by: OBSERVER, line: this.#queries.next(kind), as, budgetSeed });
   }
 
-  #look(count: number): void {
+  /** Calls all views, for the newest `count` messages. */
+  #views(count: number): void {
     const dice = this.#dice;
-    const pools = this.#queryPools;
-    if (dice.oneIn(2)) this.#add({ kind: 'idle' });
-    for (let left = count; left > 0; left -= 1)
-      this.#query(dice.oneIn(5) ? undefined : dice.weighted(FREQUENT_QUERIES));
-    for (let left = count / 6; left > 0; left -= 1) {
-      const [name, room] = [this.#other(), pools.room()];
-      const [message, word, timeMs] = [pools.message(), pools.word(), pools.timeMs()];
-      const conversation = dice.oneIn(5) ? name : room;
-      const max = dice.pick(1, 3, 10, 100);
-      this.#request({ kind: 'views', by: OBSERVER, name, room, conversation, message, word, timeMs, max });
-    }
-    if (dice.oneIn(2) && count < 20) return;
-    for (let left = count / 3; left > 0; left -= 1)
-      this.#request({ kind: 'irc', by: OBSERVER, line: drawIrcLine(dice, pools) });
+    const [name, room, word, timeMs] = [this.#other(), this.#room(), this.#word(), this.#timeMs()];
+    const conversation = dice.oneIn(5) ? name : room;
+    const message = Math.max(1, this.#chat.lastId - count);
+    const max = dice.pick(1, 3, 10, 100);
+    this.#request({
+      kind: 'views',
+      by: OBSERVER,
+      name,
+      room,
+      conversation,
+      message,
+      count,
+      word,
+      timeMs,
+      max,
+    });
+  }
+
+  #look(): void {
+    const dice = this.#dice;
+    this.#add({ kind: 'idle' });
+    for (let left = this.#isObserved ? 18 : 6; left > 0; left -= 1) this.#query(dice.weighted(QUERY_STYLES));
+    this.#views(25);
+    for (let left = this.#isObserved ? 3 : 0; left > 0; left -= 1)
+      this.#request({ kind: 'irc', by: OBSERVER, line: drawIrcLine(dice, this.#queryPools) });
+    if (dice.oneIn(2)) this.#add({ kind: 'notifications' });
+    if (dice.oneIn(6)) this.#add({ kind: 'export' });
+    if (dice.oneIn(3)) this.#add({ kind: 'email' });
   }
 
   /** Requests everything once more, when the chat has the most content. */
   #finish(): void {
-    this.#add({ kind: 'notifications' });
-    this.#add({ kind: 'idle' });
-    for (const kind of this.#queries.kinds) this.#query(kind);
-    this.#look(48);
-    this.#add({ kind: 'export' });
-    this.#add({ kind: 'email' });
-    for (const client of ['device', 'irc'] as const) this.#add({ kind: 'connect', by: OBSERVER, client });
+    const room = this.#focusRoom;
+    if (room !== undefined) {
+      // These give the remaining queries something to list.
+      const owner = this.#ownerOf(room);
+      this.#createAccount('fay');
+      this.#command(owner, { kind: 'invite', room: room.name, name: 'fay' });
+      this.#command(owner, { kind: 'hook', room: room.name, name: 'news', key: 'k0' });
+      this.#commandOfKind(OBSERVER, 'app');
+    }
+    for (const kind of this.#queries.kinds) this.#query(this.#dice.oneIn(6) ? 'person' : 'program', kind);
+    this.#views(this.#chat.lastId);
+    for (const kind of ['notifications', 'export', 'email'] as const) this.#add({ kind });
+    this.#connect();
   }
 }
 

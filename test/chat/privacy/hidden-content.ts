@@ -11,9 +11,8 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
 import { ReferenceChat } from '../../simulation/oracle/reference-chat.ts';
 import type { RefLine, ReferenceConversations } from '../../simulation/oracle/reference-conversations.ts';
-import { roomsFor, seenOf } from '../../simulation/oracle/reference-reading.ts';
+import { knowsOf, readableBy, roomsFor } from '../../simulation/oracle/reference-reading.ts';
 import { mapPieces, otherEmoji, variedContent } from './content.ts';
-import { Dice } from './dice.ts';
 import { OBSERVER, type Run, type Step } from './run.ts';
 
 /** Why a line is hidden from the observer. */
@@ -30,11 +29,22 @@ export const ROLES = [
 ] as const;
 type Role = (typeof ROLES)[number];
 
+/** Content that differs between twins: the kind of its command, and why it was hidden. */
+export interface Varied {
+  readonly command: CommandBody['kind'];
+  readonly role: Role;
+}
+
 const labelOf = (step: number, piece: number): string => `<${step}.${piece}>`;
 
 /** The part of a result that cannot depend on content. */
 export const outcomeOf = (result: ChatResult): string =>
-  [result.kind, 'why' in result && result.why, 'action' in result && result.action, 'id' in result && result.id]
+  [
+    result.kind,
+    'why' in result && result.why,
+    'action' in result && result.action,
+    'id' in result && result.id,
+  ]
     .filter((it) => it !== false)
     .join(' ');
 
@@ -77,7 +87,13 @@ export class HiddenContent {
   skipIds(count: number): void {
     const { messages } = this.#model.state;
     for (let left = count; left > 0; left -= 1)
-      messages.push({ id: (messages.length + 1) as MessageId, from: '', wallTimeMs: 0, text: '', account: 0 });
+      messages.push({
+        id: (messages.length + 1) as MessageId,
+        from: '',
+        wallTimeMs: 0,
+        text: '',
+        account: 0,
+      });
   }
 
   /**
@@ -91,6 +107,8 @@ export class HiddenContent {
     result: ChatResult,
     step: { readonly at: number; readonly by: string } | null,
   ): void {
+    // Older rules cannot read newer commands.
+    if (result.kind === 'unreadable' && command.body.kind === 'attach') return;
     const isOwn = step?.by === OBSERVER && this.#observer !== null;
     const body = mapPieces(asModeled(command.body), (piece, number) => {
       const text = labelOf(step?.at ?? -1, number);
@@ -100,11 +118,12 @@ export class HiddenContent {
     const firstNew = this.#conversations.nextLine;
     const expected = this.#model.apply(node, { ...command, body }, atMs, result);
     if (outcomeOf(expected) !== outcomeOf(result))
-      throw new ModelDisagrees(
+      throw new Error(
         `${JSON.stringify(command.body)} came to "${outcomeOf(result)}", and the model says "${outcomeOf(expected)}"`,
       );
     // Anyone may read the mailbox of an account without a password.
-    if (isOwn && expected.kind === 'collected') for (const { text } of expected.messages) this.#known.add(text);
+    if (isOwn && expected.kind === 'collected')
+      for (const { text } of expected.messages) this.#known.add(text);
     for (let id = firstNew; id < this.#conversations.nextLine; id += 1) {
       const line = this.#conversations.lines.get(id);
       if (line?.from !== OBSERVER) continue;
@@ -116,19 +135,20 @@ export class HiddenContent {
 
   #noteReadable(account: number): void {
     const conversations = this.#conversations;
-    for (const line of conversations.lines.values()) {
-      if (this.#checked.has(line)) continue;
-      const seen = seenOf(conversations, account, line);
-      if (seen !== null) this.#seenLines.add(line.id);
-      if (seen?.text === line.text) {
-        this.#known.add(line.text);
-        this.#checked.add(line);
-      } else if (line.text.startsWith('<')) {
-        const roles = this.#roles.get(line.text) ?? new Set();
-        this.#roles.set(line.text, roles.add(this.#roleFor(account, line)));
-      }
+    const { state } = this.#model;
+    const unchecked = [...conversations.lines.values()].filter((line) => !this.#checked.has(line));
+    // `readableBy` is slow, and changes only if one of these exists.
+    const candidates = unchecked.filter((line) => knowsOf(conversations, account, line));
+    for (const line of candidates) this.#checked.add(line);
+    for (const { id, text } of candidates.length > 0 ? readableBy(state, conversations, account) : []) {
+      this.#seenLines.add(id);
+      this.#known.add(text);
     }
-    for (const { topic } of roomsFor(this.#model.state, conversations, account)) this.#known.add(topic);
+    for (const line of unchecked) {
+      const roles = this.#roles.get(line.text) ?? new Set();
+      if (!this.#known.has(line.text)) this.#roles.set(line.text, roles.add(this.#roleFor(account, line)));
+    }
+    for (const { topic } of roomsFor(state, conversations, account)) this.#known.add(topic);
   }
 
   #roleFor(account: number, { id, conversation, from, sender }: RefLine): Role {
@@ -144,12 +164,8 @@ export class HiddenContent {
     ];
   }
 
-  /**
-   * Returns the second twin, in which all hidden content differs. `report` is called with the roles of the
-   * observer and the kinds of content that this covers.
-   */
-  twinOf(run: Run, report: (covered: string) => void): Run {
-    const dice = new Dice(run.budgetSeed);
+  /** Returns the second twin, in which all hidden content differs. `report` is called for stored content. */
+  twinOf(run: Run, report: (varied: Varied) => void): Run {
     let isObserved = false;
     const vary = (step: Step, at: number): Step => {
       isObserved ||= step.kind === 'observe';
@@ -159,10 +175,9 @@ export class HiddenContent {
       const body = mapPieces(step.body, (piece, number) => {
         const label = labelOf(at, number);
         if (this.#known.has(label)) return piece;
-        const varied = variedContent(piece, run.variation, dice);
+        const varied = variedContent(piece, run.variation);
         const roles = varied.text === piece.text ? undefined : this.#roles.get(label);
-        for (const role of roles ?? []) report(`hidden from a ${role}`);
-        if (roles !== undefined) report(`varied in ${step.body.kind}`);
+        for (const role of roles ?? []) report({ role, command: step.body.kind });
         return varied;
       });
       return { ...step, body };
@@ -170,8 +185,6 @@ export class HiddenContent {
     return { ...run, steps: run.steps.map(vary) };
   }
 }
-
-export class ModelDisagrees extends Error {}
 
 /** The model lacks the login of IRC clients, which differs only in the device's first position. */
 const asModeled = (body: CommandBody): CommandBody =>

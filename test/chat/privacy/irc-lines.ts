@@ -15,6 +15,8 @@ export function drawIrcLine(dice: Dice, { name, room, message, word, timeMs }: Q
     () => `CHATHISTORY TARGETS ${time()} ${time()} ${limit()}`,
     () => `TOPIC ${room()}`,
     () => `TOPIC ${room()}`,
+    () => `TOPIC ${room()}`,
+
     () => dice.pick('LIST', `LIST ${room()}`, `LIST *${word()}*`),
     () => `${dice.pick('NAMES', 'WHO', 'MODE', 'MARKREAD', 'ChanServ INFO')} ${room()}`,
     () => dice.pick(`MODE ${room()} b`, `MARKREAD ${target()} ${time()}`, 'LUSERS'),

@@ -62,7 +62,7 @@ const NEXT_PAGE: Partial<Record<QueryKind, NextPage>> = {
 
 /** Returns the request for the page after this reply to a program, or null after the last page. */
 export function nextPage(line: string, reply: readonly string[]): string | null {
-  const untagged = reply.map((it) => it.replace(/^#q\|[a-z-]+\|/, ''));
+  const untagged = reply.map((it) => it.replace(/^#q\|[^|]+\|/, ''));
   const [word, cursor = ''] = untagged.at(-1)?.split('|') ?? [];
   if (word !== 'more') return null;
   const next = NEXT_PAGE[queryKindOf(line)];

@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { generateRun } from './generate-run.ts';
+import { generateRun, type Scenario } from './generate-run.ts';
 import { formatRun, type Run } from './run.ts';
 
 /** How far shrinking has got. It removes the `size` steps before `end`, and then tries earlier ones. */
@@ -14,8 +14,15 @@ const MAX_STEPS_PLAYED = 60_000;
 
 /** Generates runs, and shrinks them by removing ever smaller groups of steps. */
 class RunArbitrary extends fc.Arbitrary<Run> {
+  readonly #scenario: Scenario;
+
+  constructor(scenario: Scenario) {
+    super();
+    this.#scenario = scenario;
+  }
+
   generate(random: fc.Random): fc.Value<Run> {
-    return valueOf(generateRun(random.nextInt(0, 2 ** 31 - 1)), undefined);
+    return valueOf(generateRun(this.#scenario, random.nextInt(0, 2 ** 31 - 1)), undefined);
   }
 
   canShrinkWithoutContext(_value: unknown): _value is Run {
@@ -42,4 +49,4 @@ function* smallerRuns(run: Run, { size, end, stepsLeft }: Progress): Generator<f
 const valueOf = (run: Run, progress: Progress | undefined): fc.Value<Run> =>
   new fc.Value(Object.assign(run, { [fc.toStringMethod]: () => formatRun(run) }), progress);
 
-export const runs: fc.Arbitrary<Run> = new RunArbitrary();
+export const runs = (scenario: Scenario): fc.Arbitrary<Run> => new RunArbitrary(scenario);

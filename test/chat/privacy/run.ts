@@ -16,15 +16,19 @@ export const PASSWORD_HASH = `hash of ${PASSWORD}`;
 export const NODE = '(node)';
 export const ANONYMOUS = '(anonymous)';
 
+/** IRC clients without capabilities, with all but `chathistory`, and with all. They get different lines. */
+export const IRC_CLIENTS = ['old IRC', 'old IRC', 'IRCv3', 'IRCv3 with history'] as const;
 /** The connections that stay open and receive pushed lines. */
-export type Client = 'device' | 'plain' | 'irc' | 'irc with history';
+export type Client = 'device' | 'plain' | (typeof IRC_CLIENTS)[number];
 
 /** The arguments with which every method of the views is called. */
 export interface ViewArguments {
   readonly name: string;
   readonly room: string;
   readonly conversation: string;
+  /** Methods that take a message are called for `count` IDs from this one on. */
   readonly message: number;
+  readonly count: number;
   readonly word: string;
   readonly timeMs: number;
   readonly max: number;
@@ -45,8 +49,14 @@ export interface QueryStep {
   readonly kind: 'query';
   readonly by: string;
   readonly line: string;
-  /** A `late` query has passed its deadline. An `anonymous` one comes from a connection without a login. */
-  readonly as: 'program' | 'person' | 'late' | 'anonymous';
+  /**
+   * The first three use a connection, and `anonymous` one without a login. The others call the query's
+   * handler, which is faster. A `late` query has passed its deadline. A `slow` one takes a few turns, and
+   * ends after the commands that follow it.
+   */
+  readonly as: 'program' | 'person' | 'anonymous' | 'direct' | 'late' | 'slow';
+  /** Selects the sizes of turns, pages and scans, from this step on. */
+  readonly budgetSeed: number;
 }
 
 export type Step =
@@ -68,8 +78,6 @@ export type Step =
 export interface Run {
   readonly storage: 'memory' | 'history file';
   readonly slabBytes: number;
-  /** Selects the sizes of turns, pages and scans. */
-  readonly budgetSeed: number;
   /** The version of the rules until the step `upgrade`. */
   readonly firstRules: number;
   /** What replaces hidden content in the second twin. See `variedContent`. */
@@ -77,7 +85,7 @@ export interface Run {
   readonly steps: readonly Step[];
 }
 
-export type Variation = 'blank' | 'loud' | 'redrawn';
+export type Variation = 'blank' | 'loud';
 
 /** Formats a run with one line for each step. */
 export const formatRun = ({ steps, ...settings }: Run): string =>
@@ -88,7 +96,7 @@ export function formatStep(step: Step): string {
     const { kind, ...fields } = step.body;
     return `${step.by}: ${kind} ${JSON.stringify(fields)} (next ID ${step.id})`;
   }
-  if (step.kind === 'query') return `${step.by}: ${step.line} (${step.as})`;
+  if (step.kind === 'query') return `${step.by}: ${step.line} (${step.as}, budgets ${step.budgetSeed})`;
   const { kind, ...fields } = step;
   return Object.keys(fields).length === 0 ? kind : `${kind} ${JSON.stringify(fields)}`;
 }

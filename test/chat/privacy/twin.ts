@@ -9,8 +9,9 @@ import type { Pause } from '../../../src/base/cold-store.ts';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { decodeCommand, encodeCommand } from '../../../src/chat/command-codec.ts';
 import { COMMANDS, type CommandBody } from '../../../src/chat/commands/index.ts';
-import { connectionNumber, messageId, type AccountIndex } from '../../../src/chat/ids.ts';
+import { accountIndex, connectionNumber, messageId, type AccountIndex } from '../../../src/chat/ids.ts';
 import { commandWordOf } from '../../../src/chat/schema/line.ts';
+import { budgets } from '../../../src/chat/state/budgets.ts';
 import type { ConnectionRef } from '../../../src/chat/state/records.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { exportPage } from '../../../src/transport/http/admin/person-export.ts';
@@ -19,16 +20,19 @@ import { LocalClients } from '../../../src/transport/irc/local-clients.ts';
 import { ReadMarks } from '../../../src/transport/irc/read-marks.ts';
 import { TopicSetters } from '../../../src/transport/irc/topic-setters.ts';
 import { MissedMail } from '../../../src/transport/mail/missed-mail.ts';
+import type { FileService } from '../../../src/transport/pipe/files.ts';
 import { PushNotices } from '../../../src/transport/push-notices.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
 import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
 import { plainly } from '../../support/plain-command.ts';
 import { LIMITS, PipeHarness } from '../../transport/pipe/pipe-harness.ts';
 import { Clients, type Recorder } from './clients.ts';
+import { BLANK_LETTER } from './content.ts';
 import { outcomeOf, type HiddenContent } from './hidden-content.ts';
 import { answerTo, nextPage, parsed, queryKindOf } from './queries.ts';
 import { ANONYMOUS, NODE, OBSERVER, START_MS, STEP_MS } from './run.ts';
 import type { CommandStep, QueryStep, Run, Step } from './run.ts';
+import { restoreBudgets, shrinkBudgets } from './small-budgets.ts';
 import { callViews } from './view-calls.ts';
 
 /** Something that the observer has received during one step. */
@@ -42,6 +46,12 @@ export interface Observation {
 
 export const CHAT_LIMITS = { ...LIMITS, clientsPerAccount: 16 };
 const PIPE_OPTIONS = { commandsPerSecond: 1e6, commandBurst: 1e6, maxLinesBehind: 30 };
+const FILES: FileService = {
+  site: 'https://chat.example',
+  makeKey: () => 'key',
+  issueUploadTicket: (account, bytes, done) => done({ ticket: `${account}-${bytes}` }),
+  ensureReplicated: (_id, _account, done) => done(null),
+};
 /** The most pages of one query that are requested. */
 const MAX_PAGES = 6;
 /** How far the node's monotonic clock advances in a step. That keeps IRC clients within their rate limit. */
@@ -58,8 +68,12 @@ export class Twin {
   readonly #irc;
   readonly #notices: PushNotices;
   readonly #notifications: string[] = [];
+  readonly #slowQueries: { readonly line: string; readonly steps: Generator<Pause, readonly string[]> }[] =
+    [];
   #observer: AccountIndex | null = null;
   #at = -1;
+  #isTurnOpen = false;
+  #hasReads = false;
   /** The command step that has not reached the chat yet. */
   #pending: CommandStep | null = null;
   #result: ChatResult = { kind: 'noted' };
@@ -70,13 +84,20 @@ export class Twin {
   constructor({ storage, slabBytes, firstRules }: Omit<Run, 'steps'>, model: HiddenContent | null = null) {
     this.#model = model;
     this.#disk = new SmallHistory({ slabBytes, pageBytes: 256, cachedPages: 64 });
+    const read = this.#disk.raw.read.bind(this.#disk.raw);
+    this.#disk.raw.read = (...args) => {
+      this.#hasReads = true;
+      read(...args);
+    };
     // The harness activates the last rules of the list, and the machine looks up later ones in it.
     const rules = NEXT_RULES.slice(0, firstRules);
     const cold = storage === 'memory' ? undefined : this.#disk.file;
-    this.#harness = new PipeHarness(PIPE_OPTIONS, CHAT_LIMITS, rules, undefined, [], {}, cold);
+    this.#harness = new PipeHarness(PIPE_OPTIONS, CHAT_LIMITS, rules, undefined, [], { files: FILES }, cold);
     rules.push(...NEXT_RULES.slice(firstRules));
     this.machine = this.#harness.cluster.machine;
-    const clock = Object.assign(this.#harness.n1.service.context.clock, { wallTimeMs: () => this.wallTimeMs });
+    const clock = Object.assign(this.#harness.n1.service.context.clock, {
+      wallTimeMs: () => this.wallTimeMs,
+    });
     this.#irc = {
       clock,
       guestList: new GuestList(),
@@ -97,12 +118,16 @@ export class Twin {
   }
 
   async play(steps: readonly Step[]): Promise<readonly Observation[]> {
-    for (const step of steps) {
-      if (step.kind === 'notifications') await this.#sendNotifications();
-      else if (step.kind === 'email') await this.#sendEmail();
-      this.take(step);
+    try {
+      for (const step of steps) {
+        this.take(step);
+        if (step.kind === 'notifications') await this.#sendNotifications();
+        else if (step.kind === 'email') await this.#sendEmail();
+      }
+      return this.observations;
+    } finally {
+      restoreBudgets();
     }
-    return this.observations;
   }
 
   /** Takes a step, except for the asynchronous parts in `play`. */
@@ -110,15 +135,16 @@ export class Twin {
     this.#at += 1;
     this.#harness.cluster.timeMs += STEP_MS;
     this.#harness.nowMs += TICK_MS;
+    if (step.kind !== 'query' && step.kind !== 'command') this.#finishSlowQueries();
+    if (step.kind !== 'command' || this.#isObserved(step.by)) this.#endTurn();
     const mayConnect = 'by' in step && (step.by !== OBSERVER || this.#observer !== null);
     switch (step.kind) {
       case 'command':
         this.#command(step);
-        if (step.isInBurst) return;
         break;
       case 'query':
+        shrinkBudgets(step.budgetSeed);
         this.#query(step);
-        // A query changes nothing.
         return;
       case 'views':
         this.#callViews(step);
@@ -158,6 +184,16 @@ export class Twin {
       default:
         step satisfies never;
     }
+    this.#isTurnOpen = true;
+    if (step.kind !== 'command' || !step.isInBurst) this.#endTurn();
+  }
+
+  /** Lets the node send what the last steps have caused. */
+  #endTurn(): void {
+    if (!this.#isTurnOpen) return;
+    this.#isTurnOpen = false;
+    // When the index behind Activity catches up is timing. It would depend on other users' mentions.
+    this.#disk.finish(this.machine.conversations()!.activity(accountIndex(1), { of: 'threads', below: 0 }));
     if (this.#clients.size === 0) return;
     this.#harness.n1.service.tick();
     this.#settle();
@@ -188,7 +224,7 @@ export class Twin {
 
   /** Runs the node, its disk and its IRC sessions until all are idle. */
   #settle(): void {
-    for (let isBusy = true; isBusy; ) {
+    for (let isBusy = true; isBusy;) {
       this.#harness.settle();
       isBusy = false;
       for (const clients of this.#clients.values()) isBusy = clients.turn() || isBusy;
@@ -196,11 +232,12 @@ export class Twin {
     }
   }
 
-  /** Completes the disk's pending work. Returns whether there was any. */
+  /** Completes the disk's pending reads. Returns false only if there were none. */
   #finishReads(): boolean {
-    const { isBusy } = this.#disk.raw;
+    const hadReads = this.#hasReads;
     this.#disk.raw.settle();
-    return isBusy;
+    this.#hasReads = false;
+    return hadReads;
   }
 
   // ---- commands ----
@@ -279,15 +316,21 @@ export class Twin {
     return this.#clientsOf(OBSERVER).request(line, isLoggedIn);
   }
 
-  #query({ by, line: first, as }: QueryStep): void {
+  #query({ by, line: first, as, budgetSeed }: QueryStep): void {
     const account = this.#accountOf(by);
     if (account === null) return;
     const answer = (line: string): readonly string[] =>
       this.#disk.finish(answerTo(line, this.machine.conversations()!, account, as === 'late'));
     // The queries of other users fill the caches that the node shares among accounts.
     if (!this.#isObserved(by)) return void answer(first);
+    if (as === 'slow') {
+      const steps = answerTo(first, this.machine.conversations()!, account, false);
+      budgets.turn = 1;
+      for (let turns = budgetSeed % 4; turns >= 0; turns -= 1) if (steps.next().done === true) return;
+      return void this.#slowQueries.push({ line: first, steps });
+    }
     const replyTo = (line: string): readonly string[] => {
-      if (as === 'late') return answer(line);
+      if (as === 'direct' || as === 'late') return answer(line);
       if (as !== 'anonymous') return this.#request(as === 'program' ? `#q|${line}` : line);
       const connection = this.#harness.connect();
       const reply = connection.send(line);
@@ -299,6 +342,14 @@ export class Twin {
       const reply = replyTo(line);
       this.#record(`${queryKindOf(line)} (${as})`, reply, line);
       line = nextPage(line, reply);
+    }
+  }
+
+  /** Where a query yields is timing, so these replies may differ. They only must not quote hidden text. */
+  #finishSlowQueries(): void {
+    for (const { line, steps } of this.#slowQueries.splice(0)) {
+      const quotes = this.#disk.finish(steps).filter((it) => it.includes(BLANK_LETTER));
+      this.#record(`${queryKindOf(line)} (slow)`, quotes, line);
     }
   }
 
@@ -315,7 +366,8 @@ export class Twin {
   #export(): void {
     const people = this.machine.people()!;
     const person = this.#observer === null ? null : people.at(this.#observer);
-    for (let after: number | null = 0; person !== null && after !== null; ) {
+    if (person === null) return;
+    for (let after: number | null = 0; after !== null;) {
       const view = exportPage(person, this.machine.conversations()!, people.webhooksBy(person.name), after);
       const { records, next }: { records: readonly object[]; next: number | null } = this.#disk.finish(view);
       this.#record('export', [...records.map((it) => JSON.stringify(it)), `next ${next}`]);
@@ -347,7 +399,7 @@ export class Twin {
     this.#record('push notification', this.#notifications.splice(0).toSorted());
   }
 
-  /** Lets the observer be absent for two hours. The email is not recorded in the log, so more can follow. */
+  /** Sends the email that is due after an absence. It is not recorded in the log, so that more can follow. */
   async #sendEmail(): Promise<void> {
     if (this.#observer === null) return;
     this.#disconnect(OBSERVER);

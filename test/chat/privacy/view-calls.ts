@@ -128,7 +128,6 @@ const INTEGRATION_CALLS: Calls<IntegrationViews> = {
   subscriptions: (views, { account }) => views.subscriptions(account),
 };
 
-const MESSAGES_PER_CALL = 12;
 const INDEXES = Array.from({ length: 10 }, (_, at) => conversationIndex(at + 1));
 
 /** Yields the name and the result of each method. */
@@ -144,7 +143,7 @@ export function* callViews(
     account,
     other: machine.credentialById(`${drawn.name}123`)?.account ?? account,
     message: messageId(drawn.message),
-    messages: Array.from({ length: MESSAGES_PER_CALL }, (_, at) => messageId(drawn.message + at)),
+    messages: Array.from({ length: drawn.count }, (_, at) => messageId(drawn.message + at)),
     indexes: INDEXES,
     conversations,
     finish,

@@ -54,7 +54,7 @@ function mayRead(
 }
 
 /** What the account sees of a line; null: nothing. An edit or deletion is visible if its message is. */
-export function seenOf(
+function seenOf(
   conversations: ReferenceConversations,
   account: number,
   line: RefLine,

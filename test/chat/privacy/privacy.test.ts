@@ -1,0 +1,89 @@
+/*
+ * What a user cannot read has no effect on what they receive. Each generated run is played twice, and the
+ * second twin differs only in the content that the reference model hides from one user, the observer.
+ * docs/testing.md describes the parts. `PRIVACY_SEED` and `PRIVACY_ROUNDS` select other runs.
+ */
+
+import process from 'node:process';
+import * as fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { QUERIES } from '../../../src/chat/commands/index.ts';
+import { NEXT } from '../../support/next-rules.ts';
+import { IS_DEEP } from '../../support/test-depth.ts';
+import { compareTwins } from './compare-twins.ts';
+import { Coverage } from './coverage.ts';
+import type { Scenario } from './generate-run.ts';
+import { ROLES } from './hidden-content.ts';
+import { runs } from './run-arbitrary.ts';
+import type { Run } from './run.ts';
+import { Twin } from './twin.ts';
+import { forgottenMethods } from './view-calls.ts';
+
+const SEED = Number(process.env['PRIVACY_SEED'] ?? 1);
+/** Multiplies the runs of each scenario. */
+const ROUNDS = Number(process.env['PRIVACY_ROUNDS'] ?? (IS_DEEP ? 9 : 1));
+
+const SCENARIOS: readonly (Scenario & { readonly count: number })[] = [
+  { storage: 'history file', past: 'none or its own', count: 5 },
+  { storage: 'history file', past: 'older rules', count: 2 },
+  { storage: 'history file', past: 'predecessor', count: 2 },
+  { storage: 'memory', past: 'none or its own', count: 1 },
+  { storage: 'memory', past: 'older rules', count: 1 },
+  { storage: 'memory', past: 'predecessor', count: 1 },
+];
+const STORAGES = ['memory', 'history file'];
+
+/** What must occur in some run, or equal twins would prove little. */
+const REQUIRED = [
+  ...ROLES,
+  ...STORAGES,
+  ...['send', 'reply', 'comment', 'edit', 'notice', 'topic', 'file', 'files', 'answer'].map(
+    (kind) => `hidden ${kind}`,
+  ),
+  ...QUERIES.map(({ kind }) => `results of ${kind}`),
+  ...['search', 'activity', 'threads', 'thread', 'history'].map((kind) => `cursor of ${kind}`),
+  'reply to a command',
+  'plain connection',
+  'device line',
+  'device !activity',
+  'device !reactions',
+  'device !pins',
+  'IRC message',
+  'push notification',
+  'email',
+  'export',
+];
+/** These are too rare to expect them in a few runs. */
+const REQUIRED_IN_DEEP_RUN = [
+  ...STORAGES.flatMap((storage) => ROLES.map((role) => `${role}, ${storage}`)),
+  'hidden bring',
+  'cursor of reactions',
+  'device !gap',
+];
+
+describe('privacy', () => {
+  it('content that a user may not read has no effect on what they receive', async () => {
+    const coverage = new Coverage();
+    const twinsAgree = async (run: Run): Promise<void> => {
+      const comparison = await compareTwins(run);
+      coverage.add(run, comparison);
+      if (comparison.leak !== null) throw new Error(comparison.leak);
+    };
+    for (const [at, { count, ...scenario }] of SCENARIOS.entries())
+      await fc.assert(fc.asyncProperty(runs(scenario), twinsAgree), {
+        seed: SEED * SCENARIOS.length + at,
+        numRuns: count * ROUNDS,
+        includeErrorInReport: true,
+      });
+    const required = IS_DEEP ? [...REQUIRED, ...REQUIRED_IN_DEEP_RUN] : REQUIRED;
+    expect(
+      required.filter((label) => !coverage.has(label)),
+      'no run covers these',
+    ).toEqual([]);
+  });
+
+  it('every method of the views is compared between twins, or has an exemption', () => {
+    const { machine } = new Twin({ storage: 'memory', slabBytes: 400, firstRules: NEXT, variation: 'blank' });
+    expect(forgottenMethods(machine)).toEqual([]);
+  });
+});
