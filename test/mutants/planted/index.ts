@@ -17,6 +17,7 @@ import { messageMetadataBugs } from './message-metadata.ts';
 import { moderationAndImportBugs } from './moderation-and-imports.ts';
 import { clientBugs, pipeBugs } from './pipe-and-client.ts';
 import { preVoteBugs } from './pre-vote.ts';
+import { privacyBugs } from './privacy.ts';
 import { rankBugs } from './ranks.ts';
 import { readBugs } from './reads.ts';
 import { repairBugs } from './repair.ts';
@@ -67,4 +68,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...pipeBugs,
   ...clientBugs,
   ...ircBugs,
+  ...privacyBugs,
 ];
