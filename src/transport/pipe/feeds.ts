@@ -71,19 +71,13 @@ const newFeed = (account: number, upTo: number, mayHaveGap: boolean): Feed => ({
  */
 export class Feeds {
   readonly #service: PipeService;
-  /** The argument `mayBlock` of the current call of `send`. */
-  #mayBlock = false;
 
   constructor(service: PipeService) {
     this.#service = service;
   }
 
-  /**
-   * Writes one batch of the available lines. `mayBlock` makes disk reads synchronous, for a connection that
-   * is about to end.
-   */
-  send(connection: Connection, view: ConnectionView, mayBlock: boolean): Outcome {
-    this.#mayBlock = mayBlock;
+  /** Writes one batch of the available lines. */
+  send(connection: Connection, view: ConnectionView): Outcome {
     const views = this.#service.context.views.conversations();
     if (views === null || view.account === null) {
       connection.feed = null;
@@ -210,13 +204,13 @@ export class Feeds {
   ): Result | null {
     // Discard the suspended read if a snapshot has replaced the state.
     const loading = feed.loading?.views === views ? feed.loading : null;
-    if (loading?.reads?.isDone === false && !this.#mayBlock) return null;
+    if (loading?.reads?.isDone === false) return null;
     const reading = (loading?.reading as Generator<Pause, Result> | undefined) ?? begin();
     feed.loading = null;
     for (;;) {
       const { done, value } = reading.next();
       if (done === true) return value;
-      if (value?.isDone === true || this.#mayBlock) continue;
+      if (value?.isDone === true) continue;
       feed.loading = { views, reading, reads: value };
       const resume = (): void => this.#service.pushes.markStale(connection);
       if (value === undefined) resume();

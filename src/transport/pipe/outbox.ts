@@ -7,6 +7,7 @@
  * "ordinal" is its sequence number on the connection.
  */
 
+import { countBytes } from '../../base/work.ts';
 import { asciiOnly } from '../../chat/text/visible-text.ts';
 import type { Connection } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
@@ -131,6 +132,7 @@ export class Writes {
   }
 
   write(connection: Connection, text: string): void {
+    countBytes(text.length);
     connection.outbox.add(text);
     if (!connection.waitsForFlush) this.#scheduleFlush(connection);
   }

@@ -54,6 +54,9 @@ const MESSAGES_PER_BATCH = 64;
 const TURN_MS = 5;
 const CONNECTIONS_PER_TURN = 256;
 
+/** `behind`: a later check writes more lines. `replaced`: the client has moved to another connection. */
+type Status = 'current' | 'behind' | 'replaced';
+
 /**
  * Pushes in-flight messages to each connection, and notifies a connection that was logged out or replaced. It
  * reads all this from the state instead of reacting to applied commands, because a node that catches up by
@@ -66,6 +69,8 @@ export class Pushes {
   readonly #stale = new Set<Connection>();
   /** Connections whose pushes are paused, because their output buffer is full or their credit is used up. */
   readonly #paused = new Set<Connection>();
+  /** Connections that close once their remaining lines are written. */
+  readonly #closing = new Set<Connection>();
   readonly #budget: TimeBudget;
   /**
    * Until this process has an incarnation, the state still shows the previous one's connections. They have
@@ -114,7 +119,8 @@ export class Pushes {
       if (!this.#budget.hasRemaining) break;
       this.#stale.delete(connection);
       this.#budget.spend(() => {
-        if (this.#check(connection) === 'current') return;
+        if (this.#closing.delete(connection)) this.#service.flow.advance(connection);
+        if (this.#check(connection) !== 'replaced') return;
         this.#service.writes.write(connection, REPLACED_NOTICE);
         replaced.push(connection);
       });
@@ -153,20 +159,28 @@ export class Pushes {
   forget(connection: Connection): void {
     this.#stale.delete(connection);
     this.#paused.delete(connection);
+    this.#closing.delete(connection);
+  }
+
+  /** Checks one connection at once. */
+  checkNow(connection: Connection): Status {
+    const status = this.#check(connection);
+    if (status === 'replaced') this.markStale(connection);
+    return status;
   }
 
   /**
-   * Checks one connection at once, and writes as much as its buffer allows, because it may be about to close.
+   * Checks a connection that is about to close. Returns false if more lines can be written first, and then
+   * advances the connection's requests again with its next check.
    */
-  checkNow(connection: Connection): void {
-    if (this.#check(connection, 'all') === 'replaced') this.markStale(connection);
+  mayClose(connection: Connection): boolean {
+    if (this.checkNow(connection) !== 'behind') return true;
+    this.#closing.add(connection);
+    return false;
   }
 
-  /**
-   * Writes the connection's logout notice, in-flight messages, and one batch (`some`) or `all` of its new
-   * lines. Returns `replaced` if its client has moved to another connection.
-   */
-  #check(connection: Connection, lines: 'some' | 'all' = 'some'): 'replaced' | 'current' {
+  /** Writes the connection's logout notice, its in-flight messages, and one batch of its new lines. */
+  #check(connection: Connection): Status {
     const { phase, outbox } = connection;
     if (phase.kind !== 'open' && phase.kind !== 'finishing') return 'current';
     if (outbox.isAbandoned || connection.isMidReply || this.#incarnation === 'none') return 'current';
@@ -175,11 +189,10 @@ export class Pushes {
     if (view.client === 'replaced') return 'replaced';
     this.#sendLogoutNotice(connection, view);
     this.#push(connection, view);
-    let outcome = this.#feeds.send(connection, view, lines === 'all');
-    if (lines === 'all') while (outcome === 'more') outcome = this.#feeds.send(connection, view, true);
+    const outcome = this.#feeds.send(connection, view);
     if (outcome === 'held') this.#paused.add(connection);
     if (outcome === 'more') this.markStale(connection);
-    return 'current';
+    return outcome === 'more' || outcome === 'loading' ? 'behind' : 'current';
   }
 
   /** Sends a notice if the connection was logged out since the last check. */

@@ -7,6 +7,7 @@
  * limits the work of other components.
  */
 
+import { workDone } from '../../base/work.ts';
 import { formatAsNotice, formatReply } from '../../chat/protocol/replies.ts';
 import type { FramedLine } from '../../chat/protocol/line-framer.ts';
 import { parseLine, unreadableLine, type ParsedLine } from '../../chat/protocol/requests.ts';
@@ -124,12 +125,9 @@ export class RequestFlow {
       connection.queue.length === 0 &&
       !connection.framer.hasBacklog
     ) {
-      const { bufferedBytes } = connection.outbox;
-      this.#service.pushes.checkNow(connection);
-      this.#scheduler.spend(
-        CLOSE_WEIGHT + (connection.outbox.bufferedBytes - bufferedBytes) / CLOSING_BYTES_PER_LINE,
-      );
-      this.#service.signOff.begin(connection, '');
+      const workBefore = workDone();
+      if (this.#service.pushes.mayClose(connection)) this.#service.signOff.begin(connection, '');
+      this.#scheduler.spend(CLOSE_WEIGHT + (workDone() - workBefore) / CLOSING_UNITS_PER_LINE);
     }
     this.#applyBackpressure(connection);
     if (connection.phase.kind === 'open' && connection.framer.pauseEndsAtMs() !== null)
@@ -324,8 +322,8 @@ const CHARACTERS_PER_LINE = 512;
 
 /** The cost of closing a connection, in lines. */
 const CLOSE_WEIGHT = 16;
-/** This many bytes written to a closing connection count as one line. */
-const CLOSING_BYTES_PER_LINE = 128;
+/** This many units of work for a closing connection's last pushes count as one line. */
+const CLOSING_UNITS_PER_LINE = 32;
 
 /** The weight of `help`, which is answered at once with a line for each command. */
 const HELP_WEIGHT = 64;

@@ -99,6 +99,8 @@ export class RequestRunner {
       connection.blockingRequest = null;
       if (!pending.isSettled) {
         if (waitsForEarlier(connection, pending.request) && queue.front !== pending) return;
+        const closes = pending.request.kind === 'bye' || pending.request.kind === 'irc';
+        if (closes && !this.#service.pushes.mayClose(connection)) return;
         // Unconfirmed messages would be delivered twice if the login ended now.
         if (endsLogin(pending.request) && connection.hasUnconfirmedMessages) {
           this.#service.context.output.checkArrival(connection.socket, 'at-once');
@@ -267,8 +269,7 @@ export class RequestRunner {
 
   /** Closes the connection. All earlier requests are already answered. */
   #bye(connection: Connection, { request, tag }: PendingRequest): void {
-    const { context, pushes, signOff } = this.#service;
-    pushes.checkNow(connection);
+    const { context, signOff } = this.#service;
     signOff.begin(
       connection,
       request.kind === 'irc' ? notIrc(context.options.ircAddress) : formatReply(tag, GOODBYE),
