@@ -214,7 +214,7 @@ export class RoomList {
       : [room.name];
     session.answer({ source: session.mask, command: 'JOIN', params });
     yield;
-    if (room.topic !== '') this.topic(room);
+    if (room.topic !== '') yield* this.topic(room);
     yield;
     if (capabilities.has('draft/read-marker'))
       session.answer(yield* readView(session, () => this.#readMarkLine(room.name)));
@@ -231,14 +231,14 @@ export class RoomList {
   }
 
   /** Sends the room's topic, and who set it when. */
-  topic({ name, topic }: RoomSummary): void {
+  *topic({ name, topic }: RoomSummary): Steps {
     const session = this.#session;
     if (topic === '') {
       session.reply('331', name, 'No topic is set');
       return;
     }
     session.reply('332', name, topic.replace(/\s+/g, ' '));
-    const line = session.context.topics.find(session, name, topic);
+    const line = yield* session.context.topics.find(session, name, topic);
     if (line !== null) session.reply('333', name, line.from, `${Math.floor(line.wallTimeMs / 1_000)}`);
   }
 

@@ -5,6 +5,7 @@
  * the client in, and `feed` delivers messages.
  */
 
+import { countBytes } from '../../base/work.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import { TokenBucket } from '../pipe/rate-limits.ts';
@@ -289,7 +290,9 @@ export class IrcSession {
     if (this.state === 'ended') return;
     this.#linesInStep += 1;
     this.context.counts.countLine('out');
-    this.#output.toClient(formatIrcLine(line, this.context.server));
+    const text = formatIrcLine(line, this.context.server);
+    countBytes(text.length);
+    this.#output.toClient(text);
   }
 
   /** Sends a line as part of the reply to the current command. */

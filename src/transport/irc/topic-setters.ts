@@ -1,6 +1,8 @@
 import { BoundedCache } from '../../base/caches.ts';
+import type { Pause } from '../../base/cold-store.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import type { MessageId } from '../../chat/ids.ts';
+import { readView } from './commands/command.ts';
 import type { IrcSession } from './session.ts';
 
 /** How many lines of a room's history (messages and events) are searched for the one that set its topic. */
@@ -31,13 +33,17 @@ export class TopicSetters {
   }
 
   /** Returns the line that set this topic. Null if it is too far back, or hidden from this user. */
-  find(session: IrcSession, room: string, topic: string): Line | null {
-    const { views, account } = session;
+  *find(session: IrcSession, room: string, topic: string): Generator<Pause, Line | null> {
+    const { account } = session;
     const cached = this.#rooms.get(room.toLowerCase());
-    if (cached?.topic === topic) return cached.line === null ? null : views.line(account, cached.line);
+    if (cached?.topic === topic) {
+      const { line } = cached;
+      return line === null ? null : yield* readView(session, (views) => views.line(account, line));
+    }
     let from = Number.MAX_SAFE_INTEGER;
     for (let searched = 0; searched < MAX_LINES; searched += PAGE_SIZE) {
-      const page = views.page(account, room, { direction: 'before', from, max: PAGE_SIZE }, PAGE_SIZE);
+      const query = { direction: 'before', from, max: PAGE_SIZE } as const;
+      const page = yield* session.views.loadPage(account, room, query, PAGE_SIZE);
       // A string is a refusal to read the room.
       if (typeof page === 'string') return null;
       session.chargeWork(WORK_PER_LINE * page.lines.length);

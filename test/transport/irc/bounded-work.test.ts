@@ -11,6 +11,8 @@
  */
 
 import { afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { workDone } from '../../../src/base/work.ts';
+import { budgets } from '../../../src/chat/state/budgets.ts';
 import type { ChatViews } from '../../../src/chat/views/chat-views.ts';
 import type { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
 import { toIrc } from '../../../src/transport/irc/irc-line.ts';
@@ -95,7 +97,7 @@ beforeAll(() => {
   for (let index = 0; index < 100; index += 1)
     bob.send(`3|#tea|${(WORST_TEXTS[index % WORST_TEXTS.length] ?? '').replaceAll('\n', '\\n')}`);
   settle(ann);
-}, 120_000);
+});
 
 function logInAnn(): SimulatedIrcClient {
   const client = new SimulatedIrcClient(harness, harness.n1, withReadCounting(harness.cluster.machine));
@@ -178,6 +180,27 @@ test.each(selectedCommands)(
     );
   },
 );
+
+test("JOIN searches long messages for the topic's setter in short steps", () => {
+  const room = '#old-topic';
+  const messages = Array.from({ length: 150 }, () => `3|${room}|${'x'.repeat(8_000)}`);
+  harness.connect().send('0|bob123', `create|${room}|open|all`, `topic|${room}|tea`, ...messages);
+  const client = logInAnn();
+  client.send(`JOIN ${room}`);
+  let mostUnits = 0;
+  for (let turns = 0; turns < 20; turns += 1) {
+    while (client.session.hasWork) {
+      const before = workDone();
+      client.session.work(1);
+      mostUnits = Math.max(mostUnits, workDone() - before);
+    }
+    harness.advance(1_000);
+    client.deliver();
+  }
+  client.disconnect();
+  expect(client.received).toContain(` 333 ann ${room} bob `);
+  expect(mostUnits).toBeLessThan(3 * budgets.turn);
+});
 
 test('output and memory stay bounded for a client that stops reading', () => {
   const client = logInAnn();

@@ -127,9 +127,10 @@ function part(session: IrcSession, name: string, reason = ''): void {
 export function topic(session: IrcSession, [name = '', text]: readonly string[]): void {
   const room = session.rooms.find(name);
   // Anyone may read the topic of an open room. Everything else needs membership.
-  if (text === undefined && room !== null && room.entry === 'open') session.rooms.topic(room);
+  if (text === undefined && room !== null && room.entry === 'open')
+    session.startJob(session.rooms.topic(room));
   else if (!requireMembership(session, name) || room === null) return;
-  else if (text === undefined) session.rooms.topic(room);
+  else if (text === undefined) session.startJob(session.rooms.topic(room));
   else
     session.requestAndEcho(`topic|${name}|${text.replaceAll('\\', '\\\\')}`, (reply) =>
       refuse(session, reply.code, name, errorText(reply)),
