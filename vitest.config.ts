@@ -47,6 +47,8 @@ export default defineConfig({
     // Waits for processes have their own timeouts, which grow on a busy machine (test/support/until.ts).
     testTimeout: 1_800_000,
     hookTimeout: 1_800_000,
+    // A busy machine can miss the default of one second.
+    expect: { poll: { timeout: 120_000 } },
     // Many tests mostly wait for other processes. More workers would each load all modules again.
     maxWorkers: availableParallelism() + 1,
     // A worker's test files share its memory, and some of it is never freed.

@@ -36,7 +36,7 @@ describe.runIf(IS_DEEP)('conclave-raft, installed in an empty folder', () => {
     const packed = run(process.execPath, join(ROOT, 'bin/build/raft-package.js')).trim();
     writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
     run('npm', 'install', '--offline', '--no-audit', '--no-fund', `./${packed}`);
-  }, 300_000);
+  });
 
   afterAll(() => rmSync(folder, { recursive: true }));
 

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { foldForSearch, limitCombiningMarks } from '../../../src/chat/text/search-terms.ts';
 import { normalText } from '../../../src/chat/text/visible-text.ts';
 
@@ -13,11 +13,16 @@ describe('a letter with many combining marks', () => {
     expect(limitCombiningMarks(ordinaryText)).toBe(ordinaryText);
   });
 
-  // Sorting all the marks would take an hour.
+  // `normalize` sorts a letter's marks in quadratic time.
   it.each([
     ['folded for search', foldForSearch],
     ['normalized for a profile', normalText],
-  ])('is %s in linear time', (_, normalize) => {
-    expect(normalize(`${withMarks(1_000_000)} b`)).toMatch(/ b$/);
+  ])('is cut before it is %s', (_, normalize) => {
+    const spy = vi.spyOn(String.prototype, 'normalize');
+    onTestFinished(() => spy.mockRestore());
+    expect(normalize(`${withMarks(10_000)} b`)).toMatch(/ b$/);
+    const lengths = spy.mock.contexts.map((text) => String(text).length);
+    expect(lengths).not.toEqual([]);
+    expect(Math.max(...lengths)).toBeLessThanOrEqual(`${withMarks(30)} b`.length);
   });
 });

@@ -90,7 +90,7 @@ describe('a cluster that cannot commit, under full load for ten minutes', () => 
     }
     cluster.shouldDeliver = () => true;
     expect(cluster.runTicks(400, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
-  }, 60_000);
+  });
 });
 
 describe('a leader whose followers acknowledge no entries', () => {

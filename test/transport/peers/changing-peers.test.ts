@@ -7,9 +7,10 @@
  */
 
 import { createServer, type Server, type Socket } from 'node:net';
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { formatAddress, type Address } from '../../../src/config/address.ts';
 import { encodeFrames, encodeOpening } from '../../../src/transport/peers/protocol.ts';
+import { until } from '../../support/until.ts';
 import { greetingOf } from './greetings.ts';
 import { Endpoint, RawClient } from './link-harness.ts';
 
@@ -230,6 +231,6 @@ describe('PeerLinks clock exchange', () => {
     const address = await n2.open({ n1: CLOSED_PORT }, { clocks: clocksOf('n2', 2_000), timeouts });
     await n1.open({ n2: address }, { clocks: clocksOf('n1', 1_000), timeouts });
     const expected = ['n1: n2 2000 greeting', 'n1: n2 2000 receipt', 'n2: n1 1000 greeting'];
-    await vi.waitUntil(() => expected.every((line) => readings.includes(line)), { interval: 5 });
+    await until('both nodes have read the clocks', () => expected.every((line) => readings.includes(line)));
   });
 });
