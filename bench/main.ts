@@ -38,6 +38,7 @@ import type { LoadKindName } from './system/system.ts';
 import { runTurns, type Contender } from './turns/run-turns.ts';
 import { SLOW_DISKS, slowDiskEnvironment, type SlowDisk } from './turns/slow-disks.ts';
 import { turnsReport } from './turns/turns-report.ts';
+import { worstCaseReport } from './worst-case/worst-case-report.ts';
 
 interface LoadFlags {
   readonly levels: readonly Level[];
@@ -209,6 +210,17 @@ export async function main(argv: readonly string[]): Promise<void> {
     .action(async ({ messages, json }: PausesFlags) => {
       const rows = await runPauses({ messages, say });
       printResult(pausesReport(rows, circumstances()), rows, json);
+    });
+  program
+    .command('worst-case')
+    .description("a node's longest turn under the worst input of each command and route")
+    .option('--rows <n>', 'steps in the table, the longest first', parseCount, 25)
+    .option('--json <file>', 'all figures, for machines')
+    .action(async ({ rows, json }: { readonly rows: number; readonly json?: string }) => {
+      // Only this benchmark needs the helpers of the tests.
+      const { runWorstCase } = await import('./worst-case/run-worst-case.ts');
+      const steps = await runWorstCase(say);
+      printResult(worstCaseReport(steps, rows, circumstances()), steps, json);
     });
   program
     .command('restart')

@@ -1,9 +1,5 @@
-import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { bundleProgram } from '../../releases/recording/bundle-program.ts';
+import { buildProgram } from '../../support/build-program.ts';
 
-const PROJECT = fileURLToPath(new URL('../../..', import.meta.url));
 /** An entry point that runs the current code as `NEXT_RELEASE`. */
 const PROGRAM = `
   import { main } from './src/cli/main.ts';
@@ -12,10 +8,4 @@ const PROGRAM = `
 `;
 
 /** Bundles a made-up next release of `conclave` into a folder, for upgrade tests. Returns the file to run. */
-export async function buildNextProgram(folder: string): Promise<string> {
-  const file = join(folder, 'bin/conclave.js');
-  mkdirSync(join(folder, 'bin'), { recursive: true });
-  writeFileSync(file, await bundleProgram(PROJECT, PROGRAM));
-  copyFileSync(join(PROJECT, 'package.json'), join(folder, 'package.json'));
-  return file;
-}
+export const buildNextProgram = (folder: string): Promise<string> => buildProgram(folder, PROGRAM);

@@ -1,5 +1,5 @@
 /*
- * Worst-case steps (see longest-turn.test.ts) in which the node calls a mail server, a push service or an
+ * Worst-case steps (see walk.ts) in which the node calls a mail server, a push service or an
  * identity provider. All three run in this process.
  */
 

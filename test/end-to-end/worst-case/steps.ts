@@ -1,11 +1,11 @@
 /*
- * The steps of longest-turn.test.ts. Each step is the most expensive known way to use one command or route in
+ * The steps of the walk (walk.ts). Each step is the most expensive known way to use one command or route in
  * the chat that worst-chat.ts builds.
  */
 
 import { randomBytes } from 'node:crypto';
 import { until } from '../../support/until.ts';
-import type { PipeFlooder } from './flooder.ts';
+import type { IrcFlooder, PipeFlooder } from './flooder.ts';
 import type { ExternalServers } from './external-service-steps.ts';
 import {
   EMOJI,
@@ -33,6 +33,11 @@ export interface Attempt extends Landmarks {
   readonly device: PipeFlooder;
   /** A new connection, which is closed after the attempt. */
   readonly connect: () => PipeFlooder;
+  readonly connectOverIrc: () => IrcFlooder;
+  /** Replaces the actor's IRC client. Resolves with the last lines of its login. */
+  readonly logInOverIrc: () => Promise<readonly string[]>;
+  /** Resolves with the actor's IRC client, which is logged in and stays open. */
+  readonly ircClient: () => Promise<IrcFlooder>;
   /** Makes a request as an operator. Resolves with "<status> <body>". */
   readonly http: (method: string, path: string, body?: object) => Promise<string>;
   /** Makes a request without credentials. Resolves with "<status> ". */
@@ -48,6 +53,10 @@ export interface Attempt extends Landmarks {
 export interface Step {
   readonly run: (attempt: Attempt) => Promise<readonly string[]>;
   readonly expects: RegExp;
+  /** Whether the step runs without logging in the actor's device first. */
+  readonly hasNoDevice?: boolean;
+  /** Whether the step mostly waits for a rate limit, or for the pauses between the node's own commands. */
+  readonly isPaced?: boolean;
 }
 
 export const OK = /^ok\|/;
@@ -105,7 +114,8 @@ const withFile = (line: (id: string, attempt: Attempt) => string): Step => ({
 export const PIPE_STEPS: Readonly<Record<string, Step>> = {
   help: anonymously(2_000, () => 'help'),
   unknown: anonymously(MANY, (at) => longText(at), /^invalid/),
-  collect: anonymously(1, (_, { name }) => `4|${name}123`),
+  // The reply to `bye` waits until the delivery of the messages is applied.
+  collect: anonymously(1, (_, { name }) => [`4|${name}123`, 'bye']),
   hello: {
     run: async (attempt) => {
       await Promise.all(times(6, () => attempt.connect().asDevice(attempt.name)));

@@ -1,5 +1,5 @@
 /*
- * Worst-case steps (see longest-turn.test.ts) for the commands and routes of rules version 6, and for the
+ * Worst-case steps (see walk.ts) for the commands and routes of rules version 6, and for the
  * deletions that it splits into short commands.
  */
 
@@ -139,6 +139,7 @@ const deleting = (accountName: (attempt: Attempt) => string, { run, expects }: S
     return answers;
   },
   expects,
+  isPaced: true,
 });
 
 const selfDeleted = (attempt: Attempt): string => victim(1, attempt);

@@ -1,5 +1,5 @@
 /*
- * Builds the chat that longest-turn.test.ts runs against: 20,000 users, thousands of conversations, and one
+ * Builds the chat that the walk (walk.ts) runs against: 20,000 users, thousands of conversations, and one
  * huge room, #big.
  */
 
@@ -35,9 +35,8 @@ export const LONERS = times(3, (at) => `loner${at}`);
 export const person = (at: number): string => `user${at}x`;
 
 const PEOPLE = 20_000;
-export const GROUP_CONVERSATIONS = 4_500;
 /** The maximum that the default limits allow from rules version 6 on. */
-const MAX_GROUP_CONVERSATIONS = 10_000;
+export const GROUP_CONVERSATIONS = 10_000;
 const DIRECT_CONVERSATIONS = 3_000;
 export const ROOMS = 300;
 /** The number of members of #big, from `person(0)` on. The users after them are invited. */
@@ -75,12 +74,6 @@ export interface Landmarks {
   /** Long messages of each actor. */
   readonly own: ReadonlyMap<string, readonly MessageId[]>;
 }
-
-/**
- * `largest` adds what version 6 of the rules allows: more group conversations and blocks, comments, marks and
- * pictures. It also has full mailboxes and abandoned rooms.
- */
-export type Size = 'large' | 'largest';
 
 class Builder {
   /** If set, the next command makes these changes instead of its own. */
@@ -131,15 +124,13 @@ class Builder {
     return this.do(name, { kind: 'send', to, text, wallTimeMs: 0 });
   }
 
-  rooms(size: Size): void {
+  rooms(): void {
     // Leaves space for more group conversations than the actors are in.
-    if (size === 'largest')
-      this.#asNode({ kind: 'configure', limits: { ...DEFAULT_CONVERSATION_LIMITS, rooms: 2_000 } });
+    this.#asNode({ kind: 'configure', limits: { ...DEFAULT_CONVERSATION_LIMITS, rooms: 2_000 } });
     for (let at = 0; at < ROOMS; at += 1) {
       const room = `#room${at}`;
       this.do(person(at), { kind: 'found', room, entry: 'open', shows: 'all' });
-      if (size === 'largest')
-        this.do(person(at), { kind: 'room', room, setting: 'display', to: `${'é'.repeat(60)}${at}` });
+      this.do(person(at), { kind: 'room', room, setting: 'display', to: `${'é'.repeat(60)}${at}` });
       this.do(person(at), { kind: 'topic', room, topic: 'é'.repeat(250) });
       for (const name of [...ACTORS, ...VICTIMS]) this.do(name, { kind: 'join', room });
       for (const name of ACTORS) this.do(person(at), { kind: 'rank', room, name, rank: 'operator' });
@@ -152,11 +143,11 @@ class Builder {
         });
       for (let line = 0; line < 100; line += 1) this.say(person(at), room, `@all line ${line}`);
     }
-    for (let at = 0; at < (size === 'largest' ? MAX_GROUP_CONVERSATIONS : GROUP_CONVERSATIONS); at += 1)
+    for (let at = 0; at < GROUP_CONVERSATIONS; at += 1)
       this.do(person(at), { kind: 'talk', names: [...ACTORS, ...VICTIMS] });
     for (const name of [...ACTORS, ...VICTIMS]) {
       for (let at = 0; at < DIRECT_CONVERSATIONS; at += 1) this.say(name, person(at), 'hello');
-      const ended = times(size === 'largest' ? ENDED_BLOCKS : 0, (at) => ({
+      const ended = times(ENDED_BLOCKS, (at) => ({
         blocked: this.#account(person(at % 2)),
         after: 2 * at,
         upTo: 2 * at + 1,
@@ -218,7 +209,7 @@ class Builder {
     }
   }
 
-  bigRoom(size: Size): Landmarks {
+  bigRoom(): Landmarks {
     const room = '#big';
     const owner = person(0);
     this.do(owner, { kind: 'found', room, entry: 'open', shows: 'all' });
@@ -237,12 +228,12 @@ class Builder {
       const text = `/files/${id}/a.jpg?bytes=1&type=image/jpeg`;
       this.do(VICTIMS[at % VICTIMS.length]!, { kind: 'file', to: room, text, file });
     }
-    for (const name of size === 'largest' ? ACTORS : [])
+    for (const name of ACTORS)
       for (const message of times(200, (at) => messageId(thread + 4_000 + at))) {
         this.do(name, { kind: 'mute', message, muted: true });
         this.do(name, { kind: 'activity-read', message, only: true });
       }
-    for (let at = 0; at < (size === 'largest' ? 2_000 : 0); at += 1)
+    for (let at = 0; at < 2_000; at += 1)
       this.do(person(at % 100), { kind: 'comment', message: thread, text: '@ann @ben @cleo' });
     const own = new Map(ACTORS.map((name) => [name, times(100, (at) => this.say(name, room, longText(at)))]));
     const reactedTo = times(100, (at) => this.say(owner, room, longText(at)));
@@ -256,8 +247,8 @@ class Builder {
   /**
    * Ends all connections, and fills the mailboxes of the actors and of the victims that an operator deletes.
    */
-  goOffline(size: Size): void {
-    for (const name of size === 'largest' ? VICTIMS.slice(6) : []) {
+  goOffline(): void {
+    for (const name of VICTIMS.slice(6)) {
       this.chat.do(this.#seats.get(name)!, { kind: 'logout' });
       for (let at = 0; at < 9_000; at += 1) this.say(person(at % 1_800), name, 'hello');
     }
@@ -272,14 +263,14 @@ class Builder {
  * Writes n1's data folder, with a chat that is near the default limit of every collection that a command
  * iterates over.
  */
-export async function bootstrapWorstChat(config: ClusterConfig, size: Size): Promise<Landmarks> {
+export async function bootstrapWorstChat(config: ClusterConfig): Promise<Landmarks> {
   const builder = new Builder();
-  if (size === 'largest') builder.abandonedRooms();
-  builder.rooms(size);
-  if (size === 'largest') builder.people();
+  builder.abandonedRooms();
+  builder.rooms();
+  builder.people();
   builder.abandonedGroups();
-  const landmarks = builder.bigRoom(size);
-  builder.goOffline(size);
+  const landmarks = builder.bigRoom();
+  builder.goOffline();
   const { program } = THIS_RELEASE;
   const applier = new Applier(builder.machine, program);
   const payload = encodeVersions({ writes: program.reads.highest, behaviour: program.behaviour });

@@ -1,6 +1,6 @@
 /*
  * Preloaded into the node. Adds a command that burns 60 ms of processor time, to prove that
- * longest-turn.test.ts detects slow turns.
+ * run-worst-case.ts detects slow turns.
  */
 import { readFileSync } from 'node:fs';
 import { Socket } from 'node:net';

@@ -1,5 +1,5 @@
 /**
- * The titles of the steps in longest-turn.test.ts that each account can run only once. A second run would be
+ * The titles of the steps that each account can run only once. A second run would be
  * refused, or have less work to do.
  */
 export const UNREPEATABLE: ReadonlySet<string> = new Set([
