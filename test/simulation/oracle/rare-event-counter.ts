@@ -1,3 +1,5 @@
+import { isOnlyOnDisk } from '../../../src/raft/core/entry.ts';
+import type { RecoveredLog } from '../../../src/raft/storage/stores.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
 import type { Input } from '../../../src/raft/core/input.ts';
 import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';
@@ -25,7 +27,14 @@ export class RareEventCounter {
     forgot: 0,
     /** Snapshots received by a node whose log reaches beyond the snapshot but conflicts with it. */
     overConflicts: 0,
+    /** Starts on a log so long that all its commands stayed on disk. */
+    longStarts: 0,
   };
+
+  onStart({ entries }: RecoveredLog): void {
+    const commands = entries.filter(({ kind }) => kind === 'commands');
+    if (commands.length > 0 && commands.every(isOnlyOnDisk)) this.counts.longStarts += 1;
+  }
 
   onDriverEvent(event: RaftEvent): void {
     const { counts } = this;

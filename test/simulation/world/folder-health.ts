@@ -102,6 +102,7 @@ export class FolderHealth {
   started({ folder }: NodeProcess, before: Contents | null): void {
     const { doubt } = folder;
     const { census, history } = this.#world.checker;
+    census.onStart(folder.recovered);
     if (doubt !== null) census.counts.doubts += 1;
     if (doubt !== null && before === null)
       throw new BrokenInvariant(

@@ -1,4 +1,3 @@
-import { withoutContent } from '../../../src/raft/core/entry.ts';
 import { encodeGenesis } from '../../../src/chat/command-codec.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { LogListener, NodeId, OrderedLog } from '../../../src/base/ordered-log.ts';
@@ -23,6 +22,7 @@ import { PICTURE, accountOfLink } from '../clients/workload.ts';
 import type { Stream } from './dice.ts';
 import type { HistoryDisk } from './history-disk.ts';
 import type { LogReads } from './log-reads.ts';
+import { withAllCommands } from './whole-log.ts';
 import type { Release } from '../../../src/node/release.ts';
 import { RecordingMachine, type MachineEvents } from './recording-machine.ts';
 import { TICK_MS, type WorldSettings } from './settings.ts';
@@ -80,10 +80,11 @@ export class NodeProcess {
       configured: nodes.map((node) => node.id),
       onAlarm: () => undefined,
       onFailure: diskFailed,
+      keptCommands: 'of-short-log',
     });
-    const { folderId, forgotCluster, recovered, store } = folder;
+    const { folderId, forgotCluster, store } = folder;
     const events = parts.eventsOf(folder);
-    events.recovered(recovered, folderId);
+    events.recovered(withAllCommands(folder, disk), folderId);
     this.folder = folder;
     this.store = store;
     const cold = settings.historyFiles === true ? parts.history.open(() => this.machine) : null;
@@ -91,7 +92,6 @@ export class NodeProcess {
     this.node = new ClusterNode<ChatResult>(
       {
         ...folder,
-        recovered: withoutOldCommands(recovered),
         clusterId: clusterOf(folder),
         self: { id, folderId, nodes, joining, forgotCluster },
         store: watched(store, events, parts.logReads),
@@ -213,18 +213,5 @@ function watched(store: DiskLogStore, events: ProcessEvents, reads: LogReads): R
     get lacks() {
       return store.lacks;
     },
-  };
-}
-
-/**
- * Leaves none, some or all commands only on disk, as `keptCommands: 'of-short-log'` does. They are removed
- * here because the oracle needs them all.
- */
-function withoutOldCommands(recovered: RecoveredLog): RecoveredLog {
-  const { entries } = recovered;
-  const keptFrom = (entries.length * (entries.length % 3)) / 2;
-  return {
-    ...recovered,
-    entries: entries.map((it, at) => (at < keptFrom && it.kind === 'commands' ? withoutContent(it) : it)),
   };
 }
