@@ -1,13 +1,17 @@
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
-/** A leader's match index never exceeds what the follower acknowledged in the current term. */
+/** A leader's match index never exceeds what the follower's folder acknowledged in the current term. */
 export const matchAsAccepted: Invariant = {
   name: 'Match As Accepted In This Term',
   stepped(_history, record, core) {
     if (core.role !== 'leader') return;
     for (const { id, matchIndex } of core.peers) {
-      const accepted = record.acceptedBy.get(id);
-      const acknowledged = accepted?.term === core.term ? accepted.matchIndex : 0;
+      const member = core.membership.members.find((it) => it.id === id);
+      let acknowledged = 0;
+      // The membership no longer lists the folder of a follower that is being removed.
+      for (const [folderId, accepted] of record.acceptedBy.get(id) ?? [])
+        if (accepted.term === core.term && (member === undefined || member.folderId === folderId))
+          acknowledged = Math.max(acknowledged, accepted.matchIndex);
       if (matchIndex > acknowledged)
         throw new BrokenInvariant(
           this.name,

@@ -5,11 +5,10 @@ import type { Message } from '../../../src/raft/core/messages.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { LogBatch, RecoveredLog } from '../../../src/raft/storage/stores.ts';
 
-/** A follower's match index in the latest term in which it acknowledged entries, and its folder ID. */
+/** A follower's match index in the latest term in which it acknowledged entries. */
 interface Acceptance {
   readonly term: number;
   readonly matchIndex: number;
-  readonly folderId: string | null;
 }
 
 /** The condition of a node's disk at its last tick. */
@@ -78,7 +77,8 @@ export class NodeRecord {
   heardTerm = 0;
   /** The candidates whose pre-vote requests are unanswered, and since when. */
   readonly preVotesAsked = new Map<NodeId, number>();
-  readonly acceptedBy = new Map<NodeId, Acceptance>();
+  /** By node and folder ID. A follower's old folder stays a member while its new one copies the log. */
+  readonly acceptedBy = new Map<NodeId, Map<string | null, Acceptance>>();
   /** The folder ID with which each peer connected. The peer may be gone by the time its messages are read. */
   readonly peerFolderIds = new Map<NodeId, string>();
   /** The peers whose processes the network has reported to it as gone. */
@@ -158,7 +158,7 @@ export class NodeRecord {
 
   received(from: NodeId, folderId: string | null, message: Message): void {
     this.heardAtTick.set(from, this.ticks);
-    if (message.kind === 'append-entries-accepted') this.#accepts(from, { ...message, folderId });
+    if (message.kind === 'append-entries-accepted') this.#accepts(from, folderId, message);
     if (message.kind === 'pre-vote') this.preVotesAsked.set(from, this.ticks);
     else if (message.kind !== 'request-vote' || message.reason === 'transfer')
       this.heardTerm = Math.max(this.heardTerm, message.term);
@@ -221,12 +221,12 @@ export class NodeRecord {
     this.role = core.role;
   }
 
-  #accepts(from: NodeId, { term, matchIndex, folderId }: Acceptance): void {
-    const known = this.acceptedBy.get(from);
-    const isSame = known?.term === term && known.folderId === folderId;
-    if (known !== undefined && !isSame && known.term > term) return;
-    const further = isSame ? Math.max(known.matchIndex, matchIndex) : matchIndex;
-    this.acceptedBy.set(from, { term, matchIndex: further, folderId });
+  #accepts(from: NodeId, folderId: string | null, { term, matchIndex }: Acceptance): void {
+    const byFolder = this.acceptedBy.get(from) ?? new Map<string | null, Acceptance>();
+    this.acceptedBy.set(from, byFolder);
+    const known = byFolder.get(folderId) ?? { term: 0, matchIndex: 0 };
+    if (term > known.term || (term === known.term && matchIndex > known.matchIndex))
+      byFolder.set(folderId, { term, matchIndex });
   }
 
   /**

@@ -28,8 +28,6 @@ const leads = (record: NodeRecord, core: Raft): boolean =>
 
 function hasAccepted(record: NodeRecord, core: Raft, { id, folderId }: Voter): boolean {
   if (id === record.id) return record.folderId === folderId && record.durable.length >= core.commitIndex;
-  const accepted = record.acceptedBy.get(id);
-  return (
-    accepted?.folderId === folderId && accepted.term === core.term && accepted.matchIndex >= core.commitIndex
-  );
+  const accepted = record.acceptedBy.get(id)?.get(folderId);
+  return accepted?.term === core.term && accepted.matchIndex >= core.commitIndex;
 }
