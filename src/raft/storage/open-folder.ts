@@ -136,7 +136,7 @@ export function openFolder(options: FolderOptions): OpenedFolder {
     options,
     identityWithDoubt,
     snapshots,
-    recoverLog({ disk, folderIds: folderIdsOf(identityWithDoubt), snapshot }),
+    recoverLog({ ...options, folderIds: folderIdsOf(identityWithDoubt), snapshot }),
   );
 }
 
@@ -205,10 +205,9 @@ function checkFolder(options: FolderOptions, identity: Identity, snapshots: Foun
   const { disk, nodeId } = options;
   const { newest } = snapshots;
   const recovery = tryRecoverLog({
-    disk,
+    ...options,
     folderIds: folderIdsOf(identity),
     snapshot: newest?.meta ?? null,
-    ...(options.keptCommands !== undefined && { keptCommands: options.keptCommands }),
   });
   const canOthersRestore = areMajorityWithout(nodeId, votersOf(identity, options));
   if (recovery.kind === 'broken') {

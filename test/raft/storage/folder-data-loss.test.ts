@@ -11,6 +11,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { DiskError } from '../../../src/disk/disk.ts';
+import { isOnlyOnDisk } from '../../../src/raft/core/entry.ts';
 import { LogFormatError } from '../../../src/raft/storage/stores.ts';
 import { readIdentity } from '../../../src/raft/storage/folder-identity.ts';
 import { lastEntryPosition, readFolder } from '../../../src/raft/storage/open-folder.ts';
@@ -62,6 +63,14 @@ describe('a data folder that has lost acknowledged data', () => {
     expect(lastRecoveredIndex(fixture.open())).toBe(next);
     expect(fixture.folder.recovered.hardState).toEqual(hardStateOf(2, null, 'voting'));
     expect(fixture.failures).toEqual([]);
+  });
+
+  it('leaves the commands of a long log on disk, as an intact folder does', () => {
+    const fixture = memberFolder();
+    cutLastBatch(fixture);
+    const { doubt, recovered } = fixture.open('of-short-log');
+    expect(doubt).toMatchObject({ kind: 'suspect' });
+    expect(recovered.entries.map(isOnlyOnDisk)).toEqual(Array.from({ length: 7 }, () => true));
   });
 
   it('is suspect at the next start after peers have proved the loss', () => {

@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import type { SnapshotMeta } from '../../../src/raft/core/snapshot-meta.ts';
 import type { LogBatch, SnapshotReader, StoredSnapshot } from '../../../src/raft/storage/stores.ts';
-import { openFolder, type OpenedFolder } from '../../../src/raft/storage/open-folder.ts';
+import { openFolder, type FolderOptions, type OpenedFolder } from '../../../src/raft/storage/open-folder.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { positionOf, batchOf, entryOf, hardStateOf } from './log-fixture.ts';
 
@@ -37,12 +37,13 @@ export class FolderFixture {
   }
 
   /** Opens the folder as a newly started process would. Throws whatever `openFolder` throws. */
-  open(): OpenedFolder {
+  open(keptCommands: FolderOptions['keptCommands'] = 'all'): OpenedFolder {
     this.#folder = null;
     this.#folder = openFolder({
       disk: this.disk,
       nodeId: this.nodeId,
       segmentBytes: 8192,
+      keptCommands,
       randomBytes: (count) => Uint8Array.from({ length: count }, () => this.#random.below(256)),
       configured: this.othersConfigured ? ['n1', 'n2', 'n3'] : [this.nodeId],
       onAlarm: (alarm) => this.alarms.push(alarm),
