@@ -11,12 +11,19 @@ const SLACK_BYTES = 4_096;
 export const memoryIsBounded: Invariant = {
   name: 'Memory Is Bounded',
   stepped({ limits }, record, core) {
-    // A process starts with its whole log in memory and evicts during turns. So check only after the commit
+    // A process starts with a short log in memory and evicts during turns. So check only after the commit
     // index moved.
     if (core !== record.core || core.commitIndex === record.commitIndex) return;
     const { log, commitIndex, durableIndex, bytesInMemory } = core;
     const settled = logIndex(Math.max(log.baseIndex, Math.min(commitIndex, durableIndex)));
-    const held = bytesInMemory - log.bytesBetween(settled, log.lastIndex);
+    // Eviction may wait for a pending write, so the log from the start stays in memory until that is done.
+    const exemptUpTo = logIndex(
+      record.issuedAtTick.length > 0 ? Math.min(record.recoveredIndex, settled) : 0,
+    );
+    const held = Math.min(
+      bytesInMemory - log.bytesBetween(settled, log.lastIndex),
+      log.bytesBetween(exemptUpTo, settled),
+    );
     const { keptLogBytes = 0, waitingLogBytes = 0, maxInflightBytes, maxUncommittedBytes } = limits;
     const allowed = 2 * keptLogBytes + waitingLogBytes + maxInflightBytes + maxUncommittedBytes + SLACK_BYTES;
     if (held > allowed)

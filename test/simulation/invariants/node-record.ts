@@ -53,6 +53,8 @@ export class NodeRecord {
   /** The core's log as of its last step, including the entries before its base. */
   readonly log: Entry[] = [];
   base = 0;
+  /** The end of the log with which the present process started. */
+  recoveredIndex = 0;
   term = 0;
   votedFor: NodeId | null = null;
   commitIndex = 0;
@@ -97,6 +99,7 @@ export class NodeRecord {
   started({ entries, base, hardState }: RecoveredLog, committed: CommittedPrefix): void {
     replace(this.durable, 0, committed(base.index));
     for (const entry of entries) this.durable.push(entry);
+    this.recoveredIndex = base.index + entries.length;
     this.truncating = 0;
     const knowsNothing = entries.length === 0 && base.index === 0 && hardState.term === 0;
     this.durableState = knowsNothing ? null : hardState;
