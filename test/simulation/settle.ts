@@ -124,6 +124,10 @@ function checkRecovery(world: World): void {
       world.people.every(({ isWaiting }) => !isWaiting)
     );
   });
+  // Clients give up on a node whose commands the leader ignores, so their replies do not show that.
+  expectEventually(world, 'Liveness: Every Queue Of Commands Drains', () =>
+    membersThatRun(world).every(({ process }) => (process?.node.pressure ?? 0) === 0),
+  );
   // Check this before sending more commands: missed messages must arrive without a further command.
   const certain = world.clients.filter(({ kind }) => kind === 'certain');
   expectEventually(world, 'Liveness: What Came Is Shown', () =>
@@ -146,6 +150,11 @@ function checkRecovery(world: World): void {
     });
     expectEventually(world, 'Liveness: An Import Comes To Its End', () => isFinished);
   }
+  expectEventually(
+    world,
+    'Liveness: Deleted Accounts Leave Their Rooms',
+    () => (world.checker.reference.chat?.state.conversations?.departing?.size ?? 0) === 0,
+  );
   expectEventually(world, 'Liveness: All Replicas Equal', () => {
     // A retired node's readmission may be committed only now.
     world.operator.restartReadmitted();

@@ -38,7 +38,8 @@ Faults:
   power      lost on any number of nodes, with any part of the unsynced writes
              kept; lost again while a node repairs its folder
   disks      slow, hung, failing or full, on one node or on most; reads of
-             the log that hang or fail
+             the log that hang or fail; one file that stalls while the others
+             work: the log, its next segment, a snapshot or the history file
   damage     flipped bits; lost segments, marks or log tails; a log file that
              goes back in time; folders emptied, or replaced by those of another
              node or cluster

@@ -11,13 +11,13 @@ export class MemoryFile implements RawFile {
   /** Called before each read. Returns the fault to inject, or null. */
   misread: () => Misread | null = () => null;
   readonly #queued: (() => void)[] = [];
-  readonly #later: (complete: () => void) => void;
+  readonly #later: (complete: () => void, access: 'reads' | 'writes') => void;
   #size = 0;
 
   /**
    * @param later schedules the completion of an asynchronous call. By default, calls complete in `settle`.
    */
-  constructor(later?: (complete: () => void) => void) {
+  constructor(later?: (complete: () => void, access: 'reads' | 'writes') => void) {
     this.#later = later ?? ((complete) => this.#queued.push(complete));
   }
 
@@ -45,11 +45,11 @@ export class MemoryFile implements RawFile {
   }
 
   read(into: Uint8Array, position: number, done: (error: Error | null) => void): void {
-    this.#later(() => done(errorOf(() => this.readSync(into, position))));
+    this.#later(() => done(errorOf(() => this.readSync(into, position))), 'reads');
   }
 
   write(bytes: Uint8Array, position: number, done: (error: Error | null) => void): void {
-    this.#later(() => done(errorOf(() => this.writeSync(bytes, position))));
+    this.#later(() => done(errorOf(() => this.writeSync(bytes, position))), 'writes');
   }
 
   close(): void {

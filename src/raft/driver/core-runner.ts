@@ -89,8 +89,9 @@ export class CoreRunner<Result> {
    * turn, and no tick passes meanwhile.
    */
   heartbeatIfLargeCopy(bytes: number): void {
-    const { core, network } = this.#parts;
-    if (bytes >= LONG_COPY_BYTES && core.role === 'leader') this.#outbox.repeatHeartbeats(network, core.term);
+    const { core, network, settings } = this.#parts;
+    const { longCopyBytes = LONG_COPY_BYTES } = settings;
+    if (bytes >= longCopyBytes && core.role === 'leader') this.#outbox.repeatHeartbeats(network, core.term);
   }
 
   /** Drops the frames queued for this peer, which may have reconnected with another data folder. */

@@ -130,6 +130,8 @@ export interface RaftSettings extends ReplicaTimings {
   readonly splitsEntries?: boolean;
   /** The size of the slabs that `reusesMemory` uses. Default 2 MiB. */
   readonly slabBytes?: number;
+  /** A leader repeats its heartbeats before it copies a command of this size. Default 8 MiB. */
+  readonly longCopyBytes?: number;
   /** Limits for queueing and batching the node's own commands. */
   readonly submitter: SubmitterLimits;
   /** When snapshots are taken, and how they are sent. */

@@ -22,6 +22,7 @@ import {
   version4Line,
   HOOK_CODES,
   invitedLine,
+  joiningLine,
   loginLine,
   importedRoomLine,
   version5Line,
@@ -159,6 +160,13 @@ export class HelloClient {
       this.#importStream.chance(0.1)
     )
       return this.#send(importedRoomLine(this.#importStream, texts), null);
+    if (
+      this.kind === 'wild' &&
+      plan.departures === true &&
+      this.#world.hasVersion2 &&
+      this.#stream.chance(0.4)
+    )
+      return this.#send(joiningLine(this.#stream), null);
     if (this.kind !== 'certain' && this.#world.hasVersion6 && this.#version6.chance(0.2))
       return this.#send(this.#version6Line(), null);
     const line =

@@ -56,6 +56,10 @@ export function wildLine(stream: Stream, certain: number, texts: Texts): string 
   return stream.chance(0.5) ? '2|w.*' : '2|nobody';
 }
 
+/** Puts a shared account into several rooms, which it must leave when it is deleted. */
+export const joiningLine = (stream: Stream): string =>
+  `${stream.pick(['create', 'join'])}|${stream.pick(['#hall', '#den', '#yard', '#shed'])}`;
+
 const LOGIN_CODES = ['a-code-that-nobody-guesses', 'another-code-like-that'];
 
 /** Requests of version 3 of the rules: password changes, login codes and invitations. */

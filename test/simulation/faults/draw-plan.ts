@@ -138,6 +138,7 @@ function withTheme(plan: Plan, theme: Theme, dice: Dice): Plan {
     ...(theme.devices === undefined
       ? {}
       : { devices: stream.pick(theme.devices), everyday: true as const, outside: true as const }),
+    ...(theme.departures && { departures: true, wildClients: 2 }),
     weather: { ...CALM, clockRates: plan.weather.clockRates, ...theme.weather },
     settings: {
       ...plan.settings,

@@ -4,6 +4,7 @@ import type { NodeHost } from '../world/node-host.ts';
 import { MS } from '../world/settings.ts';
 import type { World } from '../world/world.ts';
 import { withCompatibleDamage, isAlone, mayDestroy, mayLoseBatch } from './budget.ts';
+import { deposeAndReinstate } from './comeback.ts';
 import { damage } from './damage.ts';
 import { scheduleDiskRollback } from './disk-rollback.ts';
 import { isolateSuccessiveLeaders } from './successive-leaders.ts';
@@ -46,6 +47,7 @@ export class FaultRunner {
       host.disk.slowness = 1;
       host.disk.hangsUntilUs = 0;
       host.disk.sim.freeBytes = Number.MAX_SAFE_INTEGER;
+      host.stalls.end();
       host.logReads.resume();
       host.history.isFull = false;
       host.history.misreadNext(null);
@@ -135,6 +137,10 @@ export class FaultRunner {
       }
       case 'hang-disk':
         this.#host(fault.node).disk.hangsUntilUs = this.#world.nowUs + fault.forMs * MS;
+        return;
+      case 'stall-file':
+        for (const access of fault.access)
+          this.#hostOrLeader(fault.node)?.stalls.stall(fault.file, access, fault.forMs * MS);
         return;
       case 'fail-disk':
         this.#host(fault.node).disk.sim.failNext(fault.operation, 'io');
@@ -247,7 +253,7 @@ export class FaultRunner {
   }
 
   #stallReads({ node, how, restarts, forMs, id }: Extract<Fault, { kind: 'stall-reads' }>): void {
-    const host = node === 'leader' ? this.#world.operator.leader : this.#host(node);
+    const host = this.#hostOrLeader(node);
     if (host === undefined) return;
     if (restarts) host.kill('crashed', { of: 'process', keep: 100 }, 1, id);
     host.logReads.stall = how;
@@ -319,6 +325,9 @@ export class FaultRunner {
       case 'in-turn':
         isolateSuccessiveLeaders(this.#world, leader, { forMs, id });
         return;
+      case 'comeback':
+        deposeAndReinstate(this.#world, leader, forMs);
+        return;
       case 'half-heard': {
         const stream = this.#world.dice.of('half-heard', id);
         const hears = stream.pick(others);
@@ -378,6 +387,10 @@ export class FaultRunner {
 
   #host(id: NodeId) {
     return this.#world.host(id);
+  }
+
+  #hostOrLeader(node: NodeId | 'leader'): NodeHost | undefined {
+    return node === 'leader' ? this.#world.operator.leader : this.#host(node);
   }
 }
 

@@ -1,6 +1,7 @@
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { Abilities } from '../world/abilities.ts';
 import type { Stream } from '../world/dice.ts';
+import type { Access, StalledFile } from '../world/file-stalls.ts';
 import type { Damage, Fault, Loss, Moment } from './plan.ts';
 
 const MOMENTS: readonly Moment[] = [
@@ -38,6 +39,17 @@ export const DAMAGES: readonly Damage[] = [
   'wipe',
   'foreign',
   'misplaced',
+];
+
+/** The ways in which a file of the data folder can stall. The next segment is only written. */
+const FOLDER_STALLS: readonly { readonly file: StalledFile; readonly access: readonly Access[] }[] = [
+  { file: 'log', access: ['writes'] },
+  { file: 'log', access: ['reads'] },
+  { file: 'log', access: ['reads', 'writes'] },
+  { file: 'next-segment', access: ['writes'] },
+  { file: 'snapshot', access: ['writes'] },
+  { file: 'snapshot', access: ['reads'] },
+  { file: 'snapshot', access: ['reads', 'writes'] },
 ];
 
 export type Drawn = Fault extends infer F ? (F extends Fault ? Omit<F, 'id' | 'atMs'> : never) : never;
@@ -342,6 +354,17 @@ export const KINDS: readonly Kind[] = [
       node: s.pick(ids),
       everyMs: s.between(8, 30),
       forMs: s.between(100, 900),
+    }),
+  },
+  {
+    name: 'stall-file',
+    inRuns: 0.25,
+    perSecond: 3,
+    draw: (s, ids) => ({
+      kind: 'stall-file',
+      node: s.chance(0.3) ? 'leader' : s.pick(ids),
+      ...s.pick(FOLDER_STALLS),
+      forMs: forMs(s),
     }),
   },
 ];

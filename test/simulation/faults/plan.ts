@@ -1,5 +1,6 @@
 import type { Misread } from '../../support/memory-file.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
+import type { Access, StalledFile } from '../world/file-stalls.ts';
 import type { WorldSettings } from '../world/settings.ts';
 
 /** Network and clock conditions of a run. Probabilities range from 0 to 1. */
@@ -118,6 +119,7 @@ export type Fault = Timed &
          * and drop their logs. It then returns with a diverged log that reaches beyond those snapshots.
          * `in-turn`: it is isolated until its successor has reached one follower. Then the successor is
          * isolated, and so on.
+         * `comeback`: while its log reads stall, it is isolated, replaced, and made the leader again.
          * `half-heard`: briefly only one follower receives its messages, and then its process dies.
          * `succession`: it is isolated. Its successor dies right after the election, and it returns (Figure
          * 8).
@@ -131,6 +133,7 @@ export type Fault = Timed &
           | 'succession'
           | 'overtaken'
           | 'in-turn'
+          | 'comeback'
           | 'half-heard'
           | 'transfer';
         readonly forMs: number;
@@ -182,6 +185,14 @@ export type Fault = Timed &
         readonly kind: 'short-turns';
         readonly node: NodeId;
         readonly everyMs: number;
+        readonly forMs: number;
+      }
+    /** Calls on one file complete only when the stall ends. Those on the node's other files overtake them. */
+    | {
+        readonly kind: 'stall-file';
+        readonly node: NodeId | 'leader';
+        readonly file: StalledFile;
+        readonly access: readonly Access[];
         readonly forMs: number;
       }
     | { readonly kind: 'hang-disk'; readonly node: NodeId; readonly forMs: number }
@@ -305,6 +316,8 @@ export interface Plan {
   readonly everyday?: true;
   /** Whether an operator imports another chat and undoes that, and users get emails about missed messages. */
   readonly outside?: true;
+  /** Whether shared accounts join rooms. Once deleted, they leave one room per command. */
+  readonly departures?: true;
   /**
    * Whether the operator knows of destroyed disks before the leader does, and so keeps the nodes that are
    * needed.

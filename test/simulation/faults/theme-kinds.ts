@@ -281,3 +281,44 @@ export const unreadableEntry = kind('unreadable-entry', 4, (s) => ({
   kind: 'unreadable-entry',
   luck: s.below(1_000),
 }));
+
+/** A node's log writes stall, while it applies entries and takes snapshots beyond them. */
+export const stalledLogWrites = kind('stall-file', 3, (s, ids) => ({
+  kind: 'stall-file',
+  node: s.pick(ids),
+  file: 'log',
+  access: ['writes'],
+  forMs: s.between(50, 400),
+}));
+
+/** A node cannot read its backlog. It applies nothing, but still follows, votes and leads. */
+export const stalledBacklog = kind('stall-file', 1, (s, ids) => ({
+  kind: 'stall-file',
+  node: s.chance(0.6) ? 'leader' : s.pick(ids),
+  file: 'log',
+  access: ['reads'],
+  forMs: s.between(300, 900),
+}));
+
+export const comeback = kind('leader', 1, (s) => ({
+  kind: 'leader',
+  suffers: 'comeback',
+  forMs: s.between(80, 200),
+}));
+
+/** Messages are deleted and written while a slab is on its way to or from the history file. */
+export const stalledHistory = kind('stall-file', 20, (s, ids) => ({
+  kind: 'stall-file',
+  node: s.pick(ids),
+  file: 'history',
+  access: [s.pick(['reads', 'reads', 'writes'] as const)],
+  forMs: s.between(20, 250),
+}));
+
+/** A node is back so soon with less of its log, or none, that it finds the same leader. */
+export const backWithLess = kind('damage', 6, (s, ids) => ({
+  kind: 'damage',
+  node: s.pick(ids),
+  how: s.pick(['cut-short', 'cut', 'flip', 'wipe']),
+  downMs: s.between(1, 10),
+}));

@@ -6,6 +6,8 @@ import type { Weather } from './plan.ts';
 import {
   always,
   backlog,
+  backWithLess,
+  comeback,
   cutInBatch,
   cutOff,
   cutWhileRepaired,
@@ -35,6 +37,9 @@ import {
   slowForLong,
   slowForLonger,
   spoiled,
+  stalledBacklog,
+  stalledHistory,
+  stalledLogWrites,
   stalledReads,
   startsAgain,
   stopped,
@@ -67,6 +72,8 @@ export interface Theme {
   readonly devices?: readonly number[];
   /** Nodes keep nearly all messages in history files. */
   readonly historyFiles?: true;
+  /** See `Plan.departures`. Needs `devices`. */
+  readonly departures?: true;
   /** The number of machines that may join. */
   readonly spares?: number;
   /**
@@ -352,6 +359,75 @@ export const THEMES: readonly Theme[] = [
     // Followers that are a little behind are already served from the disk.
     raft: { keptLogBytes: 0 },
     inRuns: 0.03,
+  },
+  {
+    name: 'long logs',
+    kinds: [gone, startsAgain, always('crash-all'), always('members'), always('stall-file')],
+    weather: {},
+    snapshots: () => ({ everyLogBytes: 1_000_000_000 }),
+    // A log counts as long from its fourth segment on.
+    segmentBytes: 8_192,
+    thinkMs: BUSY,
+    inRuns: 0.02,
+  },
+  {
+    name: 'stalled files',
+    kinds: [stalledLogWrites, always('stall-file'), startsAgain],
+    weather: {},
+    snapshots: often,
+    thinkMs: [8],
+    // A follower receives entries far beyond its stalled write, and soon reuses their memory.
+    raft: { keptLogBytes: 0, slabBytes: 1_024, maxInflightBytes: 65_536 },
+    inRuns: 0.02,
+  },
+  {
+    name: 'stalled backlogs',
+    kinds: [stalledBacklog, comeback],
+    weather: {},
+    snapshots: () => ({ everyLogBytes: 1_000_000_000 }),
+    thinkMs: [8],
+    // Committed entries leave memory before they are applied.
+    raft: { keptLogBytes: 0, waitingLogBytes: 0 },
+    inRuns: 0.02,
+  },
+  {
+    name: 'stalled history',
+    kinds: [stalledHistory, always('stall-file'), always('client-restart')],
+    weather: {},
+    snapshots: oftenOrSeldom,
+    thinkMs: [8],
+    people: 9,
+    historyFiles: true,
+    inRuns: 0.02,
+  },
+  {
+    name: 'overtaken in mid-entry',
+    kinds: [shortTurns, deaf],
+    weather: {},
+    snapshots: often,
+    thinkMs: [8],
+    people: 9,
+    inRuns: 0.01,
+  },
+  {
+    name: 'repeated heartbeats',
+    kinds: [backWithLess],
+    weather: {},
+    snapshots: oftenOrSeldom,
+    thinkMs: [8],
+    // The leader treats every command as a large one.
+    raft: { longCopyBytes: 0 },
+    inRuns: 0.01,
+  },
+  {
+    name: 'departures',
+    kinds: [leaderDies, gone],
+    weather: {},
+    snapshots: often,
+    thinkMs: BUSY,
+    devices: [2],
+    departures: true,
+    inRuns: 0.01,
   },
 ];
 

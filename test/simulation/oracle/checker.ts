@@ -89,8 +89,9 @@ export class Checker {
     };
   }
 
-  /** Checks that a node that installed a snapshot has the reference state for that index. */
-  installed(host: NodeHost, index: number, hash: string): void {
+  /** Checks that a node that installed a snapshot has the reference state for that index, and reports it. */
+  installed(host: NodeHost, process: NodeProcess, index: number): void {
+    const hash = process.machine.stateHash();
     const ordinal = this.reference.ordinalAt(index);
     this.#applied.set(host, ordinal);
     this.history.record(host.id).appliedIndex = index;
@@ -101,6 +102,7 @@ export class Checker {
         'A Snapshot Is The State At Its Index',
         `${host.id} has installed a snapshot of everything up to ${index}, and its state is ${hash}, where a machine without faults has ${known}`,
       );
+    this.#compareState(host, process);
   }
 
   /** Checks a node after it has processed one event. */

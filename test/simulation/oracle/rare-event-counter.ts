@@ -29,6 +29,8 @@ export class RareEventCounter {
     overConflicts: 0,
     /** Starts on a log so long that all its commands stayed on disk. */
     longStarts: 0,
+    /** How often a call had to wait because its file stalled. */
+    heldCalls: 0,
   };
 
   onStart({ entries }: RecoveredLog): void {

@@ -45,7 +45,11 @@ export function readRegression(path: string): Regression {
  */
 function completed(saved: Plan): Plan {
   const { seed, nodes, steps } = saved;
-  const { outside: _, ...drawn } = drawPlan(seed, {
+  const {
+    outside: _,
+    departures: _departures,
+    ...drawn
+  } = drawPlan(seed, {
     nodes: nodes === 1 || nodes === 3 ? nodes : 5,
     steps,
     budget: 'within',

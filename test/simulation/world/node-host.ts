@@ -8,6 +8,7 @@ import { BrokenInvariant } from '../invariants/invariant.ts';
 import { SimDisk, SimPowerCut, type KeepSector } from '../../../src/raft/testing/sim-disk.ts';
 import { ArmedCrashes, type ArmedCrash } from './armed-crashes.ts';
 import { addressesOf } from './addresses.ts';
+import { FileStalls } from './file-stalls.ts';
 import { FolderHealth } from './folder-health.ts';
 import type { Release } from '../../../src/node/release.ts';
 import { NodeProcess, type ProcessEvents } from './node-process.ts';
@@ -38,6 +39,7 @@ export class NodeHost {
   readonly index: number;
   readonly disk: TimedDisk;
   readonly history: HistoryDisk;
+  readonly stalls: FileStalls;
   readonly logReads = new LogReads((afterUs, act) => this.later(afterUs, act));
   readonly health: FolderHealth;
   process: NodeProcess | null = null;
@@ -88,8 +90,9 @@ export class NodeHost {
       later: (afterUs: number, complete: () => void) => this.later(afterUs, complete),
       noticed: (what: string) => this.triggerCrash(what as Moment),
     };
-    this.disk = new TimedDisk(new SimDisk(`/${id}`), timing, world.dice.of('disk', id));
-    this.history = new HistoryDisk(world.dice.of('history file', id), timing.later);
+    this.stalls = new FileStalls(timing.nowUs, () => (world.checker.census.counts.heldCalls += 1));
+    this.disk = new TimedDisk(new SimDisk(`/${id}`), timing, world.dice.of('disk', id), this.stalls);
+    this.history = new HistoryDisk(world.dice.of('history file', id), timing.later, this.stalls);
     this.health = new FolderHealth(world, id, this.disk.sim);
   }
 
@@ -407,7 +410,7 @@ export class NodeHost {
         const { process } = this;
         checker.census.onDriverEvent(event);
         if (event.kind === 'snapshot-installed' && process !== null)
-          checker.installed(this, event.index, process.machine.stateHash());
+          checker.installed(this, process, event.index);
         this.#strikeOnSnapshot(event);
         if (event.kind !== 'role-changed') return;
         const core = process?.node.core ?? null;

@@ -87,7 +87,13 @@ export class NodeProcess {
     events.recovered(withAllCommands(folder, disk), folderId);
     this.folder = folder;
     this.store = store;
-    const cold = settings.historyFiles === true ? parts.history.open(() => this.machine) : null;
+    const cold =
+      settings.historyFiles === true
+        ? parts.history.open(
+            () => this.machine,
+            () => this.node.isSnapshotOpen,
+          )
+        : null;
     this.machine = new RecordingMachine(events, release.rules, cold);
     this.node = new ClusterNode<ChatResult>(
       {

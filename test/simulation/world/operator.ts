@@ -159,9 +159,11 @@ export class Operator {
   /** In some runs, lowers the history limit at a random time and raises it at another. */
   limitHistory(): void {
     const stream = this.#world.dice.of('history');
-    if (stream.chance(0.5)) return;
+    const { forMs, departures } = this.#world.plan;
+    // Departures need the limit of rooms below, so such runs always set it, and early.
+    if (stream.chance(0.5) && departures !== true) return;
     for (const historyLines of [stream.between(3, 20), 1_000])
-      this.#world.in(stream.below(this.#world.plan.forMs) * MS, () =>
+      this.#world.in(stream.below(departures === true ? forMs / 3 : forMs) * MS, () =>
         this.leader?.act(({ service }) =>
           service.nodeCommands.limitConversations(
             // With a limit of five rooms per account, a deleted account leaves one room per command.

@@ -6,9 +6,11 @@ import {
   type FilePart,
 } from '../../../src/disk/disk.ts';
 import type { DiskCondition } from '../invariants/node-record.ts';
-import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
+import { sequenceOf } from '../../../src/raft/storage/segments.ts';
+import type { PendingOperation, SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { writeStepByStep } from '../../../src/raft/testing/sim-disk.ts';
 import type { Stream } from './dice.ts';
+import type { FileStalls, StalledFile } from './file-stalls.ts';
 
 export interface DiskTiming {
   nowUs(): number;
@@ -23,15 +25,15 @@ export class TimedDisk implements Disk {
   readonly sim: SimDisk;
   slowness = 1;
   hangsUntilUs = 0;
-  /**
-   * Until then, operations issued while it was slow or hung are still pending, even if that fault has ended.
-   */
+  /** Until then, operations that a fault delayed are still pending, even if that fault has ended. */
   #lateUntilUs = 0;
   readonly #timing: DiskTiming;
   readonly #stream: Stream;
+  readonly #stalls: FileStalls;
 
-  constructor(sim: SimDisk, timing: DiskTiming, stream: Stream) {
+  constructor(sim: SimDisk, timing: DiskTiming, stream: Stream, stalls: FileStalls) {
     this.sim = sim;
+    this.#stalls = stalls;
     this.#timing = timing;
     this.#stream = stream;
   }
@@ -139,21 +141,34 @@ export class TimedDisk implements Disk {
   }
 
   #plan(fromUs: number, toUs: number): void {
-    const id = this.sim.pending.at(-1)?.id;
+    const operation = this.sim.pending.at(-1);
+    if (operation === undefined) throw new Error('the disk has no pending call');
     const afterUs = this.#stream.between(fromUs, toUs) * this.slowness;
     if (this.slowness > 1) this.#lateUntilUs = Math.max(this.#lateUntilUs, this.#timing.nowUs() + afterUs);
-    this.#later(afterUs, () => {
-      const index = this.sim.pending.findIndex((operation) => operation.id === id);
+    this.#complete(operation, afterUs);
+  }
+
+  /** Completes the operation after this time, or later if the disk hangs or its file stalls by then. */
+  #complete(operation: PendingOperation, afterUs: number): void {
+    this.#timing.later(afterUs, () => {
+      const nowUs = this.#timing.nowUs();
+      const stallsForUs = this.#stalls.hold(
+        fileOf(operation),
+        operation.kind === 'read' ? 'reads' : 'writes',
+      );
+      const waitUs = Math.max(this.hangsUntilUs - nowUs, stallsForUs);
+      if (waitUs > 0) {
+        this.#lateUntilUs = Math.max(this.#lateUntilUs, nowUs + waitUs);
+        return this.#complete(operation, waitUs);
+      }
+      const index = this.sim.pending.indexOf(operation);
       if (index >= 0) this.sim.complete(index);
     });
   }
+}
 
-  #later(afterUs: number, complete: () => void): void {
-    this.#timing.later(afterUs, () => {
-      const hangsForUs = this.hangsUntilUs - this.#timing.nowUs();
-      if (hangsForUs <= 0) return complete();
-      this.#lateUntilUs = Math.max(this.#lateUntilUs, this.hangsUntilUs);
-      this.#later(hangsForUs, complete);
-    });
-  }
+/** Only log segments and snapshots get calls that do not block. */
+function fileOf({ kind, file }: PendingOperation): StalledFile {
+  if (sequenceOf(file) === null) return 'snapshot';
+  return kind === 'reserve' ? 'next-segment' : 'log';
 }

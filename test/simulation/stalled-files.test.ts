@@ -1,0 +1,71 @@
+/*
+ * Simulated runs in which one file of a node stalls while its other files work, and starts on a long log.
+ * `runAndCheck` fails if a run breaks an invariant or the cluster does not recover, and returns its counters.
+ *
+ * `planWithFaults(seed, budget, faults)` builds a run with only these faults, and `drawPlan` one with the
+ * random faults of a theme. The budget 'within' means that the cluster must recover.
+ */
+
+import { describe, expect, it } from 'vitest';
+import { nodeId } from '../../src/base/ordered-log.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { drawPlan } from './faults/draw-plan.ts';
+import type { Fault, Plan } from './faults/plan.ts';
+import { planWithFaults, runAndCheck } from './scenario-helpers.ts';
+
+const [n1, n2] = [nodeId('n1'), nodeId('n2')];
+
+const planOfTheme = (theme: string, seed: number): Plan =>
+  drawPlan(seed, { nodes: null, steps: 8_000, budget: 'within', theme });
+
+describe('simulated node with a stalled file', () => {
+  /** Stalls the writes to a file of the follower n2, and counts its log writes meanwhile. */
+  function logWritesDuringStall(file: 'log' | 'snapshot'): number {
+    const faults: readonly Fault[] = [
+      ...['n2', 'n3'].map((node, id): Fault => ({
+        id,
+        atMs: 100,
+        kind: 'transfer',
+        node: nodeId(node),
+        to: n1,
+      })),
+      { id: 2, atMs: 150, kind: 'stall-file', node: n2, file, access: ['writes'], forMs: 200 },
+    ];
+    let untilUs = 0;
+    let writes = 0;
+    const plan = { ...planWithFaults(1, 'within', faults), forMs: 400, thinkMs: 8 };
+    const counts = runAndCheck(plan, ({ atUs, happening }) => {
+      if (happening.kind === 'fault' && happening.what.startsWith('stall-file')) untilUs = atUs + 200_000;
+      if (happening.kind === 'durable' && happening.node === n2 && atUs < untilUs) writes += 1;
+    });
+    expect(counts['heldCalls']).toBeGreaterThan(0);
+    return writes;
+  }
+
+  it('completes no log write while its log stalls', () => {
+    expect(logWritesDuringStall('log')).toBe(0);
+  });
+
+  it('keeps writing its log while its snapshot stalls', () => {
+    expect(logWritesDuringStall('snapshot')).toBeGreaterThan(10);
+  });
+
+  it.runIf(IS_DEEP).each(['stalled files', 'stalled backlogs', 'stalled history'])(
+    'holds all invariants under the random faults of the theme "%s"',
+    (theme) => {
+      const heldCalls = [1, 2, 3].map((seed) => runAndCheck(planOfTheme(theme, seed))['heldCalls'] ?? 0);
+      expect(Math.max(...heldCalls)).toBeGreaterThan(0);
+    },
+  );
+});
+
+describe('simulated node with a long log', () => {
+  it('starts with its commands only on disk, and holds all invariants', () => {
+    const loss = { of: 'process', keep: 100 } as const;
+    const faults = [
+      { id: 1, atMs: 400, kind: 'crash', node: n2, moment: 'at-once', loss, downMs: 20 },
+    ] as const;
+    const plan = { ...planOfTheme('long logs', 1), steps: null, forMs: 500, thinkMs: 8, faults };
+    expect(runAndCheck(plan)['longStarts']).toBe(1);
+  });
+});
