@@ -60,6 +60,16 @@ describe('HistoryFile', () => {
     );
   });
 
+  it('frees the memory of written bytes for reuse, unless a reader received them before the write', () => {
+    const { file, raw } = new SmallHistory();
+    const freed: string[] = [];
+    file.put(bytesOf(300), () => freed.push('unread'));
+    file.put(bytesOf(300), () => freed.push('readAll')).readAll(() => undefined);
+    file.put(bytesOf(300), () => freed.push('readAllSync')).readAllSync();
+    raw.settle();
+    expect(freed).toEqual(['unread']);
+  });
+
   it('reads a prefetched range without blocking', () => {
     const { file, raw, cold } = historyWithBytes(1_000);
     const pending = new PendingReads();

@@ -103,6 +103,14 @@ const BUGS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
     'history-in-use-is-released',
     'history-erases-what-is-stored',
   ],
+  'long logs': ['members-in-the-reused-file-buffer'],
+  'stalled files': ['released-before-durable', 'freed-while-being-written'],
+  // A node must lose uncommitted entries and then lead, all before it has applied its backlog.
+  'stalled backlogs': ['sessions-of-uncommitted-entries'],
+  'stalled history': ['erased-slab-replaces-its-successor', 'read-ahead-lends-reused-memory'],
+  'overtaken in mid-entry': ['snapshot-keeps-half-an-entry'],
+  'repeated heartbeats': ['heartbeat-repeated-to-a-new-folder'],
+  departures: ['departure-is-forgotten'],
   'no room': ['full-disk-takes-commands', 'room-never-found-again', 'nothing-kept-for-votes'],
 };
 

@@ -93,4 +93,22 @@ export const historyBugs: readonly Mutant[] = [
     replace: ';',
     heldBy: COLD_MESSAGES_TEST,
   },
+  {
+    name: 'erased-slab-replaces-its-successor',
+    origin: plantedByUs,
+    breaks:
+      'A slab that is freed while it is read for erasing overwrites the newer slab that got its number.',
+    file: 'src/chat/state/messages/cold-messages.ts',
+    find: 'if (this.#heap.at(number) === slab) this.#heap.store(number, loaded);',
+    replace: 'this.#heap.store(number, loaded);',
+  },
+  {
+    name: 'read-ahead-lends-reused-memory',
+    origin: plantedByUs,
+    breaks:
+      'The memory of an unwritten slab is reused although a reader has it, so a snapshot gets other messages.',
+    file: 'src/disk/history-file.ts',
+    find: '        extent.onFree = undefined;\n        if (extent.bytes !== null) return done',
+    replace: '        if (extent.bytes !== null) return done',
+  },
 ];

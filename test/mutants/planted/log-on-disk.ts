@@ -242,4 +242,29 @@ export const logOnDiskBugs: readonly Mutant[] = [
     replace: '',
     heldBy: 'test/raft/driver/stored-commands.test.ts',
   },
+  {
+    name: 'released-before-durable',
+    origin: plantedByUs,
+    breaks: 'Committed entries leave memory before they are on the disk, so a read for them finds nothing.',
+    file: 'src/raft/core/raft.ts',
+    find: 'Math.min(upTo, commitIndex, durability.durableIndex)',
+    replace: 'Math.min(upTo, commitIndex)',
+  },
+  {
+    name: 'freed-while-being-written',
+    origin: plantedByUs,
+    breaks: 'Memory is reused while a log write is pending, so that write loses the bytes of its entries.',
+    file: 'src/raft/driver/core-runner.ts',
+    find: 'this.#pendingFree !== null && this.#pendingFree.afterSeq <= this.#confirmedWriteSeq',
+    replace: 'this.#pendingFree !== null',
+  },
+  {
+    name: 'members-in-the-reused-file-buffer',
+    origin: plantedByUs,
+    breaks:
+      'A start on a long log leaves membership entries in the buffer into which it reads the next segment.',
+    file: 'src/raft/storage/log-reader.ts',
+    find: 'withoutContent(entry) : detach(entry);',
+    replace: 'withoutContent(entry) : entry;',
+  },
 ];

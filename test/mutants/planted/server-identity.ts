@@ -152,4 +152,13 @@ export const serverIdentityBugs: readonly Mutant[] = [
     replace: 'termAbove: term(0),',
     heldBy: 'test/raft/storage/folder-without-peers.test.ts',
   },
+  {
+    name: 'heartbeat-repeated-to-a-new-folder',
+    origin: plantedByUs,
+    breaks:
+      'A leader repeats its last heartbeat to a node with a new folder, which lacks the entries that it commits.',
+    file: 'src/raft/driver/frames.ts',
+    find: '    this.#lastHeartbeats.delete(peer);\n',
+    replace: '',
+  },
 ];

@@ -152,4 +152,13 @@ export const sessionBugs: readonly Mutant[] = [
     replace: '',
     heldBy: 'test/raft/driver/cluster-clock.test.ts',
   },
+  {
+    name: 'sessions-of-uncommitted-entries',
+    origin: plantedByUs,
+    breaks:
+      'The sessions of a backlog count entries that are truncated later, so a leader drops new commands as duplicates.',
+    file: 'src/raft/driver/backlog.ts',
+    find: 'scan(log, applier, program.batches, commitIndex);',
+    replace: 'scan(log, applier, program.batches);',
+  },
 ];

@@ -236,4 +236,13 @@ export const snapshotBugs: readonly Mutant[] = [
       "this.#add(snapshot.index, { members: this.#readMembership(snapshot.members).members.map((one) => (one.id === this.#self ? { ...one, role: 'voter' as const } : one)) });",
     heldBy: 'test/raft/core/learners.test.ts',
   },
+  {
+    name: 'snapshot-keeps-half-an-entry',
+    origin: plantedByUs,
+    breaks:
+      'An entry still counts as partly applied after a snapshot is installed, so the node reports its old state.',
+    file: 'src/raft/driver/applier.ts',
+    find: '    this.#lastApplied = stored.meta;\n    this.#beforeEntry = null;\n',
+    replace: '    this.#lastApplied = stored.meta;\n',
+  },
 ];

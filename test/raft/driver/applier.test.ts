@@ -198,4 +198,40 @@ describe('an entry with many slow commands', () => {
     for (const node of cluster.nodes) expect(appliedBy(node)).toEqual(COMMANDS);
     expect(cluster.isInSync).toBe(true);
   });
+
+  it('is given up for a snapshot from the leader, whose hash the node then reports', () => {
+    const cluster = startMemoryCluster(3, { settings });
+    const leader = cluster.leader!;
+    const slow = cluster.nodes.find((member) => member !== leader)!;
+    const apply = slow.machine.apply.bind(slow.machine);
+    // Each command uses up a turn.
+    slow.machine.apply = (command) => (cluster.advanceClock(20), apply(command));
+    beginEntry(cluster, slow);
+    // From now on the slow node gets one turn per tick.
+    const turn = cluster.turn.bind(cluster);
+    let mayTurn = false;
+    cluster.turn = (member) => {
+      if (member === slow && !mayTurn) return false;
+      if (member === slow) mayTurn = false;
+      return turn(member);
+    };
+    const runTicks = (ticks: number, condition = (): boolean => false): boolean =>
+      cluster.runTicks(ticks, () => ((mayTurn = true), condition()));
+    cluster.shouldDeliver = ({ to }) => to !== slow.id;
+    cluster.submit(leader, 'missed');
+    runTicks(2);
+    leader.node.administer({ kind: 'take-snapshot', dropLogUpTo: Infinity }, () => undefined);
+    runTicks(2);
+    cluster.shouldDeliver = () => true;
+    let appliedCommands = 0;
+    const isInstalled = (): boolean => {
+      if (slow.events.some(({ kind }) => kind === 'snapshot-installed')) return true;
+      appliedCommands = slow.machine.bodies.length;
+      return false;
+    };
+    expect(runTicks(40, isInstalled)).toBe(true);
+    expect(appliedCommands, 'the entry was partly applied').toBeLessThan(COMMANDS.length);
+    const { appliedIndex, stateHash } = leader.node.snapshot();
+    expect(slow.node.snapshot()).toMatchObject({ appliedIndex, stateHash });
+  });
 });

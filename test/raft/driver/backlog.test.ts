@@ -119,6 +119,42 @@ it('a node with a long backlog can lead and accept commands before it has caught
   expect(cluster.runTicks(500, () => cluster.isInSync)).toBe(true);
 });
 
+it('a node with a backlog accepts commands when it leads again after its uncommitted entries were replaced', () => {
+  const submitter = { ...settings.submitter, batchCommands: 1 };
+  const cluster = startMemoryCluster(3, {
+    settings: { ...settings, submitter, keptLogBytes: 0, waitingLogBytes: 0 },
+  });
+  const slow = cluster.leader!;
+  const others = cluster.nodes.filter((member) => member !== slow);
+  const [other] = others as [TestNode];
+  // Its entries leave memory once they are committed, and it never gets them back.
+  slow.log.readEntries = () => undefined;
+  for (let n = 0; n < 5; n += 1) {
+    cluster.submit(other, COMMAND);
+    cluster.runTicks(1);
+  }
+  expect(backlogLength(slow)).toBeGreaterThan(0);
+  // The leader appends its own commands while it is partitioned. Its successor replaces them.
+  cluster.shouldDeliver = ({ from, to }) => from !== slow.id && to !== slow.id;
+  for (let n = 0; n < 5; n += 1) {
+    cluster.submit(slow, COMMAND);
+    cluster.runTicks(1);
+  }
+  const { log, commitIndex } = slow.node.core!;
+  expect(log.lastIndex - commitIndex).toBeGreaterThan(2);
+  const successor = (): TestNode | undefined => others.find(({ node }) => node.core!.role === 'leader');
+  expect(cluster.runTicks(200, () => successor() !== undefined)).toBe(true);
+  const replacing = cluster.submit(other, COMMAND);
+  expect(cluster.runTicks(50, () => other.machine.results.has(replacing))).toBe(true);
+  cluster.shouldDeliver = () => true;
+  cluster.runTicks(10);
+  successor()!.node.transfer(slow.id);
+  expect(cluster.runTicks(50, () => cluster.leader === slow)).toBe(true);
+  const id = cluster.submit(other, COMMAND);
+  expect(cluster.runTicks(TEST_SETTINGS.electionTicks, () => other.machine.results.has(id))).toBe(true);
+  expect(cluster.leader).toBe(slow);
+});
+
 it('a backlog is applied after temporary read failures', () => {
   const cluster = startMemoryCluster(3, { settings });
   const slow = cluster.nodes.find((member) => member !== cluster.leader)!;

@@ -101,6 +101,21 @@ describe('Outbox with a heartbeat that needs a response', () => {
   });
 });
 
+describe('Outbox.repeatHeartbeats', () => {
+  it('sends the last heartbeat of the term again', () => {
+    const harness = afterFirstHeartbeat();
+    harness.outbox.repeatHeartbeats(harness.network, term(3));
+    expect(harness.takeSent()).toEqual(['heartbeat']);
+  });
+
+  it('sends nothing after forget(), because a peer with a new folder lacks the committed entries', () => {
+    const harness = afterFirstHeartbeat();
+    harness.outbox.forget(PEER);
+    harness.outbox.repeatHeartbeats(harness.network, term(3));
+    expect(harness.takeSent()).toEqual([]);
+  });
+});
+
 describe('Outbox with AppendEntries', () => {
   const OTHER = nodeId('n3');
   const entryOf = (index: number, text: string): Entry =>

@@ -33,6 +33,25 @@ function commitWithout(cluster: MemoryCluster, absent: TestNode, commands = COMM
   cluster.runTicks(20);
 }
 
+/** Holds back a node's log writes until the returned function is called. */
+function holdWrites({ log }: TestNode): () => void {
+  const append = log.append.bind(log);
+  const held: (() => void)[] = [];
+  log.append = (batch, done) => void held.push(() => append(batch, done));
+  return () => {
+    log.append = append;
+    for (const write of held) write();
+  };
+}
+
+/** Commits 30 entries without a tick in between. */
+function commitBurst(cluster: MemoryCluster): void {
+  for (let n = 0; n < 30; n += 1) {
+    cluster.submit(cluster.leader!, '1'.padEnd(500, ' '));
+    cluster.settle();
+  }
+}
+
 const entriesInMemory = ({ node }: TestNode): number => {
   const { log } = node.core!;
   return log
@@ -215,4 +234,35 @@ it('a deposed leader with a stalled disk catches up after its pending entries ar
   cluster.runTicks(30);
   cluster.completeDisk = complete;
   expect(cluster.runTicks(500, () => cluster.isInSync)).toBe(true);
+});
+
+it('committed commands stay in a follower’s memory until its own disk has them', () => {
+  // Without reuse, no eviction waits for a pending write.
+  const cluster = startMemoryCluster(3, { settings: { ...settings, reusesMemory: false } });
+  const slow = cluster.nodes.find((member) => member !== cluster.leader)!;
+  holdWrites(slow);
+  commitBurst(cluster);
+  const { log, durableIndex, commitIndex } = slow.node.core!;
+  expect(commitIndex).toBeGreaterThan(durableIndex + 20);
+  expect(log.slice(logIndex(durableIndex + 1), log.lastIndex, Infinity).filter(isOnlyOnDisk)).toEqual([]);
+});
+
+it('a pending log write keeps the bytes of its entries when a snapshot overtakes it', () => {
+  const cluster = startMemoryCluster(3, { settings: { ...settings, keptLogBytes: 1_000, slabBytes: 4_000 } });
+  const slow = cluster.nodes.find((member) => member !== cluster.leader)!;
+  const core = slow.node.core!;
+  const releaseWrites = holdWrites(slow);
+  // `MemoryLog` cannot drop entries that are not written yet.
+  slow.log.dropUpTo = () => undefined;
+  commitBurst(cluster);
+  slow.node.administer({ kind: 'take-snapshot' }, () => undefined);
+  cluster.runTicks(5);
+  expect(core.log.baseIndex).toBeGreaterThan(core.durableIndex);
+  // These entries would reuse the memory of those that the snapshot covers.
+  commitBurst(cluster);
+  cluster.runTicks(5);
+  releaseWrites();
+  expect(cluster.runTicks(200, () => cluster.isInSync && core.durableIndex === core.log.lastIndex)).toBe(
+    true,
+  );
 });

@@ -19,6 +19,8 @@ import {
 } from '../../../src/raft/storage/stores.ts';
 import { newestMark, readHeader } from '../../../src/raft/storage/segments.ts';
 import { isOnlyOnDisk, sizeOf, withoutContent } from '../../../src/raft/core/entry.ts';
+import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
+import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { recoverLog } from '../../../src/raft/storage/recover-log.ts';
 import { segmentOfVersion } from './future-formats.ts';
 import { batchOf, contentsOf, entryOf, FOLDER_ID, LogFixture, hardStateOf } from './log-fixture.ts';
@@ -90,6 +92,21 @@ describe('recoverLog with keptCommands: of-short-log', () => {
     const { log, current, older, end } = recoverLog({ ...options, keptCommands: 'of-short-log' });
     expect(log).toEqual({ ...all.log, entries: all.log.entries.map(withoutContent) });
     expect({ current, older, end }).toEqual({ current: all.current, older: all.older, end: all.end });
+  });
+
+  it('keeps the memberships of a long log intact, although its segments are read into one buffer', () => {
+    const fixture = new LogFixture();
+    fixture.open();
+    const proposal = { kind: 'members', clusterTimeMs: 0, payload: Buffer.from('the members') } as const;
+    const members = sealEntry(term(1), logIndex(4), proposal);
+    for (let index = 1; index <= 12; index += 1) {
+      const entry = index === members.index ? members : entryOf(index, 1, 'x'.repeat(1500));
+      fixture.appendDurably(batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entry] }));
+    }
+    const options = { disk: fixture.disk, folderIds: [FOLDER_ID], snapshot: null };
+    const { entries } = recoverLog({ ...options, keptCommands: 'of-short-log' }).log;
+    const kept = entries.filter((entry) => !isOnlyOnDisk(entry));
+    expect(kept.map(({ payload }) => Buffer.from(payload).toString())).toEqual(['the members']);
   });
 
   it('keeps the payloads of a short log’s last segments, and only the sizes of the others', () => {

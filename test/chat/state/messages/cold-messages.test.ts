@@ -11,10 +11,12 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { textInPlace } from '../../../../src/chat/bytes/byte-writer.ts';
 import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
 import { LOGGED_COMMANDS } from '../../../../src/chat/commands/index.ts';
 import { accountIndex, messageId, type AccountIndex } from '../../../../src/chat/ids.ts';
 import { recomputeBytes } from '../../../../src/chat/state/chat-state.ts';
+import { MessageStore } from '../../../../src/chat/state/messages/message-store.ts';
 import type { Line } from '../../../../src/chat/views/conversation-types.ts';
 import { HistoryReadError } from '../../../../src/disk/history-file.ts';
 import { seededRandom } from '../../../../src/raft/core/random.ts';
@@ -249,6 +251,26 @@ describe('messages in the history file', () => {
       () => machine.takeSnapshot(),
     ])
       expect(read).toThrow(HistoryReadError);
+  });
+});
+
+describe('ColdMessages.eraseAfter', () => {
+  it('leaves newer messages intact if the slab is freed and its number reused during the read', () => {
+    const { file, raw } = new SmallHistory({ slabBytes: 1_024 });
+    const store = new MessageStore(file);
+    const textOf = (id: number): string => `${id} `.padEnd(200, '.');
+    // Four of these messages fill a slab.
+    const appendUpTo = (last: number): void => {
+      while (store.length < last) store.append('ann', 1, textInPlace(textOf(store.length + 1)));
+    };
+    appendUpTo(12);
+    raw.settle();
+    store.remove(messageId(1));
+    expect(store.cold.eraseAfter(0, () => undefined)).toBe(true);
+    for (const id of [2, 3, 4]) store.remove(messageId(id));
+    appendUpTo(20);
+    raw.settle();
+    for (let id = 5; id <= 20; id += 1) expect(store.get(messageId(id))?.text).toBe(textOf(id));
   });
 });
 
