@@ -37,7 +37,7 @@ export class ShownOracle {
     this.count += 1;
     const state = this.#reference.chat?.state;
     const message = state?.messages[id - 1];
-    const isSent = message?.text === text || state?.removed.has(id) === true;
+    const isSent = message?.text === text || this.#isWithdrawn(id);
     if (message === undefined || !isSent || message.from !== from)
       throw new BrokenInvariant(
         'Nothing Is Invented',
@@ -75,10 +75,15 @@ export class ShownOracle {
     const { chat } = this.#reference;
     const index = chat?.state.accountCalled(account)?.index;
     if (index === undefined) return undefined;
-    const { removed } = chat?.state ?? {};
     return chat?.state.messages.find(
-      ({ id, account }) => account === index && shown?.has(id) !== true && removed?.has(id) !== true,
+      ({ id, account }) => account === index && shown?.has(id) !== true && !this.#isWithdrawn(id),
     );
+  }
+
+  /** Whether the message was purged, or deleted by its sender. It need not be shown then. */
+  #isWithdrawn(id: number): boolean {
+    const state = this.#reference.chat?.state;
+    return state?.removed.has(id) === true || state?.messages[id - 1]?.text === '';
   }
 
   #shownTo(who: string): Shown {
