@@ -32,10 +32,11 @@ export const react = defineCommand('react', {
       return refuse('too-many-reactions', `${id}`, MAX_REACTIONS);
     const full = refuseIfFull(state);
     if (full !== null) return full;
+    // `concat` allocates no spare slots, unlike a spread. They would take more memory than the reaction.
     const updated =
       existing === undefined
-        ? [...reactions, { emoji, by: [caller.index] }]
-        : reactions.map((it) => (it === existing ? { emoji, by: [...it.by, caller.index] } : it));
+        ? reactions.concat({ emoji, by: [caller.index] })
+        : reactions.map((it) => (it === existing ? { emoji, by: it.by.concat(caller.index) } : it));
     return done('reacted', replyFields, [
       { kind: 'setMetadata', metadata: { ...metadata, reactions: updated } },
     ]);

@@ -150,7 +150,8 @@ export const list = <Value>(field: Field<Value>): Field<readonly Value[]> => ({
   read: (reader) => {
     const values: Value[] = [];
     for (let left = reader.whole(); left > 0; left--) values.push(field.read(reader));
-    return values;
+    // The copy has no spare slots. V8 gives a growing array at least 16, which the memory estimate omits.
+    return values.slice();
   },
   hash: (digest, values) => {
     digest.whole(values.length);

@@ -19,7 +19,7 @@ import { budgets } from '../state/budgets.ts';
 import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
 import { mentionMatcher, withoutHere } from '../text/mentions.ts';
 
-/** It fits about 50,000 counts without unread texts. Evicted ones are counted again. */
+/** It fits about 30,000 counts without unread texts. Evicted ones are counted again. */
 const MAX_CACHED_BYTES = 32 * 2 ** 20;
 
 /** An account's unread counts in one conversation. */
@@ -95,7 +95,7 @@ interface CacheEntry {
 }
 
 const bytesOf = ({ count, running }: CacheEntry): number =>
-  650 + 12 * (count?.texts.length ?? 0) + 8 * (count?.inputs.muted.length ?? 0) + (running?.bytes ?? 0);
+  1_000 + 12 * (count?.texts.length ?? 0) + 8 * (count?.inputs.muted.length ?? 0) + (running?.bytes ?? 0);
 
 /**
  * Counts each account's unread texts. Counts are cached, so only new lines are scanned, however many older

@@ -142,11 +142,18 @@ export class FairSlots<Holder> {
   }
 }
 
+/** The bound of each limiter. It fits about 10,000 addresses. */
+const MAX_BYTES = 3 * 2 ** 20;
+
 /** A rate limiter with one token bucket per key, such as an address. It keeps a bounded number of keys. */
 export class KeyedRateLimiter {
   readonly #limit: RateLimit;
   /** When the map is full, the least recently used key is dropped. */
-  readonly #buckets = new BoundedCache<string, TokenBucket>('HTTP rate limits', 3 * 2 ** 20, () => 300);
+  readonly #buckets = new BoundedCache<string, TokenBucket>(
+    'HTTP rate limits',
+    MAX_BYTES,
+    (_, key) => 300 + key.length,
+  );
 
   constructor(atOnce: number, perSecond: number) {
     this.#limit = { atOnce, perSecond };

@@ -123,7 +123,7 @@ const FORGOTTEN_AFTER_MS = 15 * 60_000;
 /**
  * It fits over 10,000 entries. Passwords are checked slowly, so an attacker needs minutes to evict one.
  */
-const MAX_GUESSER_BYTES = 3 * 2 ** 20;
+const MAX_GUESSER_BYTES = 4 * 2 ** 20;
 
 /** An address that has given wrong passwords for an account. */
 interface Guesser {
@@ -137,7 +137,7 @@ interface Guesser {
  * a bounded number of entries.
  */
 export class LoginThrottle {
-  readonly #guessers = new BoundedCache<string, Guesser>('wrong passwords', MAX_GUESSER_BYTES, () => 300);
+  readonly #guessers = new BoundedCache<string, Guesser>('wrong passwords', MAX_GUESSER_BYTES, () => 400);
   readonly #options: Pick<PipeOptions, 'freeGuesses'>;
 
   constructor(options: Pick<PipeOptions, 'freeGuesses'>) {

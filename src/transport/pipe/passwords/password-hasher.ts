@@ -164,7 +164,7 @@ interface CacheEntry {
 class PasswordCache {
   readonly #key = randomBytes(32);
   /** Keyed by the stored hash, so an entry stops matching when the password changes. */
-  readonly #entries = new BoundedCache<string, CacheEntry>('verified passwords', 6 * 2 ** 20, () => 600);
+  readonly #entries = new BoundedCache<string, CacheEntry>('verified passwords', 10 * 2 ** 20, () => 1_000);
   readonly #nowMs: () => number;
 
   constructor(nowMs: () => number) {
