@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import { METRICS } from '../../src/node/monitoring/metrics.ts';
+import type { NodeStatus } from '../../src/status/node-status.ts';
 import { Command } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -82,6 +83,21 @@ describe('GET /metrics', () => {
     expect(metricValue(text, 'conclave_chat_accounts')).toBe(1);
     expect(metricValue(text, 'conclave_disk_sync_duration_seconds_count')).toBeGreaterThan(0);
     expect(text).not.toMatch(/wilhelmina|xylophone|opensesame|wrongpassword/);
+  });
+
+  it('reports the memory of indexes and caches, as `status --json` does', async () => {
+    // The node caches the verified password.
+    const client = await cluster.connect('n1');
+    client.send('1|cornelius|opensesame');
+    expect(await client.nextLine()).toContain('Success');
+    const metrics = await scrape('n1');
+    const { stdout } = await Command.run(['status', '--json'], cluster.folder);
+    const { nodes } = JSON.parse(stdout) as { nodes: readonly { status: NodeStatus }[] };
+    const { usedBytes, limitBytes } = nodes.find(({ status }) => status.node === 'n1')!.status.caches!;
+    expect(usedBytes).toBeGreaterThan(0);
+    expect(usedBytes).toBeLessThan(limitBytes);
+    expect(metricValue(metrics, 'conclave_caches_used_bytes')).toBeGreaterThan(0);
+    expect(metricValue(metrics, 'conclave_caches_limit_bytes')).toBeGreaterThan(usedBytes);
   });
 
   it('reports the size of the majority, and that each node is part of it', async () => {

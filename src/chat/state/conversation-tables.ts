@@ -150,7 +150,8 @@ export class ConversationTables implements ConversationScalars {
 
   /**
    * Per conversation and sender, the ID up to which all of the sender's messages were received. A cache for
-   * views; no decision depends on it. The key is the conversation's index, negated for its second account.
+   * views; no decision depends on it. The key is the conversation's index, or `~index` for its second
+   * account.
    */
   readonly receipts = new Map<number, MessageId | 0>();
 
@@ -302,7 +303,7 @@ export class ConversationTables implements ConversationScalars {
     }
     const { first, second, index } = conversation;
     this.#pairs.delete(pairKey(first.account, second.account));
-    for (const key of [index, -index]) this.receipts.delete(key);
+    for (const key of [index, ~index]) this.receipts.delete(key);
     this.removeForAccount(first.account, index);
     this.removeForAccount(second.account, index);
   }

@@ -76,7 +76,7 @@ export function* summaryOf(
       ? stored
       : { readUpTo: messageId(Math.max(stored.readUpTo, stored.unreadFrom)), unreadFrom: 0 };
   // A count from adjusted marks is cached apart from the one for the stored marks.
-  const counted = yield* unread.count(reader, access, marks, marks === stored ? index : -index);
+  const counted = yield* unread.count(reader, access, marks, marks === stored ? index : ~index);
   return yield* readWithoutBlocking(reader.state, () => summarize(reader, index, marks, counted));
 }
 
@@ -149,7 +149,7 @@ function receivedUpTo(reader: MessageReader, pair: Readonly<Pair>): MessageId | 
     reader.isWaiting(id) && ownMailbox?.has(id) !== true && reader.head(id)?.sender === account;
   const lines = state.conversations.lines.of(pair.index);
   // Received messages stay received, so the next call continues from there.
-  const key = account === pair.first.account ? pair.index : -pair.index;
+  const key = account === pair.first.account ? pair.index : ~pair.index;
   const cached = state.conversations.receipts.get(key) ?? 0;
   const newLines = lines.after(cached, MAX_LINES_FOR_RECEIPTS);
   let undelivered = newLines.find(isUndelivered);

@@ -1,6 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 import { accountBugs } from './accounts.ts';
 import { bootstrapBugs } from './bootstrap.ts';
+import { cacheBugs } from './caches.ts';
 import { chatBugs } from './chat.ts';
 import { commitBugs } from './commit.ts';
 import { conversationBugs } from './conversations.ts';
@@ -57,6 +58,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...conversationBugs,
   ...messageMetadataBugs,
   ...historyBugs,
+  ...cacheBugs,
   ...rankBugs,
   ...moderationAndImportBugs,
   ...version6Bugs,

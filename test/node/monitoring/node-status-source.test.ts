@@ -8,6 +8,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import { BoundedCache } from '../../../src/base/caches.ts';
 import type { SuspendedFeatures } from '../../../src/chat/state/settings-and-hooks.ts';
 import type { IntegrationViews } from '../../../src/chat/views/integration-views.ts';
 import { statusSource, type StatusParts } from '../../../src/node/monitoring/node-status-source.ts';
@@ -76,6 +77,18 @@ const warningsFor = (
   snapshot: Partial<NodeSnapshot>,
   changes: Partial<StatusParts> = {},
 ): readonly string[] => source(snapshot, changes).status().alarms.slice(1);
+
+describe('statusSource caches', () => {
+  it('adds the bytes and the bound of each cache to the sums', () => {
+    const before = source({}).status().caches!;
+    const cache = new BoundedCache<string, number>('test', 1_000, (bytes) => bytes);
+    cache.set('key', 300);
+    expect(source({}).status().caches).toEqual({
+      usedBytes: before.usedBytes + 300,
+      limitBytes: before.limitBytes + 1_000,
+    });
+  });
+});
 
 describe('statusSource warnings', () => {
   it('include those raised by other parts of the node', () => {
