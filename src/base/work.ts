@@ -30,6 +30,19 @@ export function countCopy(entries: number): void {
   total.units += entries / COPIES_PER_UNIT;
 }
 
+/** A map that charges a pass over all its entries to each loop over it. */
+export class CountedMap<Key, Value> extends Map<Key, Value> {
+  override keys(): MapIterator<Key> {
+    countCopy(this.size);
+    return super.keys();
+  }
+
+  override [Symbol.iterator](): MapIterator<[Key, Value]> {
+    countCopy(this.size);
+    return super[Symbol.iterator]();
+  }
+}
+
 /** Runs a query's generator to its end at once. It blocks where it would have waited for the disk. */
 export function withoutYielding<Result>(steps: Generator<unknown, Result>): Result {
   for (let step = steps.next(); ; step = steps.next()) if (step.done === true) return step.value;

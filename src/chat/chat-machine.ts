@@ -8,6 +8,7 @@
  * itself with `hello`, and numbers its requests so that retries are safe.
  */
 
+import { countEntries } from '../base/work.ts';
 import type { CommittedCommand, IncarnationChange, StateMachine, StateRestore } from '../base/ordered-log.ts';
 import { decodeCommand, decodeGenesis } from './command-codec.ts';
 import type { ClientRequest } from './rules/command.ts';
@@ -329,6 +330,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     markReadersDirty(this.#state);
     const dirty = this.#state.nodes.get(node)?.dirtyConnections;
     if (dirty === undefined || dirty.size === 0) return [];
+    countEntries(dirty.size);
     const numbers = [...dirty].sort((a, b) => a - b);
     dirty.clear();
     return numbers;

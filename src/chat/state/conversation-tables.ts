@@ -34,6 +34,7 @@ import { LineIndex } from './containers/message-lists.ts';
 import { HistoryUsage } from './history-usage.ts';
 import type { ChatState } from './chat-state.ts';
 import { copyIntoLarger } from '../../base/memory.ts';
+import { countCopy } from '../../base/work.ts';
 
 /** The first message of an hour of cluster time. Hours without messages have no record. */
 export type Hour = ValueOf<typeof Hour>;
@@ -193,7 +194,7 @@ export class ConversationTables implements ConversationScalars {
 
   /** The rooms that the account is a member of, without group conversations. In no particular order. */
   joinedRooms(account: AccountIndex): readonly ConversationIndex[] {
-    return this.#joinedRooms.get(account) ?? NONE;
+    return counted(this.#joinedRooms.get(account) ?? NONE);
   }
 
   /** Updates the member counts after the account has joined (1) or left (-1) the room. */
@@ -204,7 +205,7 @@ export class ConversationTables implements ConversationScalars {
     if (joined === undefined) this.#joinedRooms.set(account, [room.index]);
     else if (delta === 1) joined.push(room.index);
     else if (joined.length === 1) this.#joinedRooms.delete(account);
-    else joined.splice(joined.indexOf(room.index), 1);
+    else joined.splice(counted(joined).indexOf(room.index), 1);
   }
 
   /**
@@ -241,7 +242,7 @@ export class ConversationTables implements ConversationScalars {
    * particular order.
    */
   of(account: AccountIndex): readonly ConversationIndex[] {
-    return this.#conversationsByAccount.get(account) ?? NONE;
+    return counted(this.#conversationsByAccount.get(account) ?? NONE);
   }
 
   /** Like `of`, in ascending order. */
@@ -350,7 +351,8 @@ export class ConversationTables implements ConversationScalars {
     if (list.length > LONG_LIST && !this.#positions.has(account) && ++this.#longScans % SCANS_PER_INDEX === 0)
       this.#positions.set(account, new Map(list.map((it, position) => [it, position])));
     const positions = this.#positions.get(account);
-    const at = positions === undefined ? list.indexOf(conversation) : (positions.get(conversation) ?? -1);
+    const at =
+      positions === undefined ? counted(list).indexOf(conversation) : (positions.get(conversation) ?? -1);
     if (at === -1) return;
     const last = list.pop();
     positions?.delete(conversation);
@@ -380,6 +382,12 @@ export interface FrozenConversations extends ConversationScalars {
   readonly blocks: FrozenMap<AccountIndex, Blocks>;
   readonly clocks: ReadonlyMap<NodeId, number>;
   readonly hours: readonly Hour[];
+}
+
+/** Charges one pass over a list, because its reader may scan or copy it. */
+function counted(list: readonly ConversationIndex[]): readonly ConversationIndex[] {
+  countCopy(list.length);
+  return list;
 }
 
 function addTo<Key>(counts: Map<Key, number>, key: Key, delta: number): void {
@@ -437,11 +445,10 @@ export function findConversation(
 /** Resolves `name~number` to the deleted account that this account has a direct conversation with. */
 function deletedAccount(state: ChatState, account: AccountIndex, name: string): AccountIndex | null {
   if (!name.includes(DELETED_SEPARATOR)) return null;
-  for (const index of state.conversations.of(account)) {
-    const it = state.conversations.table.get(index);
-    if (it?.kind === 'pair' && nameFor(state, account, it) === name) return otherSide(it, account).account;
-  }
-  return null;
+  const other = Number(name.slice(name.lastIndexOf(DELETED_SEPARATOR) + 1)) as AccountIndex;
+  const index = state.conversations.pairOf(account, other);
+  const pair = index === undefined ? undefined : state.conversations.table.get(index);
+  return pair !== undefined && nameFor(state, account, pair) === name ? other : null;
 }
 
 /**

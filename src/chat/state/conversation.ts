@@ -9,6 +9,7 @@
  * strings, and a `whole` field a whole number.
  */
 
+import { CountedMap } from '../../base/work.ts';
 import {
   account,
   accountOrNone,
@@ -145,8 +146,8 @@ export const Room = record(
     members: derived(() => 0),
     /** The status of each account that is a member, invited, barred or banned. */
     memberships: derived(
-      () => new Map<AccountIndex, RoomMembership>(),
-      (it) => new Map(it),
+      (): Map<AccountIndex, RoomMembership> => new CountedMap(),
+      (it) => new CountedMap(it),
     ),
     /** From this message on, new members may read lines from before they joined; 0: only `shows` applies. */
     opensFrom: addedWithDefault(0, messageOrNone),

@@ -8,11 +8,13 @@
  * `listChanged` to make them reload their list of conversations.
  */
 
+import { countEntries } from '../../../base/work.ts';
 import {
   Pair,
   Room,
   blockFact,
   blocksOf,
+  isBlocked,
   conversationFact,
   dropNotificationLevel,
   firstReadable,
@@ -175,6 +177,7 @@ export function setBlocks(
   // object), updated (the same account and start), or dropped. The remaining blocks are new.
   let newIndex = 0;
   for (const old of blocksOf(state, account)) {
+    countEntries(1);
     const candidate = blocks[newIndex];
     if (candidate !== old) hash.remove(blockFact(account, old));
     if (candidate?.blocked !== old.blocked || candidate.after !== old.after) continue;
@@ -184,6 +187,8 @@ export function setBlocks(
   for (const block of blocks.slice(newIndex)) hash.add(blockFact(account, block));
   if (blocks.length === 0) conversations.blocks.delete(account);
   else conversations.blocks.set(account, { account, blocks });
+  // The first lookup indexes the list. It happens here, because a query cannot yield meanwhile.
+  isBlocked(state, account, account);
 }
 
 /** Ends the deleted account's direct conversations where the other account is deleted, too. */

@@ -277,6 +277,7 @@ export class LineIndex {
 
   /** The conversation's number of lines. */
   size(conversation: ConversationIndex): number {
+    countCopy(1);
     return this.#sizes[conversation] ?? 0;
   }
 
@@ -412,6 +413,7 @@ export class InFlightQueue {
   }
 
   copy(): InFlightQueue {
+    countCopy(this.size);
     return new InFlightQueue(this.#entries.slice(this.#head));
   }
 

@@ -5,6 +5,7 @@
  * snapshot.
  */
 
+import { countEntries } from '../../../base/work.ts';
 import type { ByteReader } from '../../bytes/byte-reader.ts';
 import type { ByteWriter } from '../../bytes/byte-writer.ts';
 import type { RecordType } from '../../schema/record.ts';
@@ -177,6 +178,7 @@ class TableIndex<Field extends Key, K extends Key, V> {
 
   /** The distinct values of the indexed field, in no particular order. */
   fields(): readonly Field[] {
+    countEntries(this.#keys.size);
     return [...this.#keys.keys()];
   }
 

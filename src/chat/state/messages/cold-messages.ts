@@ -8,6 +8,7 @@
  */
 
 import { PendingReads, type ColdStore, type Pause } from '../../../base/cold-store.ts';
+import { countCopy } from '../../../base/work.ts';
 import type { MessageId } from '../../ids.ts';
 import { budgets } from '../budgets.ts';
 import { CacheMiss, withoutBlocking } from './cold-reads.ts';
@@ -137,6 +138,7 @@ export class ColdMessages {
       if (word === '' || lines.count < budgets.readsPerSearchTexts || !searchTexts) continue;
       const finish = pending.add();
       searchTexts.readAll((bytes) => {
+        countCopy(bytes.length);
         lines.matches = messagesWith(word, bytes);
         finish();
       });

@@ -282,6 +282,7 @@ export class MessageStore {
   #compact(slabNumber: number): void {
     const slab = this.#heap.at(slabNumber)?.loadSync();
     if (slab === undefined) return;
+    countBytes(slab.usedBytes);
     const record = newSlabRecord();
     for (let at = 0, next = 0; at < slab.usedBytes; at = next) {
       next = slab.read(at, record);
