@@ -11,5 +11,7 @@ export const blocked = defineQuery('blocked', {
     help: 'list the users that you have blocked',
     helpPage: 'people',
   },
-  answer: ({ views, account, reader }) => namesAnswer(views.blocked(account), 'blocked', reader),
+  *answer({ views, account, reader }) {
+    return namesAnswer(yield* views.blockedInSteps(account), 'blocked', reader);
+  },
 });

@@ -1,6 +1,7 @@
 import { newestFirst, type ChatSummary } from '../views/conversation-types.ts';
 import { chatLine } from '../views/format-lines.ts';
 import { counted, formatLazily, defineQuery } from '../views/query.ts';
+import { sortInSteps } from '../views/in-steps.ts';
 
 /** Sorts starred conversations first, and then by recency. */
 const starredFirst = (a: ChatSummary, b: ChatSummary): number =>
@@ -28,10 +29,9 @@ export const chats = defineQuery('chats', {
       // Lets other work run, because an account may have thousands of conversations.
       yield;
     }
+    const sorted = yield* sortInSteps(summaries, reader === 'person' ? starredFirst : newestFirst);
     return {
-      lines: formatLazily(summaries.sort(reader === 'person' ? starredFirst : newestFirst), (it) =>
-        chatLine(it, reader),
-      ),
+      lines: formatLazily(sorted, (it) => chatLine(it, reader)),
       words: `${counted(summaries.length, 'conversation')}, kept for ${counted(views.limits.historyDays, 'day')}`,
     };
   },

@@ -12,6 +12,8 @@ export const members = defineQuery<'members', { readonly room: string }>('member
     help: 'list the members of this room',
     helpPage: 'rooms',
   },
-  answer: ({ views, account, reader }, { room }) =>
-    listAnswer(views.members(account, room), room, (it) => memberLine(it, reader), 'member'),
+  *answer({ views, account, reader }, { room }) {
+    const found = yield* views.membersInSteps(account, room);
+    return listAnswer(found, room, (it) => memberLine(it, reader), 'member');
+  },
 });

@@ -15,13 +15,14 @@ export const outsiders = defineQuery<'outsiders', { readonly room: string }>('ou
     help: 'list invited, removed and banned users',
     helpPage: 'rooms',
   },
-  answer: ({ views, account, reader }, { room }) =>
-    listAnswer(
-      views.outsiders(account, room),
+  *answer({ views, account, reader }, { room }) {
+    return listAnswer(
+      yield* views.outsidersInSteps(account, room),
       room,
       ({ name, is: status, invitedBy }) =>
         reader === 'program' ? `${name}|is=${status}${fieldIf('by', invitedBy)}` : `[${name}, ${status}]`,
       'person',
       'people',
-    ),
+    );
+  },
 });

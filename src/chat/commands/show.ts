@@ -8,8 +8,8 @@ export const show = defineQuery<'show', { readonly message: MessageId }>('show',
   sinceVersion: 4,
   help: { coveredBy: 'reply|17|text' }, // Explained in that command's help.
   slashCommand: null,
-  answer(context, { message }) {
-    const line = context.views.line(context.account, message);
+  *answer(context, { message }) {
+    const line = yield* context.views.read(() => context.views.line(context.account, message));
     return line === null
       ? { refused: 'no-message', subject: `${message}` }
       : { lines: linesFor(context, [line], true), end: 'end', words: '' };

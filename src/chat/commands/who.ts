@@ -16,8 +16,8 @@ export const who = defineQuery<'who', { readonly watch: 'on' | 'off' | null }>('
   sinceVersion: 2,
   help: 'list who is online',
   slashCommand: { usage: '/who', line: 'who', help: 'list who is online', helpPage: 'people' },
-  answer({ views, reader, watchPeople }, { watch }) {
-    if (watch === null) return namesAnswer(views.online(), 'online', reader);
+  *answer({ views, reader, watchPeople }, { watch }) {
+    if (watch === null) return namesAnswer(yield* views.onlineInSteps(), 'online', reader);
     watchPeople(watch);
     return {
       lines: [],

@@ -49,6 +49,7 @@ import {
   storedEmoji,
 } from './room-views.ts';
 import { ActivityIndexer } from './activity-index.ts';
+import { mapInSteps, sortInSteps } from './in-steps.ts';
 import { MessageReader, readWithoutBlocking } from './message-reader.ts';
 import { UnreadTexts } from './unread-texts.ts';
 import { withoutYielding } from '../../base/work.ts';
@@ -224,6 +225,11 @@ export class ConversationViews {
 
   /** How far the account has read a conversation, and how far others have received its messages. */
   marks(account: AccountIndex, conversation: ConversationIndex): ChatMarks | null {
+    return withoutYielding(this.loadMarks(account, conversation));
+  }
+
+  /** Like `marks`, but yields. */
+  loadMarks(account: AccountIndex, conversation: ConversationIndex): Generator<Pause, ChatMarks | null> {
     return marksOf(this.#reader(account), conversation);
   }
 
@@ -301,6 +307,11 @@ export class ConversationViews {
   }
 
   members(account: AccountIndex, room: string): readonly MemberSummary[] | Refusal {
+    return withoutYielding(this.membersInSteps(account, room));
+  }
+
+  /** Like `members`, but yields. */
+  membersInSteps(account: AccountIndex, room: string): ReturnType<typeof membersOf> {
     return membersOf(this.#state, account, room);
   }
 
@@ -311,6 +322,11 @@ export class ConversationViews {
 
   /** People who are invited to a room, and, for its operators, those who were removed or banned. */
   outsiders(account: AccountIndex, room: string): readonly OutsiderSummary[] | Refusal {
+    return withoutYielding(this.outsidersInSteps(account, room));
+  }
+
+  /** Like `outsiders`, but yields. */
+  outsidersInSteps(account: AccountIndex, room: string): ReturnType<typeof outsidersOf> {
     return outsidersOf(this.#state, account, room);
   }
 
@@ -414,9 +430,15 @@ export class ConversationViews {
 
   /** The names of the users whom the account currently blocks. */
   blocked(account: AccountIndex): readonly string[] {
+    return withoutYielding(this.blockedInSteps(account));
+  }
+
+  /** Like `blocked`, but yields. */
+  blockedInSteps(account: AccountIndex): Generator<undefined, readonly string[]> {
     // A block that was lifted stays on record, with its end in `upTo`.
-    const active = blocksOf(this.#state, account).filter(({ upTo }) => upTo === null);
-    return active.flatMap(({ blocked }) => this.accountName(blocked) ?? []);
+    return mapInSteps(blocksOf(this.#state, account), ({ blocked, upTo }) =>
+      upTo === null ? this.accountName(blocked) : null,
+    );
   }
 
   get onlineCount(): number {
@@ -424,7 +446,13 @@ export class ConversationViews {
   }
 
   online(): readonly string[] {
-    return Array.from(this.#state.presence.online, (account) => this.accountName(account) ?? '').sort();
+    return withoutYielding(this.onlineInSteps());
+  }
+
+  /** Like `online`, but yields. */
+  *onlineInSteps(): Generator<undefined, readonly string[]> {
+    const names = yield* mapInSteps(this.#state.presence.online, (account) => this.accountName(account));
+    return yield* sortInSteps(names, (a, b) => (a < b ? -1 : 1));
   }
 
   accountName(account: AccountIndex): string | null {

@@ -12,8 +12,7 @@ import type { Refusal } from '../state/result.ts';
 import type { Pause } from '../../base/cold-store.ts';
 import type { ChatMarks, ChatSummary, Page, PageQuery } from './conversation-types.ts';
 import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
-import { unreceivedBy } from '../state/presence.ts';
-import { readWithoutBlocking, type MessageReader } from './message-reader.ts';
+import type { MessageReader } from './message-reader.ts';
 import { accessByName, participantsIn } from './room-views.ts';
 import type { Unread, UnreadTexts } from './unread-texts.ts';
 
@@ -77,7 +76,10 @@ export function* summaryOf(
       : { readUpTo: messageId(Math.max(stored.readUpTo, stored.unreadFrom)), unreadFrom: 0 };
   // A count from adjusted marks is cached apart from the one for the stored marks.
   const counted = yield* unread.count(reader, access, marks, marks === stored ? index : ~index);
-  return yield* readWithoutBlocking(reader.state, () => summarize(reader, index, marks, counted));
+  const { conversation } = access;
+  const received = conversation.kind === 'pair' ? yield* receivedUpTo(reader, conversation) : counted.last;
+  if (counted.last !== 0) yield* reader.loadWithParents([counted.last]);
+  return summarize(reader, index, marks, counted, received);
 }
 
 function summarize(
@@ -85,6 +87,7 @@ function summarize(
   index: ConversationIndex,
   marks: Marks,
   { texts, mentions, last }: Unread,
+  received: MessageId | 0,
 ): ChatSummary | null {
   const { state, account } = reader;
   // The account may have left during the count.
@@ -105,7 +108,7 @@ function summarize(
     isStarred: isStarred(state, conversation.index, account),
     writes: conversation.kind === 'room' ? conversation.writes : 'all',
     talk: conversation.kind === 'room' ? participantsIn(state, conversation, account) : null,
-    receivedUpTo: conversation.kind === 'pair' ? receivedUpTo(reader, conversation) : last,
+    receivedUpTo: received,
   };
 }
 
@@ -119,45 +122,52 @@ const MAX_LINES_FOR_MARKS = 32;
  * Returns how far the account has read a conversation and how far others have received it, without counting
  * unread messages. Null if the account does not take part.
  */
-export function marksOf(reader: MessageReader, index: ConversationIndex): ChatMarks | null {
+export function* marksOf(
+  reader: MessageReader,
+  index: ConversationIndex,
+): Generator<Pause, ChatMarks | null> {
   const { state, account } = reader;
   const conversation = reader.accessTo(index)?.conversation;
   const readUpTo = marksIn(conversation, account)?.readUpTo;
   if (conversation === undefined || readUpTo === undefined) return null;
   const newest = state.conversations.lines.of(index).before(Infinity, MAX_LINES_FOR_MARKS);
+  if (conversation.kind === 'room') yield* reader.load(newest);
   const received =
     conversation.kind === 'pair'
-      ? receivedUpTo(reader, conversation)
+      ? yield* receivedUpTo(reader, conversation)
       : (newest.find((id) => reader.head(id) !== undefined) ?? readUpTo);
   return { name: nameFor(state, account, conversation), readUpTo, receivedUpTo: received };
 }
-
-/** `receivedUpTo` checks this many new lines one by one. With more, it consults the other side's mailbox. */
-const MAX_LINES_FOR_RECEIPTS = 64;
 
 /**
  * Returns the message up to which all of the account's direct messages in this conversation have been
  * received.
  */
-function receivedUpTo(reader: MessageReader, pair: Readonly<Pair>): MessageId | 0 {
+function* receivedUpTo(reader: MessageReader, pair: Readonly<Pair>): Generator<Pause, MessageId | 0> {
   const { state, account } = reader;
+  const { conversations, people } = state;
   const other = otherSide(pair, account).account;
-  // A waiting message in the account's own mailbox is from the other side, so its sender need not be read
-  // from the disk. That does not hold for notes to oneself.
-  const ownMailbox = other === account ? undefined : state.accounts.get(account)?.mailbox;
-  const isUndelivered = (id: MessageId): boolean =>
-    reader.isWaiting(id) && ownMailbox?.has(id) !== true && reader.head(id)?.sender === account;
-  const lines = state.conversations.lines.of(pair.index);
   // Received messages stay received, so the next call continues from there.
   const key = account === pair.first.account ? pair.index : ~pair.index;
-  const cached = state.conversations.receipts.get(key) ?? 0;
-  const newLines = lines.after(cached, MAX_LINES_FOR_RECEIPTS);
-  let undelivered = newLines.find(isUndelivered);
-  if (newLines.length === MAX_LINES_FOR_RECEIPTS)
-    undelivered ??= unreceivedBy(state, other).find(
-      (id) => id > cached && lines.has(id) && isUndelivered(id),
-    );
-  const [upTo = 0] = lines.before(undelivered ?? Infinity, 1);
-  if (upTo > cached) state.conversations.receipts.set(key, upTo);
-  return upTo > cached ? upTo : cached;
+  let upTo = conversations.receipts.get(key) ?? 0;
+  // The sender's quota counts what is undelivered, unless the conversation is older than quotas.
+  const lines = conversations.lines.of(pair.index);
+  const isCounted = people.countedFrom !== 0 && (lines.first ?? 0) >= people.countedFrom;
+  if (isCounted && people.unreadBySender.messagesTo(account, other, pair.index) === 0)
+    upTo = messageId(Math.max(upTo, lines.last ?? 0));
+  for (;;) {
+    while (reader.turn.isOver()) yield;
+    const [id] = conversations.lines.of(pair.index).after(upTo, 1);
+    if (id === undefined) break;
+    // A waiting message in the account's own mailbox is from the other side, so its sender need not be read
+    // from the disk. That does not hold for notes to oneself.
+    if (reader.isWaiting(id) && (other === account || !state.accounts.get(account)?.mailbox.has(id))) {
+      yield* reader.load([id]);
+      if (reader.isWaiting(id) && reader.head(id)?.sender === account) break;
+    }
+    upTo = id;
+  }
+  // The conversation may have ended during a yield.
+  if (conversations.lines.isOpen(pair.index)) conversations.receipts.set(key, upTo);
+  return upTo;
 }

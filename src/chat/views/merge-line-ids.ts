@@ -7,7 +7,7 @@
 import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { IdList } from '../state/containers/message-lists.ts';
 import { unreceivedBy } from '../state/presence.ts';
-import { countCopy, countEntries } from '../../base/work.ts';
+import { countEntries } from '../../base/work.ts';
 import type { MessageReader } from './message-reader.ts';
 
 /**
@@ -75,9 +75,9 @@ export function* mergeConversationIds(
   const sign = direction === 'after' ? 1 : -1;
   const sources: MergeSource[] = [];
   // The list may change during a yield, so it is copied.
-  countCopy(indexes.length);
   for (const index of indexes.slice()) {
     while (turn.isOver()) yield;
+    countEntries(1);
     const span = spanOf(index);
     if (span === null) continue;
     const rest = idsWithin(state.conversations.lines.of(index), span, direction);

@@ -17,7 +17,7 @@ import { decodeText, type LineHead, type TextOrigin } from '../state/messages/me
 import { unreceivedBy } from '../state/presence.ts';
 import type { Connection } from '../state/records.ts';
 import type { Message } from '../state/result.ts';
-import { Turn } from '../state/budgets.ts';
+import { Turn, budgets } from '../state/budgets.ts';
 import { countEntries } from '../../base/work.ts';
 import type { Line } from './conversation-types.ts';
 import { lastEditsOf } from './last-edits.ts';
@@ -73,11 +73,11 @@ export class MessageReader {
     return viewer ? visibleLine(viewer, id) : null;
   }
 
-  /** The visible lines among a few hundred. Yields while they load, and at the end of each turn. */
+  /** The visible lines among these. Yields while they load, and at the end of each turn. */
   *lines(ids: readonly MessageId[]): Generator<Pause, readonly Line[]> {
-    yield* this.loadWithParents(ids);
     const lines: Line[] = [];
-    for (const id of ids) {
+    for (const [at, id] of ids.entries()) {
+      if (at % budgets.batchLines === 0) yield* this.loadWithParents(ids.slice(at, at + budgets.batchLines));
       if (this.turn.isOver()) yield;
       const line = this.line(id);
       if (line !== null) lines.push(line);

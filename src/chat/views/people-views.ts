@@ -8,6 +8,7 @@ import { VERSION_WITH_SHARED_SETTINGS } from '../newest-version.ts';
 import type { Pause } from '../../base/cold-store.ts';
 import { logOut } from '../rules/logins.ts';
 import { accountIndex, type AccountIndex } from '../ids.ts';
+import { Turn } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { memberOf } from '../state/conversation.ts';
 import {
@@ -323,8 +324,6 @@ export interface FoundPeople {
 const MAX_FOUND = 100;
 /** The most accounts that one request scans. The next request continues from there. */
 const MAX_SCANNED = 10_000;
-/** Accounts scanned in one turn of the event loop. */
-const ACCOUNTS_PER_TURN = 250;
 
 /** People with these words in one of their names, in the order in which their accounts were created. */
 export function* findPeople(
@@ -337,9 +336,10 @@ export function* findPeople(
     return { people: exactMatch === null ? [] : [exactMatch], next: 0 };
   }
   const found: PublicProfile[] = [];
+  const turn = new Turn();
   const end = Math.min(nameList.length, after + MAX_SCANNED);
   for (let index = after + 1; index <= end; index += 1) {
-    if (index % ACCOUNTS_PER_TURN === 0) yield;
+    while (turn.isOver()) yield;
     const account = accounts.get(accountIndex(index));
     if (account === undefined) continue;
     const profile = publicProfileOf(state, account);

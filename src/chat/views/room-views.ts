@@ -31,11 +31,12 @@ import type {
 } from './conversation-types.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { Pause } from '../../base/cold-store.ts';
-import { Turn, budgets } from '../state/budgets.ts';
+import { budgets } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { pinsOf, type Reaction } from '../state/message-metadata.ts';
 import { countEntries } from '../../base/work.ts';
 import { normalizeEmoji } from '../text/letters.ts';
+import { mapInSteps, sortInSteps } from './in-steps.ts';
 import type { Access, MessageReader } from './message-reader.ts';
 
 /** Open rooms, and rooms that the account is in or invited to. */
@@ -43,16 +44,11 @@ export function* roomsInSteps(
   state: ChatState,
   account: AccountIndex,
 ): Generator<undefined, readonly RoomSummary[]> {
-  const rooms: RoomSummary[] = [];
-  const turn = new Turn();
-  for (const index of Array.from(state.conversations.roomIndexes())) {
-    while (turn.isOver()) yield;
+  const rooms = yield* mapInSteps(state.conversations.roomIndexes(), (index) => {
     const room = state.conversations.table.get(index);
-    if (room?.kind !== 'room') continue;
-    const summary = summaryFor(state, room, account);
-    if (summary !== null) rooms.push(summary);
-  }
-  return rooms.sort((a, b) => (a.name < b.name ? -1 : 1));
+    return room?.kind === 'room' ? summaryFor(state, room, account) : null;
+  });
+  return yield* sortInSteps(rooms, (a, b) => (a.name < b.name ? -1 : 1));
 }
 
 /** How many rooms `roomsInSteps` lists. */
@@ -188,21 +184,20 @@ export function accessByName(reader: MessageReader, name: string): Access | Refu
 }
 
 /** The members of a room. Only a member may list them. */
-export function membersOf(
+export function* membersOf(
   state: ChatState,
   account: AccountIndex,
   name: string,
-): readonly MemberSummary[] | Refusal {
+): Generator<undefined, readonly MemberSummary[] | Refusal> {
   const room = conversationFor(state, account, name);
   if (typeof room === 'string') return room;
   if (room.kind !== 'room') return 'no-room';
-  const members = Array.from(room.memberships.keys(), (index) => memberSummary(state, room, index));
-  return members
-    .filter((member) => member !== null)
-    .map((member) => [member.name.toLowerCase(), member] as const)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, member]) => member);
+  const members = yield* mapInSteps(room.memberships.keys(), (index) => memberSummary(state, room, index));
+  return yield* sortInSteps(members, byName);
 }
+
+const byName = (a: { readonly name: string }, b: { readonly name: string }): number =>
+  a.name.toLowerCase() < b.name.toLowerCase() ? -1 : 1;
 
 /** One member of a room, by name. */
 export function memberByName(
@@ -258,23 +253,22 @@ const OUTSIDER_STATUS = { invited: 'invited', barred: 'removed', banned: 'banned
  * Users who are invited to a room, or were removed or banned. Only the room's operators see the last two,
  * because only they can lift bans.
  */
-export function outsidersOf(
+export function* outsidersOf(
   state: ChatState,
   account: AccountIndex,
   name: string,
-): readonly OutsiderSummary[] | Refusal {
+): Generator<undefined, readonly OutsiderSummary[] | Refusal> {
   const room = conversationFor(state, account, name);
   if (typeof room === 'string') return room;
   if (room.kind !== 'room') return 'no-room';
   const isOperator = isOperatorOf(room, account);
-  return [...room.memberships]
-    .flatMap(([index, membership]): OutsiderSummary[] => {
-      const { kind } = membership;
-      const other = state.accounts.get(index);
-      if (other === undefined || kind === 'member' || (kind !== 'invited' && !isOperator)) return [];
-      return [{ name: other.name, is: OUTSIDER_STATUS[kind], invitedBy: inviterOf(state, membership) }];
-    })
-    .sort((a, b) => (a.name.toLowerCase() < b.name.toLowerCase() ? -1 : 1));
+  const outsiders = yield* mapInSteps(room.memberships, ([index, membership]): OutsiderSummary | null => {
+    const { kind } = membership;
+    const other = state.accounts.get(index);
+    if (other === undefined || kind === 'member' || (kind !== 'invited' && !isOperator)) return null;
+    return { name: other.name, is: OUTSIDER_STATUS[kind], invitedBy: inviterOf(state, membership) };
+  });
+  return yield* sortInSteps(outsiders, byName);
 }
 
 /** The account's membership in the room. */

@@ -14,7 +14,7 @@ import { parseFileText } from '../text/file-address.ts';
 import { foldForSearch, searchableText, type SearchTerms } from '../text/search-terms.ts';
 import type { Line } from './conversation-types.ts';
 import { mergeConversationIds, takeIds, type Span } from './merge-line-ids.ts';
-import type { MessageReader } from './message-reader.ts';
+import { readWithoutBlocking, type MessageReader } from './message-reader.ts';
 import { accessByName } from './room-views.ts';
 
 export interface SearchQuery {
@@ -45,8 +45,16 @@ export function* searchPage(
   if (typeof access === 'string') return access;
   const indexes =
     access === null ? reader.state.conversations.of(reader.account) : [access.conversation.index];
-  const spanOf = (index: ConversationIndex): Span | null => spanToSearch(reader, index, terms, below);
-  const descending = yield* mergeConversationIds(reader, indexes, 'before', spanOf);
+  const spans = new Map<ConversationIndex, Span | null>();
+  // The list may change during a yield, so it is copied.
+  for (const index of indexes.slice()) {
+    while (reader.turn.isOver()) yield;
+    spans.set(
+      index,
+      yield* readWithoutBlocking(reader.state, () => spanToSearch(reader, index, terms, below)),
+    );
+  }
+  const descending = yield* mergeConversationIds(reader, indexes, 'before', (it) => spans.get(it) ?? null);
   const matcher = new Matcher(reader, terms);
   const found: Line[] = [];
   const shouldStop = (): boolean => matcher.scannedLines >= budgets.scannedLines || isLate?.() === true;

@@ -5,6 +5,7 @@
  */
 
 import type { Pause } from '../../base/cold-store.ts';
+import { countEntries } from '../../base/work.ts';
 import type { MessageId } from '../ids.ts';
 import { budgets } from '../state/budgets.ts';
 import { isText } from '../state/messages/message-codec.ts';
@@ -46,9 +47,7 @@ export function* threadOf(
     const ids = reader.state.conversations.lines.of(index).after(cursor, batchLines);
     yield* reader.load(ids);
     for (const id of ids) {
-      // Following a long chain of replies up to its start may take several turns.
-      while (!membership.resolve(id)) yield;
-      const line = membership.has(id) ? reader.line(id) : null;
+      const line = (yield* membership.has(id)) ? reader.line(id) : null;
       if (line !== null) lines.push(line);
       cursor = id;
       if (lines.length >= budgets.threadLines) return page(cursor);
@@ -64,8 +63,6 @@ class ThreadMembership {
   readonly #reader: MessageReader;
   readonly #first: MessageId;
   readonly #isMember = new Map<MessageId, boolean>();
-  /** The chain of replies being followed, from the queried message upwards. */
-  #path: MessageId[] = [];
 
   constructor(reader: MessageReader, first: MessageId) {
     this.#reader = reader;
@@ -73,28 +70,28 @@ class ThreadMembership {
     this.#isMember.set(first, true);
   }
 
-  has(id: MessageId): boolean {
-    return this.#isMember.get(id) === true;
-  }
-
-  /** Follows a message's reply chain. Returns false if the turn ended first, and it must be called again. */
-  resolve(id: MessageId): boolean {
-    if (this.#path.length === 0) this.#path.push(id);
-    while (!this.#reader.turn.isOver()) {
-      const current = this.#path.at(-1) ?? id;
-      const parent = parentOf(this.#reader.link(current));
-      const isInThread = parent < this.#first ? false : this.#isMember.get(parent as MessageId);
-      if (isInThread !== undefined) {
-        // Cache the result for the whole chain. Skip a lone line outside the thread, because nearly all lines
-        // are such.
-        if (isInThread || this.#path.length > 1)
-          for (const message of this.#path) this.#isMember.set(message, isInThread);
-        this.#path = [];
-        return true;
+  /** Follows a message's reply chain. A long one may take several turns. */
+  *has(id: MessageId): Generator<Pause, boolean> {
+    const { turn } = this.#reader;
+    const path = [id];
+    for (;;) {
+      while (turn.isOver()) yield;
+      const parent = parentOf(this.#reader.link(path.at(-1) ?? id)) as MessageId;
+      const isInThread = parent < this.#first ? false : this.#isMember.get(parent);
+      if (isInThread === undefined) {
+        path.push(parent);
+        yield* this.#reader.load([parent]);
+        continue;
       }
-      this.#path.push(parent as MessageId);
+      // Cache the result for the whole chain. Skip a lone line outside the thread, because nearly all lines
+      // are such.
+      for (const message of isInThread || path.length > 1 ? path : []) {
+        while (turn.isOver()) yield;
+        countEntries(1);
+        this.#isMember.set(message, isInThread);
+      }
+      return isInThread;
     }
-    return false;
   }
 }
 

@@ -107,6 +107,12 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   privateProfile: (views, { account }) => views.privateProfile(account),
   blocked: (views, { account }) => views.blocked(account),
   online: (views) => views.online(),
+  loadMarks: (views, { account, indexes, finish }) =>
+    indexes.map((it) => finish(views.loadMarks(account, it))),
+  membersInSteps: (views, { account, room, finish }) => finish(views.membersInSteps(account, room)),
+  outsidersInSteps: (views, { account, room, finish }) => finish(views.outsidersInSteps(account, room)),
+  blockedInSteps: (views, { account, finish }) => finish(views.blockedInSteps(account)),
+  onlineInSteps: (views, { finish }) => finish(views.onlineInSteps()),
   accountName: (views, { other }) => views.accountName(other),
   isOnline: (views, { other }) => views.isOnline(other),
 };
