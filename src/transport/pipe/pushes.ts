@@ -431,8 +431,10 @@ function* noticesFor(account: AccountIndex, changes: ChangeSet, views: Conversat
   if (changes.everything || changes.listChanged.has(account)) yield CHANGED_NOTICE;
   const withNewMarks: Iterable<ConversationIndex> = changes.marks.get(account) ?? [];
   for (const conversation of withNewMarks) {
-    const chatMarks = views.marks(account, conversation);
-    yield chatMarks === null ? CHANGED_NOTICE : marksNotices(chatMarks);
+    const loading = views.loadMarks(account, conversation);
+    let step = loading.next();
+    for (; step.done !== true; step = loading.next()) yield '';
+    yield step.value === null ? CHANGED_NOTICE : marksNotices(step.value);
   }
   for (const message of changes.reactions) {
     const reactions = views.reactionsTo(account, message);

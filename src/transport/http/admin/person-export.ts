@@ -7,6 +7,7 @@
 import type { Pause } from '../../../base/cold-store.ts';
 import { BoundedCache } from '../../../base/caches.ts';
 import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
+import { sortInSteps } from '../../../chat/views/in-steps.ts';
 import type { PersonSummary, WebhookSummary } from '../../../chat/views/people-views.ts';
 import { streamJsonList } from './json-stream.ts';
 import { idOfName } from '../../../chat/state/people.ts';
@@ -121,9 +122,8 @@ function* accountRecords(
   conversations: ConversationViews,
 ): Generator<Pause, readonly object[]> {
   const rooms: object[] = [];
-  const names = conversations.roomNamesOf(person.account);
-  yield;
-  for (const [index, name] of names.toSorted().entries()) {
+  const names = yield* sortInSteps(conversations.roomNamesOf(person.account), (a, b) => (a < b ? -1 : 1));
+  for (const [index, name] of names.entries()) {
     if (index % ROOMS_PER_TURN === 0) yield;
     const room = conversations.room(person.account, name);
     if (room?.role === 'owner' || room?.role === 'member') rooms.push({ kind: 'room', ...room });
@@ -131,7 +131,7 @@ function* accountRecords(
   yield;
   return [
     { kind: 'account', ...toApiUser(person), ...ownSettings(person) },
-    { kind: 'blocked', names: conversations.blocked(person.account) },
+    { kind: 'blocked', names: yield* conversations.blockedInSteps(person.account) },
     ...rooms,
   ];
 }
