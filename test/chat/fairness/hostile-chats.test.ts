@@ -19,7 +19,9 @@ describe('hostile chats', () => {
     const hashes = [
       ...INGREDIENTS.places.map((place) => hashOf({ place })),
       ...INGREDIENTS.texts.map((text) => hashOf({ floods: [{ ...MESSAGES, text }] })),
-      ...INGREDIENTS.bystanders.map((bystander) => hashOf({ bystander, floods: [MESSAGES, MESSAGES] })),
+      ...INGREDIENTS.bystanders.map((bystander) =>
+        hashOf({ bystander, floods: [MESSAGES, { ...MESSAGES, action: 'a crowd that writes to both' }] }),
+      ),
     ];
     expect(new Set(hashes).size).toBe(hashes.length);
   });

@@ -18,6 +18,7 @@ import {
 } from '../../../src/chat/state/conversation.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
+import { textWithFile } from '../../../src/chat/text/file-address.ts';
 import { Chat, logout, n1, send, type TestConnection } from '../harness.ts';
 
 export const HOSTILE = 'eve';
@@ -56,6 +57,9 @@ interface Move {
   readonly text: string;
 }
 
+/** A message holds at most 1,000. Fewer cost the same in a small chat and in a large one. */
+const REACTIONS_PER_MESSAGE = 40;
+
 const ACTIONS = {
   messages: ({ chat, to, text }) => chat.write(to, text),
   comments: ({ chat, to, text }) => chat.eve({ kind: 'comment', message: chat.first(to), text }),
@@ -74,8 +78,15 @@ const ACTIONS = {
     if (at % 4 !== 0) chat.eve({ kind: 'unpin', message });
   },
   files({ chat, to, text, at }) {
-    const file = { id: `f${at}`, name: 'cake.jpg', type: 'image/jpeg', bytes: 10, checksum: '' };
-    chat.wrote(to, chat.eve({ kind: 'file', to, text, file }));
+    const file = {
+      id: `${at}`.padStart(32, '0'),
+      name: 'cake.jpg',
+      type: 'image/jpeg',
+      bytes: 10,
+      checksum: '',
+    };
+    const withAddress = textWithFile(text, { ...file, width: null, height: null, isGone: false });
+    chat.wrote(to, chat.eve({ kind: 'file', to, text: withAddress, file }));
   },
   notices: ({ chat, to, text }) => chat.eve({ kind: 'notice', to, text }),
   topics: ({ chat, to, at }) => chat.eve({ kind: 'topic', room: to, topic: `tea ${at}` }),
@@ -83,8 +94,10 @@ const ACTIONS = {
     chat.eve({ kind: 'star', conversation: to, star: true });
     chat.eve({ kind: 'notify', conversation: to, level: 'mentions' });
   },
-  'muted threads': ({ chat, to, text }) =>
-    chat.eve({ kind: 'mute', message: chat.write(to, text), muted: true }),
+  'muted threads'({ chat, to, text }) {
+    // Twice, so that even a small chat reaches the most threads that an account can mute.
+    for (const _ of [1, 2]) chat.eve({ kind: 'mute', message: chat.write(to, text), muted: true });
+  },
   blocks: ({ chat, at }) => chat.eve({ kind: 'block', name: chat.person(at) }),
   'lifted blocks'({ chat }) {
     chat.eve({ kind: 'block', name: BYSTANDER });
@@ -95,9 +108,12 @@ const ACTIONS = {
     const target = { room: to, name: chat.person(at) };
     chat.eve(at % 2 === 0 ? { kind: 'invite', ...target } : { kind: 'rank', ...target, rank: 'banned' });
   },
-  'a crowd that joins and reacts'({ chat, to, at }) {
+  'a crowd that joins and reacts'({ chat, to, text, at }) {
+    chat.write(to, text);
+    const message = chat.oldMessage(to, Math.floor(at / REACTIONS_PER_MESSAGE));
     chat.do(chat.person(at), { kind: 'join', room: to });
-    chat.do(chat.person(at), { kind: 'react', message: chat.first(to), emoji: '👍' });
+    chat.do(chat.person(at), { kind: 'push', address: `https://push.example/${at}`, key: 'k', auth: 'a' });
+    chat.do(chat.person(at), { kind: 'react', message, emoji: '👍' });
   },
   'a crowd that writes to both'({ chat, text, at }) {
     for (const name of [HOSTILE, BYSTANDER]) chat.do(chat.person(at), send(name, text));
@@ -107,6 +123,12 @@ const ACTIONS = {
 /** What bob does, or what is done to him, before and after the floods. */
 const BYSTANDERS = {
   reads: {},
+  'has received some': {
+    after(chat) {
+      chat.do(BYSTANDER, { kind: 'delivered', upTo: chat.size });
+      chat.eve({ kind: 'delivered', upTo: UNLIMITED });
+    },
+  },
   'is offline': { before: (chat) => chat.do(BYSTANDER, logout) },
   'blocks eve': { before: (chat) => chat.do(BYSTANDER, { kind: 'block', name: HOSTILE }) },
   'joins late': {
@@ -146,20 +168,19 @@ export const INGREDIENTS = {
   bystanders: keysOf(BYSTANDERS),
 };
 
+export const floods: fc.Arbitrary<Flood> = fc.record({
+  action: fc.constantFrom(...INGREDIENTS.actions),
+  text: fc.constantFrom(...INGREDIENTS.texts),
+});
+
 export const shapes: fc.Arbitrary<Shape> = fc.record({
   place: fc.constantFrom(...INGREDIENTS.places),
-  floods: fc.array(
-    fc.record({
-      action: fc.constantFrom(...INGREDIENTS.actions),
-      text: fc.constantFrom(...INGREDIENTS.texts),
-    }),
-    { minLength: 1, maxLength: 3 },
-  ),
+  floods: fc.array(floods, { minLength: 1, maxLength: 3 }),
   bystander: fc.constantFrom(...INGREDIENTS.bystanders),
 });
 
-export const describeShape = ({ place, floods, bystander }: Shape): string =>
-  `${floods.map(({ action, text }) => `${action} (${text})`).join(', then ')} in ${place}; bob ${bystander}`;
+export const describeShape = ({ place, floods: all, bystander }: Shape): string =>
+  `${all.map(({ action, text }) => `${action} (${text})`).join(', then ')} in ${place}; bob ${bystander}`;
 
 export interface HostileOptions {
   /** An empty machine. By default, one that keeps all messages in memory. */
@@ -295,6 +316,9 @@ export class HostileChat {
       historyLines: UNLIMITED,
       ...chosen,
     };
-    this.chat.do({ node: n1, number: 0 }, { kind: 'configure', limits });
+    const node = { node: n1, number: 0 };
+    this.chat.do(node, { kind: 'configure', limits });
+    const command = { kind: 'push', push: 'on', contact: 'mailto:root@example.com' } as const;
+    this.chat.do(node, { kind: 'operate', operator: 'root', command });
   }
 }

@@ -109,7 +109,7 @@ export class HelloClient {
     this.#scheduleNextCommand();
   }
 
-  /** Whether it has received all its lines. It must count as a device even if its first node was lagging. */
+  /** Whether it has received some its lines. It must count as a device even if its first node was lagging. */
   get hasAll(): boolean {
     if (this.#machine?.as !== 'device') return false;
     return this.#world.deviceOracle.hasAll(this.who, clientKeyOf(this.#machine.savedState().clientId));

@@ -74,7 +74,7 @@ export class DeviceOracle {
       );
   }
 
-  /** Whether the device has received all its lines. */
+  /** Whether the device has received some its lines. */
   hasAll(who: string, key: string): boolean {
     const last = this.#last.get(who)?.id ?? this.#conversations?.beginnings.get(key);
     return last !== undefined && this.#unseen(key, last).length === 0;

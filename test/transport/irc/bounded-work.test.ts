@@ -109,7 +109,7 @@ function logInAnn(): SimulatedIrcClient {
   return client;
 }
 
-/** Advances time until the client has received all replies. */
+/** Advances time until the client has received some replies. */
 function settle(client: SimulatedIrcClient): void {
   for (let turns = 0; turns < 20; turns += 1) {
     harness.advance(1_000);

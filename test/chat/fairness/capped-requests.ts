@@ -1,0 +1,82 @@
+/*
+ * The requests whose one turn grows with the chat, each with the limits that cap it. docs/testing.md has the
+ * same list. The test checks that each entry is needed, and that its limits stop the growth.
+ */
+
+import type { ConversationLimits } from '../../../src/chat/state/conversation.ts';
+import type { ChatLimits } from '../../../src/chat/state/records.ts';
+import type { Trial } from './measure.ts';
+import type { RequestName } from './requests.ts';
+
+/** Values that a chat of size N already reaches. */
+const LOW_CHAT_LIMITS = {
+  mailboxMessages: 20,
+  accounts: 30,
+  storedMessages: 30,
+} satisfies Partial<ChatLimits>;
+const LOW_CONVERSATION_LIMITS = {
+  rooms: 4,
+  roomsOfAccount: 4,
+  blocked: 4,
+} satisfies Partial<ConversationLimits>;
+
+type Limit = keyof typeof LOW_CHAT_LIMITS | keyof typeof LOW_CONVERSATION_LIMITS;
+
+export interface Capped {
+  readonly limits: readonly Limit[];
+  readonly requests: readonly Exclude<RequestName, `query ${string}`>[];
+}
+
+/** Released rules, which must stay as they are. */
+const RULES: readonly Capped[] = [
+  {
+    // A session that begins or ends moves its undelivered messages, and its presence in each room.
+    limits: ['mailboxMessages', 'roomsOfAccount'],
+    requests: [
+      'command create',
+      'command login',
+      'command attach',
+      'command logout',
+      'command hello',
+      'command hello-device',
+      'command renew-password',
+      'command operate ban',
+      'command operate log-out',
+      'command operate reset',
+    ],
+  },
+  { limits: ['mailboxMessages'], requests: ['command collect'] },
+  { limits: ['blocked'], requests: ['command block', 'command unblock'] },
+  // They visit every account.
+  { limits: ['accounts'], requests: ['command limit-chat', 'command rest', 'command bring-people'] },
+  {
+    // They scan an account's conversations, or a room's members.
+    limits: ['accounts', 'rooms'],
+    requests: ['command found', 'command leave', 'command operate clear'],
+  },
+  {
+    limits: ['accounts', 'rooms', 'mailboxMessages', 'blocked'],
+    requests: ['command delete', 'command operate delete', 'command depart'],
+  },
+  // It removes up to 64 lines from each of 256 conversations.
+  { limits: ['accounts', 'rooms', 'storedMessages'], requests: ['command trim'] },
+];
+
+/** Views that need one consistent state, or whose callers cannot yield. */
+const VIEWS: readonly Capped[] = [
+  { limits: ['mailboxMessages', 'accounts'], requests: ['view unreceived', 'view unreceivedLines'] },
+  { limits: ['accounts'], requests: ['view pushCandidates'] },
+  {
+    limits: ['accounts', 'rooms'],
+    requests: ['view roomCount', 'view roomNamesOf', 'view exportPage', 'view takeChangedConnections'],
+  },
+];
+
+export const CAPPED: readonly Capped[] = [...RULES, ...VIEWS];
+
+/** The options of a trial in which only these limits are in eve's way. */
+export function withLimits(limits: readonly Limit[]): Pick<Trial, 'limits' | 'conversationLimits'> {
+  const chosen = (low: object) =>
+    Object.fromEntries(Object.entries(low).filter(([name]) => limits.includes(name as Limit)));
+  return { limits: chosen(LOW_CHAT_LIMITS), conversationLimits: chosen(LOW_CONVERSATION_LIMITS) };
+}

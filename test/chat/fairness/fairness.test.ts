@@ -1,0 +1,126 @@
+/*
+ * One account cannot stall a node. Whatever it has stored, the work between two yields stays below a fixed
+ * bound, and the total grows at most as N log N. docs/testing.md describes the method.
+ */
+
+import { readFileSync } from 'node:fs';
+import fc from 'fast-check';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { IS_DEEP } from '../../support/test-depth.ts';
+import { GROWTH, TURN, violationsIn, type Violation } from './bounds.ts';
+import { CAPPED, withLimits, type Capped } from './capped-requests.ts';
+import type { Trial } from './measure.ts';
+import { MeteredWorker } from './metered-worker.ts';
+import { describeScenario, scenarios, variedScenarios, type Scenario } from './scenarios.ts';
+
+/** N. It must fill a page of history and an unread count, which hold 100 lines each. */
+const SIZE = 110;
+const SEED = Number(process.env['FAIRNESS_SEED'] ?? 1);
+const SCENARIOS = variedScenarios(
+  IS_DEEP ? { inOneRoom: 45, direct: 10, anywhere: 45 } : { inOneRoom: 13, direct: 2, anywhere: 5 },
+  SEED,
+);
+
+let worker: MeteredWorker;
+beforeAll(async () => {
+  worker = await MeteredWorker.start();
+});
+afterAll(() => worker.stop());
+
+async function compareSizes(scenario: Scenario, options: Partial<Trial> = {}): Promise<readonly Violation[]> {
+  const trial = { scenario, turn: TURN, ...options };
+  const small = await worker.measure({ ...trial, size: SIZE });
+  return violationsIn(small, await worker.measure({ ...trial, size: GROWTH * SIZE }), SIZE);
+}
+
+const measured = new Map<Scenario, readonly Violation[]>();
+
+/** The violations of a scenario in which no limit is in eve's way. */
+async function violationsOf(scenario: Scenario): Promise<readonly Violation[]> {
+  if (!measured.has(scenario)) measured.set(scenario, await compareSizes(scenario));
+  return measured.get(scenario)!;
+}
+
+const isListedIn = ({ requests }: Capped, { name, bound }: Violation): boolean =>
+  bound === 'turn' && requests.some((listed) => listed === name);
+
+function expectNone(violations: readonly Violation[], scenario: Scenario): void {
+  const texts = violations.map(({ text }) => `${text}. The shape: ${describeScenario(scenario)}.`);
+  if (texts.length > 0) throw new Error(texts.slice(0, 10).join('\n'));
+}
+
+describe('in a chat that one account has flooded', () => {
+  it('every command, query and view has bounded turns and at most N log N work, or is listed', async () => {
+    const isFair = fc.asyncProperty(scenarios, async (scenario) => {
+      const all = await violationsOf(scenario);
+      const unlisted = all.filter((violation) => !CAPPED.some((entry) => isListedIn(entry, violation)));
+      expectNone(unlisted, scenario);
+    });
+    const examples = SCENARIOS.map((scenario): [Scenario] => [scenario]);
+    const numRuns = examples.length + (IS_DEEP ? 5 : 0);
+    // A run takes most of a second, which is too long for shrinking.
+    await fc.assert(isFair, {
+      examples,
+      numRuns,
+      seed: SEED,
+      endOnFailure: true,
+      includeErrorInReport: true,
+    });
+  });
+
+  it('no result, cursor or state hash depends on the length of a turn', async () => {
+    const turns = fc.constantFrom(1, 3, 50, 1_000);
+    const isIndependent = fc.asyncProperty(scenarios, turns, async (scenario, turn) => {
+      const results = async (budget: number): Promise<readonly string[]> => {
+        const all = await worker.measure({ scenario, size: 40, turn: budget, wantsResults: true });
+        return all.map(({ name, detail, when, result }) => `${name} ${detail} ${when}: ${result}`);
+      };
+      expect(await results(turn)).toEqual(await results(Infinity));
+    });
+    await fc.assert(isIndependent, { numRuns: IS_DEEP ? 30 : 4, seed: SEED, endOnFailure: true });
+  });
+});
+
+describe.each(CAPPED)('the entry for $requests.0 in the list of capped requests', (entry) => {
+  /** The scenarios in which the entry is needed, those with the most of its requests first. */
+  async function witnesses() {
+    const found: { scenario: Scenario; names: ReadonlySet<string> }[] = [];
+    for (const scenario of SCENARIOS) {
+      const listed = (await violationsOf(scenario)).filter((violation) => isListedIn(entry, violation));
+      if (listed.length > 0) found.push({ scenario, names: new Set(listed.map(({ name }) => name)) });
+    }
+    return found.toSorted((a, b) => b.names.size - a.names.size);
+  }
+
+  // Only the deep run has enough scenarios to reach each request.
+  it.runIf(IS_DEEP)('has no request that stays within the bound', async () => {
+    const exceeding = new Set((await witnesses()).flatMap(({ names }) => [...names]));
+    expect([...exceeding].toSorted()).toEqual(entry.requests.toSorted());
+  });
+
+  it('names limits that stop the growth', async ({ skip }) => {
+    const found = await witnesses();
+    skip(found.length === 0, 'no scenario of this run needs the entry');
+    for (const { scenario } of found.slice(0, IS_DEEP ? 5 : 1)) {
+      const left = await compareSizes(scenario, { only: entry.requests, ...withLimits(entry.limits) });
+      expectNone(
+        left.filter((violation) => isListedIn(entry, violation)),
+        scenario,
+      );
+    }
+  });
+
+  it('has a row in docs/testing.md', () => {
+    const rows = readFileSync(new URL('../../../docs/testing.md', import.meta.url), 'utf8')
+      .split('\n')
+      .map((row) =>
+        row
+          .split('|')
+          .slice(1, 3)
+          .map((cell) => cell.trim()),
+      );
+    const quoted = (names: readonly string[]) => names.map((name) => `\`${name}\``).join(', ');
+    const requests = entry.requests.map((name) => name.replace(/^(command|view) /, ''));
+    expect(rows).toContainEqual([quoted(requests), quoted(entry.limits)]);
+  });
+});

@@ -1,0 +1,204 @@
+/*
+ * Draws the requests of a trial: every query, every view and every command, aimed at the hostile
+ * conversations. A draw never depends on the chat's size. It picks "the first message" or "the newest", so
+ * the same seed gives corresponding requests at N and at 10 N.
+ */
+
+import type { Pause } from '../../../src/base/cold-store.ts';
+import { LOGGED_COMMANDS, QUERIES, type CommandBody } from '../../../src/chat/commands/index.ts';
+import { conversationIndex, messageId } from '../../../src/chat/ids.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
+import { parseLine } from '../../../src/chat/protocol/requests.ts';
+import type { AnswerOrGenerator, QueryContext } from '../../../src/chat/views/query.ts';
+import { seededRandom, type Random } from '../../../src/raft/core/random.ts';
+import { AllCommands } from '../all-commands.ts';
+import { AllQueries, type QueryKind } from '../all-queries.ts';
+import { BYSTANDER, COMMON_ROOM, HOSTILE, HostileChat, WORDS } from './hostile-chats.ts';
+import { VIEW_CALLS, type Call, type ViewName } from './view-calls.ts';
+
+export type RequestName =
+  | `query ${QueryKind}`
+  | `view ${ViewName}`
+  | `command ${CommandBody['kind']}`
+  | `command operate ${OperatorCommand['kind']}`;
+
+/** A query or a view. */
+export interface Read {
+  readonly name: RequestName;
+  /** Its number among the draws of its kind. */
+  readonly draw: number;
+  readonly detail: string;
+  /** Returns the result, or a generator of it. */
+  readonly start: () => unknown;
+}
+
+export interface Write {
+  readonly name: RequestName;
+  readonly body: CommandBody;
+  readonly isFromNode: boolean;
+}
+
+const HANDLERS = new Map(QUERIES.map(({ kind, answer }) => [kind, answer]));
+const QUERY_DRAWS = 8;
+const VIEW_DRAWS = 3;
+/** These read the whole chat, and take most of a trial's time. */
+const FEWER_DRAWS: Partial<Record<RequestName, number>> = {
+  'query search': 3,
+  'query activity': 2,
+  'query threads': 2,
+  'query people': 2,
+  'view fullChat': 2,
+  'view exportPage': 1,
+  'view writtenBy': 1,
+};
+/** `operate` has many kinds of its own, and `collect` must name the one full mailbox. */
+const MORE_DRAWS: Partial<Record<string, number>> = { operate: 16, collect: 3 };
+
+export const isCommand = (name: RequestName): boolean => name.startsWith('command ');
+
+export const isGenerator = (value: unknown): value is Generator<Pause, unknown> =>
+  Object.prototype.toString.call(value) === '[object Generator]';
+
+export class Requests {
+  readonly #chat: HostileChat;
+  readonly #seed: number;
+  #source: Random;
+  readonly #random: Random = { below: (bound) => this.#source.below(bound) };
+  readonly #user: string;
+
+  constructor(chat: HostileChat, user: string, seed: number) {
+    this.#chat = chat;
+    this.#user = user;
+    this.#seed = seed;
+    this.#source = seededRandom(seed);
+  }
+
+  /** Each query and view several times, in random order, because the first one finds the caches cold. */
+  reads(): readonly Read[] {
+    const word = () => this.#pick(...WORDS, WORDS[2]);
+    const queries = new AllQueries(
+      { ...this.#pools, word, timeMs: () => this.#pick(1, 1.8e12) },
+      this.#random,
+    );
+    const draws = (name: RequestName, draw: () => Omit<Read, 'name' | 'draw'> | null) =>
+      this.#drawn(name, FEWER_DRAWS[name] ?? (name.startsWith('query') ? QUERY_DRAWS : VIEW_DRAWS), () => ({
+        read: draw(),
+        order: this.#random.below(2 ** 30),
+      })).flatMap(({ read, order }, at) => (read === null ? [] : [{ ...read, name, draw: at, order }]));
+    return [
+      ...queries.kinds.flatMap((kind) =>
+        draws(`query ${kind}`, () => this.#query(kind, queries.next(kind))).filter(
+          ({ detail }, at, all) => all.findIndex((it) => it.detail === detail) === at,
+        ),
+      ),
+      ...VIEW_CALLS.flatMap(({ name, call }) => draws(`view ${name}`, () => this.#view(call))),
+    ].toSorted((a, b) => a.order - b.order);
+  }
+
+  /** Each command once. */
+  writes(): readonly Write[] {
+    // The generator draws accounts and times from a chat, which must not grow with the trial.
+    const { chat } = new HostileChat({ place: 'one room', floods: [], bystander: 'reads' }, 1);
+    const text = () => `tea @${BYSTANDER} @all`;
+    const commands = new AllCommands(chat, this.#random, new Set(), { ...this.#pools, text });
+    return LOGGED_COMMANDS.flatMap(({ kind, sender }) =>
+      this.#drawn(kind, MORE_DRAWS[kind] ?? 1, (): Write => {
+        const body = commands.make(kind as CommandBody['kind']);
+        const name = body.kind === 'operate' ? (`operate ${body.command.kind}` as const) : body.kind;
+        return { name: `command ${name}`, body, isFromNode: sender === 'node' };
+      }),
+    );
+  }
+
+  /** Each kind has its own random numbers, so that a new kind does not change the others. */
+  #drawn<Item>(kind: string, length: number, draw: () => Item): Item[] {
+    this.#source = seededRandom(
+      this.#seed + Buffer.from(kind).reduce((sum, it) => Math.imul(sum, 31) + it, 0),
+    );
+    return Array.from({ length }, draw);
+  }
+
+  #pick<const Value>(...values: readonly Value[]): Value {
+    return values[this.#random.below(values.length)]!;
+  }
+
+  get #other(): string {
+    return this.#user === HOSTILE ? BYSTANDER : HOSTILE;
+  }
+
+  /** eve's name for the first conversation that she floods. */
+  get #flooded(): string {
+    return this.#chat.places[0] ?? COMMON_ROOM;
+  }
+
+  readonly #pools = {
+    // The last is the name of a direct conversation with a deleted account.
+    name: (): string => this.#pick(this.#other, this.#other, this.#other, this.#user, 'p0', 'p1', 'gone~9'),
+    room: (): string => {
+      const room = this.#flooded.startsWith('#') ? this.#flooded : COMMON_ROOM;
+      return this.#pick(room, room, room, room, room, COMMON_ROOM);
+    },
+    message: (): number => {
+      const first = this.#chat.first(this.#flooded);
+      const { last } = this.#chat.chat.machine.conversations()!;
+      return this.#pick(first, first, this.#chat.latest(this.#flooded), last - 1, last);
+    },
+  };
+
+  /** Null for a query that the transport answers. */
+  #query(kind: QueryKind, line: string) {
+    const handler = HANDLERS.get(kind) as
+      ((by: QueryContext, query: unknown) => AnswerOrGenerator) | 'by-node';
+    const { request } = parseLine(line, { maxPatternLength: 100 });
+    const reader = this.#pick('program', 'person');
+    if (handler === 'by-node') return null;
+    const context: QueryContext = {
+      views: this.#chat.chat.machine.conversations()!,
+      account: this.#chat.account(this.#user),
+      reader,
+      readable: (it) => it,
+      isLate: () => false,
+      watchPeople: () => undefined,
+      watchActivity: () => undefined,
+    };
+    function* start(): Generator<Pause, unknown> {
+      if (request.kind !== 'query' || handler === 'by-node') return request;
+      const answering = handler(context, request.query);
+      const answer = Symbol.iterator in answering ? yield* answering : answering;
+      if ('refused' in answer) return answer;
+      const lines: string[] = [];
+      // The transport may pause after any line.
+      for (const formatted of answer.lines) {
+        lines.push(formatted);
+        yield;
+      }
+      return { ...answer, lines };
+    }
+    return { detail: line, start };
+  }
+
+  #view(call: (call: Call) => unknown) {
+    const chat = this.#chat;
+    const { machine } = chat.chat;
+    const person = this.#pick(this.#other, this.#other, 'p0');
+    const flooded = this.#flooded === BYSTANDER ? this.#other : this.#flooded;
+    const id = messageId(this.#pools.message());
+    const drawn = {
+      name: person,
+      place: this.#pick(flooded, flooded, flooded, person),
+      // The common room is the first conversation, and the flooded one the second.
+      index: conversationIndex(this.#pick(2, 2, 2, 1)),
+      id,
+      after: this.#pick(0, id - 1),
+      of: this.#pick('all', 'rooms'),
+    };
+    const fixed = {
+      machine,
+      views: machine.conversations()!,
+      integrations: machine.integrations()!,
+      account: chat.account(this.#user),
+      other: chat.account(person),
+    };
+    return { detail: JSON.stringify(drawn), start: () => call({ ...drawn, ...fixed }) };
+  }
+}

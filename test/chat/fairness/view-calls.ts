@@ -1,0 +1,133 @@
+/*
+ * How a node calls each view outside a query: for pushes, marks, Activity, notifications, email, IRC and
+ * exports. A new method of these classes does not compile until it is listed here.
+ */
+
+import type { Pause } from '../../../src/base/cold-store.ts';
+import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
+import type { AccountIndex, ConversationIndex, MessageId } from '../../../src/chat/ids.ts';
+import type { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
+import type { IntegrationViews } from '../../../src/chat/views/integration-views.ts';
+import { exportPage } from '../../../src/transport/http/admin/person-export.ts';
+import { n1 } from '../harness.ts';
+
+/** The arguments of one call. */
+export interface Call {
+  readonly machine: ChatMachine;
+  readonly views: ConversationViews;
+  readonly integrations: IntegrationViews;
+  readonly account: AccountIndex;
+  /** Another account, by its name and its index. */
+  readonly name: string;
+  readonly other: AccountIndex;
+  /** A conversation, by its name and its index. */
+  readonly place: string;
+  readonly index: ConversationIndex;
+  readonly id: MessageId;
+  /** An ID from which to continue, or 0. */
+  readonly after: number;
+  readonly of: 'all' | 'rooms';
+}
+
+type Methods<Class> = {
+  [Name in keyof Class]: Class[Name] extends (...args: never) => unknown ? Name : never;
+}[keyof Class];
+
+/**
+ * `in a query`: its query is measured. `drains a generator`: it runs a measured generator without yielding,
+ * for tests and for callers that limit the scan themselves.
+ */
+type Entry = ((call: Call) => unknown) | 'in a query' | 'drains a generator' | 'reads no state';
+
+/** A page of pushed lines, and how far a device may be behind. It is far below the size of a chat. */
+const PAGE = 8;
+
+const CONVERSATION_VIEWS = {
+  isViewOf: 'reads no state',
+  read: 'reads no state',
+  takeChanges: ({ views }) => views.takeChanges(n1),
+  loadLines: ({ views, account, after, of }) =>
+    views.loadLines(account, after, { max: PAGE, of, scanBudget: Infinity }),
+  isBehind: ({ views, account, after }) => views.isBehind(account, after, PAGE),
+  unreceived: ({ views, account }) => views.unreceived(account),
+  unreceivedLines: ({ views, account, after }) =>
+    views.read(() => views.unreceivedLines(account, after, views.last, PAGE)),
+  conversationsOf: 'in a query',
+  loadChat: ({ views, account, index }) => views.loadChat(account, index),
+  fullChat: ({ views, account, index }) => views.fullChat(account, index, 'unseen'),
+  loadMarks: ({ views, account, index }) => views.loadMarks(account, index),
+  firstSince: ({ views, account, place, id }) => views.firstSince(account, place, id),
+  page: ({ views, account, place, id }) =>
+    views.page(account, place, { direction: 'before', from: id, max: PAGE }, PAGE),
+  roomCount: ({ views, account }) => views.roomCount(account),
+  roomNamesOf: ({ views, account }) => views.roomNamesOf(account),
+  room: ({ views, account, place }) => views.room(account, place),
+  ownerOf: ({ views, account, place }) => views.ownerOf(account, place),
+  shareRoom: ({ views, account, other }) => views.shareRoom(account, other),
+  member: ({ views, account, place, name }) => views.member(account, place, name),
+  publicProfile: ({ views, name }) => views.publicProfile(name),
+  activityMatch: ({ views, account, id }) => views.activityMatch(account, id),
+  activityMarks: ({ views, account }) => views.activityMarks(account),
+  canSeeRoom: ({ views, account, place }) => views.canSeeRoom(account, place),
+  seesLine: ({ views, account, id }) => views.seesLine(account, id),
+  line: ({ views, account, id }) => views.line(account, id),
+  storedEmoji: ({ views, account, id }) => views.storedEmoji(account, id, '👍'),
+  reactionsTo: ({ views, account, id }) => views.reactionsTo(account, id),
+  pinnedIn: ({ views, account, index }) => views.pinnedIn(account, index),
+  accountName: ({ views, other }) => views.accountName(other),
+  privateProfile: ({ views, account }) => views.privateProfile(account),
+  isOnline: ({ views, other }) => views.isOnline(other),
+  loadPage: 'in a query',
+  roomsInSteps: 'in a query',
+  membersInSteps: 'in a query',
+  outsidersInSteps: 'in a query',
+  hooks: 'in a query',
+  apps: 'in a query',
+  findPeople: 'in a query',
+  thread: 'in a query',
+  activity: 'in a query',
+  search: 'in a query',
+  reactions: 'in a query',
+  pins: 'in a query',
+  blockedInSteps: 'in a query',
+  onlineInSteps: 'in a query',
+  linesAfter: 'drains a generator',
+  chats: 'drains a generator',
+  chat: 'drains a generator',
+  chatByName: 'drains a generator',
+  rooms: 'drains a generator',
+  members: 'drains a generator',
+  outsiders: 'drains a generator',
+  blocked: 'drains a generator',
+  online: 'drains a generator',
+  marks: 'drains a generator',
+  marksByName: 'drains a generator',
+} satisfies Record<Methods<ConversationViews>, Entry>;
+
+const INTEGRATION_VIEWS = {
+  isViewOf: 'reads no state',
+  hasHook: ({ integrations }) => integrations.hasHook('k1'),
+  hasAccount: ({ integrations, name }) => integrations.hasAccount(name),
+  pushCandidates: ({ integrations, id }) => integrations.pushCandidates(id),
+  noticeFor: ({ integrations, account, id }) => integrations.noticeFor(account, id),
+  quietUntilMs: ({ integrations, account }) => integrations.quietUntilMs(account, 0),
+  subscriptions: ({ integrations, account }) => integrations.subscriptions(account),
+} satisfies Record<Methods<IntegrationViews>, Entry>;
+
+const OTHER_VIEWS = {
+  *exportPage({ machine, views, account, after }: Call): Generator<Pause, unknown> {
+    const people = machine.people()!;
+    const person = people.at(account)!;
+    return yield* exportPage(person, views, people.webhooksBy(person.name), after);
+  },
+  writtenBy: ({ machine, name }) => machine.people()!.writtenBy({ name, room: '', sinceMs: 1 }),
+  takeChangedConnections: ({ machine }) => machine.takeChangedConnections(n1),
+} satisfies Record<string, Entry>;
+
+const ENTRIES = { ...CONVERSATION_VIEWS, ...INTEGRATION_VIEWS, ...OTHER_VIEWS };
+
+export type ViewName = keyof typeof ENTRIES;
+
+export const VIEW_CALLS = Object.entries<Entry>(ENTRIES).flatMap(([name, call]) =>
+  typeof call === 'function' ? [{ name: name as ViewName, call }] : [],
+);
