@@ -7,6 +7,7 @@ import { commitBugs } from './commit.ts';
 import { conversationBugs } from './conversations.ts';
 import { durabilityBugs } from './durability.ts';
 import { electionBugs } from './election.ts';
+import { fairnessBugs } from './fairness.ts';
 import { historyBugs } from './history.ts';
 import { integrationBugs } from './integrations.ts';
 import { ircBugs } from './irc.ts';
@@ -71,4 +72,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...clientBugs,
   ...ircBugs,
   ...privacyBugs,
+  ...fairnessBugs,
 ];
