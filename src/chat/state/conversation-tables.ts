@@ -351,8 +351,8 @@ export class ConversationTables implements ConversationScalars {
     if (list.length > LONG_LIST && !this.#positions.has(account) && ++this.#longScans % SCANS_PER_INDEX === 0)
       this.#positions.set(account, new Map(list.map((it, position) => [it, position])));
     const positions = this.#positions.get(account);
-    const at =
-      positions === undefined ? counted(list).indexOf(conversation) : (positions.get(conversation) ?? -1);
+    const at = positions === undefined ? list.indexOf(conversation) : (positions.get(conversation) ?? -1);
+    if (positions === undefined) countCopy(at === -1 ? list.length : at + 1);
     if (at === -1) return;
     const last = list.pop();
     positions?.delete(conversation);

@@ -26,7 +26,7 @@ const visitsAll: Cost = ({ length }) => length;
 /** The methods of arrays that loop without calling back. The others are counted in their callbacks. */
 const ARRAY_COSTS: Readonly<Record<string, Cost>> = {
   includes: visitsAll,
-  indexOf: visitsAll,
+  indexOf: ({ length }, at: number) => (at === -1 ? length : at + 1),
   lastIndexOf: visitsAll,
   sort: visitsAll,
   toSorted: visitsAll,
