@@ -20,6 +20,8 @@ const MAX_UNITS = 100_000;
 const ALLOWANCES: Readonly<Record<string, number>> = {
   // One command delivers the whole mailbox, here 1,000 messages of 8 kB. `mailboxMessages` caps it.
   collect: 1_000_000,
+  // One command visits all conversations of the account. The limits on its rooms and on accounts cap it.
+  'DELETE /people/:name': 50_000,
 };
 
 /** The speed of the node's clock in a step that mostly waits for it. */
