@@ -93,6 +93,8 @@ export class ChatState {
    * suffix.
    */
   readonly accountByNameKey = new CowMap<string, AccountIndex>();
+  /** A cache of recent account lookups by name; not part of the state. `findAccount` limits its size. */
+  readonly nameCache = new Map<string, AccountIndex>();
   /** Names in order of creation. An account's name is at position `index - 1`. */
   readonly nameList = new ChunkedList<string>();
   readonly messages: MessageStore;

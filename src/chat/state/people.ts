@@ -356,6 +356,10 @@ const counterIndex = (
 ): number => 2 * conversation + (sender > recipient ? 1 : 0);
 
 const ID_SUFFIX = '123';
+/**
+ * The maximum size of the cache of lookups by name. Its keys are the accounts' own strings, so it is small.
+ */
+const NAME_CACHE_SIZE = 4_096;
 
 /** The ID of the account with this name. The pipe protocol defines it as the name followed by `123`. */
 export const idOfName = (name: string): string => name + ID_SUFFIX;
@@ -384,10 +388,17 @@ export function accountWithId(state: ChatState, id: string): Readonly<Account> |
 
 /**
  * The account with this name or ID, ignoring case. Names and IDs share one namespace, so at most one account
- * matches.
+ * matches. A name refers to the same account for as long as that exists, so recent lookups can be cached.
  */
 export function findAccount(state: ChatState, nameOrId: string): Readonly<Account> | undefined {
-  return accountAt(state, state.accountByNameKey.get(nameKey(nameOrId))) ?? accountWithId(state, nameOrId);
+  const { nameCache } = state;
+  const cached = accountAt(state, nameCache.get(nameOrId));
+  if (cached !== undefined) return cached;
+  const account =
+    accountAt(state, state.accountByNameKey.get(nameKey(nameOrId))) ?? accountWithId(state, nameOrId);
+  if (nameCache.size >= NAME_CACHE_SIZE) nameCache.clear();
+  if (account?.name === nameOrId) nameCache.set(account.name, account.index);
+  return account;
 }
 
 /** Whether the name, or its ID, is taken. */

@@ -42,12 +42,22 @@ export function* idsAfter(
       ? null
       : span;
   const isFullScan = lastMessage - start <= FULL_SCAN_THRESHOLD * indexes.length;
-  const merged = isFullScan ? null : yield* mergeConversationIds(reader, indexes, 'after', spanOf);
-  return (function* () {
-    for (const id of legacy) if (id > after && id < firstLine) yield id;
-    if (merged !== null) yield* merged;
-    else for (let id = span.first; id < span.below; id++) yield messageId(id);
-  })();
+  const ids = isFullScan ? allIdsIn(span) : yield* mergeConversationIds(reader, indexes, 'after', spanOf);
+  return legacy.length === 0
+    ? ids
+    : chained(
+        legacy.filter((id) => id > after && id < firstLine),
+        ids,
+      );
+}
+
+function* chained(first: Iterable<MessageId>, second: Iterable<MessageId>): Generator<MessageId> {
+  yield* first;
+  yield* second;
+}
+
+function* allIdsIn({ first, below }: Span): Generator<MessageId> {
+  for (let id = first; id < below; id++) yield messageId(id);
 }
 
 /** Takes at most `max` IDs from a sequence, and leaves the rest in it. */

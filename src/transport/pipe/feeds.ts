@@ -8,13 +8,14 @@
  */
 
 import type { Pause } from '../../base/cold-store.ts';
-import type { AccountIndex } from '../../chat/ids.ts';
+import type { AccountIndex, MessageId } from '../../chat/ids.ts';
 import { gapNotice, historyNotice, statusNotices } from '../../chat/protocol/replies.ts';
 import type { ActivityMatch } from '../../chat/views/activity.ts';
 import type { ConnectionView } from '../../chat/views/chat-views.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import { devicePushLine, roomPushLine } from '../../chat/views/format-lines.ts';
+import type { LinesQuery, NextLines } from '../../chat/views/next-lines.ts';
 import { activityMatches, activityNotice } from './activity-notices.ts';
 import type { Connection } from './connection.ts';
 import { withFileUrl } from './files.ts';
@@ -30,6 +31,8 @@ const BATCH_CHARACTERS = 16_384;
  * used up. `more`: lines remain, but other connections go first. `loading`: a read is suspended.
  */
 type Outcome = 'done' | 'held' | 'more' | 'loading';
+
+type Batch = NextLines & { readonly matches: ReadonlyMap<MessageId, ActivityMatch | null> | null };
 
 /** Formats a line for a connection. `match` is its result of `activityMatches`, if it has one. */
 type Format = (line: Line, match?: ActivityMatch | null) => string;
@@ -178,11 +181,9 @@ export class Feeds {
     if (feed.upTo >= views.last) return 'done';
     if (this.#isFull(connection)) return 'held';
     const query = { max: batchSizeFor(connection), of, scanBudget: 4 * BATCH, characters: BATCH_CHARACTERS };
-    const next = this.#read(connection, feed, views, function* () {
-      const { lines, upTo } = yield* views.loadLines(account, feed.upTo, query);
-      const isWatching = of === 'all' && connection.watchesActivity;
-      return { lines, upTo, matches: isWatching ? yield* activityMatches(views, account, lines) : null };
-    });
+    const next = this.#read(connection, feed, views, () =>
+      readBatch(views, account, feed.upTo, query, of === 'all' && connection.watchesActivity),
+    );
     if (next === null) return 'loading';
     // The device may have set a credit limit while the read was suspended.
     if (next.lines.length > batchSizeFor(connection)) return 'more';
@@ -232,3 +233,15 @@ export class Feeds {
 }
 
 const batchSizeFor = ({ lineCredit }: Connection): number => Math.min(BATCH, lineCredit ?? BATCH);
+
+/** Reads a feed's next lines, and, if it `watchesActivity`, which of them are in the account's Activity. */
+function* readBatch(
+  views: ConversationViews,
+  account: AccountIndex,
+  after: number,
+  query: LinesQuery,
+  watchesActivity: boolean,
+): Generator<Pause, Batch> {
+  const { lines, upTo } = yield* views.loadLines(account, after, query);
+  return { lines, upTo, matches: watchesActivity ? yield* activityMatches(views, account, lines) : null };
+}
