@@ -68,6 +68,7 @@ import {
   type OutsiderSummary,
   type HookSummary,
 } from './conversation-types.ts';
+import { isText } from '../state/messages/message-codec.ts';
 
 /**
  * Read-only access to the current conversations, for the code that serves connections. It is a facade: most
@@ -351,13 +352,17 @@ export class ConversationViews {
   }
 
   /** A message and its replies. Null if the account does not see it. */
-  thread(account: AccountIndex, query: ThreadQuery): Generator<Pause, Thread | null> {
-    return threadOf(this.#reader(account), query);
+  *thread(account: AccountIndex, query: ThreadQuery): Generator<Pause, Thread | null> {
+    const reader = this.#reader(account);
+    const page = yield* threadOf(reader, query);
+    return page && { ...page, lines: yield* reader.refreshed(page.lines) };
   }
 
   /** Lists the account's Activity (mentions and thread replies) in all its rooms. */
-  activity(account: AccountIndex, query: ActivityQuery): Generator<Pause, Activity> {
-    return activityOf(this.#reader(account), this.#activity, query);
+  *activity(account: AccountIndex, query: ActivityQuery): Generator<Pause, Activity> {
+    const reader = this.#reader(account);
+    const { lines, below } = yield* activityOf(reader, this.#activity, query);
+    return { lines: (yield* reader.refreshed(lines)).filter(({ kind }) => isText(kind)), below };
   }
 
   /** Whether one line belongs to the account's Activity. Null if `isLate` ended the wait for the index. */
@@ -375,8 +380,11 @@ export class ConversationViews {
   }
 
   /** Finds one page of messages, newest first. */
-  search(account: AccountIndex, query: SearchQuery): Generator<Pause, SearchPage | Refusal> {
-    return searchPage(this.#reader(account), query);
+  *search(account: AccountIndex, query: SearchQuery): Generator<Pause, SearchPage | Refusal> {
+    const reader = this.#reader(account);
+    const page = yield* searchPage(reader, query);
+    if (typeof page === 'string') return page;
+    return { ...page, found: (yield* reader.refreshed(page.found)).filter(({ kind }) => isText(kind)) };
   }
 
   /**

@@ -37,6 +37,8 @@ export class LastEdits {
     const { metadataFrom } = state.conversations;
     const last = Math.min(lines.last ?? 0, metadataFrom === 0 ? Infinity : metadataFrom - 1);
     if (cached.upTo >= last) return cached;
+    // A read from the disk can abort the scan, and the next attempt continues it.
+    this.#cache.set(conversation, cached);
     while (cached.upTo < last) {
       for (const id of lines.after(cached.upTo, LINES_PER_BATCH)) {
         const head = state.messages.lineHead(id);

@@ -47,11 +47,12 @@ export class MessageReader {
   /** The head that was read last, because a view asks several things about one line. */
   #last: { readonly id: MessageId; readonly head: LineHead | undefined } | null = null;
   #revision: number;
+  readonly #firstRevision: number;
 
   constructor(state: ChatState, account: AccountIndex) {
     this.state = state;
     this.account = account;
-    this.#revision = state.revision;
+    this.#revision = this.#firstRevision = state.revision;
   }
 
   /** Null if the account does not take part in the conversation. */
@@ -78,11 +79,27 @@ export class MessageReader {
     const lines: Line[] = [];
     for (const [at, id] of ids.entries()) {
       if (at % budgets.batchLines === 0) yield* this.loadWithParents(ids.slice(at, at + budgets.batchLines));
-      if (this.turn.isOver()) yield;
+      while (this.turn.isOver()) yield;
       const line = this.line(id);
       if (line !== null) lines.push(line);
     }
-    return lines;
+    return yield* this.refreshed(lines);
+  }
+
+  /**
+   * Updates a page of lines that were read in earlier turns, and drops those that are hidden or gone now. A
+   * query ends with this, because its client may have been pushed an edit or a deletion meanwhile.
+   */
+  *refreshed<Read extends Line>(lines: readonly Read[]): Generator<Pause, readonly Read[]> {
+    if (this.state.revision === this.#firstRevision) return lines;
+    return yield* readWithoutBlocking(this.state, () =>
+      lines.flatMap((line) => {
+        // A line of the kind `text` was never edited.
+        if (this.head(line.id)?.kind === 'text') return [line];
+        const current = this.line(line.id);
+        return current === null ? [] : [{ ...line, ...current }];
+      }),
+    );
   }
 
   /** Whether the line is a message whose current text the account may read. */
