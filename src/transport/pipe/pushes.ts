@@ -69,8 +69,8 @@ export class Pushes {
   readonly #stale = new Set<Connection>();
   /** Connections whose pushes are paused, because their output buffer is full or their credit is used up. */
   readonly #paused = new Set<Connection>();
-  /** Connections that close once their remaining lines are written. */
-  readonly #closing = new Set<Connection>();
+  /** Connections that close once they have the lines up to this ID. Later ones would never let them close. */
+  readonly #closing = new Map<Connection, number>();
   readonly #budget: TimeBudget;
   /**
    * Until this process has an incarnation, the state still shows the previous one's connections. They have
@@ -119,7 +119,7 @@ export class Pushes {
       if (!this.#budget.hasRemaining) break;
       this.#stale.delete(connection);
       this.#budget.spend(() => {
-        if (this.#closing.delete(connection)) this.#service.flow.advance(connection);
+        if (this.#closing.has(connection)) this.#service.flow.advance(connection);
         if (this.#check(connection) !== 'replaced') return;
         this.#service.writes.write(connection, REPLACED_NOTICE);
         replaced.push(connection);
@@ -174,9 +174,11 @@ export class Pushes {
    * advances the connection's requests again with its next check.
    */
   mayClose(connection: Connection): boolean {
-    if (this.checkNow(connection) !== 'behind') return true;
-    this.#closing.add(connection);
-    return false;
+    const last = this.#closing.get(connection) ?? this.#service.context.views.conversations()?.last ?? 0;
+    const isBehind = this.checkNow(connection) === 'behind' && (connection.feed?.upTo ?? last) < last;
+    if (isBehind) this.#closing.set(connection, last);
+    else this.#closing.delete(connection);
+    return !isBehind;
   }
 
   /** Writes the connection's logout notice, its in-flight messages, and one batch of its new lines. */

@@ -7,12 +7,13 @@
  * `hello|clientId|1|device` identifies a client that is pushed all of its account's conversations.
  */
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { workDone } from '../../../src/base/work.ts';
 import { budgets } from '../../../src/chat/state/budgets.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
 import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
+import { messageId } from '../../../src/chat/ids.ts';
 
 const PHONE = 'phone'.padEnd(22, 'x');
 
@@ -52,6 +53,29 @@ describe.each<[string, (phone: SimulatedConnection, chat: PipeHarness) => void]>
     const before = workDone();
     leave(phone, chat);
     expect(workDone() - before).toBeLessThan(3 * budgets.turn);
+    chat.settle();
+    expect(phone.readRaw()).toContain('the last line');
+    expect(phone.isClosed).toBe(true);
+  });
+
+  it('is closed although new lines keep arriving', () => {
+    const chat = chatWithMissedLines();
+    const phone = reconnect(chat);
+    const views = chat.cluster.machine.conversations()!;
+    // From the first attempt to close on, the chat's newest line stays ahead of every push.
+    const newest = views.last;
+    const mayClose = vi.spyOn(chat.n1.service.pushes, 'mayClose');
+    const hasTried = (): boolean => mayClose.mock.results.some(({ type }) => type === 'return');
+    const last = vi
+      .spyOn(views, 'last', 'get')
+      .mockImplementation(() => messageId(newest + Number(hasTried())));
+    leave(phone, chat);
+    for (let turn = 0; turn < 300; turn += 1) {
+      chat.n1.service.flush();
+      chat.n1.log.run();
+    }
+    last.mockRestore();
+    expect(mayClose).toHaveLastReturnedWith(true);
     chat.settle();
     expect(phone.readRaw()).toContain('the last line');
     expect(phone.isClosed).toBe(true);
