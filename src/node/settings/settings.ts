@@ -216,6 +216,8 @@ const MEGABYTE = 2 ** 20;
  * needs some memory for its work.
  */
 const MAX_HEAP_PERCENT = 45;
+/** A chat of every tested shape fits at this share. Some run out of memory at `MAX_HEAP_PERCENT`. */
+const ADVISED_HEAP_PERCENT = 35;
 
 /**
  * The largest chat that fits into a heap with this limit. `percent` is the configured share, which is used if
@@ -226,7 +228,7 @@ export const maxChatBytes = (heapBytes: number, percent = 0): number =>
 
 /** Advice for the operator on giving a node enough memory for a chat of this size. */
 export const heapAdvice = (chatBytes: number): string =>
-  `Give the process more memory, for example with NODE_OPTIONS=--max-old-space-size=${Math.ceil((100 * chatBytes) / MAX_HEAP_PERCENT / MEGABYTE)}`;
+  `Give the process more memory, for example with NODE_OPTIONS=--max-old-space-size=${Math.ceil((100 * chatBytes) / ADVISED_HEAP_PERCENT / MEGABYTE)}`;
 
 interface HeapSources {
   readonly self: NodeId;

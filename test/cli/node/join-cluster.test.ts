@@ -78,7 +78,7 @@ describe('joinCluster', () => {
     status = { ...status, room, versions: { writes: 5, behaviour: 5, highestReadable: 5 } };
     await expect(join()).rejects.toThrow(
       'n4 has too little memory to join: the chat may use 900 MB, but this process can hold only 450 MB. ' +
-        'Give the process more memory, for example with NODE_OPTIONS=--max-old-space-size=2000, or lower the limit first: npx --no conclave limits memoryMB=450',
+        'Give the process more memory, for example with NODE_OPTIONS=--max-old-space-size=2572, or lower the limit first: npx --no conclave limits memoryMB=450',
     );
     // Before version 5 the limit cannot be lowered, so the node may join.
     status = { ...status, versions: { writes: 4, behaviour: 4, highestReadable: 4 } };

@@ -32,7 +32,7 @@ describe('validateMemoryLimit', () => {
     // n3 has the smallest heap, 1,000 MB, and the state may use 45% of it.
     expect(await errorFor(450)).toBeNull();
     expect(await errorFor(451)).toMatch(
-      /^a node holds the chat twice .* n3 can hold only 450 MB\. .*--max-old-space-size=1003, or choose a lower limit$/,
+      /^a node holds the chat twice .* n3 can hold only 450 MB\. .*--max-old-space-size=1289, or choose a lower limit$/,
     );
   });
 
