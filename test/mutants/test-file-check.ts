@@ -65,7 +65,7 @@ function runVitest(
   const options = {
     cwd: folder,
     // Includes all random runs, because one of them may be what catches the bug.
-    env: { ...process.env, TEST_DEPTH: 'deep' },
+    env: { ...process.env, TEST_DEPTH: 'deep', TEST_SHRINKING: 'off' },
     timeout: LIMIT_MS,
     maxBuffer: MAX_REPORT_BYTES,
     killSignal: 'SIGKILL',

@@ -74,6 +74,8 @@ describe('privacy', () => {
         seed: SEED * SCENARIOS.length + at,
         numRuns: count * ROUNDS,
         includeErrorInReport: true,
+        // Shrinking takes minutes, and `npm run mutants` needs only the verdict.
+        endOnFailure: process.env['TEST_SHRINKING'] === 'off',
       });
     const required = IS_DEEP ? [...REQUIRED, ...REQUIRED_IN_DEEP_RUN] : REQUIRED;
     expect(
