@@ -223,6 +223,9 @@ export class HostileChat {
     this.do('ann', { kind: 'found', room: COMMON_ROOM, entry: 'open', shows: 'all' });
     for (const name of [BYSTANDER, HOSTILE]) this.do(name, { kind: 'join', room: COMMON_ROOM });
     this.do('ann', send(COMMON_ROOM, `tea @${BYSTANDER} @${HOSTILE}`));
+    // Some views follow chains of replies only for an account that has muted a thread.
+    const muted = this.chat.machine.conversations()!.last;
+    for (const name of [BYSTANDER, HOSTILE]) this.do(name, { kind: 'mute', message: muted, muted: true });
 
     const { isMany, open } = PLACES[shape.place];
     const count = isMany ? Math.ceil(size / COMMANDS_PER_CONVERSATION) : 1;

@@ -186,4 +186,13 @@ export const fairnessBugs: readonly Mutant[] = [
       '      for (let id = 1; id < index.upTo; id++) {\n        state.messages.has(messageId(id));\n        while (turn.isOver()) yield;\n      }\n      const ids = idsAfter(state, index.upTo);\n',
     heldBy,
   },
+  {
+    name: 'stall-muted-thread-sought-without-limit',
+    origin: plantedByUs,
+    breaks: 'A push notification follows a chain of replies to its start in one turn, to find a muted thread.',
+    file: 'src/chat/views/integration-views.ts',
+    find: 'const MAX_DEPTH = 100;',
+    replace: 'const MAX_DEPTH = Infinity;',
+    heldBy,
+  },
 ];
