@@ -189,7 +189,8 @@ export const fairnessBugs: readonly Mutant[] = [
   {
     name: 'stall-muted-thread-sought-without-limit',
     origin: plantedByUs,
-    breaks: 'A push notification follows a chain of replies to its start in one turn, to find a muted thread.',
+    breaks:
+      'A push notification follows a chain of replies to its start in one turn, to find a muted thread.',
     file: 'src/chat/views/integration-views.ts',
     find: 'const MAX_DEPTH = 100;',
     replace: 'const MAX_DEPTH = Infinity;',
