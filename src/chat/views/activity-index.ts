@@ -68,7 +68,7 @@ export class ActivityIndexer {
     const isBehind = (index: ActivityIndex): boolean => index.upTo < Math.min(upTo, state.messages.length);
     const turn = new Turn();
     for (;;) {
-      const index = this.#withinLimits(state);
+      const index = yield* this.#withinLimits(state);
       if (!isBehind(index)) return index;
       const ids = idsAfter(state, index.upTo);
       yield* loadWithParents(state, ids);
@@ -87,13 +87,14 @@ export class ActivityIndexer {
    * Returns the index. Replaces it with an empty one if it is too large, or most of its lines are gone or too
    * old.
    */
-  #withinLimits(state: ChatState): ActivityIndex {
-    if (
-      this.#index === null ||
-      this.#index.memory.bytes > this.#maxBytes ||
-      this.#index.indexedCount > 2 * Math.min(state.messages.live, this.#maxLines) + MIN_LINES_FOR_REBUILD
-    )
-      this.#index = new ActivityIndex(idBeforeNewest(state, this.#maxLines));
+  *#withinLimits(state: ChatState): Generator<undefined, ActivityIndex> {
+    const index = this.#index;
+    const maxIndexed = 2 * Math.min(state.messages.live, this.#maxLines) + MIN_LINES_FOR_REBUILD;
+    if (index !== null && index.memory.bytes <= this.#maxBytes && index.indexedCount <= maxIndexed)
+      return index;
+    const after = yield* idBeforeNewest(state, this.#maxLines);
+    // Another caller may have replaced the index meanwhile.
+    if (this.#index === null || this.#index === index) this.#index = new ActivityIndex(after);
     return this.#index;
   }
 }
@@ -102,13 +103,15 @@ export class ActivityIndexer {
  * Returns the ID just before the newest `lines` stored lines, by binary search. Returns 0 if no more than
  * that many are stored.
  */
-function idBeforeNewest({ messages }: ChatState, lines: number): number {
+function* idBeforeNewest({ messages }: ChatState, lines: number): Generator<undefined, number> {
   if (messages.live <= lines) return 0;
   const countAfter = (id: number): number => messages.countBetween(id + 1, messages.length + 1);
   let low = 0;
   let high = messages.length - lines;
   if (countAfter(high) === lines) return high;
   while (high - low > 1) {
+    // Each count visits all pages of the store's index.
+    yield;
     const middle = Math.floor((low + high) / 2);
     if (countAfter(middle) >= lines) low = middle;
     else high = middle;

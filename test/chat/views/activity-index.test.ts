@@ -18,6 +18,7 @@ import { Column, PairIndex } from '../../../src/chat/state/containers/columns.ts
 import { IdList } from '../../../src/chat/state/containers/message-lists.ts';
 import { ActivityIndexer } from '../../../src/chat/views/activity-index.ts';
 import { QueryChat } from './query-chat.ts';
+import { MessageStore } from '../../../src/chat/state/messages/message-store.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -77,6 +78,23 @@ describe('the Activity index', () => {
     expect(index.indexedCount).toBe(10);
     expect(index.memory.bytes).toBeLessThan(250_000);
     expect(index.relevanceTo(chat.account('ann'), messageId(last))).toBe('naming');
+  });
+
+  it('yields between the passes over all messages that find its first line', () => {
+    const chat = hallChat();
+    const state = stateOf(chat);
+    chat.repeat('ben', 30, '3|#hall|hello');
+    chat.chat.machine.skipMessageNumbers(1_000_000);
+    chat.repeat('ben', 5, '3|#hall|hello');
+    const passes = vi.spyOn(MessageStore.prototype, 'countBetween');
+    const steps = new ActivityIndexer(10).current(state);
+    const passesByStep: number[] = [];
+    for (let isDone = false; !isDone; passes.mockClear()) {
+      isDone = steps.next().done === true;
+      passesByStep.push(passes.mock.calls.length);
+    }
+    expect(passesByStep.length).toBeGreaterThan(10);
+    expect(Math.max(...passesByStep)).toBe(1);
   });
 
   it('writes a constant amount for an edit, however many mentions follow it', () => {
