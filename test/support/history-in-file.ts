@@ -17,18 +17,26 @@ export class SmallHistory {
 
   /** Runs the background work of an idle node, for this many simulated hours. */
   idle(machine: ChatMachine, hours = 0, isSnapshotOpen = false): void {
+    // Like a node's thread, this calls back later. The keeper would otherwise recurse once for each slab.
+    const prepared: (() => void)[] = [];
+    const settle = (): void => {
+      for (this.raw.settle(); prepared.length > 0; this.raw.settle()) prepared.shift()!();
+    };
     const keeper = new HistoryKeeper({
       file: this.file,
       messages: () => machine.coldMessages,
-      prepare: (slab, done) => done(searchTextsOf(slab)),
+      prepare: (slab, done) => {
+        const texts = searchTextsOf(slab);
+        prepared.push(() => done(texts));
+      },
       sweepEveryMs: 3_600_000,
       isSnapshotOpen: () => isSnapshotOpen,
     });
     for (let hour = 0; hour <= hours; hour++) {
-      this.raw.settle();
+      settle();
       keeper.poll(hour * 3_600_000, 'idle');
     }
-    this.raw.settle();
+    settle();
   }
 
   /** Runs a query's generator to completion, and completes the reads that it waits for. */
