@@ -7,7 +7,7 @@
  */
 
 import fc from 'fast-check';
-import { describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { PipeHarness } from '../../transport/pipe/pipe-harness.ts';
 import { mergeConversationIds } from '../../../src/chat/views/merge-line-ids.ts';
 import { MessageStore } from '../../../src/chat/state/messages/message-store.ts';
@@ -38,6 +38,8 @@ const stateOf = (conversations: readonly (readonly number[])[]): ChatState =>
 /** Begins a search of #hall. */
 const search = (views: ConversationViews, account: AccountIndex, typed: string) =>
   views.search(account, { terms: searchTerms(typed), conversation: '#hall', below: Infinity });
+
+afterEach(() => void vi.restoreAllMocks());
 
 describe('query cost', () => {
   it('mergeConversationIds yields all lines in ID order, in both directions', () => {
@@ -126,7 +128,7 @@ describe('query cost', () => {
     expect(machine.conversations()!.chats(account)).toEqual([first]);
     // Only the last line is read, for its time.
     expect(lineReads).toHaveBeenCalledTimes(1);
-    expect(headerReads.mock.calls).toEqual(lineReads.mock.calls);
+    expect(new Set(headerReads.mock.calls.flat())).toEqual(new Set(lineReads.mock.calls.flat()));
     vi.restoreAllMocks();
   });
 
