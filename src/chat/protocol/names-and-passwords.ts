@@ -1,9 +1,10 @@
 /*
- * Checks on the names and passwords that users choose. In this order: names that look alike or sound
- * official, the patterns that search for accounts by name, and weak passwords.
+ * Checks on the names and passwords that users choose. In this order: names that sound official, the
+ * patterns that search for accounts by name, and weak passwords.
  */
 
 import { RE2JS } from 're2js';
+import { normalizeConfusables, toLatin } from '../text/look-alikes.ts';
 import { foldForSearch } from '../text/search-terms.ts';
 import { quoteInput } from '../text/visible-text.ts';
 import { refusalText } from '../text/refusals.ts';
@@ -51,53 +52,6 @@ function mergeIAndL(word: string): string {
  */
 const RESERVED_NON_LATIN =
   /(?<!\p{L})(?:админ|администратор|модератор|оператор|адміністратор|διαχειριστης)(?!\p{L})|管理[员員者]|관리자|운영자/u;
-
-/**
- * Homoglyphs. Each letter of the first string looks like the Latin letter at the same index of the second.
- */
-const HOMOGLYPHS: readonly (readonly [letters: string, latin: string])[] = [
-  ['АВЕЅІЈКМНОРСТУХҮԚԜаеѕіјорсухүһԁԛԝѵӏ', 'ABESIJKMHOPCTYXYQWaesijopcyxyhdqwvl'],
-  ['ΑΒΕΖΗΙΚΜΝΟΡΤΥΧϹϺαικνορυχγϲϳ', 'ABEZHIKMNOPTYXCMaikvopuxycj'],
-  ['ՕՍԼհոսօցքյ', 'OULhnuogqj'],
-  ['ᎠᎪᎬᎳᎷᎻᏀᏃᏞᏢᏦᏧᏴᏟᏙᏚᏔᎢᎡᎥ', 'DAEWMHGZLPKdBCVSWTRi'],
-  ['ıɩɑɡᴀᴄᴏꜱᴛᴠᴡᴢ', 'iiagacostvwz'],
-];
-const LATIN_BY_HOMOGLYPH: ReadonlyMap<string, string> = new Map(
-  HOMOGLYPHS.flatMap(([letters, latin]) =>
-    Array.from(letters, (letter, index): [string, string] => [letter, latin.charAt(index)]),
-  ),
-);
-const INVISIBLE = /[\p{Default_Ignorable_Code_Point}\u2800]/gu;
-
-/** Removes invisible characters, and replaces homoglyphs with their Latin letters. */
-function toLatin(name: string): string {
-  if (/^[\x20-\x7e]*$/.test(name)) return name;
-  const plain = name.normalize('NFKC').replaceAll(INVISIBLE, '').trim();
-  return Array.from(plain, (letter) => LATIN_BY_HOMOGLYPH.get(letter) ?? letter).join('');
-}
-
-/**
- * Returns a key that is equal for confusable names, such as `mal`, `maI` and `ma1`. The case of other letters
- * is ignored.
- */
-export const skeleton = (name: string): string => normalizeConfusables(toLatin(name), 'l');
-
-/**
- * Replaces look-alike ASCII characters with one form each. `digitOneAs` is the letter that the digit 1 is
- * read as.
- */
-const normalizeConfusables = (name: string, digitOneAs: 'l' | 'i'): string => {
-  const normalized = name
-    .replaceAll('1', digitOneAs)
-    .replaceAll('I', 'l')
-    .toLowerCase()
-    .replaceAll('0', 'o')
-    .replaceAll('rn', 'm')
-    .replaceAll('vv', 'w')
-    .replace(/[-_.]+/g, '-')
-    .replace(/^-|-$/g, '');
-  return normalized === '' ? name : normalized;
-};
 
 /** Whether users could mistake this name for an operator, or for a service like `NickServ`. */
 export function looksOfficial(name: string): boolean {

@@ -1,5 +1,5 @@
 import { meterFor } from '../../base/caches.ts';
-import { skeleton } from '../../chat/protocol/names-and-passwords.ts';
+import { skeleton } from '../../chat/text/look-alikes.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 
 /** How many names are indexed in one turn of the event loop. That takes one or two milliseconds. */

@@ -12,7 +12,8 @@ import {
   type Reply,
 } from '../../chat/protocol/replies.ts';
 import type { Request } from '../../chat/protocol/requests.ts';
-import { endsInServ, isService, skeleton, looksOfficial } from '../../chat/protocol/names-and-passwords.ts';
+import { endsInServ, isService, looksOfficial } from '../../chat/protocol/names-and-passwords.ts';
+import { skeleton } from '../../chat/text/look-alikes.ts';
 import { refused } from '../../chat/state/result.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { Connection } from './connection.ts';

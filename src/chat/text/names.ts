@@ -1,0 +1,100 @@
+/*
+ * Turns typed text into a room or a person. An "address" is a room's name with its `#`, or an account's
+ * name. The replicated state machine knows fewer spellings, so callers resolve a name before they submit it.
+ */
+
+import { foldName } from './look-alikes.ts';
+import { foldForSearch } from './search-terms.ts';
+import { normalText } from './visible-text.ts';
+
+/** A room or a person. */
+export interface Named {
+  /** The address. */
+  readonly name: string;
+  /** Without `#`. Empty or missing if there is none. */
+  readonly displayName?: string | undefined;
+  /** A room's address before its last rename. */
+  readonly formerName?: string | undefined;
+}
+
+/**
+ * Returns the addresses that a typed name can mean: none, one, or the candidates of an ambiguous name. A
+ * room is typed with `#`, and a person with or without `@`.
+ */
+export type NameResolver = (typed: string) => readonly string[];
+
+/** The UTF-16 code units in which a name is looked for. The longest display name needs fewer. */
+export const MAX_NAME_UNITS = 256;
+
+const lowerAscii = (text: string): string => text.replaceAll(/[A-Z]+/g, (run) => run.toLowerCase());
+
+/** The display name as it is typed, alone and with the address that the page adds: `Ann Lee (ann)`. */
+function titlesOf({ name, displayName }: Named): readonly string[] {
+  const title = name.startsWith('#') ? `#${displayName}` : displayName;
+  return displayName && title ? [title, `${title} (${name})`] : [];
+}
+
+/**
+ * The comparisons, best first. The first one with a match decides. The first three are those of the state
+ * machine, so rooms that differ only in case or in invisible characters each keep their exact spelling.
+ */
+const COMPARISONS: readonly (readonly [(it: Named) => readonly string[], (text: string) => string])[] = [
+  [({ name }) => [name], lowerAscii],
+  [({ formerName }) => (formerName ? [formerName] : []), lowerAscii],
+  [(it) => (it.name.startsWith('#') ? titlesOf(it).slice(0, 1) : []), lowerAscii],
+  [({ name, formerName }) => (formerName ? [name, formerName] : [name]), foldName],
+  [titlesOf, foldName],
+  // People often omit the accents of a colleague's name.
+  [(it) => (it.name.startsWith('#') ? [] : titlesOf(it)), foldForSearch],
+];
+
+/** Creates a resolver for these rooms and people. Each index is built when a lookup first needs it. */
+export function nameResolver(known: Iterable<Named>): NameResolver {
+  const all = [...known];
+  const indexes: Map<string, Set<string>>[] = [];
+  return (typed) => {
+    if (typed.length > MAX_NAME_UNITS) return [];
+    const wanted = normalText(typed).replace(/^@/, '');
+    for (const [at, [spellingsOf, keyOf]] of COMPARISONS.entries()) {
+      const index = (indexes[at] ??= indexBy(all, (it) => spellingsOf(it).map(keyOf)));
+      const key = keyOf(wanted);
+      // A person's display name may start with `#`, but never stands for a room.
+      const found = [...(index.get(key) ?? [])].filter((it) => it.startsWith('#') === /^\s*#/.test(typed));
+      if (key !== '' && found.length > 0) return found;
+    }
+    return [];
+  };
+}
+
+/** Maps each key to the addresses that have it. */
+function indexBy(all: readonly Named[], keysOf: (it: Named) => readonly string[]): Map<string, Set<string>> {
+  const index = new Map<string, Set<string>>();
+  for (const it of all)
+    for (const key of keysOf(it)) index.set(key, (index.get(key) ?? new Set()).add(it.name));
+  return index;
+}
+
+/** A name at the start of a text. */
+export interface NamePrefix {
+  /** The offset at which the name ends. */
+  readonly end: number;
+  /** One address, or the candidates. */
+  readonly names: readonly string[];
+}
+
+/**
+ * Finds all names with which a text starts, shortest first. A line break always ends a name.
+ * @param mayEndAt whether a name can end at this offset.
+ */
+export function namePrefixes(
+  text: string,
+  resolve: NameResolver,
+  mayEndAt: (offset: number) => boolean,
+): readonly NamePrefix[] {
+  const [line = ''] = text.slice(0, MAX_NAME_UNITS).split('\n', 1);
+  return [...line.matchAll(/\S/gu)].flatMap(({ index, 0: last }) => {
+    const end = index + last.length;
+    const names = mayEndAt(end) ? resolve(line.slice(0, end)) : [];
+    return names.length === 0 ? [] : { end, names };
+  });
+}
