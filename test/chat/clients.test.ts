@@ -26,6 +26,8 @@ import {
   send,
   textsOf,
 } from './harness.ts';
+import { messageId } from '../../src/chat/ids.ts';
+import { NamedUsers } from './conversations/named-users.ts';
 
 describe('hello', () => {
   it('turns the connection into a client', () => {
@@ -121,6 +123,23 @@ describe('numbered commands', () => {
     const second = chat.connectClient('k', 1, n2);
     expect(chat.doNumbered(second, 2, send('ann', 'once'))).toEqual(result);
     expect(chat.machine.counts().messages).toBe(1);
+  });
+
+  it.each([
+    ['an edit', { kind: 'edit', message: messageId(1), text: 'second' }, ['second']],
+    ['a deletion', { kind: 'erase', message: messageId(1) }, ['']],
+  ] as const)('do not return the old text when collect is repeated after %s', (_, change, expected) => {
+    const users = new NamedUsers(['ann', 'ben']);
+    const { chat } = users;
+    users.do('ben', logout);
+    users.do('ann', send('ben', 'first'));
+    const client = chat.connectClient('k');
+    chat.doNumbered(client, 1, collect('ben123'));
+    // This reply is still referenced below, as one that a slow socket has not accepted yet.
+    const earlierRetry = chat.doNumbered(client, 1, collect('ben123'));
+    expect(users.do('ann', change).kind).toBe('done');
+    expect(textsOf(chat.doNumbered(client, 1, collect('ben123')))).toEqual(expected);
+    expect(textsOf(earlierRetry)).toEqual(['first']);
   });
 
   it('return the stored refusal when repeated', () => {

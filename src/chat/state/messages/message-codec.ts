@@ -226,16 +226,19 @@ export class StoredMail implements Mail {
 
 /**
  * Caches the `Mail` of a stored result while it is being read. A client may retry the same request many
- * times, and the retries then cost nothing.
+ * times, and the retries then cost nothing. A result must not depend on the garbage collector, so an entry is
+ * valid only for one revision of the store.
  */
-const mailCache = new WeakMap<HeldMessages, WeakRef<Mail>>();
+const mailCache = new WeakMap<HeldMessages, { readonly revision: number; readonly mail: WeakRef<Mail> }>();
 
 /** The messages that were taken out of a mailbox for a client's request, and are held for a retry of it. */
 export function heldMail(store: MessageStore, held: HeldMessages | undefined): Mail {
   if (held === undefined) return NO_MAIL;
-  const cached = mailCache.get(held)?.deref();
+  const { revision } = store;
+  const entry = mailCache.get(held);
+  const cached = entry?.revision === revision ? entry.mail.deref() : undefined;
   if (cached !== undefined) return cached;
   const mail = new StoredMail(store, held.messages);
-  mailCache.set(held, new WeakRef(mail));
+  mailCache.set(held, { revision, mail: new WeakRef(mail) });
   return mail;
 }

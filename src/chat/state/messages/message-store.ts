@@ -54,6 +54,7 @@ export class MessageStore {
   #length = 0;
   #live = 0;
   #latestBytes = 0;
+  #revision = 0;
 
   /**
    * @param store the disk storage for old messages; with null, all stay in memory. No result depends on it,
@@ -72,6 +73,11 @@ export class MessageStore {
   /** How many messages are still stored. */
   get live(): number {
     return this.#live;
+  }
+
+  /** Changes whenever a message is rewritten or removed, so that copies of messages can be checked. */
+  get revision(): number {
+    return this.#revision;
   }
 
   /** The memory of the index. It is equal for any two stores with the same messages. */
@@ -180,6 +186,7 @@ export class MessageStore {
   /** Replaces a stored message, keeping its ID. Returns its new fact, which must be used immediately. */
   rewrite({ id, from, wallTimeMs, ...head }: Omit<StoredLine, 'text'>, text: TextInPlace): Fact {
     const location = this.#index.find(id);
+    this.#revision += 1;
     const slab = this.#slabFor(from, text);
     this.#index.move(id, this.#heap.newest, slab.usedBytes);
     const fact = slab.write(id, head, from, wallTimeMs, text);
@@ -239,6 +246,7 @@ export class MessageStore {
     this.#index.remove(id, this.#length);
     this.#heap.discard(slabNumber, at);
     this.#live -= 1;
+    this.#revision += 1;
     this.#compact(this.#heap.mostWasteful);
     return slab.fact(at);
   }
