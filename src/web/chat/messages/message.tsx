@@ -10,6 +10,7 @@ import { Fragment, createContext, type JSX, type ComponentChildren } from 'preac
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { parseFileText } from '../../../chat/text/file-address.ts';
 import { firstGraphemes } from '../../../chat/text/letters.ts';
+import { contentOf, partsOf } from '../../../chat/text/whole-message.ts';
 import type { Reaction } from '../../../client/messages.ts';
 import { type ConversationLine, clearingIn } from '../../../client/server-line.ts';
 import { useEmojiCodes } from '../composer/emoji.tsx';
@@ -30,13 +31,12 @@ import {
 import type { ReplySummaries, Page } from '../model/history.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import {
-  captionOf,
   isLineShown,
   groupIntoRows,
   sharesQuote,
   shownText,
   type RowMessages,
-  type WholeMessage,
+  type WholeLine,
   joinTexts,
   continuesGroup,
 } from '../model/rows.ts';
@@ -232,7 +232,7 @@ function Row({
 const CAN_HOVER = matchMedia('(hover: hover)').matches;
 
 interface MessageProps {
-  readonly line: WholeMessage;
+  readonly line: WholeLine;
   readonly author: 'me' | 'other';
   /**
    * `follows` omits the author, because the message above has the same one. A `tile` is shown in a grid with
@@ -285,8 +285,8 @@ function MessageContent({
     );
   const inRoom = isRoom(line.conversation);
   const isReply = line.about > 0 && line.kind !== 'deleted' && position !== 'tile';
-  const parts = [line, ...(line.further ?? [])];
-  const text = parts.length > 1 ? captionOf(parts) : shownText({ ...line, text: textOf(line) });
+  const parts = partsOf(line);
+  const text = parts.length > 1 ? contentOf(line).caption : shownText({ ...line, text: textOf(line) });
   return (
     <li
       class={`message ${author} ${position}`}

@@ -7,10 +7,12 @@
  */
 
 import { parseFileText } from '../../../chat/text/file-address.ts';
+import { messageAround, wholeMessages, type WholeMessage } from '../../../chat/text/whole-message.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { isSameDay } from '../i18n/dates.ts';
 import { formatList, say } from '../i18n/say.ts';
-import { isText, keyOf } from './conversation.ts';
+import type { ChatState } from './chat-state.ts';
+import { isText, keyOf, loadedLine } from './conversation.ts';
 import type { ReplySummaries, Page } from './history.ts';
 
 /** Messages of one person within this time are shown under one name. */
@@ -50,39 +52,18 @@ export function lineBefore(
 export const sharesQuote = (before: ConversationLine | undefined, about: number): boolean =>
   about > 0 && before !== undefined && isText(before) && before.about === about;
 
-/** A message's first line, together with the lines that continue it. */
-export interface WholeMessage extends ConversationLine {
-  /** The lines with its other files, if it has several. */
-  readonly further?: readonly ConversationLine[];
-}
+/** A message with all its files, or an event. */
+export type WholeLine = WholeMessage<ConversationLine>;
 
-/** Folds each line that has `isContinued` set into the message before it. */
-function wholeMessages(lines: readonly ConversationLine[]): readonly WholeMessage[] {
-  const messages: WholeMessage[] = [];
-  for (const line of lines) {
-    const last = messages.at(-1);
-    const further = last?.further ?? [];
-    if (
-      line.isContinued === true &&
-      last?.id === line.id - further.length - 1 &&
-      isText(last) &&
-      isText(line)
-    )
-      messages[messages.length - 1] = { ...last, further: [...further, line] };
-    else messages.push(line);
-  }
-  return messages;
-}
-
-/** Joins the captions of a message with several files. Other clients can give each file a caption. */
-export const captionOf = (lines: readonly ConversationLine[]): string =>
-  lines.flatMap(({ text }) => (parseFileText(text)?.caption ?? text) || []).join('\n');
+/** The message that a line belongs to, with those of its files that are loaded. */
+export const loadedMessage = (state: ChatState, line: ConversationLine): WholeLine =>
+  messageAround(line, (id) => loadedLine(state, line.conversation, id));
 
 /**
  * The messages of one row: a single message, or several files that one person sent separately. The caption of
  * the first applies to all of them.
  */
-export type RowMessages = readonly [WholeMessage, ...WholeMessage[]];
+export type RowMessages = readonly [WholeLine, ...WholeLine[]];
 
 /**
  * Groups lines into rows. A row combines pictures that one person sent one after another. It also combines
@@ -93,7 +74,7 @@ export function groupIntoRows(
   lines: readonly ConversationLine[],
   firstUnread: number,
 ): readonly RowMessages[] {
-  const rows: [WholeMessage, ...WholeMessage[]][] = [];
+  const rows: [WholeLine, ...WholeLine[]][] = [];
   const lastRowByAuthor = new Map<string, (typeof rows)[number]>();
   for (const line of wholeMessages(lines)) {
     if (line.id === firstUnread) lastRowByAuthor.clear();
@@ -113,7 +94,7 @@ export function groupIntoRows(
  * Whether `line` is a file without a caption that belongs in one row with `last`, the same author's previous
  * message.
  */
-function belongsToRow(last: WholeMessage, line: WholeMessage, isAdjacent: boolean): boolean {
+function belongsToRow(last: WholeLine, line: WholeLine, isAdjacent: boolean): boolean {
   if (last.further !== undefined || line.further !== undefined) return false;
   if (!isText(last) || !isText(line) || last.file === undefined || line.file?.caption !== '') return false;
   // A caption that holds a file itself belongs to a forwarded message with several files, which has its own

@@ -1,0 +1,97 @@
+/*
+ * A message with several files as one value. It is stored as one line (an item of history) for each file. The
+ * lines have consecutive IDs, and all but the first have `isContinued` set. A forwarded message has all its
+ * files in one line instead. `contentOf` reads both forms.
+ */
+
+import { formatFileAddress, parseAllFiles, parseFileText, type FileAddress } from './file-address.ts';
+
+/** The fields of a line that decide which message it belongs to. */
+interface MessageLine {
+  readonly id: number;
+  readonly kind: string;
+  readonly text: string;
+  readonly isContinued?: true;
+}
+
+/** A message's first line, with the lines of its other files in `further`. */
+export type WholeMessage<Line extends MessageLine = MessageLine> = Line & {
+  readonly further?: readonly Line[];
+};
+
+const hasText = ({ kind }: MessageLine): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
+
+/**
+ * Folds each continued line into the message before it. Other clients can delete single lines. Those are left
+ * out of `further`, and if the first line is deleted or missing, the next one takes its place.
+ * @param lines by ascending ID.
+ */
+export function wholeMessages<Line extends MessageLine>(lines: readonly Line[]): WholeMessage<Line>[] {
+  const messages: WholeMessage<Line>[] = [];
+  let firstAt = -1;
+  for (const [at, line] of lines.entries()) {
+    if (line.isContinued !== true || lines[at - 1]?.id !== line.id - 1) firstAt = -1;
+    const first = messages[firstAt];
+    if (first !== undefined && hasText(line))
+      messages[firstAt] = { ...first, further: [...(first.further ?? []), line] };
+    else {
+      if (hasText(line)) firstAt = messages.length;
+      messages.push(line);
+    }
+  }
+  return messages;
+}
+
+/**
+ * Returns the message that a line belongs to, whichever of its lines that is.
+ * @param lineAt looks up another line by its ID.
+ */
+export function messageAround<Line extends MessageLine>(
+  line: Line,
+  lineAt: (id: number) => Line | undefined,
+): WholeMessage<Line> {
+  const lines = [line];
+  for (let first: Line | undefined = line; first?.isContinued === true;) {
+    first = lineAt(first.id - 1);
+    if (first !== undefined) lines.unshift(first);
+  }
+  for (let next = lineAt(line.id + 1); next?.isContinued === true; next = lineAt(next.id + 1))
+    lines.push(next);
+  return wholeMessages(lines).find((message) => partsOf(message).some(({ id }) => id === line.id)) ?? line;
+}
+
+/** The lines of a message, the first one first. */
+export const partsOf = <Line extends MessageLine>(message: WholeMessage<Line>): readonly Line[] => [
+  message,
+  ...(message.further ?? []),
+];
+
+/** What a message shows. Other clients can give each file a caption, and those are joined. */
+export function contentOf(message: WholeMessage): {
+  readonly caption: string;
+  readonly files: readonly FileAddress[];
+} {
+  const parts = partsOf(message).map(({ text }) => parseAllFiles(text));
+  return {
+    caption: parts.flatMap(({ caption }) => caption || []).join('\n'),
+    files: parts.flatMap(({ files }) => files),
+  };
+}
+
+/**
+ * Returns the edits that give a message this caption, which may be empty, and keep all its files. The first
+ * line gets the caption, and the others lose theirs. Lines that stay the same are left out.
+ */
+export const captionEdits = (
+  message: WholeMessage,
+  caption: string,
+): readonly { readonly id: number; readonly text: string }[] =>
+  partsOf(message).flatMap(({ id, text }, at) => {
+    const [before, after] = [parseAllFiles(text).caption, at === 0 ? caption : ''];
+    if (before === after) return [];
+    // A node adds its origin to the last address when it sends a text, so that address is made relative again.
+    const last = parseFileText(text);
+    const addresses =
+      last === null ? [] : [last.caption.slice(before.length).trim(), formatFileAddress(last.file)];
+    return { id, text: [after, ...addresses].filter((part) => part !== '').join(' ') };
+  });
