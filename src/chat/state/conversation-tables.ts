@@ -34,6 +34,7 @@ import { LineIndex } from './containers/message-lists.ts';
 import { HistoryUsage } from './history-usage.ts';
 import type { ChatState } from './chat-state.ts';
 import { copyIntoLarger } from '../../base/memory.ts';
+import { lookKeys } from '../text/look-alikes.ts';
 import { countCopy } from '../../base/work.ts';
 
 /** The first message of an hour of cluster time. Hours without messages have no record. */
@@ -62,6 +63,8 @@ const LONG_LIST = 1_024;
 const SCANS_PER_INDEX = 512;
 /** The entry in `#owners` for a direct conversation, which has no owner. */
 const PAIR = -1;
+/** Limits the work for one name, because imports and older versions allow any number of look-alikes. */
+const MAX_LOOK_ALIKES = 32;
 const NONE: readonly never[] = [];
 
 /** The cluster-wide values that concern conversations. */
@@ -124,6 +127,8 @@ export class ConversationTables implements ConversationScalars {
   readonly #formerRooms = new Map<string, ConversationIndex>();
   /** Rooms by `#` and their display name. No other room can take that as a name. */
   readonly #displayedRooms = new Map<string, ConversationIndex>();
+  /** Rooms by the `lookKeys` of their names. For checks before submission; no decision depends on it. */
+  readonly #roomsByLook = new Map<string, readonly ConversationIndex[]>();
   /** Imported conversations by their origin, which is their identity in the export. */
   readonly #byOrigin = new Map<string, ConversationIndex>();
   /** Group conversations by their accounts. Imports can create several for the same accounts. */
@@ -227,6 +232,11 @@ export class ConversationTables implements ConversationScalars {
     return this.#rooms.get(key) ?? this.#formerRooms.get(key) ?? this.#displayedRooms.get(key);
   }
 
+  /** The rooms whose present, previous or display name looks like this one, which includes `#`. */
+  roomsLike(name: string): readonly ConversationIndex[] {
+    return [...new Set(lookKeys(name).flatMap((key) => this.#roomsByLook.get(key) ?? NONE))];
+  }
+
   /** The conversation that was imported from this origin. */
   findByOrigin(origin: string): ConversationIndex | undefined {
     return this.#byOrigin.get(origin);
@@ -282,6 +292,7 @@ export class ConversationTables implements ConversationScalars {
       if (conversation.displayName !== '')
         this.#displayedRooms.set(nameKey(`#${conversation.displayName}`), conversation.index);
       this.#indexGroup(conversation);
+      this.#indexLooks(conversation, [conversation.index]);
       return;
     }
     const { first, second, index } = conversation;
@@ -300,6 +311,7 @@ export class ConversationTables implements ConversationScalars {
       if (conversation.displayName !== '')
         this.#displayedRooms.delete(nameKey(`#${conversation.displayName}`));
       this.#unindexGroup(conversation);
+      this.#indexLooks(conversation, NONE);
       return;
     }
     const { first, second, index } = conversation;
@@ -307,6 +319,17 @@ export class ConversationTables implements ConversationScalars {
     for (const key of [index, ~index]) this.receipts.delete(key);
     this.removeForAccount(first.account, index);
     this.removeForAccount(second.account, index);
+  }
+
+  /** Replaces the room's entries in `#roomsByLook` with `entry`. Only the newest look-alikes are kept. */
+  #indexLooks(room: Readonly<Room>, entry: readonly ConversationIndex[]): void {
+    if (room.groupAccounts !== null) return;
+    const names = [room.name, room.formerName, room.displayName && `#${room.displayName}`];
+    for (const key of new Set(names.filter((it) => it !== '').flatMap(lookKeys))) {
+      const rooms = (this.#roomsByLook.get(key) ?? NONE).filter((it) => it !== room.index);
+      if (rooms.length + entry.length === 0) this.#roomsByLook.delete(key);
+      else this.#roomsByLook.set(key, [...rooms, ...entry].slice(-MAX_LOOK_ALIKES));
+    }
   }
 
   #countGroup(createdBy: AccountIndex | 0, delta: 1 | -1): void {

@@ -64,6 +64,7 @@ export const normalizeConfusables = (name: string, digitOneAs: 'l' | 'i'): strin
 
 /**
  * Two names look alike if they share one of these keys. The first covers shapes (`generaI` and `general`),
- * and the second covers case (`MAIL` and `mail`).
+ * and the second covers case (`MAIL` and `mail`). A room's `#` is ignored.
  */
-export const lookKeys = (name: string): readonly string[] => [skeleton(name), skeleton(foldName(name))];
+export const lookKeys = (name: string): readonly string[] =>
+  [name, foldName(name)].map((it) => skeleton(it.replace(/^#/, '')));

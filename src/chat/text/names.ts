@@ -5,7 +5,7 @@
 
 import { foldName } from './look-alikes.ts';
 import { foldForSearch } from './search-terms.ts';
-import { normalText } from './visible-text.ts';
+import { normalText, quoteInput } from './visible-text.ts';
 
 /** A room or a person. */
 export interface Named {
@@ -98,3 +98,7 @@ export function namePrefixes(
     return names.length === 0 ? [] : { end, names };
   });
 }
+
+/** The refusal of an ambiguous name, for the protocol, IRC and the terminal. */
+export const ambiguityText = (typed: string, names: readonly string[]): string =>
+  `"${quoteInput(typed)}" can mean ${names.join(' or ')}`;

@@ -1,3 +1,4 @@
+import { visibleForm } from './look-alikes.ts';
 import { limitCombiningMarks } from './search-terms.ts';
 import { refusalText } from './refusals.ts';
 
@@ -187,7 +188,8 @@ export const normalText = (text: string): string =>
 export function profileFault(field: ProfileText, text: string): string | null {
   const maxLength = MAX_LENGTHS[field];
   if (text.includes('|')) return refusalText('profile-bar', { subject: field });
-  if ((field === 'name' ? visibleText : safeLine)(text) !== text)
+  const isBlankName = field === 'name' && text !== '' && /^\p{M}*$/u.test(visibleForm(text));
+  if (isBlankName || (field === 'name' ? visibleText : safeLine)(text) !== text)
     return refusalText('profile-invisible', { subject: field });
   return Array.from(text).length > maxLength
     ? refusalText('too-long', { subject: field, limit: maxLength })

@@ -36,6 +36,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { pinsOf, type Reaction } from '../state/message-metadata.ts';
 import { countEntries } from '../../base/work.ts';
 import { normalizeEmoji } from '../text/letters.ts';
+import { MAX_NAME_UNITS, nameResolver } from '../text/names.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
 import type { Access, MessageReader } from './message-reader.ts';
 
@@ -79,6 +80,35 @@ export function roomFor(state: ChatState, account: AccountIndex, name: string): 
   return summary === null ? null : { ...summary, talk: summary.talk };
 }
 
+/** Resolves a typed room name like a `NameResolver`, among the rooms that the account can see. */
+export function resolveRoom(state: ChatState, account: AccountIndex, typed: string): readonly string[] {
+  // A name that the state machine knows keeps its room, even a hidden one.
+  if (typed.length > MAX_NAME_UNITS || state.conversations.findRoom(typed) !== undefined) return [typed];
+  return nameResolver(roomsLike(state, typed).filter((it) => summaryFor(state, it, account) !== null))(typed);
+}
+
+/**
+ * Returns a room that looks like the new name of the room `own`, or null. A hidden room is reported under
+ * that new name. An exact match is left to the state machine.
+ */
+export function lookAlikeRoom(
+  state: ChatState,
+  account: AccountIndex,
+  name: string,
+  own = '',
+): string | null {
+  if (roomNamed(state, name) !== null) return null;
+  const other = roomsLike(state, name).find(({ index }) => index !== state.conversations.findRoom(own));
+  if (other === undefined) return null;
+  return summaryFor(state, other, account) === null ? name : other.name;
+}
+
+const roomsLike = ({ conversations }: ChatState, name: string): readonly Readonly<Room>[] =>
+  conversations.roomsLike(name).flatMap((index) => {
+    const room = conversations.table.get(index);
+    return room?.kind === 'room' ? room : [];
+  });
+
 export function ownerOf(state: ChatState, account: AccountIndex, name: string): string | null {
   const room = roomNamed(state, name);
   if (room === null || summaryFor(state, room, account) === null) return null;
@@ -104,6 +134,8 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
   const summary = {
     name,
     displayName: room.displayName === '' ? undefined : room.displayName,
+    // Hidden from outsiders, because the room may have been private under that name.
+    formerName: room.formerName === '' || role === 'none' ? undefined : room.formerName,
     invitedBy: inviterOf(state, room.memberships.get(account)),
     entry,
     shows,
