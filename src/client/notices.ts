@@ -82,6 +82,36 @@ export function readChange(name: string, text: string): Change | null {
   }
 }
 
+/** Every notice that Conclave's own clients handle. Programs get only the `Change`s. */
+export type Notice =
+  | Change
+  /** Replaces the change `profile`, and adds the names of the changed fields. */
+  | { readonly kind: 'profile-fields'; readonly name: string; readonly fields: readonly string[] }
+  /** The position in the login queue, and the expected wait. */
+  | { readonly kind: 'queue'; readonly position: number; readonly seconds: number }
+  | { readonly kind: 'logged-out'; readonly reason: string }
+  | { readonly kind: 'activity' | 'nodes' | 'replaced' | 'shutdown'; readonly text: string };
+
+/** Parses any notice; null for one that a newer node has added. */
+export function readNotice(name: string, text: string): Notice | null {
+  const [first = '', second = ''] = text.split('|', 2);
+  switch (name) {
+    case 'profile':
+      return { kind: 'profile-fields', name: first, fields: second.split(',') };
+    case 'place':
+      return { kind: 'queue', position: Number(first), seconds: Number(second) };
+    case 'logged-out':
+      return { kind: name, reason: text };
+    case 'activity':
+    case 'nodes':
+    case 'replaced':
+    case 'shutdown':
+      return { kind: name, text };
+    default:
+      return readChange(name, text);
+  }
+}
+
 /** Turns the reason in a `logged-out` notice into a readable text. */
 export function logoutReasonText(reason: string): string {
   switch (reason) {

@@ -234,11 +234,11 @@ export function fieldReader(text: string): (name: string) => string {
   return (name) => attributes.get(name) ?? '';
 }
 
-/** Parses a list of fields such as `role=owner;online=yes`. */
+/** Parses a list of fields such as `role=owner;online=yes`. A value may contain `=`. */
 export const parseFields = (text: string): ReadonlyMap<string, string> =>
   new Map(
     text.split(';').map((attribute): [string, string] => {
-      const [name = '', value = ''] = attribute.split('=');
-      return [name, value];
+      const [name = '', ...value] = attribute.split('=');
+      return [name, value.join('=')];
     }),
   );

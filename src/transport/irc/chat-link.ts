@@ -6,6 +6,7 @@
  */
 
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
+import { readNotice } from '../../client/notices.ts';
 import type { IrcSession } from './session.ts';
 import { idOfName } from '../../chat/state/people.ts';
 
@@ -305,15 +306,6 @@ const splitAtBar = (text: string): readonly [string, string] => {
   return bar === -1 ? [text, ''] : [text.slice(0, bar), text.slice(bar + 1)];
 };
 
-/** Parses key-value pairs such as `id=17;at=…;state=said`. */
-export const parseFields = (text: string): ReadonlyMap<string, string> =>
-  new Map(
-    text.split(';').map((field) => {
-      const equals = field.indexOf('=');
-      return equals === -1 ? [field, ''] : [field.slice(0, equals), field.slice(equals + 1)];
-    }),
-  );
-
 /** Handles a push from the chat on behalf of an IRC client. */
 export function handlePush(session: IrcSession, push: ChatPush): void {
   if (session.state === 'ended') return;
@@ -321,25 +313,26 @@ export function handlePush(session: IrcSession, push: ChatPush): void {
     session.feed.onLine(push.text);
     return;
   }
-  switch (push.word) {
+  const notice = readNotice(push.word, push.rest);
+  switch (notice?.kind) {
     case 'gap':
-      session.feed.onGap(push.rest);
+      session.feed.onGap(notice);
       return;
-    case 'changed':
+    case 'chats':
       session.rooms.changed(session.context.clock.nowMs());
       return;
     case 'online':
     case 'offline':
-      session.watch.changed(push.rest, push.word);
+      session.watch.changed(notice.name, notice.kind);
       return;
-    case 'profile':
-      session.watch.onProfileChanged(push.rest);
+    case 'profile-fields':
+      session.watch.onProfileChanged(notice.name, notice.fields);
       return;
     case 'reactions':
-      session.reactions.changed(push.rest);
+      session.reactions.changed(notice.conversation, notice.message);
       return;
     case 'read':
-      session.feed.readElsewhere(push.rest);
+      session.feed.readElsewhere(notice.conversation);
       return;
     case 'replaced':
       session.close('replaced by another connection with the same device name');
@@ -348,7 +341,7 @@ export function handlePush(session: IrcSession, push: ChatPush): void {
       // Ignore it while a login is still pending, because it then concerns an earlier login of the same
       // device.
       if (session.person === session.formerGuest) return;
-      session.close(LOGOUT_MESSAGES[push.rest] ?? 'you were logged out');
+      session.close(LOGOUT_MESSAGES[notice.reason] ?? 'you were logged out');
       return;
     case 'shutdown':
       session.close('this node is restarting, please reconnect');

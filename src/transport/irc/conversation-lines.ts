@@ -274,12 +274,10 @@ export class Reactions {
     this.#session = session;
   }
 
-  /** Handles the notice that a message's reactions have changed, such as `#lobby|17|👍 3 ann,bob`. */
-  changed(text: string): void {
+  /** Handles the notice that a message's reactions have changed. */
+  changed(conversation: string, id: number): void {
     const session = this.#session;
     if (session.state !== 'open') return;
-    const [conversation = '', idText = ''] = text.split('|');
-    const id = Number(idText);
     // Only a client without tags needs the message itself, because it gets a NOTICE that quotes it. Null
     // selects `TAGMSG`.
     const lineForNotice = session.capabilities.has('message-tags')

@@ -6,10 +6,10 @@
  * are acknowledged. A client with the IRCv3 capability `chathistory` fetches missed lines itself.
  */
 
-import { decodeDeviceText } from '../../chat/text/visible-text.ts';
 import { roomEventIn } from '../../chat/text/room-events.ts';
-import type { MessageId } from '../../chat/ids.ts';
+import { messageId, type MessageId } from '../../chat/ids.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
+import { parseConversationLine } from '../../client/server-line.ts';
 import { awayText, profileOf, conversationLines } from './conversation-lines.ts';
 import type { ServerLine } from './irc-line.ts';
 import { readView, type Steps } from './commands/command.ts';
@@ -161,13 +161,11 @@ export class Feed {
   }
 
   /**
-   * Handles the notice `after|upTo`, which says that the pipe service has skipped lines, by reading them from
-   * history. This is not needed for clients with `chathistory`, or before `open`, which sends all missed
-   * lines.
+   * Reads the lines that the pipe service has skipped from history. This is not needed for clients with
+   * `chathistory`, or before `open`, which sends all missed lines.
    */
-  onGap(text: string): void {
+  onGap({ after, upTo }: { readonly after: number; readonly upTo: number }): void {
     if (this.#session.state !== 'open' || this.#session.capabilities.has('draft/chathistory')) return;
-    const [after = 0, upTo = 0] = text.split('|').map(Number);
     if (this.#holdCount === 0) this.#session.startJob(this.#showMissed({ after, upTo }));
     else this.#overflow = { after: Math.min(after, this.#overflow?.after ?? after), upTo };
   }
@@ -189,10 +187,10 @@ export class Feed {
       : line.wallTimeMs;
   }
 
-  /** Handles a read mark that another device of the account has moved, such as `#lobby|17`. */
-  readElsewhere(text: string): void {
+  /** Handles a read mark that another device of the account has moved. */
+  readElsewhere(conversation: string): void {
     if (this.#session.state !== 'open' || !this.#session.capabilities.has('draft/read-marker')) return;
-    this.#session.rooms.pushReadMark(text.slice(0, text.lastIndexOf('|')));
+    this.#session.rooms.pushReadMark(conversation);
   }
 
   *#flushBuffer(): Steps {
@@ -210,7 +208,9 @@ export class Feed {
   }
 
   #show(text: string): void {
-    const line = parsePushedLine(text);
+    const pushed = parseConversationLine(text);
+    if (pushed === undefined) return;
+    const line = { ...pushed, id: messageId(pushed.id), wallTimeMs: Date.parse(pushed.time) } as Line;
     const isOwn = this.#ownIds.delete(line.id);
     if (line.id <= this.#sentUpTo) return;
     this.#sentUpTo = line.id;
@@ -372,21 +372,3 @@ export class Feed {
 }
 
 const isMessage = (kind: Line['kind']): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
-
-/**
- * Parses a pushed line, `id|conversation|from|time|kind|about|text`, such as
- * `18|#room|ann|2026-01-31T12:00:01.000Z|text|0|hi`.
- */
-function parsePushedLine(text: string): Line {
-  const fields = text.split('|');
-  const [id = '', conversation = '', from = '', time = '', kind = '', about = ''] = fields;
-  return {
-    id: Number(id) as Line['id'],
-    conversation,
-    from,
-    wallTimeMs: Date.parse(time),
-    kind: kind as Line['kind'],
-    about: Number(about) as Line['about'],
-    text: decodeDeviceText(fields.slice(6).join('|')),
-  };
-}

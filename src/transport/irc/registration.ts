@@ -1,5 +1,5 @@
 import { wait } from '../pipe/connection.ts';
-import { parseFields, errorText, type ChatReply } from './chat-link.ts';
+import { errorText, type ChatReply } from './chat-link.ts';
 import { abort, request, requestWithRetries, run, waitUntilCaughtUp, type Flow } from './flow.ts';
 import { isSameName } from './irc-context.ts';
 import type { Guest } from './guest-list.ts';
@@ -18,6 +18,7 @@ import { askForPassword } from './commands/services.ts';
 import { REAL_NAME_CHARACTERS, greet, welcome } from './commands/server.ts';
 import type { IrcSession } from './session.ts';
 import { idOfName } from '../../chat/state/people.ts';
+import { parseFields } from '../../client/rooms.ts';
 
 /** Matches the name of every existing account. New names have stricter rules (`NEW_NICK`). */
 const NICK = /^[A-Za-z0-9_.-]{1,32}$/;

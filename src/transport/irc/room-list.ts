@@ -417,11 +417,10 @@ export class PresenceWatch {
     }
   }
 
-  /** Handles a notice of a profile change, such as `ann|away,displayName`. */
-  onProfileChanged(text: string): void {
+  /** Handles the notice that these fields of a user's profile have changed. */
+  onProfileChanged(name: string, changedFields: readonly string[]): void {
     const session = this.#session;
     const { capabilities } = session;
-    const [name = '', changedFields = ''] = text.split('|');
     if (session.state !== 'open' || session.isMe(name) || !this.isInterestedIn(name)) return;
     if (capabilities.has('away-notify') && changedFields.includes('away')) this.#sendAway(name);
     if (capabilities.has('setname') && changedFields.includes('displayName')) {

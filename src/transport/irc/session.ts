@@ -12,7 +12,7 @@ import { TokenBucket } from '../pipe/rate-limits.ts';
 import { recordQuit } from './accounts.ts';
 import { Reactions } from './conversation-lines.ts';
 import { Capabilities, MultilineInput, Responses } from './ircv3.ts';
-import { ChatLinks, parseFields, handlePush, type ChatReply } from './chat-link.ts';
+import { ChatLinks, handlePush, type ChatReply } from './chat-link.ts';
 import { dispatch } from './commands/index.ts';
 import { Feed } from './feed.ts';
 import { HOST, isSameName, type IrcContext } from './irc-context.ts';
@@ -30,6 +30,7 @@ import { Jobs, type Steps } from './commands/command.ts';
 import { Registration } from './registration.ts';
 import { RoomList, PresenceWatch } from './room-list.ts';
 import type { SessionOutput } from './session-output.ts';
+import { parseFields } from '../../client/rooms.ts';
 
 /**
  * The rate limit for commands. Floods are throttled instead of disconnected, because a reconnecting client

@@ -1,6 +1,6 @@
 import { isMailAddress } from '../../../chat/state/login-and-mail.ts';
 import { createAccount, logIn, loginOf, NEW_NICK, NEW_NICK_HINT } from '../accounts.ts';
-import { parseFields, errorText } from '../chat-link.ts';
+import { errorText } from '../chat-link.ts';
 import { accountOf, awayText, profileOf, realNameOf } from '../conversation-lines.ts';
 import { run } from '../flow.ts';
 import { wrapWords, type IrcLine } from '../irc-line.ts';
@@ -10,6 +10,7 @@ import type { Commands } from './command.ts';
 import { invite, kick, mode, topic } from './rooms.ts';
 import { MAX_MODES } from './server.ts';
 import { idOfName } from '../../../chat/state/people.ts';
+import { parseFields } from '../../../client/rooms.ts';
 
 /*
  * Emulates NickServ and ChanServ, which IRC users and bots expect. Their commands map to chat commands, or

@@ -8,7 +8,7 @@
 
 import type { ClientReply } from '../../../client/client-types.ts';
 import { readPerson, type Person } from '../../../client/people.ts';
-import { readChat, readRoom } from '../../../client/rooms.ts';
+import { fieldReader, readChat, readRoom } from '../../../client/rooms.ts';
 import { parseConversationLine } from '../../../client/server-line.ts';
 import { withBlocked, withChats, withConversation, type ChatState } from '../model/chat-state.ts';
 import {
@@ -112,11 +112,7 @@ export class ListLoader {
     // The request fails without a majority. The known values are kept.
     if (code !== 'ok') return;
     const [, fields = ''] = lines[0]?.split('|') ?? [];
-    const field = (name: string): string =>
-      fields
-        .split(';')
-        .find((pair) => pair.startsWith(`${name}=`))
-        ?.slice(name.length + 1) ?? '';
+    const field = fieldReader(fields);
     const password = field('password') === 'none' ? 'none' : 'own';
     const ownAccount = {
       mail: field('mail'),

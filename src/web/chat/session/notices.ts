@@ -1,34 +1,12 @@
-/* Parses the notices that nodes push, and derives the state of the connection from the client's events. */
+/* Derives the page's state of the connection from the client's events and notices. */
 
 import { refusalIn, type Reason } from '../../../chat/text/refusals.ts';
 import type { ClientStatus } from '../../../client/client-types.ts';
-import { readReactions, type Reaction } from '../../../client/messages.ts';
 import { say } from '../i18n/say.ts';
-import type { ConnectionState, QueuePosition, Trouble } from '../model/chat-state.ts';
+import type { ConnectionState, Trouble } from '../model/chat-state.ts';
 import { keyOf, refusalSentence } from '../model/conversation.ts';
 import { NOT_REACHED } from './connection.ts';
 import { ssoProviderName } from './page-parameters.ts';
-
-/**
- * A parsed notice, which is a line starting with `!` that a node pushes to report a change (docs/protocol.md,
- * "Notices for devices").
- */
-export type Notice =
-  | { readonly kind: 'read' | 'received'; readonly conversation: string; readonly id: number }
-  | { readonly kind: 'presence'; readonly name: string; readonly now: 'online' | 'offline' }
-  | { readonly kind: 'profile'; readonly name: string }
-  | { readonly kind: 'activity' | 'activity-marks'; readonly text: string }
-  | { readonly kind: 'rules'; readonly version: number }
-  | { readonly kind: 'pins'; readonly conversation: string }
-  | {
-      readonly kind: 'reactions';
-      readonly conversation: string;
-      readonly id: number;
-      readonly reactions: readonly Reaction[];
-    }
-  | { readonly kind: 'gap' | 'changed' | 'nodes' | 'other' }
-  | ({ readonly kind: 'queue' } & QueuePosition)
-  | { readonly kind: 'logged-out'; readonly why: string };
 
 /** The translation key for each reason in a `!logged-out` notice. */
 const LOGOUT_REASONS = {
@@ -37,51 +15,11 @@ const LOGOUT_REASONS = {
   operator: 'operatorSignedOut',
 } as const;
 
-export function readNotice(name: string, text: string): Notice {
-  switch (name) {
-    case 'read':
-    case 'received': {
-      const [conversation = '', id = ''] = text.split('|');
-      return { kind: name, conversation, id: Number(id) };
-    }
-    case 'online':
-    case 'offline':
-      return { kind: 'presence', name: text, now: name };
-    case 'profile':
-      return { kind: 'profile', name: text };
-    case 'activity':
-    case 'activity-marks':
-      return { kind: name, text };
-    case 'rules':
-      return { kind: 'rules', version: Number(text) };
-    case 'pins':
-      return { kind: 'pins', conversation: text.split('|', 1)[0] ?? '' };
-    case 'reactions': {
-      const [conversation = '', id = ''] = text.split('|', 2);
-      const reactions = readReactions(text.slice(conversation.length + id.length + 2));
-      return { kind: 'reactions', conversation, id: Number(id), reactions };
-    }
-    case 'gap':
-    case 'changed':
-    case 'nodes':
-      return { kind: name };
-    case 'place': {
-      // `!place` reports the position in the login queue.
-      const [position = '', seconds = ''] = text.split('|');
-      return { kind: 'queue', position: Number(position), seconds: Number(seconds) };
-    }
-    case 'logged-out':
-      return {
-        kind: 'logged-out',
-        why:
-          text === 'lapsed'
-            ? say('ssoExpired', { name: ssoProviderName() ?? '' })
-            : say(LOGOUT_REASONS[text as keyof typeof LOGOUT_REASONS] ?? 'signedOut'),
-      };
-    default:
-      return { kind: 'other' };
-  }
-}
+/** The sentence that explains a `!logged-out` notice. */
+export const logoutSentence = (reason: string): string =>
+  reason === 'lapsed'
+    ? say('ssoExpired', { name: ssoProviderName() ?? '' })
+    : say(LOGOUT_REASONS[reason as keyof typeof LOGOUT_REASONS] ?? 'signedOut');
 
 /** Returns the online users after an `!online` or `!offline` notice. */
 export function withPresence(

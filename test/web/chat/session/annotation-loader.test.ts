@@ -18,7 +18,6 @@ import {
 } from '../../../../src/web/chat/model/chat-state.ts';
 import { withOlderLines } from '../../../../src/web/chat/model/history.ts';
 import { AnnotationLoader } from '../../../../src/web/chat/session/annotation-loader.ts';
-import { readNotice } from '../../../../src/web/chat/session/notices.ts';
 import { Store } from '../../../../src/web/chat/session/store.ts';
 
 const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLine => ({
@@ -100,17 +99,6 @@ it('mentions, @all and replies to the user count as mentions until the user writ
   expect(received.conversations.get('#g')).toMatchObject({ unread: 5, mentions: 3 });
   const answered = withNewLine(received, line(7, { from: 'ann' }), 'seen');
   expect(answered.conversations.get('#g')).toMatchObject({ unread: 0, mentions: 0 });
-});
-
-it('readNotice parses notices about reactions, pins and profiles', () => {
-  expect(readNotice('reactions', '#g|17|👍 3 ann,bob|🎉 1 ann')).toMatchObject({
-    conversation: '#g',
-    id: 17,
-    reactions: [{ count: 3, by: ['ann', 'bob'] }, { emoji: '🎉' }],
-  });
-  expect(readNotice('reactions', 'ben|17|')).toMatchObject({ conversation: 'ben', reactions: [] });
-  expect(readNotice('pins', '#g|17,20')).toEqual({ kind: 'pins', conversation: '#g' });
-  expect(readNotice('profile', 'ann')).toEqual({ kind: 'profile', name: 'ann' });
 });
 
 it('loadQuote uses a message that is already loaded, without waiting for the node', () => {
