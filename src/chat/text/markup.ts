@@ -113,17 +113,19 @@ class BlockParser {
           // The second line is the delimiter row.
           rows: lines
             .filter((_, at) => at !== 1)
-            .map((line) => cellsOf(line).map((cell) => this.#parseInline(cell))),
+            .map((line) => cellsOf(line).map((cell) => this.#parseInline(cell, true))),
         };
       default:
         return type satisfies never;
     }
   }
 
-  #parseInline(text: string): readonly Markup[] {
+  /** In a table's cell, `\|` is a bar even within code. */
+  #parseInline(text: string, isCell = false): readonly Markup[] {
     return parseInlineMarkup(text, () => {
       const { value } = this.#codes.next() as IteratorResult<Code, undefined>;
-      return { type: value?.kind ?? 'code', text: value?.text ?? '' };
+      const code = value?.text ?? '';
+      return { type: value?.kind ?? 'code', text: isCell ? code.replaceAll('\\|', '|') : code };
     });
   }
 }
@@ -137,7 +139,8 @@ interface Block {
 /** Returns the block that begins at this line, or null. */
 function blockAt(lines: readonly string[], at: number, minItems: number): Block | null {
   const first = lines[at] ?? '';
-  if (HEADING.test(first)) return { type: 'heading', lines: [first] };
+  // `# | name` above a delimiter row is a table's header, whose first column has the numbers.
+  if (HEADING.test(first)) return tableAt(lines, at) ?? { type: 'heading', lines: [first] };
   if (QUOTED.test(first)) {
     let end = at + 1;
     while (QUOTED.test(lines[end] ?? '')) end += 1;

@@ -38,6 +38,13 @@ it.each([
   ['| a | b |\n|---|--:|\n| 1 | **2** |', 'table(start,end: a¦b / 1¦bold(2))'],
   ['before\na|b|c\n:-|:-:|-\n1||3\nafter', 'beforetable(start,center,start: a¦b¦c / 1¦¦3)after'],
   ['|a|b|\n|-|-|\n|`x|y`|p\\|q|`z`|\n|1|', 'table(start,start: a¦b / code(x|y)¦p|q¦code(z) / 1)'],
+  ['|a|\n|-|\n|`ls \\| wc`|', 'table(start: a / code(ls | wc))'],
+  [
+    '|**`a\\|b\\|c`**|\n|-|\n`grep a\\b`, and\n`x\\|y`',
+    'table(start: bold(code(a|b|c)))code(grep a\\b), and\ncode(x\\|y)',
+  ],
+  ['# | name\n- | -\n1 | ann', 'table(start,start: #¦name / 1¦ann)'],
+  ['# a | b\n1 | 2', 'heading(a | b)1 | 2'],
   ['> |a|\n> |-|\n> |@ann|', 'quote(table(start: a / mention(@ann)))'],
   ['a|b\n-|-|-', 'a|b\n-|-|-'],
   ['ls | wc\nps | wc', 'ls | wc\nps | wc'],
