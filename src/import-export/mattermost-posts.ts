@@ -1,5 +1,5 @@
 import { normalizeEmoji } from '../chat/text/letters.ts';
-import { splitProse } from '../chat/text/mentions.ts';
+import { replaceMentions } from '../chat/text/mentions.ts';
 import { slackText } from '../chat/text/slack-text.ts';
 import {
   MAX_CHARACTERS,
@@ -39,44 +39,37 @@ interface PostSource {
   readonly folder: string;
 }
 
-/** Matches `@person`, `~channel` or `:emoji:`, with one group for each. */
-const MENTION_OR_EMOJI =
-  /(?<![\w@./])@([a-z0-9._-]{1,64})|(?<![\w~/])~([a-z0-9_-]{1,64})(?![\w~])|:([a-z0-9_+-]{1,100}):/gi;
+/** Matches `~channel` or `:emoji:`, with one group for each. */
+const ROOM_OR_EMOJI = /(?<![\w~/])~([a-z0-9_-]{1,64})(?![\w~])|:([a-z0-9_+-]{1,100}):/gi;
 
 /** Converts the mentions and emoji codes in a Mattermost text, except in code and URLs. */
-function convertMattermostText(text: string, names: NameLookup, team: string): string {
+function convertMattermostText(original: string, names: NameLookup, team: string): string {
   let isProse: ((index: number) => boolean) | undefined;
-  return text.replace(
-    MENTION_OR_EMOJI,
-    (match: string, person = '', room: string | undefined, emoji: string | undefined, index: number) => {
-      isProse ??= proseTest(text);
-      if (!isProse(index)) return match;
-      if (emoji !== undefined) return emojiByName(emoji) ?? match;
-      if (room !== undefined) {
-        const newName = names.room(`${team}/${room}`.toLowerCase());
-        return newName === undefined ? match : `#${newName}`;
-      }
-      const [name, tail] = splitMention(person);
-      const mentioned = /^(?:channel|here|all)$/i.test(name) ? 'all' : names.person(name.toLowerCase());
-      return mentioned === undefined ? match : `@${mentioned}${tail}`;
-    },
-  );
+  const text = replaceMentions(original, ({ start, name: typed }) => {
+    isProse ??= proseTest(original);
+    // In Mattermost, a trailing `_` is punctuation too.
+    const name = typed.replace(/(?<![._-])[._-]+$/, '');
+    const mentioned = /^(?:channel|here|all)$/i.test(name) ? 'all' : names.person(name.toLowerCase());
+    return mentioned === undefined || !isProse(start)
+      ? undefined
+      : `@${mentioned}${typed.slice(name.length)}`;
+  });
+  if (text !== original) isProse = undefined;
+  return text.replace(ROOM_OR_EMOJI, (match, room: string, emoji: string | undefined, index: number) => {
+    isProse ??= proseTest(text);
+    if (!isProse(index)) return match;
+    if (emoji !== undefined) return emojiByName(emoji) ?? match;
+    const newName = names.room(`${team}/${room}`.toLowerCase());
+    return newName === undefined ? match : `#${newName}`;
+  });
 }
 
 /** Converts a text from `conclave export`. Only mentions of people who get another name are changed. */
-function convertConclaveText(text: string, names: NameLookup): string {
-  const rename = (match: string, person = ''): string => {
-    const [name, tail] = splitMention(person);
-    const newName = name === '' ? undefined : names.person(name.toLowerCase());
-    return newName === undefined || newName.toLowerCase() === name.toLowerCase()
-      ? match
-      : `@${newName}${tail}`;
-  };
-  // The parts alternate between prose and code or URLs.
-  return splitProse(text)
-    .map((part, at) => (at % 2 === 0 ? part.replace(MENTION_OR_EMOJI, rename) : part))
-    .join('');
-}
+const convertConclaveText = (text: string, names: NameLookup): string =>
+  replaceMentions(text, ({ name }) => {
+    const newName = names.person(name.toLowerCase()) ?? name;
+    return newName.toLowerCase() === name.toLowerCase() ? undefined : `@${newName}`;
+  });
 
 const MAY_HAVE_CODE = /`|~~~|^(?: {4}|\t)/m;
 
@@ -86,12 +79,6 @@ const MAY_HAVE_CODE = /`|~~~|^(?: {4}|\t)/m;
  */
 const convertAttachedText = (text: string): string =>
   MAY_HAVE_CODE.test(text) ? text : slackText({ text }, MAX_CHARACTERS);
-
-/** Splits a mention into the name and trailing punctuation, so `ann.` becomes `ann` and `.`. */
-function splitMention(person: string): readonly [name: string, end: string] {
-  const name = person.replace(/[._-]+$/, '');
-  return [name, person.slice(name.length)];
-}
 
 const timeOf = (post: Fields): number => Math.floor(Number(post['create_at'])) || 0;
 

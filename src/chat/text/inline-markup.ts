@@ -8,6 +8,7 @@
 
 import { charAt, isWordChar, isUnspaced, visibleAfter, visibleBefore } from './letters.ts';
 import { mailAddressAround, phoneAt, webAddressAt, type Span } from './links.ts';
+import { mentionAt } from './mentions.ts';
 
 /**
  * A node of a parsed message. `words` is plain text, `code` inline code, and `block` a code block. User input
@@ -144,8 +145,7 @@ interface Opener {
 }
 
 const ALPHANUMERIC = /[a-z\d]+/iy;
-const MENTION = /@\w(?:[\w.-]*\w)?/y;
-const ROOM = /#\w(?:[\w.-]*\w)?/y;
+const ROOM = /(?<![\w&/#])#\w(?:[\w.-]*\w)?/y;
 const ESCAPABLE = /[*_~`[]/;
 
 /** Parses inline markup: marks, links and mentions. `takeCode` returns the code for the next placeholder. */
@@ -214,9 +214,9 @@ class InlineParser {
       case ']':
         return this.#openerCounts.has('[') && this.#takeNamedLink(this.#unwindTo(['[']));
       case '@':
-        return this.#takeName('mention', MENTION, /[\w.-]/);
+        return this.#takeMention();
       case '#':
-        return this.#takeName('room', ROOM, /[\w&/#]/);
+        return this.#takeRoom();
       default:
         return this.#takeUrl(char) || this.#takePhone() || this.#skip(ALPHANUMERIC);
     }
@@ -378,12 +378,15 @@ class InlineParser {
     if (this.#email === null) this.#emailSearchFrom = text.length;
   }
 
-  /** Consumes `@name` or `#room`, unless the character before it matches `forbiddenBefore`. */
-  #takeName(type: 'mention' | 'room', pattern: RegExp, forbiddenBefore: RegExp): boolean {
-    if (forbiddenBefore.test(this.#text.charAt(this.#at - 1))) return false;
-    pattern.lastIndex = this.#at;
-    const [name] = pattern.exec(this.#text) ?? [];
-    return name !== undefined && this.#emit(this.#at + name.length, { type, name });
+  #takeMention(): boolean {
+    const name = `@${mentionAt(this.#text, this.#at)?.name ?? ''}`;
+    return name !== '@' && this.#emit(this.#at + name.length, { type: 'mention', name });
+  }
+
+  #takeRoom(): boolean {
+    ROOM.lastIndex = this.#at;
+    const [name] = ROOM.exec(this.#text) ?? [];
+    return name !== undefined && this.#emit(this.#at + name.length, { type: 'room', name });
   }
 
   #takeLink(end: number, url: string, content?: readonly Markup[]): boolean {

@@ -14,6 +14,14 @@ const INVISIBLE = /[\p{Cf}\p{Variation_Selector}]/u;
 /** The maximum number of consecutive invisible characters that are skipped. Real text has no more. */
 const MAX_INVISIBLE = 8;
 
+/** The alphabets whose letters continue a name, as part of a character class. */
+export const ALPHABETS = String.raw`\p{sc=Latin}\p{sc=Cyrillic}\p{sc=Greek}`;
+/**
+ * The pattern for what continues a word after a `#room` or `@name`, so that the name does not end there. It
+ * needs the flag `u`. Chinese and Japanese have no spaces, so only a letter of an alphabet continues a word.
+ */
+export const CONTINUES_WORD = String.raw`[.-]?[\w\p{M}${ALPHABETS}]`;
+
 /** Whether it is a letter or digit of a script that writes spaces between words. */
 export const isWordChar = (char: string): boolean => WORD.test(char) && !UNSPACED.test(char);
 

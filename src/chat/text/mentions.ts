@@ -1,9 +1,12 @@
 import { countBytes, countEntries } from '../../base/work.ts';
 import { codeIn } from './code-spans.ts';
-import { isWordChar, visibleBefore } from './letters.ts';
+import { ALPHABETS, CONTINUES_WORD, isWordChar, visibleBefore } from './letters.ts';
 import { webAddressAt } from './links.ts';
 
-/* Finds the `@name` mentions in a message. Only its prose counts, not code or URLs. */
+/*
+ * The tokenizer for `@name` mentions, which nodes and all clients share. Only a message's prose counts, not
+ * code or URLs. docs/protocol.md has the same rule as one pattern.
+ */
 
 const URL_START = /https?:\/\/|www\./gi;
 /** Finding the code and URLs in a text takes this many times as long as reading it. */
@@ -40,49 +43,99 @@ export function splitProse(text: string): readonly string[] {
   return [...parts, text.slice(from)];
 }
 
-/** Matches a possible name after an `@`. */
-const MENTION = /(?:^|[^\w.-])@([\w.-]+)/g;
+/** Returns a test for whether an offset is outside code and URLs. The offsets must be passed in order. */
+export function proseCursor(text: string): (offset: number) => boolean {
+  // Fast path, because nearly every text has no code or URL.
+  const parts = /`|:\/\/|www\./i.test(text) ? splitProse(text) : [text];
+  let next = 0;
+  let end = 0;
+  return (offset) => {
+    while (end <= offset && next < parts.length) end += parts[next++]?.length ?? 0;
+    return next % 2 === 1;
+  };
+}
+
+const WORD_PART = String.raw`[\w.\p{M}${ALPHABETS}-]`;
+/**
+ * The pattern for an `@` that can begin a mention. It is not inside a word, as in `josé@example.com`, or a
+ * path, as in `example.com/@ann`. `@ann/@bob` is no path. A mark counts only on a letter, because emoji end
+ * with marks too.
+ */
+export const MENTION_START = String.raw`@(?<![\w.-]@|[${ALPHABETS}]\p{M}*@|(?<!@|${WORD_PART})${WORD_PART}+\/@)`;
+/** The pattern for the end of a mention. Neither a word nor a path continues there. */
+export const MENTION_END = `(?![./-]*${CONTINUES_WORD})`;
+/** The first lookahead rejects each shorter name in one step, which keeps the search linear. */
+const MENTIONS = new RegExp(String.raw`${MENTION_START}([\w.-]+)(?![\w.-])${MENTION_END}`, 'gu');
+const MENTION_HERE = new RegExp(MENTIONS, 'uy');
+
+export interface Mention {
+  /** The offset of the `@`. */
+  readonly start: number;
+  /** The name as it was typed, without trailing dots and dashes. */
+  readonly name: string;
+  /** The name with its trailing dots and dashes. They are usually punctuation, but an account may have them. */
+  readonly typed: string;
+}
+
+function toMention({ index: start, 1: typed = '' }: RegExpExecArray): Mention {
+  let end = typed.length;
+  while (typed[end - 1] === '.' || typed[end - 1] === '-') end -= 1;
+  return { start, name: typed.slice(0, end), typed };
+}
+
+/** Returns the mention that begins at this offset of a prose text, or null. */
+export function mentionAt(text: string, offset: number): Mention | null {
+  MENTION_HERE.lastIndex = offset;
+  const found = MENTION_HERE.exec(text);
+  return found === null ? null : toMention(found);
+}
+
+/**
+ * Replaces the mentions in a text's prose. `replace` returns the text for the `@` and the name, or undefined
+ * to leave them unchanged.
+ */
+export function replaceMentions(text: string, replace: (mention: Mention) => string | undefined): string {
+  let isProse: ((offset: number) => boolean) | undefined;
+  return text.replaceAll(MENTIONS, (whole, _, start: number) => {
+    isProse ??= proseCursor(text);
+    const mention = isProse(start) ? mentionAt(text, start) : null;
+    const replacement = mention?.name ? replace(mention) : undefined;
+    return replacement === undefined ? whole : replacement + whole.slice(`@${mention?.name}`.length);
+  });
+}
 
 const LONGEST_NAME = 32;
 /** The work of making one variant of a name. */
 const VARIANT_UNITS = 2;
 
 /**
- * Yields every name that a text may mention, in lower case. Trailing dots and dashes may be part of a name,
- * so each variant is yielded.
+ * Yields every name that a text may mention, in lower case, including those in code and URLs. Trailing dots
+ * and dashes may be part of a name, so each variant is yielded.
  */
 export function* mentionedNames(text: string): Iterable<string> {
   if (!text.includes('@')) return;
-  for (const [, typed = ''] of text.matchAll(MENTION)) {
-    let name = typed.slice(0, LONGEST_NAME).toLowerCase();
-    yield name;
-    while (name.endsWith('.') || name.endsWith('-')) {
-      countEntries(VARIANT_UNITS);
-      name = name.slice(0, -1);
-      yield name;
+  for (const found of text.matchAll(MENTIONS)) {
+    const { name, typed } = toMention(found);
+    for (let length = Math.min(typed.length, LONGEST_NAME); length >= name.length; length -= 1) {
+      if (length > name.length) countEntries(VARIANT_UNITS);
+      yield typed.slice(0, length).toLowerCase();
     }
   }
 }
 
-/**
- * Returns a test for whether a text mentions this account, by `@name`, or by `@all` unless it is a bot. A
- * name continues through letters, digits and `_`, and through `.` and `-` between those. Mentions in code and
- * URLs do not count.
- */
-export function mentionMatcher(name: string, isBot = false): (text: string) => boolean {
-  const names = [name.toLowerCase(), ...(isBot ? [] : ['all'])];
-  const hasMention = (text: string): boolean => {
-    for (const [, typed = ''] of text.matchAll(MENTION)) {
-      const word = typed.toLowerCase();
-      if (names.some((own) => word.startsWith(own) && !/\w/.test(word.slice(own.length)))) return true;
+/** Returns a test for whether a text mentions this account, by `@name`, or by `@all` unless it is a bot. */
+export function mentionMatcher(account: string, isBot = false): (text: string) => boolean {
+  const names = [account.toLowerCase(), ...(isBot ? [] : ['all'])];
+  return (text) => {
+    if (!text.includes('@')) return false;
+    let isProse: ((offset: number) => boolean) | undefined;
+    for (const found of text.matchAll(MENTIONS)) {
+      const { start, name, typed } = toMention(found);
+      if (!names.some((own) => own.length >= name.length && typed.toLowerCase().startsWith(own))) continue;
+      isProse ??= proseCursor(text);
+      if (isProse(start)) return true;
     }
     return false;
-  };
-  return (text) => {
-    if (!text.includes('@') || !hasMention(text)) return false;
-    // Fast path, because nearly every text has no code or URL.
-    if (!/`|:\/\/|www\./i.test(text)) return true;
-    return splitProse(text).some((part, index) => index % 2 === 0 && hasMention(part));
   };
 }
 

@@ -3,8 +3,19 @@
  * `mentionMatcher(name, isBot)` returns the same check as a function of the text.
  */
 
+import { readFileSync } from 'node:fs';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { mentionMatcher, mentions } from '../../../src/chat/text/mentions.ts';
+import { normalizeAllMentions } from '../../../src/chat/text/all-mentions.ts';
+import type { Markup } from '../../../src/chat/text/inline-markup.ts';
+import { markup } from '../../../src/chat/text/markup.ts';
+import {
+  mentionedNames,
+  mentionMatcher,
+  mentions,
+  replaceMentions,
+  splitProse,
+} from '../../../src/chat/text/mentions.ts';
 
 describe('mention detection', () => {
   it.each([
@@ -17,7 +28,16 @@ describe('mention detection', () => {
     '@bob,@ann',
     '@all',
     '@ALL: lunch',
-    'ü@ann',
+    '@annさん',
+    'こんにちは@ann',
+    'สวัสดี@ann',
+    '❤️@ann',
+    '@ann/@bob',
+    '@bob/@ann',
+    '@Tomáš/@ann',
+    '@bobさん/@ann',
+    '@ann/ @bob',
+    '@ann’s',
   ])('finds a mention of ann in %s', (text) => {
     expect(mentions(text, 'ann')).toBe(true);
   });
@@ -28,6 +48,21 @@ describe('mention detection', () => {
       expect(mentions(text, 'ann')).toBe(false);
     },
   );
+
+  it.each([
+    '@anné',
+    '@ann\u0301',
+    '@annа',
+    '@ann-élise',
+    'nos vemos @allí',
+    'npm i @ann/ui',
+    '@all/docs',
+    'josé@ann',
+    'jose\u0301@ann',
+    'example.com/@ann',
+  ])('finds no mention of ann inside the longer word or path %s', (text) => {
+    expect(mentions(text, 'ann')).toBe(false);
+  });
 
   it.each([
     '`@ann`',
@@ -57,5 +92,111 @@ describe('mention detection', () => {
   it('excludes bots from @all', () => {
     expect(mentionMatcher('robot', true)('@all')).toBe(false);
     expect(mentionMatcher('robot', true)('@robot')).toBe(true);
+  });
+});
+
+/** Texts that are dense in names, and in the characters that can begin, continue or end one. */
+const textsOf = (...more: readonly string[]): fc.Arbitrary<string> =>
+  fc
+    .array(
+      fc.constantFrom(
+        ...[
+          '@ann',
+          '@Ann',
+          '@all',
+          '@bob',
+          '@',
+          'ann',
+          'x',
+          '7',
+          ' ',
+          ' ',
+          '\n',
+          '.',
+          '-',
+          '/',
+          ',',
+          '(',
+          ')',
+        ],
+        ...['é', '\u0301', 'ж', 'λ', 'さん', '王', 'ש', '❤️', '😀', '\u2060', '**', '_', '’', ...more],
+      ),
+      { maxLength: 10 },
+    )
+    .map((pieces) => pieces.join(''));
+
+const mentionsInMarkup = (parts: readonly Markup[]): readonly string[] =>
+  parts.flatMap((part) => {
+    if (part.type === 'list') return part.items.flatMap(({ content }) => mentionsInMarkup(content));
+    if ('content' in part) return mentionsInMarkup(part.content);
+    return part.type === 'mention' ? [part.name] : [];
+  });
+
+function replacedIn(text: string): readonly string[] {
+  const found: string[] = [];
+  replaceMentions(text, ({ name }) => void found.push(`@${name}`));
+  return found;
+}
+
+describe('mention tokenizer', () => {
+  const runs = { numRuns: 3_000 };
+
+  it('agrees with the pattern in docs/protocol.md', () => {
+    const page = readFileSync(new URL('../../../docs/protocol.md', import.meta.url), 'utf8');
+    const [, source = '', flags] = /A text mentions `ann` if it matches `\/(.+?)\/([a-z]+)`/.exec(page) ?? [];
+    const documented = new RegExp(source, flags);
+    fc.assert(
+      fc.property(textsOf(), (text) => mentions(text, 'ann') === documented.test(text)),
+      runs,
+    );
+  });
+
+  it('finds the same mentions for markup, replacements and notifications', () => {
+    fc.assert(
+      fc.property(textsOf('`', ' https://example.com/@ann '), (text) => {
+        const shown = mentionsInMarkup(markup(text));
+        // An email address such as `ש@ann.ann` is shown as a link.
+        fc.pre(!JSON.stringify(markup(text)).includes('mailto:'));
+        expect(shown).toEqual(replacedIn(text));
+        expect(mentions(text, 'ann')).toBe(shown.some((name) => /^@(?:ann|all)$/i.test(name)));
+      }),
+      runs,
+    );
+  });
+
+  it('gives the Activity index every name that a text mentions', () => {
+    fc.assert(
+      fc.property(textsOf('`'), fc.constantFrom('ann', 'ann.', 'ann-', '.ann', '-'), (text, name) => {
+        const isListed = [...mentionedNames(text)].includes(name);
+        if (mentions(text, name, { all: false })) expect(isListed).toBe(true);
+        else if (splitProse(text).length === 1) expect(isListed).toBe(false);
+      }),
+      runs,
+    );
+  });
+
+  it('converts @channel exactly where @all would be a mention', () => {
+    fc.assert(
+      fc.property(textsOf('`'), textsOf('`'), (before, after) => {
+        const text = `${before}@channel${after}`;
+        const name = mentions(text, 'channel', { all: false }) ? '@all' : '@channel';
+        expect(normalizeAllMentions(text, () => false)).toBe(before + name + after);
+      }),
+      runs,
+    );
+  });
+
+  // A quadratic search would need hours for a text of this length.
+  it.each([
+    ['dots before an accent', `@a${'.'.repeat(1e6)}é`],
+    ['a name before an accent', `@${'a'.repeat(1e6)}é`],
+    ['slashes', `@a${'/.'.repeat(5e5)}é`],
+    ['a long path', `${'a'.repeat(1e6)}/@ann`],
+    ['many paths', 'a/@ann '.repeat(1e5)],
+    ['marks', `a${'\u0301'.repeat(1e6)}@ann`],
+    ['signs', '@'.repeat(1e6)],
+  ])('reads a megabyte of %s', (_, text) => {
+    expect(mentions(text, 'ann')).toBe(false);
+    expect([...mentionedNames(text)]).toEqual([]);
   });
 });
