@@ -3,6 +3,9 @@ import type { Random } from '../../src/raft/core/random.ts';
 
 export type QueryKind = ParsedQuery['kind'];
 
+/** The queries that `preview` can precede. */
+export const PREVIEW_KINDS = ['history', 'search', 'show', 'thread', 'pins', 'reactions'] as const;
+
 /** The values that queries are made of. Each function draws one, and may depend on the current state. */
 export interface QueryPools {
   /** An account's name. */
@@ -102,6 +105,7 @@ export class AllQueries {
         )();
       },
       search: () => line('search', this.#searchTerms(), this.#maybe(3, conversation), cursor()),
+      preview: () => `preview|${this.next(this.#pick(...PREVIEW_KINDS))}`,
       chats: () => 'chats',
       activity: () => line(this.#pick('activity', 'activity|watch'), cursor()),
       threads: () => line('threads', cursor()),

@@ -1,4 +1,4 @@
-import { counted, linesFor, defineQuery } from '../views/query.ts';
+import { counted, linesFor, defineQuery, nextRequest } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
 import type { PageQuery } from '../views/conversation-types.ts';
 
@@ -40,12 +40,13 @@ export const history = defineQuery('history', {
     helpPage: 'talk',
   },
   *answer(context, { conversation, query }) {
-    const page = yield* context.views.loadPage(context.account, conversation, query);
+    const page = yield* context.views.loadPage(context.account, conversation, query, Infinity, context.scope);
     if (typeof page === 'string') return { refused: page, subject: conversation };
     const { lines, more } = page;
     const isBefore = query.direction === 'before';
     const next = isBefore ? lines[0]?.id : lines.at(-1)?.id;
-    const moreHint = `; ${isBefore ? 'older' : 'newer'} ones: history|${conversation}|${query.direction}|${next}`;
+    const request = nextRequest(context, `history|${conversation}|${query.direction}|${next}`);
+    const moreHint = `; ${isBefore ? 'older' : 'newer'} ones: ${request}`;
     return {
       lines: linesFor(context, lines, false),
       end: more ? 'more' : 'end',

@@ -55,6 +55,7 @@ import { people } from './people.ts';
 import { picture } from './picture.ts';
 import { pin } from './pin.ts';
 import { pins } from './pins.ts';
+import { preview } from './preview.ts';
 import { post } from './post.ts';
 import { profile } from './profile.ts';
 import { pushKey } from './push-key.ts';
@@ -130,6 +131,7 @@ export const PROTOCOL_REQUESTS = [
   unhook,
   history,
   search,
+  preview,
   chats,
   activity,
   threads,

@@ -26,7 +26,7 @@ export const pins = defineQuery<'pins', { readonly conversation: string }>('pins
     helpPage: 'messages',
   },
   *answer(context, { conversation }) {
-    const pinned = yield* context.views.pins(context.account, conversation);
+    const pinned = yield* context.views.pins(context.account, conversation, context.scope);
     return typeof pinned === 'string'
       ? { refused: pinned, subject: conversation }
       : {

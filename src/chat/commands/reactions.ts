@@ -31,7 +31,7 @@ export const reactions = defineQuery('reactions', {
     helpPage: 'messages',
   },
   *answer(context, { conversation, between: range }) {
-    const page = yield* context.views.reactions(context.account, conversation, range);
+    const page = yield* context.views.reactions(context.account, conversation, range, context.scope);
     if (typeof page === 'string') return { refused: page, subject: conversation };
     const { messages, next } = page;
     const count = counted(messages.length, 'message with reactions', 'messages with reactions');

@@ -35,7 +35,8 @@ export const search = defineQuery('search', {
     helpPage: 'talk',
   },
   *answer(ctx, { terms, conversation, below }) {
-    const page = yield* ctx.views.search(ctx.account, { terms, conversation, below, isLate: ctx.isLate });
+    const query = { terms, conversation, below, isLate: ctx.isLate };
+    const page = yield* ctx.views.search(ctx.account, query, ctx.scope);
     if (typeof page === 'string') return { refused: page, subject: conversation ?? '' };
     const { found, below: cursor } = page;
     return {

@@ -9,7 +9,7 @@ export const show = defineQuery<'show', { readonly message: MessageId }>('show',
   help: { coveredBy: 'reply|17|text' }, // Explained in that command's help.
   slashCommand: null,
   *answer(context, { message }) {
-    const line = yield* context.views.read(() => context.views.line(context.account, message));
+    const line = yield* context.views.read(() => context.views.line(context.account, message, context.scope));
     return line === null
       ? { refused: 'no-message', subject: `${message}` }
       : { lines: linesFor(context, [line], true), end: 'end', words: '' };

@@ -1,7 +1,7 @@
 import { fault } from '../schema/line.ts';
 import { messageId } from '../ids.ts';
 import type { ThreadQuery } from '../views/thread-views.ts';
-import { counted, linesFor, defineQuery } from '../views/query.ts';
+import { counted, linesFor, defineQuery, nextRequest } from '../views/query.ts';
 
 const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 
@@ -33,10 +33,15 @@ export const thread = defineQuery<'thread', ThreadQuery>('thread', {
     helpPage: 'talk',
   },
   *answer(context, query) {
-    const page = yield* context.views.thread(context.account, { ...query, isLate: context.isLate });
+    const page = yield* context.views.thread(
+      context.account,
+      { ...query, isLate: context.isLate },
+      context.scope,
+    );
     if (page === null) return { refused: 'no-message', subject: `${query.message}` };
     const { lines, upTo } = page;
-    const moreHint = upTo === 0 ? '' : `; more of them: thread|${query.message}|${upTo}`;
+    const request = nextRequest(context, `thread|${query.message}|${upTo}`);
+    const moreHint = upTo === 0 ? '' : `; more of them: ${request}`;
     return {
       lines: linesFor(context, lines, false),
       end: upTo === 0 ? 'end' : `more|${upTo}`,

@@ -13,7 +13,14 @@ import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { timeOfLine } from '../state/changes/lines.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { isOperatorOf, memberOf, type Member, type Rank, type Room } from '../state/conversation.ts';
+import {
+  isBeingImported,
+  isOperatorOf,
+  memberOf,
+  type Member,
+  type Rank,
+  type Room,
+} from '../state/conversation.ts';
 import type { LineKind } from '../state/messages/message-codec.ts';
 import { Person, findAccount, isTaken } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
@@ -51,7 +58,7 @@ export const addMember = (
   room: Room['index'],
   account: AccountIndex,
   linesBefore = 0,
-): Change => {
+): Extract<Change, { readonly kind: 'setMembership' }> & { readonly membership: Member } => {
   const since = messageId(state.nextMessage + linesBefore);
   const conversation = state.conversations.table.get(room);
   const previous = conversation?.kind === 'room' ? conversation.memberships.get(account) : undefined;
@@ -167,6 +174,29 @@ export function findRoom(state: ChatState, name: string): Readonly<Room> | null 
   const index = state.conversations.findRoom(name);
   const room = index === undefined ? undefined : state.conversations.table.get(index);
   return room?.kind === 'room' ? room : null;
+}
+
+/** Returns the room if the account may join it or is already a member, and otherwise a refusal. */
+export function roomToJoin(
+  state: ChatState,
+  caller: ReadonlyAccount,
+  name: string,
+): Readonly<Room> | Decision<never> {
+  const room = findRoom(state, name);
+  if (room === null || isBeingImported(room)) return refuse('no-room', name);
+  const membership = room.memberships.get(caller.index)?.kind ?? 'none';
+  if (membership === 'member') return room;
+  if (membership === 'banned') return refuse('banned-from', room.name);
+  // `groupAccounts` lists the participants of a group conversation, and is null for other rooms. A
+  // participant who has left may rejoin.
+  const mayJoinUninvited = room.entry === 'open' || room.groupAccounts?.includes(caller.index) === true;
+  if (membership === 'barred' || (membership === 'none' && !mayJoinUninvited))
+    return refuse('not-invited', room.name);
+  const { roomMembers } = state.conversations.limits;
+  if (room.groupAccounts === null && room.members >= roomMembers)
+    return refuse('room-full', room.name, roomMembers);
+  const kind = room.groupAccounts === null ? 'rooms' : 'groups';
+  return refuseIfTooManyRooms(state, caller, room.name, kind) ?? room;
 }
 
 /** Returns the room if the account is a member, and otherwise a refusal. */

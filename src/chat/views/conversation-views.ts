@@ -32,6 +32,7 @@ import { threadOf, type Thread, type ThreadQuery } from './thread-views.ts';
 import { searchPage, type SearchPage, type SearchQuery } from './search-views.ts';
 import type { Pause } from '../../base/cold-store.ts';
 import {
+  accessByName,
   hooksIn,
   memberByName,
   membersOf,
@@ -50,7 +51,7 @@ import {
 } from './room-views.ts';
 import { ActivityIndexer } from './activity-index.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
-import { MessageReader, readWithoutBlocking } from './message-reader.ts';
+import { MessageReader, readWithoutBlocking, type ReadScope } from './message-reader.ts';
 import { UnreadTexts } from './unread-texts.ts';
 import { withoutYielding } from '../../base/work.ts';
 import {
@@ -195,8 +196,9 @@ export class ConversationViews {
     conversation: string,
     query: PageQuery,
     scanBudget?: number,
+    scope?: ReadScope,
   ): Generator<Pause, Page | Refusal> {
-    return pageOf(this.#reader(account), conversation, query, scanBudget);
+    return pageOf(this.#reader(account, scope), conversation, query, scanBudget);
   }
 
   /** The conversations that the account takes part in, as the state has them now. */
@@ -352,8 +354,8 @@ export class ConversationViews {
   }
 
   /** A message and its replies. Null if the account does not see it. */
-  *thread(account: AccountIndex, query: ThreadQuery): Generator<Pause, Thread | null> {
-    const reader = this.#reader(account);
+  *thread(account: AccountIndex, query: ThreadQuery, scope?: ReadScope): Generator<Pause, Thread | null> {
+    const reader = this.#reader(account, scope);
     const page = yield* threadOf(reader, query);
     return page && { ...page, lines: yield* reader.refreshed(page.lines) };
   }
@@ -380,8 +382,12 @@ export class ConversationViews {
   }
 
   /** Finds one page of messages, newest first. */
-  *search(account: AccountIndex, query: SearchQuery): Generator<Pause, SearchPage | Refusal> {
-    const reader = this.#reader(account);
+  *search(
+    account: AccountIndex,
+    query: SearchQuery,
+    scope?: ReadScope,
+  ): Generator<Pause, SearchPage | Refusal> {
+    const reader = this.#reader(account, scope);
     const page = yield* searchPage(reader, query);
     if (typeof page === 'string') return page;
     return { ...page, found: (yield* reader.refreshed(page.found)).filter(({ kind }) => isText(kind)) };
@@ -401,8 +407,8 @@ export class ConversationViews {
   }
 
   /** The line with this ID as the account sees it, or null. */
-  line(account: AccountIndex, id: MessageId): Line | null {
-    return this.#reader(account).line(id);
+  line(account: AccountIndex, id: MessageId, scope?: ReadScope): Line | null {
+    return this.#reader(account, scope).line(id);
   }
 
   /**
@@ -419,16 +425,28 @@ export class ConversationViews {
   }
 
   /** Returns the reactions to a range of message IDs, or to the newest messages if `between` is null. */
-  reactions(
+  *reactions(
     account: AccountIndex,
     conversation: string,
     between: { readonly first: number; readonly last: number } | null,
+    scope?: ReadScope,
   ): Generator<Pause, ReactionPage | Refusal> {
-    return reactionsIn(this.#reader(account), conversation, between);
+    const reader = this.#reader(account, scope);
+    const before = accessByName(reader, conversation);
+    if (typeof before === 'string') return before;
+    const page = yield* reactionsIn(reader, conversation, between);
+    if (typeof page === 'string') return page;
+    // The account may have lost its access during the scan.
+    const readsFrom = reader.accessTo(before.conversation.index)?.readsFrom ?? Infinity;
+    return { ...page, messages: page.messages.filter(({ id }) => id >= readsFrom) };
   }
 
-  pins(account: AccountIndex, conversation: string): Generator<Pause, readonly Line[] | Refusal> {
-    return pinnedLines(this.#reader(account), conversation);
+  pins(
+    account: AccountIndex,
+    conversation: string,
+    scope?: ReadScope,
+  ): Generator<Pause, readonly Line[] | Refusal> {
+    return pinnedLines(this.#reader(account, scope), conversation);
   }
 
   /** The IDs of a conversation's pinned messages. Null if the account does not take part in it. */
@@ -475,7 +493,7 @@ export class ConversationViews {
     return this.#state.presence.online.has(account);
   }
 
-  #reader(account: AccountIndex): MessageReader {
-    return new MessageReader(this.#state, account);
+  #reader(account: AccountIndex, scope?: ReadScope): MessageReader {
+    return new MessageReader(this.#state, account, scope);
   }
 }

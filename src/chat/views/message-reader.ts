@@ -9,8 +9,12 @@
 
 import type { Pause } from '../../base/cold-store.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
+import { isRefusal } from '../rules/command.ts';
+import { refuseIfNoSpaceForLine } from '../rules/limits.ts';
+import { addMember, roomToJoin } from '../rules/rooms.ts';
 import { firstLineSince } from '../state/changes/imported.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import { blocksOf, firstReadable } from '../state/conversation.ts';
 import type { Reaction } from '../state/message-metadata.ts';
 import type { Shortlist } from '../state/messages/cold-messages.ts';
 import { decodeText, type LineHead, type TextOrigin } from '../state/messages/message-codec.ts';
@@ -35,6 +39,12 @@ import {
 export type Access = Omit<Viewer, 'state' | 'edits'>;
 
 /**
+ * The conversations that a reader covers. `with-open-rooms` adds the open rooms that show their history and
+ * that the account could join. Only the query `preview` asks for it.
+ */
+export type ReadScope = 'own' | 'with-open-rooms';
+
+/**
  * Reads messages as one account. It always applies the current rights, so a query may keep it across yields.
  */
 export class MessageReader {
@@ -42,6 +52,7 @@ export class MessageReader {
   readonly account: AccountIndex;
   /** Paces the query that uses this reader. */
   readonly turn = new Turn();
+  readonly #scope: ReadScope;
   /** The account's rights in each conversation, as of `#revision` of the state. */
   readonly #viewers = new Map<ConversationIndex, Viewer | null>();
   /** The head that was read last, because a view asks several things about one line. */
@@ -49,13 +60,24 @@ export class MessageReader {
   #revision: number;
   readonly #firstRevision: number;
 
-  constructor(state: ChatState, account: AccountIndex) {
+  constructor(state: ChatState, account: AccountIndex, scope: ReadScope = 'own') {
     this.state = state;
     this.account = account;
+    this.#scope = scope;
     this.#revision = this.#firstRevision = state.revision;
   }
 
-  /** Null if the account does not take part in the conversation. */
+  /** The conversations for which `accessTo` may succeed. The list may change during a yield. */
+  candidateConversations(): readonly ConversationIndex[] {
+    const { conversations } = this.state;
+    const own = conversations.of(this.account);
+    if (this.#scope === 'own') return own;
+    const all = [...own.filter((index) => conversations.isPair(index)), ...conversations.roomIndexes()];
+    countEntries(all.length);
+    return all;
+  }
+
+  /** Null if the account may not read the conversation. */
   accessTo(conversation: ConversationIndex): Access | null {
     return this.#viewerIn(conversation);
   }
@@ -204,10 +226,37 @@ export class MessageReader {
     this.#dropStaleCaches();
     const cached = this.#viewers.get(conversation);
     if (cached !== undefined) return cached;
-    const viewer = viewerIn(this.state, lastEditsOf(this.state), this.account, conversation);
+    const { state, account } = this;
+    const viewer =
+      viewerIn(state, lastEditsOf(state), account, conversation) ??
+      (this.#scope === 'own' ? null : newcomerIn(state, account, conversation));
     this.#viewers.set(conversation, viewer);
     return viewer;
   }
+}
+
+/**
+ * The view that the account would have of an open room after joining it. Null if the room hides its history,
+ * or `join` would be refused.
+ */
+function newcomerIn(state: ChatState, account: AccountIndex, index: ConversationIndex): Viewer | null {
+  const room = state.conversations.table.get(index);
+  if (room?.kind !== 'room' || room.entry !== 'open' || room.shows !== 'all') return null;
+  const caller = state.accounts.get(account);
+  if (caller === undefined || refuseIfNoSpaceForLine(state) !== null) return null;
+  // A deleted room stays in the table until its lines are gone, and another room may have taken its name.
+  const joined = roomToJoin(state, caller, room.name);
+  if (isRefusal(joined) || joined.index !== index) return null;
+  const { membership } = addMember(state, index, account);
+  return {
+    state,
+    edits: lastEditsOf(state),
+    account,
+    conversation: room,
+    readsFrom: firstReadable(room, membership),
+    shownFrom: membership.since,
+    blocks: blocksOf(state, account),
+  };
 }
 
 /** Loads lines, and the messages that they reply to or edit, from the history file into the cache. */

@@ -12,12 +12,15 @@ import type { Refusal } from '../state/result.ts';
 import type { ConversationViews } from './conversation-views.ts';
 import type { Line } from './conversation-types.ts';
 import { fieldsOf, historyLine } from './format-lines.ts';
+import type { ReadScope } from './message-reader.ts';
 
 /** What a query's handler gets: the calling account, and the views that answer it. */
 export interface QueryContext {
   /** The current state. It may change at each `yield`. */
   readonly views: ConversationViews;
   readonly account: AccountIndex;
+  /** The conversations that the query covers. The default is the account's own. */
+  readonly scope?: ReadScope;
   /** Programs get `|`-separated fields, and people get readable text. */
   readonly reader: 'program' | 'person';
   /** Whether each line's kind is followed by its flags, as in `text+thread`. */
@@ -106,6 +109,10 @@ export function defineQuery<const Kind extends string, Args extends object = obj
     },
   };
 }
+
+/** Formats the request for the next page, which must cover the same conversations. */
+export const nextRequest = ({ scope }: QueryContext, query: string): string =>
+  scope === 'with-open-rooms' ? `preview|${query}` : query;
 
 /** Formats a count with its noun, as in `1 room` or `2 rooms`. */
 export const counted = (count: number, one: string, several = `${one}s`): string =>

@@ -1,0 +1,36 @@
+import { fault, firstField, isFault } from '../schema/line.ts';
+import { defineQuery, type Query } from '../views/query.ts';
+import { history } from './history.ts';
+import { pins } from './pins.ts';
+import { reactions } from './reactions.ts';
+import { search } from './search.ts';
+import { show } from './show.ts';
+import { thread } from './thread.ts';
+
+/** The queries that `preview` can precede. */
+const READING_QUERIES = [history, search, show, thread, pins, reactions] as readonly Query[];
+
+/**
+ * Answers another query as if the account had joined the open rooms that show their history, as in
+ * `preview|history|#room`. It is a prefix, because `show` and `pins` accept and ignore further fields.
+ */
+export const preview = defineQuery<'preview', { readonly query: Query; readonly args: object }>('preview', {
+  syntax: 'preview|history|#room',
+  parse(rest) {
+    const [word, fields] = firstField(rest);
+    const query = READING_QUERIES.find(({ kind }) => kind === word.toLowerCase());
+    if (query === undefined)
+      return fault(
+        'preview takes history, search, show, thread, pins or reactions, as in preview|history|#room',
+      );
+    const args = query.protocol.parse(fields) as object;
+    return isFault(args) ? args : { query, args };
+  },
+  sinceVersion: 6,
+  help: 'read an open room without joining it; also before search, show, thread, pins and reactions',
+  slashCommand: null,
+  answer(context, { query: { answer }, args }) {
+    if (answer === 'by-node') throw new TypeError('preview needs a query that the views answer');
+    return answer({ ...context, scope: 'with-open-rooms' }, args);
+  },
+});

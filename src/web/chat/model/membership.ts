@@ -1,0 +1,21 @@
+/* The user's membership in rooms, and which rooms can be previewed, that is, read without joining them. */
+
+import type { Room } from '../../../client/rooms.ts';
+import type { ChatState } from './chat-state.ts';
+import { keyOf } from './conversation.ts';
+
+export const isMemberOf = (room: Room | undefined): boolean =>
+  room?.role === 'owner' || room?.role === 'member';
+
+/**
+ * Whether this is an open room that shows its history, and that the user has not joined. A node still refuses
+ * the preview if it would refuse the join.
+ */
+export function mayPreview({ rooms }: Pick<ChatState, 'rooms'>, name: string): boolean {
+  const room = rooms.get(keyOf(name));
+  return room?.entry === 'open' && room.past === 'shown' && room.rank !== 'banned' && !isMemberOf(room);
+}
+
+/** Returns the request with which the user can read this conversation, such as `preview|pins|#lobby`. */
+export const readRequest = (state: Pick<ChatState, 'rooms'>, name: string, query: string): string =>
+  mayPreview(state, name) ? `preview|${query}` : query;
