@@ -68,3 +68,9 @@ export const normalizeConfusables = (name: string, digitOneAs: 'l' | 'i'): strin
  */
 export const lookKeys = (name: string): readonly string[] =>
   [name, foldName(name)].map((it) => skeleton(it.replace(/^#/, '')));
+
+/** Whether a name reads as ASCII but has other letters, such as Cyrillic ones. The Turkish ı is ordinary. */
+export function imitatesLatin(name: string): boolean {
+  const letters = name.replaceAll(/[\P{L}ı]/gu, '');
+  return /[^a-z]/i.test(letters) && !/[^a-z]/i.test(toLatin(letters));
+}

@@ -3,9 +3,9 @@
  * name. The replicated state machine knows fewer spellings, so callers resolve a name before they submit it.
  */
 
-import { foldName } from './look-alikes.ts';
+import { foldName, lookKeys } from './look-alikes.ts';
 import { foldForSearch } from './search-terms.ts';
-import { normalText, quoteInput } from './visible-text.ts';
+import { nameFault, normalText, quoteInput } from './visible-text.ts';
 
 /** A room or a person. */
 export interface Named {
@@ -74,6 +74,16 @@ function indexBy(all: readonly Named[], keysOf: (it: Named) => readonly string[]
   return index;
 }
 
+/** Returns the addresses of those whose display name looks like any name of another one. */
+export function lookAlikes(known: Iterable<Named>): ReadonlySet<string> {
+  const all = [...known];
+  const index = indexBy(all, ({ name, displayName }) => [name, displayName || name].flatMap(lookKeys));
+  const isShared = (key: string): boolean => (index.get(key)?.size ?? 0) > 1;
+  return new Set(
+    all.filter((it) => it.displayName && lookKeys(it.displayName).some(isShared)).map((it) => it.name),
+  );
+}
+
 /** A name at the start of a text. */
 export interface NamePrefix {
   /** The offset at which the name ends. */
@@ -99,6 +109,48 @@ export function namePrefixes(
   });
 }
 
+/** Typed words that can mean several rooms or people. The candidates are written as `#room` or `@name`. */
+export interface AmbiguousName {
+  readonly kind: 'ambiguous';
+  readonly typed: string;
+  readonly candidates: readonly string[];
+}
+
+export const ambiguousName = (typed: string, names: readonly string[]): AmbiguousName => ({
+  kind: 'ambiguous',
+  typed,
+  candidates: names.map((name) => (name.startsWith('#') ? name : `@${name}`)),
+});
+
+/** Returns a typed `ann`, `@ann` or `#lobby` without the `@`; null if it is not a valid address. */
+export const addressIn = (word: string): string | null =>
+  nameFault(word.replace(/^[@#]/, '')) === null ? word.replace(/^@/, '') : null;
+
+/** The end of a name in a command: optional punctuation, and then a space or the end of the text. */
+const NAME_END = /^[,:;.!?]?(?:\s|$)/;
+
+/**
+ * Reads the name with which a command's arguments start. It never guesses between `#sales` and
+ * `#Sales Leads`, because the wrong one would receive a private message. An unknown first word counts as an
+ * address.
+ * @returns null if the text starts with neither a known name nor a valid address.
+ */
+export function readLeadingName(
+  text: string,
+  resolve: NameResolver,
+): { readonly kind: 'name'; readonly name: string; readonly rest: string } | AmbiguousName | null {
+  const prefixes = namePrefixes(text, resolve, (end) => NAME_END.test(text.slice(end, end + 2)));
+  const { end = text.search(/\s|$/), names: longest = [] } = prefixes.at(-1) ?? {};
+  const typed = text.slice(0, end);
+  // In `Ann Lee (ann2)`, the address decides.
+  const names = typed.endsWith(` (${longest[0]})`)
+    ? longest
+    : [...new Set(prefixes.flatMap((it) => it.names))];
+  if (names.length > 1) return ambiguousName(typed, names);
+  const name = names[0] ?? addressIn(typed);
+  return name === null ? null : { kind: 'name', name, rest: text.slice(end).replace(NAME_END, '').trim() };
+}
+
 /** The refusal of an ambiguous name, for the protocol, IRC and the terminal. */
-export const ambiguityText = (typed: string, names: readonly string[]): string =>
-  `"${quoteInput(typed)}" can mean ${names.join(' or ')}`;
+export const ambiguityText = ({ typed, candidates }: AmbiguousName): string =>
+  `"${quoteInput(typed)}" can mean ${candidates.join(' or ')}`;

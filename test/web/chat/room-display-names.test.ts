@@ -2,12 +2,13 @@
 
 import { expect, it } from 'vitest';
 import { markup } from '../../../src/chat/text/markup.ts';
+import { readPerson } from '../../../src/client/people.ts';
 import { readRoom } from '../../../src/client/rooms.ts';
 import { conversationsMatching, roomsMatching } from '../../../src/web/chat/navigation/directory.tsx';
 import { searchArguments } from '../../../src/web/chat/navigation/search-dialog.tsx';
 import { emptyState, withCommandApplied, type ChatState } from '../../../src/web/chat/model/chat-state.ts';
 import { newConversation, refusalSentence } from '../../../src/web/chat/model/conversation.ts';
-import { conversationName, roomTitle } from '../../../src/web/chat/model/names.ts';
+import { conversationName, roomTitle, shownName } from '../../../src/web/chat/model/names.ts';
 import { roomLinker } from '../../../src/web/chat/model/room-links.ts';
 import { readSlashCommand } from '../../../src/web/chat/model/slash-commands.ts';
 import { partialWordAt } from '../../../src/web/chat/composer/completion.tsx';
@@ -33,6 +34,7 @@ it.each([
   ['日本語', '#日本語'],
   ['Москва', '#Москва'],
   ['IT отдел', '#IT отдел'],
+  ['Yazılım – Ann’s', '#Yazılım – Ann’s'],
   ['🎉 2027', '#🎉 2027'],
   // Cyrillic or full-width letters can imitate another room's name, so the real name is added.
   ['gener\u0430l', '#gener\u0430l (#x)'],
@@ -46,12 +48,12 @@ it.each([
 
 it.each([
   ['see #Büro.', 'see <#buro>.'],
-  ['#büro süd, #Büro Nord', '<#buro-sud>, <#buro> Nord'],
+  ['#büro süd, #Büro Nord', '<#buro-sud> (#buro-sud), <#buro> Nord'],
   ['これは#日本語です', 'これは<#room>です'],
   ['#C++ (alt) and #den', '<#c> and <#den>'],
-  ['#Büros a#Büro `#Büro`', '<#B>üros a#Büro code'],
+  ['#Büros a#Büro `#Büro`', '#Büros a#Büro code'],
 ])('room names in %j are linked as %s', (text, linked) => {
-  const parts = roomLinker(state.rooms.values())(markup(text));
+  const parts = roomLinker(state.rooms)(markup(text));
   const displayed = parts.map((part) =>
     part.type === 'room' ? `<${part.name}>` : part.type === 'words' ? part.text : part.type,
   );
@@ -114,4 +116,61 @@ it.each([
   const withRooms = { ...emptyState, rooms: new Map(rooms.map((room) => [room.name, room])) };
   expect(conversationsMatching(withRooms, query, [])[0]).toBe(name);
   expect(roomsMatching(withRooms, query)[0]?.name).toBe(name);
+});
+
+const roomsOf = (...rooms: readonly (readonly [name: string, displayName: string, fields?: string])[]) =>
+  new Map(
+    rooms.map(([name, displayed, fields = '']) => [
+      name,
+      readRoom(`${name}|display=${encodeURIComponent(displayed)};${fields}|`),
+    ]),
+  );
+
+it.each(['gene\u200dral', 'general\ufe0f', 'generaI', '\u0261eneral', 'GENERAL', 'general.'])(
+  'a room shown as %j gets its address beside #general',
+  (displayName) => {
+    const rooms = roomsOf(['#general', ''], ['#x', displayName], ['#buro', 'Büro'], ['#dev', 'Dev']);
+    expect([...rooms.keys()].map((name) => conversationName({ ...emptyState, rooms }, name))).toEqual([
+      '#general',
+      `#${displayName} (#x)`,
+      '#Büro',
+      '#Dev',
+    ]);
+  },
+);
+
+it.each(['Anna Müller', 'ANNA MÜLLER', 'Anna Mu\u0308ller', 'Anna MüIIer', 'Anna\u200d Müller'])(
+  'Anna Müller and a user shown as %j both get their account name',
+  (imitation) => {
+    const shown = Object.entries({ anna: 'Anna Müller', eve: imitation, ben: 'Ben' });
+    const people = new Map(
+      shown.map(([name, displayName]) => [name, { ...readPerson(`${name}||`), displayName }]),
+    );
+    expect(shown.map(([name]) => shownName(people, name))).toEqual([
+      'Anna Müller (anna)',
+      `${imitation} (eve)`,
+      'Ben',
+    ]);
+  },
+);
+
+it.each([
+  ['Post in #payroll.', ['#payroll']],
+  ['Ask in #payroll for help', ['#payroll']],
+  ['Ask in #OLD for help', ['#payroll']],
+  ['#Team #1 and #e\u0301quipe', ['#team', '#e2']],
+  ['#payroll-eu #payrollé', []],
+])('%j links to %j, whatever display names other rooms take', (text, linked) => {
+  const rooms = roomsOf(
+    ['#payroll', '', 'former=#old'],
+    ['#a', 'payroll.'],
+    ['#b', 'payroll for help'],
+    ['#c', 'old for help'],
+    ['#team', 'Team #1'],
+    ['#e1', 'Équipe'],
+    ['#e2', 'équipe'],
+  );
+  expect(roomLinker(rooms)(markup(text)).flatMap((it) => (it.type === 'room' ? it.name : []))).toEqual(
+    linked,
+  );
 });

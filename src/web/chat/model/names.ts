@@ -7,8 +7,32 @@ import type { Room } from '../../../client/rooms.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf, groupMembersOf } from './conversation.ts';
 import { formatList } from '../i18n/say.ts';
+import { imitatesLatin } from '../../../chat/text/look-alikes.ts';
+import { lookAlikes, nameResolver, type Named, type NameResolver } from '../../../chat/text/names.ts';
 import { foldForSearch } from '../../../chat/text/search-terms.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
+
+/** The rooms or the people of the page's state. A change replaces the map. */
+type NameMap = ReadonlyMap<string, Named>;
+
+/** Computes a value once for each map. */
+function oncePerMap<Value>(compute: (known: Iterable<Named>) => Value): (map: NameMap) => Value {
+  const values = new WeakMap<NameMap, Value>();
+  return (map) => values.get(map) ?? (values.set(map, compute(map.values())).get(map) as Value);
+}
+
+const lookAlikesIn = oncePerMap(lookAlikes);
+
+/** Returns the resolver for `state.rooms` or `state.people`. */
+export const resolverFor = oncePerMap(nameResolver);
+
+export type KnownNames = Pick<ChatState, 'rooms' | 'people'>;
+
+/** Returns a resolver for all rooms and people that the page knows. */
+export const knownNames =
+  ({ rooms, people }: KnownNames): NameResolver =>
+  (typed) =>
+    resolverFor(typed.startsWith('#') ? rooms : people)(typed);
 
 /** Non-Latin letters. Account names cannot contain them, and some look like Latin ones. */
 const NON_LATIN_LETTER = /(?!\p{Script=Latin})\p{L}/u;
@@ -21,37 +45,37 @@ export const displayName = (people: ChatState['people'], name: string): string =
   people.get(keyOf(name))?.displayName || name;
 
 /**
- * Returns a person's name for views that do not also show the account name. A display name in a non-Latin
- * script is followed by the account name, because it may imitate another person's.
+ * Returns a person's name for views that do not also show the account name. The account name follows a
+ * display name that looks like another person's, or is in a non-Latin script.
  */
 export function shownName(people: ChatState['people'], name: string): string {
   const shown = displayName(people, name);
-  return NON_LATIN_LETTER.test(shown) ? `${shown} (${name})` : shown;
+  const isUnclear =
+    NON_LATIN_LETTER.test(shown) || lookAlikesIn(people).has(people.get(keyOf(name))?.name ?? '');
+  return isUnclear ? `${shown} (${name})` : shown;
 }
 
-/**
- * Matches text that may imitate a Latin name: Latin letters beside Cyrillic or Greek ones, only look-alike
- * letters, or full-width and mathematical forms.
- */
-const IMITATES_LATIN =
-  /[A-Za-z][\u0370-\u052f]|[\u0370-\u052f][A-Za-z]|^(?=.*\p{L})[\P{L}аеорсухіјѕАВЕКМНОРСТХΑΒΕΗΙΚΜΝΟΡΤΧο]+$|[ａ-ｚ\u{1d400}-\u{1d6a3}]/u;
 const RIGHT_TO_LEFT = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc]/;
 
 /**
- * `#Büro`, or the name of a room without a display name. A display name that may imitate another room is
- * followed by the name.
+ * `#Büro`, or the name of a room without a display name. A display name that imitates Latin letters or looks
+ * like another of the `rooms` is followed by the name.
  */
-export function roomTitle({ name, displayName }: Pick<Room, 'name' | 'displayName'>): string {
+export function roomTitle(
+  { name, displayName }: Pick<Room, 'name' | 'displayName'>,
+  rooms?: NameMap,
+): string {
   if (!displayName) return name;
   // Unicode isolate characters keep a right-to-left name from reordering the sentence around it.
   const title = RIGHT_TO_LEFT.test(displayName) ? `#\u2068${displayName}\u2069` : `#${displayName}`;
-  return IMITATES_LATIN.test(displayName) ? `${title} (${name})` : title;
+  const isUnclear = imitatesLatin(displayName) || (rooms !== undefined && lookAlikesIn(rooms).has(name));
+  return isUnclear ? `${title} (${name})` : title;
 }
 
 /** A conversation's title. A group conversation is named after its other members. */
 export function conversationName(state: Pick<ChatState, 'people' | 'rooms'>, name: string): string {
   const room = state.rooms.get(keyOf(name));
-  if (room?.displayName) return roomTitle(room);
+  if (room?.displayName) return roomTitle(room, state.rooms);
   const others = groupMembersOf(state, name) ?? [];
   return others.length === 0
     ? shownName(state.people, name)
@@ -130,27 +154,3 @@ export function deriveAccountName(typed: string): AccountNames {
 /** Suggests another account name after one was taken: `ann2`, `ann3`, … */
 export const nextAccountName = (taken: string): string =>
   taken.slice(0, MAX_ACCOUNT_LENGTH - 4).replace(/\d{0,3}$/, (digits) => `${Number(digits || 1) + 1}`);
-
-/** The result of resolving a typed account name or display name. */
-export type PersonMatch =
-  | { readonly kind: 'one'; readonly name: string }
-  | { readonly kind: 'several'; readonly names: readonly string[] }
-  | { readonly kind: 'nobody' };
-
-export function matchPerson(people: readonly Mentionable[], typed: string): PersonMatch {
-  const wanted = typed.trim().replace(/^@/, '').replaceAll(/\s+/g, ' ');
-  // People whose name is in another script are shown as `王芳 (wang.fang)`.
-  const typedAccount = (/ \(([\w.-]+)\)$/.exec(wanted)?.[1] ?? wanted).toLowerCase();
-  const account = people.find(({ name }) => name.toLowerCase() === typedAccount);
-  if (account !== undefined) return { kind: 'one', name: account.name };
-  // Tries an exact match first, then one without accents, which people often omit.
-  for (const normalize of [(name: string) => name.normalize('NFC').toLowerCase(), foldForSearch]) {
-    const matches = people.filter(
-      ({ displayName }) => displayName !== '' && normalize(displayName) === normalize(wanted),
-    );
-    const [first, second] = matches;
-    if (second !== undefined) return { kind: 'several', names: matches.map(({ name }) => name) };
-    if (first !== undefined) return { kind: 'one', name: first.name };
-  }
-  return { kind: 'nobody' };
-}

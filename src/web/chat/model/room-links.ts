@@ -1,41 +1,63 @@
 /*
- * Finds the display names of rooms, such as `#Büro`, in a message's parsed markup, so that they are shown as
+ * Finds the names of rooms, such as `#Büro`, in a message's parsed markup, so that they are shown as
  * links.
  */
 
 import type { Markup } from '../../../chat/text/inline-markup.ts';
-import type { Room } from '../../../client/rooms.ts';
+import { namePrefixes, type Named } from '../../../chat/text/names.ts';
+import { keyOf } from './conversation.ts';
+import { resolverFor } from './names.ts';
 
-const REGEX_SPECIALS = /[\\^$.*+?()[\]{}|/]/g;
+/**
+ * Matches a `#` that starts a word, and captures the text in which its name is looked for. That text has at
+ * most two more `#`, which keeps the work linear.
+ */
+const ROOM_START = /(?<![\w&/#])(?=((?:#[^#\n]{0,130}){1,3}))/gu;
+/** Chinese and Japanese have no spaces, so only a letter of an alphabet continues a word. */
+const CONTINUES_WORD = /^[.-]?[\w\p{M}\p{sc=Latin}\p{sc=Cyrillic}\p{sc=Greek}]/u;
 
-/** Turns the display names of rooms in parsed text into room links. */
+/** Turns the names of rooms in parsed text into room links. */
 export type RoomLinker = (parts: readonly Markup[]) => readonly Markup[];
 
 /**
- * Creates a `RoomLinker` for these rooms. The markup parser only recognizes ASCII names, so it reads `#Büro`
- * as the room `#B` and the text `üro`. The linker joins such parts and splits them again at the display
- * names.
+ * Finds the room at the start of a text. An address wins, so that a new display name cannot take over the
+ * links in earlier messages. Among display names the longest wins, and `isContested` says if there are others.
  */
-export function roomLinker(rooms: Iterable<Pick<Room, 'name' | 'displayName'>>): RoomLinker {
-  const titles = [...rooms].flatMap(({ name, displayName }) => (displayName ? { name, displayName } : []));
-  if (titles.length === 0) return (parts) => parts;
-  const byTitle = new Map(titles.map(({ name, displayName }) => [`#${displayName}`, name]));
-  const byLowerCase = new Map([...byTitle].map(([title, name]) => [title.toLowerCase(), name]));
-  const longestFirst = [...byTitle.keys()].sort((a, b) => b.length - a.length);
-  const choices = longestFirst.map((title) => title.replaceAll(REGEX_SPECIALS, '\\$&')).join('|');
-  // Chinese and Japanese have no spaces, so only a letter of an alphabet continues a word.
-  const continuesWord = String.raw`[.-]?[\w\p{M}\p{sc=Latin}\p{sc=Cyrillic}\p{sc=Greek}]`;
-  /** Matches, at the start of a word, either a whole display name or a plain `#name`. */
-  const pattern = new RegExp(
-    String.raw`(?<![\w&/#])((?:${choices})(?!${continuesWord})|#\w(?:[\w.-]*\w)?)`,
-    'iu',
+function roomAt(
+  text: string,
+  rooms: ReadonlyMap<string, Named>,
+): { name: string; end: number; isContested: boolean } | null {
+  const prefixes = namePrefixes(
+    text,
+    resolverFor(rooms),
+    (end) => !CONTINUES_WORD.test(text.slice(end, end + 3)),
   );
-  const split = (text: string): Markup[] =>
-    text.split(pattern).flatMap((piece, at): Markup | [] => {
-      // `split` puts the matches at odd indexes.
-      if (at % 2 === 0) return piece === '' ? [] : { type: 'words', text: piece };
-      return { type: 'room', name: byTitle.get(piece) ?? byLowerCase.get(piece.toLowerCase()) ?? piece };
-    });
+  const address = prefixes.findLast(({ end, names: [name = ''] }) =>
+    [name, rooms.get(keyOf(name))?.formerName ?? ''].map(keyOf).includes(keyOf(text.slice(0, end))),
+  );
+  const { end = 0, names: [name, other] = [] } =
+    prefixes.findLast(({ names }) => address === undefined || names.join() === address.names.join()) ?? {};
+  const isContested = address === undefined && prefixes.some(({ names }) => names[0] !== name);
+  return name === undefined || other !== undefined ? null : { name, end, isContested };
+}
+
+/**
+ * Creates a `RoomLinker`. The markup parser only recognizes ASCII names, so it reads `#Büro` as the room `#B`
+ * and the text `üro`. The linker joins such parts and splits them again at the names.
+ */
+export function roomLinker(rooms: ReadonlyMap<string, Named>): RoomLinker {
+  const split = (text: string): Markup[] => {
+    const parts: Markup[] = [];
+    let done = 0;
+    for (const { index, 1: candidate = '' } of text.matchAll(ROOM_START)) {
+      const room = index < done ? null : roomAt(candidate, rooms);
+      if (room === null) continue;
+      parts.push({ type: 'words', text: text.slice(done, index) }, { type: 'room', name: room.name });
+      if (room.isContested) parts.push({ type: 'words', text: ` (${room.name})` });
+      done = index + room.end;
+    }
+    return [...parts, { type: 'words', text: text.slice(done) }];
+  };
   return (parts) => {
     const linked: (readonly Markup[])[] = [];
     let text = '';
@@ -47,6 +69,6 @@ export function roomLinker(rooms: Iterable<Pick<Room, 'name' | 'displayName'>>):
         text = '';
       }
     }
-    return [...linked, split(text)].flat();
+    return [...linked, split(text)].flat().filter((part) => part.type !== 'words' || part.text !== '');
   };
 }

@@ -7,20 +7,15 @@ import { foldForSearch } from '../../../chat/text/search-terms.ts';
 import { nameFault, normalText } from '../../../chat/text/visible-text.ts';
 import { language } from '../i18n/say.ts';
 import type { ChatState } from './chat-state.ts';
-import { keyOf } from './conversation.ts';
+import { resolverFor } from './names.ts';
 
 /** Normalizes a typed room name as nodes do, and removes the `#`. */
 export const typedName = (typed: string): string => normalText(typed.replace(/^[\s#]+/, ''));
 
 /** Finds a room by its name or display name, with or without the `#`. @returns its name. */
 export function findRoomByName({ rooms }: Pick<ChatState, 'rooms'>, typed: string): string | undefined {
-  const wanted = typedName(typed);
-  const all = [...rooms.values()];
-  const room =
-    rooms.get(keyOf(`#${wanted}`)) ??
-    all.find(({ displayName }) => displayName === wanted) ??
-    all.find(({ displayName }) => displayName?.toLowerCase() === wanted.toLowerCase());
-  return room?.name;
+  const [name, other] = resolverFor(rooms)(`#${typedName(typed)}`);
+  return other === undefined ? name : undefined;
 }
 
 /**

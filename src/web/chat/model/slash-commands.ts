@@ -1,10 +1,17 @@
 /* Parses slash commands, such as `/join #lobby`, into effects that the composer carries out. */
 
 import { ME } from '../../../chat/text/markup.ts';
+import {
+  addressIn,
+  ambiguousName,
+  readLeadingName,
+  type AmbiguousName,
+  type NameResolver,
+} from '../../../chat/text/names.ts';
+import { escapeText } from '../../../chat/text/visible-text.ts';
 import { emptyState } from './chat-state.ts';
 import { isRoom } from './conversation.ts';
-import { nameIn, readLeadingName, type AmbiguousName, type KnownNames } from './leading-name.ts';
-import { findRoomByName } from './room-name.ts';
+import { knownNames, type KnownNames } from './names.ts';
 
 /** What the page does for a typed command. */
 export type Effect =
@@ -25,7 +32,7 @@ interface SlashCommand {
   /** How many of the first words may be the start of a person's name. */
   readonly nameWords?: number;
   /** Parses the arguments. @returns null if they are invalid. */
-  readonly read: (rest: string, conversation: string, known: KnownNames) => Effect | AmbiguousName | null;
+  readonly read: (rest: string, conversation: string, resolve: NameResolver) => Effect | AmbiguousName | null;
 }
 
 const SHRUG = String.raw`¯\_(ツ)_/¯`;
@@ -42,11 +49,11 @@ const inOneLine = (text: string): string => text.replaceAll(/\s+/g, ' ');
  */
 const forPeople =
   (command: string): SlashCommand['read'] =>
-  (typed, room, known) => {
+  (typed, room, resolve) => {
     const lines: string[] = [];
     for (const part of typed.split(','))
       for (let rest = part.trim(); rest !== '';) {
-        const person = readLeadingName(rest, known);
+        const person = readLeadingName(rest, resolve);
         if (person?.kind !== 'name') return person;
         if (isRoom(person.name) || lines.length === MAX_NAMES) return null;
         lines.push(`${command}|${room}|${person.name}`);
@@ -55,13 +62,16 @@ const forPeople =
     return lines.length === 0 ? null : send(...lines);
   };
 
-function parseJoin(rest: string, _: string, known: KnownNames): Effect | null {
-  const room = findRoomByName(known, rest) ?? nameIn(isRoom(rest) ? rest : `#${rest}`);
+function parseJoin(rest: string, _: string, resolve: NameResolver): Effect | AmbiguousName | null {
+  const typed = isRoom(rest) ? rest : `#${rest}`;
+  const rooms = resolve(typed);
+  if (rooms.length > 1) return ambiguousName(typed, rooms);
+  const room = rooms[0] ?? addressIn(typed);
   return room === null ? null : { kind: 'send', lines: [`join|${room}`], open: room };
 }
 
-function parseMessage(rest: string, _: string, known: KnownNames): Effect | AmbiguousName | null {
-  const to = readLeadingName(rest, known);
+function parseMessage(rest: string, _: string, resolve: NameResolver): Effect | AmbiguousName | null {
+  const to = readLeadingName(rest, resolve);
   return to?.kind === 'name' ? { kind: 'message', to: to.name, text: to.rest } : to;
 }
 
@@ -87,11 +97,10 @@ export const SLASH_COMMANDS = [
   { names: ['leave', 'part'], help: 'slashLeave', needsRoom: true, read: (rest) => withoutArguments(rest, { kind: 'leave' }) },
   { names: ['invite'], help: 'slashInvite', needsRoom: true, nameWords: MAX_NAMES, read: forPeople('invite') },
   { names: ['remove', 'kick'], help: 'slashRemove', needsRoom: true, nameWords: MAX_NAMES, read: forPeople('remove') },
-  { names: ['topic'], help: 'slashTopic', needsRoom: true, read: (rest, room) => (rest === '' ? null : send(`topic|${room}|${inOneLine(rest)}`)) },
+  { names: ['topic'], help: 'slashTopic', needsRoom: true, read: (rest, room) => (rest === '' ? null : send(`topic|${room}|${escapeText(inOneLine(rest))}`)) },
   { names: ['mute'], help: 'slashMute', read: (rest, conversation) => withoutArguments(rest, send(`notify|${conversation}|none`)) },
   { names: ['unmute'], help: 'slashUnmute', read: (rest, conversation) => withoutArguments(rest, send(`notify|${conversation}|${isRoom(conversation) ? 'mentions' : 'all'}`)) },
   { names: ['status'], help: 'slashStatus', read: (rest) => send(`profile|status|${inOneLine(rest)}`) },
-  { names: ['away'], help: 'slashAway', read: (rest) => (rest === '' ? null : send(`profile|away|${inOneLine(rest)}`)) },
   { names: ['back', 'active'], help: 'slashBack', read: (rest) => withoutArguments(rest, send('profile|away|')) },
   { names: ['dnd', 'quiet'], help: 'slashDnd', read: parseDnd },
   { names: ['nick'], help: 'slashNick', read: (rest) => (rest === '' ? null : send(`profile|name|${inOneLine(rest)}`)) },
@@ -145,7 +154,7 @@ export function readSlashCommand(
   if (command === undefined) return { kind: 'unknown', name };
   if ('needsRoom' in command && !isRoom(conversation)) return { kind: 'needs-room', name };
   return (
-    command.read(text.slice(start.length).trim(), conversation, known) ?? {
+    command.read(text.slice(start.length).trim(), conversation, knownNames(known)) ?? {
       kind: 'usage',
       name,
       help: command.help,

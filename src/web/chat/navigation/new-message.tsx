@@ -10,7 +10,7 @@ import { useFirstMessage } from '../composer/first-message.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf } from '../model/conversation.ts';
-import { displayName } from '../model/names.ts';
+import { resolverFor, shownName } from '../model/names.ts';
 import { PersonField, resolvePerson } from '../rooms/person-field.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
@@ -35,21 +35,32 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
   const [chosen, setChosen] = useState(members);
   const [problem, setProblem] = useState('');
   const me = state.account?.name ?? '';
-  const add = (name: string): readonly string[] => {
-    const withName = (current: readonly string[]): readonly string[] =>
-      current.some((one) => keyOf(one) === keyOf(name)) ? current : [...current, name];
+  /** Adds people, and replaces the typed text with `remaining`. @returns all chosen people. */
+  const add = (names: readonly string[], remaining = ''): readonly string[] => {
+    const withNames = (current: readonly string[]): readonly string[] => [
+      ...new Map([...current, ...names].map((name) => [keyOf(name), name])).values(),
+    ];
     // Uses an updater, because the user may have picked another person from the list during the lookup.
-    setChosen(withName);
+    setChosen(withNames);
     // The user may have started typing the next name during the lookup.
-    setTyped((current) => (current.startsWith(typed) ? current.slice(typed.length) : current));
-    return withName(chosen);
+    setTyped((current) => (current.startsWith(typed) ? remaining + current.slice(typed.length) : current));
+    return withNames(chosen);
   };
-  /** @returns all chosen people; null if the typed name does not identify one person. */
+  // Commas separate names, unless the whole text is a name such as `Lee, Kim`.
+  const parts =
+    resolverFor(state.people)(typed).length > 0 ? [typed] : typed.split(',').map((it) => it.trim());
+  /** @returns all chosen people; null if a typed name does not identify one person. It stays in the field. */
   const addTyped = async (): Promise<readonly string[] | null> => {
-    if (typed.trim() === '') return chosen;
-    const person = await resolvePerson(session, typed);
-    setProblem(person.kind === 'unclear' ? person.why : '');
-    return person.kind === 'unclear' ? null : add(person.name);
+    const wanted = parts.filter((part) => part !== '');
+    if (wanted.length === 0) return chosen;
+    const people = await Promise.all(wanted.map((part) => resolvePerson(session, part)));
+    const unclear = wanted.filter((_, at) => people[at]?.kind === 'unclear');
+    setProblem(people.flatMap((it) => ('why' in it ? it.why : [])).join(' '));
+    const all = add(
+      people.flatMap((it) => ('name' in it ? it.name : [])),
+      unclear.join(', '),
+    );
+    return unclear.length > 0 ? null : all;
   };
   /** Lets the user type the first message in this dialog, before the conversation is open. */
   const firstMessage = useFirstMessage(session, drafts, onClose);
@@ -87,7 +98,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
             }}
             session={session}
             exclude={[me, ...chosen]}
-            onChoose={({ name }) => add(name)}
+            onChoose={({ name }) => add([name])}
             onEnter={typed.trim() === '' ? undefined : () => void addTyped()}
           />
           <Button
@@ -102,12 +113,12 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
           <ul class="members">
             {chosen.map((name) => (
               <li key={name}>
-                <Avatar name={name} shown={displayName(state.people, name)} />
-                <span class="grows">{displayName(state.people, name)}</span>
+                <Avatar name={name} shown={shownName(state.people, name)} />
+                <span class="grows">{shownName(state.people, name)}</span>
                 <span class="actions">
                   <button type="button" onClick={() => setChosen(chosen.filter((one) => one !== name))}>
                     {say('remove')}
-                    <span class="for-readers"> {displayName(state.people, name)}</span>
+                    <span class="for-readers"> {shownName(state.people, name)}</span>
                   </button>
                 </span>
               </li>

@@ -5,13 +5,13 @@
 
 import type { JSX } from 'preact';
 import { useId, useState } from 'preact/hooks';
+import { ambiguousName, readLeadingName, type AmbiguousName } from '../../../chat/text/names.ts';
 import { parseConversationLine } from '../../../client/server-line.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf, listedConversations } from '../model/conversation.ts';
-import { displayName, findNames, conversationName } from '../model/names.ts';
-import { findRoomByName } from '../model/room-name.ts';
+import { findNames, conversationName, knownNames, shownName } from '../model/names.ts';
 import { resolvePerson } from '../rooms/person-field.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Dialog, Problem, InputField } from '../ui/elements.tsx';
@@ -35,10 +35,10 @@ export function SearchDialog({
   onSearch,
   onClose,
 }: SearchDialogProps): JSX.Element {
-  const initial = parseSearch(searchText);
+  const initial = parseSearch(resolveFilters(searchText, state).text);
   const [fields, setFields] = useState<SearchFields>({
     ...initial,
-    from: initial.from && displayName(state.people, initial.from),
+    from: initial.from && shownName(state.people, initial.from),
   });
   const [problem, setProblem] = useState('');
   const id = useId();
@@ -56,7 +56,7 @@ export function SearchDialog({
     onSearch(search);
     onClose();
   };
-  const people = [...state.people.values()].map(({ name }) => displayName(state.people, name));
+  const people = [...state.people.values()].map(({ name }) => shownName(state.people, name));
   return (
     <Dialog title={say('findTitle')} onClose={onClose}>
       <form class="stack" onSubmit={(event) => void submit(event)}>
@@ -177,16 +177,65 @@ export function parseSearch(typed: string): SearchFields {
 
 type SearchState = Pick<ChatState, 'conversations' | 'people' | 'account' | 'rooms'>;
 
-/**
- * Resolves `me`, `@ann`, or a part of a name that only one person has, to an account name. Anything else
- * stays as typed.
- */
-function resolveAccount(typed: string, { people, account }: SearchState): string {
-  const name = typed.replace(/^@/, '');
-  if (keyOf(typed) === 'me' && account !== null) return account.name;
-  const [only, other] =
-    people.has(keyOf(name)) || name.startsWith('#') ? [] : findNames([...people.values()], name, 2);
-  return only !== undefined && other === undefined ? only.name : name;
+/** Matches a quoted phrase, or the start of a filter that takes a name. */
+const PHRASE_OR_FILTER = /(?<!\S)(?:["“„«][^"“„«”»]+["“”»]|(from|in):(?=\S))/gi;
+const QUOTED = /^["“„«]([^"“„«”»]+)["“”»]/;
+const MAX_CANDIDATES = 6;
+
+/** Returns a resolver for a filter's value. It also knows `me`, and `in:` takes a room without its `#`. */
+const filterNames =
+  (filter: string, state: SearchState) =>
+  (typed: string): readonly string[] => {
+    const resolve = knownNames(state);
+    // A direct conversation with exactly this name comes before a room.
+    if (filter === 'in' && state.conversations.has(keyOf(typed))) return [keyOf(typed)];
+    const rooms = filter === 'in' ? resolve(`#${typed}`) : [];
+    if (rooms.length > 0) return rooms;
+    return keyOf(typed) === 'me' && state.account !== null ? [state.account.name] : resolve(typed);
+  };
+
+/** Reads the name at the start of `text`, which may be quoted, have spaces, or be a part of a person's name. */
+function readFilterName(
+  filter: string,
+  text: string,
+  state: SearchState,
+): ReturnType<typeof readLeadingName> {
+  const resolve = filterNames(filter, state);
+  const [all = '', typed = all] = QUOTED.exec(text) ?? /^\S*/.exec(text) ?? [];
+  const leading = all === typed ? readLeadingName(text, resolve) : null;
+  if (leading?.kind === 'ambiguous' || (leading !== null && resolve(leading.name).length > 0)) return leading;
+  let names = resolve(typed);
+  if (names.length === 0 && !typed.startsWith('#'))
+    names = findNames([...state.people.values()], typed.replace(/^@/, ''), MAX_CANDIDATES).map(
+      (it) => it.name,
+    );
+  if (names.length > 1) return ambiguousName(typed, names);
+  return names[0] === undefined ? null : { kind: 'name', name: names[0], rest: text.slice(all.length) };
+}
+
+/** Replaces the names in `from:` and `in:` with addresses. Unknown and ambiguous names stay as typed. */
+function resolveFilters(
+  typed: string,
+  state: SearchState,
+): { text: string; ambiguous: AmbiguousName | null } {
+  let text = typed;
+  let ambiguous: AmbiguousName | null = null;
+  // Goes backwards, so that a replacement does not move the remaining matches.
+  for (const { index, 0: start, 1: filter } of [...typed.matchAll(PHRASE_OR_FILTER)].toReversed()) {
+    const end = index + start.length;
+    const found = filter === undefined ? null : readFilterName(filter.toLowerCase(), text.slice(end), state);
+    if (found?.kind === 'name') text = `${text.slice(0, end)}${found.name} ${found.rest.trim()}`.trimEnd();
+    else ambiguous = found ?? ambiguous;
+  }
+  return { text, ambiguous };
+}
+
+/** Returns why a search is refused, or an empty string. */
+export function searchProblem(typed: string, state: SearchState): string {
+  const { ambiguous } = resolveFilters(typed, state);
+  if (ambiguous === null) return '';
+  const values = { name: ambiguous.typed, names: ambiguous.candidates.join(', ') };
+  return say('{name} is ambiguous. Enter one of these in quotation marks: {names}.', values);
 }
 
 /**
@@ -197,22 +246,19 @@ function resolveAccount(typed: string, { people, account }: SearchState): string
 export function searchArguments(typed: string, state: SearchState): string {
   const { conversations } = state;
   let within = '';
-  const terms = typed
-    .replaceAll('|', ' ')
+  const terms = resolveFilters(typed, state)
+    .text.replaceAll('|', ' ')
     .split(/\s+/)
     .flatMap((term) => {
       const [, name = '', value = ''] = FILTER.exec(term) ?? [];
       const conversation =
         name.toLowerCase() === 'in'
-          ? [value, findRoomByName(state, value) ?? `#${value}`, resolveAccount(value, state)]
-              .map((candidate) => conversations.get(keyOf(candidate)))
-              .find(Boolean)
+          ? (conversations.get(keyOf(value)) ?? conversations.get(keyOf(`#${value}`)))
           : undefined;
       if (conversation !== undefined && within === '') {
         within = conversation.name;
         return [];
       }
-      if (name.toLowerCase() === 'from') return `from:${resolveAccount(value, state)}`;
       const day = /^(after|before)$/i.test(name) ? DAY.exec(value) : null;
       return day === null
         ? term
@@ -228,10 +274,16 @@ let currentSearch = '';
  * Searches messages, and stores them in `state.found`, newest first. An empty text ends the search.
  * @param below continues the search below this message ID; 0 starts at the newest.
  */
-export async function search({ state, request }: ChatSession, typed: string, below = 0): Promise<void> {
+export async function search(session: ChatSession, typed: string, below = 0): Promise<void> {
+  const { state, request } = session;
   currentSearch = typed;
   const set = (change: Partial<ChatState>): void => state.change((now) => ({ ...now, ...change }));
   if (typed === '') return set({ found: null });
+  // The page may not have the profiles of the people in the filters.
+  for (const [, word = ''] of typed.matchAll(/(?<!\S)from:["“„«@]*([^\s"“”»]+)/gi))
+    await session.findPeople(word);
+  if (currentSearch !== typed) return;
+  if (searchProblem(typed, state.value) !== '') return set({ found: [], foundDownTo: 0 });
   const query = searchArguments(typed, state.value);
   // The request is `search|words|conversation|below`, so an empty conversation field must be added before
   // `below`.

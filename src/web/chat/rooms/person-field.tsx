@@ -5,9 +5,10 @@
 
 import type { JSX } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
+import { nameResolver } from '../../../chat/text/names.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
-import { matchPerson, findNames, type Mentionable } from '../model/names.ts';
+import { findNames, resolverFor, type Mentionable } from '../model/names.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import { useDebouncedEffect } from '../ui/async-effect.ts';
 import { useDraftText, outcomeText } from '../ui/dialog-parts.tsx';
@@ -64,13 +65,12 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
    * The suggestion that Enter chooses if none is highlighted. There is none if the text is already a person's
    * full name.
    */
-  const best =
-    onEnter !== undefined && matchPerson(people, word).kind === 'nobody' ? suggestions[0] : undefined;
+  const best = onEnter !== undefined && nameResolver(people)(word).length === 0 ? suggestions[0] : undefined;
   const choose = (person: Mentionable): void => {
-    // Two people may have the same display name.
-    const isUnique = matchPerson(people, person.displayName).kind === 'one';
+    // The display name may be shared, or be another person's account name.
+    const isUnique = resolverFor(session.state.value.people)(person.displayName).join() === person.name;
     setIsOpen(false);
-    onChoose(person, person.displayName !== '' && isUnique ? person.displayName : person.name);
+    onChoose(person, isUnique ? person.displayName : person.name);
   };
   const onKeyDown = (event: KeyboardEvent): void => {
     if (isImeKey(event)) return;
@@ -149,10 +149,13 @@ type ResolvedPerson =
 export async function resolvePerson(session: ChatSession, typed: string): Promise<ResolvedPerson> {
   const word = withoutAtSign(typed);
   const people = await session.findPeople(word);
-  const match = matchPerson(people, word);
-  if (match.kind === 'several')
-    return { kind: 'unclear', why: say('severalCalled', { name: word, names: match.names.join(', ') }) };
-  if (match.kind === 'one') return { ...match, shown: word };
+  const [name, ...others] = resolverFor(session.state.value.people)(word);
+  if (others.length > 0)
+    return {
+      kind: 'unclear',
+      why: say('severalCalled', { name: word, names: [name, ...others].join(', ') }),
+    };
+  if (name !== undefined) return { kind: 'one', name, shown: word };
   const [only, other] = people;
   if (only !== undefined && other === undefined)
     return { kind: 'perhaps', name: only.name, shown: only.displayName || only.name };

@@ -1,7 +1,6 @@
 /*
  * Creating and renaming rooms. A room has a restricted name, such as `#sales-eu`. On clusters that support
- * it, a room can also have a free-form display name. The form then shows the restricted name in a second
- * field, which this file calls the address.
+ * it, a room can also have a free-form display name. This file then calls the restricted name the address.
  */
 
 import type { JSX } from 'preact';
@@ -63,19 +62,19 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
   const hasDisplayNames = supports(state, 'roomDisplayNames');
   const [entry, setEntry] = useState<Room['entry']>('open');
   const firstMessage = useFirstMessage(session, drafts, onClose);
-  /** The address that the user has typed; null while it follows the display name. */
-  const [address, setAddress] = useState<string | null>(null);
+  /** The address that the user has typed for a display name without a Latin spelling. */
+  const [address, setAddress] = useState('');
   /**
-   * Returns the content of the address field; null if no such field is needed, because the typed name is
-   * empty or valid as it is. (`nameFault` returns null for a valid name.)
+   * Returns the address for a display name; null if the typed name is empty, or is a valid address as it
+   * is. (`nameFault` returns null for a valid name.)
    */
   const addressFor = (typed: string): string | null =>
     hasDisplayNames && typedName(typed) !== '' && nameFault(typedName(typed)) !== null
-      ? (address ?? suggestedName(typed))
+      ? suggestedName(typed) || address
       : null;
   const addressField = (typed: string): JSX.Element | null => {
     const value = addressFor(typed);
-    return value === null ? null : (
+    return value === null || suggestedName(typed) !== '' ? null : (
       <Field
         label={say('shortName')}
         autocomplete="off"

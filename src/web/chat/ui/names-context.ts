@@ -34,8 +34,8 @@ export const namesOf = ({ account, people, online, conversations, rooms }: ChatS
   isPerson: (name) => people.has(keyOf(name)) || online.has(keyOf(name)) || conversations.has(keyOf(name)),
   isBot: (name) => people.get(keyOf(name))?.isBot === true,
   isRoom: (name) => rooms.has(keyOf(name)),
-  title: (name) => roomTitle(rooms.get(keyOf(name)) ?? { name }),
-  linkRooms: roomLinker(rooms.values()),
+  title: (name) => roomTitle(rooms.get(keyOf(name)) ?? { name }, rooms),
+  linkRooms: roomLinker(rooms),
   rooms: [...rooms.values()].flatMap(({ name, displayName = '', talk: groupMembers }) =>
     groupMembers === null ? { name: name.slice(1), displayName } : [],
   ),

@@ -38,6 +38,7 @@ describe('/msg', () => {
     ['/msg #C++ (alt)', '#c', ''],
     ['/msg @Carla Gomez, two\nlines', 'carla.gomez', 'two\nlines'],
     ['/msg @Ben Okafor hi', 'ben', 'hi'],
+    ['/msg Kim Lee (kim2) hi', 'kim2', 'hi'],
     ['/msg @stranger hi', 'stranger', 'hi'],
   ])('sends %j to %s', (typed, to, text) => {
     expect(read(typed)).toEqual({ kind: 'message', to, text });

@@ -13,6 +13,8 @@ describe('slash commands', () => {
     ['/J #lobby', ['join|#lobby']],
     ['/invite @ann, ben', ['invite|#den|ann', 'invite|#den|ben']],
     ['/kick ann', ['remove|#den|ann']],
+    [String.raw`/topic C:\new\table`, [String.raw`topic|#den|C:\\new\\table`]],
+    ['/back', ['profile|away|']],
     ['/topic one\nbye', ['topic|#den|one bye']],
     ['/status', ['profile|status|']],
     ['/mute', ['notify|#den|none']],

@@ -3,14 +3,16 @@
  * `searchArguments` turns it into the query for the node, which parses it with `searchTerms`.
  */
 
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { searchTerms } from '../../../../src/chat/text/search-terms.ts';
 import { readPerson } from '../../../../src/client/people.ts';
+import { readRoom } from '../../../../src/client/rooms.ts';
 import { emptyState, withConversation } from '../../../../src/web/chat/model/chat-state.ts';
 import {
   formatSearch,
   searchArguments,
   parseSearch,
+  searchProblem,
 } from '../../../../src/web/chat/navigation/search-dialog.tsx';
 
 const state = withConversation(emptyState, '#Lobby', (conversation) => conversation);
@@ -64,4 +66,44 @@ it('searchTerms treats quoted words as one phrase', () => {
     '5"',
     '"open',
   ]);
+});
+
+describe('names in search filters', () => {
+  const people = { 'anna.m': 'Anna Müller', 'anna.s': 'Anna Schmidt', ben: 'Ben Okafor', zoe2: 'Zoë' };
+  const rooms = ['#sued|display=B%C3%BCro%20S%C3%BCd;former=#old|', '#sales||', '#sl|display=Sales%20Leads|'];
+  const known = {
+    ...['#sued', '#sales', '#sl', 'anna.m'].reduce(
+      (now, name) => withConversation(now, name, (it) => it),
+      state,
+    ),
+    people: new Map(
+      Object.entries(people).map(([name, displayName]) => [
+        name,
+        { ...readPerson(`${name}||`), displayName },
+      ]),
+    ),
+    rooms: new Map(rooms.map(readRoom).map((room) => [room.name, room])),
+  };
+
+  it.each([
+    ['from:Anna Müller tea', 'from:anna.m tea'],
+    ['tea from:"anna schmidt" cake', 'tea from:anna.s cake'],
+    ['from:@Ben Okafor tea', 'from:ben tea'],
+    ['from:Müller', 'from:anna.m'],
+    ['from:ZOE\u0308 tea', 'from:zoe2 tea'],
+    ['in:#BÜRO SÜD tea from:ben', 'tea from:ben|#sued'],
+    ['tea in:old', 'tea|#sued'],
+    ['tea in:Anna Müller', 'tea|anna.m'],
+    ['in:"sales" leads', 'leads|#sales'],
+    ['"said from:anna there"', '"said from:anna there"'],
+  ])('resolves %j to %j', (typed, query) => {
+    expect([searchArguments(typed, known), searchProblem(typed, known)]).toEqual([query, '']);
+  });
+
+  it.each([
+    ['from:anna tea', '@anna.m, @anna.s'],
+    ['in:#Sales Leads bonus', '#sales, #sl'],
+  ])('refuses %j with the candidates', (typed, candidates) => {
+    expect(searchProblem(typed, known)).toContain(candidates);
+  });
 });
