@@ -212,7 +212,11 @@ function conversationFor(
 /** Like `conversationFor`, but returns what the reader may read there. */
 export function accessByName(reader: MessageReader, name: string): Access | Refusal {
   const found = conversationFor(reader.state, reader.account, name);
-  return typeof found === 'string' ? found : (reader.accessTo(found.index) ?? 'not-a-member');
+  // Some readers also cover open rooms that the account has not joined.
+  const conversation = (found === 'not-a-member' ? roomNamed(reader.state, name) : null) ?? found;
+  return typeof conversation === 'string'
+    ? conversation
+    : (reader.accessTo(conversation.index) ?? 'not-a-member');
 }
 
 /** The members of a room. Only a member may list them. */

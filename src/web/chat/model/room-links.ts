@@ -4,6 +4,7 @@
  */
 
 import type { Markup } from '../../../chat/text/inline-markup.ts';
+import { CONTINUES_WORD } from '../../../chat/text/letters.ts';
 import { namePrefixes, type Named } from '../../../chat/text/names.ts';
 import { keyOf } from './conversation.ts';
 import { resolverFor } from './names.ts';
@@ -13,8 +14,7 @@ import { resolverFor } from './names.ts';
  * most two more `#`, which keeps the work linear.
  */
 const ROOM_START = /(?<![\w&/#])(?=((?:#[^#\n]{0,130}){1,3}))/gu;
-/** Chinese and Japanese have no spaces, so only a letter of an alphabet continues a word. */
-const CONTINUES_WORD = /^[.-]?[\w\p{M}\p{sc=Latin}\p{sc=Cyrillic}\p{sc=Greek}]/u;
+const IN_WORD = new RegExp(`^(?:${CONTINUES_WORD})`, 'u');
 
 /** Turns the names of rooms in parsed text into room links. */
 export type RoomLinker = (parts: readonly Markup[]) => readonly Markup[];
@@ -27,11 +27,7 @@ function roomAt(
   text: string,
   rooms: ReadonlyMap<string, Named>,
 ): { name: string; end: number; isContested: boolean } | null {
-  const prefixes = namePrefixes(
-    text,
-    resolverFor(rooms),
-    (end) => !CONTINUES_WORD.test(text.slice(end, end + 3)),
-  );
+  const prefixes = namePrefixes(text, resolverFor(rooms), (end) => !IN_WORD.test(text.slice(end, end + 3)));
   const address = prefixes.findLast(({ end, names: [name = ''] }) =>
     [name, rooms.get(keyOf(name))?.formerName ?? ''].map(keyOf).includes(keyOf(text.slice(0, end))),
   );
