@@ -34,6 +34,7 @@ import type { Pause } from '../../base/cold-store.ts';
 import {
   accessByName,
   hooksIn,
+  lookAlikeRoom,
   memberByName,
   membersOf,
   outsidersOf,
@@ -42,6 +43,7 @@ import {
   pinnedLines,
   reactionsIn,
   reactionsTo,
+  resolveRoom,
   roomFor,
   roomCountFor,
   roomNamesOf,
@@ -297,6 +299,16 @@ export class ConversationViews {
   /** One room, by its current or previous name. Null if it does not exist or is hidden from the account. */
   room(account: AccountIndex, name: string): RoomSummary | null {
     return roomFor(this.#state, account, name);
+  }
+
+  /** The rooms that a typed name can mean, in any case and Unicode form. */
+  resolveRoom(account: AccountIndex, typed: string): readonly string[] {
+    return resolveRoom(this.#state, account, typed);
+  }
+
+  /** A room other than `own` that looks like this new name; null if there is none. */
+  lookAlikeRoom(account: AccountIndex, name: string, own?: string): string | null {
+    return lookAlikeRoom(this.#state, account, name, own);
   }
 
   /** The name of a room's owner; null if there is no such room for the account. */
