@@ -21,6 +21,7 @@ import { useStore } from '../session/store.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
 import { Icon, hasKeyboard, isImeKey, isHardwareKey, IconButton } from '../ui/elements.tsx';
+import { shortcutKey } from '../ui/shortcut-key.ts';
 import { useCompletion } from './completion.tsx';
 import { withKnownEmoji, expandTypedEmoji, EmojiPicker } from './emoji.tsx';
 import { MentionedOutsiders } from './mentioned.tsx';
@@ -142,7 +143,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   const onKeyDown = (event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void => {
     if (isImeKey(event)) return;
     const hasModifier = event.ctrlKey || event.metaKey;
-    const marker = hasModifier ? MARKUP_KEYS[event.key] : undefined;
+    const marker = MARKUP_KEYS[shortcutKey(event)];
     if (!hasModifier && completion.handleKey(event)) event.preventDefault();
     else if (marker !== undefined) {
       event.preventDefault();
