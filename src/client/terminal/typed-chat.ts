@@ -39,6 +39,7 @@ import {
   withoutChanges,
 } from './conversations.ts';
 import { readTypedLine, type TypedLine } from './typed-line.ts';
+import { withAddresses } from './typed-names.ts';
 import type { ChatOutput } from './chat-output.ts';
 
 /** The result of running one typed line. */
@@ -97,7 +98,13 @@ export class TypedChat {
     const { mode } = this.#output;
     const isRepeated = typed.trim() === this.#previousLine;
     this.#previousLine = typed.trim();
-    const parsed = readTypedLine(typed, {
+    const deletionToConfirm = this.#deletionToConfirm;
+    this.#deletionToConfirm = null;
+    // A script names addresses, and its lines must not change their meaning when a user picks a display name.
+    const hasNames = mode === 'person' && this.#client.as === 'device' && typed.startsWith('/');
+    const line = hasNames ? await withAddresses(typed, (it) => this.#request(it)) : typed;
+    if (typeof line !== 'string') return this.#execute({ kind: 'explain', text: line.explain }, null);
+    const parsed = readTypedLine(line, {
       mode,
       currentConversation: this.currentConversation,
       login: this.#client.login,
@@ -106,8 +113,6 @@ export class TypedChat {
       // A script may refer to messages that were never displayed here.
       ...(mode === 'script' ? {} : { find: (word, by) => this.conversations.find(word, by, this.#ownName) }),
     });
-    const deletionToConfirm = this.#deletionToConfirm;
-    this.#deletionToConfirm = null;
     return this.#execute(parsed, deletionToConfirm);
   }
 

@@ -11,9 +11,11 @@ import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf, listedConversations } from '../model/conversation.ts';
+import { mayPreview } from '../model/membership.ts';
 import { findNames, conversationName, knownNames, shownName } from '../model/names.ts';
 import { resolvePerson } from '../rooms/person-field.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
+import { requestWithOpenRooms } from '../session/open-rooms.ts';
 import { Dialog, Problem, InputField } from '../ui/elements.tsx';
 
 interface SearchDialogProps {
@@ -244,19 +246,19 @@ export function searchProblem(typed: string, state: SearchState): string {
  * begin in the user's time zone.
  */
 export function searchArguments(typed: string, state: SearchState): string {
-  const { conversations } = state;
+  const searchedIn = (name: string): string | undefined =>
+    mayPreview(state, name)
+      ? name
+      : [name, `#${name}`].map((it) => state.conversations.get(keyOf(it))?.name).find(Boolean);
   let within = '';
   const terms = resolveFilters(typed, state)
     .text.replaceAll('|', ' ')
     .split(/\s+/)
     .flatMap((term) => {
       const [, name = '', value = ''] = FILTER.exec(term) ?? [];
-      const conversation =
-        name.toLowerCase() === 'in'
-          ? (conversations.get(keyOf(value)) ?? conversations.get(keyOf(`#${value}`)))
-          : undefined;
+      const conversation = name.toLowerCase() === 'in' ? searchedIn(value) : undefined;
       if (conversation !== undefined && within === '') {
-        within = conversation.name;
+        within = conversation;
         return [];
       }
       const day = /^(after|before)$/i.test(name) ? DAY.exec(value) : null;
@@ -288,7 +290,7 @@ export async function search(session: ChatSession, typed: string, below = 0): Pr
   // The request is `search|words|conversation|below`, so an empty conversation field must be added before
   // `below`.
   const pagingFields = below === 0 ? '' : `${query.includes('|') ? '' : '|'}|${below}`;
-  const { lines, text } = await request(`search|${query}${pagingFields}`);
+  const { lines, text } = await requestWithOpenRooms(request, `search|${query}${pagingFields}`);
   // Drops the reply if the user has started another search.
   if (currentSearch !== typed) return;
   const found = lines.flatMap((fields) => parseConversationLine(fields) ?? []);
