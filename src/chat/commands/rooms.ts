@@ -1,9 +1,11 @@
 import { roomLine } from '../views/format-lines.ts';
+import { lineReader } from '../schema/line.ts';
 import { listAnswer, defineQuery } from '../views/query.ts';
 
-/** Lists the rooms that the account is in or may join. */
-export const rooms = defineQuery('rooms', {
+/** Lists the rooms that the account is in or may join. `rooms|#name` lists the one with that name. */
+export const rooms = defineQuery<'rooms', { readonly room?: string }>('rooms', {
   syntax: 'rooms',
+  parse: (rest) => lineReader(rest?.startsWith('#') === true ? 'rooms|#room' : 'rooms')(rest),
   sinceVersion: 2,
   help: { coveredBy: 'create|#room' }, // Explained in that command's help.
   slashCommand: {
@@ -12,7 +14,9 @@ export const rooms = defineQuery('rooms', {
     help: 'list the rooms that you can join',
     helpPage: 'rooms',
   },
-  *answer({ views, account, reader }) {
-    return listAnswer(yield* views.roomsInSteps(account), '', (it) => roomLine(it, reader), 'room');
+  *answer({ views, account, reader }, { room }) {
+    const found =
+      room === undefined ? yield* views.roomsInSteps(account) : [views.room(account, room) ?? []].flat();
+    return listAnswer(found, '', (it) => roomLine(it, reader), 'room');
   },
 });

@@ -13,10 +13,11 @@ import {
 } from '../../chat/protocol/replies.ts';
 import type { Request } from '../../chat/protocol/requests.ts';
 import { endsInServ, isService, looksOfficial } from '../../chat/protocol/names-and-passwords.ts';
-import { skeleton } from '../../chat/text/look-alikes.ts';
+import { lookKeys, skeleton } from '../../chat/text/look-alikes.ts';
+import { ambiguityText, ambiguousName } from '../../chat/text/names.ts';
 import { refused } from '../../chat/state/result.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
-import type { Connection } from './connection.ts';
+import type { Connection, PendingRequest } from './connection.ts';
 import type { PipeContext, PipeOptions } from './pipe-context.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
 import type { ConfusableNames } from './confusable-names.ts';
@@ -63,9 +64,73 @@ export function guard(
         ? null
         : conversationReply(refused('name-of-another', request.words));
     }
+    case 'found':
+    case 'room': {
+      const account = views.connection(node, connection.number)?.account?.index;
+      if (account === undefined) return null;
+      const own = request.kind === 'room' ? request.room : '';
+      const [other] = newRoomNames(request).flatMap(
+        (name) => views.conversations()?.lookAlikeRoom(account, name, own) ?? [],
+      );
+      return other === undefined ? null : conversationReply(refused('room-taken', other));
+    }
     default:
       return null;
   }
+}
+
+/** The address and display name, each with `#`, that a request gives to a room. */
+function newRoomNames(request: Request): readonly string[] {
+  if (request.kind === 'found')
+    return request.displayName ? [`#${request.displayName}`, request.room] : [request.room];
+  if (request.kind !== 'room' || request.to === '') return [];
+  if (request.setting === 'display') return [`#${request.to}`];
+  return request.setting === 'name' ? [request.to] : [];
+}
+
+/** Whether an earlier request of the connection is about to give a room a name that `guard` must compare. */
+export function awaitsLookAlike({ queue }: Connection, pending: PendingRequest): boolean {
+  const keys = newRoomNames(pending.request).flatMap(lookKeys);
+  for (const earlier of keys.length === 0 ? [] : queue.unsettled()) {
+    if (earlier === pending) break;
+    if (
+      newRoomNames(earlier.request)
+        .flatMap(lookKeys)
+        .some((key) => keys.includes(key))
+    )
+      return true;
+  }
+  return false;
+}
+
+/** The fields of a request that can name an existing room, or hold an object that does. */
+const ROOM_FIELDS = ['room', 'conversation', 'to', 'args', 'query', 'target'];
+
+/**
+ * Replaces the room in a request with its address, if it is spelled in a way that the rules do not know.
+ * An ambiguous name stays, and comes with a refusal.
+ */
+export function withRoomAddress(
+  { node, views }: PipeContext,
+  connection: Connection,
+  request: Request,
+): readonly [Request, Reply | null] {
+  let refusal: Reply | null = null;
+  const resolved = (value: unknown): unknown => {
+    if (typeof value === 'string' && value.startsWith('#')) {
+      const account = views.connection(node, connection.number)?.account?.index;
+      const rooms = (account && views.conversations()?.resolveRoom(account, value)) || [];
+      if (rooms.length > 1) refusal = invalidReply(ambiguityText(ambiguousName(value, rooms)));
+      return rooms.length === 1 ? rooms[0] : value;
+    }
+    if (typeof value !== 'object' || value === null) return value;
+    // Only the first field counts, because `to` is the new name in a request that also has `room`.
+    const field = ROOM_FIELDS.find((it) => it in value) ?? '';
+    const before: unknown = Reflect.get(value, field);
+    const after = resolved(before);
+    return after === before ? value : { ...value, [field]: after };
+  };
+  return [request.kind === 'found' ? request : (resolved(request) as Request), refusal];
 }
 
 /**

@@ -48,7 +48,7 @@ import {
   opensSession,
   waitsForEarlier,
 } from './request-traits.ts';
-import { comparesNames, guard } from './request-guard.ts';
+import { awaitsLookAlike, comparesNames, guard, withRoomAddress } from './request-guard.ts';
 import { hidePrivateRooms } from './private-rooms.ts';
 import { ConfusableNames } from './confusable-names.ts';
 import {
@@ -99,6 +99,7 @@ export class RequestRunner {
       connection.blockingRequest = null;
       if (!pending.isSettled) {
         if (waitsForEarlier(connection, pending.request) && queue.front !== pending) return;
+        if (awaitsLookAlike(connection, pending)) return;
         const closes = pending.request.kind === 'bye' || pending.request.kind === 'irc';
         if (closes && !this.#service.pushes.mayClose(connection)) return;
         // Unconfirmed messages would be delivered twice if the login ended now.
@@ -115,7 +116,7 @@ export class RequestRunner {
 
   #start(connection: Connection, pending: PendingRequest): void {
     const { options, views } = this.#service.context;
-    const { request } = pending;
+    const [request, ambiguity] = withRoomAddress(this.#service.context, connection, pending.request);
     const rulesVersion = rulesVersionOf(views);
     const reply = validate(connection, pending, options, rulesVersion);
     if (!isSupported(rulesVersion, request) && pending.progress.kind === 'waiting') {
@@ -136,7 +137,7 @@ export class RequestRunner {
       this.#service.writes.wake();
       return;
     }
-    const refusal = reply ?? this.#guard(connection, pending);
+    const refusal = reply ?? this.#guard(connection, pending, request, ambiguity);
     if (refusal !== null) {
       pending.answer(refusal);
       return;
@@ -293,8 +294,13 @@ export class RequestRunner {
    * Applies `guard`, except to a retried command, which gets its original result whatever the current state
    * is.
    */
-  #guard(connection: Connection, pending: PendingRequest): Reply | null {
-    const refusal = guard(this.#service.context, this.#confusableNames, connection, pending.request);
+  #guard(
+    connection: Connection,
+    pending: PendingRequest,
+    request: Request,
+    ambiguity: Reply | null,
+  ): Reply | null {
+    const refusal = ambiguity ?? guard(this.#service.context, this.#confusableNames, connection, request);
     return refusal === null || this.storedResult(connection, pending) !== undefined ? null : refusal;
   }
 

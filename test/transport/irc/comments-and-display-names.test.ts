@@ -53,3 +53,33 @@ it.each(['büro', 'Office'])("JOIN with the display name %s joins the room's cha
   ben.send(`JOIN #${displayName}`);
   expect(await ben.until(/ (366|4\d\d) /)).toContain(' 366 ben #buro ');
 });
+
+it('IRC commands find a room by its display name in any case and Unicode form', async () => {
+  await ann.createRoom('#Équipe');
+  const ben = await chat.logIn('ben');
+  ben.send('JOIN #équipe');
+  expect(await ben.until(/ (366|4\d\d) /)).toContain(' 366 ben #equipe ');
+  ben.send('PRIVMSG #E\u0301QUIPE :salut');
+  ben.send('PART #équipe');
+  expect(await ben.until(/ (PART|4\d\d) /)).toContain('PART #equipe');
+  expect((await ann.history('#equipe')).map(({ text }) => text)).toContain('salut');
+});
+
+it('JOIN does not create a room that looks like another, and names that room', async () => {
+  await ann.createRoom('#general');
+  const ben = await chat.logIn('ben');
+  ben.send('JOIN #generaI');
+  expect(await ben.until(/ (366|4\d\d) /)).toMatch(/403 ben #generaI :there is already a room #general$/);
+});
+
+it('INVITE takes a display name', async () => {
+  const ben = await chat.logIn('ben');
+  const cleo = await chat.logIn('cleo');
+  cleo.send('SETNAME :Zoë');
+  cleo.send('JOIN #hall');
+  await cleo.until(/ 366 /);
+  ben.send('JOIN #den');
+  await ben.until(/ 366 /);
+  ben.send('INVITE ZOË #den');
+  expect(await ben.until(/ (341|4\d\d) /)).toContain('341 ben cleo #den');
+});

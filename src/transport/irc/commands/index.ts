@@ -1,6 +1,8 @@
+import { ambiguityText, ambiguousName } from '../../../chat/text/names.ts';
+import { isSameName } from '../irc-context.ts';
 import type { IrcLine } from '../irc-line.ts';
 import type { IrcSession } from '../session.ts';
-import type { IrcCommand, Steps } from './command.ts';
+import { splitList, type IrcCommand, type Steps } from './command.ts';
 import { historyCommands, messageCommands } from './messages.ts';
 import { loginCommands, serverCommands } from './server.ts';
 import { peopleCommands } from './people.ts';
@@ -38,7 +40,37 @@ export function dispatch(session: IrcSession, line: IrcLine): Steps | void {
   } else if (session.state === 'registering' && command.when === 'open')
     session.reply('451', 'You have not registered');
   else if (params.length < command.minParams) session.reply('461', word, 'Not enough parameters');
-  else return command.run(session, params, tags);
+  else {
+    const at = command.when === 'open' && session.state === 'open' ? ROOMS_AT.get(word) : undefined;
+    if (at === undefined || params[at]?.includes('#') !== true) return command.run(session, params, tags);
+    const targets = splitList(params[at]).flatMap((typed) => channelFor(session, typed, word));
+    if (targets.length > 0) return command.run(session, params.with(at, targets.join(',')), tags);
+  }
+}
+
+/** The index of the parameter that lists rooms, by command. */
+const ROOMS_AT: ReadonlyMap<string, number> = new Map([
+  ...'JOIN PART TOPIC NAMES KICK MODE RENAME PRIVMSG NOTICE TAGMSG MARKREAD'
+    .split(' ')
+    .map((it) => [it, 0] as const),
+  ['INVITE', 1],
+  ['CHATHISTORY', 1],
+]);
+
+/**
+ * Returns the channel for a typed room name, such as a display name. A channel is always named by the room's
+ * address. An ambiguous name is refused, and gives none.
+ */
+function channelFor(session: IrcSession, typed: string, command: string): string | [] {
+  if (!typed.startsWith('#') || session.rooms.has(typed)) return typed;
+  const names = session.views.resolveRoom(session.account, typed);
+  if (names.length > 1) {
+    // IRC forbids automatic replies to a NOTICE.
+    if (command !== 'NOTICE') session.reply('403', typed, ambiguityText(ambiguousName(typed, names)));
+    return [];
+  }
+  const room = session.rooms.find(names[0] ?? typed);
+  return room === null || isSameName(room.name, typed) ? typed : room.name;
 }
 
 /**

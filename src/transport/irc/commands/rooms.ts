@@ -13,6 +13,9 @@
  * 322 (LIST entry), 324 (room modes), 336 (invitation), 341 (INVITE done) and 367 (ban).
  */
 
+import { ambiguityText, ambiguousName, nameResolver } from '../../../chat/text/names.ts';
+import { refusalIn } from '../../../chat/text/refusals.ts';
+import { foldForSearch } from '../../../chat/text/search-terms.ts';
 import type { RoomSummary } from '../../../chat/views/conversation-types.ts';
 import { profileOf } from '../conversation-lines.ts';
 import { isSameName } from '../irc-context.ts';
@@ -44,7 +47,7 @@ export const roomCommands: Commands = {
     run: names,
   },
   LIST: { when: 'open', minParams: 0, run: list },
-  INVITE: { when: 'open', minParams: 0, run: invite },
+  INVITE: { when: 'open', minParams: 0, run: inviteByAnyName },
   KICK: { when: 'open', minParams: 2, run: kick },
   MODE: { when: 'open', minParams: 1, run: mode },
   RENAME: { when: 'open', minParams: 2, run: rename },
@@ -61,10 +64,7 @@ function join(session: IrcSession, [names = '']: readonly string[]): void {
     for (const name of session.rooms.all) part(session, name);
     return;
   }
-  for (const typed of splitList(names)) {
-    // A client may type a room's display name. The IRC channel always has the room's real name.
-    const room = session.rooms.find(typed);
-    const name = room?.displayName === undefined ? typed : room.name;
+  for (const name of splitList(names)) {
     if (session.rooms.has(name)) continue;
     if (ROOM_NAME.test(name)) joinOrCreate(session, name);
     else if (GROUP_CONVERSATION.test(name))
@@ -92,7 +92,10 @@ function joinOrCreate(session: IrcSession, name: string, isRetry = false): void 
       // The new room is open to everyone, and shows new members all its history.
       session.request(`create|${name}|open|all`, (createReply) => {
         if (createReply.code === 'ok') session.rooms.joined(name);
-        else if (createReply.code === 'taken') joinOrCreate(session, name, true);
+        else if (createReply.code === 'taken' && refusalIn(createReply.text)?.subject === name)
+          joinOrCreate(session, name, true);
+        // Another room looks like this one.
+        else if (createReply.code === 'taken') session.reply('403', name, errorText(createReply));
         else refuse(session, createReply.code, name, errorText(createReply));
       });
   });
@@ -144,8 +147,24 @@ function* listInvitations(session: IrcSession): Steps {
   session.reply('337', 'End of /INVITE list');
 }
 
-export function invite(session: IrcSession, [name, room]: readonly string[]): Steps | void {
+/** Handles `INVITE`, which also takes a display name in place of a nick. */
+function inviteByAnyName(session: IrcSession, [name, ...rest]: readonly string[]): Steps | void {
   if (name === undefined) return listInvitations(session);
+  return profileOf(session, name) === null
+    ? inviteByDisplayName(session, name, rest)
+    : invite(session, [name, ...rest]);
+}
+
+function* inviteByDisplayName(session: IrcSession, typed: string, rest: readonly string[]): Steps {
+  const { people, next } = yield* session.views.findPeople({ words: foldForSearch(typed), after: 0 });
+  session.chargeWork(next || session.context.chat.counts().accounts);
+  // An incomplete search may have missed another user with this display name.
+  const names = next === 0 ? nameResolver(people)(typed) : [];
+  if (names.length > 1) session.reply('401', typed, ambiguityText(ambiguousName(typed, names)));
+  else invite(session, [names[0] ?? typed, ...rest]);
+}
+
+export function invite(session: IrcSession, [name = '', room]: readonly string[]): void {
   if (room === undefined) session.reply('461', 'INVITE', 'Not enough parameters');
   else if (!requireMembership(session, room)) return;
   else if (profileOf(session, name) === null) session.reply('401', name, 'No such nick');
