@@ -35,6 +35,7 @@ import type { PeopleClient } from './people.ts';
 import type { RoomClient } from './room-methods.ts';
 import {
   asConversationLine,
+  withPlainAuthor,
   isConversationLine,
   type ConversationLine,
   type PushedMessage,
@@ -404,7 +405,7 @@ export class ChatShell implements AccountClient {
   #onEvent(rawEvent: ClientEvent): void {
     const event =
       rawEvent.kind === 'message' && this.#requestedKind === 'device'
-        ? { ...rawEvent, message: asConversationLine(rawEvent.message) }
+        ? { ...rawEvent, message: withPlainAuthor(asConversationLine(rawEvent.message)) }
         : rawEvent;
     if (event.kind === 'message' && this.#isFilteredOut(event.message)) {
       this.#shell.markRead(event.message.id);
@@ -453,5 +454,6 @@ export class ChatShell implements AccountClient {
  */
 const isOwnLine = (account: string | null, message: PushedMessage): boolean =>
   isConversationLine(message) &&
+  message.isAuthorGone !== true &&
   `${message.from}123`.toLowerCase() === account?.toLowerCase() &&
   (message.kind !== 'left' || message.text === '');

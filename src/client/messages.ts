@@ -19,7 +19,7 @@ import {
   type CommandOptions,
   type SentMessage,
 } from './requests.ts';
-import { parseConversationLine, type ConversationLine } from './server-line.ts';
+import { parseConversationLine, withPlainAuthor, type ConversationLine } from './server-line.ts';
 import type { FileAddress } from '../chat/text/file-address.ts';
 import type { ClientReply } from './client-types.ts';
 
@@ -165,7 +165,7 @@ export const readReactions = (fields: string): readonly Reaction[] =>
   });
 
 export const conversationLinesOf = ({ lines }: ClientReply): readonly ConversationLine[] =>
-  lines.flatMap((line) => parseConversationLine(line) ?? []);
+  lines.flatMap((line) => parseConversationLine(line) ?? []).map(withPlainAuthor);
 
 /**
  * Fetches pages until `limit` lines are collected or the last page is reached. A page may be empty. Each but

@@ -11,6 +11,7 @@
 import { LineSplitter } from '../base/line-splitter.ts';
 import { decodeDeviceText } from '../chat/text/visible-text.ts';
 import { parseFileText } from '../chat/text/file-address.ts';
+import { formerAuthor, formerNameIn } from '../chat/text/former-author.ts';
 import { parseClearingText } from '../chat/text/room-events.ts';
 import type { SentFile } from './messages.ts';
 
@@ -72,7 +73,15 @@ export interface ConversationLine extends PushedMessage {
   readonly isComment?: true;
   /** With the option `flags`: another file of the same message as the previous line. */
   readonly isContinued?: true;
+  /** With the option `flags`: the author has no account now, and another user may have the name in `from`. */
+  readonly isAuthorGone?: true;
+  /** With the option `flags`, in Activity: the account has answered this, or joined the room after it. */
+  readonly isSettled?: true;
 }
+
+/** Removes the `~` from the name of a former author. The library's `from` has always been the plain name. */
+export const withPlainAuthor = <Message extends PushedMessage>(message: Message): Message =>
+  'isAuthorGone' in message ? { ...message, from: formerNameIn(message.from) ?? message.from } : message;
 
 /**
  * A purge by an operator of the cluster. It removes the messages of the user `name` in the conversation, with
@@ -93,7 +102,7 @@ export function clearingIn({ kind, text }: Pick<ConversationLine, 'kind' | 'text
 export const isCleared = (
   { name, first, last }: Clearing,
   { id, from }: Pick<ConversationLine, 'id' | 'from'>,
-): boolean => id >= first && id <= last && from.toLowerCase() === name.toLowerCase();
+): boolean => id >= first && id <= last && (formerNameIn(from) ?? from).toLowerCase() === name.toLowerCase();
 
 export const isConversationLine = (message: PushedMessage): message is ConversationLine =>
   'conversation' in message;
@@ -140,7 +149,10 @@ export function parseServerLine(line: string, as: 'program' | 'device' = 'progra
   return parseReply(line) ?? pushed ?? parseNotice(line) ?? { kind: 'other', text: line };
 }
 
-/** Parses a line of a conversation; undefined if the format does not match. */
+/**
+ * Parses a line of a conversation; undefined if the format does not match. If the author's account is gone,
+ * `from` gets a `~` (see `former-author.ts`).
+ */
 export function parseConversationLine(fields: string): ConversationLine | undefined {
   const [, digits = '', conversation = '', from = '', time = '', kind = '', flagText, about = '', text = ''] =
     CONVERSATION_LINE.exec(fields) ?? [];
@@ -157,6 +169,8 @@ export function parseConversationLine(fields: string): ConversationLine | undefi
     text: decodeDeviceText(text),
     ...(flags.includes('thread') && { isComment: true }),
     ...(flags.includes('continued') && { isContinued: true }),
+    ...(flags.includes('settled') && { isSettled: true }),
+    ...(flags.includes('gone') && { isAuthorGone: true, from: formerAuthor(from, conversation) }),
   });
 }
 

@@ -30,6 +30,10 @@ export interface Line {
   readonly text: string;
   /** Bits of `FLAG`. Omitted if none is set. */
   readonly flags?: number;
+  /** Set if the author has no account now, so that `from` may be another user's name. It is not stored. */
+  readonly isAuthorGone?: true;
+  /** Only in Activity: the account has answered this message, or joined the room after it. */
+  readonly isSettled?: true;
 }
 
 /** A page of a conversation's history, oldest line first. */

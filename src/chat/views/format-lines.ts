@@ -26,8 +26,11 @@ const singleLineText = (text: string): string =>
 
 const isMessage = ({ kind }: Line): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
 
-const flagSuffix = ({ flags = 0 }: Line): string =>
-  `${(flags & FLAG.thread) === 0 ? '' : '+thread'}${(flags & FLAG.continued) === 0 ? '' : '+continued'}`;
+const flagSuffix = ({ flags = 0, isAuthorGone, isSettled }: Line): string =>
+  ((flags & FLAG.thread) === 0 ? '' : '+thread') +
+  ((flags & FLAG.continued) === 0 ? '' : '+continued') +
+  (isAuthorGone ? '+gone' : '') +
+  (isSettled ? '+settled' : '');
 
 /** A line with all its fields, as programs read it: `18|#room|ann|2026-01-31T12:00:01.000Z|text|0|hi`. */
 export const fieldsOf = (line: Line, withFlags = false): string =>

@@ -156,6 +156,7 @@ export function visibleLine(viewer: Viewer, id: MessageId): Line | null {
   const line = state.messages.line(id);
   if (line === undefined || !sees(viewer, id, line)) return null;
   const { from, wallTimeMs, sender, about, flags } = line;
+  const isAuthorGone = line.kind !== 'clearing' && state.accounts.get(sender) === undefined;
   const lineAs = (kind: Line['kind'], text: string): Line => {
     const result = {
       id,
@@ -166,7 +167,8 @@ export function visibleLine(viewer: Viewer, id: MessageId): Line | null {
       about,
       text,
     };
-    return flags === 0 ? result : { ...result, flags };
+    const flagged = flags === 0 ? result : { ...result, flags };
+    return isAuthorGone ? { ...flagged, isAuthorGone } : flagged;
   };
   switch (line.kind) {
     case 'text':

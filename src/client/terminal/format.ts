@@ -1,4 +1,5 @@
 import { parseFileText, plainFileText } from '../../chat/text/file-address.ts';
+import { formerNameIn } from '../../chat/text/former-author.ts';
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
 import { safeLines, safeLine } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';
@@ -196,8 +197,10 @@ const FORMATTERS: Readonly<Record<string, (fields: string, context: LineContext)
 /**
  * Formats `name (display name)`. The account name comes first, because anyone can choose any display name.
  */
-export const withDisplayName = (name: string, displayName: string): string =>
-  displayName === '' || displayName === name ? name : `${name} (${safeLine(displayName)})`;
+export function withDisplayName(name: string, displayName: string): string {
+  if (formerNameIn(name) !== null) return `${name} (former user)`;
+  return displayName === '' || displayName === name ? name : `${name} (${safeLine(displayName)})`;
+}
 
 /** Formats reactions as `👍 ann, bob and 3 more  🎉 ann`. */
 const formatReactions = (reactions: readonly Reaction[]): string =>

@@ -43,7 +43,8 @@ const MODES: Readonly<Partial<Record<RoomEvent['kind'], string>>> = {
  * Converts a line of a conversation (a message or an event) to IRC messages. Returns none if IRC has no
  * equivalent.
  */
-export function conversationLines(session: IrcSession, line: Line): readonly ServerLine[] {
+export function conversationLines(session: IrcSession, stored: Line): readonly ServerLine[] {
+  const line = { ...stored, from: nickOf(stored) };
   const { capabilities } = session;
   const { from, conversation, kind, text, about } = line;
   const target = targetOf(session, line);
@@ -121,6 +122,13 @@ export function conversationLines(session: IrcSession, line: Line): readonly Ser
       return kind satisfies never;
   }
 }
+
+/**
+ * The nick of a line's author. One whose account is gone gets a nick that no user can have. A `left` line has
+ * the real nick, because clients must remove that from their member list.
+ */
+export const nickOf = ({ from, kind, isAuthorGone }: Line): string =>
+  isAuthorGone && kind !== 'left' ? `${from}[gone]` : from;
 
 /** The IRC target of a line, which is a room or the recipient's nick. */
 const targetOf = (session: IrcSession, { conversation, from }: Line): string =>
@@ -283,7 +291,7 @@ export class Reactions {
     const lineForNotice = session.capabilities.has('message-tags')
       ? null
       : session.views.line(session.account, id as Line['id']);
-    if (lineForNotice !== null && !session.isMe(lineForNotice.from)) return;
+    if (lineForNotice !== null && !session.isMe(nickOf(lineForNotice))) return;
     const page = withoutYielding(
       session.views.reactions(session.account, conversation, { first: id, last: id }),
     );

@@ -46,3 +46,22 @@ it('CHATHISTORY reads the history file without blocking', async () => {
   expect(file.status.reads).toBeGreaterThan(before.reads);
   expect(file.status.blockingReads).toBe(before.blockingReads);
 });
+
+it("CHATHISTORY does not give a deleted account's messages the nick of its successor", async () => {
+  const chat = await IrcChat.start();
+  onTestFinished(() => chat.stop());
+  const bob = await chat.logIn('bob', { capabilities: 'batch server-time draft/chathistory' });
+  bob.send('JOIN #tea');
+  await bob.until(/ 366 /);
+  for (const lines of [['3|#tea|first holder', '5|carla123'], ['3|#tea|second holder']]) {
+    const carla = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
+    onTestFinished(() => carla.destroy());
+    for (const line of ['1|carla', 'join|#tea', ...lines]) await carla.ask(line);
+  }
+  await bob.until(/^:carla!\S+ QUIT/);
+  await bob.until(/second holder/);
+
+  bob.send('CHATHISTORY LATEST #tea * 50');
+  await bob.until(/:carla\[gone\]!\S+ PRIVMSG #tea :first holder/);
+  expect(await bob.until(/second holder/)).toMatch(/ :carla!/);
+});

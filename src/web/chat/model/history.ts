@@ -8,6 +8,7 @@
  * A message with several files has one line for each, and all but the first have `isContinued` set.
  */
 
+import { formerAuthor, formerNameIn } from '../../../chat/text/former-author.ts';
 import { clearingIn, isCleared, type ConversationLine } from '../../../client/server-line.ts';
 import { isCountable, isText, keyOf, linesOf, marksAllRead, type Conversation } from './conversation.ts';
 
@@ -210,7 +211,8 @@ function insert(pages: readonly Page[], line: ConversationLine): readonly Page[]
 
 /**
  * Applies an `edit` or a `deletion` to its target line, and a `clearing` (an operator's purge) to all lines
- * that it covers. The text of a deleted line is the name of the operator who deleted it.
+ * that it covers. The text of a deleted line is the name of the operator who deleted it. A `left` line may
+ * show that an account was deleted.
  */
 export function applyChange(pages: readonly Page[], change: ConversationLine): readonly Page[] {
   const { kind, about, text, conversation } = change;
@@ -223,6 +225,7 @@ export function applyChange(pages: readonly Page[], change: ConversationLine): r
       if (lines.length === page.lines.length) return page;
       return lines.length === 0 ? [] : { ...page, lines };
     });
+  if (kind === 'left') return withFormerAuthor(pages, change);
   if (kind !== 'edit' && kind !== 'deletion') return pages;
   const index = pages.findLastIndex(({ lines }) => lines.some(({ id }) => id === about));
   const page = pages[index];
@@ -238,6 +241,20 @@ export function applyChange(pages: readonly Page[], change: ConversationLine): r
     return kind === 'edit' ? edited(line) : { ...line, kind: 'deleted', text };
   });
   return pages.with(index, { ...page, lines });
+}
+
+/**
+ * If the author of `proof` has no account any more, marks the earlier lines with that name, which were loaded
+ * before the account was deleted.
+ */
+export function withFormerAuthor(pages: readonly Page[], proof: ConversationLine): readonly Page[] {
+  const name = formerNameIn(proof.from);
+  if (name === null) return pages;
+  const marked = (line: ConversationLine): ConversationLine =>
+    line.id < proof.id && keyOf(line.from) === keyOf(name)
+      ? { ...line, from: formerAuthor(line.from, line.conversation), isAuthorGone: true }
+      : line;
+  return pages.map((page) => ({ ...page, lines: page.lines.map(marked) }));
 }
 
 /**
