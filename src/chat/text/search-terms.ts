@@ -3,6 +3,8 @@
  * with their filters and dates.
  */
 
+import { parseAllFiles } from './file-address.ts';
+
 /**
  * Matches more than 30 combining marks in a row. That is the limit of Unicode's stream-safe format, and more
  * than any language needs.
@@ -91,13 +93,18 @@ const fold = (text: string): string =>
 /** Percent-encoded bytes in a URL, as in `M%C3%A4rz`. */
 const PERCENT_ENCODED = /(?:%[0-9a-f]{2})+/gi;
 
+/** Stands for `has:file` in a searchable text. No typed word matches it, because those are in lower case. */
+export const HAS_FILE = 'FILE';
+
 /**
- * Returns the folded text that a search scans. If it has percent-encoding, as file names do, a decoded copy
- * is appended.
+ * Returns the folded text that a search scans, which has the caption and the names of files, but not their
+ * addresses. If the caption has percent-encoding, as links do, a decoded copy is appended.
  */
 export function searchableText(text: string): string {
-  const decodedText = text.includes('%') ? text.replaceAll(PERCENT_ENCODED, percentDecode) : text;
-  return foldForSearch(decodedText === text ? text : `${text}\n${decodedText}`);
+  const { caption, files } = parseAllFiles(text);
+  const decoded = caption.includes('%') ? caption.replaceAll(PERCENT_ENCODED, percentDecode) : caption;
+  const words = foldForSearch(decoded === caption ? caption : `${caption}\n${decoded}`);
+  return files.reduce((all, { name }) => `${all}\n${foldForSearch(name)}\n${HAS_FILE}`, words);
 }
 
 function percentDecode(coded: string): string {

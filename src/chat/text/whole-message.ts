@@ -11,7 +11,7 @@ interface MessageLine {
   readonly id: number;
   readonly kind: string;
   readonly text: string;
-  readonly isContinued?: true;
+  readonly isContinued?: boolean;
 }
 
 /** A message's first line, with the lines of its other files in `further`. */

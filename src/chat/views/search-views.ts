@@ -4,14 +4,15 @@
  */
 
 import type { Pause } from '../../base/cold-store.ts';
-import type { ConversationIndex, MessageId } from '../ids.ts';
+import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import { budgets } from '../state/budgets.ts';
 import type { Shortlist } from '../state/messages/cold-messages.ts';
+import { FLAG } from '../state/messages/message-codec.ts';
 import { findAccount } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
 import { countCopy } from '../../base/work.ts';
-import { parseFileText } from '../text/file-address.ts';
-import { foldForSearch, searchableText, type SearchTerms } from '../text/search-terms.ts';
+import { HAS_FILE, foldForSearch, searchableText, type SearchTerms } from '../text/search-terms.ts';
+import { messageAround, partsOf } from '../text/whole-message.ts';
 import type { Line } from './conversation-types.ts';
 import { mergeConversationIds, takeIds, type Span } from './merge-line-ids.ts';
 import { readWithoutBlocking, type MessageReader } from './message-reader.ts';
@@ -59,11 +60,12 @@ export function* searchPage(
   const found: Line[] = [];
   const shouldStop = (): boolean => matcher.scannedLines >= budgets.scannedLines || isLate?.() === true;
   for (;;) {
-    const { ids, downTo } = yield* nextCandidates(reader, descending, terms);
+    const { ids, downTo } = yield* nextCandidates(reader, descending, matcher.keyWord);
     const stepEnd = matcher.scannedLines + budgets.searchStep;
     for (const id of ids) {
       while (reader.turn.isOver()) yield;
-      const line = matcher.match(id);
+      const text = matcher.textOf(id);
+      const line = text?.includes(matcher.keyWord) === true ? yield* matcher.match(id, text) : null;
       // One match more than a page holds shows that there is another page.
       if (line !== null && found.length === budgets.foundLines)
         return { found, below: found.at(-1)?.id ?? 0 };
@@ -96,11 +98,8 @@ function spanToSearch(
 function* nextCandidates(
   reader: MessageReader,
   descending: Iterator<MessageId>,
-  { words, hasFile }: SearchTerms,
+  word: string,
 ): Generator<Pause, Shortlist> {
-  // The longest word is usually the rarest. Without words, a search for files uses the start of a file's
-  // address.
-  const [word = hasFile ? '/files/' : ''] = words.toSorted((a, b) => b.length - a.length);
   const shortlist = yield* reader.shortlist(descending, word);
   if (shortlist !== null) return shortlist;
   const ids = takeIds(descending, budgets.searchStep);
@@ -111,37 +110,88 @@ function* nextCandidates(
 class Matcher {
   /** How many lines were checked. Long ones count several times, but only if they are visible. */
   scannedLines = 0;
+  /** The word that selects the lines to check. It is the longest, which is usually the rarest. */
+  readonly keyWord: string;
   readonly #reader: MessageReader;
-  readonly #terms: SearchTerms;
+  readonly #words: readonly string[];
+  readonly #from: readonly string[];
+  /** The names after `from:` that no account has. Only these match an author whose account is gone. */
+  readonly #unknownNames: readonly string[];
   /**
    * If no account has the name in a `from:` filter, the user may have meant the literal text `from:name`.
    * Lines that contain one of these texts pass the filter too.
    */
   readonly #literals: readonly string[];
 
-  constructor(reader: MessageReader, terms: SearchTerms) {
+  constructor(reader: MessageReader, { words, from, hasFile }: SearchTerms) {
     this.#reader = reader;
-    this.#terms = terms;
-    const unknownNames = terms.from.filter((name) => findAccount(reader.state, name) === undefined);
-    this.#literals = unknownNames.map((name) => foldForSearch(`from:${name}`));
+    this.#words = [...words.toSorted((a, b) => b.length - a.length), ...(hasFile ? [HAS_FILE] : [])];
+    this.keyWord = this.#words[0] ?? '';
+    this.#from = from;
+    this.#unknownNames = from.filter((name) => findAccount(reader.state, name) === undefined);
+    this.#literals = this.#unknownNames.map((name) => foldForSearch(`from:${name}`));
   }
 
-  /** Returns the line if the reader may read it and it matches. */
-  match(id: MessageId): Line | null {
-    const { words, from, hasFile } = this.#terms;
+  /** Returns the searchable text of a line, if the reader may read it. */
+  textOf(id: MessageId): string | null {
     this.scannedLines += 1;
     const stored = this.#reader.text(id);
     if (stored === null) return null;
     const text = searchableText(stored);
-    const missingAt = words.findIndex((word) => !text.includes(word));
-    // The text is scanned once for each word up to the first missing one, and once for each `from:` name.
-    const passes = Math.max(1, missingAt === -1 ? words.length : missingAt + 1) + from.length;
-    this.scannedLines += Math.floor((text.length * passes) / CHARACTERS_PER_LINE);
-    countCopy(text.length * passes);
-    // Most lines lack a word, and for those only the text is decoded.
-    const line = missingAt === -1 ? this.#reader.line(id) : null;
-    if (line === null || (hasFile && parseFileText(line.text) === null)) return null;
-    const isFromSender = from.length === 0 || from.includes(line.from.toLowerCase());
-    return isFromSender || this.#literals.some((literal) => text.includes(literal)) ? line : null;
+    const characters = Math.max(text.length, stored.length);
+    this.scannedLines += Math.floor(characters / CHARACTERS_PER_LINE);
+    countCopy(characters);
+    return text;
+  }
+
+  /**
+   * Returns a line that has the key word, if its message matches. A message with several files is one result,
+   * and its words may be in different lines. The result is its first line with the key word, so no cursor
+   * between its lines can repeat it.
+   */
+  *match(id: MessageId, text: string): Generator<Pause, Line | null> {
+    const texts = [text];
+    const others = yield* this.#otherLines(id, text);
+    yield* this.#reader.load(others);
+    for (const other of others) {
+      while (this.#reader.turn.isOver()) yield;
+      const otherText = this.textOf(other) ?? '';
+      if (other < id && otherText.includes(this.keyWord)) return null;
+      texts.push(otherText);
+    }
+    const whole = texts.join('\n');
+    const has = (word: string): boolean => {
+      this.scannedLines += whole.length / CHARACTERS_PER_LINE;
+      countCopy(whole.length);
+      return whole.includes(word);
+    };
+    if (!this.#words.slice(1).every(has)) return null;
+    const line = yield* readWithoutBlocking(this.#reader.state, () => this.#reader.line(id));
+    if (line === null) return null;
+    const names = line.isAuthorGone ? this.#unknownNames : this.#from;
+    const isFromSender = this.#from.length === 0 || names.includes(line.from.toLowerCase());
+    return isFromSender || this.#literals.some(has) ? line : null;
+  }
+
+  /** The IDs of the readable lines with the other files of this line's message. */
+  *#otherLines(id: MessageId, text: string): Generator<Pause, readonly MessageId[]> {
+    const reader = this.#reader;
+    // Only an edit can remove the file from such a line.
+    if (!text.includes(HAS_FILE) && reader.head(id)?.kind !== 'edited') return [];
+    const partAt = (at: number) => {
+      const head = reader.head(messageId(at));
+      return (
+        head && {
+          id: messageId(at),
+          kind: head.kind,
+          text: '',
+          isContinued: (head.flags & FLAG.continued) !== 0,
+        }
+      );
+    };
+    return yield* readWithoutBlocking(reader.state, () => {
+      const part = partAt(id);
+      return part ? partsOf(messageAround(part, partAt)).flatMap((it) => (it.id === id ? [] : it.id)) : [];
+    });
   }
 }

@@ -6,7 +6,6 @@
  */
 
 import { accountIndex, conversationIndex } from '../../ids.ts';
-import { parseFileText, withFileGone } from '../../text/file-address.ts';
 import { searchableText } from '../../text/search-terms.ts';
 import { decodeLineHead, decodeText, isText, type TextOrigin } from './message-codec.ts';
 import { newSlabRecord, readRecord } from './message-slab.ts';
@@ -31,7 +30,8 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array {
     // Erased records have the ID 0.
     const head = record.id === 0 ? null : decodeLineHead(record);
     if (head === null || !isText(head.kind)) continue;
-    const text = searchTextOf(decodeText(record));
+    // No word contains a line break, so a match never spans two texts.
+    const text = `${searchableText(decodeText(record))}\n`;
     end += Buffer.byteLength(text);
     texts.push(text);
     fields.push(end, at, head.conversation, head.sender);
@@ -41,16 +41,6 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array {
   for (const [at, value] of table.entries()) bytes.writeUInt32LE(value, U32 * at);
   bytes.write(texts.join(''), U32 * table.length);
   return bytes;
-}
-
-/**
- * The searchable form of a text. A text that links to a file reads differently once the file is removed, so
- * both forms are included. Each ends with a line break, which no word contains, so a match never spans two
- * texts.
- */
-function searchTextOf(text: string): string {
-  const fileText = parseFileText(text);
-  return `${searchableText(text)}\n${fileText === null ? '' : `${searchableText(withFileGone(text, fileText.file))}\n`}`;
 }
 
 /** The messages whose texts contain the word, by their offsets in the slab. The word must not be empty. */

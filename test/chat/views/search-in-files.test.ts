@@ -1,0 +1,148 @@
+import fc from 'fast-check';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { messageId } from '../../../src/chat/ids.ts';
+import { budgets } from '../../../src/chat/state/budgets.ts';
+import { textWithFile } from '../../../src/chat/text/file-address.ts';
+import { foldForSearch } from '../../../src/chat/text/search-terms.ts';
+import { randomRuns } from '../../support/test-depth.ts';
+import { QueryChat, STORAGES } from './query-chat.ts';
+import { searchAll } from './search-all.ts';
+
+/** Ann and bob are in #hall. */
+class FileChat extends QueryChat {
+  #fileCount = 0;
+
+  constructor() {
+    super(['ann', 'bob']);
+    this.type('ann', 'create|#hall');
+    this.type('bob', 'join|#hall');
+  }
+
+  /** Sends a message with these files as ann, and returns the ID of its first line. */
+  post(caption: string, names: readonly string[]): number {
+    if (names.length === 0) return this.type('ann', `3|#hall|${caption || 'nothing'}`);
+    const parts = names.map((name, at) => {
+      const id = `6085${`${(this.#fileCount += 1)}`.padStart(28, 'a')}`;
+      const file = { id, name, type: 'image/png', bytes: 300 };
+      const address = { ...file, width: 8, height: 6, isGone: false };
+      return { text: textWithFile(at === 0 ? caption : '', address), file: { ...file, checksum: 'ff' } };
+    });
+    const result = this.do('ann', { kind: 'files', target: { kind: 'conversation', to: '#hall' }, parts });
+    if (result.kind === 'refused') throw new Error(JSON.stringify(result));
+    return this.views.last - names.length + 1;
+  }
+
+  /** Posts enough to move everything before it into full slabs. */
+  pad(): this {
+    this.repeat('bob', 20, `3|#hall|${'-'.repeat(500)}`);
+    return this;
+  }
+
+  find(typed: string): readonly number[] {
+    const finish = this.disk.finish.bind(this.disk);
+    return searchAll(this.views, this.account('bob'), typed, { finish }).map(({ id }) => id);
+  }
+}
+
+const CAPTIONS = ['', 'our dog', 'Größe', 'dog and cat', 'plan 2026'];
+const NAMES = ['dog.png', 'März 2026.png', '猫.png', 'route.png', 'cat 50%.png'];
+const WORDS = ['dog', 'our', 'grosse', 'cat', '2026', 'marz', '猫', 'route.png', '50%', 'png'];
+const IN_ADDRESSES = [
+  'size',
+  'type',
+  'bytes',
+  'files',
+  'file',
+  'FILE',
+  '6085',
+  'age',
+  '8x6',
+  '%c3',
+  '/files/',
+];
+
+describe.each(STORAGES)('search in messages with files, stored in %s', (storage) => {
+  it.each(IN_ADDRESSES)('does not match "%s" in the address of a file', (word) => {
+    const chat = new FileChat();
+    const id = chat.post('our dog', ['März.png']);
+    chat.pad().restartWith(storage);
+    expect([chat.find(word), chat.find('marz'), chat.find('has:file')]).toEqual([[], [id], [id]]);
+  });
+
+  it('does not match the addresses of a forwarded message, but a link in its text', () => {
+    const chat = new FileChat();
+    const address = (name: string): string => `/files/${'b'.repeat(32)}/${name}?bytes=3&type=text/plain`;
+    const text = `see https://example.org/tea https://chat.test${address('a.txt')} ${address('b.txt')}`;
+    const id = chat.type('ann', `3|#hall|${text}`);
+    chat.pad().restartWith(storage);
+    expect([chat.find('a.txt b.txt example.org'), chat.find('chat.test'), chat.find('plain')]).toEqual([
+      [id],
+      [],
+      [],
+    ]);
+  });
+
+  it('finds each message once whose caption and file names have all words, at any page size', () => {
+    const before = { ...budgets };
+    onTestFinished(() => void Object.assign(budgets, before));
+    const message = fc.record({
+      caption: fc.constantFrom(...CAPTIONS),
+      names: fc.array(fc.constantFrom(...NAMES), { maxLength: 10, size: 'small' }),
+    });
+    const query = fc.record({ words: fc.subarray(WORDS, { maxLength: 3 }), hasFile: fc.boolean() });
+    const size = fc.integer({ min: 1, max: 6 });
+    fc.assert(
+      fc.property(
+        fc.array(message, { maxLength: 12 }),
+        fc.array(query, { minLength: 5 }),
+        size,
+        size,
+        (messages, queries, page, step) => {
+          const chat = new FileChat();
+          const posted = messages.map((one) => ({ ...one, id: chat.post(one.caption, one.names) }));
+          chat.pad().restartWith(storage);
+          Object.assign(budgets, {
+            foundLines: page,
+            searchStep: step,
+            scannedLines: step,
+            readsPerSearchTexts: step,
+          });
+          for (const { words, hasFile } of queries) {
+            const expected = posted.filter(({ caption, names }) => {
+              const text = foldForSearch([caption, ...names].join('\n'));
+              return words.every((word) => text.includes(word)) && (!hasFile || names.length > 0);
+            });
+            const found = chat.find(`from:ann ${words.join(' ')} ${hasFile ? 'has:file' : ''}`);
+            expect(found.map((id) => posted.findLast((one) => one.id <= id))).toEqual(expected.toReversed());
+          }
+        },
+      ),
+      { numRuns: randomRuns(150) },
+    );
+  });
+
+  it('matches the files that are left after single lines were edited or deleted', () => {
+    const chat = new FileChat();
+    const id = chat.post('trip', ['hut.png', 'lake.png', 'summit.png']);
+    chat.do('ann', { kind: 'erase', message: messageId(id + 1) });
+    chat.type('ann', `edit|${id}|wonderful trip`);
+    chat.pad().restartWith(storage);
+    expect(['wonderful summit', 'trip summit', 'trip lake', 'hut'].map((typed) => chat.find(typed))).toEqual([
+      [id],
+      [id + 2],
+      [],
+      [],
+    ]);
+  });
+
+  it('reads the other lines of a message without blocking', () => {
+    const chat = new FileChat();
+    const ids = Array.from({ length: 20 }, () =>
+      chat.post('x'.repeat(900), ['hut.png', 'lake.png', 'summit.png']),
+    );
+    chat.pad().restartWith(storage);
+    const { blockingReads } = chat.disk.file.status;
+    expect(chat.find('hut summit')).toEqual(ids.map((id) => id + 2).toReversed());
+    expect(chat.disk.file.status.blockingReads).toBe(blockingReads);
+  });
+});
