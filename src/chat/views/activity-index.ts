@@ -22,7 +22,7 @@ import { loadWithParents, type MessageReader } from './message-reader.ts';
  * An index begins this many lines before the newest one, which bounds its memory and the time to build it.
  */
 const INDEXED_LINES = 1_000_000;
-/** An index is rebuilt above this size. A line takes 44 to 108 bytes, so `INDEXED_LINES` always fit. */
+/** An index is rebuilt above this size. A line takes 44 to 116 bytes, so `INDEXED_LINES` always fit. */
 const MAX_BYTES = 124 * 2 ** 20;
 /** The most that one batch of lines adds: a chunk of each column, and all buckets. */
 const BATCH_BYTES = 4 * 2 ** 20;
@@ -172,11 +172,12 @@ export class ActivityIndex {
   readonly #lastReplies = new Column(this.memory);
   readonly #writerBits = new Column(this.memory);
   /**
-   * Pairs of a thread and an account that wrote in it, with the row of its first reply (0 for the thread's
-   * author).
+   * Pairs of a thread and an account that wrote in it, with the rows of its first reply (0 for the
+   * thread's author) and its last reply.
    */
   readonly #writers = new PairIndex(this.memory);
   readonly #writersSince = new Column(this.memory);
+  readonly #writersUntil = new Column(this.memory);
   /** Pairs of a room and an account that wrote in it, with the row of its last text that is not a reply. */
   readonly #posters = new PairIndex(this.memory);
   readonly #lastPosts = new Column(this.memory);
@@ -222,6 +223,12 @@ export class ActivityIndex {
   /** The account's last text in a room that is not a reply, or 0. Everything before it counts as read. */
   lastPostIn(room: ConversationIndex, account: AccountIndex): number {
     return this.#ids.get(this.#lastPosts.get(this.#posters.find(room, account)));
+  }
+
+  /** Whether the account has written a later reply in the thread that this message starts or belongs to. */
+  isAnsweredBy(account: AccountIndex, id: MessageId): boolean {
+    const thread = this.#threadOfRow.get(this.#rowOf(id)) || this.#threads.find(id);
+    return this.#ids.get(this.#writersUntil.get(this.#writers.find(thread, account))) > id;
   }
 
   /** Returns `answer` for a reply in one of the account's threads, and `naming` for a likely mention. */
@@ -341,6 +348,7 @@ export class ActivityIndex {
     const previous = this.#lastReplies.get(thread);
     if (previous === 0 && parentAuthor !== undefined) this.#addWriter(thread, parentAuthor, 0);
     this.#addWriter(thread, sender, row);
+    this.#writersUntil.set(this.#writers.find(thread, sender), row);
     this.#threadOfRow.set(row, thread);
     this.#previousReplies.set(row, previous);
     this.#parentAuthors.set(row, parentAuthor ?? 0);

@@ -1,5 +1,5 @@
 /*
- * Lists an account's Activity (its feed of mentions and thread replies), and then, from `withOlderMentions`
+ * Lists an account's Activity (its feed of mentions and thread replies), and then, from `withUnreadMentions`
  * on, refines the count of unread mentions in a room's summary. `ActivityIndex` proposes candidates, and this
  * file checks them.
  *
@@ -12,11 +12,13 @@ import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
 import { budgets } from '../state/budgets.ts';
+import { memberOf } from '../state/conversation.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
 import { HERE, mentionMatcher } from '../text/mentions.ts';
+import { isUnread, type ReadEntries, type ReceivedMessage } from '../text/unread.ts';
 import type { ActivityIndex, ActivityIndexer } from './activity-index.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
-import type { MessageReader } from './message-reader.ts';
+import { readWithoutBlocking, type MessageReader } from './message-reader.ts';
 import { isMention } from './unread-texts.ts';
 
 /** Towards the limit of a scan, this many characters of visible text count as one more line. */
@@ -29,10 +31,16 @@ const REPLIES_CHECKED = 10;
  * for the next request.
  */
 const MAX_INDEX_BATCHES = 1_000;
+/**
+ * Below a room's read mark, a reminder looks for unread comments only this long before the room's last line.
+ * Otherwise each check of an absent user would scan all the history of their rooms.
+ */
+const COMMENT_REMINDER_MS = 7 * 24 * 3_600_000;
 
 export interface ActivityEntry extends Line {
   /** The first message of its thread, or 0 if it is not a reply. */
   readonly thread: MessageId | 0;
+  readonly isSettled?: true;
 }
 
 /** One page of an account's Activity, which is its feed of mentions and of replies in its threads. */
@@ -94,11 +102,16 @@ export interface ActivityMatch {
   /** Whether the line is a reply in a thread that the account had written in. */
   readonly isAnswer?: boolean;
   readonly thread: MessageId | 0;
+  /** As in `ReceivedMessage`. */
+  readonly isSettled?: boolean;
 }
 
 export const NO_ACTIVITY_MATCH: ActivityMatch = { isEntry: false, thread: 0 };
 
-/** Returns the `ActivityMatch` of one line. Null if `isLate` stopped the index before it reached the line. */
+/**
+ * Returns the `ActivityMatch` of one line. With `isLate`, it ignores later lines that are not indexed yet, and
+ * returns null if the deadline stopped the index before it reached the line.
+ */
 export function* activityMatchOf(
   reader: MessageReader,
   indexer: ActivityIndexer,
@@ -109,14 +122,39 @@ export function* activityMatchOf(
   const head = reader.head(id);
   if (head === undefined || reader.accessTo(head.conversation)?.conversation.kind !== 'room')
     return NO_ACTIVITY_MATCH;
-  const index = yield* indexer.current(reader.state, { upTo: id, isLate });
+  const upTo = isLate === undefined ? reader.state.lastMessage : id;
+  const index = yield* indexer.current(reader.state, { upTo, isLate });
   if (index === null) return null;
   const isEntry = new CandidateChecker(reader, index).entry(id).length > 0;
   return {
     isEntry,
     isAnswer: index.relevanceTo(reader.account, id) === 'answer',
     thread: index.threadOf(id),
+    isSettled: isSettled(reader, index, id),
   };
+}
+
+/** Whether a message in a room needs no read mark (see `ReceivedMessage`). */
+function isSettled(reader: MessageReader, index: ActivityIndex, id: MessageId): boolean {
+  const head = reader.head(id);
+  const room = head && reader.accessTo(head.conversation)?.conversation;
+  if (head === undefined || room?.kind !== 'room') return false;
+  const lastPost = (head.flags & FLAG.thread) === 0 ? index.lastPostIn(room.index, reader.account) : 0;
+  const joined = memberOf(room, reader.account)?.since ?? 0;
+  return id <= Math.max(joined, lastPost) || index.isAnsweredBy(reader.account, id);
+}
+
+/** Describes a line for `isUnread`. */
+export const asReceived = ({ id, flags = 0 }: Line, isSettled: boolean): ReceivedMessage => ({
+  id,
+  isComment: (flags & FLAG.thread) !== 0,
+  isSettled,
+});
+
+/** The entries of Activity that the reader's account has read. */
+export function readEntriesOf({ state, account }: MessageReader): ReadEntries {
+  const { readUpTo, opened } = activityMarksOf(state, account);
+  return { upTo: readUpTo, also: opened };
 }
 
 /** Checks the index's candidates against the current texts, memberships, blocks and muted threads. */
@@ -150,9 +188,11 @@ class CandidateChecker {
     const relevance = this.#index.relevanceTo(this.#reader.account, id);
     const isFromOtherUser = relevance !== 'no' && this.#reader.head(id)?.sender !== this.#reader.account;
     if (!isFromOtherUser) this.scannedLines += 1;
-    return (isFromOtherUser ? this.#visibleText(id, this.#index.threadOf(id)) : []).filter(
-      ({ thread, text }) => (relevance === 'answer' && !this.#isMuted(thread)) || this.#isMentioned(text),
-    );
+    return (isFromOtherUser ? this.#visibleText(id, this.#index.threadOf(id)) : [])
+      .filter(
+        ({ thread, text }) => (relevance === 'answer' && !this.#isMuted(thread)) || this.#isMentioned(text),
+      )
+      .map((entry) => (isSettled(this.#reader, this.#index, id) ? { ...entry, isSettled: true } : entry));
   }
 
   /** Returns the first line and the last replies of the thread whose last reply is `id`, oldest first. */
@@ -174,6 +214,68 @@ class CandidateChecker {
     return line === null || ((line.flags ?? 0) & FLAG.continued) !== 0 ? [] : [{ ...line, thread }];
   }
 }
+
+/**
+ * Corrects the number of mentions in a room's summary, which covers only the newest `budgets.unreadTexts`
+ * texts and knows only the room's read mark.
+ * @param counts `unseen` is for email reminders. It leaves out `@here`, and adds the comments that mention the
+ *   account to both counts.
+ */
+export function* withUnreadMentions(
+  reader: MessageReader,
+  indexer: ActivityIndexer,
+  room: ConversationIndex,
+  summary: ChatSummary,
+  counts: 'unread' | 'unseen',
+): Generator<Pause, ChatSummary> {
+  const { state, account, turn } = reader;
+  const { notifications, unread, unreadFrom, readUpTo, last, lastMs } = summary;
+  if (notifications === null || state.conversations.table.get(room)?.kind !== 'room') return summary;
+  const isForEmail = counts === 'unseen';
+  const addsComments = isForEmail && state.rules >= VERSION_WITH_COMMENTS;
+  if (!addsComments && notifications.mentions === 0 && unread < budgets.unreadTexts) return summary;
+  let batches = 0;
+  const index = yield* indexer.current(state, { isLate: () => (batches += 1) > MAX_INDEX_BATCHES });
+  if (index === null) return summary;
+  const entries = readEntriesOf(reader);
+  // The summary has counted the texts after this one.
+  const lastRead = unreadFrom > 0 ? unreadFrom - 1 : Math.max(readUpTo, index.lastPostIn(room, account));
+  const recent = addsComments
+    ? yield* readWithoutBlocking(state, () => reader.firstSince(room, lastMs - COMMENT_REMINDER_MS))
+    : Infinity;
+  const after = addsComments ? Math.max(entries.upTo, Math.min(readUpTo, recent - 1)) : lastRead;
+  let [inRoom, cleared, comments, checked] = [0, 0, 0, 0];
+  for (const batch of index.mentionsIn(reader, room, Math.min(after, lastRead))) {
+    const ids = batch.ids.filter((id) => id <= last);
+    yield* reader.loadWithParents(ids);
+    for (const id of ids) {
+      while (turn.isOver()) yield;
+      const line = reader.head(id)?.sender === account ? null : visibleText(reader, id);
+      const { flags = 0 } = line ?? {};
+      const isCounted = flags === 0 ? id > lastRead : flags === FLAG.thread && addsComments;
+      if (line === null || !isCounted || !isMention(reader, line)) continue;
+      const isNew =
+        isUnread(asReceived(line, isSettled(reader, index, id)), summary, entries) &&
+        (!isForEmail || isMention(reader, line, true));
+      if (flags === FLAG.thread) comments += Number(isNew);
+      else if (isNew) inRoom += 1;
+      else cleared += 1;
+    }
+    checked += ids.length;
+    if (inRoom + comments >= budgets.unreadTexts || checked >= budgets.mentionCandidates) break;
+    while (turn.isOver()) yield;
+  }
+  // The scan is limited, so it may have missed mentions that the summary has counted.
+  const total = Math.max(inRoom, notifications.mentions - cleared) + comments;
+  const mentions = Math.min(total, budgets.unreadTexts);
+  return { ...summary, unread: unread + comments, notifications: { ...notifications, mentions } };
+}
+
+/** Returns the line as the account sees it. Returns null if it is hidden or not a text. */
+const visibleText = (reader: MessageReader, id: MessageId): Line | null =>
+  reader.seesText(id) ? reader.line(id) : null;
+
+// Superseded by `withUnreadMentions`.
 
 /**
  * Whether a line counts as unread in the room. The lines with flags do not: thread-only replies, and
@@ -281,7 +383,3 @@ function* unreadMentions(
   }
   return Math.min(mentions, budgets.unreadTexts);
 }
-
-/** Returns the line as the account sees it. Returns null if it is hidden or not a text. */
-const visibleText = (reader: MessageReader, id: MessageId): Line | null =>
-  reader.seesText(id) ? reader.line(id) : null;

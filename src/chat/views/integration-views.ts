@@ -18,7 +18,7 @@ import {
   type Subscription,
   type SuspendedFeatures,
 } from '../state/settings-and-hooks.ts';
-import { levelOf, memberOf, sideOf, type Conversation, type Level } from '../state/conversation.ts';
+import { levelOf, marksIn, type Conversation, type Level } from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
 import { plainText } from '../text/markup.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
@@ -28,7 +28,8 @@ import type { Line } from './conversation-types.ts';
 import { findAccount } from '../state/people.ts';
 import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
 import { safeLines } from '../text/visible-text.ts';
-import { NO_ACTIVITY_MATCH, type ActivityMatch } from './activity.ts';
+import { isUnread } from '../text/unread.ts';
+import { NO_ACTIVITY_MATCH, asReceived, readEntriesOf, type ActivityMatch } from './activity.ts';
 import { isMention } from './unread-texts.ts';
 import { MessageReader } from './message-reader.ts';
 import { Subscribers, pushCandidates } from './push-subscribers.ts';
@@ -143,7 +144,12 @@ function buildNotification(
   // `@here` alone puts a line in Activity, but is no reason for a push notification.
   const isEntry = activityMatch.isEntry && (activityMatch.isAnswer === true || !line.text.includes(HERE));
   const isWanted = level === 'all' || (level === 'mentions' && (isEntry || isMention(reader, line, true)));
-  if (!isWanted || hasRead(reader, conversation, line, activityMatch)) return null;
+  if (!isWanted) return null;
+  const isSettled = activityMatch.isSettled ?? hasResponded(reader, conversation, line);
+  // A message that was marked as unread again has been seen, so it causes no notification.
+  const marks = { readUpTo: marksIn(conversation, account)?.readUpTo ?? 0, unreadFrom: 0 };
+  const entries = activityMatch.isEntry ? readEntriesOf(reader) : null;
+  if (!isUnread(asReceived(line, isSettled), marks, entries)) return null;
   const { from } = line;
   const text = plainText(safeLines(line.text));
   const displayName = conversation.kind === 'room' ? conversation.displayName : '';
@@ -183,27 +189,13 @@ function levelForLine(
 }
 
 /**
- * Whether the account has read the line. Writing in a conversation marks earlier messages as read, and
- * replying marks only that thread. A room's read mark does not cover thread-only replies.
+ * Whether the account has posted after the line, or replied to it. This serves direct conversations, which the
+ * index of Activity does not cover.
  */
-function hasRead(
-  reader: MessageReader,
-  conversation: Readonly<Conversation>,
-  { id, flags = 0 }: Line,
-  { isEntry, thread }: ActivityMatch,
-): boolean {
-  const { state, account } = reader;
-  const { readUpTo, opened } = activityMarksOf(state, account);
-  if (isEntry && (id <= readUpTo || opened.includes(id))) return true;
-  const isInRoom = (flags & FLAG.thread) === 0;
-  const member =
-    conversation.kind === 'pair' ? sideOf(conversation, account) : memberOf(conversation, account);
-  if (isInRoom && (member?.readUpTo ?? 0) >= id) return true;
-  const newerLines = state.conversations.lines.of(conversation.index).after(id, RESPONSE_WINDOW);
+function hasResponded(reader: MessageReader, { index }: Readonly<Conversation>, { id }: Line): boolean {
+  const newerLines = reader.state.conversations.lines.of(index).after(id, RESPONSE_WINDOW);
   return newerLines.some((newerId) => {
     const head = reader.head(newerId);
-    if (head?.sender !== account || !isText(head.kind)) return false;
-    // `about` is the message that the account replied to, or 0 for a post in the conversation itself.
-    return head.about === 0 ? isInRoom : head.about === id || head.about === thread;
+    return head?.sender === reader.account && isText(head.kind) && (head.about === 0 || head.about === id);
   });
 }

@@ -7,6 +7,7 @@
  * or null if they are logged out.
  */
 
+import { NOTHING_READ, isUnread, type ReadEntries } from '../../chat/text/unread.ts';
 import { mentions } from '../../chat/text/mentions.ts';
 import { refusalIn } from '../../chat/text/refusals.ts';
 import { safeLine } from '../../chat/text/visible-text.ts';
@@ -58,6 +59,11 @@ export class Conversations {
   /** The IDs of the latest lines that were sent from this terminal. */
   readonly #sentIds = new Set<number>();
 
+  /** What the account has read in Activity; null if the cluster does not store that. */
+  readEntries: ReadEntries | null = null;
+  /** Displayed replies that `takeShownMention` has not checked yet, by ID. */
+  readonly #shownReplies = new Map<number, ConversationLine>();
+
   /** Conversations with their unread counts, highest first. */
   get unread(): readonly (readonly [name: string, count: number])[] {
     return Array.from(this.#unread, ([name, { count }]) => [name, count] as const).sort(
@@ -106,6 +112,25 @@ export class Conversations {
     const edited = kind === 'edit' ? this.#shown.get(about) : undefined;
     if (edited !== undefined) this.#shown.set(about, { ...edited, text });
     forgetOldest(this.#shown);
+  }
+
+  /** Records lines that are on the screen, as opposed to those that are only quoted. */
+  recordDisplayed(lines: readonly ConversationLine[]): void {
+    for (const line of lines) this.recordShown(line);
+    for (const line of lines) if (line.about > 0) this.#shownReplies.set(line.id, line);
+    forgetOldest(this.#shownReplies);
+  }
+
+  /** Returns the ID of a displayed reply that addresses the user and is unread in Activity, each only once. */
+  takeShownMention(me: string | null): number | undefined {
+    for (const [id, line] of this.#shownReplies) {
+      this.#shownReplies.delete(id);
+      // The terminal cannot tell comments from other replies.
+      const isNew =
+        this.readEntries !== null && isUnread({ id, isComment: true }, NOTHING_READ, this.readEntries);
+      if (isNew && this.addressesUser(line, me)) return id;
+    }
+    return undefined;
   }
 
   /** Returns a message's last displayed text; undefined if it was never displayed or has left the cache. */
@@ -303,7 +328,7 @@ export async function fetchLineContext(
   query: Query,
 ): Promise<LineContext> {
   const lines = parseLines(reply);
-  for (const line of lines) conversations.recordShown(line);
+  conversations.recordDisplayed(lines);
   const referencedIds = new Set(lines.filter(({ kind }) => kind !== 'edit').map(({ about }) => about));
   const unknown = [...referencedIds].filter((id) => id !== 0 && conversations.textOf(id) === undefined);
   for (const id of unknown.slice(-MAX_FETCHED)) {

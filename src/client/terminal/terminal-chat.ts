@@ -15,6 +15,7 @@ import { isConversationLine, type ConversationLine, type PushedMessage } from '.
 import { WELCOME, completions } from './slash-commands.ts';
 import { TypedChat, type LineOutcome } from './typed-chat.ts';
 import type { ChatOutput } from './chat-output.ts';
+import { Coalescer } from './coalescer.ts';
 import { Keyboard } from './keyboard.ts';
 import { DisplayNames } from './display-names.ts';
 import {
@@ -61,6 +62,7 @@ export async function interactiveChat(
    * already on the screen.
    */
   const heldOwnLines: (() => void)[] = [];
+  const background = new Coalescer();
   let pendingTypedLines = 0;
   let queueTail: Promise<unknown> = Promise.resolve();
   /**
@@ -106,6 +108,8 @@ export async function interactiveChat(
       statusHandlers.onNotice?.(name, text);
       const change = readChange(name, text);
       if (change?.kind === 'profile') displayNames.forget(change.name);
+      if (change?.kind === 'activity-marks')
+        conversations.readEntries = { upTo: change.readUpTo, also: change.opened };
       if (change !== null) chat.onChange(change);
       showPrompt();
     },
@@ -197,6 +201,7 @@ export async function interactiveChat(
   async function afterLine(outcome: Promise<LineOutcome>): Promise<void> {
     if ((await outcome) === 'quit') quit.abort();
     showHeldOwnLines();
+    markShownMentions();
     showPrompt();
   }
 
@@ -238,8 +243,22 @@ export async function interactiveChat(
         ),
       );
     }
-    conversations.recordShown(line);
+    conversations.recordDisplayed([line]);
+    markShownMentions();
     conversations.extendShownRange(line.conversation, [line.id]);
+  }
+
+  /**
+   * Marks the displayed mentions in threads as read, which a room's read mark does not cover. It sends one
+   * command at a time, so that typed lines wait for at most one.
+   */
+  function markShownMentions(): void {
+    void background.run('mentions', async () => {
+      const id = quit.signal.aborted ? undefined : conversations.takeShownMention(ownName());
+      if (id === undefined) return;
+      await client.send(`activity-read|${id}|only`).catch(() => undefined);
+      markShownMentions();
+    });
   }
 
   function showHeldOwnLines(): void {

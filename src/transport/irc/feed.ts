@@ -101,7 +101,11 @@ export class Feed {
 
   /** Records that the client was sent these lines in reply to `CHATHISTORY`. */
   fetched(ids: readonly MessageId[]): void {
-    for (const id of ids) this.#unfetched?.ids.delete(id);
+    for (const id of ids) {
+      this.#unfetched?.ids.delete(id);
+      const line = this.#session.views.line(this.#session.account, id);
+      if (line !== null && isMessage(line.kind)) this.receipts.recordShown(line);
+    }
   }
 
   tick(nowMs: number): void {
@@ -242,6 +246,7 @@ export class Feed {
     const { rooms, capabilities } = session;
     const { kind, conversation, from, text } = line;
     const lines = conversationLines(session, line);
+    if (isMessage(kind)) this.receipts.recordShown(line);
     switch (kind) {
       case 'text':
       case 'edited':

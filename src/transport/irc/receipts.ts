@@ -1,3 +1,7 @@
+import { VERSION_WITH_COMMENTS } from '../../chat/newest-version.ts';
+import { mentions } from '../../chat/text/mentions.ts';
+import { MAX_READ_ENTRIES, NOTHING_READ, isUnread } from '../../chat/text/unread.ts';
+import type { Line } from '../../chat/views/conversation-types.ts';
 import type { IrcSession } from './session.ts';
 
 /** The shortest interval between two receipt PINGs. */
@@ -36,6 +40,9 @@ export class Receipts {
   /** The times of the last PINGs, newest first. */
   #pingTimesMs: readonly number[] = [];
   #clientThrottles = false;
+  /** Mentions in threads that were sent, and are not marked as read in Activity yet. */
+  #mentionIds: number[] = [];
+  #isMarking = false;
 
   constructor(session: IrcSession) {
     this.#session = session;
@@ -49,6 +56,34 @@ export class Receipts {
     // A PING can only be pending if the client has just switched from a guest account. It was about that
     // account's lines.
     this.#pingedUpTo = null;
+    this.#mentionIds = [];
+  }
+
+  /**
+   * Records that a message was sent. If it is a reply that mentions or answers the user, it is marked as read
+   * in Activity once the client has confirmed it, because `MARKREAD` does not cover comments.
+   */
+  recordShown({ id, conversation, from, about, text }: Line): void {
+    const session = this.#session;
+    const { views, account, nick } = session;
+    if (about === 0 || !conversation.startsWith('#') || session.isMe(from)) return;
+    if (views.rules < VERSION_WITH_COMMENTS) return;
+    const { readUpTo: upTo, opened: also } = views.activityMarks(account);
+    if (!isUnread({ id, isComment: true }, NOTHING_READ, { upTo, also })) return;
+    if (!mentions(text, nick) && !session.isMe(views.line(account, about)?.from ?? '')) return;
+    this.#mentionIds = [...this.#mentionIds.filter((it) => it !== id), id].slice(-MAX_READ_ENTRIES);
+  }
+
+  /** Marks the next confirmed mention as read. One command at a time keeps the user's own from waiting. */
+  #markMention(): void {
+    const [id = Infinity] = this.#mentionIds;
+    if (this.#isMarking || id > this.#confirmedUpTo) return;
+    this.#mentionIds.shift();
+    this.#isMarking = true;
+    this.#session.requestInBackground(`activity-read|${id}|only`, () => {
+      this.#isMarking = false;
+      this.#markMention();
+    });
   }
 
   /**
@@ -88,6 +123,7 @@ export class Receipts {
   }
 
   tick(nowMs: number): void {
+    this.#markMention();
     if (this.isAllConfirmed) this.#allConfirmedAtMs = nowMs;
     else if (this.#canSkipPing) {
       this.#confirm(this.#sentUpTo);
@@ -112,6 +148,7 @@ export class Receipts {
     const received = Math.min(upTo, this.#heldFrom - 1);
     // Command `6` of the chat's own protocol acknowledges the lines up to this ID.
     if (received > 0) this.#session.requestInBackground(`6|${received}`);
+    this.#markMention();
   }
 
   /**

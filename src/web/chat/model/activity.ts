@@ -7,15 +7,18 @@
  */
 
 import { mentions } from '../../../chat/text/mentions.ts';
+import { MAX_READ_ENTRIES, NOTHING_READ, isUnread, type ReadEntries } from '../../../chat/text/unread.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from './chat-state.ts';
 import { applyChange } from './history.ts';
-import { isForMe, isText, keyOf } from './conversation.ts';
+import { isForMe, isRoom, isText, keyOf, type Conversation } from './conversation.ts';
 
 /** One item of Activity. As in every line, `about` is the ID of the message that it replies to, or 0. */
 export interface Entry extends ConversationLine {
   /** The first message of its thread; 0 if it is not a reply. */
   readonly thread: number;
+  /** Whether the user has answered it, or joined the room after it. */
+  readonly isSettled?: true;
 }
 
 /** Reads `THREAD|line`, as in the replies to `activity|watch` and `threads`. */
@@ -36,21 +39,24 @@ export interface Activity {
   readonly muted: readonly number[];
 }
 
-/** Which Activity entries the user has read. This is independent of the rooms' read marks. */
-export interface ReadEntries {
-  /** All entries up to this message ID are read. */
-  readonly upTo: number;
-  /** The IDs of entries above `upTo` that were read individually. */
-  readonly also: readonly number[];
+/** Whether another user's message is unread. It counts as an entry of Activity if it concerns the user. */
+export function isUnreadLine(state: ChatState, line: ConversationLine): boolean {
+  const { activity, conversations } = state;
+  const entry = activity?.lines.find(({ id }) => id === line.id);
+  const isEntry = entry !== undefined || (isRoom(line.conversation) && isForMe(state, line));
+  const marks = conversations.get(keyOf(line.conversation)) ?? NOTHING_READ;
+  return isUnread(entry ?? line, marks, isEntry ? (activity?.done ?? null) : null);
 }
 
-export const isUnreadEntry = ({ upTo, also }: ReadEntries, { id }: ConversationLine): boolean =>
-  id > upTo && !also.includes(id);
+/** Like `isUnreadLine`, for a line that is known to be an entry. */
+const isUnreadEntry = ({ activity, conversations }: ChatState, entry: Entry): boolean =>
+  isUnread(entry, conversations.get(keyOf(entry.conversation)) ?? NOTHING_READ, activity?.done ?? null);
 
 /** Merges two sets of read entries, such as those of two browsers. */
 export function mergeReadEntries(one: ReadEntries, other: ReadEntries): ReadEntries {
   const upTo = Math.max(one.upTo, other.upTo);
-  return { upTo, also: [...new Set([...one.also, ...other.also])].filter((id) => id > upTo) };
+  const also = [...new Set([...one.also, ...other.also])].filter((id) => id > upTo).sort((a, b) => a - b);
+  return { upTo, also: also.slice(-MAX_READ_ENTRIES) };
 }
 
 /** Returns the entries without the replies in muted threads, unless these mention the user. */
@@ -59,30 +65,26 @@ export const entriesOf = ({ activity, account }: ChatState): readonly Entry[] =>
     ({ thread, text }) => !activity.muted.includes(thread) || mentions(text, account?.name ?? ''),
   ) ?? [];
 
+/** Returns the unread entries, newest first. */
+export const unreadEntries = (state: ChatState): readonly Entry[] =>
+  entriesOf(state).filter((entry) => isUnreadEntry(state, entry));
+
 /** Returns the unread entries, except those of muted conversations. */
 export const newActivity = (state: ChatState): readonly Entry[] =>
-  entriesOf(state).filter(
-    (line) =>
-      state.activity !== null &&
-      isUnreadEntry(state.activity.done, line) &&
-      state.conversations.get(keyOf(line.conversation))?.notify !== 'none',
-  );
-
-/** Maximum number of individually opened messages that are remembered. */
-const MAX_READ_INDIVIDUALLY = 1_000;
+  unreadEntries(state).filter((line) => state.conversations.get(keyOf(line.conversation))?.notify !== 'none');
 
 /**
- * Marks one message as read, even if it is not loaded yet. Advances `upTo` to just below the oldest unread
- * entry.
+ * Marks one message as read, even if it is not loaded yet. Advances `upTo` to just below the oldest of `lines`
+ * that is still unread.
  */
 export function withEntryRead({ lines, downTo, done }: Omit<Activity, 'muted'>, id: number): ReadEntries {
   if (id <= done.upTo || done.also.includes(id)) return done;
-  const updated = { ...done, also: [...done.also, id].slice(-MAX_READ_INDIVIDUALLY) };
+  const updated = mergeReadEntries(done, { upTo: 0, also: [id] });
   // `upTo` must not skip entries that are not loaded yet.
   if (downTo > done.upTo) return updated;
-  const oldestUnread = lines.findLast((line) => isUnreadEntry(updated, line));
-  const upTo = Math.max(done.upTo, oldestUnread === undefined ? (lines[0]?.id ?? 0) : oldestUnread.id - 1);
-  return { upTo, also: updated.also.filter((one) => one > upTo) };
+  const oldestUnread = lines.findLast((line) => isUnread(line, NOTHING_READ, updated));
+  const upTo = oldestUnread === undefined ? (lines[0]?.id ?? 0) : oldestUnread.id - 1;
+  return mergeReadEntries(updated, { upTo, also: [] });
 }
 
 /**
@@ -98,8 +100,12 @@ export function initialReadEntries(
   downTo = 0,
   isFirstVisit = false,
 ): ReadEntries {
-  const isRead = ({ id, conversation, isComment }: ConversationLine): boolean =>
-    (isFirstVisit || isComment !== true) && id <= (conversations.get(keyOf(conversation))?.readUpTo ?? 0);
+  const isRead = (line: ConversationLine): boolean =>
+    !isUnread(
+      isFirstVisit ? { ...line, isComment: false } : line,
+      conversations.get(keyOf(line.conversation)) ?? NOTHING_READ,
+      null,
+    );
   const unread = lines.findLast((line) => !isRead(line));
   // If older entries exist (`downTo` is not 0), unread mentions may be among them. `upTo` then stays at or
   // below the read mark of each room that has some.
@@ -111,7 +117,7 @@ export function initialReadEntries(
         );
   const upTo = Math.min(unread === undefined ? (lines[0]?.id ?? 0) : unread.id - 1, ...roomReadMarks);
   const also = lines.flatMap((line) => (line.id > upTo && isRead(line) ? line.id : []));
-  return { upTo: isFirstVisit ? Math.max(1, upTo) : upTo, also };
+  return mergeReadEntries({ upTo, also }, { upTo: isFirstVisit ? 1 : 0, also: [] });
 }
 
 /** Applies an edit, a deletion or an operator's purge to the entries. */
@@ -123,42 +129,62 @@ export function withChange(activity: Activity, line: ConversationLine): Activity
   return lines === activity.lines ? activity : { ...activity, lines: lines.filter(isText) };
 }
 
+/** Settles the entries that a message by the user answers, as far as its thread is known. */
+export function withOwnMessage(activity: Activity, { id, conversation, about }: ConversationLine): Activity {
+  const thread = activity.lines.find((entry) => entry.id === about)?.thread || about;
+  const isAnswered = (entry: Entry): boolean =>
+    entry.id < id &&
+    keyOf(entry.conversation) === keyOf(conversation) &&
+    (about === 0 ? entry.isComment !== true : (entry.thread || entry.id) === thread);
+  const lines = activity.lines.map((entry): Entry =>
+    isAnswered(entry) ? { ...entry, isSettled: true } : entry,
+  );
+  return { ...activity, lines };
+}
+
 /**
- * Whether a new line may add or remove an entry, so that Activity must be reloaded. `isPushed` is true if the
- * node pushes new entries.
+ * Whether a new line may add, remove or settle an entry, so that Activity must be reloaded. `isPushed` is true
+ * if the node pushes new entries.
  */
 export function mayAffectActivity(state: ChatState, line: ConversationLine, isPushed: boolean): boolean {
   // Entries name their room, which may have been renamed.
   if (line.kind === 'room') return true;
-  if (keyOf(line.from) === keyOf(state.account?.name ?? '')) return line.kind === 'left';
+  if (keyOf(line.from) === keyOf(state.account?.name ?? '')) {
+    // Only the node knows the thread of every reply.
+    const mayBeAnswered = ({ conversation }: Entry): boolean =>
+      keyOf(conversation) === keyOf(line.conversation);
+    return (
+      line.kind === 'left' || (isText(line) && line.about > 0 && unreadEntries(state).some(mayBeAnswered))
+    );
+  }
   if (line.kind !== 'edit') return !isPushed && isText(line) && (line.about > 0 || isForMe(state, line));
   const isListed = state.activity?.lines.some(({ id }) => id === line.about) ?? false;
   return mentions(line.text, state.account?.name ?? '') !== isListed;
 }
 
+/** Whether unread mentions in this room may lie below the loaded entries. */
+export const hasUnloadedMentions = ({ downTo, done }: Activity, room: Conversation): boolean =>
+  isRoom(room.name) && room.mentions > 0 && downTo > Math.max(done.upTo, room.readUpTo) + 1;
+
 /**
- * Corrects the rooms' mention counts from the Activity entries. The cluster's count can be too low, because
- * it includes only replies to the user's own messages. It can be too high, because an older cluster does not
- * leave out muted threads.
+ * Sets the rooms' mention counts from the unread entries, so that badges and Activity agree. The cluster's
+ * count remains as a lower bound while some of its mentions may not be loaded.
  */
 export function withMentionCounts(state: ChatState): ChatState {
-  const { lines = [], downTo = 0 } = state.activity ?? {};
-  const unmuted = new Set(entriesOf(state));
-  const conversations = new Map(state.conversations);
-  for (const key of new Set(lines.map(({ conversation }) => keyOf(conversation)))) {
-    const room = conversations.get(key);
-    if (room === undefined) continue;
-    const unread = lines.filter(
-      (line) => keyOf(line.conversation) === key && line.id > room.readUpTo && line.isComment !== true,
-    );
-    const unmutedCount = unread.filter((line) => unmuted.has(line)).length;
-    const mentions = Math.min(unmutedCount, room.unread);
-    // The count may be lowered only if muted replies were left out, and the loaded entries reach back to the
-    // read mark.
-    const isTooHigh = unmutedCount < unread.length && downTo <= room.readUpTo + 1;
-    if (room.mentions < mentions || isTooHigh) conversations.set(key, { ...room, mentions });
-  }
-  return { ...state, conversations };
+  const { activity } = state;
+  if (activity === null) return state;
+  const inRooms = unreadEntries(state).flatMap((line) =>
+    line.isComment === true ? [] : keyOf(line.conversation),
+  );
+  const changed = [...state.conversations].flatMap(([key, room]): [string, Conversation][] => {
+    if (!isRoom(key) || room.unread === 0) return [];
+    const loaded = Math.min(inRooms.filter((it) => it === key).length, room.unread);
+    const mentions = hasUnloadedMentions(activity, room) ? Math.max(loaded, room.mentions) : loaded;
+    return mentions === room.mentions ? [] : [[key, { ...room, mentions }]];
+  });
+  return changed.length === 0
+    ? state
+    : { ...state, conversations: new Map([...state.conversations, ...changed]) };
 }
 
 /** A row of Activity: one mention, or the replies in one thread, oldest first. */

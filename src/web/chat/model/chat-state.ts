@@ -205,11 +205,15 @@ function unreadAfter(
 export function withChats(state: ChatState, chats: readonly Chat[], stateAtRequest: ChatState): ChatState {
   const me = state.account?.name ?? '';
   const conversations = new Map(
-    chats.map((chat) => [keyOf(chat.name), withChat(state.conversations.get(keyOf(chat.name)), chat, me)]),
+    chats.map((chat): [string, Conversation] => [
+      keyOf(chat.name),
+      { ...withChat(state.conversations.get(keyOf(chat.name)), chat, me), isPreview: undefined },
+    ]),
   );
-  for (const [key, conversation] of state.conversations)
-    if (!conversations.has(key) && conversation.last > (stateAtRequest.conversations.get(key)?.last ?? 0))
-      conversations.set(key, conversation);
+  for (const [key, conversation] of state.conversations) {
+    const isNewer = conversation.last > (stateAtRequest.conversations.get(key)?.last ?? 0);
+    if (!conversations.has(key) && (isNewer || conversation.isPreview)) conversations.set(key, conversation);
+  }
   for (const { to } of [...state.outgoing, ...state.refused])
     if (!conversations.has(keyOf(to))) conversations.set(keyOf(to), newConversation(to));
   return withMentionCounts({ ...state, conversations, isLoaded: true });
@@ -339,7 +343,13 @@ function withRename(state: ChatState, from: string, to: string): ChatState {
   conversations.delete(keyOf(from));
   rooms.delete(keyOf(from));
   if (conversation !== undefined) conversations.set(keyOf(to), { ...conversation, name: to });
-  if (room !== undefined) rooms.set(keyOf(to), { ...room, name: to, displayName: '' });
+  if (room !== undefined)
+    rooms.set(keyOf(to), {
+      ...room,
+      name: to,
+      displayName: '',
+      ...(keyOf(from) !== keyOf(to) && { formerName: from }),
+    });
   const refused = state.refused.map((message) =>
     keyOf(message.to) === keyOf(from) ? { ...message, to } : message,
   );

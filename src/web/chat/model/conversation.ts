@@ -59,6 +59,11 @@ export interface Conversation {
   readonly reactions: ReadonlyMap<number, readonly Reaction[]>;
   /** The pinned messages with their current text, in the order of pinning. */
   readonly pins: readonly ConversationLine[];
+  /**
+   * Set while the user reads an open room without being in it. Such a conversation is not listed, and has no
+   * read mark or unread count.
+   */
+  readonly isPreview?: true | undefined;
 }
 
 /** The cluster counts unread messages up to this number. */
@@ -137,9 +142,20 @@ export function loadedLine(state: ChatState, name: string, id: number): Conversa
   return page?.lines.find((line) => line.id === id) ?? state.quoted.get(id) ?? undefined;
 }
 
-/** Conversations in the order of the list: the newest first, rooms without messages last. */
+/** Whether a direct conversation is known to contain only events, such as invitations. */
+const hasOnlyEvents = (conversation: Conversation): boolean =>
+  !isRoom(conversation.name) &&
+  conversation.last > 0 &&
+  conversation.older === 'nothing' &&
+  !conversation.isStarred &&
+  newestIn(conversation) === undefined;
+
+/**
+ * Conversations in the order of the list: the newest first, rooms without messages last. A direct conversation
+ * with only events is left out.
+ */
 export function listedConversations({ conversations, rooms }: ChatState): readonly Conversation[] {
-  const all = new Map(conversations);
+  const all = new Map([...conversations].filter(([, it]) => it.isPreview !== true && !hasOnlyEvents(it)));
   for (const [key, room] of rooms)
     if (!all.has(key) && (room.role === 'owner' || room.role === 'member'))
       all.set(key, newConversation(room.name));

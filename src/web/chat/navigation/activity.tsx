@@ -18,7 +18,7 @@ import {
   groupsOf,
   type Group,
   entriesOf,
-  isUnreadEntry,
+  unreadEntries,
   newActivity,
   type Entry,
 } from '../model/activity.ts';
@@ -78,6 +78,7 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
   const [view, setView] = useState<'activity' | 'threads'>('activity');
   const threads = useThreads(state, session, view === 'threads');
   const me = state.account?.name ?? '';
+  const unread = unreadEntries(state);
   const showsThreads = view === 'threads' && threads.lines.length > 0;
   const groups = useMemo(() => {
     const lines = showsThreads ? threads.lines.filter(({ id, thread }) => id !== thread) : entriesOf(state);
@@ -136,7 +137,13 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
               <Fragment key={group.kind === 'replies' ? thread : -id}>
                 {!isSameDay(groups[at - 1]?.newest.time ?? '', time) && <li class="date">{dayName(time)}</li>}
                 <li>
-                  <ActivityRow group={group} quote={quoteOf(group)} state={state} session={session} />
+                  <ActivityRow
+                    group={group}
+                    quote={quoteOf(group)}
+                    unread={unread}
+                    state={state}
+                    session={session}
+                  />
                   {group.kind === 'replies' && <MuteThread first={thread} state={state} session={session} />}
                 </li>
               </Fragment>
@@ -178,21 +185,21 @@ function useThreads(
 interface ActivityRowProps extends ChatProps {
   readonly group: Group;
   readonly quote: ConversationLine | null | undefined;
+  /** All unread entries. */
+  readonly unread: readonly Entry[];
 }
 
 /**
  * A row of Activity with author, room, time and quote. It links to the message in its room, or to the thread.
  */
-function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.Element {
+function ActivityRow({ group, quote, unread, state, session }: ActivityRowProps): JSX.Element {
   const { kind, newest, lines } = group;
   const { id, conversation, from, time, text, thread } = newest;
   const me = state.account?.name ?? '';
   const shown = (name: string): string => shownName(state.people, name);
   const isMe = (name: string): boolean => keyOf(name) === keyOf(me);
   const isInRow = (line: Entry): boolean => (kind === 'mention' ? line.id === id : line.thread === thread);
-  const { activity } = state;
-  const isNew =
-    activity !== null && entriesOf(state).some((line) => isInRow(line) && isUnreadEntry(activity.done, line));
+  const isNew = unread.some(isInRow);
   const textOf = useEmojiCodes([quote, ...lines]);
   const withAuthor = (line: ConversationLine): string =>
     say(isMe(line.from) ? 'youSaid' : 'someoneSaid', {

@@ -192,6 +192,8 @@ const SHORTCUTS = [
   ['goTo', 'Ctrl+K'],
   ['keyNextConversation', 'Alt+↑', 'Alt+↓'],
   ['keyNextUnread', 'Alt+Shift+↑', 'Alt+Shift+↓'],
+  ['markRead', 'Esc'],
+  ['readAll', 'Shift+Esc'],
   ['send', 'Enter'],
   ['keyNewLine', 'Shift+Enter'],
   ['keyFormat', 'Ctrl+B', 'Ctrl+I', 'Ctrl+E'],
@@ -221,7 +223,7 @@ export const ShortcutList = ({ onClose }: { readonly onClose: () => void }): JSX
 
 /**
  * Installs the global keys. Typing goes to the composer. Alt+Up and Alt+Down switch conversations, and with
- * Shift only among unread ones.
+ * Shift only among unread ones and Activity.
  */
 export const listenForShortcuts = (): void => addEventListener('keydown', onGlobalKey);
 
@@ -249,9 +251,10 @@ function belongsInComposer({ key, altKey, ctrlKey, metaKey, target }: KeyboardEv
  * filters the entries.
  */
 function nextEntry(step: 1 | -1, filter: string): HTMLElement | undefined {
+  const lists = filter === '' ? '.list' : '.sidebar :is(.list, .above)';
   const entries = [
     ...document.querySelectorAll<HTMLElement>(
-      `.list:not([hidden]) .entry${filter}, .list .entry[aria-current]`,
+      `${lists}:not([hidden]) .entry${filter}, ${lists} .entry[aria-current]`,
     ),
   ];
   /** -1 if none is open. A step down then goes to the first entry, and a step up to the last. */

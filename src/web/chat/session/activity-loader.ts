@@ -4,12 +4,14 @@
  */
 
 import type { ClientReply } from '../../../client/client-types.ts';
+import type { Change } from '../../../client/notices.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import {
   mergeReadEntries,
   initialReadEntries,
-  entriesOf,
-  isUnreadEntry,
+  hasUnloadedMentions,
+  unreadEntries,
+  withOwnMessage,
   mayAffectActivity,
   readEntry,
   withMentionCounts,
@@ -19,13 +21,16 @@ import {
   type Entry,
 } from '../model/activity.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { isRoom, isText } from '../model/conversation.ts';
+import { isRoom, isText, keyOf } from '../model/conversation.ts';
 import { MAX_MARKS, MarkStorage, isMarksKey, type Marks } from './activity-marks.ts';
 import { browserStorage } from './device-storage.ts';
 import type { Store } from './store.ts';
 
 /** Whether the page is connected and has loaded the rooms' unread counts. */
 const isReady = ({ connection, isLoaded }: ChatState): boolean => connection.kind === 'connected' && isLoaded;
+
+/** Older entries are loaded unasked, to count the unread ones, until there are this many. */
+const MAX_PRELOADED = 1_000;
 
 /** A page of entries or threads. */
 export interface EntryPage {
@@ -113,6 +118,9 @@ export class ActivityLoader {
   onLine(line: ConversationLine): void {
     if (this.#state.value.activity === null || !isRoom(line.conversation)) return;
     if (!isText(line)) this.#changeActivity((activity) => withChange(activity, line));
+    else if (keyOf(line.from) === keyOf(this.#account))
+      this.#changeActivity((activity) => withOwnMessage(activity, line));
+    else if (this.#nodePushesEntries) this.#state.change(withMentionCounts);
     if (mayAffectActivity(this.#state.value, line, this.#nodePushesEntries)) void this.load();
   }
 
@@ -120,26 +128,29 @@ export class ActivityLoader {
   onEntry(text: string): void {
     const entry = readEntry(text);
     if (entry === undefined || this.#state.value.activity === null) return void this.load();
-    this.#changeActivity((activity) => ({ ...activity, lines: mergeEntries([entry], activity.lines) }));
+    // The entry's line follows, and raises the room's counts.
+    this.#state.change(({ activity, ...state }) => ({
+      ...state,
+      activity: activity && { ...activity, lines: mergeEntries([entry], activity.lines) },
+    }));
   }
 
   /**
    * Handles an `!activity-marks` notice. The first one moves the marks that the browser has stored to the
    * cluster.
    */
-  onMarks(text: string): void {
+  onMarks({ readUpTo, opened, muted }: Extract<Change, { kind: 'activity-marks' }>): void {
     const isFirstNotice = !this.#markStorage.isShared;
-    this.#markStorage.onNotice(text);
+    this.#markStorage.onNotice({ done: { upTo: readUpTo, also: opened }, muted });
     this.#mergeStoredMarks();
     if (isFirstNotice) this.#updateMarks(noChange);
   }
 
   /** Marks the matching entries as read, because they are on screen in their room or thread. */
   markRead(isSeen: (line: Entry) => boolean): void {
-    const { activity } = this.#state.value;
-    const seen = activity?.lines.filter((line) => isUnreadEntry(activity.done, line) && isSeen(line)) ?? [];
+    const lines = unreadEntries(this.#state.value);
+    const seen = lines.filter(isSeen).toReversed();
     if (seen.length === 0) return;
-    const lines = entriesOf(this.#state.value);
     this.#updateMarks(({ downTo, done }) => ({
       done: seen.reduce((readSoFar, { id }) => withEntryRead({ lines, downTo, done: readSoFar }, id), done),
     }));
@@ -150,7 +161,6 @@ export class ActivityLoader {
     this.#updateMarks(({ muted }) => ({
       muted: [...muted.filter((id) => id !== thread), ...(isMuted ? [thread] : [])].slice(-MAX_MARKS),
     }));
-    this.#state.change(withMentionCounts);
     if (!isMuted) void this.load();
   }
 
@@ -208,6 +218,13 @@ export class ActivityLoader {
     });
     // Saves the initial marks. Otherwise a reload would derive them from the rooms' read marks again.
     if (isFirstLoad) this.#updateMarks(noChange);
+    const { activity, conversations } = this.#state.value;
+    if (activity === null || activity.lines.length >= MAX_PRELOADED) return;
+    // Unread comments count in no room, so a page that ends with an unread entry suggests more of them.
+    const endsUnread =
+      activity.downTo > 0 && unreadEntries(this.#state.value).at(-1) === activity.lines.at(-1);
+    if (endsUnread || [...conversations.values()].some((room) => hasUnloadedMentions(activity, room)))
+      await this.loadOlder();
   }
 
   /**
@@ -231,7 +248,6 @@ export class ActivityLoader {
       done: mergeReadEntries(activity.done, done ?? activity.done),
       muted,
     }));
-    this.#state.change(withMentionCounts);
     if (wasMuted.some((id) => !muted.includes(id))) void this.load();
   }
 
@@ -244,7 +260,7 @@ export class ActivityLoader {
 
   #changeActivity(change: (activity: Activity) => Activity): void {
     this.#state.change((state) =>
-      state.activity === null ? state : { ...state, activity: change(state.activity) },
+      state.activity === null ? state : withMentionCounts({ ...state, activity: change(state.activity) }),
     );
   }
 

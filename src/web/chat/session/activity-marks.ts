@@ -15,10 +15,8 @@ export type Marks = Pick<Activity, 'done' | 'muted'>;
 
 /** Prefix of the storage key. The account name follows. */
 const KEY_PREFIX = 'conclave.activity.';
-/** The cluster keeps this many individually read entries, and as many muted threads. */
+/** The cluster keeps this many muted threads. */
 export const MAX_MARKS = 200;
-
-const parseIds = (list = ''): readonly number[] => list.split(',').filter(Boolean).map(Number);
 
 /**
  * Whether nothing is marked as read. The cluster reports such marks for an account that has not stored any.
@@ -42,11 +40,9 @@ export class MarkStorage {
     return this.#clusterMarks !== null;
   }
 
-  /** Records the cluster's marks from the text of an `!activity-marks` notice. */
-  onNotice(text: string): void {
-    // The fields are the ID up to which all entries are read, the IDs read above it, and the muted threads.
-    const [upTo, also, muted] = text.split('|');
-    this.#clusterMarks = { done: { upTo: Number(upTo), also: parseIds(also) }, muted: parseIds(muted) };
+  /** Records the cluster's marks from an `!activity-marks` notice. */
+  onNotice(marks: Marks): void {
+    this.#clusterMarks = marks;
   }
 
   /**
@@ -74,8 +70,7 @@ export class MarkStorage {
     this.#clusterMarks = { done, muted };
     this.forget(account);
     if (done.upTo > before.done.upTo) this.#send(`activity-read|${done.upTo}`);
-    for (const id of done.also.toSorted((a, b) => a - b).slice(-MAX_MARKS))
-      if (!before.done.also.includes(id)) this.#send(`activity-read|${id}|only`);
+    for (const id of done.also) if (!before.done.also.includes(id)) this.#send(`activity-read|${id}|only`);
     for (const id of muted) if (!before.muted.includes(id)) this.#send(`mute|${id}|yes`);
     for (const id of before.muted) if (!muted.includes(id)) this.#send(`mute|${id}|no`);
   }

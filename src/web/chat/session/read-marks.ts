@@ -8,6 +8,7 @@
 
 import type { ClientReply } from '../../../client/client-types.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
+import { isUnreadLine, withMentionCounts } from '../model/activity.ts';
 import { withConversation, type ChatState } from '../model/chat-state.ts';
 import { isForMe, keyOf, loadedLine, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
@@ -67,10 +68,10 @@ export class ReadMarks {
     );
   }
 
-  /** Marks the whole conversation as read. */
+  /** Marks the whole conversation as read, unless it is already. */
   readAll(name: string): void {
     const conversation = this.#conversation(name);
-    if (conversation !== undefined && conversation.last > 0)
+    if (conversation !== undefined && (conversation.unread > 0 || conversation.unreadFrom > 0))
       this.#moveMark(conversation, conversation.last, `read|${name}|${conversation.last}|seen`);
   }
 
@@ -80,7 +81,9 @@ export class ReadMarks {
     const conversation = this.#conversation(name);
     // The read mark does not cover messages that were marked as unread again.
     if (conversation === undefined || conversation.unreadFrom > 0) return;
-    this.#state.change((state) => withConversation(state, name, () => withRead(conversation, id, this.#me)));
+    this.#state.change((state) =>
+      withMentionCounts(withConversation(state, name, () => withRead(conversation, id, this.#me))),
+    );
     if (!this.recount(name) && (this.#conversation(name)?.unread ?? 0) > 0) void this.#loadCounts();
   }
 
@@ -106,7 +109,11 @@ export class ReadMarks {
       conversation === undefined || !this.#state.value.isLoaded ? null : unreadLines(conversation, this.#me);
     if (conversation === undefined || lines === null) return false;
     const unread = when === 'after-check' ? lines.length : Math.min(lines.length, conversation.unread);
-    const mentions = Math.min(unread, lines.filter((line) => isForMe(this.#state.value, line)).length);
+    const { value } = this.#state;
+    const mentions = Math.min(
+      unread,
+      lines.filter((it) => isForMe(value, it) && isUnreadLine(value, it)).length,
+    );
     if (unread !== conversation.unread || mentions !== conversation.mentions)
       this.#state.change((state) =>
         withConversation(state, name, () => ({ ...conversation, unread, mentions })),
@@ -117,7 +124,9 @@ export class ReadMarks {
   #moveMark(conversation: Conversation, id: number, command: string, unreadFrom = 0): void {
     const { name } = conversation;
     this.#state.change((state) =>
-      withConversation(state, name, () => ({ ...withRead(conversation, id, this.#me), unreadFrom })),
+      withMentionCounts(
+        withConversation(state, name, () => ({ ...withRead(conversation, id, this.#me), unreadFrom })),
+      ),
     );
     this.recount(name);
     const isInFlight = this.#queuedCommands.has(name);
@@ -140,7 +149,8 @@ export class ReadMarks {
   }
 
   #conversation(name: string): Conversation | undefined {
-    return this.#state.value.conversations.get(keyOf(name));
+    const conversation = this.#state.value.conversations.get(keyOf(name));
+    return conversation?.isPreview ? undefined : conversation;
   }
 
   get #me(): string {

@@ -6,6 +6,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { ClientReply } from '../../../../src/client/client-types.ts';
+import { readChange } from '../../../../src/client/notices.ts';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import {
   groupsOf,
@@ -56,6 +57,9 @@ const state = [
     activity,
   },
 );
+/** Parses the text of an `!activity-marks` notice. */
+const marksNotice = (text: string) =>
+  readChange('activity-marks', text) as Parameters<ActivityLoader['onMarks']>[0];
 const idsOf = (lines: readonly ConversationLine[]): readonly number[] => lines.map(({ id }) => id);
 
 it('an entry stays new until it is opened, and opened entries advance the read state', () => {
@@ -126,7 +130,7 @@ describe('ActivityLoader', () => {
       return Promise.resolve({ ticket: null, number: null, line, ...answer(line) });
     };
     const loader = new ActivityLoader(store, ask, storage);
-    if (marks !== undefined) loader.onMarks(marks);
+    if (marks !== undefined) loader.onMarks(marksNotice(marks));
     await loader.load();
     return { loader, requests, storage, unread: () => idsOf(newActivity(store.value)) };
   }
@@ -162,7 +166,7 @@ describe('ActivityLoader', () => {
       return Promise.resolve({ ticket: null, number: null, line, ...listing(), lines });
     };
     const loader = new ActivityLoader(store, ask, new MemoryStorage());
-    loader.onMarks('0||');
+    loader.onMarks(marksNotice('0||'));
     await loader.load();
     expect(newActivity(store.value)).toMatchObject([{ id: 10, isComment: true }]);
   });
@@ -194,16 +198,16 @@ describe('ActivityLoader', () => {
     loader.mute(7, true);
     const later = await start(() => listing(30, 20, 10), storage);
     expect(later.unread()).toEqual([30, 10]);
-    later.loader.onMarks('0||');
+    later.loader.onMarks(marksNotice('0||'));
     expect(later.requests.slice(1)).toEqual(['activity-read|9', 'activity-read|20|only', 'mute|7|yes']);
     expect(storage.length).toBe(0);
   });
 
   it('follows the read marks of other devices, and sends only its own changes', async () => {
     const { loader, requests, storage, unread } = await start(() => listing(30, 20, 5), undefined, '4|20|');
-    // Entry 5 is unread by Activity's own mark, although the room is read up to 9.
-    expect(unread()).toEqual([30, 5]);
-    loader.onMarks('5|20|1');
+    // Entry 5 is above Activity's own mark, but the room is read up to 9.
+    expect(unread()).toEqual([30]);
+    loader.onMarks(marksNotice('5|20|1'));
     expect(unread()).toEqual([]);
     loader.mute(1, false);
     loader.readAll();

@@ -1,0 +1,56 @@
+/*
+ * Decides whether a message is unread, for badges, the page's title, Activity, notifications and emails.
+ *
+ * An account has two independent read marks. `read` moves the mark of one conversation, and `activity-read`
+ * marks entries of Activity, the account's list of mentions and thread replies in all rooms.
+ */
+
+/** The cluster keeps this many individually read entries for an account, the newest ones. */
+export const MAX_READ_ENTRIES = 200;
+
+/** Which entries of Activity the account has read. */
+export interface ReadEntries {
+  /** All entries up to this message ID are read. */
+  readonly upTo: number;
+  /** The IDs of entries above `upTo` that were read individually, ascending. */
+  readonly also: readonly number[];
+}
+
+/** The account's marks in one conversation. */
+export interface ConversationMarks {
+  /** The last line that the account has read. */
+  readonly readUpTo: number;
+  /** The message from which the account marked the conversation as unread again, or 0. */
+  readonly unreadFrom: number;
+}
+
+/** Another user's message, as it relates to one account. */
+export interface ReceivedMessage {
+  readonly id: number;
+  /** Whether it is a reply that appears only in its thread. */
+  readonly isComment?: boolean | undefined;
+  /**
+   * Whether it needs no read mark. That holds if the account joined the room later, or replied later in its
+   * thread. Unless it is a comment, a later post in the conversation settles it too.
+   */
+  readonly isSettled?: boolean | undefined;
+}
+
+/**
+ * Whether a message is unread. Either mark clears an entry that its room shows. The room's mark never clears
+ * a comment, because the page hides comments in the room.
+ * @param entries null if the message is not an entry of Activity.
+ */
+export function isUnread(
+  { id, isComment = false, isSettled = false }: ReceivedMessage,
+  { readUpTo, unreadFrom }: ConversationMarks,
+  entries: ReadEntries | null,
+): boolean {
+  if (entries !== null && (id <= entries.upTo || entries.also.includes(id))) return false;
+  // A full list drops its oldest IDs, and those comments must not become unread again.
+  if (isComment) return !isSettled && id > (entries?.also.at(-MAX_READ_ENTRIES) ?? 0);
+  return unreadFrom > 0 ? id >= unreadFrom : id > readUpTo && !isSettled;
+}
+
+/** The marks of a conversation in which nothing was read. */
+export const NOTHING_READ: ConversationMarks = { readUpTo: 0, unreadFrom: 0 };
