@@ -80,10 +80,12 @@ export function roomFor(state: ChatState, account: AccountIndex, name: string): 
   return summary === null ? null : { ...summary, talk: summary.talk };
 }
 
-/** Resolves a typed room name like a `NameResolver`, among the rooms that the account can see. */
+/**
+ * Resolves a typed room name like a `NameResolver`, among the rooms that the account can see. Returns none
+ * for a name that the state machine knows, which keeps its room even if that is hidden.
+ */
 export function resolveRoom(state: ChatState, account: AccountIndex, typed: string): readonly string[] {
-  // A name that the state machine knows keeps its room, even a hidden one.
-  if (typed.length > MAX_NAME_UNITS || state.conversations.findRoom(typed) !== undefined) return [typed];
+  if (typed.length > MAX_NAME_UNITS || state.conversations.findRoom(typed) !== undefined) return [];
   return nameResolver(roomsLike(state, typed).filter((it) => summaryFor(state, it, account) !== null))(typed);
 }
 
