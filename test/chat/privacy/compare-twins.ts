@@ -11,7 +11,7 @@ export interface Comparison {
 
 /** Plays a run, and then its twin, in which the content that is hidden from the observer differs. */
 export async function compareTwins(run: Run): Promise<Comparison> {
-  const hidden = new HiddenContent(CHAT_LIMITS, run.firstRules);
+  const hidden = new HiddenContent(CHAT_LIMITS, run.firstRules, run.hasPreviews === true);
   const observations = await new Twin(run, hidden).play(run.steps);
   const varied: Varied[] = [];
   const twin = hidden.twinOf(run, (it) => varied.push(it));

@@ -9,11 +9,12 @@ import { messageId, type AccountIndex } from '../../../src/chat/ids.ts';
 import type { Room } from '../../../src/chat/state/conversation.ts';
 import { NEXT } from '../../support/next-rules.ts';
 import { AllCommands } from '../all-commands.ts';
-import { AllQueries, type QueryKind, type QueryPools } from '../all-queries.ts';
+import { AllQueries, PREVIEW_KINDS, type QueryKind, type QueryPools } from '../all-queries.ts';
 import { Chat } from '../harness.ts';
 import { WORDS, drawFile, drawText, mapPieces, withFile } from './content.ts';
 import { Dice } from './dice.ts';
 import { drawIrcLine } from './irc-lines.ts';
+import { parsed } from './queries.ts';
 import { ANONYMOUS, IRC_CLIENTS, NODE, OBSERVER, OTHERS, PASSWORD_HASH, START_MS, STEP_MS } from './run.ts';
 import type { QueryStep, Run, Step } from './run.ts';
 import { Twin } from './twin.ts';
@@ -60,7 +61,7 @@ const OWN_COMMANDS: Weights<Kind> = {
 };
 /** Queries that filter by content are frequent, and those about accounts are rare. A new one gets 4. */
 const QUERY_WEIGHTS: Weights<QueryKind> = {
-  ...Object.fromEntries(QUERIES.map(({ kind }) => [kind, 4])),
+  ...Object.fromEntries(QUERIES.filter(({ kind }) => kind !== 'preview').map(({ kind }) => [kind, 4])),
   search: 36,
   activity: 15,
   history: 9,
@@ -90,12 +91,15 @@ export interface Scenario {
    * edits have a cache of their own. A `predecessor` has the observer's name, and is deleted.
    */
   readonly past: 'none or its own' | 'older rules' | 'predecessor';
+  /** If set, most rooms are open, the observer is seldom in them, and most queries have the prefix. */
+  readonly hasPreviews?: boolean;
 }
 
-export function generateRun({ storage, past }: Scenario, seed: number): Run {
+export function generateRun({ storage, past, hasPreviews = false }: Scenario, seed: number): Run {
   const dice = new Dice(seed);
   const settings = {
     storage,
+    hasPreviews,
     slabBytes: dice.pick(400, 2_000, 4_000, 4_000),
     firstRules: past === 'older rules' ? 3 : NEXT,
     variation: dice.pick('blank', 'blank', 'blank', 'loud'),
@@ -109,6 +113,7 @@ class Script {
   readonly #chat: Twin;
   readonly #commands: AllCommands;
   readonly #queries: AllQueries;
+  readonly #hasPreviews: boolean;
   readonly #steps: Step[] = [];
   /** The sender and the kind of the command that is being drawn. */
   #sender: string = NODE;
@@ -122,6 +127,7 @@ class Script {
 
   constructor(settings: Omit<Run, 'steps'>, dice: Dice) {
     this.#dice = dice;
+    this.#hasPreviews = settings.hasPreviews === true;
     this.#chat = new Twin({ ...settings, storage: 'memory' });
     const chat = new Chat().withMachine(this.#chat.machine);
     this.#commands = new AllCommands(chat, dice, new Set(), {
@@ -271,8 +277,10 @@ class Script {
   #createRoom(room: string): void {
     const dice = this.#dice;
     const owner = this.#other();
-    const entry = dice.pick('invited', 'invited', 'invited', 'open');
-    this.#command(owner, { kind: 'found', room, entry, shows: dice.pick('joining', 'joining', 'all') });
+    const isForPreview = this.#hasPreviews && !dice.oneIn(3);
+    const entry = isForPreview ? 'open' : dice.pick('invited', 'invited', 'invited', 'open');
+    const shows = isForPreview ? 'all' : dice.pick('joining', 'joining', 'all');
+    this.#command(owner, { kind: 'found', room, entry, shows });
     for (const name of [...OTHERS, OBSERVER]) {
       if (name === owner || dice.oneIn(name === OBSERVER ? 2 : 10)) continue;
       this.#command(owner, { kind: 'invite', room, name });
@@ -311,7 +319,8 @@ class Script {
   #episode(): void {
     const dice = this.#dice;
     if (this.#focusRoom === undefined || dice.oneIn(4)) this.#changeFocus();
-    const mayLoseRights = this.#isObserved && this.#focusRoom && this.#isIn(this.#focusRoom, OBSERVER);
+    const mayLoseRights =
+      this.#isObserved && this.#focusRoom && (this.#hasPreviews || this.#isIn(this.#focusRoom, OBSERVER));
     for (let left = mayLoseRights ? 8 : 0; left > 0; left -= 1)
       this.#query('slow', dice.weighted({ ...QUERY_WEIGHTS, search: 8, history: 60 }));
     this.#changeRights();
@@ -386,10 +395,21 @@ class Script {
     const owner = this.#ownerOf(target);
     const name = OBSERVER;
     const isBlocked = this.#chat.machine.conversations()!.blocked(this.#accountOf(name)).includes(author);
+    const outside = {
+      [isBlocked ? 'unblock' : 'block']: 3,
+      join: 1,
+      invite: 2,
+      ban: 2,
+      reopen: 4,
+      nothing: 1,
+    };
+    const withPreviews = this.#isIn(target, name) ? { leave: 1, remove: 1 } : outside;
     const change = dice.weighted<string>(
-      this.#isIn(target, name)
-        ? { [isBlocked ? 'unblock' : 'block']: 10, leave: 2, remove: 2, ban: 3, setting: 1, nothing: 1 }
-        : { join: 12, invite: 2, ban: 2, nothing: 1 },
+      this.#hasPreviews
+        ? withPreviews
+        : this.#isIn(target, name)
+          ? { [isBlocked ? 'unblock' : 'block']: 10, leave: 2, remove: 2, ban: 3, setting: 1, nothing: 1 }
+          : { join: 12, invite: 2, ban: 2, nothing: 1 },
     );
     const isBlocking = change === 'block' || change === 'unblock';
     if (isBlocking) this.#command(name, { kind: change, name: author });
@@ -397,6 +417,7 @@ class Script {
     if (change === 'remove') this.#command(owner, { kind: 'remove', room, name });
     if (change === 'ban') this.#command(owner, { kind: 'rank', room, name, rank: 'banned' });
     if (change === 'setting') this.#command(owner, { ...this.#draw(owner, 'room'), room } as CommandBody);
+    if (change === 'reopen') this.#reopen(target, owner);
     // A topic stays hidden only if it is set after the observer has gone, and replaced before it returns.
     if (!isBlocking && !dice.oneIn(4))
       this.#command(owner, { kind: 'topic', room, topic: drawText(dice).slice(0, 99) });
@@ -405,6 +426,14 @@ class Script {
       this.#command(owner, { kind: 'rank', room, name, rank: 'none' });
     this.#command(owner, { kind: 'invite', room, name });
     if (change === 'join') this.#command(name, { kind: 'join', room });
+  }
+
+  /** Lets users write while the room is closed to newcomers, and then opens it with its history. */
+  #reopen({ name }: Readonly<Room>, owner: string): void {
+    const set = (setting: string) => this.#command(owner, parsed(`room|${name}|${setting}`) as CommandBody);
+    set(this.#dice.pick('entry|invited', 'shows|joining'));
+    for (let left = 4; left > 0; left -= 1) this.#write();
+    for (const setting of ['entry|open', 'shows|all']) set(setting);
   }
 
   // ---- requests ----
@@ -418,7 +447,9 @@ class Script {
 
   #query(as: QueryStep['as'], kind = this.#dice.weighted(QUERY_WEIGHTS)): void {
     const budgetSeed = this.#dice.below(1_000_000);
-    this.#request({ kind: 'query', by: OBSERVER, line: this.#queries.next(kind), as, budgetSeed });
+    const isPreview = this.#hasPreviews && PREVIEW_KINDS.some((it) => it === kind) && !this.#dice.oneIn(8);
+    const line = `${isPreview ? 'preview|' : ''}${this.#queries.next(kind)}`;
+    this.#request({ kind: 'query', by: OBSERVER, line, as, budgetSeed });
   }
 
   /** Calls all views, for the newest `count` messages. */
@@ -465,7 +496,8 @@ class Script {
       this.#command(owner, { kind: 'hook', room: room.name, name: 'news', key: 'k0' });
       this.#commandOfKind(OBSERVER, 'app');
     }
-    for (const kind of this.#queries.kinds) this.#query(this.#dice.oneIn(6) ? 'person' : 'program', kind);
+    for (const kind of this.#queries.kinds.filter((it) => this.#hasPreviews || it !== 'preview'))
+      this.#query(this.#dice.oneIn(6) ? 'person' : 'program', kind);
     this.#views(this.#chat.lastId);
     for (const kind of ['notifications', 'export', 'email'] as const) this.#add({ kind });
     this.#connect();

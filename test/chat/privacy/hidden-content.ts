@@ -51,6 +51,7 @@ export const outcomeOf = (result: ChatResult): string =>
 export class HiddenContent {
   readonly #model: ReferenceChat;
   readonly #conversations: ReferenceConversations;
+  readonly #hasPreviews: boolean;
   #observer: number | null = null;
   /** The labels that the observer has written, or was allowed to read at some time. */
   readonly #known = new Set<string>();
@@ -64,7 +65,8 @@ export class HiddenContent {
   readonly #tookPart = new Set<string>();
   readonly #holdersOfName = new Set<number>();
 
-  constructor(limits: ChatLimits, rules: number) {
+  constructor(limits: ChatLimits, rules: number, hasPreviews: boolean) {
+    this.#hasPreviews = hasPreviews;
     this.#model = new ReferenceChat(limits);
     this.#model.enableVersion2(DEFAULT_CONVERSATION_LIMITS);
     this.#model.enableVersion3();
@@ -137,6 +139,7 @@ export class HiddenContent {
     const conversations = this.#conversations;
     const { state } = this.#model;
     const unchecked = [...conversations.lines.values()].filter((line) => !this.#checked.has(line));
+    const undoJoins = this.#hasPreviews ? this.#joinOpenRooms(account) : [];
     // `readableBy` is slow, and changes only if one of these exists.
     const candidates = unchecked.filter((line) => knowsOf(conversations, account, line));
     for (const line of candidates) this.#checked.add(line);
@@ -144,11 +147,28 @@ export class HiddenContent {
       this.#seenLines.add(id);
       this.#known.add(text);
     }
+    for (const undo of undoJoins) undo();
     for (const line of unchecked) {
       const roles = this.#roles.get(line.text) ?? new Set();
       if (!this.#known.has(line.text)) this.#roles.set(line.text, roles.add(this.#roleFor(account, line)));
     }
     for (const { topic } of roomsFor(state, conversations, account)) this.#known.add(topic);
+  }
+
+  /** Makes the account a member of the rooms that it may preview. Returns the functions that undo that. */
+  #joinOpenRooms(account: number): readonly (() => unknown)[] {
+    const { rooms, limits, nextLine: since } = this.#conversations;
+    const joined = rooms.filter((it) => it.of === null && it.memberships.get(account)?.kind === 'member');
+    return rooms.flatMap(({ entry, shows, opened, memberships }) => {
+      const before = memberships.get(account);
+      const members = [...memberships.values()].filter(({ kind }) => kind === 'member').length;
+      const hasSpace = members < limits.roomMembers && joined.length < limits.roomsOfAccount;
+      const isWelcome = before === undefined || before.kind === 'invited';
+      if (entry !== 'open' || shows !== 'all' || !hasSpace || !isWelcome) return [];
+      const membership = { since, read: since, unread: 0, from: opened, speaks: false };
+      memberships.set(account, { kind: 'member', rank: 'member', ...membership });
+      return () => (before === undefined ? memberships.delete(account) : memberships.set(account, before));
+    });
   }
 
   #roleFor(account: number, { id, conversation, from, sender }: RefLine): Role {

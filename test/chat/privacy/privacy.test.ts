@@ -31,6 +31,10 @@ const SCENARIOS: readonly (Scenario & { readonly count: number })[] = [
   { storage: 'memory', past: 'older rules', count: 1 },
   { storage: 'memory', past: 'predecessor', count: 1 },
 ];
+const PREVIEW_SCENARIOS: typeof SCENARIOS = [
+  { storage: 'history file', past: 'none or its own', hasPreviews: true, count: 3 },
+  { storage: 'memory', past: 'none or its own', hasPreviews: true, count: 1 },
+];
 const STORAGES = ['memory', 'history file'];
 
 /** What must occur in some run, or equal twins would prove little. */
@@ -40,7 +44,7 @@ const REQUIRED = [
   ...['send', 'reply', 'comment', 'edit', 'notice', 'topic', 'file', 'files', 'answer'].map(
     (kind) => `hidden ${kind}`,
   ),
-  ...QUERIES.map(({ kind }) => `results of ${kind}`),
+  ...QUERIES.filter(({ kind }) => kind !== 'preview').map(({ kind }) => `results of ${kind}`),
   ...['search', 'activity', 'threads', 'thread', 'history'].map((kind) => `cursor of ${kind}`),
   'reply to a command',
   'plain connection',
@@ -61,23 +65,38 @@ const REQUIRED_IN_DEEP_RUN = [
   'device !gap',
 ];
 
+/** Plays the runs of these scenarios, and returns what they have covered. */
+async function expectTwinsToAgree(scenarios: typeof SCENARIOS): Promise<Coverage> {
+  const coverage = new Coverage();
+  const twinsAgree = async (run: Run): Promise<void> => {
+    const comparison = await compareTwins(run);
+    coverage.add(run, comparison);
+    if (comparison.leak !== null) throw new Error(comparison.leak);
+  };
+  for (const [at, { count, ...scenario }] of scenarios.entries())
+    await fc.assert(fc.asyncProperty(runs(scenario), twinsAgree), {
+      seed: SEED * scenarios.length + at,
+      numRuns: count * ROUNDS,
+      includeErrorInReport: true,
+      // Shrinking takes minutes, and `npm run mutants` needs only the verdict.
+      endOnFailure: process.env['TEST_SHRINKING'] === 'off',
+    });
+  return coverage;
+}
+
 describe('privacy', () => {
   it('content that a user may not read has no effect on what they receive', async () => {
-    const coverage = new Coverage();
-    const twinsAgree = async (run: Run): Promise<void> => {
-      const comparison = await compareTwins(run);
-      coverage.add(run, comparison);
-      if (comparison.leak !== null) throw new Error(comparison.leak);
-    };
-    for (const [at, { count, ...scenario }] of SCENARIOS.entries())
-      await fc.assert(fc.asyncProperty(runs(scenario), twinsAgree), {
-        seed: SEED * SCENARIOS.length + at,
-        numRuns: count * ROUNDS,
-        includeErrorInReport: true,
-        // Shrinking takes minutes, and `npm run mutants` needs only the verdict.
-        endOnFailure: process.env['TEST_SHRINKING'] === 'off',
-      });
+    const coverage = await expectTwinsToAgree(SCENARIOS);
     const required = IS_DEEP ? [...REQUIRED, ...REQUIRED_IN_DEEP_RUN] : REQUIRED;
+    expect(
+      required.filter((label) => !coverage.has(label)),
+      'no run covers these',
+    ).toEqual([]);
+  });
+
+  it('content that joining would not show has no effect on what a user receives with preview', async () => {
+    const coverage = await expectTwinsToAgree(PREVIEW_SCENARIOS);
+    const required = ['results of preview', 'cursor of preview', 'visitor', 'banned member', ...STORAGES];
     expect(
       required.filter((label) => !coverage.has(label)),
       'no run covers these',

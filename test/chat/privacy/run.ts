@@ -82,6 +82,11 @@ export interface Run {
   readonly firstRules: number;
   /** What replaces hidden content in the second twin. See `variedContent`. */
   readonly variation: Variation;
+  /**
+   * Whether the observer sends `preview`. In other runs the content of open rooms counts as hidden from
+   * non-members, so that no other output may depend on it.
+   */
+  readonly hasPreviews?: boolean;
   readonly steps: readonly Step[];
 }
 

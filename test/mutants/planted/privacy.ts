@@ -124,6 +124,27 @@ export const privacyBugs: readonly Mutant[] = [
     replace: '',
   }),
   leak({
+    name: 'leak-preview-to-banned-user',
+    breaks: 'A user whom an open room has banned or removed can still preview it.',
+    file: `${VIEWS}/message-reader.ts`,
+    find: 'if (isRefusal(joined) || joined.index !== index) return null;',
+    replace: 'if (!isRefusal(joined) && joined.index !== index) return null;',
+  }),
+  leak({
+    name: 'leak-preview-from-before-opening',
+    breaks: 'A preview shows what was written while the room was private or hid its history.',
+    file: `${VIEWS}/message-reader.ts`,
+    find: 'readsFrom: firstReadable(room, membership),',
+    replace: 'readsFrom: 0,',
+  }),
+  leak({
+    name: 'leak-preview-ignores-blocks',
+    breaks: 'A preview shows the messages of blocked authors.',
+    file: `${VIEWS}/message-reader.ts`,
+    find: 'blocks: blocksOf(state, account),',
+    replace: 'blocks: [],',
+  }),
+  leak({
     name: 'leak-old-edit-line-shows-hidden-edit',
     breaks: 'The line of an earlier edit shows the text that its author wrote later, while blocked.',
     file: `${VIEWS}/visibility.ts`,
