@@ -213,6 +213,7 @@ function lastElection(allStretches: readonly Stretch[], checkResult: CheckResult
   const beginIndex = orderedSteps.indexOf(lastContacts.find(({ node }) => node === winner) ?? baseStep);
 
   // Explain each step from there on, and drop those that have no explanation.
+  const preVoteRows = new Set<string>();
   let explainedSteps = orderedSteps.slice(beginIndex).flatMap((step, i): ExplainedStep[] => {
     const explained = step.after.term > term ? null : explain(step, noopIndex);
     // Skip pre-votes after the campaign has begun, which have no effect, and all steps after the first
@@ -220,6 +221,9 @@ function lastElection(allStretches: readonly Stretch[], checkResult: CheckResult
     const isIrrelevant =
       (explained?.phase === 'pre-vote' && beginIndex + i > campaignIndex) || step.before.commit >= noopIndex;
     if (explained === null || isIrrelevant) return [];
+    // Fold a repeated pre-vote that has the same outcome, and changes no role.
+    if (preVoteRows.has(explained.what) && step.before.role === step.after.role) return [];
+    if (explained.phase === 'pre-vote') preVoteRows.add(explained.what);
     return [
       { step, explained: beginIndex + i < electedIndex ? explained : { ...explained, phase: 'leading' } },
     ];

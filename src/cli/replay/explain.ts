@@ -194,12 +194,13 @@ function explainReceive(step: Step, from: string, message: Message): StepExplana
     const refusal = `${node} would not vote for ${from}`;
     if (message.nextTerm <= before.term)
       return explanation('pre-vote', '§5.1', refusal, `It is already in term ${before.term}.`);
-    if (before.leader === null) return explanation('pre-vote', '§5.4.1', refusal, outdated);
+    const logLead = step.lastTerm - message.lastLogTerm || before.log - message.lastLogIndex;
+    if (logLead > 0) return explanation('pre-vote', '§5.4.1', refusal, outdated);
     return explanation(
       'pre-vote',
       'D §4.2.3',
       `${refusal} yet`,
-      `It heard ${nodeLabel(before.leader)} recently, or has the more up-to-date log.`,
+      `It heard ${nodeLabel(before.leader)} recently, so it still expects that leader's next message.`,
     );
   }
   if (message.kind === 'request-vote') {

@@ -43,7 +43,7 @@ export function renderPage(
 <style>${STYLE}</style>
 <header><h1>${escaped(title)}</h1>${paragraphs(violations, ' class="bad"')}
 <p>One node, the leader, writes the log that all nodes copy. An entry is <i>committed</i> once a majority has stored it. Without a leader, the nodes elect one for the next <i>term</i>, a numbered period of office.</p>
-<p>Time runs downward. Each line is a node, and each arrow a message. The thick green line is the leader, and a dashed orange one wants to lead.</p></header>
+<p>Time runs downward. Each line is a node, and each arrow a message. The thick blue line is the leader, and a dashed orange one wants to lead.</p></header>
 <main style="--lanes:${lanes.length}"><div class="names"><time></time><div class="lanes">${lanes.map(({ id }) => `<b>${escaped(id)}</b>`).join('')}</div></div>
 ${rows.map((row, index) => renderRow(row, lanes[row.lane]?.id ?? '', rows[index - 1])).join('\n')}<svg aria-hidden="true"></svg></main>
 <footer>${paragraphs(notes)}</footer>
@@ -96,7 +96,7 @@ svg{position:absolute;inset:0;width:100%;height:100%;pointer-events:none;overflo
 const SCRIPT = `
 const story = JSON.parse(document.getElementById('story').textContent);
 const svg = document.querySelector('svg');
-const LINES = { leader: ['--good', 9, ''], follower: ['--soft', 2, ''], candidate: ['--warn', 5, '5 4'], 'pre-candidate': ['--warn', 5, '5 4'] };
+const LINES = { leader: ['--accent', 9, ''], follower: ['--soft', 2, ''], candidate: ['--warn', 5, '5 4'], 'pre-candidate': ['--warn', 5, '5 4'] };
 const UNKNOWN = ['--line', 2, '2 7'];
 function add(name, attributes, text = '') {
   const element = document.createElementNS(svg.namespaceURI, name);
@@ -132,7 +132,7 @@ function draw() {
   const labelled = new Set();
   for (const { from, to, sent, arrived, kind, text } of story.arrows) {
     const side = Math.sign(to - from);
-    const stroke = kind.startsWith('pre-vote') ? '--warn' : kind.startsWith('request-vote') ? '--accent' : '--good';
+    const stroke = kind.startsWith('pre-vote') ? '--warn' : kind.startsWith('request-vote') ? '--good' : '--accent';
     const y2 = arrived === null ? ys[sent] + 30 : ys[arrived];
     const y1 = sent === null ? y2 - 14 : ys[sent];
     const [x1, x2] = [x(from) + side * 6, x(to) - side * 9];

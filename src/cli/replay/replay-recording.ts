@@ -29,6 +29,8 @@ export interface Step extends CoreStep {
   /** The time on this node's wall clock. */
   readonly atMs: number;
   readonly before: ObservedState;
+  /** The term of the log's last entry after the step. */
+  readonly lastTerm: number;
 }
 
 /** A node's consecutive steps, without a gap in the recording. */
@@ -116,7 +118,16 @@ class Player {
       try {
         const effects = this.#core.step(input);
         const after = observedStateOf(this.#core);
-        steps.push({ node: nodeOf(server), atMs: clockMs + tape.atMs, input, effects, before, after });
+        const { lastTerm } = this.#core.log;
+        steps.push({
+          node: nodeOf(server),
+          atMs: clockMs + tape.atMs,
+          input,
+          effects,
+          before,
+          after,
+          lastTerm,
+        });
         before = after;
       } catch (thrown) {
         // The only expected error is the one that stopped the node, at the last input of the tape.
