@@ -326,6 +326,9 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await adminRequest('/registration', { registration: 'invited' });
       const [link = ''] = /http\S+/.exec(await adminRequest('/invitations')) ?? [];
       const hans = await Person.open(cluster, 'n2', 'hans', browser);
+      // Without a code, the visitor probably has an account already.
+      await hans.page.getByRole('button', { name: 'Sign in', pressed: true }).waitFor();
+      await hans.page.getByRole('button', { name: 'New account' }).click();
       await hans.page.getByLabel('Name').fill('hans');
       expect(await hans.page.getByLabel('Invitation code').inputValue()).toBe('');
       await hans.page.goto(link);

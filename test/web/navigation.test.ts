@@ -145,6 +145,73 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     expect(gus.errors).toEqual([]);
   });
 
+  it('shows search results in the wide pane, and returns to the conversation when they are closed', async () => {
+    const sam = await signUp('sam');
+    const { page } = sam;
+    await composerOf(sam).fill('half a thought');
+    await page.getByRole('searchbox').fill('stove');
+    const results = page.locator('main').getByRole('region', { name: 'Search results' });
+    await until('both messages are found', async () => (await results.locator('.found').count()) === 2);
+    expect((await results.locator('.found').first().boundingBox())?.width).toBeGreaterThan(600);
+    // The conversation is not on the screen, so a new message in it stays unread.
+    await ben.ask('3|#general|while you search');
+    await page
+      .getByRole('link', { name: /^general/ })
+      .locator('.count')
+      .waitFor();
+    await page.keyboard.press('ArrowDown');
+    expect(await page.locator(':focus').textContent()).toContain('no stove without gas');
+    await results.getByRole('button', { name: 'Close' }).click();
+    expect(await composerOf(sam).inputValue()).toBe('half a thought');
+    expect(sam.errors).toEqual([]);
+  });
+
+  it('returns from a search result to the results on a phone', async () => {
+    const phone = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
+    const pia = await Person.open(cluster, 'n1', 'pia', browser, phone);
+    const { page } = pia;
+    await pia.createAccount();
+    await page.getByRole('link', { name: 'All conversations' }).tap();
+    await page.getByRole('searchbox').fill('gas');
+    const result = page.locator('.found', { hasText: 'the gas stove' });
+    await result.tap();
+    await savedMessage(pia, 'the gas stove').waitFor();
+    await page.goBack();
+    await result.tap();
+    await page.getByRole('link', { name: 'All conversations' }).tap();
+    await result.waitFor();
+    expect(pia.errors).toEqual([]);
+  });
+
+  it.each([
+    ['nina', /^Enable notifications/, 'Turn off'],
+    ['noah', /^No notifications/, 'Turn on'],
+  ])('offers notifications to the newcomer %s once', async (name, answer, setting) => {
+    const person = await Person.open(cluster, 'n1', name, browser, { permissions: ['notifications'] });
+    const { page } = person;
+    await person.createAccount();
+    await page.getByRole('button', { name: answer }).click();
+    await until('the choice is stored', () =>
+      page.evaluate(() => localStorage.getItem('conclave.notifications') !== null),
+    );
+    await page.reload();
+    await person.openSettings('Notifications');
+    await button(person, setting).waitFor();
+    expect(await page.locator('.offer').count()).toBe(0);
+  });
+
+  it('shows an away message that another client has set, and clears it', async () => {
+    const irc = await cluster.connect('n1');
+    for (const line of ['1|uma', 'profile|away|at lunch']) await irc.ask(line);
+    const uma = await Person.open(cluster, 'n1', 'uma', browser);
+    await uma.signIn();
+    await uma.openSettings('Profile');
+    await uma.page.getByText('Away: at lunch').waitFor();
+    await button(uma, 'Clear away message').click();
+    await uma.page.getByText('Away: at lunch').waitFor({ state: 'detached' });
+    expect(uma.errors).toEqual([]);
+  });
+
   it('starts a larger group conversation when a user is added to one', async () => {
     const hal = await signUp('hal');
     const { page } = hal;

@@ -105,7 +105,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       expect(dora.errors).toEqual([]);
     });
 
-    it('scrolls the sidebar to the unread conversations after a reload', async () => {
+    it('scrolls the sidebar to the open conversation after a reload, and lists an unread one in place', async () => {
       const emil = await Person.open(cluster, 'n1', 'emil', browser, {
         viewport: { width: 1000, height: 420 },
       });
@@ -123,10 +123,14 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await emil.page.getByRole('link', { name: /^hal/ }).waitFor();
       await emil.page.reload();
       await emil.page.locator('a.entry[aria-current]').waitFor();
-      await emil.page.getByRole('heading', { name: 'For you' }).waitFor();
-      expect(
-        await emil.page.locator('.sidebar .list').evaluate((repliesButton) => repliesButton.scrollTop),
-      ).toBe(0);
+      await until('the open conversation is in view', () =>
+        emil.page.locator('a.entry[aria-current]').evaluate((entry) => {
+          const { top, bottom } = entry.getBoundingClientRect();
+          return top > 0 && bottom <= innerHeight + 1;
+        }),
+      );
+      await emil.page.getByRole('link', { name: /^hal/ }).locator('.count').waitFor();
+      expect(await emil.page.locator('nav h2').allTextContents()).toEqual(['Rooms', 'People']);
       expect(emil.errors).toEqual([]);
     });
 

@@ -318,7 +318,7 @@ function setHistoryVisibility(
       room,
       'history-opened',
       { shows, opensFrom: state.nextMessage },
-      isUnchanged ? '' : 'lets newcomers read what is said from now on',
+      isUnchanged ? '' : roomEventText({ kind: 'shows-all' }),
     );
   return applySetting(
     state,
@@ -326,7 +326,7 @@ function setHistoryVisibility(
     room,
     'history-closed',
     { shows, opensFrom: 0 },
-    isUnchanged ? '' : 'lets newcomers read only what is said after they join',
+    isUnchanged ? '' : roomEventText({ kind: 'shows-joining' }),
     [{ kind: 'preserveReadAccess', room: room.index }],
   );
 }

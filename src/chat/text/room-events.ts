@@ -15,6 +15,8 @@ const SENTENCES = {
   'writes-nobody': 'archived the room: nobody writes there any more',
   'topics-all': 'lets everybody set the topic',
   'topics-operators': 'lets only operators set the topic',
+  'shows-all': 'lets newcomers read what is said from now on',
+  'shows-joining': 'lets newcomers read only what is said after they join',
 } as const;
 
 type Sentences = typeof SENTENCES;

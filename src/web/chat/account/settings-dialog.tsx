@@ -93,18 +93,18 @@ export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
 }
 
 /** The text fields of a profile, as the `profile` command names them. */
-const PROFILE_FIELDS = ['name', 'status', 'away'] as const;
+const PROFILE_FIELDS = ['name', 'status'] as const;
 
-/** The user's profile: display name, status and away message. */
+/** The user's display name and status. An away message, which IRC clients set, can only be cleared. */
 function ProfileForm({ state, session }: ChatProps): JSX.Element {
   const account = state.account?.name ?? '';
   const person = state.people.get(keyOf(account));
-  const saved = { name: person?.displayName ?? '', status: person?.status ?? '', away: person?.away ?? '' };
+  const saved = { name: person?.displayName ?? '', status: person?.status ?? '' };
+  const away = person?.away ?? '';
   // Each value is a tuple of the text, its setter, and a function that discards the unsaved draft.
   const inputs = {
     name: useDraftText('profile name', saved.name),
     status: useDraftText('profile status', saved.status),
-    away: useDraftText('profile away', saved.away),
   };
   const [expiryChoice, setExpiryChoice] = useState<StatusEnd>('same');
   const savedExpiry = person?.statusUntil ?? '';
@@ -132,6 +132,11 @@ function ProfileForm({ state, session }: ChatProps): JSX.Element {
     setExpiryChoice('same');
     setResult({ kind: 'done', text: say('savedNow') });
   };
+  const clearAway = async (): Promise<void> => {
+    const outcome = await session.command('profile|away|');
+    if (outcome.kind === 'refused') setResult({ kind: 'refused', text: outcome.why });
+    await session.people.refresh(account);
+  };
   const field = (name: (typeof PROFILE_FIELDS)[number], label: string, maxLength: number): JSX.Element => (
     <Field
       label={label}
@@ -148,7 +153,14 @@ function ProfileForm({ state, session }: ChatProps): JSX.Element {
       {supports(state, 'statusExpiry') && status !== '' && (
         <StatusEndChoice chosen={expiryChoice} current={savedExpiry} onChoose={setExpiryChoice} />
       )}
-      {field('away', say('awayField'), 100)}
+      {away !== '' && (
+        <p dir="auto">
+          {say('away', { why: away })}{' '}
+          <button class="as-link" type="button" onClick={() => void clearAway()}>
+            {say('Clear away message')}
+          </button>
+        </p>
+      )}
       <p class={result?.kind === 'refused' ? 'problem' : 'soft'} role="status">
         {result?.text}
       </p>

@@ -83,7 +83,6 @@ export const texts: Language['texts'] = {
   findMessages: 'Nachrichten nach Person, Raum oder Datum finden',
   draft: 'Entwurf',
   favourites: 'Favoriten',
-  forYou: 'Für dich',
   forYouCounted: 'für dich',
   loadingConversations: 'Deine Gespräche werden geladen …',
   newRoom: 'Neuer Raum',
@@ -447,7 +446,6 @@ export const texts: Language['texts'] = {
   notifyMeOf: 'Benachrichtigen über',
   // Settings
   account: 'Konto',
-  awayField: 'Abwesenheitsnotiz',
   blocked: 'Blockiert',
   browserLanguage: 'Wie im Browser eingestellt',
   theme: 'Farbschema',
@@ -563,6 +561,12 @@ export const texts: Language['texts'] = {
   uploadTooLarge: 'Die Datei ist zu groß.',
   uploaded: 'hochgeladen',
   waitingForTurn: 'wartet …',
+  showedHistory: '{name} lässt neue Mitglieder alle Nachrichten ab jetzt lesen',
+  hidHistory: '{name} lässt neue Mitglieder nur Nachrichten ab ihrem Beitritt lesen',
+  Manage: 'Verwalten',
+  'Clear away message': 'Abwesenheitsnotiz löschen',
+  'Enable notifications, so that you don’t miss a message.': 'Schalte Benachrichtigungen ein, damit du keine Nachricht verpasst.',
+  'No notifications': 'Keine Benachrichtigungen',
 };
 
 /** A node's refusals, by reason, and the names of the emoji groups. */

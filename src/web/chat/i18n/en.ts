@@ -86,7 +86,6 @@ export const texts = {
   findMessages: 'Find messages by person, room or date',
   draft: 'Draft',
   favourites: 'Favourites',
-  forYou: 'For you',
   /** Follows a number, for screen readers. */
   forYouCounted: 'for you',
   loadingConversations: 'Loading your conversations…',
@@ -171,6 +170,8 @@ export const texts = {
   allowedToPost: '{name} allowed {other} to post',
   silenced: '{name} no longer allows {other} to post',
   operatorsSetTopic: '{name} allowed only operators to set the topic',
+  showedHistory: '{name} allowed new members to read the messages sent from now on',
+  hidHistory: '{name} limited new members to the messages sent after they join',
   allSetTopic: '{name} allowed everyone to set the topic',
   archivedRoom: '{name} archived the room',
   operatorsOnlyWrite: '{name} allowed only operators to post',
@@ -452,7 +453,6 @@ export const texts = {
   notifyMeOf: 'Notify me of',
   // Settings
   account: 'Account',
-  awayField: 'Away message',
   blocked: 'Blocked',
   browserLanguage: 'Same as the browser',
   theme: 'Theme',

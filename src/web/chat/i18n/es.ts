@@ -83,7 +83,6 @@ export const texts: Language['texts'] = {
   findMessages: 'Buscar mensajes por persona, sala o fecha',
   draft: 'Borrador',
   favourites: 'Favoritas',
-  forYou: 'Para ti',
   forYouCounted: 'para ti',
   loadingConversations: 'Cargando tus conversaciones…',
   newRoom: 'Sala nueva',
@@ -447,7 +446,6 @@ export const texts: Language['texts'] = {
   notifyMeOf: 'Avisarme de',
   // Settings
   account: 'Cuenta',
-  awayField: 'Mensaje de ausencia',
   blocked: 'Bloqueados',
   browserLanguage: 'Como en este navegador',
   theme: 'Tema',
@@ -563,6 +561,12 @@ export const texts: Language['texts'] = {
   uploadTooLarge: 'El archivo es demasiado grande.',
   uploaded: 'subido',
   waitingForTurn: 'en espera…',
+  showedHistory: '{name} deja que los nuevos miembros lean los mensajes enviados a partir de ahora',
+  hidHistory: '{name} limita a los nuevos miembros a los mensajes enviados después de unirse',
+  Manage: 'Gestionar',
+  'Clear away message': 'Borrar el mensaje de ausencia',
+  'Enable notifications, so that you don’t miss a message.': 'Activa las notificaciones para no perderte ningún mensaje.',
+  'No notifications': 'Sin notificaciones',
 };
 
 /** A node's refusals, by reason, and the names of the emoji groups. */

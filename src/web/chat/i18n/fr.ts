@@ -83,7 +83,6 @@ export const texts: Language['texts'] = {
   findMessages: 'Trouver des messages par personne, salon ou date',
   draft: 'Brouillon',
   favourites: 'Favoris',
-  forYou: 'Pour vous',
   forYouCounted: 'pour vous',
   loadingConversations: 'Chargement de vos conversations…',
   newRoom: 'Nouveau salon',
@@ -447,7 +446,6 @@ export const texts: Language['texts'] = {
   notifyMeOf: 'Me prévenir de',
   // Settings
   account: 'Compte',
-  awayField: 'Message d’absence',
   blocked: 'Bloqués',
   browserLanguage: 'Comme dans ce navigateur',
   theme: 'Thème',
@@ -563,6 +561,12 @@ export const texts: Language['texts'] = {
   uploadTooLarge: 'Le fichier est trop volumineux.',
   uploaded: 'téléversé',
   waitingForTurn: 'en attente…',
+  showedHistory: '{name} permet aux nouveaux membres de lire les messages envoyés à partir de maintenant',
+  hidHistory: '{name} limite les nouveaux membres aux messages envoyés après leur arrivée',
+  Manage: 'Gérer',
+  'Clear away message': 'Effacer le message d’absence',
+  'Enable notifications, so that you don’t miss a message.': 'Activez les notifications pour ne manquer aucun message.',
+  'No notifications': 'Pas de notifications',
 };
 
 /** A node's refusals, by reason, and the names of the emoji groups. */

@@ -17,6 +17,8 @@ const TRANSLATION_KEYS = {
   'writes-nobody': 'archivedRoom',
   'topics-all': 'allSetTopic',
   'topics-operators': 'operatorsSetTopic',
+  'shows-all': 'showedHistory',
+  'shows-joining': 'hidHistory',
 } as const;
 
 const DISPLAY_NAME = /^(?:set the display name of the room to (.+)|removed the display name of the room)$/;

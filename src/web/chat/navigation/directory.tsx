@@ -1,7 +1,6 @@
 /*
- * The three lists for finding people, rooms and messages: `Directory` (a dialog), `SearchResults` (in the
- * sidebar) and `Suggestions` (for new users). They share the ranking of matches, and the entries at the end
- * of the file.
+ * The lists for finding people and rooms: `Directory` (a dialog) and `Suggestions` (for new users). The
+ * search results share their ranking of matches, and the entries at the end of the file.
  * A room's `role` is the user's relation to it, `entry` is who may join, and `writes: 'nobody'` means that it
  * is archived. Folding (`foldForSearch`) ignores case and accents.
  */
@@ -10,38 +9,24 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { foldForSearch } from '../../../chat/text/search-terms.ts';
 import type { Room } from '../../../client/rooms.ts';
-import { Button } from '../../shared/controls.tsx';
 import { InviteColleague } from '../account/invite-colleague.tsx';
-import { useEmojiCodes } from '../composer/emoji.tsx';
-import { shortTime } from '../i18n/dates.ts';
-import { say, sayWith } from '../i18n/say.ts';
+import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import {
   isDirectOrGroup,
   isRoom,
   keyOf,
-  lineAddress,
   listedConversations,
   groupMembersOf,
   conversationAddress,
   type Conversation,
 } from '../model/conversation.ts';
-import { plainTextWithNames } from '../model/mentions.ts';
-import {
-  displayName,
-  findNames,
-  groupInitials,
-  roomTitle,
-  shownName,
-  conversationName,
-} from '../model/names.ts';
+import { displayName, findNames, groupInitials, roomTitle, conversationName } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { useDebouncedEffect } from '../ui/async-effect.ts';
 import { Lock } from '../ui/badges.tsx';
 import { Avatar, Dialog, InputField } from '../ui/elements.tsx';
-import { search } from './search-dialog.tsx';
 
-const DEBOUNCE_MS = 200;
+export const DEBOUNCE_MS = 200;
 const MAX_SHOWN = 200;
 
 interface DirectoryProps {
@@ -151,9 +136,6 @@ const roomEntries = (state: ChatState, query: string, onOpen: () => void): reado
     </li>
   ));
 
-/** The shortest query for which people are searched. One letter would match too many. */
-const MIN_QUERY_LENGTH = 2;
-
 /**
  * Sorts exact matches first and then prefix matches, because Enter opens the first result. A person comes
  * before the group conversations that include them.
@@ -200,116 +182,6 @@ export function conversationsMatching(
       .map((name) => [keyOf(name), name]),
   );
   return bestFirst(state, [...names.values()], query);
-}
-
-interface SearchResultsProps {
-  readonly query: string;
-  readonly state: ChatState;
-  readonly session: ChatSession;
-  /** True while the user views a result. The list stays mounted, so that the user can return to it. */
-  readonly isHidden: boolean;
-  readonly onOpen: () => void;
-  readonly onOpenMessage: () => void;
-}
-
-/** Lists the people, rooms and messages that match a query. */
-export function SearchResults(props: SearchResultsProps): JSX.Element {
-  const { query, state, session, isHidden, onOpen, onOpenMessage } = props;
-  const [people, setPeople] = useState<readonly string[]>([]);
-  const lines = state.found?.filter(({ kind }) => kind !== 'deleted') ?? null;
-  const textOf = useEmojiCodes(lines ?? []);
-  useDebouncedEffect([query, session], DEBOUNCE_MS, async (isCurrent) => {
-    const found = query.length >= MIN_QUERY_LENGTH ? await session.findPeople(query) : [];
-    if (!isCurrent()) return;
-    setPeople(found.map(({ name }) => name));
-    await search(session, query);
-  });
-  useEffect(() => () => void search(session, ''), [session]);
-
-  return (
-    <div class="list" role="region" aria-label={say('searchResults')} hidden={isHidden}>
-      <ul>
-        {conversationsMatching(state, query, people).map((name) => (
-          <li key={name}>
-            <PersonEntry name={name} state={state} onOpen={onOpen} />
-          </li>
-        ))}
-      </ul>
-      <h2>{say('messages')}</h2>
-      {lines === null && <p class="soft hint">{say('searching')}</p>}
-      {lines?.length === 0 && <p class="soft hint">{say('nothingFound', { words: query })}</p>}
-      <ul>
-        {(lines ?? [])
-          .map((line) => ({ ...line, text: textOf(line) }))
-          .map(({ id, conversation, from, text, time }) => (
-            <li key={id}>
-              <a class="entry found" href={`./${lineAddress(conversation, id)}`} onClick={onOpenMessage}>
-                <span class="about">
-                  <span class="name">{conversationName(state, conversation)}</span>
-                  <span class="preview" dir="auto">
-                    {sayWith('someoneSaid', {
-                      name: shownName(state.people, from),
-                      text: (
-                        <HighlightedText
-                          text={plainTextWithNames(text, (name) => shownName(state.people, name))}
-                          query={query}
-                        />
-                      ),
-                    })}
-                  </span>
-                </span>
-                <span class="aside">
-                  <time dateTime={time}>{shortTime(time)}</time>
-                </span>
-              </a>
-            </li>
-          ))}
-      </ul>
-      {lines !== null && state.foundDownTo > 0 && (
-        <Button onClick={() => void search(session, query, state.foundDownTo)}>{say('searchOlder')}</Button>
-      )}
-    </div>
-  );
-}
-
-/** Search filters, which are not highlighted in the results. */
-const FILTER = /^(?:from|in|after|before|has):/;
-/** A quoted phrase, or a word. `foldForSearch` has turned all kinds of quotation marks into `"`. */
-const TERM = /"([^"]+)"|\S+/g;
-const REGEX_SPECIALS = /[\\^$.*+?()[\]{}|]/g;
-/**
- * If the first match lies beyond this offset, the text starts shortly before it, because only a few lines are
- * shown.
- */
-const MAX_MATCH_OFFSET = 60;
-
-/** A text with the search terms highlighted. */
-function HighlightedText({ text, query }: { readonly text: string; readonly query: string }): JSX.Element {
-  const words = Array.from(
-    foldForSearch(query).matchAll(TERM),
-    ([word, phrase]) => phrase?.trim() ?? word,
-  ).filter((word) => word !== '' && !FILTER.test(word));
-  const folded = foldForSearch(text);
-  // If folding changed the length, the offsets of matches do not apply to the original text.
-  if (words.length === 0 || folded.length !== text.length) return <>{text}</>;
-  const pattern = new RegExp(`(${words.map((word) => word.replaceAll(REGEX_SPECIALS, '\\$&')).join('|')})`);
-  const firstMatch = folded.search(pattern);
-  const start =
-    firstMatch > MAX_MATCH_OFFSET ? text.lastIndexOf(' ', firstMatch - MAX_MATCH_OFFSET / 2) + 1 : 0;
-  let at = start;
-  return (
-    <>
-      {start > 0 && '… '}
-      {folded
-        .slice(start)
-        .split(pattern)
-        .map((part, index) => {
-          const shown = text.slice(at, at + part.length);
-          at += part.length;
-          return index % 2 === 1 ? <mark key={index}>{shown}</mark> : shown;
-        })}
-    </>
-  );
 }
 
 const MAX_SUGGESTIONS = 6;
@@ -360,7 +232,7 @@ interface PersonEntryProps {
 }
 
 /** A list entry for a person, with names and status, or for a group conversation. */
-function PersonEntry({ name, state, fallbackText = '', onOpen }: PersonEntryProps): JSX.Element {
+export function PersonEntry({ name, state, fallbackText = '', onOpen }: PersonEntryProps): JSX.Element {
   const shown = isRoom(name) ? conversationName(state, name) : displayName(state.people, name);
   const isOnline = state.online.has(keyOf(name));
   const { away = '', status = '', isBot = false } = state.people.get(keyOf(name)) ?? {};

@@ -26,11 +26,12 @@ import type { ChatSession } from '../session/chat-session.ts';
 import { useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
-import { IsBotContext, PortraitContext } from '../ui/elements.tsx';
+import { IsBotContext, isImeKey, PortraitContext } from '../ui/elements.tsx';
 import { NamesContext, namesOf } from '../ui/names-context.ts';
 import { ActivityView } from './activity.tsx';
 import { ConnectionBanner } from './connection-banner.tsx';
 import { RoomByDisplayName } from './join-room.tsx';
+import { SearchResults } from './search-results.tsx';
 import { Sidebar } from './sidebar.tsx';
 import { listenForShortcuts } from './switcher.tsx';
 
@@ -45,7 +46,6 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   useEffect(listenForShortcuts, []);
   // The incoming message to announce to screen readers.
   const announcement = useStore(tab.announced);
-  const hasPushStopped = useStore(tab.push.hasStopped);
   const route = useRoute();
   const openName = route.conversation;
   const showsActivity = route === ACTIVITY;
@@ -56,6 +56,9 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   // If the address has a message ID, that ID decides, and a room's display name in it is ignored.
   const displayName = linkStatus === null ? route.displayName : undefined;
   const showsList = openName === null && linkStatus === null && displayName === undefined && !showsActivity;
+  const search = useSearch(route, showsList);
+  /** The conversation on the screen. Search results take its place. */
+  const onScreen = search.isShown ? null : openName;
   const names = useMemo(() => namesOf(state), [state.account, state.people, state.online, state.rooms]);
   const portrait = useCallback(
     (account: string) => {
@@ -91,31 +94,44 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
       currentRoute.line === null &&
       currentRoute.displayName === undefined &&
       last !== undefined &&
+      search.query === '' &&
       isWideScreen
     )
       location.replace(conversationAddress(last.name));
   }, [state.isLoaded]);
   // Reports which conversation is open. Its view then reports the visible lines through `onSeen`.
-  useLayoutEffect(() => tab.setView(openName, NOTHING_VISIBLE), [tab, openName]);
+  useLayoutEffect(() => tab.setView(onScreen, NOTHING_VISIBLE), [tab, onScreen]);
   const onSeen = useCallback(
     (seen: VisibleRange) => tab.setView(openName, seen),
     [tab, openName, state.isLoaded],
   );
 
+  const routeClass = showsList ? 'shows-list' : 'shows-conversation';
   const app = (
-    <div class={`app ${showsList ? 'shows-list' : 'shows-conversation'}`}>
+    <div class={`app ${search.isShown ? 'shows-results' : routeClass}`} onKeyDown={moveInList}>
       <ConnectionBanner connection={state.connection} waiting={state.outgoing.length} />
       <Sidebar
         state={state}
-        session={session}
-        open={openName}
-        showsActivity={showsActivity}
+        tab={tab}
+        open={onScreen}
+        showsActivity={showsActivity && !search.isShown}
         drafts={drafts}
-        hasPushStopped={hasPushStopped}
+        query={search.query}
+        onSearch={search.show}
         onAccount={() => setShowsAccount(true)}
       />
       <main>
-        {showsActivity ? (
+        {search.query.trim() !== '' && (
+          <SearchResults
+            query={search.query.trim()}
+            state={state}
+            session={session}
+            isHidden={!search.isShown}
+            onClose={() => search.show('')}
+            onOpenMessage={search.hide}
+          />
+        )}
+        {search.isShown ? null : showsActivity ? (
           <ActivityView state={state} session={session} />
         ) : displayName !== undefined ? (
           <RoomByDisplayName key={displayName} typed={displayName} state={state} session={session} />
@@ -168,6 +184,52 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
       <PortraitContext.Provider value={portrait}>{app}</PortraitContext.Provider>
     </IsBotContext.Provider>
   );
+}
+
+interface Search {
+  /** The text of the search field. */
+  readonly query: string;
+  /** Whether the results are on the screen. */
+  readonly isShown: boolean;
+  readonly show: (query: string) => void;
+  readonly hide: () => void;
+}
+
+/**
+ * Tracks the search. Following a link hides the results. They return when the search field gets the focus, or
+ * when the user goes back to the list.
+ */
+function useSearch(route: Route, showsList: boolean): Search {
+  const [query, setQuery] = useState('');
+  /** The route at which the results were requested; null after they were hidden. */
+  const [shownAt, setShownAt] = useState<Route | null>(null);
+  return {
+    query,
+    isShown: query.trim() !== '' && (shownAt === route || showsList),
+    show: (text) => {
+      setQuery(text);
+      setShownAt(route);
+    },
+    hide: () => setShownAt(null),
+  };
+}
+
+/**
+ * Moves from the search field through the results, or else the conversations, with the arrow keys. Enter in
+ * the search field opens the first result.
+ */
+function moveInList(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
+  const { key, target, currentTarget } = event;
+  if (!['ArrowDown', 'ArrowUp', 'Enter'].includes(key) || isImeKey(event)) return;
+  const showsResults = currentTarget.matches('.shows-results');
+  const list = showsResults ? '.results' : '.sidebar';
+  const focusable = [...currentTarget.querySelectorAll<HTMLElement>(`.sidebar input, ${list} a.entry`)];
+  const index = focusable.indexOf(target as HTMLElement);
+  if (index === -1) return;
+  if (key !== 'Enter') focusable[key === 'ArrowDown' ? index + 1 : index - 1]?.focus();
+  else if (index === 0 && showsResults) focusable[1]?.click();
+  else return;
+  event.preventDefault();
 }
 
 /** Timers stop while a device sleeps, so the clock is read at least this often. */

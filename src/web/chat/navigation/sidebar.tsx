@@ -1,11 +1,11 @@
 /*
- * The sidebar, with the search field and the conversations in sections: For you (unread mentions),
- * Favourites, Rooms, People and Archived. `open` is the name of the open conversation. A room in which
- * `nobody` writes is archived.
+ * The sidebar, with the search field and the conversations in sections: Favourites, Rooms, People and
+ * Archived. `open` is the name of the open conversation. A room in which `nobody` writes is archived.
  */
 
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { NotificationOffer } from '../account/notification-offer.tsx';
 import { SsoReminder } from '../account/single-sign-on.tsx';
 import { shortTime } from '../i18n/dates.ts';
 import { locale, say } from '../i18n/say.ts';
@@ -20,18 +20,18 @@ import {
   type Conversation,
 } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
-import { notifiedCount } from '../model/history.ts';
 import { withNames } from '../model/mentions.ts';
 import { groupInitials, shownName, conversationName } from '../model/names.ts';
 import { NewRoomDialog } from '../rooms/room-naming.tsx';
-import type { ChatSession } from '../session/chat-session.ts';
 import { browserStorage } from '../session/device-storage.ts';
 import type { Drafts } from '../session/drafts.ts';
+import { useStore } from '../session/store.ts';
+import type { Tab } from '../session/tab.ts';
 import { UnreadCount, QuietSign } from '../ui/badges.tsx';
-import { Avatar, Icon, hasKeyboard, isImeKey, IconButton } from '../ui/elements.tsx';
+import { Avatar, Icon, hasKeyboard, IconButton } from '../ui/elements.tsx';
 import { memo } from '../ui/memo.ts';
 import { ActivityEntry } from './activity.tsx';
-import { Directory, SearchResults, Suggestions } from './directory.tsx';
+import { Directory, Suggestions } from './directory.tsx';
 import { NewMessageDialog } from './new-message.tsx';
 import { SearchDialog } from './search-dialog.tsx';
 import { ShortcutList, Switcher, SwitcherButton } from './switcher.tsx';
@@ -42,42 +42,33 @@ type SidebarDialog = 'new-room' | 'new-message' | 'rooms' | 'people' | 'search' 
 
 interface SidebarProps {
   readonly state: ChatState;
-  readonly session: ChatSession;
+  readonly tab: Tab;
   readonly open: string | null;
   readonly showsActivity: boolean;
   readonly drafts: Drafts;
-  /** Whether push notifications have stopped working in this browser. */
-  readonly hasPushStopped: boolean;
+  /** The text of the search field. */
+  readonly query: string;
+  /** Shows the results for this text; an empty one ends the search. */
+  readonly onSearch: (query: string) => void;
   readonly onAccount: () => void;
 }
 
 /** The list of conversations, with the search. New messages do not reorder the rooms. */
 export function Sidebar(props: SidebarProps): JSX.Element {
-  const { state, session, open, showsActivity, drafts, hasPushStopped, onAccount } = props;
-  const [query, setQuery] = useState('');
-  /**
-   * Whether the search results are hidden. That is the case after a click on a message, until the user
-   * returns to the search field.
-   */
-  const [isSearchHidden, setIsSearchHidden] = useState(false);
-  const showsList = query.trim() === '' || isSearchHidden;
-  const changeQuery = (words: string): void => {
-    setQuery(words);
-    setIsSearchHidden(false);
-  };
+  const { state, tab, open, showsActivity, drafts, query, onSearch, onAccount } = props;
+  const { session } = tab;
+  const hasPushStopped = useStore(tab.push.hasStopped);
   const [dialog, setDialog] = useState<SidebarDialog | null>(null);
   const visited = useVisited(open);
   const conversations = listedConversations(state);
   const isOpen = ({ name }: Conversation): boolean => open !== null && keyOf(open) === keyOf(name);
-  const mentioned = useMentioned(conversations, isOpen);
-  const others = conversations.filter((conversation) => !mentioned.includes(conversation));
-  const starred = others.filter(({ isStarred }) => isStarred);
+  const starred = conversations.filter(({ isStarred }) => isStarred);
   const isArchived = ({ name }: Conversation): boolean => state.rooms.get(keyOf(name))?.writes === 'nobody';
-  const rooms = others
+  const rooms = conversations
     .filter(({ name, isStarred }) => !isDirectOrGroup(state, name) && !isStarred)
     .sort((a, b) => BY_NAME.compare(conversationName(state, a.name), conversationName(state, b.name)));
   const archived = rooms.filter(isArchived);
-  const people = others
+  const people = conversations
     .filter(({ name, isStarred }) => isDirectOrGroup(state, name) && !isStarred)
     // The newest message first.
     .sort(
@@ -86,12 +77,8 @@ export function Sidebar(props: SidebarProps): JSX.Element {
     );
   const searchField = useRef<HTMLInputElement>(null);
   const list = useRef<HTMLDivElement>(null);
-  const hasStarted = useRef(false);
   useEffect(() => {
-    // At startup, the unread mentions at the top take priority over scrolling to the open conversation.
-    if (hasStarted.current || mentioned.length === 0)
-      list.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
-    hasStarted.current ||= state.isLoaded && open !== null;
+    list.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
   }, [open, state.isLoaded]);
   const hasDraft = (conversation: Conversation): boolean =>
     !isOpen(conversation) && drafts.hasDraft(conversation.name);
@@ -125,7 +112,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   const close = (): void => setDialog(null);
   return (
     <>
-      <nav class="sidebar" aria-label={say('conversations')} onKeyDown={moveInList}>
+      <nav class="sidebar" aria-label={say('conversations')}>
         <header>
           <h1>Conclave</h1>
           <button class="account" type="button" onClick={onAccount}>
@@ -144,91 +131,72 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               type="search"
               placeholder={say('search')}
               value={query}
-              onInput={({ currentTarget }) => changeQuery(currentTarget.value)}
-              onFocus={() => setIsSearchHidden(false)}
+              onInput={({ currentTarget }) => onSearch(currentTarget.value)}
+              onFocus={() => onSearch(query)}
             />
           </label>
           <SwitcherButton isShown={query === ''} onOpen={setDialog} />
           <IconButton icon="filter" label={say('findMessages')} onClick={() => setDialog('search')} />
         </div>
-        {showsList && (
-          <div class="above">
-            <ActivityEntry state={state} isOpen={showsActivity} />
-          </div>
-        )}
-        {showsList && (
-          <div class="list" ref={list}>
-            {hasPushStopped && (
-              <button class="notice" type="button" onClick={onAccount}>
-                {say('pushStopped')}
-              </button>
+        <div class="above">
+          <ActivityEntry state={state} isOpen={showsActivity} />
+        </div>
+        <div class="list" ref={list}>
+          {hasPushStopped && (
+            <button class="notice" type="button" onClick={onAccount}>
+              {say('pushStopped')}
+            </button>
+          )}
+          <NotificationOffer tab={tab} account={me} />
+          <SsoReminder state={state} session={session} />
+          <Invitations state={state} />
+          {starred.length > 0 && (
+            <>
+              <h2>{say('favourites')}</h2>
+              <ul>{starred.map(renderLink)}</ul>
+            </>
+          )}
+          <ConversationList
+            name="Rooms"
+            title={say('rooms')}
+            conversations={rooms.filter((room) => !isArchived(room))}
+            isOpen={isOpen}
+            renderLink={renderLink}
+          >
+            <IconButton icon="list" label={say('allRooms')} onClick={() => setDialog('rooms')} />
+            <IconButton icon="plus" label={say('newRoom')} onClick={() => setDialog('new-room')} />
+          </ConversationList>
+          <ConversationList
+            name="People"
+            title={say('people')}
+            conversations={people}
+            isOpen={isOpen}
+            renderLink={renderLink}
+          >
+            <IconButton icon="person" label={say('allPeople')} onClick={() => setDialog('people')} />
+            {supports(state, 'groupConversations') && (
+              <IconButton icon="plus" label={say('newMessage')} onClick={() => setDialog('new-message')} />
             )}
-            <SsoReminder state={state} session={session} />
-            <Invitations state={state} />
-            {mentioned.length > 0 && (
-              <>
-                <h2>{say('forYou')}</h2>
-                <ul>{mentioned.map(renderLink)}</ul>
-              </>
-            )}
-            {starred.length > 0 && (
-              <>
-                <h2>{say('favourites')}</h2>
-                <ul>{starred.map(renderLink)}</ul>
-              </>
-            )}
+          </ConversationList>
+          {archived.length > 0 && (
             <ConversationList
-              name="Rooms"
-              title={say('rooms')}
-              conversations={rooms.filter((room) => !isArchived(room))}
+              name="Archived"
+              title={say('archived')}
+              conversations={archived}
               isOpen={isOpen}
               renderLink={renderLink}
-            >
-              <IconButton icon="list" label={say('allRooms')} onClick={() => setDialog('rooms')} />
-              <IconButton icon="plus" label={say('newRoom')} onClick={() => setDialog('new-room')} />
-            </ConversationList>
-            <ConversationList
-              name="People"
-              title={say('people')}
-              conversations={people}
-              isOpen={isOpen}
-              renderLink={renderLink}
-            >
-              <IconButton icon="person" label={say('allPeople')} onClick={() => setDialog('people')} />
-              {supports(state, 'groupConversations') && (
-                <IconButton icon="plus" label={say('newMessage')} onClick={() => setDialog('new-message')} />
-              )}
-            </ConversationList>
-            {archived.length > 0 && (
-              <ConversationList
-                name="Archived"
-                title={say('archived')}
-                conversations={archived}
-                isOpen={isOpen}
-                renderLink={renderLink}
-              />
-            )}
-            {state.isLoaded && conversations.length < 4 && (
-              <Suggestions state={state} conversations={conversations} />
-            )}
-            {!state.isLoaded && conversations.length === 0 && (
-              <p class="soft hint">{say('loadingConversations')}</p>
-            )}
-          </div>
-        )}
-        {query.trim() !== '' && (
-          <SearchResults
-            query={query.trim()}
-            state={state}
-            session={session}
-            isHidden={isSearchHidden}
-            onOpen={() => changeQuery('')}
-            onOpenMessage={() => setIsSearchHidden(true)}
-          />
-        )}
+            />
+          )}
+          {state.isLoaded && conversations.length < 4 && (
+            <Suggestions state={state} conversations={conversations} />
+          )}
+          {!state.isLoaded && conversations.length === 0 && (
+            <p class="soft hint">{say('loadingConversations')}</p>
+          )}
+        </div>
       </nav>
       {dialog === 'search' && (
-        <SearchDialog state={state} session={session} query={query} onSearch={changeQuery} onClose={close} />
+        <SearchDialog state={state} session={session} query={query} onSearch={onSearch} onClose={close} />
       )}
       {dialog === 'switcher' && (
         <Switcher
@@ -237,10 +205,9 @@ export function Sidebar(props: SidebarProps): JSX.Element {
           visited={visited}
           open={open}
           onSearch={(words) => {
-            changeQuery(words);
-            // On a narrow screen, the conversation covers the results.
-            if (searchField.current?.offsetParent === null) location.hash = '';
-            searchField.current?.focus();
+            onSearch(words);
+            // On a narrow screen, the field is shown only with the results.
+            requestAnimationFrame(() => searchField.current?.focus());
           }}
           onShortcuts={() => setDialog('shortcuts')}
           onClose={() => setDialog((now) => (now === 'switcher' ? null : now))}
@@ -266,43 +233,6 @@ function useVisited(open: string | null): readonly string[] {
   if (open !== null && keyOf(open) !== visited.current[0])
     visited.current = [...new Set([keyOf(open), ...visited.current])];
   return visited.current;
-}
-
-/**
- * Returns the conversations for the "For you" section, which have unread mentions. The open one stays there
- * until the user leaves it.
- */
-function useMentioned(
-  conversations: readonly Conversation[],
-  isOpen: (conversation: Conversation) => boolean,
-): readonly Conversation[] {
-  const before = useRef<ReadonlySet<string>>(new Set());
-  const mentioned = conversations.filter((conversation) =>
-    isOpen(conversation) ? before.current.has(keyOf(conversation.name)) : notifiedCount(conversation) > 0,
-  );
-  useEffect(() => {
-    before.current = new Set(mentioned.map(({ name }) => keyOf(name)));
-  });
-  return mentioned;
-}
-
-/**
- * Moves from the search field through the list with the arrow keys. Enter in the search field opens the first
- * result, unless the field is empty and shows its placeholder.
- */
-function moveInList(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
-  const { key, target, currentTarget } = event;
-  const focusable = [
-    ...currentTarget.querySelectorAll<HTMLElement>('input, .list:not([hidden]) a.entry, .above a.entry'),
-  ];
-  const index = focusable.indexOf(target as HTMLElement);
-  if (index === -1 || isImeKey(event)) return;
-  if (key === 'ArrowDown') focusable[index + 1]?.focus();
-  else if (key === 'ArrowUp') focusable[index - 1]?.focus();
-  else if (key === 'Enter' && index === 0 && focusable[0]?.matches(':placeholder-shown') === false)
-    focusable[1]?.click();
-  else return;
-  event.preventDefault();
 }
 
 function Invitations({ state }: { readonly state: ChatState }): JSX.Element | null {

@@ -169,7 +169,7 @@ function MemberRow({ member, room, me, onChange, onOpen }: MemberRowProps): JSX.
       {mayManage && (
         <span class="actions">
           <button type="button" aria-expanded={isOpen} onClick={() => setIsOpen(!isOpen)}>
-            {say(isOpen ? 'close' : 'change')}
+            {isOpen ? say('close') : say('Manage')}
             <span class="for-readers"> {displayName || name}</span>
           </button>
         </span>

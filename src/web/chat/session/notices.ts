@@ -46,6 +46,8 @@ export function connectionAfter(connection: ConnectionState, status: ClientStatu
     case 'connected':
       return { kind: 'connected', node: status.node.id };
     case 'lost':
+      // A node that still responds has lost its leader, and the connection to it was fine.
+      if (status.isUp === true) return { kind: 'held', node: status.node.id, trouble: { kind: 'electing' } };
       return { kind: 'moving', from: status.node.id };
     case 'waiting':
       // `NOT_REACHED` means that no node was reached. Any other reason comes from a node.

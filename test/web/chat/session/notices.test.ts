@@ -12,7 +12,7 @@ import {
   noAnswerIn,
   refusedBecause,
 } from '../../../../src/transport/pipe/failure-reasons.ts';
-import { troubleOf } from '../../../../src/web/chat/session/notices.ts';
+import { connectionAfter, troubleOf } from '../../../../src/web/chat/session/notices.ts';
 
 /** A replicated log that only knows its leader. */
 const logWithLeader = (leader: string | null) => ({ leader: () => leader }) as unknown as OrderedLog;
@@ -45,4 +45,14 @@ it.each([
   expect(troubleOf(code, text)).toEqual(trouble);
   // A refusal of `hello` has the same text, prefixed with the node's address.
   expect(troubleOf(code, `127.0.0.1:8001: ${text}`)).toEqual(trouble);
+});
+
+it('reports an election, not a lost connection, when the page leaves a node that still responds', () => {
+  const node = { id: 'n2', host: '127.0.0.1', port: 1 };
+  const connected = { kind: 'connected', node: 'n2' } as const;
+  expect(connectionAfter(connected, { kind: 'lost', node, why: '', isUp: true })).toMatchObject({
+    kind: 'held',
+    trouble: { kind: 'electing' },
+  });
+  expect(connectionAfter(connected, { kind: 'lost', node, why: '' })).toEqual({ kind: 'moving', from: 'n2' });
 });

@@ -1,0 +1,134 @@
+/* The results of the sidebar's search field. They fill the main panel, or on a phone the space below the field. */
+
+import type { JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { foldForSearch } from '../../../chat/text/search-terms.ts';
+import { Button } from '../../shared/controls.tsx';
+import { useEmojiCodes } from '../composer/emoji.tsx';
+import { shortTime } from '../i18n/dates.ts';
+import { say, sayWith } from '../i18n/say.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import { lineAddress } from '../model/conversation.ts';
+import { plainTextWithNames } from '../model/mentions.ts';
+import { shownName, conversationName } from '../model/names.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { useDebouncedEffect } from '../ui/async-effect.ts';
+import { IconButton } from '../ui/elements.tsx';
+import { conversationsMatching, DEBOUNCE_MS, PersonEntry } from './directory.tsx';
+import { search } from './search-dialog.tsx';
+
+/** The shortest query for which people are searched. One letter would match too many. */
+const MIN_QUERY_LENGTH = 2;
+
+interface SearchResultsProps {
+  readonly query: string;
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  /** True while the user views a result. The list stays mounted, so that the user can return to it. */
+  readonly isHidden: boolean;
+  /** Ends the search. */
+  readonly onClose: () => void;
+  readonly onOpenMessage: () => void;
+}
+
+/** Lists the people, rooms and messages that match a query. */
+export function SearchResults(props: SearchResultsProps): JSX.Element {
+  const { query, state, session, isHidden, onClose, onOpenMessage } = props;
+  const [people, setPeople] = useState<readonly string[]>([]);
+  const lines = state.found?.filter(({ kind }) => kind !== 'deleted') ?? null;
+  const textOf = useEmojiCodes(lines ?? []);
+  useDebouncedEffect([query, session], DEBOUNCE_MS, async (isCurrent) => {
+    const found = query.length >= MIN_QUERY_LENGTH ? await session.findPeople(query) : [];
+    if (!isCurrent()) return;
+    setPeople(found.map(({ name }) => name));
+    await search(session, query);
+  });
+  useEffect(() => () => void search(session, ''), [session]);
+
+  const shown = (name: string): string => shownName(state.people, name);
+  return (
+    <section class="conversation results" aria-label={say('searchResults')} hidden={isHidden}>
+      <header>
+        <h2 class="who">{say('searchResults')}</h2>
+        <IconButton icon="close" label={say('close')} onClick={onClose} />
+      </header>
+      <div class="activity">
+        <ul>
+          {conversationsMatching(state, query, people).map((name) => (
+            <li key={name}>
+              <PersonEntry name={name} state={state} onOpen={onClose} />
+            </li>
+          ))}
+        </ul>
+        <h3 class="date">{say('messages')}</h3>
+        {lines === null && <p class="soft hint">{say('searching')}</p>}
+        {lines?.length === 0 && <p class="soft hint">{say('nothingFound', { words: query })}</p>}
+        <ul>
+          {(lines ?? []).map((line) => (
+            <li key={line.id}>
+              <a
+                class="entry found"
+                href={`./${lineAddress(line.conversation, line.id)}`}
+                onClick={onOpenMessage}
+              >
+                <span class="about">
+                  <span class="name">{conversationName(state, line.conversation)}</span>
+                  <span class="preview" dir="auto">
+                    {sayWith('someoneSaid', {
+                      name: shown(line.from),
+                      text: <HighlightedText text={plainTextWithNames(textOf(line), shown)} query={query} />,
+                    })}
+                  </span>
+                </span>
+                <time dateTime={line.time}>{shortTime(line.time)}</time>
+              </a>
+            </li>
+          ))}
+        </ul>
+        {lines !== null && state.foundDownTo > 0 && (
+          <Button onClick={() => void search(session, query, state.foundDownTo)}>{say('searchOlder')}</Button>
+        )}
+      </div>
+    </section>
+  );
+}
+
+/** Search filters, which are not highlighted in the results. */
+const FILTER = /^(?:from|in|after|before|has):/;
+/** A quoted phrase, or a word. `foldForSearch` has turned all kinds of quotation marks into `"`. */
+const TERM = /"([^"]+)"|\S+/g;
+const REGEX_SPECIALS = /[\\^$.*+?()[\]{}|]/g;
+/**
+ * If the first match lies beyond this offset, the text starts shortly before it, because only a few lines are
+ * shown.
+ */
+const MAX_MATCH_OFFSET = 60;
+
+/** A text with the search terms highlighted. */
+function HighlightedText({ text, query }: { readonly text: string; readonly query: string }): JSX.Element {
+  const words = Array.from(
+    foldForSearch(query).matchAll(TERM),
+    ([word, phrase]) => phrase?.trim() ?? word,
+  ).filter((word) => word !== '' && !FILTER.test(word));
+  const folded = foldForSearch(text);
+  // If folding changed the length, the offsets of matches do not apply to the original text.
+  if (words.length === 0 || folded.length !== text.length) return <>{text}</>;
+  const pattern = new RegExp(`(${words.map((word) => word.replaceAll(REGEX_SPECIALS, '\\$&')).join('|')})`);
+  const firstMatch = folded.search(pattern);
+  const start =
+    firstMatch > MAX_MATCH_OFFSET ? text.lastIndexOf(' ', firstMatch - MAX_MATCH_OFFSET / 2) + 1 : 0;
+  let at = start;
+  return (
+    <>
+      {start > 0 && '… '}
+      {folded
+        .slice(start)
+        .split(pattern)
+        .map((part, index) => {
+          const shown = text.slice(at, at + part.length);
+          at += part.length;
+          return index % 2 === 1 ? <mark key={index}>{shown}</mark> : shown;
+        })}
+    </>
+  );
+}
