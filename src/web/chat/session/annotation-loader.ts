@@ -11,6 +11,7 @@ import { unknownQuotes, withReactions, withConversation, type ChatState } from '
 import { keyOf, linesOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { firstId, lastId, type Page } from '../model/history.ts';
+import { readRequest } from '../model/membership.ts';
 import type { Store } from './store.ts';
 
 /**
@@ -72,7 +73,7 @@ export class AnnotationLoader {
   }
 
   async loadPins(name: string): Promise<void> {
-    const reply = await this.#request(`pins|${name}`);
+    const reply = await this.#request(readRequest(this.#state.value, name, `pins|${name}`));
     if (reply.code !== 'ok') return;
     const pins = reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []);
     this.#state.change((state) =>
@@ -82,9 +83,10 @@ export class AnnotationLoader {
     );
   }
 
-  /** Loads a message by its ID, from any conversation; null if the account cannot see it. */
+  /** Loads a message by its ID, from any conversation or open room; null if the account cannot see it. */
   async find(id: number): Promise<ConversationLine | null> {
-    const reply = await this.#request(`show|${id}`);
+    const own = await this.#request(`show|${id}`);
+    const reply = own.code === 'not-found' ? await this.#request(`preview|show|${id}`) : own;
     return reply.code === 'ok' ? (parseConversationLine(reply.lines[0] ?? '') ?? null) : null;
   }
 
@@ -101,8 +103,10 @@ export class AnnotationLoader {
     let from = firstId(newPages);
     const to = lastId(newPages) ?? 0;
     while (from !== undefined) {
-      const reply: ClientReply = await this.#request(`reactions|${name}|${from}|${to}`);
-      if (reply.code !== 'ok') return;
+      const query = readRequest(this.#state.value, name, `reactions|${name}|${from}|${to}`);
+      const reply: ClientReply = await this.#request(query);
+      // The user may have left the room, or closed its preview.
+      if (reply.code !== 'ok' || !this.#state.value.conversations.has(keyOf(name))) return;
       const found = reply.lines.map((fields) => {
         const [id = ''] = fields.split('|', 1);
         return [Number(id), readReactions(fields.slice(id.length + 1))] as const;

@@ -32,6 +32,7 @@ import {
   type Page,
   type HistoryRange,
 } from '../model/history.ts';
+import { readRequest } from '../model/membership.ts';
 import { hasUnreadBefore, lastReadId, othersMessagesAfter } from '../model/reading.ts';
 import type { Store } from './store.ts';
 
@@ -328,7 +329,9 @@ export class HistoryLoader {
     count: number,
   ): Promise<HistoryRange | null> {
     const where = from === undefined ? '' : `|${direction}|${from}`;
-    const reply = await this.#request(`history|${name}${where}|${count}`);
+    const reply = await this.#request(
+      readRequest(this.#state.value, name, `history|${name}${where}|${count}`),
+    );
     if (reply.code !== 'ok' && reply.code !== 'not-found') return null;
     const lines = reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []);
     const beyond = reply.code === 'ok' && reply.text === 'more' ? 'more' : 'nothing';
@@ -368,6 +371,8 @@ const MAX_PAGES = 3;
 
 /** Loads and caches people's profiles: display names, statuses and away messages. */
 export class ProfileLoader {
+  /** Whether `load` has read all profiles of the chat, so that no search can find more. */
+  isComplete = false;
   readonly #state: Store<ChatState>;
   readonly #request: (line: string) => Promise<ClientReply>;
   readonly #requested = new Set<string>();
@@ -392,7 +397,8 @@ export class ProfileLoader {
       this.#cache(reply.lines.map(readPerson));
       this.#isLoaded = generation === this.#generation;
       const next = /^more\|(\d+)/.exec(reply.text)?.[1];
-      if (next === undefined) return;
+      this.isComplete = next === undefined;
+      if (this.isComplete) return;
       cursor = `|${next}`;
     }
   }

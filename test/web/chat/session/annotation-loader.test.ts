@@ -54,6 +54,7 @@ it('AnnotationLoader loads reactions, pins and quotes once, and again on reload(
     'reactions|#g|7|9': reply('ok', 'more|8', ['7|👍 2 ann,ben']),
     'reactions|#g|8|9': reply('ok', 'end', ['9|🎉 1 ben|👍 1 mia']),
     'show|2': reply('not-found', ''),
+    'preview|show|2': reply('not-found', ''),
   };
   const annotations = new AnnotationLoader(state, (query) => {
     queries.push(query);
