@@ -7,7 +7,7 @@
  */
 
 import type { Line, MemberSummary, RoomSummary } from '../../chat/views/conversation-types.ts';
-import { NO_REASON, accountOf, awayText, profileOf, realNameOf } from './conversation-lines.ts';
+import { NO_REASON, accountOf, awayText, nickOf, profileOf, realNameOf } from './conversation-lines.ts';
 import { isSameName, timeTag } from './irc-context.ts';
 import { actions } from './guest-list.ts';
 import { wrapWords, type ServerLine } from './irc-line.ts';
@@ -239,7 +239,7 @@ export class RoomList {
     }
     session.reply('332', name, topic.replace(/\s+/g, ' '));
     const line = yield* session.context.topics.find(session, name, topic);
-    if (line !== null) session.reply('333', name, line.from, `${Math.floor(line.wallTimeMs / 1_000)}`);
+    if (line !== null) session.reply('333', name, nickOf(line), `${Math.floor(line.wallTimeMs / 1_000)}`);
   }
 
   *names(name: string): Steps {

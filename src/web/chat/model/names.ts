@@ -6,7 +6,8 @@
 import type { Room } from '../../../client/rooms.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf, groupMembersOf } from './conversation.ts';
-import { formatList } from '../i18n/say.ts';
+import { formatList, say } from '../i18n/say.ts';
+import { formerNameIn } from '../../../chat/text/former-author.ts';
 import { imitatesLatin } from '../../../chat/text/look-alikes.ts';
 import { lookAlikes, nameResolver, type Named, type NameResolver } from '../../../chat/text/names.ts';
 import { foldForSearch } from '../../../chat/text/search-terms.ts';
@@ -49,6 +50,8 @@ export const displayName = (people: ChatState['people'], name: string): string =
  * display name that looks like another person's, or is in a non-Latin script.
  */
 export function shownName(people: ChatState['people'], name: string): string {
+  const formerName = formerNameIn(name);
+  if (formerName !== null) return say('{name} (former user)', { name: formerName });
   const shown = displayName(people, name);
   const isUnclear =
     NON_LATIN_LETTER.test(shown) || lookAlikesIn(people).has(people.get(keyOf(name))?.name ?? '');
