@@ -40,6 +40,8 @@ export class ClientOracle {
   #known = 0;
   readonly #denied: { readonly who: string; readonly text: string; readonly kind: 'send' | 'create' }[] = [];
   readonly #acknowledged = new Map<string, string>();
+  /** The display names that clients have requested for rooms. */
+  readonly #roomNames = new Set<string>();
   readonly counts = { replies: 0, reads: 0, inDoubt: 0, notDone: 0, shown: 0 };
 
   constructor(reference: ReferenceLog) {
@@ -47,6 +49,7 @@ export class ClientOracle {
   }
 
   onRequest(who: string, line: string): Invocation {
+    this.#roomNames.add(newRoomNameIn(line));
     return { who, line, floor: this.#known };
   }
 
@@ -69,6 +72,8 @@ export class ClientOracle {
     if (line.startsWith('picture|') && code === 'denied') return;
     // A node refuses by itself to send a file that is in use.
     if (line.startsWith('files|') && executed === undefined && lines.join().includes('was sent already'))
+      return;
+    if (executed === undefined && lines.join().includes('there is already a room') && this.#hasTwin(line))
       return;
     this.counts.replies += 1;
     if (executed === undefined && this.#wasRefusedLocally(invocation, lines.join('\n'))) return;
@@ -97,6 +102,12 @@ export class ClientOracle {
       );
     if (executed.result.kind === 'sent' && 'text' in executed.command.body)
       this.#acknowledged.set(plainText(executed.command.body.text), invocation.who);
+  }
+
+  /** Whether the line names a room like another, in a different case. A node refuses that by itself. */
+  #hasTwin(line: string): boolean {
+    const name = newRoomNameIn(line);
+    return [...this.#roomNames].some((it) => it !== name && it.toLowerCase() === name.toLowerCase());
   }
 
   #read(invocation: Invocation, lines: readonly string[]): void {
@@ -189,6 +200,9 @@ function refusalByNode(
   const key = invitationKeyOf(subject);
   return invitations.some((it) => it.key === key && it.untilMs >= atMs) ? null : refused('no-invitation', '');
 }
+
+const newRoomNameIn = (line: string): string =>
+  /^(?:create\|#|room\|[^|]*\|display\|)([^|]*)/.exec(line)?.[1] ?? '';
 
 function listReply(names: readonly string[], pattern: string): string {
   if (pattern === '') return `Showing all accounts: ${names.join(',')}`;
