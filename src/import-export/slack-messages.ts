@@ -1,5 +1,6 @@
 import { breakAfterFences } from '../chat/text/slack-fences.ts';
-import { BOLD, isObject, referenceIn, asText, slackText, unescaped } from '../chat/text/slack-text.ts';
+import { BOLD, STRIKETHROUGH } from '../chat/text/slack-marks.ts';
+import { isObject, referenceIn, asText, slackText, unescaped } from '../chat/text/slack-text.ts';
 import {
   ArchiveNotes,
   MAX_CHARACTERS,
@@ -38,7 +39,6 @@ const BARE_URL = /https?:\/\/[^\s<>`]*[^\s<>`*~]/;
 const VERBATIM = new RegExp(`(${CODE.source})|${LINK.source}|${BARE_URL.source}`, 'gi');
 /** A mention with the user's name, as in older exports. */
 const NAMED_MENTION = /<@(\w{1,30})\|@?([^<>\n]{1,100})>/g;
-const STRIKETHROUGH = /(?<![\w~])~(?=[^\s~])([^~\n]{1,2000})(?<=\S)~(?![\w~])/g;
 const EMOJI = /:([a-z0-9_+'-]{1,100}(?:::skin-tone-[2-6](?:-[2-6])?)?):/g;
 
 /**

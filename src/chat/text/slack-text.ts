@@ -8,6 +8,7 @@
 
 import { HERE } from './mentions.ts';
 import { breakAfterFencesExceptLanguages } from './slack-fences.ts';
+import { BOLD } from './slack-marks.ts';
 import {
   colorMark,
   headlineOf,
@@ -416,11 +417,6 @@ const MARKUP =
   /<((?:[@#](?=\w)|!(?=(?:all|here|channel|everyone|group|subteam|date)\b)|[a-z][a-z0-9+.-]{0,20}:\/\/|mailto:|tel:)[^<>\n]*)>|&(?:lt|gt|amp);/gi;
 const ENTITIES: Readonly<Record<string, string>> = { '&lt;': '<', '&gt;': '>', '&amp;': '&' };
 
-/**
- * Matches Slack's `*bold*`, which Conclave would show as italic, and captures the inside. That is on one
- * line, and neither starts nor ends with white space. No word character or further `*` may touch the outside.
- */
-export const BOLD = /(?<![\w*])\*(?=[^\s*])([^*\n]{1,2000})(?<=\S)\*(?![\w*])/g;
 /** Code and URLs, in which markup has no meaning. */
 const VERBATIM = /```[^]*?```|`[^`\n]*`|https?:\/\/[^\s|>]*/;
 const BOLD_OR_VERBATIM = new RegExp(`${VERBATIM.source}|${BOLD.source}`, 'g');

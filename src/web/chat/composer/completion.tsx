@@ -6,19 +6,18 @@
 import type { JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { ALL_ALIASES } from '../../../chat/text/all-mentions.ts';
+import { MENTION_START } from '../../../chat/text/mentions.ts';
 import { foldForSearch } from '../../../chat/text/search-terms.ts';
-import type { Room } from '../../../client/rooms.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isDirectOrGroup, isRoom, keyOf } from '../model/conversation.ts';
-import { findNames, roomTitle, type Mentionable } from '../model/names.ts';
+import { findNames, type Mentionable } from '../model/names.ts';
 import { SLASH_COMMANDS } from '../model/slash-commands.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useAsyncEffect, usePeopleSearch } from '../ui/async-effect.ts';
 import { Avatar } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { findEmoji, cachedEmoji, loadEmoji, type EmojiCategory } from './emoji.tsx';
-import { groupsIn } from './mentioned.tsx';
 import { typeInto } from './text-editing.ts';
 
 const MAX_SHOWN = 7;
@@ -33,7 +32,7 @@ interface Choice {
   readonly hint: string;
   /** A warning at the end of the row. */
   readonly note?: string;
-  /** Names by which it can be typed. */
+  /** The names whose beginning preselects it. */
   readonly names: readonly string[];
 }
 
@@ -73,7 +72,9 @@ export function useCompletion(props: CompletionProps): Completion {
   const choices = useChoices(typedWord, props);
   const isOpen = typedWord !== null && typedWord.start !== closedAt && choices.length > 0;
   const [best] = choices;
-  const isPreselected = typedWord !== null && best !== undefined && isPrefixMatch(typedWord, best.names);
+  // `@Ben ok` may be a whole message to the account `ben`, so Enter does not make it `@Ben Okafor`.
+  const followsAccount = props.session.state.value.people.has(keyOf(wordBeforeSpace(typedWord)));
+  const isPreselected = typedWord !== null && !followsAccount && isPrefixMatch(typedWord, best?.names ?? []);
   const defaultIndex = isPreselected ? 0 : -1;
   const wordKey = `${typedWord?.start} ${typedWord?.word}`;
   const selectedIndex = selection?.wordKey === wordKey ? selection.index : null;
@@ -91,10 +92,9 @@ export function useCompletion(props: CompletionProps): Completion {
     field.current.setSelectionRange(next.caret, next.caret);
   };
   const handleKey = ({ key, shiftKey, ctrlKey, metaKey }: KeyboardEvent): boolean => {
-    if (!isOpen || (key === 'Enter' && (shiftKey || ctrlKey || metaKey))) return false;
+    if (!isOpen || ctrlKey || metaKey || (shiftKey && (key === 'Enter' || key === 'Escape'))) return false;
     // A name that was typed to its end needs no second Enter.
-    const isFullyTyped =
-      selectedIndex === null && text.slice(typedWord.start, caret).toLowerCase() === best?.text.toLowerCase();
+    const isFullyTyped = selectedIndex === null && best !== undefined && isWholeName(typedWord, best);
     if (key === 'ArrowDown') move(activeIndex + 1);
     else if (key === 'ArrowUp') move(Math.max(activeIndex, 0) - 1);
     else if (key === 'Tab') choose(choices[Math.max(activeIndex, 0)]);
@@ -138,11 +138,11 @@ export function useCompletion(props: CompletionProps): Completion {
 /** Returns the options for the word that is being typed, and loads the people or emoji that they need. */
 function useChoices(
   typedWord: PartialWord | null,
-  { people, conversation, session, text }: CompletionProps,
+  { people, conversation, session }: CompletionProps,
 ): readonly Choice[] {
   const [mentionables, setMentionables] = useState<readonly Mentionable[]>([]);
   const [emoji, setEmoji] = useState<readonly EmojiCategory[]>(cachedEmoji() ?? []);
-  const { rooms } = useContext(NamesContext);
+  const { rooms, title } = useContext(NamesContext);
   const kind = typedWord?.kind;
   // `people` is not a dependency. Loading re-renders the page, which may create a new function and load
   // again.
@@ -156,36 +156,13 @@ function useChoices(
     };
     if (kind === 'emoji') await loadList();
   });
-  const typedName = kind === 'person' ? (typedWord?.word ?? '') : '';
+  const typedName = kind === 'person' ? wordBeforeSpace(typedWord) || (typedWord?.word ?? '') : '';
   usePeopleSearch(session, typedName.length < 2 ? '' : typedName, DEBOUNCE_MS);
   if (typedWord === null) return [];
   const { word } = typedWord;
   if (kind === 'command') return commandChoices(word.toLowerCase(), conversation);
-  if (kind === 'person') {
-    const state = session.state.value;
-    const groups = [...groupsIn(state, conversation)].filter(
-      ([name]) => word !== '' && name.startsWith(word.toLowerCase()),
-    );
-    const note = say(isDirectOrGroup(state, conversation) ? 'notInConversation' : 'notInRoom');
-    const found = [
-      ...findMentions(mentionables, word).map(personChoice),
-      ...groups.map(groupChoice),
-      ...findOutsiders(state, conversation, mentionables, word)
-        .map(personChoice)
-        .map((one) => ({ ...one, note })),
-    ];
-    // An exact match comes first, so that `@devs` means the members of `#devs` even if a person's name
-    // contains it.
-    const isExact = ({ text }: Choice): number => Number(text.toLowerCase() === `@${word.toLowerCase()}`);
-    return found.sort((a, b) => isExact(b) - isExact(a)).slice(0, MAX_SHOWN);
-  }
-  if (kind === 'room') {
-    const choices = findNames(rooms, word, MAX_SHOWN);
-    // A slash command's argument gets the room's unique name, because a display name with a space can be
-    // ambiguous.
-    const isArgument = /^\/[a-z]+\s+$/i.test(text.slice(0, typedWord.start));
-    return choices.map((room) => ({ ...roomChoice(room), ...(isArgument && { text: `#${room.name}` }) }));
-  }
+  if (kind === 'person') return personChoices(session.state.value, conversation, mentionables, typedWord);
+  if (kind === 'room') return findNames(rooms, word, MAX_SHOWN).map((room) => roomChoice(room, title));
   return findEmoji(emoji, word, MAX_SHOWN).map(({ emoji: text, names, label }) => ({
     text,
     picture: <span class="emoji">{text}</span>,
@@ -194,6 +171,45 @@ function useChoices(
     names: [...names, label.toLowerCase()],
   }));
 }
+
+/**
+ * Lists the members whose name begins with the typed word, then other such people, and then `@all` and its
+ * aliases. Only if there are none, it lists those who have the word inside their name.
+ */
+export function personChoices(
+  state: ChatState,
+  conversation: string,
+  members: readonly Mentionable[],
+  typedWord: PartialWord,
+): readonly Choice[] {
+  const { word } = typedWord;
+  // An account's name and a space, as the list inserts them, are a finished mention.
+  const first = wordBeforeSpace(typedWord);
+  if (state.people.get(keyOf(first))?.name === first) return [];
+  const note = say(isDirectOrGroup(state, conversation) ? 'notInConversation' : 'notInRoom');
+  const isEveryone = ({ name }: Mentionable): boolean =>
+    (name === 'all' || ALL_ALIASES.has(name)) && !state.people.has(name);
+  const found = findMentions(members, word);
+  const people = [
+    ...found.filter((one) => !isEveryone(one)).map(personChoice),
+    ...findOutsiders(state, conversation, members, word).map((one) => ({ ...personChoice(one), note })),
+  ];
+  // Without `names`, it is never preselected, so that Enter cannot notify a whole room by accident.
+  const everyone = found
+    .filter((one) => isEveryone(one) && one.name.startsWith(keyOf(word)))
+    .map((one) => ({ ...personChoice(one), names: [] }));
+  const best = people.filter(({ names }) => isPrefixMatch(typedWord, names));
+  return [...(best.length > 0 ? best : people), ...everyone]
+    .sort((a, b) => Number(isWholeName(typedWord, b)) - Number(isWholeName(typedWord, a)))
+    .slice(0, MAX_SHOWN);
+}
+
+/** The first word of a name that is typed beyond a space; otherwise `''`. */
+const wordBeforeSpace = (typed: PartialWord | null): string => /^\S+(?= )/.exec(typed?.word ?? '')?.[0] ?? '';
+
+/** Whether the typed word needs no completion. A person's display name is resolved when it is sent. */
+const isWholeName = ({ kind, word }: PartialWord, { text, names }: Choice): boolean =>
+  kind !== 'emoji' && word !== '' && [text.slice(1), ...names].some((name) => keyOf(name) === keyOf(word));
 
 /**
  * Finds the matching people, followed by the matching aliases of `@all`, such as `@here`. The aliases replace
@@ -242,15 +258,6 @@ const personChoice = ({ name, displayName }: Mentionable): Choice => ({
   names: [name, displayName],
 });
 
-/** The option for mentioning all members of a room, as `@devs` does for `#devs`. */
-const groupChoice = ([name, room]: readonly [string, Room]): Choice => ({
-  text: `@${name}`,
-  picture: <Avatar name={room.name} />,
-  name: `@${name}`,
-  hint: say('groupMembers', { n: room.members, room: roomTitle(room) }),
-  names: [name],
-});
-
 /**
  * Returns the slash commands that start with the word. An exact match comes first, under the alias that was
  * typed.
@@ -263,16 +270,11 @@ const commandChoices = (word: string, conversation: string): readonly Choice[] =
     return { text: `/${name}`, picture: null, name: `/${name}`, hint: say(command.help), names: [name] };
   }).sort((a, b) => Number(b.text === `/${word}`) - Number(a.text === `/${word}`));
 
-/**
- * Matches display names that are safe to insert. Other characters could be read as markup or a mention, so
- * the room's name is inserted instead.
- */
-const ONLY_WORDS = /^\p{L}[\p{L}\p{M}\p{N} &-]*$/u;
-
-const roomChoice = ({ name, displayName }: Mentionable): Choice => ({
-  text: `#${ONLY_WORDS.test(displayName) ? displayName : name}`,
+/** It inserts the room's name, because a display name can be ambiguous. Messages show the display name. */
+const roomChoice = ({ name, displayName }: Mentionable, title: (room: string) => string): Choice => ({
+  text: `#${name}`,
   picture: <Avatar name={`#${name}`} />,
-  name: roomTitle({ name: `#${name}`, displayName }),
+  name: title(`#${name}`),
   hint: '',
   names: [name, displayName],
 });
@@ -280,7 +282,7 @@ const roomChoice = ({ name, displayName }: Mentionable): Choice => ({
 /** The word at the caret that can be completed from a list: `@an`, `#lob`, `:ta` or `/jo`. */
 interface PartialWord {
   readonly kind: 'person' | 'room' | 'emoji' | 'command';
-  /** The word without its prefix character. */
+  /** The word without its prefix character. A person's name may have spaces. */
   readonly word: string;
   /** The offset of the prefix character in the text. */
   readonly start: number;
@@ -292,8 +294,8 @@ interface PartialWord {
  * two.
  */
 const MAX_UNITS = 70;
-/** Matches `@name` at the end of a text, but not inside a word such as an email address. */
-const PERSON = /(?:^|[^\w.-])@([\p{L}\p{M}\p{N}_.-]{0,32})$/u;
+/** Matches the beginning of an account name or a display name at the end of a text. */
+const PERSON = new RegExp(String.raw`${MENTION_START}(?! )([\p{L}\p{M}\p{N}_.'’ -]{0,64})$`, 'u');
 /**
  * Matches `#room` at the end of a text. It skips `#17`, which is an issue number or the like, and a lone `#`,
  * which starts a heading.

@@ -7,13 +7,16 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';
+import { captionEdits, contentOf } from '../../../chat/text/whole-message.ts';
 import { defaultLimits } from '../../../client/client-types.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { FileButton, pasteFiles, withItsFile, withoutFile, type FileField } from '../files/file-field.tsx';
+import { FileButton, pasteFiles, type FileField } from '../files/file-field.tsx';
 import { say } from '../i18n/say.ts';
 import { Quote } from '../messages/message.tsx';
 import { linesOf, type Conversation } from '../model/conversation.ts';
 import type { Mentionable } from '../model/names.ts';
+import { loadedMessage } from '../model/rows.ts';
+import { resolveMentions, type ResolvedText } from '../model/typed-mentions.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, Edit, RecentEmoji } from '../session/drafts.ts';
 import { deleteMessage } from '../session/related-lines.ts';
@@ -23,10 +26,10 @@ import { ConfirmButton } from '../ui/dialog-parts.tsx';
 import { Icon, hasKeyboard, isImeKey, isHardwareKey, IconButton } from '../ui/elements.tsx';
 import { shortcutKey } from '../ui/shortcut-key.ts';
 import { useCompletion } from './completion.tsx';
-import { withKnownEmoji, expandTypedEmoji, EmojiPicker } from './emoji.tsx';
-import { MentionedOutsiders } from './mentioned.tsx';
+import { expandTypedEmoji, EmojiPicker } from './emoji.tsx';
+import { NotNotified, sendTyped, useNameQuestion, withResolvedNames } from './mentioned.tsx';
 import { useSlashCommands } from './slash-commands.tsx';
-import { pasteLink, surround, typeInto } from './text-editing.ts';
+import { hasSlackMarkup, pasteLink, surround, typeInto } from './text-editing.ts';
 
 /** Bytes of a command besides its text: the command name, the longest conversation name, and a file ID. */
 const OVERHEAD_BYTES = 96;
@@ -37,6 +40,9 @@ const FILES_BYTES = 297;
 const COUNTER_BELOW_BYTES = 1_000;
 /** The markup that Ctrl or ⌘ with these keys puts around the selection. */
 const MARKUP_KEYS: Readonly<Record<string, string>> = { b: '**', i: '*', e: '`' };
+
+/** A message that is being edited. Its `text` is only the caption, without the addresses of its files. */
+type EditedMessage = ConversationLine & { readonly hasFiles: boolean };
 
 interface ComposerProps {
   /** The key under which the draft is stored. It names the conversation, or one of its threads. */
@@ -54,13 +60,12 @@ interface ComposerProps {
   /** The message that is being replied to. */
   readonly replyingTo: ConversationLine | null;
   readonly onCancelReply: () => void;
-  /** The message that is being edited. */
-  readonly editing: ConversationLine | null;
+  readonly editing: EditedMessage | null;
   /** The attached files, shown above the field; null if files cannot be sent here. */
   readonly files: FileField | null;
   readonly onSend: (text: string) => void;
-  readonly onSaveEdit: (line: ConversationLine, text: string) => void;
-  readonly onDelete: (line: ConversationLine) => void;
+  readonly onSaveEdit: (text: string) => void;
+  readonly onDelete: () => void;
   readonly onStopEditing: () => void;
   /** Resumes an unfinished edit; null if there is none. */
   readonly onResumeEdit: (() => void) | null;
@@ -84,21 +89,23 @@ export function Composer(props: ComposerProps): JSX.Element {
   const field = useRef<HTMLTextAreaElement>(null);
   const [text, setText] = useState(() => drafts.of(draftKey));
   const [caret, setCaret] = useState(0);
-  /**
-   * The last sent message that may mention people. It is an object, so that sending the same text again
-   * counts as a change.
-   */
-  const [sent, setSent] = useState<{ readonly text: string } | null>(null);
+  /** The last sent message that may mention people. */
+  const [sent, setSent] = useState<ResolvedText | null>(null);
+  const question = useNameQuestion(text, session, () => commands.submit());
   const completion = useCompletion({ field, text, caret, people, conversation, session });
   const isNewOrChanged = editing === null || editing.text !== text;
   const hasFiles = editing === null && files?.hasFiles === true;
   const bytesLeft =
     MAX_BYTES - (hasFiles ? FILES_BYTES : 0) - new TextEncoder().encode(escapeText(text)).length;
-  const isSendable = (text.trim() !== '' || hasFiles) && bytesLeft >= 0 && isNewOrChanged;
+  const isSendable =
+    (text.trim() !== '' || (editing?.hasFiles ?? hasFiles)) && bytesLeft >= 0 && isNewOrChanged;
 
   const draftRevision = useStore(drafts.revision);
   useLayoutEffect(() => {
-    if (editing === null) setText(drafts.of(draftKey));
+    if (editing !== null) return;
+    setText(drafts.of(draftKey));
+    // The draft may be a message that was not sent because of an ambiguous name.
+    question.askAbout(drafts.of(draftKey));
   }, [draftKey, editing, draftRevision]);
   // A layout effect, so that the text is set before the next key press.
   useLayoutEffect(() => {
@@ -121,11 +128,22 @@ export function Composer(props: ComposerProps): JSX.Element {
   };
   const trackCaret = ({ selectionEnd }: HTMLTextAreaElement): void => setCaret(selectionEnd);
   const post = (typed: string): void => {
-    const withEmoji = withKnownEmoji(typed);
-    if (editing !== null) return onSaveEdit(editing, withEmoji);
-    onSend(withEmoji);
-    if (withEmoji.includes('@')) setSent({ text: withEmoji });
-    changeText('');
+    const { choices } = question;
+    if (resolveMentions(typed, session.state.value.people, choices).ambiguous !== null)
+      question.askAbout(text);
+    else if (editing !== null)
+      withResolvedNames(session, typed, choices, (resolved) =>
+        resolved.ambiguous === null ? onSaveEdit(resolved.text) : question.askAbout(text),
+      );
+    else {
+      const send = (resolved: ResolvedText): void => {
+        onSend(resolved.text);
+        if (typed.includes('@')) setSent(resolved);
+      };
+      changeText('');
+      question.askAbout(null);
+      sendTyped(session, drafts, draftKey, typed, { choices, send });
+    }
     field.current?.focus();
   };
   const commands = useSlashCommands({
@@ -144,17 +162,16 @@ export function Composer(props: ComposerProps): JSX.Element {
     if (isImeKey(event)) return;
     const hasModifier = event.ctrlKey || event.metaKey;
     const marker = MARKUP_KEYS[shortcutKey(event)];
-    if (!hasModifier && completion.handleKey(event)) event.preventDefault();
+    if (completion.handleKey(event)) event.preventDefault();
     else if (marker !== undefined) {
       event.preventDefault();
       surround(event.currentTarget, marker);
     } else if (event.key === 'Enter' && (hasModifier || (!event.shiftKey && isHardwareKey(event)))) {
       event.preventDefault();
       if (isSendable) commands.submit();
-    } else if (event.key === 'Escape' && editing !== null) onStopEditing();
-    else if (event.key === 'Escape' && replyingTo !== null) onCancelReply();
-    else if (event.key === 'Escape') focusMessages(event.currentTarget);
-    else if (event.key === 'ArrowUp' && (text === '' || editing?.text === text)) {
+    } else if (event.key === 'Escape' && !event.shiftKey) {
+      onEscape(event);
+    } else if (event.key === 'ArrowUp' && (text === '' || editing?.text === text)) {
       event.preventDefault();
       onEditPrevious();
     }
@@ -168,13 +185,14 @@ export function Composer(props: ComposerProps): JSX.Element {
         if (isSendable) commands.submit();
       }}
     >
-      {room !== null && sent !== null && <MentionedOutsiders room={room} sent={sent} session={session} />}
+      {room !== null && sent !== null && <NotNotified room={room} sent={sent} session={session} />}
       {commands.statusLine}
+      {question.line}
       {replyingTo !== null && editing === null && (
         <div class="editing">
           <span class="for-readers">{say('replyingTo')}</span>
           <Quote line={replyingTo} />
-          <button type="button" onClick={onCancelReply}>
+          <button type="button" data-closes onClick={onCancelReply}>
             {say('cancel')}
           </button>
         </div>
@@ -192,11 +210,11 @@ export function Composer(props: ComposerProps): JSX.Element {
             question={say('deleteForAll')}
             yes={say('delete')}
             no={say('keepIt')}
-            onYes={() => onDelete(editing)}
+            onYes={onDelete}
           >
             {say('deleteIt')}
           </ConfirmButton>
-          <button type="button" onClick={onStopEditing}>
+          <button type="button" data-closes onClick={onStopEditing}>
             {say('cancel')}
           </button>
         </div>
@@ -208,6 +226,9 @@ export function Composer(props: ComposerProps): JSX.Element {
             {say('continueEditing')}
           </button>
         </div>
+      )}
+      {bytesLeft >= 0 && hasSlackMarkup(text) && (
+        <p class="hint">{say('Here, *one star* is italic. Type **bold** or ~~struck~~.')}</p>
       )}
       {editing === null && files?.attached}
       <div class="row">
@@ -301,9 +322,17 @@ function EmojiButton({
   );
 }
 
-/** Moves the keyboard focus from the composer to the messages above it. */
-const focusMessages = (field: Element): void =>
-  field.closest('.conversation')?.querySelector<HTMLElement>('.scroller')?.focus();
+/**
+ * Closes the topmost line above the field, such as an edit or a reply. Without one, it moves the focus to the
+ * messages, and leaves the event to the page, which marks the conversation as read.
+ */
+function onEscape(event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void {
+  const field = event.currentTarget;
+  const button = field.form?.querySelector<HTMLElement>('[data-closes]');
+  if (!button) return field.closest('.conversation')?.querySelector<HTMLElement>('.scroller')?.focus();
+  event.preventDefault();
+  button.click();
+}
 
 /** Resizes the field to fit its text. The style sheet sets the maximum height. */
 function fitHeight(field: HTMLTextAreaElement | null): void {
@@ -370,8 +399,9 @@ export function useComposerTarget(
   /** Keeps a changed edit in memory, so that the user can resume it. */
   const pauseEdit = (): void => {
     const savedEdit = drafts.editIn(name);
-    const isChanged = savedEdit !== null && savedEdit.text !== withoutFile(editing)?.text;
-    if (editing !== null && isChanged) setPausedEdit({ ...savedEdit, line: editing });
+    const isChanged =
+      savedEdit !== null && editing !== null && savedEdit.text !== asEdited(session, editing).text;
+    if (isChanged) setPausedEdit({ ...savedEdit, line: editing });
     drafts.saveEdit(name, null);
   };
   const replyTo = useCallback(
@@ -405,6 +435,11 @@ export function useComposerTarget(
   };
 }
 
+function asEdited(session: ChatSession, line: ConversationLine): EditedMessage {
+  const { caption, files } = contentOf(loadedMessage(session.state.value, line));
+  return { ...line, text: caption, hasFiles: files.length > 0 };
+}
+
 type TargetProps = Pick<
   ComposerProps,
   | 'conversation'
@@ -429,20 +464,21 @@ export function useTargetProps(
   onOutcome: (outcome: Outcome) => void,
 ): TargetProps {
   const { replyingTo, editing } = target;
-  // Editing a message with a file changes only the text.
-  const editingWithoutFile = useMemo(() => withoutFile(editing), [editing]);
+  const edited = useMemo(() => editing && asEdited(session, editing), [editing]);
   return {
     conversation,
     replyingTo,
     onCancelReply: () => target.replyTo(null),
-    editing: editingWithoutFile,
-    onSaveEdit: (line, text) => {
+    editing: edited,
+    onSaveEdit: (caption) => {
       target.stopEditing('done');
-      session.send({ to: conversation, text: withItsFile(editing, text), about: 0, changes: line.id });
+      const edits =
+        editing === null ? [] : captionEdits(loadedMessage(session.state.value, editing), caption);
+      for (const { id, text } of edits) session.send({ to: conversation, text, about: 0, changes: id });
     },
-    onDelete: (line) => {
+    onDelete: () => {
       target.stopEditing('done');
-      void deleteMessage(session, line).then(onOutcome);
+      if (editing !== null) void deleteMessage(session, editing).then(onOutcome);
     },
     onStopEditing: () => target.stopEditing('unfinished'),
     onResumeEdit: target.hasUnfinishedEdit ? target.resumeEdit : null,

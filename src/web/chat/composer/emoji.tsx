@@ -258,7 +258,7 @@ const CODE = /(?<!\w):[\w+-]+:/;
 
 /**
  * Whether a line of the history may contain a code such as `:tada:`. Only lines of the kind `notice`, which
- * webhooks and bots write, do. The composer replaces codes before it sends a message.
+ * webhooks and bots write, do. The composer replaces a code as it is typed.
  */
 const hasCodes = (line: ConversationLine | null | undefined): boolean =>
   line?.kind === 'notice' && CODE.test(line.text);
@@ -275,11 +275,8 @@ export function useEmojiCodes(
   useEffect(() => {
     if (isNeeded) void loadEmoji().then(() => setIsLoaded(true));
   }, [isNeeded]);
-  return (line) => (hasCodes(line) ? withKnownEmoji(line.text) : line.text);
+  return (line) => (hasCodes(line) ? expandEmojiCodes(line.text, cachedEmoji() ?? []) : line.text);
 }
-
-/** Replaces each `:name:` by its emoji, if the emoji list has been loaded. */
-export const withKnownEmoji = (text: string): string => expandEmojiCodes(text, cachedEmoji() ?? []);
 
 /** Replaces `:tada:` with its emoji as soon as the second colon is typed. Undo brings the name back. */
 export function expandTypedEmoji(field: HTMLTextAreaElement): void {

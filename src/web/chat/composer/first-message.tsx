@@ -11,6 +11,7 @@ import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
 import { useDraftText } from '../ui/dialog-parts.tsx';
 import { isImeKey, isHardwareKey } from '../ui/elements.tsx';
+import { sendTyped } from './mentioned.tsx';
 
 /** Opens a conversation synchronously, so that the next keystroke goes to its composer. */
 export function openConversation(conversation: string): void {
@@ -58,8 +59,8 @@ export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: (
     const unsubmitted = typing.text.slice(typing.sentLength);
     typing.sentLength = 0;
     if (conversation === null) return;
-    if (submitted !== '') session.send({ to: conversation, text: submitted, about: 0 });
     drafts.restore(conversation, unsubmitted.trimStart());
+    if (submitted !== '') sendTyped(session, drafts, conversation, submitted);
     discardDraft();
     onClose();
     openConversation(conversation);

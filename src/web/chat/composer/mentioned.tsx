@@ -1,8 +1,6 @@
 /*
- * Two features of mentions in the composer.
- * - `useGroups`: a room can be mentioned as a group, so that `@devs` mentions all members of `#devs`.
- * - `MentionedOutsiders`: after a message is sent, it offers to invite the mentioned people who are not in
- *   the room.
+ * Mentions in the composer. `sendTyped` sends a text with its names resolved, `useNameQuestion` asks which
+ * person an ambiguous name means, and `NotNotified` lists the names that reached nobody.
  */
 
 import type { JSX } from 'preact';
@@ -13,9 +11,12 @@ import type { Member, Room } from '../../../client/rooms.ts';
 import { say, formatList } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
 import { withMentions } from '../model/mentions.ts';
-import { roomTitle } from '../model/names.ts';
+import { displayName, roomTitle } from '../model/names.ts';
+import { resolveMentions, wordsToSearch, type ResolvedText } from '../model/typed-mentions.ts';
 import type { ChatSession } from '../session/chat-session.ts';
+import type { Drafts } from '../session/drafts.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { NamesContext } from '../ui/names-context.ts';
 
@@ -89,53 +90,179 @@ export function useGroups(text: string, conversation: string, session: ChatSessi
 
 /** Limits the lookups, because each name takes one request. */
 const MAX_NAMES = 10;
+/** A message waits this long for a node that does not answer a search. */
+const MAX_SEARCH_MS = 2_000;
 
-interface MentionedOutsidersProps {
+/**
+ * Resolves the names in a text. In a large chat, the page has only some profiles, and searches for the others
+ * first. Otherwise `onResolved` is called at once, so that messages keep their order.
+ */
+export function withResolvedNames(
+  session: ChatSession,
+  text: string,
+  choices: readonly string[],
+  onResolved: (resolved: ResolvedText) => void,
+): void {
+  const state = session.state.value;
+  const maySearch = state.connection.kind === 'connected' && supports(state, 'profiles');
+  const words = maySearch ? wordsToSearch(text, state.people) : [];
+  const finish = (): void => onResolved(resolveMentions(text, session.state.value.people, choices));
+  if (words.length === 0) return finish();
+  const searches = Promise.allSettled(words.slice(0, MAX_NAMES).map((word) => session.people.find(word)));
+  void Promise.race([searches, new Promise((resolve) => setTimeout(resolve, MAX_SEARCH_MS))]).then(finish);
+}
+
+/**
+ * Sends a typed text with its names resolved. A text with an ambiguous name becomes the draft instead, and
+ * the composer asks about it.
+ * @param to the conversation. With `send`, it is the key of the draft.
+ */
+export function sendTyped(
+  session: ChatSession,
+  drafts: Drafts,
+  to: string,
+  text: string,
+  {
+    choices = [],
+    send = (resolved) => session.send({ to, text: resolved.text, about: 0 }),
+  }: { readonly choices?: readonly string[]; readonly send?: (resolved: ResolvedText) => void } = {},
+): void {
+  const held = drafts.hold(to, text);
+  withResolvedNames(session, text, choices, (resolved) => {
+    if (resolved.ambiguous !== null) return held.restore(to);
+    held.release();
+    send(resolved);
+  });
+}
+
+interface NameQuestion {
+  /** The line above the composer; null unless the text was stopped by an ambiguous name. */
+  readonly line: JSX.Element | null;
+  /** Asks about the ambiguous names in this text, for as long as it is in the field. Null closes the line. */
+  readonly askAbout: (text: string | null) => void;
+  /** The accounts that the user has chosen for the text in the field. */
+  readonly choices: readonly string[];
+}
+
+/** Asks which person an ambiguous name means. `onChosen` submits the text again. */
+export function useNameQuestion(text: string, session: ChatSession, onChosen: () => void): NameQuestion {
+  const [question, setQuestion] = useState<{ readonly text: string; readonly choices: string[] } | null>(
+    null,
+  );
+  const { people } = session.state.value;
+  const isAsked = question?.text === text;
+  const choices = isAsked ? question.choices : [];
+  const ambiguous = isAsked ? resolveMentions(text, people, choices).ambiguous : null;
+  const choose = (name: string): void => {
+    // `onChosen` reads the choices before the next render.
+    choices.push(name);
+    onChosen();
+  };
+  const line = ambiguous && (
+    <div class="editing" role="alert">
+      <span>{say('Who is {name}? The message is not sent yet.', { name: ambiguous.typed })}</span>
+      {ambiguous.names.slice(0, MAX_NAMES).map((name) => (
+        <button key={name} type="button" onClick={() => choose(name)}>
+          {displayName(people, name) === name ? name : `${displayName(people, name)} (${name})`}
+        </button>
+      ))}
+      <button type="button" data-closes onClick={() => setQuestion(null)}>
+        {say('cancel')}
+      </button>
+    </div>
+  );
+  return {
+    line,
+    askAbout: (asked) =>
+      setQuestion(asked === null ? null : { text: asked, choices: asked === text ? choices : [] }),
+    choices,
+  };
+}
+
+interface NotNotifiedProps {
   readonly room: string;
   /** The message that the user has just sent. */
-  readonly sent: { readonly text: string };
+  readonly sent: ResolvedText;
   readonly session: ChatSession;
 }
 
-/** Offers to invite people whom a message mentions and who are not in the room. */
-export function MentionedOutsiders({ room, sent, session }: MentionedOutsidersProps): JSX.Element | null {
+/** The names in a message that reached nobody. */
+interface Missed {
+  /** Words that are no account's name. */
+  readonly unknown: readonly string[];
+  /** People who have not accepted their invitation to the room yet. */
+  readonly invited: readonly string[];
+  /** Other people who are not in the room. */
+  readonly outsiders: readonly string[];
+}
+
+const NONE_MISSED: Missed = { unknown: [], invited: [], outsiders: [] };
+
+/** Lists the mentions of a message that notified nobody, and offers to invite those who are not in the room. */
+export function NotNotified({ room, sent, session }: NotNotifiedProps): JSX.Element | null {
   const { shown } = useContext(NamesContext);
-  const [names, setNames] = useState<readonly string[]>([]);
+  const [missed, setMissed] = useState(NONE_MISSED);
   const [problem, setProblem] = useState('');
+  const { unknown, invited, outsiders } = missed;
   useAsyncEffect([room, sent, session], async (isCurrent) => {
-    const found = await outsidersIn(sent.text, room, session);
-    if (!isCurrent() || found.length === 0) return;
-    setNames(found);
+    const found = await missedIn(sent, room, session);
+    if (!isCurrent()) return;
+    setMissed(found);
     setProblem('');
   });
   const invite = async (): Promise<void> => {
-    const outcomes = await Promise.all(names.map((name) => session.command(`invite|${room}|${name}`)));
+    const outcomes = await Promise.all(outsiders.map((name) => session.command(`invite|${room}|${name}`)));
     setProblem(outcomes.flatMap((outcome) => (outcome.kind === 'refused' ? outcome.why : [])).join(' '));
-    setNames(names.filter((_, at) => outcomes[at]?.kind === 'refused'));
+    setMissed({ ...NONE_MISSED, outsiders: outsiders.filter((_, at) => outcomes[at]?.kind === 'refused') });
   };
-  if (names.length === 0) return null;
+  const absent = [...outsiders, ...invited];
+  const sentences = [
+    absent.length > 0 && say('notInThisRoom', { n: absent.length, names: formatList(absent.map(shown)) }),
+    invited.length > 0 && say('Already invited: {names}.', { names: formatList(invited.map(shown)) }),
+    unknown.length > 0 &&
+      say('Nobody was notified by {names}. Type a whole name, or choose one from the list.', {
+        names: formatList(unknown.map((word) => `@${word}`)),
+      }),
+  ].filter(Boolean);
+  if (sentences.length === 0) return null;
   return (
     <div class="editing" role="status">
-      <span>{problem || say('notInThisRoom', { n: names.length, names: formatList(names.map(shown)) })}</span>
-      <button type="button" onClick={() => void invite()}>
-        {say('invite')}
-      </button>
-      <button type="button" onClick={() => setNames([])}>
+      <span>{problem || sentences.join(' ')}</span>
+      {outsiders.length > 0 && (
+        <button type="button" onClick={() => void invite()}>
+          {say('invite')}
+        </button>
+      )}
+      <button type="button" data-closes onClick={() => setMissed(NONE_MISSED)}>
         {say('close')}
       </button>
     </div>
   );
 }
 
-/** Returns the accounts that a text mentions and that are not members of the room. */
-async function outsidersIn(text: string, room: string, session: ChatSession): Promise<readonly string[]> {
-  const candidates = [...new Set(mentionedNames(text))].slice(0, MAX_GROUP);
-  const mentioned = candidates.filter((name) => name !== 'all' && mentions(text, name, { all: false }));
-  if (mentioned.length === 0) return [];
+async function missedIn(
+  { text, unknown }: ResolvedText,
+  room: string,
+  session: ChatSession,
+): Promise<Missed> {
+  const mentioned = [...new Set(mentionedNames(text))].filter((name) => mentions(text, name, { all: false }));
+  if (!supports(session.state.value, 'profiles') || mentioned.length + unknown.length === 0)
+    return NONE_MISSED;
   const members = new Set((await session.members(room)).map(({ name }) => keyOf(name)));
   // The user is a member, so an empty list means that the request failed.
-  if (members.size === 0) return [];
-  const others = mentioned.filter((name) => !members.has(name));
+  if (members.size === 0) return NONE_MISSED;
+  const others = mentioned.filter((name) => name !== 'all' && !members.has(name));
   await session.people.ensure(others.slice(0, MAX_NAMES));
-  return others.filter((name) => session.state.value.people.has(name));
+  const { people } = session.state.value;
+  const absent = others.filter((name) => people.has(name));
+  const listed = absent.length === 0 ? [] : await session.outsiders(room);
+  const isInvited = (name: string): boolean =>
+    listed.some((it) => it.is === 'invited' && keyOf(it.name) === name);
+  return {
+    unknown: unknown
+      .filter((word) => !people.has(keyOf(word)) && !members.has(keyOf(word)))
+      .slice(0, MAX_NAMES),
+    invited: absent.filter(isInvited),
+    outsiders: absent.filter((name) => !isInvited(name)),
+  };
 }

@@ -2,6 +2,7 @@
 
 import { splitProse } from '../../../chat/text/mentions.ts';
 import { markup } from '../../../chat/text/markup.ts';
+import { BOLD, STRIKETHROUGH } from '../../../chat/text/slack-marks.ts';
 
 /** Replaces part of a field's text as if it had been typed, so that undo works. */
 export function typeInto(field: HTMLTextAreaElement, start: number, end: number, text: string): void {
@@ -59,3 +60,9 @@ export function pasteLink(event: ClipboardEvent & { readonly currentTarget: HTML
   event.preventDefault();
   typeInto(event.currentTarget, start, end, link);
 }
+
+/** Whether a text has Slack's `*bold*` or `~struck~` outside code and URLs, which are at odd indexes. */
+export const hasSlackMarkup = (text: string): boolean =>
+  splitProse(text).some(
+    (part, at) => at % 2 === 0 && [BOLD, STRIKETHROUGH].some((it) => part.search(it) >= 0),
+  );

@@ -10,6 +10,7 @@ import {
   findOutsiders,
   isPrefixMatch,
   partialWordAt,
+  personChoices,
 } from '../../../../src/web/chat/composer/completion.tsx';
 import { readPerson } from '../../../../src/client/people.ts';
 import { readRoom } from '../../../../src/client/rooms.ts';
@@ -28,7 +29,12 @@ it.each([
   ['fixes #17', null],
   ['owner/name#lob', null],
   ['https://example.com/#lob', null],
-  ['@ann is', null],
+  ['@Ben Oka', 'person Ben Oka'],
+  ['@ann and @Zoë O’B', 'person Zoë O’B'],
+  ['@ann, is', null],
+  ['meet @ noon', null],
+  ['josé@an', null],
+  ['@ann see #lob', 'room lob'],
   ['nice :ta', 'emoji ta'],
   ['nice :t', null],
   ['at 10:30', null],
@@ -119,4 +125,35 @@ it('findOutsiders suggests non-members except bots, but only once the members ar
   expect(found('anke', 'anke')).toEqual(['Anton']);
   // In these cases the given members are fewer than the conversation has, so they are still loading.
   expect([found('#den'), found('#den', 'all'), found('anke')]).toEqual([[], [], []]);
+});
+
+const TEAM = Object.entries({
+  ben: '',
+  'ben.okafor': 'Ben Okafor',
+  dieter: 'Dieter Brandt',
+  anna: 'Anna Berg',
+  alice: 'Alice Rosen',
+}).map(([name, displayName]) => ({ ...readPerson(''), name, displayName }));
+
+it.each([
+  ['@Ben ', ['@ben.okafor']],
+  ['@Ben Oka', ['@ben.okafor']],
+  ['@ben ', []],
+  ['@Ben is here', []],
+  ['@An', ['@anna']],
+  ['@ete', ['@dieter']],
+  ['@al', ['@alice', '@all']],
+  ['@all', ['@all']],
+  ['@Ro', ['@alice']],
+])('the list for %j is %j, where Anna and Alice are not members', (typed, expected) => {
+  const state: ChatState = {
+    ...emptyState,
+    people: new Map(TEAM.map((person) => [person.name, person])),
+    rooms: new Map(
+      ['#den', '#announcements'].map((name) => [name, readRoom(`${name}|members=3;role=member|`)]),
+    ),
+  };
+  const members = [...TEAM.slice(0, 3), { name: 'all', displayName: 'Everyone in this room' }];
+  const word = partialWordAt(typed, typed.length);
+  expect(word && personChoices(state, '#den', members, word).map(({ text }) => text)).toEqual(expected);
 });

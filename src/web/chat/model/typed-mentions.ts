@@ -1,0 +1,116 @@
+/*
+ * Turns the mentions in a typed message into the form that nodes recognize, which is an account's name or
+ * `@all`. It is the only change that the page makes to a text when it sends it.
+ */
+
+import { normalizeAllMentions, ALL_ALIASES } from '../../../chat/text/all-mentions.ts';
+import { charAt, isUnspaced, isWordChar } from '../../../chat/text/letters.ts';
+import { foldName } from '../../../chat/text/look-alikes.ts';
+import { MENTION_END, MENTION_START, mentionAt, proseCursor } from '../../../chat/text/mentions.ts';
+import { namePrefixes, type NamePrefix } from '../../../chat/text/names.ts';
+import type { ChatState } from './chat-state.ts';
+import { keyOf } from './conversation.ts';
+import { displayName, resolverFor } from './names.ts';
+
+type People = ChatState['people'];
+
+export interface ResolvedText {
+  /** The text to send, unless it has an `ambiguous` name. */
+  readonly text: string;
+  /** The first name that can mean several people, and their accounts; null if there is none. */
+  readonly ambiguous: { readonly typed: string; readonly names: readonly string[] } | null;
+  /** The words after an `@` that name nobody. */
+  readonly unknown: readonly string[];
+}
+
+/** An `@` with the text in which its name is looked for. A forwarded quote has a joiner after each `@`. */
+const CANDIDATE = /@[^\s@\p{Cf}](?:[^@\n]|@(?= ))*/gu;
+const CAN_START = new RegExp(MENTION_START, 'uy');
+const CAN_END = new RegExp(MENTION_END, 'uy');
+const WORD = new RegExp(String.raw`^@(\p{L}(?:[.-]?[\p{L}\p{M}\p{N}_]){0,31})${MENTION_END}`, 'u');
+
+function matchesAt(pattern: RegExp, text: string, offset: number): boolean {
+  pattern.lastIndex = offset;
+  return pattern.test(text);
+}
+
+/** Finds the people whose names a text begins with, the shortest name first. */
+function peopleAtStart(typed: string, people: People): readonly NamePrefix[] {
+  const token = mentionAt(typed, 0);
+  // Display names can be in any alphabet, such as Arabic, whose letters do not continue an account's name.
+  const mayEndAt = (end: number): boolean =>
+    end === `@${token?.name}`.length || (matchesAt(CAN_END, typed, end) && !isWordChar(charAt(typed, end)));
+  return namePrefixes(typed, resolverFor(people), mayEndAt).flatMap(({ end, names }) => {
+    const words = foldName(typed.slice(1, end));
+    // Accents may be left out, but `@Tomáš` is not Tomas.
+    const isSpelledSo = (name: string): boolean =>
+      /^[ -~]+$/.test(words) || words.startsWith(foldName(displayName(people, name)));
+    return names.some(isSpelledSo) ? { end, names } : [];
+  });
+}
+
+/**
+ * Returns the accounts that a text may mean at its start, each with the offset at which its name ends. In
+ * `@Ben Okafor`, the whole name beats the account `ben` only if it is typed exactly as the page shows it.
+ */
+function candidatesIn(typed: string, people: People): ReadonlyMap<string, number> {
+  const prefixes = peopleAtStart(typed, people);
+  const isAsShown = (name: string): boolean =>
+    typed.normalize().startsWith(displayName(people, name).normalize(), 1);
+  const isAddress = ({ end, names }: NamePrefix): boolean => names.includes(typed.slice(1, end));
+  const longest = prefixes.at(-1);
+  const hasAccount = (name: string): boolean => typed.endsWith(`(${name})`, longest?.end);
+  const isClear =
+    longest !== undefined &&
+    (longest.names.some(hasAccount) || (longest.names.some(isAsShown) && !prefixes.some(isAddress)));
+  return new Map((isClear ? [longest] : prefixes).flatMap(({ end, names }) => names.map((it) => [it, end])));
+}
+
+/**
+ * Replaces display names, as in `@Ben Okafor`, with account names, and `@channel` and `@here` with `@all`.
+ * @param choices the accounts that the user has chosen for the ambiguous names, in their order.
+ */
+export function resolveMentions(text: string, people: People, choices: readonly string[] = []): ResolvedText {
+  const isProse = proseCursor(text);
+  const unusedChoices = choices.values();
+  const unknown = new Set<string>();
+  let ambiguous: ResolvedText['ambiguous'] = null;
+  // The previous candidate and its replacement. `@Ann Lee/@Bob` is no path once Ann's name is replaced.
+  let previous = { end: 0, text: '' };
+  const resolve = (typed: string): string => {
+    const token = keyOf(mentionAt(typed, 0)?.name ?? '');
+    if (token === 'all' || ALL_ALIASES.has(token)) return typed;
+    const candidates = candidatesIn(typed, people);
+    const names = [...candidates.keys()];
+    const name = (names.length > 1 ? unusedChoices.next().value : names[0]) ?? '';
+    const end = candidates.get(name);
+    if (end !== undefined)
+      return keyOf(name) === keyOf(typed.slice(1, end)) ? typed : `@${name}${typed.slice(end)}`;
+    const word = WORD.exec(typed)?.[1];
+    if (names.length > 0) ambiguous ??= { typed: typed.slice(0, Math.max(...candidates.values())), names };
+    else if (word !== undefined) unknown.add(word);
+    return typed;
+  };
+  const resolved = text.replaceAll(CANDIDATE, (typed, start: number) => {
+    const before = (previous.end === start ? previous.text : text.slice(previous.end, start)) + '@';
+    const isMention = isProse(start) && matchesAt(CAN_START, before, before.length - 1);
+    previous = { end: start + typed.length, text: isMention ? resolve(typed) : typed };
+    return previous.text;
+  });
+  return {
+    text: normalizeAllMentions(resolved, (name) => people.has(name)),
+    ambiguous,
+    unknown: [...unknown],
+  };
+}
+
+/**
+ * Returns the words to search for, so that all people whom a text may name are loaded. An exact account name
+ * needs no search. No space ends a Chinese or Japanese name, so its first two letters stand for it.
+ */
+export const wordsToSearch = (text: string, people: People): readonly string[] =>
+  [...new Set(text.match(CANDIDATE))].flatMap((typed) => {
+    const word = mentionAt(typed, 0)?.name ?? WORD.exec(typed)?.[1] ?? '';
+    if (word === '' || people.get(keyOf(word))?.name === word) return [];
+    return isUnspaced(charAt(word, 0)) ? Array.from(word).slice(0, 2).join('') : word;
+  });
