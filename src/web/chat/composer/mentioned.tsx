@@ -105,7 +105,7 @@ export function withResolvedNames(
 ): void {
   const state = session.state.value;
   const maySearch = state.connection.kind === 'connected' && supports(state, 'profiles');
-  const words = maySearch ? wordsToSearch(text, state.people) : [];
+  const words = maySearch && !session.people.isComplete ? wordsToSearch(text, state.people) : [];
   const finish = (): void => onResolved(resolveMentions(text, session.state.value.people, choices));
   if (words.length === 0) return finish();
   const searches = Promise.allSettled(words.slice(0, MAX_NAMES).map((word) => session.people.find(word)));
