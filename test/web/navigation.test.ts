@@ -205,7 +205,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     for (const line of ['1|uma', 'profile|away|at lunch']) await irc.ask(line);
     const uma = await Person.open(cluster, 'n1', 'uma', browser);
     await uma.signIn();
-    await uma.openSettings('Profile');
+    await uma.openSettings('You');
     await uma.page.getByText('Away: at lunch').waitFor();
     await button(uma, 'Clear away message').click();
     await uma.page.getByText('Away: at lunch').waitFor({ state: 'detached' });

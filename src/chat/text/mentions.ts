@@ -73,7 +73,9 @@ export interface Mention {
   readonly start: number;
   /** The name as it was typed, without trailing dots and dashes. */
   readonly name: string;
-  /** The name with its trailing dots and dashes. They are usually punctuation, but an account may have them. */
+  /**
+   * The name with its trailing dots and dashes. They are usually punctuation, but an account may have them.
+   */
   readonly typed: string;
 }
 

@@ -89,7 +89,8 @@ export const captionEdits = (
   partsOf(message).flatMap(({ id, text }, at) => {
     const [before, after] = [parseAllFiles(text).caption, at === 0 ? caption : ''];
     if (before === after) return [];
-    // A node adds its origin to the last address when it sends a text, so that address is made relative again.
+    // A node adds its origin to the last address when it sends a text, so that address is made relative
+    // again.
     const last = parseFileText(text);
     const addresses =
       last === null ? [] : [last.caption.slice(before.length).trim(), formatFileAddress(last.file)];

@@ -109,8 +109,8 @@ export interface ActivityMatch {
 export const NO_ACTIVITY_MATCH: ActivityMatch = { isEntry: false, thread: 0 };
 
 /**
- * Returns the `ActivityMatch` of one line. With `isLate`, it ignores later lines that are not indexed yet, and
- * returns null if the deadline stopped the index before it reached the line.
+ * Returns the `ActivityMatch` of one line. With `isLate`, it ignores later lines that are not indexed yet,
+ * and returns null if the deadline stopped the index before it reached the line.
  */
 export function* activityMatchOf(
   reader: MessageReader,
@@ -218,8 +218,8 @@ class CandidateChecker {
 /**
  * Corrects the number of mentions in a room's summary, which covers only the newest `budgets.unreadTexts`
  * texts and knows only the room's read mark.
- * @param counts `unseen` is for email reminders. It leaves out `@here`, and adds the comments that mention the
- *   account to both counts.
+ * @param counts `unseen` is for email reminders. It leaves out `@here`, and adds the comments that mention
+ *   the account to both counts.
  */
 export function* withUnreadMentions(
   reader: MessageReader,

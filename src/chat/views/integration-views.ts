@@ -189,8 +189,8 @@ function levelForLine(
 }
 
 /**
- * Whether the account has posted after the line, or replied to it. This serves direct conversations, which the
- * index of Activity does not cover.
+ * Whether the account has posted after the line, or replied to it. This serves direct conversations, which
+ * the index of Activity does not cover.
  */
 function hasResponded(reader: MessageReader, { index }: Readonly<Conversation>, { id }: Line): boolean {
   const newerLines = reader.state.conversations.lines.of(index).after(id, RESPONSE_WINDOW);

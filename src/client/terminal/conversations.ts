@@ -121,7 +121,9 @@ export class Conversations {
     forgetOldest(this.#shownReplies);
   }
 
-  /** Returns the ID of a displayed reply that addresses the user and is unread in Activity, each only once. */
+  /**
+   * Returns the ID of a displayed reply that addresses the user and is unread in Activity, each only once.
+   */
   takeShownMention(me: string | null): number | undefined {
     for (const [id, line] of this.#shownReplies) {
       this.#shownReplies.delete(id);

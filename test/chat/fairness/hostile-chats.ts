@@ -1,5 +1,5 @@
 /*
- * Chats that one account, eve, has filled to do harm. A `Shape` says where she writes, which floods she
+ * Worst-case chats, which one account, eve, has flooded. A `Shape` says where she writes, which floods she
  * sends, and what the bystander bob may see of them. `HostileChat` builds a shape at a size, which is the
  * number of commands in each flood.
  *

@@ -207,3 +207,22 @@ it.each(readdirSync(FOLDER))('replays %s without differences or violations', (na
   const recordings = parseRecordings(readFileSync(new URL(name, FOLDER), 'utf8'), name);
   expect(replay({ recordings, missing: [] })).toMatchObject(NO_PROBLEMS);
 });
+
+describe('the pre-vote on a replay page', () => {
+  const pageOf = (name: string): string =>
+    replay({ recordings: parseRecordings(readFileSync(new URL(name, FOLDER), 'utf8'), name), missing: [] })
+      .page;
+
+  it('has one row for a question that was repeated with the same outcome', () => {
+    expect(rowsOf(pageOf('leader-killed.html')).filter((row) => row.includes('would vote for'))).toEqual([
+      'n1 would vote for n2',
+      'n2 would vote for n1',
+    ]);
+  });
+
+  it('gives one reason for a refusal', () => {
+    expect(pageOf('leader-paused-five-nodes.html')).toContain(
+      '<h3>n5 would not vote for n4 yet</h3><p>It heard n3 recently, so it still expects',
+    );
+  });
+});

@@ -8,10 +8,11 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import { say, LANGUAGES, chooseLanguage, chosenLanguage, type LanguageCode } from '../i18n/say.ts';
-import { isQuiet, type ChatState } from '../model/chat-state.ts';
+import { isQuiet, unreadTotals, type ChatState } from '../model/chat-state.ts';
 import { keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { shownName } from '../model/names.ts';
+import { markAllRead } from '../navigation/read-keys.ts';
 import type { ChatSession, Outcome, ChatProps } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
 import type { Notifier, PushNotifications, PushState } from '../session/notifications.ts';
@@ -351,13 +352,9 @@ function DoNotDisturbSettings({ state, session }: ChatProps): JSX.Element {
 
 /** The button that marks all conversations as read. */
 function MarkAllReadButton({ state, session }: ChatProps): JSX.Element | null {
-  const unread = [...state.conversations.values()].filter((conversation) => conversation.unread > 0);
-  if (unread.length === 0) return null;
-  const markAllRead = (): void => {
-    for (const { name } of unread) session.marks.readAll(name);
-    session.activity.readAll();
-  };
-  return <Button onClick={markAllRead}>{say('readAll')}</Button>;
+  const hasUnread = [...state.conversations.values()].some(({ unread }) => unread > 0);
+  if (!hasUnread && unreadTotals(state).alerts === 0) return null;
+  return <Button onClick={() => markAllRead(session)}>{say('readAll')}</Button>;
 }
 
 const PUSH_TEXTS = {

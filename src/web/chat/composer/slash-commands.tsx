@@ -100,7 +100,7 @@ export function useSlashCommands(props: SlashCommandsProps): {
       /** Its `talk` is null for a named room, and set for a group conversation. */
       const room = session.state.value.rooms.get(keyOf(conversation));
       setFeedback({
-        text: room?.talk === null ? leaveWarning(room) : say('leavingGroup'),
+        text: room?.talk === null ? leaveWarning(room, session.state.value.rooms) : say('leavingGroup'),
         button: [say('leave'), () => void sendCommands([`leave|${conversation}`], '')],
       });
     }

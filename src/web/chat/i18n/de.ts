@@ -232,7 +232,6 @@ export const texts: Language['texts'] = {
   slashMute: '– Dieses Gespräch stummschalten',
   slashUnmute: '– Die Stummschaltung aufheben',
   slashStatus: '[Text] – Deinen Status setzen oder löschen',
-  slashAway: 'Text – Deine Abwesenheitsnotiz setzen',
   slashBack: '– Deine Abwesenheitsnotiz löschen',
   slashDnd: '[30m, 2h, off] – Mitteilungen pausieren',
   slashNick: 'Name – Deinen Anzeigenamen ändern',

@@ -239,7 +239,6 @@ export const texts = {
   slashMute: '– Mute this conversation',
   slashUnmute: '– Unmute this conversation',
   slashStatus: '[text] – Set or clear your status',
-  slashAway: 'text – Set your away message',
   slashBack: '– Clear your away message',
   slashDnd: '[30m, 2h, off] – Pause notifications',
   slashNick: 'name – Change your display name',

@@ -232,7 +232,6 @@ export const texts: Language['texts'] = {
   slashMute: '– Silenciar esta conversación',
   slashUnmute: '– Dejar de silenciar esta conversación',
   slashStatus: '[texto] – Definir o borrar tu estado',
-  slashAway: 'texto – Definir tu mensaje de ausencia',
   slashBack: '– Borrar tu mensaje de ausencia',
   slashDnd: '[30m, 2h, off] – Pausar las notificaciones',
   slashNick: 'nombre – Cambiar tu nombre visible',

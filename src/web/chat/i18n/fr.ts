@@ -232,7 +232,6 @@ export const texts: Language['texts'] = {
   slashMute: '– Mettre cette conversation en sourdine',
   slashUnmute: '– Réactiver les notifications de cette conversation',
   slashStatus: '[texte] – Définir ou effacer votre statut',
-  slashAway: 'texte – Définir votre message d’absence',
   slashBack: '– Effacer votre message d’absence',
   slashDnd: '[30m, 2h, off] – Suspendre les notifications',
   slashNick: 'nom – Changer votre nom affiché',

@@ -74,8 +74,8 @@ export const newActivity = (state: ChatState): readonly Entry[] =>
   unreadEntries(state).filter((line) => state.conversations.get(keyOf(line.conversation))?.notify !== 'none');
 
 /**
- * Marks one message as read, even if it is not loaded yet. Advances `upTo` to just below the oldest of `lines`
- * that is still unread.
+ * Marks one message as read, even if it is not loaded yet. Advances `upTo` to just below the oldest of
+ * `lines` that is still unread.
  */
 export function withEntryRead({ lines, downTo, done }: Omit<Activity, 'muted'>, id: number): ReadEntries {
   if (id <= done.upTo || done.also.includes(id)) return done;
@@ -143,8 +143,8 @@ export function withOwnMessage(activity: Activity, { id, conversation, about }: 
 }
 
 /**
- * Whether a new line may add, remove or settle an entry, so that Activity must be reloaded. `isPushed` is true
- * if the node pushes new entries.
+ * Whether a new line may add, remove or settle an entry, so that Activity must be reloaded. `isPushed` is
+ * true if the node pushes new entries.
  */
 export function mayAffectActivity(state: ChatState, line: ConversationLine, isPushed: boolean): boolean {
   // Entries name their room, which may have been renamed.

@@ -151,8 +151,8 @@ const hasOnlyEvents = (conversation: Conversation): boolean =>
   newestIn(conversation) === undefined;
 
 /**
- * Conversations in the order of the list: the newest first, rooms without messages last. A direct conversation
- * with only events is left out.
+ * Conversations in the order of the list: the newest first, rooms without messages last. A direct
+ * conversation with only events is left out.
  */
 export function listedConversations({ conversations, rooms }: ChatState): readonly Conversation[] {
   const all = new Map([...conversations].filter(([, it]) => it.isPreview !== true && !hasOnlyEvents(it)));

@@ -21,7 +21,8 @@ export type RoomLinker = (parts: readonly Markup[]) => readonly Markup[];
 
 /**
  * Finds the room at the start of a text. An address wins, so that a new display name cannot take over the
- * links in earlier messages. Among display names the longest wins, and `isContested` says if there are others.
+ * links in earlier messages. Among display names the longest wins, and `isContested` says if there are
+ * others.
  */
 function roomAt(
   text: string,

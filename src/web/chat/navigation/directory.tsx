@@ -132,7 +132,7 @@ export function roomsMatching(state: ChatState, query: string): readonly Room[] 
 const roomEntries = (state: ChatState, query: string, onOpen: () => void): readonly JSX.Element[] =>
   roomsMatching(state, query).map((room) => (
     <li key={room.name}>
-      <RoomEntry room={room} onOpen={onOpen} />
+      <RoomEntry room={room} state={state} onOpen={onOpen} />
     </li>
   ));
 
@@ -207,7 +207,7 @@ export function Suggestions({
       <ul>
         {rooms.map((room) => (
           <li key={room.name}>
-            <RoomEntry room={room} />
+            <RoomEntry room={room} state={state} />
           </li>
         ))}
       </ul>
@@ -261,8 +261,12 @@ export function PersonEntry({ name, state, fallbackText = '', onOpen }: PersonEn
   );
 }
 
+interface RoomEntryProps extends Pick<PersonEntryProps, 'state' | 'onOpen'> {
+  readonly room: Room;
+}
+
 /** A room in a list. */
-function RoomEntry({ room, onOpen }: { readonly room: Room; readonly onOpen?: () => void }): JSX.Element {
+function RoomEntry({ room, state, onOpen }: RoomEntryProps): JSX.Element {
   const { name, members, topic, role, writes } = room;
   const isMember = role === 'owner' || role === 'member';
   const details = [
@@ -277,7 +281,7 @@ function RoomEntry({ room, onOpen }: { readonly room: Room; readonly onOpen?: ()
       <Avatar name={name} />
       <span class="about">
         <span class="name">
-          {roomTitle(room)}
+          {roomTitle(room, state.rooms)}
           {room.entry === 'invited' && <Lock />}
         </span>
         <span class="preview" dir="auto">

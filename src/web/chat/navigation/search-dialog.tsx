@@ -196,7 +196,9 @@ const filterNames =
     return keyOf(typed) === 'me' && state.account !== null ? [state.account.name] : resolve(typed);
   };
 
-/** Reads the name at the start of `text`, which may be quoted, have spaces, or be a part of a person's name. */
+/**
+ * Reads the name at the start of `text`, which may be quoted, have spaces, or be a part of a person's name.
+ */
 function readFilterName(
   filter: string,
   text: string,

@@ -1,4 +1,7 @@
-/* The results of the sidebar's search field. They fill the main panel, or on a phone the space below the field. */
+/*
+ * The results of the sidebar's search field. They fill the main panel, or on a phone the space below the
+ * field.
+ */
 
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -15,7 +18,7 @@ import type { ChatSession } from '../session/chat-session.ts';
 import { useDebouncedEffect } from '../ui/async-effect.ts';
 import { IconButton } from '../ui/elements.tsx';
 import { conversationsMatching, DEBOUNCE_MS, PersonEntry } from './directory.tsx';
-import { search } from './search-dialog.tsx';
+import { search, searchProblem } from './search-dialog.tsx';
 
 /** The shortest query for which people are searched. One letter would match too many. */
 const MIN_QUERY_LENGTH = 2;
@@ -62,7 +65,9 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
         </ul>
         <h3 class="date">{say('messages')}</h3>
         {lines === null && <p class="soft hint">{say('searching')}</p>}
-        {lines?.length === 0 && <p class="soft hint">{say('nothingFound', { words: query })}</p>}
+        {lines?.length === 0 && (
+          <p class="soft hint">{searchProblem(query, state) || say('nothingFound', { words: query })}</p>
+        )}
         <ul>
           {(lines ?? []).map((line) => (
             <li key={line.id}>

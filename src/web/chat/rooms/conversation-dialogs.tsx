@@ -147,12 +147,12 @@ function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutPro
       )}
       <ConfirmButton
         variant="button danger"
-        question={room.talk === null ? leaveWarning(room) : say('leavingGroup')}
+        question={room.talk === null ? leaveWarning(room, state.rooms) : say('leavingGroup')}
         yes={say('leave')}
         no={say('stay')}
         onYes={() => void leave()}
       >
-        {room.talk === null ? say('leaveRoom', { room: roomTitle(room) }) : say('leaveGroup')}
+        {room.talk === null ? say('leaveRoom', { room: roomTitle(room, state.rooms) }) : say('leaveGroup')}
       </ConfirmButton>
       <Problem text={problem} />
     </>
@@ -160,9 +160,9 @@ function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutPro
 }
 
 /** Returns the warning that the user must confirm before leaving a room. */
-export function leaveWarning(room: Room): string {
+export function leaveWarning(room: Room, rooms: ChatState['rooms']): string {
   const { members, entry, role, past } = room;
-  const name = roomTitle(room);
+  const name = roomTitle(room, rooms);
   if (members === 1) return say('leavingAsLastMember', { room: name });
   return [
     past === 'shown' ? say('leavingKeepsHistory', { room: name }) : say('leavingLosesHistory'),

@@ -10,7 +10,7 @@ import type { Member, Outsider, Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import { keyOf, conversationAddress } from '../model/conversation.ts';
-import { findNames, roomTitle } from '../model/names.ts';
+import { findNames } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
 import { Avatar, Problem, InputField } from '../ui/elements.tsx';
@@ -189,7 +189,9 @@ function MemberActions({
   onChange,
 }: Pick<MemberRowProps, 'member' | 'room' | 'onChange'>): JSX.Element {
   const { name, rank } = member;
-  const shown = member.displayName || name;
+  const names = useContext(NamesContext);
+  const shown = names.shown(name);
+  const title = names.title(room.name);
   return (
     <div class="actions member-actions">
       {room.writes === 'operators' && rank === 'member' && (
@@ -212,7 +214,7 @@ function MemberActions({
           </button>
           <ConfirmButton
             variant=""
-            question={say('confirmMakeOwner', { name: shown, room: roomTitle(room) })}
+            question={say('confirmMakeOwner', { name: shown, room: title })}
             yes={say('makeOwner')}
             onYes={() => onChange(`owner|${room.name}|${name}`)}
           >
@@ -221,14 +223,14 @@ function MemberActions({
         </>
       )}
       <ConfirmButton
-        question={say('confirmRemove', { name: shown, room: roomTitle(room) })}
+        question={say('confirmRemove', { name: shown, room: title })}
         yes={say('remove')}
         onYes={() => onChange(`remove|${room.name}|${name}`)}
       >
         {say('remove')}
       </ConfirmButton>
       <ConfirmButton
-        question={say('confirmBan', { name: shown, room: roomTitle(room) })}
+        question={say('confirmBan', { name: shown, room: title })}
         yes={say('ban')}
         onYes={() => onChange(`rank|${room.name}|${name}|banned`)}
       >
