@@ -8,6 +8,7 @@
 
 import type { Browser, BrowserContextOptions, Locator } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { parseAllFiles } from '../../src/chat/text/file-address.ts';
 import { readChat } from '../../src/client/rooms.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -282,6 +283,96 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true }).click();
       await main.locator('.text.deleted').waitFor();
       expect(await main.locator('.file, .picture').count()).toBe(0);
+      expect(user.errors).toEqual([]);
+    });
+
+    it('a pinned message lists all its files, and Copy text copies all their addresses', async () => {
+      const { user, page, room, write, asOther, chatOf, main, chooseFromMenu } = await setUpRoom({
+        permissions: ['clipboard-read', 'clipboard-write'],
+      });
+      await main.locator('input[type=file]').setInputFiles(FILES);
+      await main.locator('.attached li.ready').nth(1).waitFor();
+      await user.send('The way up');
+      await savedMessage(main, 'The way').getByText('route.txt').waitFor();
+      await chooseFromMenu(savedMessage(main, 'The way'), 'Copy text');
+      await page.getByRole('dialog').waitFor({ state: 'detached' });
+      const copied = parseAllFiles(await page.evaluate(() => navigator.clipboard.readText()));
+      expect([copied.caption, ...copied.files.map(({ name }) => name)]).toEqual([
+        'The way up',
+        'hut.png',
+        'route.txt',
+      ]);
+
+      const { last } = await chatOf(asOther);
+      await write(`pin|${last - 1}`, ...Array.from({ length: 300 }, (_, index) => `3|${room}|line ${index}`));
+      await user.send('enough');
+      await savedMessage(main, 'enough').waitFor();
+      // The room now loads only its newest lines.
+      await page.reload();
+      await page.getByRole('button', { name: /The way up \(hut\.png, route\.txt\)/ }).click();
+      for (const part of ['.picture', 'a.file']) await page.getByRole('dialog').locator(part).waitFor();
+      expect(user.errors).toEqual([]);
+    });
+
+    it('a newcomer can open and answer a thread whose first message is hidden', async () => {
+      const { user, page, room, asUser, write, main, thread, reply } = await setUpRoom();
+      await asUser(`leave|${room}`);
+      const hidden = await write(`room|${room}|shows|joining`, `3|${room}|Before your time`);
+      await asUser(`join|${room}`);
+      await write(`comment|${hidden}|one`, `3|${room}|Welcome`, `comment|${hidden}|two`);
+      await page.reload();
+      await main.getByRole('button', { name: /^2 replies/ }).click();
+      for (const text of ['one', 'two']) await savedMessage(thread, text).waitFor();
+      await reply('three');
+      await main.getByRole('button', { name: /^3 replies/ }).waitFor();
+      expect(await page.getByText('Before your time').count()).toBe(0);
+      expect(await main.locator('.message .text').allTextContents()).toEqual(['Welcome']);
+      expect(user.errors).toEqual([]);
+    });
+
+    it("a deleted account's messages do not get the name, status or card of its successor", async () => {
+      const { user, page, room, main } = await setUpRoom();
+      const [before, after] = [await connectRaw(), await connectRaw()];
+      await before('1|carla', `join|${room}`, `3|${room}|I was first`);
+      await savedMessage(main, 'I was first').waitFor();
+      await before('5|carla123');
+      await after(
+        '1|carla',
+        'profile|name|Somebody Else',
+        'profile|status|hiking',
+        `join|${room}`,
+        `3|${room}|I am new`,
+      );
+      for (const isReloaded of [false, true]) {
+        if (isReloaded) await page.reload();
+        await savedMessage(main, 'I am new').locator('.head', { hasText: 'Somebody Else hiking' }).waitFor();
+        const old = savedMessage(main, 'I was first');
+        expect(await old.locator('.head').textContent()).toMatch(/^carla \(former user\)\s+\d/);
+        expect(await old.locator('.author').isDisabled()).toBe(true);
+      }
+      await main.getByRole('button', { name: 'Somebody Else' }).click();
+      await page.getByRole('dialog').getByText('Account: carla · hiking').waitFor();
+      expect(await main.getAttribute('data-conversation')).toBe(room);
+      await page.getByRole('link', { name: 'Write a direct message' }).click();
+      await page.locator('[data-conversation="carla"]').waitFor();
+      expect(user.errors).toEqual([]);
+    });
+
+    it('a room shows the day at its top edge, the date in tooltips, and no ticks', async () => {
+      const { user, page, room, write, main } = await setUpRoom();
+      expect(await main.locator('.sticky-day').count()).toBe(0);
+      await write(...Array.from({ length: 100 }, (_, index) => `3|${room}|line ${index}`));
+      await user.send('enough');
+      const own = savedMessage(main, 'enough');
+      expect(await own.locator('time').getAttribute('title')).toMatch(/\b20\d\d\b/);
+      expect(await own.locator('.state').count()).toBe(0);
+      const divider = main.locator('.day:not(.unread)').last();
+      await until('the day sticks', async () => (await main.locator('.sticky-day').count()) === 1);
+      expect(await main.locator('.sticky-day').textContent()).toMatch(/^(Today|Yesterday)$/);
+      await until('the label is gone at the start of the room', async () => {
+        await main.locator('.top').scrollIntoViewIfNeeded();
+        return (await divider.count()) > 0 && (await page.locator('.sticky-day').count()) === 0;
+      });
       expect(user.errors).toEqual([]);
     });
   },

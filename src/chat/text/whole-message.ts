@@ -78,6 +78,12 @@ export function contentOf(message: WholeMessage): {
   };
 }
 
+/** A message as one text, with the addresses of all its files behind the caption. */
+export function wholeText(message: WholeMessage, origin = ''): string {
+  const { caption, files } = contentOf(message);
+  return [caption || [], files.map((file) => origin + formatFileAddress(file))].flat().join(' ');
+}
+
 /**
  * Returns the edits that give a message this caption, which may be empty, and keep all its files. The first
  * line gets the caption, and the others lose theirs. Lines that stay the same are left out.

@@ -7,6 +7,7 @@ import {
   messageAround,
   partsOf,
   wholeMessages,
+  wholeText,
 } from '../../../src/chat/text/whole-message.ts';
 
 interface Line {
@@ -66,6 +67,17 @@ describe('a message with several files', () => {
             files: parts.flatMap(({ files }) => files),
           }));
         expect(wholeMessages(linesOf(messages).flat()).filter(isLeft).map(contentOf)).toEqual(expected);
+      }),
+    );
+  });
+
+  it('reads the same when it is written as one text', () => {
+    fc.assert(
+      fc.property(fc.array(part, { minLength: 1, maxLength: 3 }), (parts) => {
+        for (const message of wholeMessages(linesOf([parts]).flat())) {
+          const text = wholeText(message, 'https://chat.example');
+          expect(contentOf({ id: 1, kind: 'text', text })).toEqual(contentOf(message));
+        }
       }),
     );
   });

@@ -5,7 +5,7 @@
 
 import { createContext, type JSX } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
-import { parseFileText, fileUrlPath } from '../../../chat/text/file-address.ts';
+import { parseAllFiles, fileUrlPath } from '../../../chat/text/file-address.ts';
 import type { SentFile } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { connectionCount, webNodes } from '../session/connection.ts';
@@ -81,15 +81,13 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
 /** The files of one message, side by side. */
 export const FileTiles = ({ lines }: { readonly lines: readonly ConversationLine[] }): JSX.Element => (
   <ol class="file-tiles">
-    {lines.map(({ id, text }) => {
-      const found = parseFileText(text);
-      return (
-        found && (
-          <li key={id} class="tile" data-id={id}>
-            <FileView file={{ ...found.file, caption: found.caption }} />
-          </li>
-        )
-      );
+    {lines.flatMap(({ id, text }) => {
+      const { caption, files } = parseAllFiles(text);
+      return files.map((file, at) => (
+        <li key={`${id} ${at}`} class="tile" data-id={id}>
+          <FileView file={{ ...file, caption }} />
+        </li>
+      ));
     })}
   </ol>
 );

@@ -1,13 +1,14 @@
 import type { JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import { normalizeAllMentions } from '../../../chat/text/all-mentions.ts';
-import type { ConversationLine } from '../../../client/server-line.ts';
+import { wholeText } from '../../../chat/text/whole-message.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf, listedConversations, conversationAddress } from '../model/conversation.ts';
 import { MAX_COMMENT, forwardedFiles, forwardedText } from '../model/forward.ts';
 import { findNames, groupInitials, conversationName } from '../model/names.ts';
+import type { WholeLine } from '../model/rows.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { usePeopleSearch } from '../ui/async-effect.ts';
 import { Avatar, Dialog, Field, InputField } from '../ui/elements.tsx';
@@ -18,7 +19,7 @@ const MAX_SHOWN = 6;
 const DEBOUNCE_MS = 150;
 
 interface ForwardDialogProps {
-  readonly line: ConversationLine;
+  readonly line: WholeLine;
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly onClose: () => void;
@@ -54,7 +55,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
       comment: normalizeAllMentions(comment.trim(), isPerson),
       origin: location.origin,
     });
-    for (const messageText of [text, ...forwardedFiles(state, line, location.origin)])
+    for (const messageText of [text, ...forwardedFiles(line, location.origin)])
       session.send({ to, text: messageText, about: 0 });
     onClose();
     location.hash = conversationAddress(to);
@@ -62,7 +63,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
   return (
     <Dialog title={say('forward')} onClose={onClose}>
       <form class="stack forward" onSubmit={forward}>
-        <Quote line={line} />
+        <Quote line={{ ...line, text: wholeText(line) }} />
         <Field label={say('forwardTo')} autocomplete="off" value={typed} onInput={setTyped} />
         <div class="targets" role="radiogroup" aria-label={say('conversations')}>
           {matches.map((name) => (

@@ -7,12 +7,13 @@
  */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { wholeText } from '../../../chat/text/whole-message.ts';
 import type { Reaction } from '../../../client/messages.ts';
-import type { ConversationLine } from '../../../client/server-line.ts';
 import { say } from '../i18n/say.ts';
 import { hasReacted, messageAddress } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { forwardedFiles, forwardedText } from '../model/forward.ts';
+import type { WholeLine } from '../model/rows.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/drafts.ts';
 import { ConfirmButton, Popup, moveInGrid } from '../ui/dialog-parts.tsx';
@@ -21,7 +22,7 @@ import { Icon, type IconName } from '../ui/elements.tsx';
 const MAX_EMOJI = 6;
 
 interface MessageMenuProps {
-  readonly line: ConversationLine;
+  readonly line: WholeLine;
   readonly anchor: Element;
   readonly isMine: boolean;
   /** Whether the user may delete this message, as its author or as a room operator. */
@@ -29,9 +30,10 @@ interface MessageMenuProps {
   readonly me: string;
   readonly recentEmoji: RecentEmoji;
   readonly reactions: readonly Reaction[];
-  /** Whether the message is pinned; null if the user may not pin messages here. */
-  readonly pin: 'pinned' | 'not-pinned' | null;
-  readonly onReact: (emoji: string) => void;
+  /** Whether the message is pinned, and the command that changes that; null if the user may not pin here. */
+  readonly pin: { readonly isPinned: boolean; readonly command: string } | null;
+  /** Null if the user may not react here. */
+  readonly onReact: ((emoji: string) => void) | null;
   readonly onPickEmoji: () => void;
   /** Starts a reply; null if the user may not write here. */
   readonly onReply: (() => void) | null;
@@ -68,7 +70,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
     if (notice === say('savedToNotes')) return;
     const state = session.state.value;
     const quote = forwardedText(state, line, { to: me, comment: '', origin: location.origin });
-    for (const text of [quote, ...forwardedFiles(state, line, location.origin)])
+    for (const text of [quote, ...forwardedFiles(line, location.origin)])
       session.send({ to: me, text, about: 0 });
     setNotice(say('savedToNotes'));
     setTimeout(onClose, 700);
@@ -83,7 +85,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
   return (
     <Popup label={say('messageActions')} anchor={anchor} onClose={onClose}>
       <div class="menu" onKeyDown={moveInGrid}>
-        {hasRepliesAndReactions && (
+        {onReact !== null && (
           <div class="quick" role="group" aria-label={say('react')}>
             {recentEmoji.last.slice(0, MAX_EMOJI).map((emoji) => (
               <button
@@ -107,7 +109,11 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
         {onThread !== null && (
           <Item icon="list" label={say('showAllReplies')} onClick={closeAndRun(onThread)} />
         )}
-        <Item icon="copy" label={say('copyText')} onClick={() => copy(say('copied'), line.text)} />
+        <Item
+          icon="copy"
+          label={say('copyText')}
+          onClick={() => copy(say('copied'), wholeText(line, location.origin))}
+        />
         {hasRepliesAndReactions && (
           <>
             <Item
@@ -122,8 +128,8 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
         {pin !== null && (
           <Item
             icon="pin"
-            label={say(pin === 'pinned' ? 'unpin' : 'pin')}
-            onClick={closeAndRun(() => onCommand(`${pin === 'pinned' ? 'unpin' : 'pin'}|${line.id}`))}
+            label={say(pin.isPinned ? 'unpin' : 'pin')}
+            onClick={closeAndRun(() => onCommand(pin.command))}
           />
         )}
         {onUnread !== null && (

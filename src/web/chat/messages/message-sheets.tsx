@@ -1,22 +1,26 @@
 /*
- * Manages the popups of messages, here called sheets: the menu, the emoji picker and the forward dialog. At
- * most one is open. It also decides which actions the user may take, and sends their commands, such as
- * `react|ID|EMOJI`. A line's `about` is the ID of the message that it replies to, or 0.
+ * Manages the popups of messages, here called sheets: the menu, the emoji picker, the forward dialog and the
+ * author's card. At most one is open. It also decides which actions the user may take, and sends their
+ * commands, such as `react|ID|EMOJI`. A line's `about` is the ID of the message that it replies to, or 0.
  */
 
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { partsOf } from '../../../chat/text/whole-message.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { EmojiPicker } from '../composer/emoji.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { hasReacted, keyOf, type Conversation, isDirectOrGroup } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
+import { mayPreview } from '../model/membership.ts';
+import { loadedMessage } from '../model/rows.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/drafts.ts';
-import { deleteMessage, threadRootOf } from '../session/related-lines.ts';
+import { deleteMessage, loadMessage, threadRootOf } from '../session/related-lines.ts';
+import { AuthorCard } from './author.tsx';
 import { ForwardDialog } from './forward.tsx';
+import type { MessageActions } from './message-actions.ts';
 import { MessageMenu } from './message-menu.tsx';
-import type { MessageActions } from './message.tsx';
 
 interface MessageSheetsProps {
   readonly conversation: Conversation;
@@ -33,7 +37,7 @@ interface MessageSheetsProps {
 
 /** The open popup, with its message and the element beside which it appears. */
 interface Sheet {
-  readonly kind: 'menu' | 'emoji' | 'forward';
+  readonly kind: 'menu' | 'emoji' | 'forward' | 'author';
   readonly line: ConversationLine;
   readonly anchor: Element;
 }
@@ -45,7 +49,8 @@ export function useMessageSheets(props: MessageSheetsProps): {
 } {
   const { conversation, state, session, recentEmoji, onReply, onEdit, onThread, onOutcome } = props;
   const [open, setOpen] = useState<Sheet | null>(null);
-  const hasRepliesAndReactions = supports(state, 'repliesAndReactions');
+  const isPreview = mayPreview(state, conversation.name);
+  const mayReact = supports(state, 'repliesAndReactions') && !isPreview;
   const me = state.account?.name ?? '';
   const react = async ({ id }: ConversationLine, emoji: string): Promise<void> => {
     const reactions =
@@ -56,20 +61,29 @@ export function useMessageSheets(props: MessageSheetsProps): {
   };
   const actions = useMemo(
     (): MessageActions => ({
-      hasRepliesAndReactions,
+      mayReact,
+      people: state.people,
+      loadMessage: (line) => loadMessage(session, line),
+      onAuthor: (line, anchor) => setOpen({ kind: 'author', line, anchor }),
       onMenu: (line, anchor) => setOpen({ kind: 'menu', line, anchor }),
       onPickEmoji: (line, anchor) => setOpen({ kind: 'emoji', line, anchor }),
       onReact: (line, emoji) => void react(line, emoji),
       onReply: state.rooms.get(keyOf(conversation.name))?.mayWrite === false ? null : onReply,
       onThread: onThread ?? (() => undefined),
     }),
-    [hasRepliesAndReactions, conversation.name, me, onReply, onThread, state.rooms],
+    [mayReact, conversation.name, me, onReply, onThread, state.rooms, state.people],
   );
   if (open === null) return { actions, sheet: null };
 
-  const { kind, line, anchor } = open;
+  const { kind, anchor } = open;
+  const line = loadedMessage(state, open.line);
   // Leaves the state alone if another sheet has already replaced this one.
   const onClose = (): void => setOpen((current) => (current === open ? null : current));
+  if (kind === 'author')
+    return {
+      actions,
+      sheet: <AuthorCard name={line.from} anchor={anchor} state={state} onClose={onClose} />,
+    };
   if (kind === 'forward')
     return {
       actions,
@@ -86,7 +100,9 @@ export function useMessageSheets(props: MessageSheetsProps): {
     };
   }
 
-  const pinState = conversation.pins.some(({ id }) => id === line.id) ? 'pinned' : 'not-pinned';
+  // Other clients can pin any line of a message.
+  const pinned = partsOf(line).find((part) => conversation.pins.some(({ id }) => id === part.id));
+  const pinCommand = pinned === undefined ? `pin|${line.id}` : `unpin|${pinned.id}`;
   const { rank, mayWrite = true } = state.rooms.get(keyOf(conversation.name)) ?? {};
   const isOperator = rank === 'owner' || rank === 'operator';
   const isMine = keyOf(line.from) === keyOf(me);
@@ -96,12 +112,12 @@ export function useMessageSheets(props: MessageSheetsProps): {
       line={line}
       anchor={anchor}
       isMine={isMine}
-      mayDelete={isMine || (supports(state, 'deletionByOperators') && isOperator)}
+      mayDelete={(isMine && !isPreview) || (supports(state, 'deletionByOperators') && isOperator)}
       me={me}
       recentEmoji={recentEmoji}
       reactions={conversation.reactions.get(line.id) ?? []}
-      pin={mayPin ? pinState : null}
-      onReact={(emoji) => void react(line, emoji)}
+      pin={mayPin ? { isPinned: pinned !== undefined, command: pinCommand } : null}
+      onReact={mayReact ? (emoji) => void react(line, emoji) : null}
       onPickEmoji={() => setOpen({ kind: 'emoji', line, anchor })}
       onReply={mayWrite ? () => onReply(line) : null}
       onThread={
@@ -114,7 +130,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
       onDelete={() => void deleteMessage(session, line).then(onOutcome)}
       session={session}
       onUnread={
-        supports(state, 'markAsUnread') && line.isComment !== true
+        supports(state, 'markAsUnread') && line.isComment !== true && !isPreview
           ? () => void session.command(`unread|${line.id}`).then(onOutcome)
           : null
       }

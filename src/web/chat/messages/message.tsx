@@ -10,12 +10,12 @@ import { Fragment, createContext, type JSX, type ComponentChildren } from 'preac
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { parseFileText } from '../../../chat/text/file-address.ts';
 import { firstGraphemes } from '../../../chat/text/letters.ts';
-import { contentOf, partsOf } from '../../../chat/text/whole-message.ts';
+import { contentOf, partsOf, wholeMessages } from '../../../chat/text/whole-message.ts';
 import type { Reaction } from '../../../client/messages.ts';
 import { type ConversationLine, clearingIn } from '../../../client/server-line.ts';
 import { useEmojiCodes } from '../composer/emoji.tsx';
 import { FileTiles } from '../files/files.tsx';
-import { formatTime, dayName, isSameDay, shortDay } from '../i18n/dates.ts';
+import { formatDateTime, formatTime, dayName, isSameDay, shortDay } from '../i18n/dates.ts';
 import { displayNameText, roomEventText } from '../i18n/room-events.ts';
 import { formatList, say, sayWith } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
@@ -40,8 +40,11 @@ import {
   joinTexts,
   continuesGroup,
 } from '../model/rows.ts';
+import type { RootlessThread } from '../model/threads.ts';
 import { Avatar, Icon, tintOf } from '../ui/elements.tsx';
 import { NamesContext, type Names } from '../ui/names-context.ts';
+import { MessageHeader } from './author.tsx';
+import { MessageActionsContext } from './message-actions.ts';
 import { RawText, ErrorBoundary, Text } from './text.tsx';
 
 /** Observes whether an element is near the viewport. Returns a function that stops observing. */
@@ -62,6 +65,8 @@ interface MessagePageProps {
   readonly keptId: number | null;
   /** Set in the thread panel. Comments (replies that were not also sent to the room) are shown only there. */
   readonly isThread?: true;
+  /** The threads without a first message, by the ID of the comment in whose place a link is shown. */
+  readonly rootless?: ReadonlyMap<number, RootlessThread>;
   readonly watch: Watch;
   /** The messages that replies quote. */
   readonly quoted: ChatState['quoted'];
@@ -78,11 +83,16 @@ interface MessagePageProps {
  */
 export function MessagePage(props: MessagePageProps): JSX.Element {
   const { page, before, me, receivedUpTo, firstUnread, targetId, watch, onFound } = props;
-  const { keptId, isThread, quoted, edits, reactions } = props;
+  const { keptId, isThread, rootless, quoted, edits, reactions } = props;
   const replies = useContext(RepliesContext);
-  const lines = page.lines.filter(
-    (line) => (isThread ?? line.isComment !== true) && (line.id === keptId || isLineShown(line, replies)),
-  );
+  const lines = wholeMessages(page.lines).flatMap((line): WholeLine | [] => {
+    // An unknown kind keeps the link from being grouped with the messages around it.
+    if (rootless?.has(line.id)) return { ...line, kind: 'link' };
+    const isShown =
+      (isThread ?? line.isComment !== true) && (line.id === keptId || isLineShown(line, replies));
+    return isShown ? line : [];
+  });
+  const firstReplyId = isThread ? lines[1]?.id : undefined;
   const element = useRef<HTMLOListElement>(null);
   /** The height of the placeholder; null while the rows are rendered. */
   const [height, setHeight] = useState<number | null>(null);
@@ -107,13 +117,14 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
     () =>
       isPlaceholder
         ? null
-        : groupIntoRows(lines, firstUnreadHere).map((messages, index, allRows) => (
+        : groupIntoRows(lines, firstReplyId ?? firstUnreadHere).map((messages, index, allRows) => (
             <Row
               key={messages[0].id}
               messages={messages}
               before={allRows[index - 1]?.at(-1) ?? before}
               isFirstUnread={messages[0].id === firstUnreadHere}
-              isFirstReply={isThread === true && index === 1}
+              isFirstReply={messages[0].id === firstReplyId}
+              rootless={rootless?.get(messages[0].id)}
               joinSentences={joinSentences}
               shared={{ me, received, edits, quoted, reactions }}
             />
@@ -121,7 +132,7 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
     [
       isPlaceholder,
       page.lines,
-      lines.length,
+      lines.map(({ id }) => id).join(),
       before,
       me,
       received,
@@ -153,6 +164,8 @@ interface RowProps {
   readonly isFirstUnread: boolean;
   /** Whether this is a thread's first reply, which is never grouped with the message above it. */
   readonly isFirstReply: boolean;
+  /** Set if the row is the link to this thread. */
+  readonly rootless: RootlessThread | undefined;
   /** The sentences for join events, by line ID. Consecutive joins share one, which the last of them shows. */
   readonly joinSentences: ReadonlyMap<number, string | null>;
   readonly shared: Pick<MessagePageProps, 'me' | 'edits' | 'quoted' | 'reactions'> & {
@@ -166,6 +179,7 @@ function Row({
   before,
   isFirstUnread,
   isFirstReply,
+  rootless,
   joinSentences,
   shared,
 }: RowProps): JSX.Element {
@@ -201,8 +215,13 @@ function Row({
   });
   return (
     <>
+      {isFirstReply && (
+        <li class="day replies">
+          <span>{say('replies')}</span>
+        </li>
+      )}
       {isNewDay && (
-        <li class="day">
+        <li class="day" data-time={first.time}>
           <span>{dayName(first.time)}</span>
         </li>
       )}
@@ -222,8 +241,18 @@ function Row({
           </div>
         </li>
       )}
-      {!isTiled && first.kind !== 'joined' && items}
-      {joinSentence && <li class="event">{joinSentence}</li>}
+      {rootless && (
+        <li class="event rootless" data-time={first.time}>
+          <Quote line="hidden" />
+          <RepliesButton id={rootless.rootId} opens={rootless.replyId} />
+        </li>
+      )}
+      {!isTiled && !rootless && first.kind !== 'joined' && items}
+      {joinSentence && (
+        <li class="event" data-time={first.time}>
+          {joinSentence}
+        </li>
+      )}
     </>
   );
 }
@@ -279,11 +308,12 @@ function MessageContent({
   const textOf = useEmojiCodes([line]);
   if (!isText(line) && line.kind !== 'deleted')
     return (
-      <li class="event">
+      <li class="event" data-time={line.time}>
         <EventText line={line} />
       </li>
     );
-  const inRoom = isRoom(line.conversation);
+  // Rooms do not report who has received a message, so they show only that it is being sent.
+  const showsState = state === 'sending' || !isRoom(line.conversation);
   const isReply = line.about > 0 && line.kind !== 'deleted' && position !== 'tile';
   const parts = partsOf(line);
   const text = parts.length > 1 ? contentOf(line).caption : shownText({ ...line, text: textOf(line) });
@@ -291,6 +321,7 @@ function MessageContent({
     <li
       class={`message ${author} ${position}`}
       data-id={line.id}
+      data-time={line.time}
       tabIndex={-1}
       onMouseEnter={() => setIsHovered(CAN_HOVER)}
       onMouseLeave={() => setIsHovered(false)}
@@ -317,10 +348,7 @@ function MessageContent({
       </div>
       <span class="meta">
         {line.kind === 'edited' && <span>{say('edited')}</span>}
-        {author === 'me' && line.kind !== 'deleted' && (
-          // Rooms do not report when all members have received a message.
-          <MessageState name={inRoom && state === 'delivered' ? 'saved' : state} />
-        )}
+        {author === 'me' && line.kind !== 'deleted' && showsState && <MessageState name={state} />}
       </span>
       {line.kind !== 'deleted' && (isHovered || !CAN_HOVER) && <MessageTools line={line} />}
     </li>
@@ -338,32 +366,9 @@ function Gutter({ line: { from, time }, position }: GutterProps): JSX.Element {
   const { shown } = useContext(NamesContext);
   if (position === 'first') return <Avatar name={from} shown={shown(from)} />;
   return (
-    <span class="gutter" aria-hidden="true">
+    <span class="gutter" aria-hidden="true" title={formatDateTime(time)}>
       {formatTime(time)}
     </span>
-  );
-}
-
-/** The author and time of a message. Unless `isShown`, only screen readers get them. */
-function MessageHeader({
-  line: { from, time },
-  isShown,
-}: Pick<MessageProps, 'line'> & { readonly isShown: boolean }): JSX.Element {
-  const { shown, isBot } = useContext(NamesContext);
-  return (
-    <p class={isShown ? 'head' : 'for-readers'}>
-      <a
-        class="author"
-        href={conversationAddress(from)}
-        title={from}
-        // Not a tab stop, because the member list has the same links.
-        tabIndex={-1}
-      >
-        {shown(from)}
-        {isBot(from) && <span class="bot">{say('bot')}</span>}
-      </a>{' '}
-      <time dateTime={time}>{formatTime(time)}</time>
-    </p>
   );
 }
 
@@ -405,7 +410,7 @@ function Reactions({
   readonly reactions: readonly Reaction[] | undefined;
 }): JSX.Element | null {
   const names = useContext(NamesContext);
-  const { onReact } = useContext(MessageActionsContext);
+  const { mayReact, onReact } = useContext(MessageActionsContext);
   if (reactions === undefined) return null;
   return (
     <span class="reactions">
@@ -413,6 +418,7 @@ function Reactions({
         <button
           key={reaction.emoji}
           type="button"
+          disabled={!mayReact}
           aria-pressed={hasReacted(reaction, names.me)}
           title={reactorNames(reaction, names)}
           onClick={() => onReact(line, reaction.emoji)}
@@ -434,14 +440,20 @@ function reactorNames({ by, count }: Reaction, { me, shown }: Names): string {
 /** The reply summaries of the messages that are shown. */
 export const RepliesContext = createContext<ReplySummaries>(new Map());
 
-/** The button below a message that opens its replies. */
-function RepliesButton({ id }: Pick<ConversationLine, 'id'>): JSX.Element | null {
+/** The button that counts the replies to the message `id`, and opens the thread at the message `opens`. */
+function RepliesButton({
+  id,
+  opens = id,
+}: {
+  readonly id: number;
+  readonly opens?: number;
+}): JSX.Element | null {
   const replies = useContext(RepliesContext).get(id);
   const { onThread } = useContext(MessageActionsContext);
   if (replies === undefined) return null;
   const { count, time } = replies;
   return (
-    <button class="reply-count" type="button" onClick={() => onThread(id)}>
+    <button class="reply-count" type="button" onClick={() => onThread(opens)}>
       {isSameDay(time, new Date().toISOString())
         ? say('repliesToday', { n: count, time: formatTime(time) })
         : say('repliesOn', { n: count, day: shortDay(time) })}
@@ -449,29 +461,7 @@ function RepliesButton({ id }: Pick<ConversationLine, 'id'>): JSX.Element | null
   );
 }
 
-/** What the user can do with a message. */
-export interface MessageActions {
-  /** Whether the cluster supports replies and reactions. */
-  readonly hasRepliesAndReactions: boolean;
-  readonly onMenu: (line: ConversationLine, anchor: Element) => void;
-  /** Starts a reply; null if the user may not write here. */
-  readonly onReply: ((line: ConversationLine) => void) | null;
-  /** Opens the thread of a message. */
-  readonly onThread: (id: number) => void;
-  readonly onReact: (line: ConversationLine, emoji: string) => void;
-  readonly onPickEmoji: (line: ConversationLine, anchor: Element) => void;
-}
-
-const noop = (): void => undefined;
-
-export const MessageActionsContext = createContext<MessageActions>({
-  hasRepliesAndReactions: false,
-  onMenu: noop,
-  onReply: noop,
-  onThread: noop,
-  onReact: noop,
-  onPickEmoji: noop,
-});
+export { MessageActionsContext };
 
 /**
  * The toolbar with the most common actions, shown on hover. On touch screens, it has only the button for the
@@ -481,7 +471,7 @@ function MessageTools({ line }: { readonly line: ConversationLine }): JSX.Elemen
   const actions = useContext(MessageActionsContext);
   return (
     <span class="tools">
-      {CAN_HOVER && actions.hasRepliesAndReactions && (
+      {CAN_HOVER && actions.mayReact && (
         <>
           <Tool icon="smile" label={say('react')} onClick={(anchor) => actions.onPickEmoji(line, anchor)} />
           {actions.onReply !== null && (

@@ -22,11 +22,13 @@ import {
   type VisibleRange,
 } from '../model/reading.ts';
 import { lineBefore, sharesQuote, continuesGroup } from '../model/rows.ts';
+import { rootlessThreads } from '../model/threads.ts';
 import type { HistoryLoader } from '../session/loaders.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { Icon, hasKeyboard } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { RepliesContext, MessagePage, type Watch } from './message.tsx';
+import { StickyDay } from './sticky-day.tsx';
 import { RefusedMessages, type Refusals, WaitingMessage } from './unsent-messages.tsx';
 import { useVisibleRows } from './visible-rows.ts';
 
@@ -100,6 +102,7 @@ export function Messages(props: MessagesProps): JSX.Element {
   const { pages, older } = conversation.excerpt ?? conversation;
   const replies = useContext(RepliesContext);
   const lastLine = lineBefore(pages, pages.length, replies);
+  const rootless = useMemo(() => rootlessThreads({ pages, older }, quoted), [pages, older, quoted]);
   const isExcerpt = conversation.excerpt !== null;
   const scroller = useRef<HTMLDivElement>(null);
   const [isAtEnd, setIsAtEnd] = useState(route.line === null);
@@ -267,6 +270,7 @@ export function Messages(props: MessagesProps): JSX.Element {
               firstUnread={firstUnread}
               targetId={targetId}
               keptId={route.line}
+              rootless={rootless}
               watch={watch}
               quoted={quoted}
               edits={edits}
@@ -295,6 +299,7 @@ export function Messages(props: MessagesProps): JSX.Element {
           )}
         </div>
       </div>
+      <StickyDay scroller={scroller} />
       <p class="for-readers" role="status">
         {targetLine &&
           targetLine.kind !== 'deleted' &&

@@ -2,13 +2,15 @@ import type { JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { useEmojiCodes } from '../composer/emoji.tsx';
-import { shortTime } from '../i18n/dates.ts';
+import { formatDateTime, shortTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import { lineAddress } from '../model/conversation.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import { Icon, Dialog } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
+import { MessageActionsContext } from './message-actions.ts';
 import { Text } from './text.tsx';
+import { useWholeTexts } from './whole-texts.ts';
 
 interface PinnedProps {
   readonly pins: readonly ConversationLine[];
@@ -17,7 +19,8 @@ interface PinnedProps {
 }
 
 /** The bar above the conversation that shows the last pinned message. A click opens the list of all pins. */
-export function Pinned({ pins, onUnpin }: PinnedProps): JSX.Element | null {
+export function Pinned({ pins: pinnedLines, onUnpin }: PinnedProps): JSX.Element | null {
+  const pins = useWholeTexts(pinnedLines, useContext(MessageActionsContext).loadMessage);
   const [isOpen, setIsOpen] = useState(false);
   const { shown } = useContext(NamesContext);
   const last = pins.at(-1);
@@ -47,7 +50,10 @@ function PinnedList({ pins, onUnpin, onClose }: PinnedProps & { readonly onClose
         {pins.toReversed().map((line) => (
           <li key={line.id}>
             <p class="soft">
-              <strong>{shown(line.from)}</strong> {shortTime(line.time)}
+              <strong>{shown(line.from)}</strong>{' '}
+              <time dateTime={line.time} title={formatDateTime(line.time)}>
+                {shortTime(line.time)}
+              </time>
             </p>
             <Text text={line.text} from={line.from} />
             <p class="actions">

@@ -6,6 +6,7 @@
 
 import type { JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { partsOf } from '../../../chat/text/whole-message.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import { Composer, useComposerTarget, useTargetProps } from '../composer/composer.tsx';
 import { useFiles } from '../files/file-field.tsx';
@@ -23,6 +24,7 @@ import {
 } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import type { Page } from '../model/history.ts';
+import { mayPreview, readRequest } from '../model/membership.ts';
 import { conversationName } from '../model/names.ts';
 import { sharesQuote, continuesGroup } from '../model/rows.ts';
 import { currentThreadLines } from '../model/threads.ts';
@@ -30,15 +32,17 @@ import { MuteThread } from '../navigation/activity.tsx';
 import { ReadOnlyNotice } from '../navigation/join-room.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/drafts.ts';
-import { loadFurtherFiles } from '../session/related-lines.ts';
+import { loadMessage } from '../session/related-lines.ts';
 import { hasUserFocus } from '../session/tab.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { hasKeyboard, IconButton, Problem } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
+import { MessageActionsContext } from './message-actions.ts';
 import { useMessageSheets } from './message-sheets.tsx';
-import { RepliesContext, MessageActionsContext, MessagePage } from './message.tsx';
+import { RepliesContext, MessagePage } from './message.tsx';
 import { moveAmongMessages, highlight, openRowMenu, onLongPress } from './messages.tsx';
 import { threadEntry, type ThreadPurpose } from './open-thread.ts';
+import { StickyDay } from './sticky-day.tsx';
 import { RefusedMessages, type Refusals, WaitingMessage } from './unsent-messages.tsx';
 import { useVisibleRows } from './visible-rows.ts';
 
@@ -52,6 +56,8 @@ interface ThreadViewProps {
   readonly drafts: Drafts;
   readonly recentEmoji: RecentEmoji;
   readonly refusals: Refusals;
+  /** Replaces the composer while the user has not joined the room. */
+  readonly joinPrompt?: JSX.Element | null;
   readonly onClose: () => void;
 }
 
@@ -83,7 +89,8 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const target = useComposerTarget({ ...conversation, name: draftKey }, session, drafts);
   const { replyingTo } = target;
   const targetProps = useTargetProps(target, conversation.name, session, showOutcome);
-  const files = useFiles(draftKey, session, supports(state, 'fileReplies'), setProblem);
+  const isPreview = mayPreview(state, conversation.name);
+  const files = useFiles(draftKey, session, supports(state, 'fileReplies') && !isPreview, setProblem);
   // Whether replies are sent as comments by default. A checkbox also sends one to the room.
   const staysInThread = useHasComments(rootId, conversation.name, state);
   const [alsoSendsToRoom, setAlsoSendsToRoom] = useState(false);
@@ -160,10 +167,13 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
         <div class="who">
           <h2 dir="auto">{say('replies')}</h2>
           <p class="soft" dir="auto">
+            {isRoom(conversation.name) && `${conversationName(state, conversation.name)} · `}
             {say('toPerson', { name: author })}
           </p>
         </div>
-        {isRoom(conversation.name) && <MuteThread first={rootId} state={state} session={session} />}
+        {isRoom(conversation.name) && !isPreview && (
+          <MuteThread first={rootId} state={state} session={session} />
+        )}
         <IconButton icon="close" label={say('closeReplies')} onClick={onClose} />
       </header>
       <MessageActionsContext.Provider value={actions}>
@@ -222,43 +232,45 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                   </ol>
                 </div>
               </div>
+              <StickyDay scroller={scroller} />
             </div>
           </Gallery>
         </RepliesContext.Provider>
         <Problem text={problem} />
-        {room?.mayWrite === false ? (
-          <ReadOnlyNotice room={room} draft={drafts.of(draftKey)} />
-        ) : (
-          <Composer
-            draftKey={draftKey}
-            room={isDirectOrGroup(state, conversation.name) ? null : conversation.name}
-            session={session}
-            label={say('yourReply')}
-            drafts={drafts}
-            recentEmoji={recentEmoji}
-            people={() => session.mentionable(conversation.name)}
-            files={files.field}
-            {...targetProps}
-            onSend={send}
-            onEditPrevious={editPrevious}
-          >
-            {staysInThread && target.editing === null && (
-              <label class="also">
-                <input
-                  type="checkbox"
-                  checked={alsoSendsToRoom}
-                  onChange={({ currentTarget }) => {
-                    setAlsoSendsToRoom(currentTarget.checked);
-                    // After a click, Enter must still send the text.
-                    if (currentTarget.closest('.also:hover') !== null && hasKeyboard())
-                      panel.current?.querySelector('textarea')?.focus();
-                  }}
-                />
-                {say('alsoSendTo', { room: conversationName(state, conversation.name) })}
-              </label>
-            )}
-          </Composer>
-        )}
+        {props.joinPrompt ??
+          (room?.mayWrite === false ? (
+            <ReadOnlyNotice room={room} draft={drafts.of(draftKey)} />
+          ) : (
+            <Composer
+              draftKey={draftKey}
+              room={isDirectOrGroup(state, conversation.name) ? null : conversation.name}
+              session={session}
+              label={say('yourReply')}
+              drafts={drafts}
+              recentEmoji={recentEmoji}
+              people={() => session.mentionable(conversation.name)}
+              files={files.field}
+              {...targetProps}
+              onSend={send}
+              onEditPrevious={editPrevious}
+            >
+              {staysInThread && target.editing === null && (
+                <label class="also">
+                  <input
+                    type="checkbox"
+                    checked={alsoSendsToRoom}
+                    onChange={({ currentTarget }) => {
+                      setAlsoSendsToRoom(currentTarget.checked);
+                      // After a click, Enter must still send the text.
+                      if (currentTarget.closest('.also:hover') !== null && hasKeyboard())
+                        panel.current?.querySelector('textarea')?.focus();
+                    }}
+                  />
+                  {say('alsoSendTo', { room: conversationName(state, conversation.name) })}
+                </label>
+              )}
+            </Composer>
+          ))}
         {sheet}
       </MessageActionsContext.Provider>
     </section>
@@ -306,14 +318,17 @@ function useThread(
     // `cursor` is empty for the first page, `|ID` for later ones, and undefined after the last.
     let cursor: string | undefined = '';
     while (cursor !== undefined) {
-      const reply = await session.request(`thread|${rootId}${cursor}`);
+      const reply = await session.request(
+        readRequest(session.state.value, conversation.name, `thread|${rootId}${cursor}`),
+      );
       if (reply.code !== 'ok' || !isCurrent()) return;
       addLines(reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []));
       cursor = /^more(\|\d+)/.exec(reply.text)?.[1];
     }
-    const furtherFiles = lines[0] === undefined ? [] : await loadFurtherFiles(session, lines[0]);
+    // The other files of the first message are not replies, so the cluster does not list them.
+    const parts = lines[0] === undefined ? [] : partsOf(await loadMessage(session, lines[0]));
     if (!isCurrent()) return;
-    addLines(furtherFiles);
+    addLines(parts.filter(({ id }) => id !== rootId));
     setIsLoaded(true);
   });
   // Prefers the copies in `state.quoted`, which receive edits and deletions even if the room has not loaded

@@ -94,25 +94,27 @@ const isCovered = (scroller: HTMLElement): boolean =>
   getComputedStyle(scroller).visibility === 'hidden' ||
   document.querySelector('dialog[open]') !== null;
 
+/** Counts the rows whose edge is at or above `y`. They are in order, so a binary search measures few. */
+export function countRowsAbove(rows: ArrayLike<Element>, edge: 'top' | 'bottom', y: number): number {
+  let low = 0;
+  let high = rows.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((rows[middle]?.getBoundingClientRect()[edge] ?? Infinity) <= y) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
 /**
- * Returns the IDs of the first and last message whose bottom edge is on the screen. Rows are in order, so a
- * binary search measures few of them. Without rows, the range is empty (`Infinity` to 0).
+ * Returns the IDs of the first and last message whose bottom edge is on the screen. Without rows, the range
+ * is empty (`Infinity` to 0).
  */
 function rowsOnScreen(scroller: HTMLElement): Pick<VisibleRange, 'first' | 'last'> {
   const rows = scroller.querySelectorAll<HTMLElement>('.message[data-id]');
   const { top, bottom } = scroller.getBoundingClientRect();
-  const countRowsEndingAbove = (y: number): number => {
-    let low = 0;
-    let high = rows.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((rows[middle]?.getBoundingClientRect().bottom ?? Infinity) <= y) low = middle + 1;
-      else high = middle;
-    }
-    return low;
-  };
   return {
-    first: Number(rows[countRowsEndingAbove(top)]?.dataset['id'] ?? Infinity),
-    last: Number(rows[countRowsEndingAbove(bottom + 1) - 1]?.dataset['id'] ?? 0),
+    first: Number(rows[countRowsAbove(rows, 'bottom', top)]?.dataset['id'] ?? Infinity),
+    last: Number(rows[countRowsAbove(rows, 'bottom', bottom + 1) - 1]?.dataset['id'] ?? 0),
   };
 }

@@ -7,7 +7,7 @@
  */
 
 import { parseFileText } from '../../../chat/text/file-address.ts';
-import { messageAround, wholeMessages, type WholeMessage } from '../../../chat/text/whole-message.ts';
+import { messageAround, type WholeMessage } from '../../../chat/text/whole-message.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { isSameDay } from '../i18n/dates.ts';
 import { formatList, say } from '../i18n/say.ts';
@@ -66,17 +66,14 @@ export const loadedMessage = (state: ChatState, line: ConversationLine): WholeLi
 export type RowMessages = readonly [WholeLine, ...WholeLine[]];
 
 /**
- * Groups lines into rows. A row combines pictures that one person sent one after another. It also combines
+ * Groups messages into rows. A row combines pictures that one person sent one after another. It also combines
  * files that were sent together without `isContinued`, even if others wrote in between. No row crosses the
  * divider above `firstUnread`.
  */
-export function groupIntoRows(
-  lines: readonly ConversationLine[],
-  firstUnread: number,
-): readonly RowMessages[] {
+export function groupIntoRows(messages: readonly WholeLine[], firstUnread: number): readonly RowMessages[] {
   const rows: [WholeLine, ...WholeLine[]][] = [];
   const lastRowByAuthor = new Map<string, (typeof rows)[number]>();
-  for (const line of wholeMessages(lines)) {
+  for (const line of messages) {
     if (line.id === firstUnread) lastRowByAuthor.clear();
     const authorsRow = lastRowByAuthor.get(keyOf(line.from));
     const last = authorsRow?.at(-1);

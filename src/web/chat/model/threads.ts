@@ -1,5 +1,7 @@
 import { clearingIn, isCleared, type ConversationLine } from '../../../client/server-line.ts';
-import { isReply, type Page } from './history.ts';
+import type { ChatState } from './chat-state.ts';
+import { isText, type Conversation } from './conversation.ts';
+import { firstId, isReply, type Page } from './history.ts';
 
 /**
  * Returns the current lines (messages) of a thread, with later replies, edits and purges applied. A purge is
@@ -26,4 +28,37 @@ export function currentThreadLines(
       if (purge !== null) for (const [id, one] of lines) if (isCleared(purge, one)) lines.delete(id);
     }
   return [...lines.values()].sort((a, b) => a.id - b.id);
+}
+
+/** A thread whose first message has expired, was purged, or is hidden from the user. */
+export interface RootlessThread {
+  /** The ID of the missing message. */
+  readonly rootId: number;
+  /** The ID of a reply to that message. The thread panel opens there. */
+  readonly replyId: number;
+}
+
+/**
+ * Finds the threads that have comments (replies that the room does not show) but no first message to open
+ * them from. Returns each by the ID of its first comment, where the room shows a link instead.
+ * @param quoted has null for messages that the cluster did not return.
+ */
+export function rootlessThreads(
+  { pages, older }: Pick<Conversation, 'pages' | 'older'>,
+  quoted: ChatState['quoted'],
+): ReadonlyMap<number, RootlessThread> {
+  const loadedFrom = older === 'nothing' ? 0 : (firstId(pages) ?? 0);
+  /** The thread of each loaded line; null if it is in no rootless thread. */
+  const threads = new Map<number, RootlessThread | null>();
+  const byRoot = new Map<number, readonly [number, RootlessThread]>();
+  for (const line of pages.flatMap(({ lines }) => lines)) {
+    const { id, about } = line;
+    const lacksParent = !threads.has(about) && (about > loadedFrom || quoted.get(about) === null);
+    const ofParent = lacksParent ? { rootId: about, replyId: id } : threads.get(about);
+    const thread = isReply(line) ? (ofParent ?? null) : null;
+    threads.set(id, thread);
+    if (thread !== null && line.isComment && isText(line) && !byRoot.has(thread.rootId))
+      byRoot.set(thread.rootId, [id, thread]);
+  }
+  return new Map(byRoot.values());
 }

@@ -3,11 +3,12 @@
  * message has one line for each file, with consecutive IDs, and all but the first have `isContinued` set.
  */
 
+import { messageAround, partsOf } from '../../../chat/text/whole-message.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { loadedLine } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
-import { furtherFiles } from '../model/forward.ts';
+import type { WholeLine } from '../model/rows.ts';
 import type { AnnotationLoader } from './annotation-loader.ts';
 import type { ChatSession, Outcome } from './chat-session.ts';
 import type { Store } from './store.ts';
@@ -35,26 +36,34 @@ export async function threadRootOf(
   return root;
 }
 
-/**
- * Loads the lines with the other files of a message. They are not replies, so the cluster does not list them
- * with its thread.
- */
-export async function loadFurtherFiles(
-  session: ChatSession,
+/** Loads the message that a line belongs to, with all its files. */
+export async function loadMessage(
+  { state, annotations }: ChatSession,
   line: ConversationLine,
-): Promise<readonly ConversationLine[]> {
-  if (!supports(session.state.value, 'multiFileMessages') || line.file === undefined || line.about > 0)
-    return [];
-  const next = await session.annotations.find(line.id + 1);
-  return next?.isContinued === true ? [next, ...(await loadFurtherFiles(session, next))] : [];
+): Promise<WholeLine> {
+  // Only an edit can remove the file from a line of such a message.
+  if (!supports(state.value, 'multiFileMessages') || (line.file === undefined && line.kind !== 'edited'))
+    return line;
+  const lines = new Map<number, ConversationLine | undefined>();
+  // Each round loads the first line that `messageAround` lacks.
+  for (;;) {
+    const missing: number[] = [];
+    const message = messageAround(line, (id) => (lines.has(id) ? lines.get(id) : void missing.push(id)));
+    const [id] = missing;
+    if (id === undefined) return message;
+    lines.set(
+      id,
+      loadedLine(state.value, line.conversation, id) ?? (await annotations.find(id)) ?? undefined,
+    );
+  }
 }
 
 /**
  * Deletes a message with all its files. The first line goes last, so that the others never appear as a
  * message of their own.
  */
-export async function deleteMessage(session: ChatSession, line: ConversationLine): Promise<Outcome> {
-  const lines = [line, ...furtherFiles(session.state.value, line)].toReversed();
+export async function deleteMessage(session: ChatSession, message: WholeLine): Promise<Outcome> {
+  const lines = partsOf(message).toReversed();
   const outcomes = await Promise.all(lines.map(({ id }) => session.command(`delete|${id}`)));
   return outcomes.find(({ kind }) => kind === 'refused') ?? { kind: 'done' };
 }

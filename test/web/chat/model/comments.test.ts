@@ -7,6 +7,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import { wholeMessages } from '../../../../src/chat/text/whole-message.ts';
 import type { ClientReply } from '../../../../src/client/client-types.ts';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import { initialReadEntries } from '../../../../src/web/chat/model/activity.ts';
@@ -16,10 +17,9 @@ import {
   withNewLine,
   type ChatState,
 } from '../../../../src/web/chat/model/chat-state.ts';
-import { furtherFiles } from '../../../../src/web/chat/model/forward.ts';
 import type { Conversation } from '../../../../src/web/chat/model/conversation.ts';
 import { summarizeReplies, withExcerpt, withOlderLines } from '../../../../src/web/chat/model/history.ts';
-import { groupIntoRows } from '../../../../src/web/chat/model/rows.ts';
+import { groupIntoRows, loadedMessage } from '../../../../src/web/chat/model/rows.ts';
 import { currentThreadLines } from '../../../../src/web/chat/model/threads.ts';
 import { AnnotationLoader } from '../../../../src/web/chat/session/annotation-loader.ts';
 import { HistoryLoader } from '../../../../src/web/chat/session/loaders.ts';
@@ -148,14 +148,14 @@ describe('message with several files', () => {
   /** The line IDs of each row on the screen, such as '11,12,13' for a message with three files. */
   const rows = ({ pages }: Pick<Conversation, 'pages'>) =>
     pages
-      .flatMap(({ lines }) => groupIntoRows(lines, 0))
+      .flatMap(({ lines }) => groupIntoRows(wholeMessages(lines), 0))
       .map(([{ id, further = [] }]) => [id, ...further.map((file) => file.id)].join());
 
   it('is one row, and counts as one unread message', () => {
     const state = stateAfter(...files, line(14), continued(15));
     expect(rows(roomIn(state))).toEqual(['10', '11,12,13', '14,15']);
     expect(roomIn(state).unread).toBe(2);
-    expect(furtherFiles(state, line(11)).map(({ id }) => id)).toEqual([12, 13]);
+    expect(loadedMessage(state, line(11)).further?.map(({ id }) => id)).toEqual([12, 13]);
   });
 
   it('shows all its files in the thread that it starts', () => {

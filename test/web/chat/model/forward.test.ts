@@ -7,6 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { parseFileText, parseAllFiles } from '../../../../src/chat/text/file-address.ts';
 import { mentions } from '../../../../src/chat/text/mentions.ts';
 import { markup, plainText } from '../../../../src/chat/text/markup.ts';
+import { wholeMessages } from '../../../../src/chat/text/whole-message.ts';
 import { readPerson } from '../../../../src/client/people.ts';
 import { readRoom } from '../../../../src/client/rooms.ts';
 import { emptyState, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
@@ -86,13 +87,10 @@ describe('forwarded message', () => {
       text: `${index === 0 ? `${caption} ` : ''}/files/${String(index).repeat(32)}/${encodeURIComponent(name)}?bytes=5`,
       ...(index > 0 && { isContinued: true }),
     }));
-    const loaded = { ...state, quoted: new Map(lines.map((line) => [line.id, line])) };
-    return lines
-      .slice(0, 1)
-      .flatMap((line) => [
-        forwardedText(loaded, line, { to: '#hall', comment, origin }),
-        ...forwardedFiles(loaded, line, origin),
-      ]);
+    return wholeMessages(lines).flatMap((message) => [
+      forwardedText(state, message, { to: '#hall', comment, origin }),
+      ...forwardedFiles(message, origin),
+    ]);
   }
   const namesIn = (text: string): readonly string[] => parseAllFiles(text).files.map(({ name }) => name);
 

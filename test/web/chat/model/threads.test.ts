@@ -5,10 +5,11 @@
  * A line is one entry of a conversation's history, such as a message, an edit or a join.
  */
 
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import { summarizeReplies, type Page } from '../../../../src/web/chat/model/history.ts';
-import { currentThreadLines } from '../../../../src/web/chat/model/threads.ts';
+import { currentThreadLines, rootlessThreads } from '../../../../src/web/chat/model/threads.ts';
 
 /** A message from mia with this ID. It replies to the message with the ID `about`, unless that is 0. */
 const line = (id: number, about = 0, kind = 'text'): ConversationLine => ({
@@ -60,4 +61,44 @@ it('currentThreadLines drops messages that an operator purged', () => {
   const eve = { ...line(12, 3), from: 'eve' };
   const purge = { ...line(14, 0, 'clearing'), text: 'removed what eve wrote from 1 to 13' };
   expect(currentThreadLines([line(3), eve], pages(line(13, 3), purge)).map(({ id }) => id)).toEqual([3, 13]);
+});
+
+it('every comment can be reached from the room, whichever messages are missing', () => {
+  const step = fc.record({
+    parent: fc.nat(12),
+    isComment: fc.boolean(),
+    state: fc.constantFrom('text', 'text', 'deleted', 'missing'),
+  });
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
+      const lines = steps.flatMap(({ parent, isComment, state }, at) => {
+        const about = parent <= at ? parent : 0;
+        const one = line(at + 1, about, state);
+        if (state === 'missing') return [];
+        return about > 0 && isComment ? { ...one, isComment } : one;
+      });
+      const all = pages(...lines);
+      const links = [...rootlessThreads({ pages: all, older: 'nothing' }, new Map()).values()];
+      const summaries = summarizeReplies(all);
+      const buttons = [
+        ...lines.filter(({ id, isComment }) => !isComment && summaries.has(id)).map(({ id }) => id),
+        ...links.filter(({ rootId }) => summaries.has(rootId)).map(({ replyId }) => replyId),
+      ];
+      const reached = buttons.flatMap((id) =>
+        currentThreadLines(
+          lines.filter((one) => one.id === id),
+          all,
+        ),
+      );
+      const comments = lines.filter(({ kind, isComment }) => isComment && kind === 'text');
+      // Each is in exactly one thread.
+      expect(reached.filter((one) => comments.includes(one)).sort((a, b) => a.id - b.id)).toEqual(comments);
+    }),
+  );
+});
+
+it('a thread gets no link while its first message may be among the older lines', () => {
+  const loaded = { pages: pages(line(20), { ...line(21, 5), isComment: true }), older: 'more' } as const;
+  expect([...rootlessThreads(loaded, new Map([[5, line(5)]]))]).toEqual([]);
+  expect([...rootlessThreads(loaded, new Map([[5, null]]))]).toEqual([[21, { rootId: 5, replyId: 21 }]]);
 });

@@ -1,0 +1,37 @@
+/* The context through which the rows of messages reach their conversation's popups and commands. */
+
+import { createContext } from 'preact';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import type { WholeLine } from '../model/rows.ts';
+
+/** What the user can do with a message. */
+export interface MessageActions {
+  /** Whether the cluster supports reactions, and the user has joined the conversation. */
+  readonly mayReact: boolean;
+  /** The profiles of the authors. */
+  readonly people: ChatState['people'];
+  readonly onAuthor: (line: ConversationLine, anchor: Element) => void;
+  readonly onMenu: (line: ConversationLine, anchor: Element) => void;
+  /** Starts a reply; null if the user may not write here. */
+  readonly onReply: ((line: ConversationLine) => void) | null;
+  /** Opens the thread of a message. */
+  readonly onThread: (id: number) => void;
+  readonly onReact: (line: ConversationLine, emoji: string) => void;
+  readonly onPickEmoji: (line: ConversationLine, anchor: Element) => void;
+  readonly loadMessage: (line: ConversationLine) => Promise<WholeLine>;
+}
+
+const noop = (): void => undefined;
+
+export const MessageActionsContext = createContext<MessageActions>({
+  mayReact: false,
+  people: new Map(),
+  onAuthor: noop,
+  onMenu: noop,
+  onReply: noop,
+  onThread: noop,
+  onReact: noop,
+  onPickEmoji: noop,
+  loadMessage: (line) => Promise.resolve(line),
+});

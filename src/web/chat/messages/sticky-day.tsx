@@ -1,0 +1,39 @@
+import type { JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { dayName } from '../i18n/dates.ts';
+import { countRowsAbove } from './visible-rows.ts';
+
+/**
+ * The label of the day at the top edge of a scroller. `position: sticky` would not do, because a day spans
+ * several lists, and those far from the viewport are not rendered.
+ */
+export function StickyDay({
+  scroller,
+}: {
+  readonly scroller: { readonly current: HTMLElement | null };
+}): JSX.Element | null {
+  const [day, setDay] = useState('');
+  useEffect(() => {
+    const element = scroller.current;
+    if (element === null) return undefined;
+    const update = (): void => {
+      const rows = element.querySelectorAll<HTMLElement>('[data-time]');
+      const time =
+        rows[countRowsAbove(rows, 'top', element.getBoundingClientRect().top) - 1]?.dataset['time'];
+      setDay(time === undefined ? '' : dayName(time));
+    };
+    // New lines move the rows without a scroll event, because the position is measured from the bottom.
+    const observer = new ResizeObserver(update);
+    for (const observed of [element, ...element.children]) observer.observe(observed);
+    element.addEventListener('scroll', update, { passive: true });
+    return () => {
+      observer.disconnect();
+      element.removeEventListener('scroll', update);
+    };
+  }, []);
+  return day === '' ? null : (
+    <p class="sticky-day" aria-hidden="true">
+      {day}
+    </p>
+  );
+}
