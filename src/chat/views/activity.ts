@@ -14,7 +14,7 @@ import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
 import { budgets } from '../state/budgets.ts';
 import { memberOf } from '../state/conversation.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
-import { HERE, mentionMatcher } from '../text/mentions.ts';
+import { mentionMatcher } from '../text/mentions.ts';
 import { isUnread, type ReadEntries, type ReceivedMessage } from '../text/unread.ts';
 import type { ActivityIndex, ActivityIndexer } from './activity-index.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
@@ -40,7 +40,6 @@ const COMMENT_REMINDER_MS = 7 * 24 * 3_600_000;
 export interface ActivityEntry extends Line {
   /** The first message of its thread, or 0 if it is not a reply. */
   readonly thread: MessageId | 0;
-  readonly isSettled?: true;
 }
 
 /** One page of an account's Activity, which is its feed of mentions and of replies in its threads. */
@@ -274,112 +273,3 @@ export function* withUnreadMentions(
 /** Returns the line as the account sees it. Returns null if it is hidden or not a text. */
 const visibleText = (reader: MessageReader, id: MessageId): Line | null =>
   reader.seesText(id) ? reader.line(id) : null;
-
-// Superseded by `withUnreadMentions`.
-
-/**
- * Whether a line counts as unread in the room. The lines with flags do not: thread-only replies, and
- * continuation lines (additional files).
- */
-const countsInRoom = ({ flags = 0 }: Line): boolean => flags === 0;
-
-/**
- * The ordinary count of a room stops after `budgets.unreadTexts` unread texts. If it did, this adds the
- * mentions in the older unread texts to the summary.
- */
-export function* withOlderMentions(
-  reader: MessageReader,
-  indexer: ActivityIndexer,
-  room: ConversationIndex,
-  summary: ChatSummary,
-): Generator<Pause, ChatSummary> {
-  const { notifications, unread } = summary;
-  if (notifications === null || unread < budgets.unreadTexts || notifications.mentions >= budgets.unreadTexts)
-    return summary;
-  const mentions = yield* unreadMentions(reader, indexer, room, summary, countsInRoom);
-  return {
-    ...summary,
-    notifications: { ...notifications, mentions: Math.max(mentions, notifications.mentions) },
-  };
-}
-
-/** Removes the mentions that are only `@here` from a room's summary, for email reminders. */
-export function* withoutHereMentions(
-  reader: MessageReader,
-  indexer: ActivityIndexer,
-  room: ConversationIndex,
-  summary: ChatSummary,
-): Generator<Pause, ChatSummary> {
-  const { notifications } = summary;
-  if (notifications === null || notifications.mentions === 0) return summary;
-  const hasHere = ({ text }: Line): boolean => text.includes(HERE);
-  if ((yield* unreadMentions(reader, indexer, room, summary, hasHere)) === 0) return summary;
-  const mentions = yield* unreadMentions(reader, indexer, room, summary, countsInRoom, true);
-  return { ...summary, notifications: { ...notifications, mentions } };
-}
-
-/**
- * Adds the comments (thread-only replies) that mention the account to a room's unread texts and mentions, for
- * email reminders. A comment counts until either Activity or the room is read past it, because IRC and the
- * terminal show it in the room, and never mark Activity as read.
- */
-export function* withCommentMentions(
-  reader: MessageReader,
-  indexer: ActivityIndexer,
-  room: ConversationIndex,
-  summary: ChatSummary,
-): Generator<Pause, ChatSummary> {
-  const { state, account } = reader;
-  const { notifications, unread, last } = summary;
-  const { readUpTo, opened } = activityMarksOf(state, account);
-  const lastRead = readUpTo !== 0 && readUpTo > summary.readUpTo ? readUpTo : summary.readUpTo;
-  if (state.rules < VERSION_WITH_COMMENTS || notifications === null || last <= lastRead) return summary;
-  const isUnopenedComment = ({ id, flags }: Line): boolean => flags === FLAG.thread && !opened.includes(id);
-  const comments = yield* unreadMentions(
-    reader,
-    indexer,
-    room,
-    { ...summary, readUpTo: lastRead },
-    isUnopenedComment,
-    true,
-  );
-  const mentions = notifications.mentions + comments;
-  return { ...summary, unread: unread + comments, notifications: { ...notifications, mentions } };
-}
-
-/**
- * Counts the unread mentions in a room that pass `isCounted`, up to `budgets.unreadTexts`. With
- * `ignoresHere`, `@here` is not a mention.
- */
-function* unreadMentions(
-  reader: MessageReader,
-  indexer: ActivityIndexer,
-  room: ConversationIndex,
-  summary: ChatSummary,
-  isCounted: (line: Line) => boolean,
-  ignoresHere = false,
-): Generator<Pause, number> {
-  const { state, account, turn } = reader;
-  if (state.conversations.table.get(room)?.kind !== 'room') return 0;
-  let batches = 0;
-  const index = yield* indexer.current(state, { isLate: () => (batches += 1) > MAX_INDEX_BATCHES });
-  if (index === null) return 0;
-  const lastOwnPost = index.lastPostIn(room, account);
-  // `unreadFrom` is set if the user marked a message as unread. Otherwise, posting counts as reading.
-  const lastRead = summary.unreadFrom > 0 ? summary.unreadFrom - 1 : Math.max(summary.readUpTo, lastOwnPost);
-  let mentions = 0;
-  let checked = 0;
-  for (const batch of index.mentionsIn(reader, room, lastRead)) {
-    const ids = batch.ids.filter((id) => id <= summary.last);
-    yield* reader.loadWithParents(ids);
-    for (const id of ids) {
-      const line = reader.head(id)?.sender === account ? null : visibleText(reader, id);
-      if (line !== null && isCounted(line) && isMention(reader, line, ignoresHere)) mentions += 1;
-      while (turn.isOver()) yield;
-    }
-    checked += ids.length;
-    if (mentions >= budgets.unreadTexts || checked >= budgets.mentionCandidates) break;
-    while (turn.isOver()) yield;
-  }
-  return Math.min(mentions, budgets.unreadTexts);
-}

@@ -10,9 +10,7 @@ import { needsTrimming } from '../state/retention.ts';
 import {
   activityOf,
   activityMatchOf,
-  withCommentMentions,
-  withOlderMentions,
-  withoutHereMentions,
+  withUnreadMentions,
   type Activity,
   type ActivityQuery,
   type ActivityMatch,
@@ -239,8 +237,8 @@ export class ConversationViews {
   }
 
   /**
-   * Like `loadChat`, which looks only at the newest 100 unread messages, but also counts the mentions in
-   * older ones.
+   * Like `loadChat`, but its count of mentions covers older messages too, and leaves out those that were
+   * answered or read in Activity.
    * @param counts `unseen` is for email reminders. It adds mentions in thread-only replies, and leaves out
    * `@here` and messages that were marked as unread again.
    */
@@ -251,10 +249,7 @@ export class ConversationViews {
   ): Generator<Pause, ChatSummary | null> {
     const reader = this.#reader(account);
     const chat = yield* summaryOf(reader, this.#unread, conversation, counts);
-    const full = chat && (yield* withOlderMentions(reader, this.#activity, conversation, chat));
-    if (full === null || counts === 'unread') return full;
-    const withoutHere = yield* withoutHereMentions(reader, this.#activity, conversation, full);
-    return yield* withCommentMentions(reader, this.#activity, conversation, withoutHere);
+    return chat && (yield* withUnreadMentions(reader, this.#activity, conversation, chat, counts));
   }
 
   /** Like `chat`, by the account's name for the conversation. */

@@ -95,3 +95,23 @@ it('prints no confirmation for sent messages, and reports an offline recipient o
   expect(dan.screen().match(/sent to \w+|(?:ann|eve) is offline/g)).toEqual(['eve is offline']);
   expect((await ann.history('dan')).map(({ text }) => text)).toEqual(['one', 'two']);
 });
+
+it('marks mentions in threads as read in Activity when it shows them, live or from history', async () => {
+  const opened = (): readonly number[] =>
+    chat.machine.conversations()!.activityMarks(chat.machine.credentialById('ida123')!.account).opened;
+  await ann.createRoom('#threads');
+  const terminal = await signedUp('ida');
+  await terminal.type('/join #threads', '#threads> ');
+  const post = await ann.send('#threads', 'lunch?');
+  await ann.comment(post, 'for nobody');
+  const live = await ann.comment(post, '@ida you too?');
+  await until('the mention is read', () => opened().length > 0);
+  await terminal.quit();
+  const missed = await ann.comment(post, '@ida at noon');
+  const later = openTerminal();
+  await later.logIn('ida');
+  await later.type('/to #threads', 'at noon');
+  await until('the missed mention is read', () => opened().length > 1);
+  expect(opened()).toEqual([live.id, missed.id]);
+  await later.quit();
+});

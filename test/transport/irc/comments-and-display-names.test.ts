@@ -11,6 +11,7 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { createClient, type DeviceClient } from '../../../src/client/index.ts';
 import { NEXT } from '../../support/next-rules.ts';
+import { until } from '../../support/until.ts';
 import { IrcChat } from './irc-harness.ts';
 
 let chat: IrcChat;
@@ -82,4 +83,34 @@ it('INVITE takes a display name', async () => {
   await ben.until(/ 366 /);
   ben.send('INVITE ZOË #den');
   expect(await ben.until(/ (341|4\d\d) /)).toContain('341 ben cleo #den');
+});
+
+/** The entries of Activity that ben has read individually. */
+const openedByBen = (): readonly number[] =>
+  chat.machine.conversations()!.activityMarks(chat.machine.credentialById('ben123')!.account).opened;
+
+it('a comment that mentions or answers the user is read in Activity once IRC has shown it', async () => {
+  await ann.createRoom('#hall');
+  const ben = await chat.logIn('ben');
+  ben.send('JOIN #hall', 'PRIVMSG #hall :lunch?');
+  await until('ben has asked', async () => (await ann.history('#hall')).at(-1)?.text === 'lunch?');
+  const question = (await ann.history('#hall')).at(-1)!;
+  const post = await ann.send('#hall', '@ben in the room');
+  await ann.comment(post, 'for nobody');
+  const ids = [(await ann.comment(post, '@ben look')).id, (await ann.comment(question, 'yes')).id];
+  await until('both comments are read', () => openedByBen().length >= 2);
+  expect(openedByBen()).toEqual(ids);
+});
+
+it('a mention in a comment is read in Activity after CHATHISTORY has returned it', async () => {
+  await ann.createRoom('#hall');
+  const library = createClient({ nodes: [`127.0.0.1:${chat.pipePort}`], as: 'device' });
+  await library.createAccount('ben', 'open sesame');
+  await library.join('#hall');
+  await library.close();
+  const { id } = await ann.comment(await ann.send('#hall', 'lunch?'), '@ben you too?');
+  const ben = await chat.logIn('ben', { password: 'open sesame', capabilities: 'batch draft/chathistory' });
+  expect(openedByBen()).toEqual([]);
+  ben.send('CHATHISTORY LATEST #hall * 10');
+  await until('the comment is read', () => openedByBen().includes(id));
 });

@@ -436,7 +436,14 @@ test('omits @here from a reminder, unless the message also mentions the user by 
   expect(emails).toMatchObject([{ text: expect.stringContaining('- You were mentioned twice in #open\n') }]);
 });
 
-test.each(['activity-read|ID', 'activity-read|ID|only', 'read|#open|ID', 'notify|#open|none'])(
+test('sends a reminder for a mention in a comment although its room is read', async () => {
+  const id = mentionedInComment();
+  chat.connect().send('0|ann123|secret', `read|#open|${id}`, 'bye');
+  await startReminders(() => 'taken')(2 * HOUR_MS);
+  expect(emails).toMatchObject([{ text: expect.stringContaining('- You were mentioned once in #open\n') }]);
+});
+
+test.each(['activity-read|ID', 'activity-read|ID|only', 'comment|ID|yes', 'notify|#open|none'])(
   'sends no reminder for a mention in a comment after %s',
   async (command) => {
     const id = mentionedInComment();

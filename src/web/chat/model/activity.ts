@@ -17,8 +17,6 @@ import { isForMe, isRoom, isText, keyOf, type Conversation } from './conversatio
 export interface Entry extends ConversationLine {
   /** The first message of its thread; 0 if it is not a reply. */
   readonly thread: number;
-  /** Whether the user has answered it, or joined the room after it. */
-  readonly isSettled?: true;
 }
 
 /** Reads `THREAD|line`, as in the replies to `activity|watch` and `threads`. */
