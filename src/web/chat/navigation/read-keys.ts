@@ -11,32 +11,27 @@ export function markAllRead({ state, marks, activity }: ChatSession): void {
   activity.readAll();
 }
 
-/** What Esc cancels in a composer: a reply, an edit, or a list of suggestions. */
-const CANCELLABLE = '.composer :is(.editing:not([role=status]), textarea[aria-controls])';
-
-/** Listens in the capture phase, before another handler has closed what the key was meant for. */
+/** Installs the keys. Handlers on elements run first, and call `preventDefault` if they have used the key. */
 export const listenForReadKeys = (session: ChatSession): void =>
-  addEventListener('keydown', (event) => onKey(event, session), { capture: true });
+  addEventListener('keydown', (event) => onKey(event, session));
 
 function onKey(event: KeyboardEvent, session: ChatSession): void {
   const { key, shiftKey, altKey, ctrlKey, metaKey, repeat, target } = event;
   // A key that is held down to close a dialog must not go on to mark the conversation behind it.
   if (key !== 'Escape' || altKey || ctrlKey || metaKey || repeat || isImeKey(event)) return;
-  if (document.querySelector('dialog[open]') !== null) return;
+  if (event.defaultPrevented || document.querySelector('dialog[open]') !== null) return;
   if (shiftKey) {
-    // Chromium would open its task manager, and the composer would cancel an edit.
+    // Chromium would open its task manager.
     event.preventDefault();
-    event.stopPropagation();
     return markAllRead(session);
   }
-  const clearsSearch = target instanceof HTMLInputElement && target.value !== '';
-  if (clearsSearch || document.querySelector(CANCELLABLE) !== null) return;
-  const closeThread = document.querySelector<HTMLElement>(
-    `.thread button[aria-label="${say('closeReplies')}"]`,
-  );
-  // The thread's own list and composer handle the key themselves.
+  // The browser clears a search field, and a thread's list and composer handle the key themselves.
+  if (target instanceof HTMLInputElement && target.type === 'search' && target.value !== '') return;
   if (target instanceof Element && target.closest('.thread :is(.scroller, textarea)') !== null) return;
-  if (closeThread !== null) return closeThread.click();
+  const closeButton =
+    document.querySelector<HTMLElement>('.composer [data-closes]') ??
+    document.querySelector<HTMLElement>(`.thread [aria-label="${say('closeReplies')}"]`);
+  if (closeButton !== null) return closeButton.click();
   // Search results may cover the conversation.
   if (!document.querySelector('main .conversation')?.getClientRects().length) return;
   const route = parseRoute(location.hash);

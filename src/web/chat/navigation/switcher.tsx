@@ -14,6 +14,7 @@ import type { ChatSession } from '../session/chat-session.ts';
 import { usePeopleSearch } from '../ui/async-effect.ts';
 import { UnreadCount } from '../ui/badges.tsx';
 import { Avatar, Dialog, Icon, hasKeyboard, isImeKey } from '../ui/elements.tsx';
+import { shortcutKey } from '../ui/shortcut-key.ts';
 import { conversationsMatching } from './directory.tsx';
 
 const MAX_SHOWN = 8;
@@ -38,8 +39,8 @@ interface SwitcherButtonProps {
 export function SwitcherButton({ isShown, onOpen }: SwitcherButtonProps): JSX.Element | null {
   useEffect(() => {
     const onKeyDown = (event: KeyboardEvent): void => {
-      const key = event.ctrlKey || event.metaKey ? event.key.toLowerCase() : '';
-      if ((key !== 'k' && key !== '/') || event.altKey) return;
+      const key = shortcutKey(event);
+      if (key !== 'k' && key !== '/') return;
       event.preventDefault();
       if (document.querySelector('dialog[open]') === null) onOpen(key === 'k' ? 'switcher' : 'shortcuts');
       else document.querySelector<HTMLInputElement>('.switcher input')?.select();
@@ -240,10 +241,11 @@ function onGlobalKey(event: KeyboardEvent): void {
 }
 
 /** Whether a key press types or pastes outside any field, and so should go to the composer. */
-function belongsInComposer({ key, altKey, ctrlKey, metaKey, target }: KeyboardEvent): boolean {
+function belongsInComposer(event: KeyboardEvent): boolean {
+  const { key, altKey, ctrlKey, metaKey, target } = event;
   if (target instanceof Element && target.closest('input, textarea, select') !== null) return false;
   const hasModifier = ctrlKey || metaKey;
-  return hasModifier ? key.toLowerCase() === 'v' : !altKey && key !== ' ' && Array.from(key).length === 1;
+  return hasModifier ? shortcutKey(event) === 'v' : !altKey && key !== ' ' && Array.from(key).length === 1;
 }
 
 /**
