@@ -41,9 +41,9 @@ export function MessageHeader({ line, isShown }: MessageHeaderProps): JSX.Elemen
         {isBot(from) && <span class="bot">{say('bot')}</span>}
       </button>{' '}
       {status && (
-        <bdi class="author-status" title={status}>
-          {status}
-        </bdi>
+        <span class="author-status" title={status}>
+          <bdi>{status}</bdi>
+        </span>
       )}{' '}
       <time dateTime={time} title={formatDateTime(time)}>
         {formatTime(time)}

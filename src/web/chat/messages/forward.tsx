@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
-import { useContext, useState } from 'preact/hooks';
-import { normalizeAllMentions } from '../../../chat/text/all-mentions.ts';
+import { useRef, useState } from 'preact/hooks';
 import { wholeText } from '../../../chat/text/whole-message.ts';
 import { Button } from '../../shared/controls.tsx';
+import { useNameQuestion, withResolvedNames } from '../composer/mentioned.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf, listedConversations, conversationAddress } from '../model/conversation.ts';
@@ -12,7 +12,6 @@ import type { WholeLine } from '../model/rows.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { usePeopleSearch } from '../ui/async-effect.ts';
 import { Avatar, Dialog, Field, InputField } from '../ui/elements.tsx';
-import { NamesContext } from '../ui/names-context.ts';
 import { Quote } from './message.tsx';
 
 const MAX_SHOWN = 6;
@@ -30,7 +29,6 @@ interface ForwardDialogProps {
  * after sending.
  */
 export function ForwardDialog({ line, state, session, onClose }: ForwardDialogProps): JSX.Element {
-  const { isPerson } = useContext(NamesContext);
   const [typed, setTyped] = useState('');
   const [chosen, setChosen] = useState('');
   const [comment, setComment] = useState('');
@@ -47,22 +45,27 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
   // listed first.
   const preselected = word === '' ? undefined : matches[0];
   const to = matches.includes(chosen) ? chosen : preselected;
-  const forward = (event: Event): void => {
-    event.preventDefault();
-    if (to === undefined) return;
-    const text = forwardedText(state, line, {
-      to,
-      comment: normalizeAllMentions(comment.trim(), isPerson),
-      origin: location.origin,
-    });
+  /** Resolving names may wait for the cluster, and a second Enter meanwhile must not send again. */
+  const isSent = useRef(false);
+  const forward = (resolvedComment: string): void => {
+    if (to === undefined || isSent.current) return;
+    isSent.current = true;
+    const text = forwardedText(state, line, { to, comment: resolvedComment, origin: location.origin });
     for (const messageText of [text, ...forwardedFiles(line, location.origin)])
       session.send({ to, text: messageText, about: 0 });
     onClose();
     location.hash = conversationAddress(to);
   };
+  const question = useNameQuestion(comment, session, () => submit());
+  const submit = (event?: Event): void => {
+    event?.preventDefault();
+    withResolvedNames(session, comment.trim(), question.choices, ({ text, ambiguous }) =>
+      ambiguous === null ? forward(text) : question.askAbout(comment),
+    );
+  };
   return (
     <Dialog title={say('forward')} onClose={onClose}>
-      <form class="stack forward" onSubmit={forward}>
+      <form class="stack forward" onSubmit={submit}>
         <Quote line={{ ...line, text: wholeText(line) }} />
         <Field label={say('forwardTo')} autocomplete="off" value={typed} onInput={setTyped} />
         <div class="targets" role="radiogroup" aria-label={say('conversations')}>
@@ -86,6 +89,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
           value={comment}
           onText={setComment}
         />
+        {question.line}
         <Button variant="primary" type="submit" disabled={to === undefined}>
           {say('forward')}
         </Button>

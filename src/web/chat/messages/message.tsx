@@ -92,7 +92,8 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
       (isThread ?? line.isComment !== true) && (line.id === keptId || isLineShown(line, replies));
     return isShown ? line : [];
   });
-  const firstReplyId = isThread ? lines[1]?.id : undefined;
+  // A thread whose first message is missing begins with a reply.
+  const firstReplyId = isThread && lines[0]?.about === 0 ? lines[1]?.id : undefined;
   const element = useRef<HTMLOListElement>(null);
   /** The height of the placeholder; null while the rows are rendered. */
   const [height, setHeight] = useState<number | null>(null);
