@@ -25,6 +25,13 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 2 }), startChromium(chromium ?? '')]);
     const others = await cluster.connect('n1');
     for (const line of ['1|ben', '1|carla']) await others.ask(line);
+    for (const [name, shown] of [
+      ['ben.okafor', 'Ben Okafor'],
+      ['will', 'Will'],
+      ['will.meet', 'Will Meet'],
+      ['rosa.b', 'Rosa Bianchi'],
+    ])
+      for (const line of [`1|${name}`, `profile|name|${shown}`]) await others.ask(line);
   });
   afterEach(async () => {
     await Promise.all(browser.contexts().map((context) => context.close()));
@@ -96,8 +103,106 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     await offer.waitFor();
     await fay.page.getByRole('button', { name: 'Invite' }).click();
     await offer.waitFor({ state: 'detached' });
+    await fay.send('@carla, are you there?');
+    await fay.page.getByText('Already invited: carla.').waitFor();
+    expect(await fay.page.getByRole('button', { name: 'Invite' }).count()).toBe(0);
     await fay.openConversation('carla');
     await fay.page.getByText('You invited carla to').waitFor();
+  });
+
+  const mentionsIn = async (person: Person, text: string): Promise<readonly (string | null)[]> => {
+    await savedMessage(person, text).waitFor();
+    const links = await savedMessage(person, text).locator('a.mention').all();
+    return Promise.all(links.map((link) => link.getAttribute('title')));
+  };
+
+  it('sends a display name as a mention, in a message, an edit and a direct message by /msg', async () => {
+    const nia = await signUp('nia');
+    await composerOf(nia).pressSequentially('first, @Ben Oka');
+    await nia.page.getByRole('option', { name: 'Ben Okafor' }).waitFor();
+    await composerOf(nia).pressSequentially('for\n');
+    expect(await mentionsIn(nia, 'first,')).toEqual(['ben.okafor']);
+    await composerOf(nia).press('ArrowUp');
+    await nia.send('second, @rosa bianchi?');
+    expect(await mentionsIn(nia, 'second,')).toEqual(['rosa.b']);
+    await nia.send('third, @Rosa?');
+    await nia.page.getByText('Nobody was notified by @Rosa.').waitFor();
+    await nia.send('/msg @carla fourth, ask @Rosa Bianchi.');
+    expect(await mentionsIn(nia, 'fourth,')).toEqual(['rosa.b']);
+  });
+
+  it('asks who an ambiguous name is before it sends the message', async () => {
+    const oda = await signUp('oda');
+    const { page } = oda;
+    await oda.send('@will meet at noon');
+    await page.getByText('Who is @will meet?').waitFor();
+    expect(await composerOf(oda).inputValue()).toBe('@will meet at noon');
+    await page.getByRole('button', { name: 'Will (will)' }).click();
+    expect(await mentionsIn(oda, 'at noon')).toEqual(['will']);
+    await oda.send('/msg @carla ask @will meet first');
+    await page.getByRole('region', { name: 'Conversation with carla' }).getByText('Who is @will').waitFor();
+    await page.getByRole('button', { name: 'Will Meet (will.meet)' }).click();
+    expect(await mentionsIn(oda, 'ask @Will Meet first')).toEqual(['will.meet']);
+  });
+
+  it('uses Escape only to close or cancel something', async () => {
+    const pia = await signUp('pia');
+    const isUsed = () =>
+      composerOf(pia).evaluate(
+        (field) => !field.dispatchEvent(new KeyboardEvent('keydown', { key: 'Escape', cancelable: true })),
+      );
+    await pia.send('a typo');
+    await savedMessage(pia, 'a typo').waitFor();
+    await composerOf(pia).press('ArrowUp');
+    await composerOf(pia).pressSequentially(' @Ros');
+    await pia.page.getByRole('listbox').waitFor();
+    expect(await isUsed()).toBe(true);
+    await pia.page.getByRole('listbox').waitFor({ state: 'detached' });
+    expect(await isUsed()).toBe(true);
+    await until('the edit has ended', async () => (await composerOf(pia).inputValue()) === '');
+    expect(await isUsed()).toBe(false);
+  });
+
+  it('edits and removes the caption of several files, also after they were forwarded', async () => {
+    const rex = await signUp('rex');
+    const { page } = rex;
+    await rex.openConversation('rex');
+    await page
+      .locator('.composer input[type=file]')
+      .setInputFiles(
+        ['a.txt', 'b.txt'].map((name) => ({ name, mimeType: 'text/plain', buffer: Buffer.from(name) })),
+      );
+    await rex.send('for @Rosa Bianchi');
+    expect(await mentionsIn(rex, 'b.txt')).toEqual(['rosa.b']);
+    await composerOf(rex).press('ArrowUp');
+    expect(await composerOf(rex).inputValue()).toBe('for @rosa.b');
+    await composerOf(rex).fill('');
+    await composerOf(rex).press('Enter');
+    await savedMessage(rex, 'Rosa').waitFor({ state: 'detached' });
+    await savedMessage(rex, 'a.txt').press('Enter');
+    await page.getByRole('button', { name: 'Forward' }).click();
+    await page.getByLabel('To a room or a person').fill('carla');
+    await page.keyboard.press('Enter');
+    await page.getByRole('region', { name: 'Conversation with carla' }).waitFor();
+    await savedMessage(rex, 'b.txt').locator('blockquote').waitFor();
+    await composerOf(rex).press('ArrowUp');
+    expect(await composerOf(rex).inputValue()).toMatch(/^> \*\*rex(?!.*\/files\/)/s);
+    await rex.send('both files');
+    expect(await savedMessage(rex, 'both files').textContent()).toMatch(/a\.txt.*b\.txt/);
+  });
+
+  it("explains the markup only while the field has Slack's *bold* or ~struck~", async () => {
+    const sam = await signUp('sam');
+    const hint = sam.page.getByText('is italic');
+    for (const [text, state] of [
+      ['this is *urgent*', 'visible'],
+      ['**bold**, ~~struck~~, 2*3*4 and `*code*`', 'detached'],
+      ['~no~', 'visible'],
+    ] as const) {
+      await composerOf(sam).fill(text);
+      await hint.waitFor({ state });
+    }
+    expect(sam.errors).toEqual([]);
   });
 
   it('runs slash commands, and keeps an unknown or refused one in the field', async () => {
@@ -123,7 +228,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     expect(jon.errors).toEqual([]);
   });
 
-  it('expands @devs to the members of #devs, and saves and forwards the message', async () => {
+  it('sends @devs and @devs/ui as typed beside a room #devs, and saves and forwards the message', async () => {
     const others = await cluster.connect('n1');
     for (const line of ['1|lea', 'create|#devs']) await others.ask(line);
     const kim = await signUp('kim');
@@ -131,8 +236,8 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     await kim.send('/join devs');
     await page.getByRole('region', { name: 'Conversation with #devs' }).getByText('2 members').waitFor();
     await kim.openConversation('#general');
-    await kim.send('ready, @devs?');
-    const message = savedMessage(kim, 'ready, #devs (@lea)?');
+    await kim.send('ready, @devs and @devs/ui?');
+    const message = savedMessage(kim, 'ready, @devs and @devs/ui?');
     await message.press('Enter');
     await page.getByRole('button', { name: 'Save to your notes' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });

@@ -152,6 +152,7 @@ export function Composer(props: ComposerProps): JSX.Element {
     conversation,
     session,
     onPost: post,
+    onPostTo: (to, words) => sendTyped(session, drafts, to, words),
     onType: (typed) => {
       changeText(typed);
       setCaret(typed.length);

@@ -5,88 +5,16 @@
 
 import type { JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
-import { ALL_ALIASES } from '../../../chat/text/all-mentions.ts';
 import { mentions, mentionedNames } from '../../../chat/text/mentions.ts';
-import type { Member, Room } from '../../../client/rooms.ts';
 import { say, formatList } from '../i18n/say.ts';
-import type { ChatState } from '../model/chat-state.ts';
-import { isRoom, keyOf } from '../model/conversation.ts';
+import { keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
-import { withMentions } from '../model/mentions.ts';
-import { displayName, roomTitle } from '../model/names.ts';
+import { displayName } from '../model/names.ts';
 import { resolveMentions, wordsToSearch, type ResolvedText } from '../model/typed-mentions.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { NamesContext } from '../ui/names-context.ts';
-
-/** A room with more members cannot be mentioned as a group, because their names would fill the screen. */
-const MAX_GROUP = 50;
-
-/**
- * Returns the user's rooms that can be mentioned as groups in a conversation, keyed by name without `#`. For
- * example, `@devs` mentions the members of `#devs`. An account with the same name takes precedence.
- */
-export function groupsIn({ rooms, people }: ChatState, conversation: string): ReadonlyMap<string, Room> {
-  const groups = new Map<string, Room>();
-  for (const [key, room] of isRoom(conversation) ? rooms : []) {
-    const name = key.slice(1);
-    const isMember = room.role === 'owner' || room.role === 'member';
-    const isTaken = name === 'all' || ALL_ALIASES.has(name) || people.has(name);
-    // A mention would publish a private room's name and members. (`talk` is null unless the room is a group
-    // conversation.)
-    const mayReveal = room.entry === 'open' || key === keyOf(conversation);
-    if (isMember && mayReveal && room.talk === null && !isTaken) groups.set(name, room);
-  }
-  return groups;
-}
-
-interface Groups {
-  readonly isLoading: boolean;
-  /** Why the text cannot be sent; null if it can. */
-  readonly problem: string | null;
-  /** Replaces `@devs` by `#devs (@ann @ben)`, which every client understands. */
-  readonly expand: (text: string) => string;
-}
-
-/** Loads the members of the groups that a text mentions, while it is typed. */
-export function useGroups(text: string, conversation: string, session: ChatSession): Groups {
-  const state = session.state.value;
-  const mentionedRooms = new Map<string, Room>();
-  const groups = text.includes('@') ? groupsIn(state, conversation) : null;
-  // This call only collects the mentioned rooms. It replaces nothing.
-  withMentions(text, (name) => {
-    const room = groups?.get(name);
-    if (room !== undefined) mentionedRooms.set(name, room);
-    return undefined;
-  });
-  const isCurrentRoom = ({ name }: Room): boolean => keyOf(name) === keyOf(conversation);
-  const otherRooms = [...mentionedRooms.values()].filter((room) => !isCurrentRoom(room));
-  // The members are loaded again when the mentioned rooms or their sizes change.
-  const roomsKey = otherRooms.map(({ name, members }) => `${name} ${members}`).join();
-  const [loaded, setLoaded] = useState({ key: '', members: new Map<string, readonly Member[]>() });
-  useAsyncEffect([roomsKey, session], async (isCurrent) => {
-    const load = async ({ name }: Room) => [name, await session.members(name)] as const;
-    const found = await Promise.all(otherRooms.map(load));
-    if (isCurrent()) setLoaded({ key: roomsKey, members: new Map(found) });
-  });
-  const tooLarge = otherRooms.find(({ members }) => members > MAX_GROUP);
-  const shouldMention = (name: string): boolean =>
-    keyOf(name) !== keyOf(state.account?.name ?? '') && state.people.get(keyOf(name))?.isBot !== true;
-  return {
-    isLoading: roomsKey !== '' && loaded.key !== roomsKey,
-    problem:
-      tooLarge === undefined ? null : say('groupTooLarge', { room: roomTitle(tooLarge), limit: MAX_GROUP }),
-    expand: (typed) =>
-      withMentions(typed, (name) => {
-        const room = mentionedRooms.get(name);
-        if (room === undefined) return undefined;
-        if (isCurrentRoom(room)) return '@all';
-        const names = (loaded.members.get(room.name) ?? []).map((one) => one.name).filter(shouldMention);
-        return names.length === 0 ? room.name : `${room.name} (@${names.join(' @')})`;
-      }),
-  };
-}
 
 /** Limits the lookups, because each name takes one request. */
 const MAX_NAMES = 10;

@@ -4,15 +4,13 @@
  */
 
 import type { JSX } from 'preact';
-import { useContext, useEffect, useState } from 'preact/hooks';
-import { normalizeAllMentions } from '../../../chat/text/all-mentions.ts';
+import { useContext, useState } from 'preact/hooks';
 import { language, say } from '../i18n/say.ts';
 import { keyOf, conversationAddress } from '../model/conversation.ts';
 import { personWordsIn, readSlashCommand, type Effect, type CommandError } from '../model/slash-commands.ts';
 import { leaveWarning } from '../rooms/conversation-dialogs.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import { NamesContext } from '../ui/names-context.ts';
-import { useGroups } from './mentioned.tsx';
 
 const OR_LIST = new Intl.ListFormat(language, { type: 'disjunction' });
 
@@ -24,6 +22,8 @@ interface SlashCommandsProps {
   readonly session: ChatSession;
   /** Sends a message, and clears the field. */
   readonly onPost: (text: string) => void;
+  /** Sends a message to another conversation. */
+  readonly onPostTo: (conversation: string, text: string) => void;
   /** Replaces the text in the field. */
   readonly onType: (text: string) => void;
   /** Puts a text back into the draft, above anything typed since. */
@@ -49,23 +49,13 @@ export function useSlashCommands(props: SlashCommandsProps): {
   readonly submit: () => void;
   readonly statusLine: JSX.Element | null;
 } {
-  const { text, isEdit, conversation, session, onPost, onType, onRestore } = props;
+  const { text, isEdit, conversation, session, onPost, onPostTo, onType, onRestore } = props;
   const { isPerson } = useContext(NamesContext);
-  const groups = useGroups(text, conversation, session);
   const [feedback, setFeedback] = useState<Feedback | null>(null);
-  /** A submitted text that is held until the members of the groups that it mentions are loaded. */
-  const [heldText, setHeldText] = useState<string | null>(null);
-  useEffect(() => {
-    if (heldText === null || (heldText === text && groups.isLoading)) return;
-    setHeldText(null);
-    if (heldText === text) submit();
-  }, [heldText, text, groups.isLoading]);
 
   const post = (typed: string): void => {
-    if (groups.isLoading) return setHeldText(text);
-    if (groups.problem !== null) return setFeedback({ text: groups.problem, forText: text });
     setFeedback(null);
-    onPost(normalizeAllMentions(groups.expand(typed), isPerson));
+    onPost(typed);
   };
   const fail = (reason: string): void => {
     onRestore(text);
@@ -88,7 +78,7 @@ export function useSlashCommands(props: SlashCommandsProps): {
     const { rooms, conversations } = session.state.value;
     const isKnown = rooms.has(keyOf(to)) || conversations.has(keyOf(to)) || isPerson(to);
     if (!isKnown && !(await session.exists(to))) return fail(say('noSuchConversation', { name: to }));
-    if (words !== '') session.send({ to, text: normalizeAllMentions(words, isPerson), about: 0 });
+    if (words !== '') onPostTo(to, words);
     location.hash = conversationAddress(to);
   };
   const run = (effect: Effect): void => {
@@ -137,23 +127,16 @@ export function useSlashCommands(props: SlashCommandsProps): {
     }
   };
 
-  const shownFeedback: Feedback | null = heldText === null ? feedback : { text: say('oneMoment') };
-  if (shownFeedback === null || (shownFeedback.forText ?? text) !== text) return { submit, statusLine: null };
+  if (feedback === null || (feedback.forText ?? text) !== text) return { submit, statusLine: null };
   const statusLine = (
     <div class="editing" role="status">
-      <span>{shownFeedback.text}</span>
-      {shownFeedback.button !== undefined && (
-        <button type="button" onClick={shownFeedback.button[1]}>
-          {shownFeedback.button[0]}
+      <span>{feedback.text}</span>
+      {feedback.button !== undefined && (
+        <button type="button" onClick={feedback.button[1]}>
+          {feedback.button[0]}
         </button>
       )}
-      <button
-        type="button"
-        onClick={() => {
-          setHeldText(null);
-          setFeedback(null);
-        }}
-      >
+      <button type="button" data-closes onClick={() => setFeedback(null)}>
         {say('close')}
       </button>
     </div>
