@@ -106,7 +106,7 @@ it('a mention in a comment is read in Activity after CHATHISTORY has returned it
   await ann.createRoom('#hall');
   const library = createClient({ nodes: [`127.0.0.1:${chat.pipePort}`], as: 'device' });
   await library.createAccount('ben', 'open sesame');
-  await library.join('#hall');
+  await library.joinRoom('#hall');
   await library.close();
   const { id } = await ann.comment(await ann.send('#hall', 'lunch?'), '@ben you too?');
   const ben = await chat.logIn('ben', { password: 'open sesame', capabilities: 'batch draft/chathistory' });
