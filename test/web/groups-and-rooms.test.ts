@@ -108,8 +108,8 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
       await cleo.openConversation('#hut');
       await page.getByRole('button', { name: 'Join #hut' }).click();
       await cleo.send('Buy watches!');
-      const own = page.locator('.message', { hasText: 'Buy watches' });
-      await own.locator('.saved').waitFor();
+      const own = page.locator('.message[data-id]', { hasText: 'Buy watches' });
+      await own.waitFor();
       const id = await own.getAttribute('data-id');
       await ben.ask(`delete|${id}`);
       await page.getByText('Ben Yılmaz deleted this message.').waitFor();
