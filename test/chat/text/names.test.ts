@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { namePrefixes, nameResolver } from '../../../src/chat/text/names.ts';
+import { lookAlikes, namePrefixes, nameResolver, readLeadingName } from '../../../src/chat/text/names.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 
 const resolve = nameResolver([
@@ -108,5 +108,62 @@ describe('namePrefixes', () => {
       () => true,
     );
     expect(lookups).toHaveLength(256);
+  });
+});
+
+describe('readLeadingName', () => {
+  it('returns the room whose name starts the text, or all candidates, and never another room', () => {
+    const phrase = fc.array(fc.constantFrom('sales', 'Büro', 'süd', '日本'), { minLength: 1, maxLength: 3 });
+    fc.assert(
+      fc.property(fc.uniqueArray(phrase, { selector: String, minLength: 1 }), phrase, (titles, words) => {
+        const rooms = titles.map((title, at) => ({ name: `#r${at}`, displayName: title.join(' ') }));
+        const text = `${rooms[0]?.displayName} ${words.join(' ')}`;
+        const meant = rooms.filter((it) => `${text} `.startsWith(`${it.displayName} `)).map((it) => it.name);
+        const found = readLeadingName(`#${text.toUpperCase()}`, nameResolver(rooms));
+        if (found?.kind === 'ambiguous') expect(found.candidates.toSorted()).toEqual(meant.toSorted());
+        else
+          expect([found, meant]).toEqual([
+            { kind: 'name', name: '#r0', rest: words.join(' ').toUpperCase() },
+            ['#r0'],
+          ]);
+      }),
+      { numRuns: randomRuns(600) },
+    );
+  });
+});
+
+describe('lookAlikes', () => {
+  /** Ways to write each letter of "general". */
+  const SHAPES = [
+    'g\u0261ｇ𝗀',
+    'e\u0435ｅ',
+    'n\u0578',
+    'e\u0435',
+    'rｒ',
+    'a\u0430\u03b1\u0251',
+    'lI1\u04cf\u01c0',
+  ];
+  const invisible = fc.constantFrom('', '', '\u200d', '\u200c', '\ufe0f', '\u2800');
+  const imitation = fc
+    .tuple(...SHAPES.flatMap((letters) => [fc.constantFrom(...letters), invisible]))
+    .map((parts) => parts.join(''));
+
+  it('marks each imitation of an address or of a display name, and no other name', () => {
+    fc.assert(
+      fc.property(imitation, imitation, fc.constantFrom('#', ''), (first, second, sign) => {
+        const [x, y] = [
+          { name: `${sign}x`, displayName: first },
+          { name: `${sign}y`, displayName: second },
+        ];
+        const other = { name: `${sign}z`, displayName: `${first}s` };
+        expect([...lookAlikes([{ name: `${sign}general` }, x, other])]).toEqual([x.name]);
+        expect([...lookAlikes([x, y, other])]).toEqual([x.name, y.name]);
+      }),
+      { numRuns: randomRuns(600) },
+    );
+  });
+
+  it('does not mark a display name that resembles only its own address', () => {
+    expect(lookAlikes([{ name: 'ian', displayName: 'Ian' }, { name: 'ben' }]).size).toBe(0);
   });
 });

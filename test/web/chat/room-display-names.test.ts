@@ -1,6 +1,6 @@
 /* Tests the display names of rooms, such as "Büro" for #buro, in all parts of the chat page. */
 
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { markup } from '../../../src/chat/text/markup.ts';
 import { readPerson } from '../../../src/client/people.ts';
 import { readRoom } from '../../../src/client/rooms.ts';
@@ -173,4 +173,16 @@ it.each([
   expect(roomLinker(rooms)(markup(text)).flatMap((it) => (it.type === 'room' ? it.name : []))).toEqual(
     linked,
   );
+});
+
+it('the work of linking rooms grows linearly with a text that is full of #', () => {
+  const normalizedUnits = (count: number): number => {
+    const normalize = vi.spyOn(String.prototype, 'normalize');
+    roomLinker(state.rooms)([{ type: 'words', text: '#語 '.repeat(count) }]);
+    const units = normalize.mock.contexts.reduce((sum: number, text) => sum + String(text).length, 0);
+    normalize.mockRestore();
+    return units;
+  };
+  expect(normalizedUnits(2_000)).toBeGreaterThan(2_000);
+  expect(normalizedUnits(2_000)).toBeLessThan(2_000 * 200);
 });
