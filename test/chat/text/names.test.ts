@@ -52,7 +52,11 @@ describe('nameResolver', () => {
     expect(resolve(typed)).toEqual(names);
   });
 
-  const word = fc.string({ unit: fc.constantFrom(...'abIÉéßñЖжΣςあ한7'), minLength: 1, maxLength: 6 });
+  const word = fc.string({
+    unit: fc.constantFrom(...Array.from('abIÉéßñЖжΣςあ한7')),
+    minLength: 1,
+    maxLength: 6,
+  });
   const title = fc.array(word, { minLength: 1, maxLength: 3 }).map((words) => words.join(' '));
 
   it('finds a display name in any case and Unicode form', () => {
@@ -145,7 +149,7 @@ describe('lookAlikes', () => {
   ];
   const invisible = fc.constantFrom('', '', '\u200d', '\u200c', '\ufe0f', '\u2800');
   const imitation = fc
-    .tuple(...SHAPES.flatMap((letters) => [fc.constantFrom(...letters), invisible]))
+    .tuple(...SHAPES.flatMap((letters) => [fc.constantFrom(...Array.from(letters)), invisible]))
     .map((parts) => parts.join(''));
 
   it('marks each imitation of an address or of a display name, and no other name', () => {

@@ -21,7 +21,7 @@ function teamWithTwins(options: string): Team {
 
 describe('a typed room name', () => {
   it('is found in any case and Unicode form, by commands and by queries', () => {
-    const letter = fc.constantFrom(...'aIÉéßñЖжΣあ한');
+    const letter = fc.constantFrom(...Array.from('aIÉéßñЖжΣあ한'));
     fc.assert(
       fc.property(
         fc.string({ unit: letter, minLength: 1, maxLength: 8 }),
