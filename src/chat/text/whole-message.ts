@@ -19,7 +19,9 @@ export type WholeMessage<Line extends MessageLine = MessageLine> = Line & {
   readonly further?: readonly Line[];
 };
 
-const hasText = ({ kind }: MessageLine): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
+/** Whether a line is a message, and not an event or what is left of a deleted message. */
+export const hasText = ({ kind }: Pick<MessageLine, 'kind'>): boolean =>
+  kind === 'text' || kind === 'edited' || kind === 'notice';
 
 /**
  * Folds each continued line into the message before it. Other clients can delete single lines. Those are left

@@ -10,6 +10,7 @@ import { FLAG } from '../state/messages/message-codec.ts';
 import type { AppPassword } from '../state/people.ts';
 import type { PrivateProfile, PublicProfile } from './people-views.ts';
 import { safeLine, encodeDeviceText } from '../text/visible-text.ts';
+import { hasText } from '../text/whole-message.ts';
 
 /*
  * Formats history, conversations, rooms, people and webhooks as output lines of the pipe protocol. Most
@@ -23,8 +24,6 @@ const shortTime = (timeMs: number): string => isoTime(timeMs).slice(0, 16).repla
 /** Formats a text as one line for a person. */
 const singleLineText = (text: string): string =>
   safeLine(text.replaceAll('\n', ' / ').replaceAll('\t', '  '));
-
-const isMessage = ({ kind }: Line): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
 
 const flagSuffix = ({ flags = 0, isAuthorGone, isSettled }: Line): string =>
   ((flags & FLAG.thread) === 0 ? '' : '+thread') +
@@ -44,14 +43,14 @@ export const devicePushLine = (line: Line, withFlags = false): string => `@${fie
  * direct message begins with a name and a colon, and all other lines begin with a bracket.
  */
 export const roomPushLine = (line: Line): string =>
-  isMessage(line)
+  hasText(line)
     ? `${line.from} in ${line.conversation}: ${singleLineText(line.text)}\n`
     : `[${eventText(line)}]\n`;
 
 /** Formats a line of history for a person. With `withConversation`, it names the conversation. */
 export const historyLine = (line: Line, withConversation: boolean): string => {
   const head = `${line.id} ${shortTime(line.wallTimeMs)}`;
-  const text = isMessage(line) ? `${line.from}: ${singleLineText(line.text)}` : eventText(line);
+  const text = hasText(line) ? `${line.from}: ${singleLineText(line.text)}` : eventText(line);
   return `[${head}${withConversation ? ` ${line.conversation}` : ''} ${text}]`;
 };
 

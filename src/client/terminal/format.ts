@@ -1,5 +1,6 @@
 import { parseFileText, plainFileText } from '../../chat/text/file-address.ts';
 import { formerNameIn } from '../../chat/text/former-author.ts';
+import { hasText } from '../../chat/text/whole-message.ts';
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
 import { safeLines, safeLine } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';
@@ -253,14 +254,13 @@ export function formatConversationLine(
 ): string {
   const { conversation, from, kind, text } = line;
   const when = style.dim(formatLocalTime(line.time));
-  const isText = kind === 'text' || kind === 'edited' || kind === 'notice';
   const description = describeLine(line, referencedText, style);
   if (where === 'here') return `${when} ${description}`;
   if (conversation.startsWith('#') || kind === 'clearing') return `${when} ${conversation} ${description}`;
   // A direct conversation is named after the other person, so they wrote this line. It must not look like a
   // room message.
   if (conversation === from)
-    return `${when} ${isText ? `${style.author(from)}, to you${replyMarker(line, referencedText)}: ${shownText(text, style)}` : description}`;
+    return `${when} ${hasText(line) ? `${style.author(from)}, to you${replyMarker(line, referencedText)}: ${shownText(text, style)}` : description}`;
   // The user's own direct message, sent from another device.
   return `${when} to ${conversation}, ${description}`;
 }
