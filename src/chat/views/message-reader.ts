@@ -24,6 +24,7 @@ import type { Message } from '../state/result.ts';
 import { Turn, budgets } from '../state/budgets.ts';
 import { countEntries } from '../../base/work.ts';
 import type { Line } from './conversation-types.ts';
+import { mapInSteps } from './in-steps.ts';
 import { lastEditsOf } from './last-edits.ts';
 import {
   sees,
@@ -75,6 +76,16 @@ export class MessageReader {
     const all = [...own.filter((index) => conversations.isPair(index)), ...conversations.roomIndexes()];
     countEntries(all.length);
     return all;
+  }
+
+  /** The conversations that the reader covers. Access to each must be checked again after a yield. */
+  *conversations(): Generator<undefined, readonly ConversationIndex[]> {
+    const { conversations } = this.state;
+    const own = conversations.of(this.account);
+    if (this.#scope === 'own') return own;
+    const direct = yield* mapInSteps(own, (index) => (conversations.isPair(index) ? index : null));
+    const rooms = yield* mapInSteps(conversations.roomIndexes(), (index) => this.accessTo(index) && index);
+    return direct.concat(rooms);
   }
 
   /** Null if the account may not read the conversation. */
