@@ -251,6 +251,139 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await untilUnread(0);
   });
 
+  it('500 unread messages in twelve rooms are cleared from the keyboard, and stay read after a reload', async () => {
+    const { reader, page, name, room, writer, asReader } = await setUpRoom();
+    const rooms = [room, ...lines(11, room).map((it) => it.replace(' ', '-'))];
+    await writer(...rooms.slice(1).map((it) => `create|${it}`));
+    await asReader(...rooms.slice(1).map((it) => `join|${it}`));
+    const address = page.url();
+    await page.goto('about:blank');
+    for (const [index, it] of rooms.entries())
+      await writer(...[`hello @${name}`, ...lines(index === 0 ? 169 : 29)].map((text) => `3|${it}|${text}`));
+    const chats = async () => (await asReader('chats')).filter((it) => it.startsWith('#')).map(readChat);
+    await writer(`comment|${(await chats())[0]?.last}|and in a thread, @${name}`);
+    await page.goto(address);
+    await until('the title counts the mentions', async () => (await page.title()) === '(13) Conclave');
+    await page.getByRole('link', { name: /^Activity.*13/ }).waitFor();
+    const unreadRooms = page.locator('.sidebar .list .entry.unread');
+    for (let left = rooms.length; left > 0; left -= 1) {
+      const before = page.url();
+      await page.keyboard.press('Alt+Shift+ArrowDown');
+      await until('the next room is open', async () => {
+        const open = await page.locator('[data-conversation]').getAttribute('data-conversation');
+        return page.url() !== before && page.url().endsWith(encodeURIComponent(open ?? ''));
+      });
+      await page.locator('.message[data-id]').first().waitFor();
+      await page.keyboard.press('Escape');
+      await until('one room less is unread', async () => (await unreadRooms.count()) === left - 1);
+    }
+    // Reading the rooms has left the mention in the thread.
+    await until('the title counts one mention', async () => (await page.title()) === '(1) Conclave');
+    await page.keyboard.press('Alt+Shift+ArrowDown');
+    await page.locator('.activity .entry.unread', { hasText: 'in a thread' }).waitFor();
+    await page.keyboard.press('Escape');
+    await untilAllRead(reader, asReader);
+  });
+
+  /** Waits until the page and the cluster count nothing as unread, before and after a reload. */
+  async function untilAllRead(reader: Person, asReader: Awaited<ReturnType<typeof connectRaw>>) {
+    const { page } = reader;
+    const counts = page.locator('.sidebar :is(.count, .unread)');
+    await until('the title is plain', async () => (await page.title()) === 'Conclave');
+    expect(await counts.count()).toBe(0);
+    await until(
+      'the cluster has the marks',
+      async () => !/unread=[1-9]/.test((await asReader('chats')).join()),
+    );
+    // A page's commands run in order, so Activity's mark is stored once this note is.
+    await reader.openConversation(reader.name);
+    await reader.send('caught up');
+    await page.locator('.message[data-id]', { hasText: 'caught up' }).waitFor();
+    await page.reload();
+    await page.getByRole('link', { name: /^Activity/ }).waitFor();
+    expect([await page.title(), await counts.count(), reader.errors]).toEqual(['Conclave', 0, []]);
+  }
+
+  it('Shift+Esc in the composer marks rooms, direct messages and threads as read, and keeps the draft', async () => {
+    const { reader, page, name, write, writer, asReader } = await setUpRoom();
+    const first = await write(...lines(120, `@${name}`));
+    await writer(`comment|${first}|@${name} too`, `3|${name}|hello`);
+    await until('the title counts all', async () => (await page.title()) === '(122) Conclave');
+    const field = page.getByRole('textbox', { name: /^Message to/ });
+    await field.fill('a draft');
+    await field.press('Shift+Escape');
+    expect(await field.inputValue()).toBe('a draft');
+    await untilAllRead(reader, asReader);
+  });
+
+  it('Esc marks a room as read only when it has nothing to close or cancel', async () => {
+    const { reader, page, room, write, writer, asReader, open, skipped, untilUnread } = await setUpRoom();
+    await asReader(`3|${room}|my own`);
+    const last = await write(...lines(60));
+    await writer(`comment|${last}|a reply`);
+    await open(last);
+    await skipped.waitFor();
+    const field = page.getByRole('textbox', { name: /^Message to/ });
+    const escapeCloses = async (selector: string): Promise<void> => {
+      await page.locator(selector).waitFor();
+      await page.keyboard.press('Escape');
+      await page.locator(selector).waitFor({ state: 'detached' });
+      expect(await page.title(), selector).toBe('• Conclave');
+    };
+    await page.keyboard.press('Control+/');
+    await page.getByText('Shift+Esc').waitFor();
+    await escapeCloses('dialog');
+    await page.locator(`.message[data-id="${last}"]`).press('Enter');
+    await escapeCloses('dialog');
+    await field.fill('@');
+    await escapeCloses('.composer [role=listbox]');
+    await field.fill('');
+    await field.press('ArrowUp');
+    await escapeCloses('.composer .editing');
+    for (const focus of ['.thread .scroller', '.conversation:not(.thread) textarea']) {
+      await page.getByRole('button', { name: /^1 reply/ }).click();
+      await page.locator('.thread').getByText('a reply').waitFor();
+      await page.locator(focus).focus();
+      await escapeCloses('.thread');
+    }
+    await field.dispatchEvent('keydown', { key: 'Escape', isComposing: true, bubbles: true });
+    const search = page.getByRole('searchbox');
+    await search.fill('x');
+    await search.press('Escape');
+    await field.waitFor();
+    expect([await search.inputValue(), await page.title()]).toEqual(['', '• Conclave']);
+    await field.press('Escape');
+    await untilUnread(0);
+    expect(reader.errors).toEqual([]);
+  });
+
+  it('a mention in a thread leaves the title when another client answers it', async () => {
+    const { page, name, room, write, writer, asReader, stored } = await setUpRoom();
+    await writer(`comment|${await write('plans')}|@${name}?`);
+    const { last } = await stored();
+    await asReader(`read|${room}|${last}`);
+    await page.reload();
+    await until('the title counts the mention', async () => (await page.title()) === '(1) Conclave');
+    await asReader(`comment|${last}|yes`);
+    await until('the title is plain', async () => (await page.title()) === 'Conclave');
+    await page.reload();
+    await page.getByRole('link', { name: 'Activity', exact: true }).waitFor();
+  });
+
+  it('an invitation adds no direct conversation to the sidebar until it has a message', async () => {
+    const { page, name, room, writer } = await setUpRoom();
+    await writer(`create|${room}-more`, `invite|${room}-more|${name}`);
+    await page.reload();
+    await page
+      .locator('.sidebar')
+      .getByText(`${room.slice(1)}-more`)
+      .waitFor();
+    const entry = page.locator('.sidebar .entry.person', { hasText: 'writer' });
+    await entry.waitFor({ state: 'detached' });
+    await writer(`3|${name}|do come`);
+    await entry.waitFor();
+  });
+
   it('signing out ends the login in all tabs, and removes the account from browser storage', async () => {
     const { reader, page, name, room, write } = await setUpRoom();
     await write(`hello @${name}`);

@@ -1,6 +1,5 @@
 /* The keys that mark messages as read: Esc for the open conversation or Activity, and Shift+Esc for all. */
 
-import { say } from '../i18n/say.ts';
 import { ACTIVITY, parseRoute } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { isImeKey } from '../ui/elements.tsx';
@@ -28,10 +27,10 @@ function onKey(event: KeyboardEvent, session: ChatSession): void {
   // The browser clears a search field, and a thread's list and composer handle the key themselves.
   if (target instanceof HTMLInputElement && target.type === 'search' && target.value !== '') return;
   if (target instanceof Element && target.closest('.thread :is(.scroller, textarea)') !== null) return;
-  const closeButton =
-    document.querySelector<HTMLElement>('.composer [data-closes]') ??
-    document.querySelector<HTMLElement>(`.thread [aria-label="${say('closeReplies')}"]`);
-  if (closeButton !== null) return closeButton.click();
+  const cancelButton = document.querySelector<HTMLElement>('.composer [data-closes]');
+  if (cancelButton !== null) return cancelButton.click();
+  // An open thread has its own entry in the browser's history.
+  if (document.querySelector('.conversation.thread') !== null) return history.back();
   // Search results may cover the conversation.
   if (!document.querySelector('main .conversation')?.getClientRects().length) return;
   const route = parseRoute(location.hash);

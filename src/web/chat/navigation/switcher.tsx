@@ -224,7 +224,7 @@ export const ShortcutList = ({ onClose }: { readonly onClose: () => void }): JSX
 
 /**
  * Installs the global keys. Typing goes to the composer. Alt+Up and Alt+Down switch conversations, and with
- * Shift only among unread ones and Activity.
+ * Shift only among unread ones. After the last of those, they open Activity if it has new entries.
  */
 export const listenForShortcuts = (): void => addEventListener('keydown', onGlobalKey);
 
@@ -233,7 +233,9 @@ function onGlobalKey(event: KeyboardEvent): void {
   if (document.querySelector('dialog[open]') !== null) return;
   if (altKey && (key === 'ArrowDown' || key === 'ArrowUp')) {
     event.preventDefault();
-    nextEntry(key === 'ArrowDown' ? 1 : -1, shiftKey ? '.unread' : '')?.click();
+    const next = nextEntry(key === 'ArrowDown' ? 1 : -1, shiftKey ? '.unread' : '');
+    const isCaughtUp = shiftKey && next?.hasAttribute('aria-current') !== false;
+    (isCaughtUp ? document.querySelector<HTMLElement>('.above .entry.unread') : next)?.click();
   } else if (belongsInComposer(event)) {
     const conversation = event.target instanceof Element ? event.target.closest('.conversation') : null;
     (conversation ?? document).querySelector<HTMLElement>('.composer textarea')?.focus();
@@ -253,10 +255,9 @@ function belongsInComposer(event: KeyboardEvent): boolean {
  * filters the entries.
  */
 function nextEntry(step: 1 | -1, filter: string): HTMLElement | undefined {
-  const lists = filter === '' ? '.list' : '.sidebar :is(.list, .above)';
   const entries = [
     ...document.querySelectorAll<HTMLElement>(
-      `${lists}:not([hidden]) .entry${filter}, ${lists} .entry[aria-current]`,
+      `.list:not([hidden]) .entry${filter}, .list .entry[aria-current]`,
     ),
   ];
   /** -1 if none is open. A step down then goes to the first entry, and a step up to the last. */
