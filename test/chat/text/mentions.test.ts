@@ -95,34 +95,12 @@ describe('mention detection', () => {
   });
 });
 
-/** Texts that are dense in names, and in the characters that can begin, continue or end one. */
+/** Names, and the characters that can begin, continue or end one, separated by bars. */
+const PIECES = '@ann|@Ann|@all|@bob|@|ann|x|7| | |\n|.|-|/|,|(|)|é|\u0301|ж|λ|さん|王|ש|❤️|😀|\u2060|**|_|’';
+
 const textsOf = (...more: readonly string[]): fc.Arbitrary<string> =>
   fc
-    .array(
-      fc.constantFrom(
-        ...[
-          '@ann',
-          '@Ann',
-          '@all',
-          '@bob',
-          '@',
-          'ann',
-          'x',
-          '7',
-          ' ',
-          ' ',
-          '\n',
-          '.',
-          '-',
-          '/',
-          ',',
-          '(',
-          ')',
-        ],
-        ...['é', '\u0301', 'ж', 'λ', 'さん', '王', 'ש', '❤️', '😀', '\u2060', '**', '_', '’', ...more],
-      ),
-      { maxLength: 10 },
-    )
+    .array(fc.constantFrom(...PIECES.split('|'), ...more), { maxLength: 10 })
     .map((pieces) => pieces.join(''));
 
 const mentionsInMarkup = (parts: readonly Markup[]): readonly string[] =>

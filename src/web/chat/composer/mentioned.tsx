@@ -126,7 +126,7 @@ interface Missed {
 
 const NONE_MISSED: Missed = { unknown: [], invited: [], outsiders: [] };
 
-/** Lists the mentions of a message that notified nobody, and offers to invite those who are not in the room. */
+/** Lists the mentions that notified nobody, and offers to invite the people who are not in the room. */
 export function NotNotified({ room, sent, session }: NotNotifiedProps): JSX.Element | null {
   const { shown } = useContext(NamesContext);
   const [missed, setMissed] = useState(NONE_MISSED);

@@ -1,12 +1,7 @@
-/* Rewrites the mentions in a message's text, such as `@ann`. */
+/* Shows the mentions of a stored text with display names, for previews and quotes. */
 
 import { HERE, replaceMentions } from '../../../chat/text/mentions.ts';
 import { plainText } from '../../../chat/text/markup.ts';
-import { keyOf } from './conversation.ts';
-
-/** Replaces mentions. `replace` gets the name in lower case, and returns undefined to leave it unchanged. */
-export const withMentions = (text: string, replace: (name: string) => string | undefined): string =>
-  replaceMentions(text, ({ name }) => replace(keyOf(name)));
 
 /**
  * Replaces the account names in mentions with display names.

@@ -84,8 +84,10 @@ export function resolveMentions(text: string, people: People, choices: readonly 
     const names = [...candidates.keys()];
     const name = (names.length > 1 ? unusedChoices.next().value : names[0]) ?? '';
     const end = candidates.get(name);
-    if (end !== undefined)
-      return keyOf(name) === keyOf(typed.slice(1, end)) ? typed : `@${name}${typed.slice(end)}`;
+    if (end !== undefined) {
+      const isAccountName = keyOf(name) === token && foldName(typed.slice(1, end)) === token;
+      return isAccountName ? typed : `@${name}${typed.slice(end)}`;
+    }
     const word = WORD.exec(typed)?.[1];
     if (names.length > 0) ambiguous ??= { typed: typed.slice(0, Math.max(...candidates.values())), names };
     else if (word !== undefined) unknown.add(word);

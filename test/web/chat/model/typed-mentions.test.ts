@@ -36,6 +36,7 @@ describe('resolveMentions', () => {
     ['@Anna Müller (anna2), hi', '@anna2, hi'],
     ['@王芳你好', '@wang你好'],
     ['@Carla Diazさん', '@cdiazさん'],
+    ['@ｂｅｎ', '@ben'],
     ['@channel, @here', '@all, @all (here)'],
   ])('sends %j as %j', (typed, text) => {
     expect(resolveMentions(typed, people)).toEqual({ text, ambiguous: null, unknown: [] });
@@ -50,6 +51,7 @@ describe('resolveMentions', () => {
     '@all hands on deck',
     '> @\u2060Carla Diaz',
     '@Ben\nOkafor',
+    '@ben\u200b, @tom\u2069',
     'meet @ Carla Diaz, @5pm :tada:',
   ])('sends %j as typed', (text) => {
     expect(resolveMentions(text, people)).toEqual({ text, ambiguous: null, unknown: [] });
@@ -107,14 +109,14 @@ describe('resolveMentions', () => {
 
   it('changes no text in which no display name and no alias follows an @', () => {
     const pieces = fc.oneof(
-      fc.constantFrom('@', '@ben', '@tom', '@devs', '/', ' ', '`', ':+1:'),
-      fc.string({ unit: 'binary', maxLength: 1 }),
+      fc.constantFrom('@', '@ben', '@tom', '@devs', '/', ' ', '`', ':+1:', '\u200b', '\u0001', '\u00a0', '.'),
+      fc.constantFrom('á', 'ж', 'さん', 'ש', '🎉', '\n'),
+      fc.string({ unit: 'binary-ascii', maxLength: 1 }),
     );
     fc.assert(
       fc.property(fc.array(pieces), (typed) => {
         const accounts = new Map([...people].filter(([name]) => name === 'ben' || name === 'tom'));
-        const text = typed.join('').normalize('NFKC');
-        fc.pre(!/[\p{Cf}\p{M}\p{Default_Ignorable_Code_Point}]/u.test(text));
+        const text = typed.join('');
         expect(resolveMentions(text, accounts).text).toBe(text);
       }),
     );
