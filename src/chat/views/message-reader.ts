@@ -68,16 +68,6 @@ export class MessageReader {
     this.#revision = this.#firstRevision = state.revision;
   }
 
-  /** The conversations for which `accessTo` may succeed. The list may change during a yield. */
-  candidateConversations(): readonly ConversationIndex[] {
-    const { conversations } = this.state;
-    const own = conversations.of(this.account);
-    if (this.#scope === 'own') return own;
-    const all = [...own.filter((index) => conversations.isPair(index)), ...conversations.roomIndexes()];
-    countEntries(all.length);
-    return all;
-  }
-
   /** The conversations that the reader covers. Access to each must be checked again after a yield. */
   *conversations(): Generator<undefined, readonly ConversationIndex[]> {
     const { conversations } = this.state;

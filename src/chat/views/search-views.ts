@@ -44,7 +44,7 @@ export function* searchPage(
 ): Generator<Pause, SearchPage | Refusal> {
   const access = conversation === null ? null : accessByName(reader, conversation);
   if (typeof access === 'string') return access;
-  const indexes = access === null ? reader.candidateConversations() : [access.conversation.index];
+  const indexes = access === null ? yield* reader.conversations() : [access.conversation.index];
   const spans = new Map<ConversationIndex, Span | null>();
   // The list may change during a yield, so it is copied.
   for (const index of indexes.slice()) {
