@@ -63,7 +63,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       expect(await thread.getByText('The weather').count()).toBe(0);
       await thread.getByRole('textbox', { name: 'Your reply' }).fill('I do');
       await thread.getByRole('button', { name: 'Send', exact: true }).tap();
-      await thread.locator('.message', { hasText: 'I do' }).locator('.state.saved').waitFor();
+      await thread.locator('.message[data-id]', { hasText: 'I do' }).waitFor();
       // The phone's back button returns to the conversation.
       await ben.page.goBack();
       await thread.waitFor({ state: 'detached' });

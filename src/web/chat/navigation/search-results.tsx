@@ -8,13 +8,15 @@ import { useEffect, useState } from 'preact/hooks';
 import { foldForSearch } from '../../../chat/text/search-terms.ts';
 import { Button } from '../../shared/controls.tsx';
 import { useEmojiCodes } from '../composer/emoji.tsx';
-import { shortTime } from '../i18n/dates.ts';
+import { formatDateTime, shortTime } from '../i18n/dates.ts';
 import { say, sayWith } from '../i18n/say.ts';
+import { useWholeTexts } from '../messages/whole-texts.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { lineAddress } from '../model/conversation.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import { shownName, conversationName } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
+import { loadMessage } from '../session/related-lines.ts';
 import { useDebouncedEffect } from '../ui/async-effect.ts';
 import { IconButton } from '../ui/elements.tsx';
 import { conversationsMatching, DEBOUNCE_MS, PersonEntry } from './directory.tsx';
@@ -39,7 +41,8 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
   const { query, state, session, isHidden, onClose, onOpenMessage } = props;
   const [people, setPeople] = useState<readonly string[]>([]);
   const lines = state.found?.filter(({ kind }) => kind !== 'deleted') ?? null;
-  const textOf = useEmojiCodes(lines ?? []);
+  const messages = useWholeTexts(lines ?? [], (line) => loadMessage(session, line));
+  const textOf = useEmojiCodes(messages);
   useDebouncedEffect([query, session], DEBOUNCE_MS, async (isCurrent) => {
     const found = query.length >= MIN_QUERY_LENGTH ? await session.findPeople(query) : [];
     if (!isCurrent()) return;
@@ -69,7 +72,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
           <p class="soft hint">{searchProblem(query, state) || say('nothingFound', { words: query })}</p>
         )}
         <ul>
-          {(lines ?? []).map((line) => (
+          {messages.map((line) => (
             <li key={line.id}>
               <a
                 class="entry found"
@@ -85,7 +88,9 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
                     })}
                   </span>
                 </span>
-                <time dateTime={line.time}>{shortTime(line.time)}</time>
+                <time dateTime={line.time} title={formatDateTime(line.time)}>
+                  {shortTime(line.time)}
+                </time>
               </a>
             </li>
           ))}

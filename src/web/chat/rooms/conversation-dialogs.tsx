@@ -11,9 +11,9 @@ import { useCallback, useContext, useEffect, useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import { readHook, type Hook, type NotifyLevel, type Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
-import { statusText } from '../account/schedules.tsx';
 import { formatDateTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
+import { aboutPerson } from '../messages/author.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf, conversationAddress, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
@@ -365,14 +365,7 @@ export function PersonDialog({ conversation, state, session, onClose }: PersonDi
       )}
       {person !== undefined && (
         <p class="soft" dir="auto">
-          {[
-            say('accountIs', { name }),
-            person.isBot ? say('aBot') : '',
-            person.away && say('awayAs', { why: person.away }),
-            statusText(person),
-          ]
-            .filter(Boolean)
-            .join(' · ')}
+          {aboutPerson(person)}
         </p>
       )}
       {supports(state, 'favourites') && <StarChoice conversation={conversation} session={session} />}
