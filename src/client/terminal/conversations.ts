@@ -75,14 +75,16 @@ export class Conversations {
    * Returns whether an incoming line belongs to the current conversation. If not, a message counts as unread.
    */
   recordIncoming(
-    { id, conversation, kind, from }: ConversationLine,
+    { id, conversation, kind, from, isComment, isContinued }: ConversationLine,
     me: string | null,
   ): 'here' | 'elsewhere' {
     if (isSameName(conversation, this.currentName)) return 'here';
     const countsAsUnread =
       ['text', 'notice'].includes(kind) && !isSameName(from, me) && !this.isMuted(conversation);
     const { count = 0 } = this.#unread.get(conversation) ?? {};
-    if (countsAsUnread) this.#unread.set(conversation, { count: count + 1, lastId: id });
+    // As in the cluster's count, comments and further files are left out.
+    if (countsAsUnread && isComment !== true && isContinued !== true)
+      this.#unread.set(conversation, { count: count + 1, lastId: id });
     return 'elsewhere';
   }
 
@@ -127,7 +129,7 @@ export class Conversations {
   takeShownMention(me: string | null): number | undefined {
     for (const [id, line] of this.#shownReplies) {
       this.#shownReplies.delete(id);
-      // The terminal cannot tell comments from other replies.
+      // Only Activity's own marks matter here, as for a comment.
       const isNew =
         this.readEntries !== null && isUnread({ id, isComment: true }, NOTHING_READ, this.readEntries);
       if (isNew && this.addressesUser(line, me)) return id;

@@ -102,6 +102,7 @@ export async function interactiveChat(
   const client = createCommandClient({
     ...options,
     as: 'device',
+    flags: true,
     limits: { maxInFlight: 1 },
     ...statusHandlers,
     onNotice(name, text) {

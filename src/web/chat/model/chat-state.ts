@@ -26,7 +26,7 @@ import {
   marksAllRead,
   type Conversation,
 } from './conversation.ts';
-import { notifiedCount, applyChange, unreadIn, withGap, withLine } from './history.ts';
+import { notifiedCount, applyChange, unreadIn, withFormerAuthor, withGap, withLine } from './history.ts';
 import type { Outgoing, Refused } from './outgoing.ts';
 
 /** The state of the connection to the cluster. */
@@ -166,7 +166,7 @@ export function withNewLine(
     isMine &&
     state.outgoing.some(({ to, text }) => text === line.text && keyOf(to) === keyOf(line.conversation));
   const pushedEarly = isUnconfirmed ? new Set([...state.pushedEarly, line.id]) : state.pushedEarly;
-  const next = withRoomChange(state, line);
+  const next = withRoomChange(isAccountDeletion(line) ? withGoneAuthor(state, line) : state, line);
   const found =
     state.found && applyChange([{ key: 0, lines: state.found }], line).flatMap(({ lines }) => lines);
   const quoted = withQuotesChanged(state.quoted, line);
@@ -176,6 +176,17 @@ export function withNewLine(
     const mentions = conversation.mentions + (isMention && unread > conversation.unread ? 1 : 0);
     return { ...withLine(conversation, line), unread, mentions: Math.min(mentions, unread) };
   });
+}
+
+const isAccountDeletion = (line: ConversationLine): boolean =>
+  line.kind === 'left' && line.isAuthorGone === true;
+
+/** Marks the loaded lines of an author whose account was deleted, in all conversations. */
+function withGoneAuthor(state: ChatState, line: ConversationLine): ChatState {
+  const conversations = new Map(state.conversations);
+  for (const [key, it] of conversations)
+    conversations.set(key, { ...it, pages: withFormerAuthor(it.pages, line) });
+  return { ...state, conversations };
 }
 
 /**
@@ -480,7 +491,7 @@ export function unknownQuotes(
 
 /** Applies an edit, a deletion or a purge (a line of the kind `clearing`) to the quoted messages. */
 function withQuotesChanged(quoted: ChatState['quoted'], line: ConversationLine): ChatState['quoted'] {
-  if (line.kind === 'clearing') return withoutPurged(quoted, line);
+  if (line.kind === 'clearing' || isAccountDeletion(line)) return withoutPurged(quoted, line);
   const before = quoted.get(line.about);
   if (before === undefined || before === null || (line.kind !== 'edit' && line.kind !== 'deletion'))
     return quoted;
