@@ -172,11 +172,12 @@ export function readableBy(
     });
   const lines = [...conversations.lines.values()].flatMap((line): Line[] => {
     const seen = seenOf(conversations, account, line);
-    const { sender: _, conversation, ...rest } = line;
+    const { sender, conversation, ...rest } = line;
     const { kind, text } = seen ?? line;
+    const gone = kind !== 'clearing' && !state.accounts.has(sender) && { isAuthorGone: true };
     return seen === null
       ? []
-      : [{ ...rest, kind, text, conversation: nameFor(state, account, conversation) } as Line];
+      : [{ ...rest, ...gone, kind, text, conversation: nameFor(state, account, conversation) } as Line];
   });
   return [...old, ...lines];
 }

@@ -113,7 +113,7 @@ describe('comment', () => {
     const session = { state, annotations: new AnnotationLoader(state, ask) };
     expect((await threadRootOf(session, comment(12, 11))).id).toBe(10);
     expect((await threadRootOf(session, comment(13, 5))).id).toBe(5);
-    expect(requests).toEqual(['show|5', 'show|3']);
+    expect(requests).toEqual(['show|5', 'show|3', 'preview|show|3']);
   });
 
   it('shares its thread with the other replies to a hidden message', () => {
