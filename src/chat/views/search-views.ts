@@ -11,7 +11,7 @@ import { FLAG } from '../state/messages/message-codec.ts';
 import { findAccount } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
 import { countCopy } from '../../base/work.ts';
-import { HAS_FILE, foldForSearch, searchableText, type SearchTerms } from '../text/search-terms.ts';
+import { HAS_FILE, searchableText, type SearchTerms } from '../text/search-terms.ts';
 import { messageAround, partsOf } from '../text/whole-message.ts';
 import type { Line } from './conversation-types.ts';
 import { mergeConversationIds, takeIds, type Span } from './merge-line-ids.ts';
@@ -114,13 +114,11 @@ class Matcher {
   readonly #reader: MessageReader;
   readonly #words: readonly string[];
   readonly #from: readonly string[];
-  /** The names after `from:` that no account has. Only these match an author whose account is gone. */
-  readonly #unknownNames: readonly string[];
   /**
-   * If no account has the name in a `from:` filter, the user may have meant the literal text `from:name`.
-   * Lines that contain one of these texts pass the filter too.
+   * The names after `from:` that no account has. Only these match an author whose account is gone. The user
+   * may also have meant the literal text `from:name`, so lines that contain it pass the filter too.
    */
-  readonly #literals: readonly string[];
+  readonly #unknownNames: readonly string[];
 
   constructor(reader: MessageReader, { words, from, hasFile }: SearchTerms) {
     this.#reader = reader;
@@ -128,7 +126,6 @@ class Matcher {
     this.keyWord = this.#words[0] ?? '';
     this.#from = from;
     this.#unknownNames = from.filter((name) => findAccount(reader.state, name) === undefined);
-    this.#literals = this.#unknownNames.map((name) => foldForSearch(`from:${name}`));
   }
 
   /** Returns the searchable text of a line, if the reader may read it. */
@@ -169,7 +166,7 @@ class Matcher {
     if (line === null) return null;
     const names = line.isAuthorGone ? this.#unknownNames : this.#from;
     const isFromSender = this.#from.length === 0 || names.includes(line.from.toLowerCase());
-    return isFromSender || this.#literals.some(has) ? line : null;
+    return isFromSender || this.#unknownNames.some((name) => has(`from:${name}`)) ? line : null;
   }
 
   /** The IDs of the readable lines with the other files of this line's message. */
@@ -179,14 +176,8 @@ class Matcher {
     if (!text.includes(HAS_FILE) && reader.head(id)?.kind !== 'edited') return [];
     const partAt = (at: number) => {
       const head = reader.head(messageId(at));
-      return (
-        head && {
-          id: messageId(at),
-          kind: head.kind,
-          text: '',
-          isContinued: (head.flags & FLAG.continued) !== 0,
-        }
-      );
+      const isContinued = ((head?.flags ?? 0) & FLAG.continued) !== 0;
+      return head && { id: messageId(at), kind: head.kind, text: '', isContinued };
     };
     return yield* readWithoutBlocking(reader.state, () => {
       const part = partAt(id);

@@ -4,9 +4,10 @@
  * `<bold>…</>`. An account's ID is its name followed by "123".
  */
 
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { createClient, type DeviceClient } from '../../../src/client/index.ts';
 import type { Paint } from '../../../src/client/terminal/styled-text.ts';
+import { LineClient } from '../../support/line-client.ts';
 import { serveChat, type ServedChat } from '../../support/served-chat.ts';
 import { until } from '../../support/until.ts';
 import { fakeTerminal, tagged } from './fake-terminal.ts';
@@ -114,4 +115,19 @@ it('marks mentions in threads as read in Activity when it shows them, live or fr
   await until('the missed mention is read', () => opened().length > 1);
   expect(opened()).toEqual([live.id, missed.id]);
   await later.quit();
+});
+
+it("does not show a deleted account's message with the display name of its successor", async () => {
+  await ann.createRoom('#attic');
+  const reader = await signedUp('reader');
+  await reader.type('/join #attic', 'reader → #attic');
+  for (const text of ['first holder', 'second holder']) {
+    const carla = await LineClient.connect({ host: '127.0.0.1', port: chat.port });
+    onTestFinished(() => carla.destroy());
+    const last = text === 'first holder' ? '5|carla123' : 'profile|name|Somebody Else';
+    for (const line of ['1|carla', 'join|#attic', `3|#attic|${text}`, last]) await carla.ask(line);
+  }
+  await reader.shows('second holder');
+  await reader.type('/search first holder', 'carla~ (former user): first holder');
+  await reader.quit();
 });

@@ -6,7 +6,7 @@ import { useNameQuestion, withResolvedNames } from '../composer/mentioned.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf, listedConversations, conversationAddress } from '../model/conversation.ts';
-import { MAX_COMMENT, forwardedFiles, forwardedText } from '../model/forward.ts';
+import { MAX_COMMENT, forwardedTexts } from '../model/forward.ts';
 import { findNames, groupInitials, conversationName } from '../model/names.ts';
 import type { WholeLine } from '../model/rows.ts';
 import type { ChatSession } from '../session/chat-session.ts';
@@ -50,9 +50,8 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
   const forward = (resolvedComment: string): void => {
     if (to === undefined || isSent.current) return;
     isSent.current = true;
-    const text = forwardedText(state, line, { to, comment: resolvedComment, origin: location.origin });
-    for (const messageText of [text, ...forwardedFiles(line, location.origin)])
-      session.send({ to, text: messageText, about: 0 });
+    for (const text of forwardedTexts(state, line, { to, comment: resolvedComment, origin: location.origin }))
+      session.send({ to, text, about: 0 });
     onClose();
     location.hash = conversationAddress(to);
   };

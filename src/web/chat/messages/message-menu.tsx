@@ -12,7 +12,7 @@ import type { Reaction } from '../../../client/messages.ts';
 import { say } from '../i18n/say.ts';
 import { hasReacted, messageAddress } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
-import { forwardedFiles, forwardedText } from '../model/forward.ts';
+import { forwardedTexts } from '../model/forward.ts';
 import type { WholeLine } from '../model/rows.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/drafts.ts';
@@ -58,6 +58,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
   const { line, anchor, isMine, mayDelete, me, recentEmoji, reactions, pin, onReact, onPickEmoji } = props;
   const { onReply, onThread, onEdit, onForward, onDelete, onUnread, onCommand, session, onClose } = props;
   const hasRepliesAndReactions = supports(session.state.value, 'repliesAndReactions');
+  const { origin } = location;
   const [notice, setNotice] = useState('');
   const copy = (confirmation: string, text: string): void => {
     void copyText(text).then((isDone) => {
@@ -68,9 +69,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
   /** Saves the message to the user's notes, which are their conversation with themselves. */
   const saveToNotes = (): void => {
     if (notice === say('savedToNotes')) return;
-    const state = session.state.value;
-    const quote = forwardedText(state, line, { to: me, comment: '', origin: location.origin });
-    for (const text of [quote, ...forwardedFiles(line, location.origin)])
+    for (const text of forwardedTexts(session.state.value, line, { to: me, comment: '', origin }))
       session.send({ to: me, text, about: 0 });
     setNotice(say('savedToNotes'));
     setTimeout(onClose, 700);
@@ -112,14 +111,14 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
         <Item
           icon="copy"
           label={say('copyText')}
-          onClick={() => copy(say('copied'), wholeText(line, location.origin))}
+          onClick={() => copy(say('copied'), wholeText(line, origin))}
         />
         {hasRepliesAndReactions && (
           <>
             <Item
               icon="link"
               label={say('copyLink')}
-              onClick={() => copy(say('linkCopied'), location.origin + messageAddress(line.id))}
+              onClick={() => copy(say('linkCopied'), origin + messageAddress(line.id))}
             />
             <Item icon="forward" label={say('forward')} onClick={onForward} />
             <Item icon="bookmark" label={say('saveToNotes')} onClick={saveToNotes} />

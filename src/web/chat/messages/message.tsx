@@ -175,15 +175,8 @@ interface RowProps {
   };
 }
 
-function Row({
-  messages,
-  before,
-  isFirstUnread,
-  isFirstReply,
-  rootless,
-  joinSentences,
-  shared,
-}: RowProps): JSX.Element {
+function Row(props: RowProps): JSX.Element {
+  const { messages, before, isFirstUnread, isFirstReply, rootless, joinSentences, shared } = props;
   const [first] = messages;
   const joinSentence = joinSentences.get(first.id);
   const isTiled = messages.length > 1;
@@ -216,11 +209,7 @@ function Row({
   });
   return (
     <>
-      {isFirstReply && (
-        <li class="day replies">
-          <span>{say('replies')}</span>
-        </li>
-      )}
+      {isFirstReply && <li class="day replies">{say('replies')}</li>}
       {isNewDay && (
         <li class="day" data-time={first.time}>
           <span>{dayName(first.time)}</span>
@@ -295,15 +284,8 @@ const Message = (props: MessageProps): JSX.Element => (
   </ErrorBoundary>
 );
 
-function MessageContent({
-  line,
-  author,
-  position,
-  state,
-  quoted,
-  repeatsQuote,
-  reactions,
-}: MessageProps): JSX.Element {
+function MessageContent(props: MessageProps): JSX.Element {
+  const { line, author, position, state, quoted, repeatsQuote, reactions } = props;
   const [isHovered, setIsHovered] = useState(false);
   const { shown } = useContext(NamesContext);
   const textOf = useEmojiCodes([line]);

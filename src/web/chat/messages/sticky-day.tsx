@@ -1,4 +1,4 @@
-import type { JSX } from 'preact';
+import type { JSX, RefObject } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { dayName } from '../i18n/dates.ts';
 import { countRowsAbove } from './visible-rows.ts';
@@ -7,11 +7,7 @@ import { countRowsAbove } from './visible-rows.ts';
  * The label of the day at the top edge of a scroller. `position: sticky` would not do, because a day spans
  * several lists, and those far from the viewport are not rendered.
  */
-export function StickyDay({
-  scroller,
-}: {
-  readonly scroller: { readonly current: HTMLElement | null };
-}): JSX.Element | null {
+export function StickyDay({ scroller }: { readonly scroller: RefObject<HTMLElement | null> }): JSX.Element {
   const [day, setDay] = useState('');
   useEffect(() => {
     const element = scroller.current;
@@ -31,9 +27,13 @@ export function StickyDay({
       element.removeEventListener('scroll', update);
     };
   }, []);
-  return day === '' ? null : (
-    <p class="sticky-day" aria-hidden="true">
-      {day}
-    </p>
+  return (
+    <>
+      {day && (
+        <p class="sticky-day" aria-hidden="true">
+          {day}
+        </p>
+      )}
+    </>
   );
 }

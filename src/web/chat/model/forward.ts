@@ -42,14 +42,15 @@ function quoteOf(text: string, maxBytes: number): string {
 }
 
 /**
- * Builds the text that forwards or saves a message: the user's comment, a quote with its author and a link,
- * and its files. The source room is named only if it is open, or if the user is the recipient.
+ * Builds the texts that forward or save a message. The first has the user's comment, a quote with its author
+ * and a link, and the files. Files that do not fit follow in further texts. The source room is named only if
+ * it is open, or if the user is the recipient.
  */
-export function forwardedText(
+export function forwardedTexts(
   state: ChatState,
   line: WholeLine,
   { to, comment, origin }: { readonly to: string; readonly comment: string; readonly origin: string },
-): string {
+): readonly string[] {
   const { caption } = contentOf(line);
   const author = shownName(state.people, line.from);
   // The page does not recognize quoted mentions, so it would show their account names.
@@ -62,11 +63,11 @@ export function forwardedText(
   const mayNameRoom = room?.entry === 'open' || keyOf(to) === keyOf(state.account?.name ?? '');
   const roomSuffix = room !== undefined && mayNameRoom ? ` · ${room.name}` : '';
   const source = `**${author}**${roomSuffix} · [${formatDateTime(line.time)}](${origin}${messageAddress(line.id)})`;
-  const [files = ''] = fileAddresses(line, origin);
+  const [files = '', ...moreFiles] = fileAddresses(line, origin);
   const maxBytes = Math.min(MAX_QUOTE_BYTES, MAX_TEXT_BYTES - encodedBytes(comment + files));
   const quote = quoteOf(body === '' ? source : `${source}\n${body}`, maxBytes);
   const text = comment === '' ? quote : `${comment}\n${quote}`;
-  return files === '' ? text : `${text} ${files}`;
+  return [files === '' ? text : `${text} ${files}`, ...moreFiles];
 }
 
 /**
@@ -86,7 +87,3 @@ function fileAddresses(line: WholeLine, origin: string): readonly string[] {
     group.map((address, at) => (at < group.length - 1 ? origin + address : address)).join(' '),
   );
 }
-
-/** The texts with the files that do not fit into `forwardedText`. Usually there are none. */
-export const forwardedFiles = (line: WholeLine, origin: string): readonly string[] =>
-  fileAddresses(line, origin).slice(1);

@@ -13,7 +13,7 @@ import { readRoom } from '../../../../src/client/rooms.ts';
 import { emptyState, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
 import { formatSendLine } from '../../../../src/web/chat/model/outgoing.ts';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
-import { MAX_COMMENT, forwardedFiles, forwardedText } from '../../../../src/web/chat/model/forward.ts';
+import { MAX_COMMENT, forwardedTexts } from '../../../../src/web/chat/model/forward.ts';
 
 describe('forwarded message', () => {
   const state: ChatState = {
@@ -27,7 +27,7 @@ describe('forwarded message', () => {
   };
   /** Returns the text that forwarding a message with this text would send. */
   const forward = (text: string, to = '#hall', comment = ''): string =>
-    forwardedText(
+    forwardedTexts(
       state,
       {
         id: 17,
@@ -39,7 +39,7 @@ describe('forwarded message', () => {
         text,
       },
       { to, comment, origin: 'https://chat.example.com' },
-    );
+    )[0] ?? '';
 
   it("is a single quote with the author, a link and the original's code blocks", () => {
     const text = forward('look\n```\na\n\nb\n```');
@@ -87,10 +87,9 @@ describe('forwarded message', () => {
       text: `${index === 0 ? `${caption} ` : ''}/files/${String(index).repeat(32)}/${encodeURIComponent(name)}?bytes=5`,
       ...(index > 0 && { isContinued: true }),
     }));
-    return wholeMessages(lines).flatMap((message) => [
-      forwardedText(state, message, { to: '#hall', comment, origin }),
-      ...forwardedFiles(message, origin),
-    ]);
+    return wholeMessages(lines).flatMap((message) =>
+      forwardedTexts(state, message, { to: '#hall', comment, origin }),
+    );
   }
   const namesIn = (text: string): readonly string[] => parseAllFiles(text).files.map(({ name }) => name);
 
