@@ -171,7 +171,7 @@ export interface CommandClient {
  * @throws {RangeError} without nodes. @throws {ClientError} `STATE_FILE` if the state file cannot be read.
  */
 export function createCommandClient(
-  options: ClientOptions & Partial<Pick<ShellOptions, 'begin' | 'acknowledge'>>,
+  options: ClientOptions & Partial<Pick<ShellOptions, 'begin' | 'acknowledge' | 'flags'>>,
 ): CommandClient {
   const shell = new ClientShell(
     { acknowledge: 'when-shown', ...options, catchUp: 'all' },

@@ -21,7 +21,7 @@ function hall() {
     users,
     deleteCarla,
     post: (to: string, text: string) => users.chat.do(carla, send(to, text)),
-    replaceCarla(): void {
+    replaceCarla: (): void => {
       deleteCarla();
       carla = users.chat.createUser('carla');
       users.chat.do(carla, { kind: 'join', room: '#hall' });
