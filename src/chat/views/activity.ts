@@ -219,24 +219,29 @@ class CandidateChecker {
  * texts and knows only the room's read mark.
  * @param counts `unseen` is for email reminders. It leaves out `@here`, and adds the comments that mention
  *   the account to both counts.
+ * @param lastReply is at least the ID of the account's newest reply among the unread lines.
  */
 export function* withUnreadMentions(
   reader: MessageReader,
   indexer: ActivityIndexer,
   room: ConversationIndex,
   summary: ChatSummary,
-  counts: 'unread' | 'unseen',
+  { counts, lastReply }: { readonly counts: 'unread' | 'unseen'; readonly lastReply: number },
 ): Generator<Pause, ChatSummary> {
   const { state, account, turn } = reader;
   const { notifications, unread, unreadFrom, readUpTo, last, lastMs } = summary;
   if (notifications === null || state.conversations.table.get(room)?.kind !== 'room') return summary;
   const isForEmail = counts === 'unseen';
   const addsComments = isForEmail && state.rules >= VERSION_WITH_COMMENTS;
-  if (!addsComments && notifications.mentions === 0 && unread < budgets.unreadTexts) return summary;
+  const entries = readEntriesOf(reader);
+  const mayBeCleared =
+    isForEmail || unreadFrom > 0 || Math.max(lastReply, entries.upTo, entries.also.at(-1) ?? 0) > readUpTo;
+  const isExact = unread < budgets.unreadTexts && (notifications.mentions === 0 || !mayBeCleared);
+  // Most summaries are right, and must not wait for the index.
+  if (isExact && !addsComments) return summary;
   let batches = 0;
   const index = yield* indexer.current(state, { isLate: () => (batches += 1) > MAX_INDEX_BATCHES });
   if (index === null) return summary;
-  const entries = readEntriesOf(reader);
   // The summary has counted the texts after this one.
   const lastRead = unreadFrom > 0 ? unreadFrom - 1 : Math.max(readUpTo, index.lastPostIn(room, account));
   const recent = addsComments

@@ -249,7 +249,10 @@ export class ConversationViews {
   ): Generator<Pause, ChatSummary | null> {
     const reader = this.#reader(account);
     const chat = yield* summaryOf(reader, this.#unread, conversation, counts);
-    return chat && (yield* withUnreadMentions(reader, this.#activity, conversation, chat, counts));
+    const lastReply = this.#unread.lastReplyIn(reader, conversation);
+    return (
+      chat && (yield* withUnreadMentions(reader, this.#activity, conversation, chat, { counts, lastReply }))
+    );
   }
 
   /** Like `chat`, by the account's name for the conversation. */

@@ -75,6 +75,8 @@ interface CachedCount {
    * read mark or at `budgets.unreadTexts`.
    */
   readonly ownLastText: MessageId | 0;
+  /** The account's newest reply among the scanned lines, or 0. */
+  readonly ownLastReply: number;
 }
 
 /** A computation that yields the IDs of messages before it reads them. It may be paused at each yield. */
@@ -118,6 +120,11 @@ export class UnreadTexts {
     const scan = countUnread(reader, access, inputs, previous);
     const bytes = 10_000 + 64 * access.blocks.length;
     return yield* this.#finish(reader, key, entry, { scan, bytes, step: scan.next() });
+  }
+
+  /** The account's newest reply among the lines of its last count, or 0. Infinity if that is not cached. */
+  lastReplyIn({ account }: MessageReader, conversation: ConversationIndex): number {
+    return this.#cache.get(conversation, account)?.count?.ownLastReply ?? Infinity;
   }
 
   /** Finishes any count that an earlier query has begun, so that a timeout loses no work. */
@@ -216,12 +223,13 @@ function* scanUnread(
   conversation: ConversationIndex,
   { readUpTo: readMark, unreadFrom, lastLine }: CountInputs,
   previous: CachedCount | undefined,
-): Scan<Pick<CachedCount, 'texts' | 'below' | 'ownLastText'> & { readonly unread: readonly MessageId[] }> {
+): Scan<Omit<CachedCount, 'inputs' | 'unread' | 'blocks'> & { readonly unread: readonly MessageId[] }> {
   const readUpTo = unreadFrom === 0 ? readMark : unreadFrom - 1;
   // `texts` is cached for the next scan. `unread` is the part of it whose text the account can see now.
   const texts: MessageId[] = [];
   const unread: MessageId[] = [];
   let ownLastText: MessageId | 0 = 0;
+  let ownLastReply = previous?.ownLastReply ?? 0;
   const addText = (id: MessageId): void => {
     texts.push(id);
     if (reader.seesText(id)) unread.push(id);
@@ -234,6 +242,7 @@ function* scanUnread(
         const head = reader.head(id);
         if (head === undefined || !isTextOrDeleted(head)) continue;
         if (head.sender === reader.account) {
+          if (head.about !== 0) ownLastReply = Math.max(ownLastReply, id);
           // Writing counts as reading. Replying does not: the author may have seen only the thread.
           if (unreadFrom !== 0 || head.about !== 0) continue;
           ownLastText = id;
@@ -262,7 +271,7 @@ function* scanUnread(
       below = previous.below === 'more' ? yield* scan(oldestCached, 0) : 'nothing';
     }
   }
-  return { texts, below, ownLastText, unread };
+  return { texts, below, ownLastText, ownLastReply, unread };
 }
 
 /** Returns the newest line that the account can see, or 0. */
