@@ -35,8 +35,6 @@ class Hall extends TypingUsers {
     super('ann', 'ben', 'cleo');
     this.do('ben', { kind: 'found', room: '#hall', entry: 'open', shows: 'all' });
     this.type('cleo', 'join|#hall');
-    // As after ann's first visit to the page.
-    this.type('ann', 'activity-read|1');
   }
 
   /** Runs a line that adds a message, and returns its ID. */

@@ -37,19 +37,6 @@ export interface Activity {
   readonly muted: readonly number[];
 }
 
-/** Whether another user's message is unread. It counts as an entry of Activity if it concerns the user. */
-export function isUnreadLine(state: ChatState, line: ConversationLine): boolean {
-  const { activity, conversations } = state;
-  const entry = activity?.lines.find(({ id }) => id === line.id);
-  const isEntry = entry !== undefined || (isRoom(line.conversation) && isForMe(state, line));
-  const marks = conversations.get(keyOf(line.conversation)) ?? NOTHING_READ;
-  return isUnread(entry ?? line, marks, isEntry ? (activity?.done ?? null) : null);
-}
-
-/** Like `isUnreadLine`, for a line that is known to be an entry. */
-const isUnreadEntry = ({ activity, conversations }: ChatState, entry: Entry): boolean =>
-  isUnread(entry, conversations.get(keyOf(entry.conversation)) ?? NOTHING_READ, activity?.done ?? null);
-
 /** Merges two sets of read entries, such as those of two browsers. */
 export function mergeReadEntries(one: ReadEntries, other: ReadEntries): ReadEntries {
   const upTo = Math.max(one.upTo, other.upTo);
@@ -65,7 +52,13 @@ export const entriesOf = ({ activity, account }: ChatState): readonly Entry[] =>
 
 /** Returns the unread entries, newest first. */
 export const unreadEntries = (state: ChatState): readonly Entry[] =>
-  entriesOf(state).filter((entry) => isUnreadEntry(state, entry));
+  entriesOf(state).filter((entry) =>
+    isUnread(
+      entry,
+      state.conversations.get(keyOf(entry.conversation)) ?? NOTHING_READ,
+      state.activity?.done ?? null,
+    ),
+  );
 
 /** Returns the unread entries, except those of muted conversations. */
 export const newActivity = (state: ChatState): readonly Entry[] =>
@@ -83,39 +76,6 @@ export function withEntryRead({ lines, downTo, done }: Omit<Activity, 'muted'>, 
   const oldestUnread = lines.findLast((line) => isUnread(line, NOTHING_READ, updated));
   const upTo = oldestUnread === undefined ? (lines[0]?.id ?? 0) : oldestUnread.id - 1;
   return mergeReadEntries(updated, { upTo, also: [] });
-}
-
-/**
- * Derives the initial read marks of Activity from the rooms' read marks, for a browser that has not shown
- * Activity yet.
- * @param isFirstVisit true if no browser has shown it. Comments (replies that appear only in their thread)
- * below a room's read mark then count as read, because they were imported, or read in another client. The
- * result is then never empty, so that the next visit does not count as the first.
- */
-export function initialReadEntries(
-  { conversations }: ChatState,
-  lines: readonly ConversationLine[],
-  downTo = 0,
-  isFirstVisit = false,
-): ReadEntries {
-  const isRead = (line: ConversationLine): boolean =>
-    !isUnread(
-      isFirstVisit ? { ...line, isComment: false } : line,
-      conversations.get(keyOf(line.conversation)) ?? NOTHING_READ,
-      null,
-    );
-  const unread = lines.findLast((line) => !isRead(line));
-  // If older entries exist (`downTo` is not 0), unread mentions may be among them. `upTo` then stays at or
-  // below the read mark of each room that has some.
-  const roomReadMarks =
-    downTo === 0
-      ? []
-      : [...conversations.values()].flatMap((conversation) =>
-          conversation.mentions > 0 ? conversation.readUpTo : [],
-        );
-  const upTo = Math.min(unread === undefined ? (lines[0]?.id ?? 0) : unread.id - 1, ...roomReadMarks);
-  const also = lines.flatMap((line) => (line.id > upTo && isRead(line) ? line.id : []));
-  return mergeReadEntries({ upTo, also }, { upTo: isFirstVisit ? 1 : 0, also: [] });
 }
 
 /** Applies an edit, a deletion or an operator's purge to the entries. */

@@ -8,7 +8,6 @@ import type { Change } from '../../../client/notices.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import {
   mergeReadEntries,
-  initialReadEntries,
   hasUnloadedMentions,
   unreadEntries,
   withOwnMessage,
@@ -207,16 +206,10 @@ export class ActivityLoader {
         newestIdAtRequest >= pageDownTo ? (known?.lines.filter(({ id }) => id < pageDownTo) ?? []) : [];
       const lines = mergeEntries(pageLines, [...newer, ...older]);
       const downTo = older.length > 0 ? (known?.downTo ?? 0) : pageDownTo;
-      // `done` is null if no read marks have been stored yet.
       const { done, muted } = known ?? this.#markStorage.load(this.#account);
-      // Derives the initial marks from the state at the time of the request. The open room may have been read
-      // since then, but not its threads.
-      const readEntries =
-        done ?? initialReadEntries(stateAtRequest, lines, downTo, this.#markStorage.isShared);
-      const activity = { lines, downTo, done: readEntries, muted };
-      return withMentionCounts({ ...state, activity });
+      return withMentionCounts({ ...state, activity: { lines, downTo, done, muted } });
     });
-    // Saves the initial marks. Otherwise a reload would derive them from the rooms' read marks again.
+    // Moves the marks that the browser has stored to the cluster.
     if (isFirstLoad) this.#updateMarks(noChange);
     const { activity, conversations } = this.#state.value;
     if (activity === null || activity.lines.length >= MAX_PRELOADED) return;
@@ -245,7 +238,7 @@ export class ActivityLoader {
     const wasMuted = this.#state.value.activity?.muted ?? [];
     this.#changeActivity((activity) => ({
       ...activity,
-      done: mergeReadEntries(activity.done, done ?? activity.done),
+      done: mergeReadEntries(activity.done, done),
       muted,
     }));
     if (wasMuted.some((id) => !muted.includes(id))) void this.load();

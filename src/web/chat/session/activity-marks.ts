@@ -18,10 +18,7 @@ const KEY_PREFIX = 'conclave.activity.';
 /** The cluster keeps this many muted threads. */
 export const MAX_MARKS = 200;
 
-/**
- * Whether nothing is marked as read. The cluster reports such marks for an account that has not stored any.
- */
-const isEmpty = ({ upTo, also }: Marks['done']): boolean => upTo === 0 && also.length === 0;
+const NO_MARKS: Marks = { done: { upTo: 0, also: [] }, muted: [] };
 
 /** Stores the marks in the cluster if it supports that, and otherwise in the browser. */
 export class MarkStorage {
@@ -45,17 +42,13 @@ export class MarkStorage {
     this.#clusterMarks = marks;
   }
 
-  /**
-   * Returns the cluster's marks, merged with those that the browser stored before an upgrade. `done` is null
-   * if neither has any read marks yet.
-   */
-  load(account: string): { readonly done: Marks['done'] | null; readonly muted: Marks['muted'] } {
-    const inBrowser = this.#readFromBrowser(account);
-    const inCluster = this.#clusterMarks;
-    const done = inCluster === null || isEmpty(inCluster.done) ? null : inCluster.done;
+  /** Returns the cluster's marks, merged with those that the browser stored before an upgrade. */
+  load(account: string): Marks {
+    const inBrowser = this.#readFromBrowser(account) ?? NO_MARKS;
+    const inCluster = this.#clusterMarks ?? NO_MARKS;
     return {
-      done: inBrowser === null ? done : mergeReadEntries(inBrowser.done, done ?? inBrowser.done),
-      muted: [...new Set([...(inCluster?.muted ?? []), ...(inBrowser?.muted ?? [])])],
+      done: mergeReadEntries(inBrowser.done, inCluster.done),
+      muted: [...new Set([...inCluster.muted, ...inBrowser.muted])],
     };
   }
 

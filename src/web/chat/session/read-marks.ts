@@ -8,9 +8,9 @@
 
 import type { ClientReply } from '../../../client/client-types.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { isUnreadLine, withMentionCounts } from '../model/activity.ts';
+import { withMentionCounts } from '../model/activity.ts';
 import { withConversation, type ChatState } from '../model/chat-state.ts';
-import { isForMe, keyOf, loadedLine, type Conversation } from '../model/conversation.ts';
+import { isForMe, isRoom, keyOf, loadedLine, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { unreadLines, withRead } from '../model/history.ts';
 import { hasUnreadBefore, othersMessagesAfter, type VisibleRange } from '../model/reading.ts';
@@ -109,14 +109,13 @@ export class ReadMarks {
       conversation === undefined || !this.#state.value.isLoaded ? null : unreadLines(conversation, this.#me);
     if (conversation === undefined || lines === null) return false;
     const unread = when === 'after-check' ? lines.length : Math.min(lines.length, conversation.unread);
-    const { value } = this.#state;
-    const mentions = Math.min(
-      unread,
-      lines.filter((it) => isForMe(value, it) && isUnreadLine(value, it)).length,
-    );
+    // Activity counts a room's mentions, unless the cluster is too old for it.
+    const forMe = (line: ConversationLine): boolean => isForMe(this.#state.value, line);
+    const hasEntries = isRoom(name) && this.#state.value.activity !== null;
+    const mentions = Math.min(unread, hasEntries ? conversation.mentions : lines.filter(forMe).length);
     if (unread !== conversation.unread || mentions !== conversation.mentions)
       this.#state.change((state) =>
-        withConversation(state, name, () => ({ ...conversation, unread, mentions })),
+        withMentionCounts(withConversation(state, name, () => ({ ...conversation, unread, mentions }))),
       );
     return true;
   }

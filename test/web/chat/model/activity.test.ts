@@ -10,7 +10,6 @@ import { readChange } from '../../../../src/client/notices.ts';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import {
   groupsOf,
-  initialReadEntries,
   newActivity,
   withMentionCounts,
   withEntryRead,
@@ -75,10 +74,13 @@ it('an entry stays new until it is opened, and opened entries advance the read s
   expect(withEntryRead({ ...activity, downTo: 10 }, 10)).toEqual({ upTo: 0, also: [10] });
 });
 
-it('the initial read state of Activity follows the read marks of the rooms', () => {
-  expect(initialReadEntries(state, activity.lines)).toEqual({ upTo: 9, also: [] });
-  const read = withConversation(state, '#g', (room) => ({ ...room, readUpTo: 30 }));
-  expect(initialReadEntries(read, activity.lines)).toEqual({ upTo: 19, also: [30] });
+it("a room's read mark clears its entries, but not its comments", () => {
+  const lines = [line(30), { ...line(25), isComment: true as const }, line(10)];
+  const read = withConversation({ ...state, activity: { ...activity, lines } }, '#g', (room) => ({
+    ...room,
+    readUpTo: 29,
+  }));
+  expect(idsOf(newActivity(read))).toEqual([30, 25]);
 });
 
 it('thread replies count as alerts in rooms that notify only of mentions', () => {

@@ -10,7 +10,6 @@ import { describe, expect, it } from 'vitest';
 import { wholeMessages } from '../../../../src/chat/text/whole-message.ts';
 import type { ClientReply } from '../../../../src/client/client-types.ts';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
-import { initialReadEntries } from '../../../../src/web/chat/model/activity.ts';
 import {
   emptyState,
   withConversation,
@@ -83,17 +82,6 @@ describe('comment', () => {
     const marks = new ReadMarks(new Store(stateAfter(comment(11, 10), line(12))), ask, async () => undefined);
     marks.markRead('#g', { first: 12, from: 12, last: 12, isAtEnd: true });
     expect(requests).toEqual(['read|#g|12']);
-  });
-
-  it('stays new in Activity although the room is read', () => {
-    // Activity, the list of mentions and thread replies, counts IDs up to `upTo` as read.
-    expect(initialReadEntries(stateAfter(), [comment(9, 5)])).toEqual({ upTo: 8, also: [] });
-  });
-
-  it('is read in Activity at the first visit if the room is read, as after an import', () => {
-    // The last argument marks the first visit.
-    expect(initialReadEntries(stateAfter(), [comment(9, 5)], 0, true)).toEqual({ upTo: 9, also: [] });
-    expect(initialReadEntries(stateAfter(), [], 0, true)).toEqual({ upTo: 1, also: [] });
   });
 
   it("counts in the reply summary of the thread's first message, even below a deleted comment", () => {
