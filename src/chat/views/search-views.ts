@@ -10,7 +10,7 @@ import type { Shortlist } from '../state/messages/cold-messages.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
 import { findAccount } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
-import { countCopy } from '../../base/work.ts';
+import { countCopy, countEntries } from '../../base/work.ts';
 import { HAS_FILE, searchableText, type SearchTerms } from '../text/search-terms.ts';
 import { messageAround, partsOf } from '../text/whole-message.ts';
 import type { Line } from './conversation-types.ts';
@@ -49,6 +49,7 @@ export function* searchPage(
   // The list may change during a yield, so it is copied.
   for (const index of indexes.slice()) {
     while (reader.turn.isOver()) yield;
+    countEntries(1);
     spans.set(
       index,
       yield* readWithoutBlocking(reader.state, () => spanToSearch(reader, index, terms, below)),
