@@ -132,6 +132,60 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       expect(await history('#sales')).not.toMatch(/bonus|typed out/);
     });
 
+    it('tells people with one display name apart in messages, searches and New message', async () => {
+      const [vera, twin] = [await cluster.connect('n1'), await cluster.connect('n1')];
+      const uma = await signUp('uma');
+      const { page } = uma;
+      for (const [client, name] of [
+        [vera, 'vera.k'],
+        [twin, 'vera.x'],
+      ] as const)
+        for (const line of [
+          `1|${name}`,
+          'profile|name|Vera Klein',
+          'join|#general',
+          `3|#general|Hello from ${name}`,
+        ])
+          await client.askAll(line);
+      for (const name of ['vera.k', 'vera.x'])
+        await page.locator('.message', { hasText: `Vera Klein (${name})` }).waitFor();
+      await page.getByPlaceholder('Search').fill('from:vera hello');
+      await page.getByText('@vera.k, @vera.x').waitFor();
+      await page.getByPlaceholder('Search').fill('');
+
+      await button(uma, 'New message').click();
+      const field = page.getByRole('dialog').getByRole('combobox');
+      await field.fill('Ben Yılmaz, Vera Klein, vera.k');
+      await field.press('Enter');
+      await page.getByText('Several people are called Vera Klein').waitFor();
+      expect(await field.inputValue()).toBe('Vera Klein');
+      expect(await page.locator('dialog .members .grows').allTextContents()).toEqual([
+        'Ben Yılmaz',
+        'Vera Klein (vera.k)',
+      ]);
+    });
+
+    it('derives the address of a new room, refuses a look-alike, and follows a link to a former address', async () => {
+      const wim = await signUp('wim');
+      const { page } = wim;
+      await button(wim, 'New room').click();
+      await page.getByLabel('Name', { exact: true }).fill('gener\u0430l');
+      await page.getByLabel('Address, for links and IRC').fill('other');
+      await button(wim, 'Create').click();
+      await page.locator('.problem', { hasText: '#general' }).waitFor();
+      await page.getByLabel('Name', { exact: true }).fill('Große Halle');
+      await page.getByLabel('Address, for links and IRC').waitFor({ state: 'detached' });
+      await button(wim, 'Create').click();
+      await page.locator('[data-conversation="#grosse-halle"]').waitFor();
+
+      for (const line of ['create|#old', 'room|#old|name|#fresh']) await ben.askAll(line);
+      await page.evaluate(() => void (location.hash = '#%23old'));
+      await button(wim, 'Join #fresh').click();
+      await wim.send('It was #old before');
+      await page.reload();
+      await page.locator('.message .text').getByRole('link', { name: '#fresh' }).waitFor();
+    });
+
     it('shows invitees of a new private room the messages sent before they accepted', async () => {
       const [nina, omar] = [await signUp('nina'), await signUp('omar')];
       await button(nina, 'New room').click();
