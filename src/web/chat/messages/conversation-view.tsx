@@ -5,8 +5,9 @@
  */
 
 import type { JSX } from 'preact';
-import { useCallback, useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { parseFileText } from '../../../chat/text/file-address.ts';
+import { roomEventIn } from '../../../chat/text/room-events.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { Composer, useComposerTarget, useTargetProps } from '../composer/composer.tsx';
 import { useFiles } from '../files/file-field.tsx';
@@ -29,18 +30,21 @@ import {
 } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { summarizeReplies } from '../model/history.ts';
+import { isMemberOf } from '../model/membership.ts';
 import { displayName, groupInitials, conversationName } from '../model/names.ts';
 import type { VisibleRange } from '../model/reading.ts';
 import { JoinRoom, ReadOnlyNotice } from '../navigation/join-room.tsx';
 import { PersonDialog, RoomDialog } from '../rooms/conversation-dialogs.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/drafts.ts';
+import { usePreview } from '../session/preview.ts';
 import { threadRootOf } from '../session/related-lines.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { Lock } from '../ui/badges.tsx';
 import { Avatar, Icon, IconButton, Problem } from '../ui/elements.tsx';
 import { useMessageSheets } from './message-sheets.tsx';
-import { RepliesContext, MessageActionsContext } from './message.tsx';
+import { MessageActionsContext } from './message-actions.ts';
+import { RepliesContext } from './message.tsx';
 import { Messages, useReadPosition } from './messages.tsx';
 import { useOpenThread } from './open-thread.ts';
 import { Pinned } from './pinned.tsx';
@@ -82,8 +86,10 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     setIsJoining(false);
     if (outcome.kind === 'refused') setProblem(outcome.why);
   };
-  // A user who is not a member sees a prompt to join instead of the messages.
-  const isNonMember = isRoom(name) && state.isLoaded && !isMember(room?.role) && !isJoining;
+  // A user who is not a member sees a prompt to join. It replaces the messages, unless they can be previewed.
+  const isNonMember = isRoom(name) && state.isLoaded && !isMemberOf(room) && !isJoining;
+  const preview = usePreview(name, state, session);
+  const showsMessages = !isNonMember || preview === 'shown';
   const isReadOnly = room !== undefined && (isJoining ? room.writes !== 'all' : !room.mayWrite);
   const edits = useMemo(() => pendingEdits(state), [state.outgoing]);
   const { history, annotations } = session;
@@ -125,11 +131,14 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
    * the thread's first message, instead.
    */
   const [redirect, setRedirect] = useState<{ readonly from: Route; readonly to: Route } | null>(null);
-  useAsyncEffect([route], async (isCurrent) => {
+  // The route that has been followed. A link into a room may have to wait for the preview, or for the join.
+  const followed = useRef<Route | null>(null);
+  useAsyncEffect([route, showsMessages], async (isCurrent) => {
     const id = route.line;
-    if (id === null) return;
+    if (id === null || !showsMessages || followed.current === route) return;
     await history.open(name, id);
     const line = loadedLine(session.state.value, name, id);
+    if (line !== undefined) followed.current = route;
     const root = line?.isComment === true ? await threadRootOf(session, line) : null;
     if (root === null || !isCurrent()) return;
     thread.open(root.id, { replyId: id });
@@ -188,6 +197,19 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   };
   const mayPin = isDirectOrGroup(state, name) || room?.rank === 'owner' || room?.rank === 'operator';
   const unpin = ({ id }: ConversationLine): void => void session.command(`unpin|${id}`).then(showOutcome);
+  const joinPrompt = isNonMember ? (
+    <JoinRoom
+      name={name}
+      line={route.line}
+      state={state}
+      session={session}
+      refusals={refusals}
+      draft={drafts.of(conversation.name)}
+      isBelowMessages={showsMessages}
+      problem={problem}
+      onEnter={(command) => void joinOrCreate(command)}
+    />
+  ) : null;
 
   const panel = (
     <section
@@ -201,18 +223,10 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
         conversation={conversation}
         state={state}
         session={session}
-        onDetails={isMember(room?.role) || isOtherPerson ? setDetailsTab : null}
+        onDetails={isMemberOf(room) || isOtherPerson ? setDetailsTab : null}
       />
-      {isNonMember ? (
-        <JoinRoom
-          name={name}
-          state={state}
-          session={session}
-          refusals={refusals}
-          draft={drafts.of(conversation.name)}
-          problem={problem}
-          onEnter={(command) => void joinOrCreate(command)}
-        />
+      {!showsMessages ? (
+        preview === 'none' && joinPrompt
       ) : (
         <MessageActionsContext.Provider value={actions}>
           <Pinned pins={conversation.pins} onUnpin={mayPin ? unpin : null} />
@@ -225,7 +239,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
                 waiting={unconfirmedIn(state, conversation).filter(({ isComment }) => isComment !== true)}
                 edits={edits}
                 refusals={refusals}
-                intro={<ConversationIntro name={name} state={state} />}
+                intro={<ConversationIntro conversation={conversation} state={state} />}
                 route={redirect?.from === route ? redirect.to : route}
                 quoted={state.quoted}
                 onMenu={actions.onMenu}
@@ -238,8 +252,10 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
               />
             </RepliesContext.Provider>
           </Gallery>
-          <Problem text={problem} />
-          {isReadOnly ? (
+          {!isNonMember && <Problem text={problem} />}
+          {isNonMember ? (
+            joinPrompt
+          ) : isReadOnly ? (
             <ReadOnlyNotice room={room} draft={drafts.of(conversation.name)} />
           ) : (
             <Composer
@@ -283,7 +299,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   return (
     <>
       {panel}
-      {thread.rootId > 0 && !isNonMember && (
+      {thread.rootId > 0 && showsMessages && (
         <ThreadView
           key={thread.rootId}
           rootId={thread.rootId}
@@ -294,6 +310,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
           drafts={drafts}
           recentEmoji={recentEmoji}
           refusals={refusals}
+          joinPrompt={joinPrompt}
           onClose={thread.close}
         />
       )}
@@ -308,10 +325,17 @@ const isLoopback = /^(localhost|127\.|\[::1\])/.test(location.hostname);
  * The introduction above the first message. It names the conversation, and suggests next steps while the user
  * is alone.
  */
-function ConversationIntro({ name, state }: Pick<ConversationViewProps, 'name' | 'state'>): JSX.Element {
+function ConversationIntro({
+  conversation,
+  state,
+}: Pick<ConversationHeaderProps, 'conversation' | 'state'>): JSX.Element {
+  const { name, excerpt } = conversation;
   const isAlone = state.people.size < 2 && state.online.size < 2;
   // Earlier lines may exist but be hidden, if the room does not show its history to new members.
   const hidesEarlierLines = isRoom(name) && state.rooms.get(keyOf(name))?.past !== 'shown';
+  // Showing the history does not uncover what was hidden before. An excerpt may lack the line that says so.
+  const mayHaveHidden = isRoom(name) && (excerpt !== null || linesOf(conversation).some(opensHistory));
+  const beginning = mayHaveHidden ? say('Earlier messages may be hidden from you.') : say('noEarlier');
   const nextSteps = isLoopback
     ? say('firstUserHint')
     : sayWith('inviteOthersHint', { address: <b>{location.origin}</b> });
@@ -320,12 +344,15 @@ function ConversationIntro({ name, state }: Pick<ConversationViewProps, 'name' |
       <strong dir="auto" aria-hidden="true">
         {conversationName(state, name)}
       </strong>
-      <p>{isAlone ? nextSteps : say(hidesEarlierLines ? 'historySinceJoining' : 'noEarlier')}</p>
+      <p>{isAlone ? nextSteps : hidesEarlierLines ? say('historySinceJoining') : beginning}</p>
     </>
   );
 }
 
-const isMember = (role: string | undefined): boolean => role === 'owner' || role === 'member';
+/** Whether a line records a change of settings, after which newcomers can read only the later messages. */
+const opensHistory = ({ kind, text }: ConversationLine): boolean =>
+  kind === 'room' &&
+  (roomEventIn(text)?.kind === 'opened' || text === 'lets newcomers read what is said from now on');
 
 interface ConversationHeaderProps {
   readonly conversation: Conversation;

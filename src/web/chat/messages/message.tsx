@@ -444,8 +444,6 @@ function RepliesButton({
   );
 }
 
-export { MessageActionsContext };
-
 /**
  * The toolbar with the most common actions, shown on hover. On touch screens, it has only the button for the
  * menu.

@@ -17,5 +17,5 @@ export function mayPreview({ rooms }: Pick<ChatState, 'rooms'>, name: string): b
 }
 
 /** Returns the request with which the user can read this conversation, such as `preview|pins|#lobby`. */
-export const readRequest = (state: Pick<ChatState, 'rooms'>, name: string, query: string): string =>
-  mayPreview(state, name) ? `preview|${query}` : query;
+export const readRequest = ({ conversations }: ChatState, name: string, query: string): string =>
+  conversations.get(keyOf(name))?.isPreview ? `preview|${query}` : query;

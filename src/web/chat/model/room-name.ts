@@ -6,17 +6,9 @@
 import { foldForSearch } from '../../../chat/text/search-terms.ts';
 import { nameFault, normalText } from '../../../chat/text/visible-text.ts';
 import { language } from '../i18n/say.ts';
-import type { ChatState } from './chat-state.ts';
-import { resolverFor } from './names.ts';
 
 /** Normalizes a typed room name as nodes do, and removes the `#`. */
 export const typedName = (typed: string): string => normalText(typed.replace(/^[\s#]+/, ''));
-
-/** Finds a room by its name or display name, with or without the `#`. @returns its name. */
-export function findRoomByName({ rooms }: Pick<ChatState, 'rooms'>, typed: string): string | undefined {
-  const [name, other] = resolverFor(rooms)(`#${typedName(typed)}`);
-  return other === undefined ? name : undefined;
-}
 
 /**
  * Adds an `e` after each German umlaut. Its dots are dropped later, so `ü` becomes `ue`. In French and

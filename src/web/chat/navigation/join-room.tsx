@@ -8,14 +8,14 @@ import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { firstGraphemes } from '../../../chat/text/letters.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
-import type { Room } from '../../../client/rooms.ts';
+import { readRoom, type Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import { RefusedMessages, type Refusals } from '../messages/unsent-messages.tsx';
 import type { ChatState } from '../model/chat-state.ts';
-import { conversationAddress, keyOf } from '../model/conversation.ts';
-import { conversationName, shownName } from '../model/names.ts';
-import { findRoomByName, typedName } from '../model/room-name.ts';
+import { conversationAddress, keyOf, lineAddress } from '../model/conversation.ts';
+import { conversationName, resolverFor, shownName } from '../model/names.ts';
+import { typedName } from '../model/room-name.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Problem } from '../ui/elements.tsx';
 
@@ -43,17 +43,31 @@ const ReadOnlyDraft = ({ text }: { readonly text: string }): JSX.Element => (
 );
 
 /**
- * Looks for the room that an address names, and redirects to it if the address is its display name.
- * @returns whether the list of rooms has been reloaded, which is needed because the room may be new.
+ * Looks for the room that an address names, and redirects to it if the address is another of its names.
+ * @param line the ID of the message to show there.
+ * @returns the rooms that the address can mean; null until the lookup has ended.
  */
-function useRoomLookup(typed: string, state: ChatState, session: ChatSession): boolean {
-  const [isListLoaded, setIsListLoaded] = useState(false);
-  useEffect(() => void session.lists.load().then(() => setIsListLoaded(true)), [session, typed]);
-  const found = findRoomByName(state, typed);
+function useRoomLookup(
+  typed: string,
+  line: number | null,
+  state: ChatState,
+  session: ChatSession,
+): readonly string[] | null {
+  const name = `#${typedName(typed).replaceAll('|', ' ')}`;
+  const [fromNode, setFromNode] = useState<readonly string[] | null>(null);
+  useEffect(() => {
+    // The room may be new, and only the node knows the former address of a room that the user is not in.
+    void Promise.all([session.request(`rooms|${name}`), session.lists.load()]).then(([{ lines }]) =>
+      setFromNode(lines.map((fields) => readRoom(fields).name)),
+    );
+  }, [session, name]);
+  const rooms = fromNode?.length ? fromNode : resolverFor(state.rooms)(name);
+  const found = rooms.length === 1 ? rooms[0] : undefined;
   useLayoutEffect(() => {
-    if (found !== undefined && keyOf(found) !== keyOf(typed)) location.replace(conversationAddress(found));
+    if (found === undefined || keyOf(found) === keyOf(typed)) return;
+    location.replace(line === null ? conversationAddress(found) : lineAddress(found, line));
   }, [found, typed]);
-  return isListLoaded && state.isLoaded;
+  return fromNode !== null && state.isLoaded ? rooms : null;
 }
 
 interface RoomByDisplayNameProps {
@@ -64,12 +78,21 @@ interface RoomByDisplayNameProps {
 
 /** The view of an address such as `/#%23Büro`, until its room is found. */
 export function RoomByDisplayName({ typed, state, session }: RoomByDisplayNameProps): JSX.Element {
-  const isMissing = useRoomLookup(typed, state, session) && findRoomByName(state, typed) === undefined;
+  const candidates = useRoomLookup(typed, null, state, session);
   // A display name has at most 64 characters, so a link cannot put a long text on the page.
   const room = `#${firstGraphemes(typedName(typed), 64)}`;
   return (
     <div class="placeholder">
-      <p role="status">{say(isMissing ? 'noSuchRoom' : 'lookingFor', { room })}</p>
+      <p role="status">
+        {candidates !== null && candidates.length > 1
+          ? say('{room} can mean several rooms.', { room })
+          : say(candidates?.length === 0 ? 'noSuchRoom' : 'lookingFor', { room })}
+      </p>
+      {candidates?.map((name) => (
+        <a key={name} href={conversationAddress(name)}>
+          {conversationName(state, name)}
+        </a>
+      ))}
       <a href="#">{say('allConversations')}</a>
     </div>
   );
@@ -77,6 +100,8 @@ export function RoomByDisplayName({ typed, state, session }: RoomByDisplayNamePr
 
 interface JoinRoomProps {
   readonly name: string;
+  /** The ID of the message that a link names; null if there is none. */
+  readonly line: number | null;
   readonly state: ChatState;
   readonly session: ChatSession;
   /**
@@ -84,6 +109,8 @@ interface JoinRoomProps {
    */
   readonly refusals: Refusals;
   readonly draft: string;
+  /** Set in a preview, where the prompt replaces only the composer. */
+  readonly isBelowMessages: boolean;
   /** Why the last attempt to join or create the room failed. */
   readonly problem: string;
   /** Sends the command that joins or creates the room. */
@@ -95,15 +122,15 @@ interface JoinRoomProps {
  * unknown, the user can create it. The option `all` of `create` lets new members read its history.
  */
 export function JoinRoom(props: JoinRoomProps): JSX.Element {
-  const { name, state, session, refusals, draft, problem, onEnter } = props;
-  const isListLoaded = useRoomLookup(name, state, session);
+  const { name, line, state, session, refusals, draft, isBelowMessages, problem, onEnter } = props;
+  const isListLoaded = useRoomLookup(name, line, state, session) !== null;
   const room = state.rooms.get(keyOf(name));
   const title = conversationName(state, name);
   const mayJoin = room?.rank !== 'banned' && (room?.entry === 'open' || room?.role === 'invited');
   const mayCreate = isListLoaded && room === undefined && problem === '' && nameFault(name.slice(1)) === null;
   const element = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    if (mayJoin) element.current?.querySelector('button')?.focus();
+    if (mayJoin && !isBelowMessages) element.current?.querySelector('button')?.focus();
   }, [mayJoin]);
   const explanation = (): string => {
     if (room?.rank === 'banned') return say('bannedFrom', { room: title });
@@ -118,9 +145,9 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
     location.hash = '';
   };
   return (
-    <div class="join-prompt" ref={element}>
+    <div class={isBelowMessages ? 'join-bar' : 'join-prompt'} ref={element}>
       <p>{explanation()}</p>
-      {mayJoin && room.topic !== '' && <p dir="auto">{room.topic}</p>}
+      {mayJoin && !isBelowMessages && room.topic !== '' && <p dir="auto">{room.topic}</p>}
       <div class="buttons">
         {mayJoin && (
           <Button variant="primary" onClick={() => onEnter(`join|${name}`)}>
@@ -131,9 +158,11 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
         {mayCreate && <Button onClick={() => onEnter(`create|${name}|all`)}>{say('createIt')}</Button>}
       </div>
       <Problem text={problem} />
-      <ol class="lines">
-        <RefusedMessages refusals={refusals} />
-      </ol>
+      {!isBelowMessages && (
+        <ol class="lines">
+          <RefusedMessages refusals={refusals} />
+        </ol>
+      )}
       {draft !== '' && <ReadOnlyDraft text={draft} />}
     </div>
   );

@@ -1,0 +1,132 @@
+/*
+ * A preview is an open room that the user reads without being in it. The cluster pushes nothing about such a
+ * room, so the page polls for its new lines (messages and events).
+ */
+
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import { conversationLinesOf } from '../../../client/messages.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import { withConversation, type ChatState } from '../model/chat-state.ts';
+import { keyOf, type Conversation } from '../model/conversation.ts';
+import { withGap, withLine } from '../model/history.ts';
+import { isMemberOf, mayPreview } from '../model/membership.ts';
+import type { ChatSession } from './chat-session.ts';
+
+const POLL_MS = 10_000;
+/** The most lines that a node returns. After more new lines than this, the room is loaded again. */
+const MAX_LINES = 100;
+/** The codes of replies that end a preview. An older node replies `invalid`. */
+const REFUSALS: ReadonlySet<string> = new Set(['denied', 'not-found', 'invalid']);
+
+/** Maintains the conversation of one previewed room in the page's state. */
+export class Preview {
+  readonly #session: ChatSession;
+  readonly #name: string;
+  /** The newest line that the last poll covered; null before the first poll. */
+  #last: number | null = null;
+  /** Incremented by `end`, to detect replies that arrive after it. */
+  #generation = 0;
+
+  constructor(session: ChatSession, name: string) {
+    this.#session = session;
+    this.#name = name;
+  }
+
+  /** Starts the preview, or loads its new lines. Returns false if the room cannot be previewed. */
+  async poll(): Promise<boolean> {
+    const { state, request } = this.#session;
+    const [last, generation] = [this.#last, this.#generation];
+    const range = last === null ? '1' : `after|${last}|${MAX_LINES}`;
+    const reply = await request(`preview|history|${this.#name}|${range}`);
+    if (generation !== this.#generation) return true;
+    const room = state.value.rooms.get(keyOf(this.#name));
+    // A running preview survives a temporary failure, such as an election.
+    if (reply.code !== 'ok' && !isMemberOf(room)) return last !== null && !REFUSALS.has(reply.code);
+    const lines = conversationLinesOf(reply);
+    const isContinued = last !== null && reply.text === 'end';
+    this.#last = isContinued || last === null ? (lines.at(-1)?.id ?? last ?? 0) : null;
+    state.change((now) =>
+      withConversation(now, room?.name ?? this.#name, (conversation) => ({
+        ...(isContinued ? withMissedLines(conversation, last, lines) : withGap(conversation)),
+        isPreview: isMemberOf(room) ? conversation.isPreview : true,
+      })),
+    );
+    return true;
+  }
+
+  /** Loads the lines between the last poll and the join, which the cluster does not push. */
+  async finishAfterJoin(): Promise<void> {
+    if (this.#last === null) return;
+    // The list of conversations has the read mark, and ends the preview.
+    await Promise.all([this.poll(), this.#session.lists.load()]);
+    this.#last = null;
+  }
+
+  /** Removes the room's lines from the state, unless the user has joined it. */
+  end(): void {
+    const { state } = this.#session;
+    const key = keyOf(this.#name);
+    if (isMemberOf(state.value.rooms.get(key))) return;
+    this.#generation += 1;
+    this.#last = null;
+    if (state.value.conversations.get(key)?.isPreview)
+      state.change((now) => ({
+        ...now,
+        conversations: new Map([...now.conversations].filter(([other]) => other !== key)),
+      }));
+  }
+}
+
+/** Adds the lines that follow the ID `after`. Still later ones may have been pushed already. */
+function withMissedLines(
+  conversation: Conversation,
+  after: number,
+  missed: readonly ConversationLine[],
+): Conversation {
+  if (missed.length === 0) return conversation;
+  const later = conversation.pages.flatMap(({ lines }) => lines.filter(({ id }) => id > after));
+  const pages = conversation.pages.flatMap((page) => {
+    const lines = page.lines.filter(({ id }) => id <= after);
+    return lines.length === 0 ? [] : lines.length === page.lines.length ? page : { ...page, lines };
+  });
+  return [...missed, ...later].sort((a, b) => a.id - b.id).reduce(withLine, { ...conversation, pages });
+}
+
+/**
+ * Previews a room while the user may. The result is `none` for a member, and if the node refuses the preview
+ * or is too old for it.
+ */
+export function usePreview(
+  name: string,
+  state: ChatState,
+  session: ChatSession,
+): 'loading' | 'shown' | 'none' {
+  const preview = useMemo(() => new Preview(session, name), [session, name]);
+  const [isRefused, setIsRefused] = useState(false);
+  const isWanted = state.isLoaded && mayPreview(state, name);
+  const isShown = state.conversations.get(keyOf(name))?.isPreview === true;
+  const isMember = isMemberOf(state.rooms.get(keyOf(name)));
+  const isConnected = state.connection.kind === 'connected';
+  useEffect(() => {
+    if (!isWanted || !isConnected) return undefined;
+    const poll = async (): Promise<void> => {
+      const isAllowed = await preview.poll();
+      setIsRefused(!isAllowed);
+      if (!isAllowed) preview.end();
+    };
+    const pollIfVisible = (): void => void (document.visibilityState === 'visible' && poll());
+    void poll();
+    const timer = setInterval(pollIfVisible, POLL_MS);
+    addEventListener('focus', pollIfVisible);
+    return () => {
+      clearInterval(timer);
+      removeEventListener('focus', pollIfVisible);
+    };
+  }, [preview, isWanted, isConnected]);
+  useEffect(() => (isWanted ? () => preview.end() : undefined), [preview, isWanted]);
+  useEffect(() => void (isMember && preview.finishAfterJoin()), [preview, isMember]);
+  // Pins and reactions may have changed since an earlier preview, or before the join.
+  useEffect(() => (isShown ? () => session.annotations.reload() : undefined), [session, isShown]);
+  if (!isWanted || isRefused) return 'none';
+  return isShown ? 'shown' : 'loading';
+}
