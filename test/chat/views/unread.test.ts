@@ -1,7 +1,7 @@
 /*
  * Checks that every place that shows "unread" agrees: the counts of `chats`, the page's badge, title and
- * Activity, push notifications, and reminder emails. Ben and cleo write in #hall, and ann reads. A comment is a
- * reply that appears only in its thread.
+ * Activity, push notifications, and reminder emails. Ben and cleo write in #hall, and ann reads. A comment is
+ * a reply that appears only in its thread.
  */
 
 import fc from 'fast-check';
@@ -197,7 +197,7 @@ describe('unread mentions', () => {
       fc.asyncProperty(fc.array(step, { maxLength: 4 }), steps, async (beforeJoining, afterJoining) => {
         const hall = new Hall();
         const messages: Message[] = [];
-        run(hall, messages, { kind: 'post', from: 'ben', text: '@all welcome', back: 0 });
+        run(hall, messages, { kind: 'post', from: 'ben', text: '@all hello', back: 0 });
         for (const it of beforeJoining)
           if (!it.kind.startsWith('read')) run(hall, messages, { ...it, from: 'cleo' });
         hall.type('ann', 'join|#hall');
