@@ -5,7 +5,7 @@
  * creates an open room that shows its history to newcomers.
  */
 
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
+import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
@@ -37,11 +37,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('open rooms before joining (needs
   });
 
   /** Opens the page for a new user. Another user then creates a room, and posts a message there. */
-  async function setUp({
-    options = {} as BrowserContextOptions,
-    isOlderNode = false,
-    settings = 'all',
-  } = {}) {
+  async function setUp({ options = {}, isOlderNode = false, settings = 'all' } = {}) {
     count += 1;
     const [name, room] = [`user${count}`, `#room${count}`];
     const context = await browser.newContext(options);

@@ -445,10 +445,7 @@ export class ConversationViews {
     const before = accessByName(reader, conversation);
     if (typeof before === 'string') return before;
     const page = yield* reactionsIn(reader, conversation, between);
-    if (typeof page === 'string') return page;
-    // The account may have lost its access during the scan.
-    const readsFrom = reader.accessTo(before.conversation.index)?.readsFrom ?? Infinity;
-    return { ...page, messages: page.messages.filter(({ id }) => id >= readsFrom) };
+    return typeof page === 'string' ? page : reader.refreshedReactions(before.conversation.index, page);
   }
 
   pins(

@@ -23,7 +23,7 @@ import type { Connection } from '../state/records.ts';
 import type { Message } from '../state/result.ts';
 import { Turn, budgets } from '../state/budgets.ts';
 import { countEntries } from '../../base/work.ts';
-import type { Line } from './conversation-types.ts';
+import type { Line, ReactionPage } from './conversation-types.ts';
 import { mapInSteps } from './in-steps.ts';
 import { lastEditsOf } from './last-edits.ts';
 import {
@@ -123,6 +123,12 @@ export class MessageReader {
         return current === null ? [] : [{ ...line, ...current }];
       }),
     );
+  }
+
+  /** Drops the reactions to which the account has lost its access since they were read. */
+  refreshedReactions(conversation: ConversationIndex, page: ReactionPage): ReactionPage {
+    const readsFrom = this.accessTo(conversation)?.readsFrom ?? Infinity;
+    return { ...page, messages: page.messages.filter(({ id }) => id >= readsFrom) };
   }
 
   /** Whether the line is a message whose current text the account may read. */
