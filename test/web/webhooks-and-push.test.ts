@@ -64,14 +64,21 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
     const address = await page.getByLabel(/^The URL for nightly-build/).inputValue();
     const reply = await fetch(address, { method: 'POST', body: 'the build is red' });
     expect(await reply.text()).toBe('ok');
+    const untilAuthor = (label: string) =>
+      until(
+        `the author is ${label}`,
+        async () => (await page.locator('.author').allTextContents()).at(-1) === label,
+      );
+    // The account's name, followed by the badge "bot".
+    await untilAuthor('nightly-build-botbot');
     await page.getByRole('button', { name: 'Delete nightly-build' }).click();
     await page.getByRole('button', { name: 'Delete webhook' }).click();
     await page.getByText('None yet.').waitFor();
     expect((await fetch(address, { method: 'POST', body: 'x' })).status).toBe(404);
     await page.keyboard.press('Escape');
     await until('the message is shown', async () => (await ann.messages()).includes('the build is red'));
-    // The account's name, followed by the badge "bot".
-    expect(await page.locator('.author').last().textContent()).toBe('nightly-build-botbot');
+    // The bot's account is deleted with its webhook.
+    await untilAuthor('nightly-build-bot (former user)');
     expect(ann.errors).toEqual([]);
   });
 
