@@ -6,6 +6,7 @@
 import { until } from '../../support/until.ts';
 import { picture } from '../../web/media-bytes.ts';
 import {
+  FEW,
   IMPORTED_LINE,
   MANY,
   OK,
@@ -75,6 +76,7 @@ export const VERSION_6_STEPS: Readonly<Record<string, Step>> = {
   'POST /settings': request(({ http, number }) =>
     http('POST', '/settings', { invitationsPerUser: 99 - number }),
   ),
+  preview: asDevice(FEW, () => ['preview|search|nowhere', 'preview|history|#big|before|99999999|100']),
   comment: asDevice(MANY, (at, { reactedTo }) => `comment|${reactedTo[at]}|${longText(at)}`),
   files: files(() => '#big'),
   'files in a thread': files(({ thread }) => `comment=${thread}`),
