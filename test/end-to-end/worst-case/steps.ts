@@ -62,7 +62,7 @@ export interface Step {
 export const OK = /^ok\|/;
 /** The number of commands that a step sends at once. */
 export const MANY = 100;
-const FEW = 3;
+export const FEW = 3;
 
 type Line = (at: number, attempt: Attempt) => string | readonly string[];
 
