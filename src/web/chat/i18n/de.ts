@@ -566,6 +566,15 @@ export const texts: Language['texts'] = {
   'Clear away message': 'Abwesenheitsnotiz löschen',
   'Enable notifications, so that you don’t miss a message.': 'Schalte Benachrichtigungen ein, damit du keine Nachricht verpasst.',
   'No notifications': 'Keine Benachrichtigungen',
+  'Who is {name}? The message is not sent yet.': 'Wer ist {name}? Die Nachricht ist noch nicht gesendet.',
+  'Already invited: {names}.': 'Schon eingeladen: {names}.',
+  'Nobody was notified by {names}. Type a whole name, or choose one from the list.': 'Mit {names} wurde niemand benachrichtigt. Schreib den ganzen Namen oder wähle einen aus der Liste.',
+  'Here, *one star* is italic. Type **bold** or ~~struck~~.': 'Hier ist *ein Stern* kursiv. Schreib **fett** oder ~~durchgestrichen~~.',
+  '{name} is ambiguous. Enter one of these in quotation marks: {names}.': '{name} ist mehrdeutig. Schreib einen dieser Namen in Anführungszeichen: {names}.',
+  'Earlier messages may be hidden from you.': 'Frühere Nachrichten sind für dich möglicherweise ausgeblendet.',
+  '{room} can mean several rooms.': 'Mit {room} können mehrere Räume gemeint sein.',
+  '{name} (former user)': '{name} (ehemaliges Konto)',
+  'Write a direct message': 'Direktnachricht schreiben',
 };
 
 /** A node's refusals, by reason, and the names of the emoji groups. */

@@ -566,6 +566,15 @@ export const texts: Language['texts'] = {
   'Clear away message': 'Borrar el mensaje de ausencia',
   'Enable notifications, so that you don’t miss a message.': 'Activa las notificaciones para no perderte ningún mensaje.',
   'No notifications': 'Sin notificaciones',
+  'Who is {name}? The message is not sent yet.': '¿Quién es {name}? El mensaje aún no se ha enviado.',
+  'Already invited: {names}.': 'Ya con invitación: {names}.',
+  'Nobody was notified by {names}. Type a whole name, or choose one from the list.': 'Nadie ha recibido un aviso por {names}. Escribe un nombre completo o elige uno de la lista.',
+  'Here, *one star* is italic. Type **bold** or ~~struck~~.': 'Aquí, *un asterisco* es cursiva. Escribe **negrita** o ~~tachado~~.',
+  '{name} is ambiguous. Enter one of these in quotation marks: {names}.': '{name} es ambiguo. Escribe uno de estos nombres entre comillas: {names}.',
+  'Earlier messages may be hidden from you.': 'Puede que haya mensajes anteriores ocultos para ti.',
+  '{room} can mean several rooms.': '{room} puede referirse a varias salas.',
+  '{name} (former user)': '{name} (cuenta antigua)',
+  'Write a direct message': 'Escribir un mensaje directo',
 };
 
 /** A node's refusals, by reason, and the names of the emoji groups. */

@@ -566,6 +566,15 @@ export const texts: Language['texts'] = {
   'Clear away message': 'Effacer le message d’absence',
   'Enable notifications, so that you don’t miss a message.': 'Activez les notifications pour ne manquer aucun message.',
   'No notifications': 'Pas de notifications',
+  'Who is {name}? The message is not sent yet.': 'Qui est {name} ? Le message n’est pas encore envoyé.',
+  'Already invited: {names}.': 'Invitation déjà envoyée : {names}.',
+  'Nobody was notified by {names}. Type a whole name, or choose one from the list.': 'Personne n’a été notifié par {names}. Écrivez un nom complet, ou choisissez-en un dans la liste.',
+  'Here, *one star* is italic. Type **bold** or ~~struck~~.': 'Ici, *une étoile* met en italique. Écrivez **gras** ou ~~barré~~.',
+  '{name} is ambiguous. Enter one of these in quotation marks: {names}.': '{name} est ambigu. Écrivez l’un de ces noms entre guillemets : {names}.',
+  'Earlier messages may be hidden from you.': 'Des messages plus anciens vous sont peut-être masqués.',
+  '{room} can mean several rooms.': '{room} peut désigner plusieurs salons.',
+  '{name} (former user)': '{name} (ancien compte)',
+  'Write a direct message': 'Écrire un message privé',
 };
 
 /** A node's refusals, by reason, and the names of the emoji groups. */
