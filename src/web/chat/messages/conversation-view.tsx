@@ -351,8 +351,7 @@ function ConversationIntro({
 
 /** Whether a line records a change of settings, after which newcomers can read only the later messages. */
 const opensHistory = ({ kind, text }: ConversationLine): boolean =>
-  kind === 'room' &&
-  (roomEventIn(text)?.kind === 'opened' || text === 'lets newcomers read what is said from now on');
+  kind === 'room' && ['opened', 'shows-all'].includes(roomEventIn(text)?.kind ?? '');
 
 interface ConversationHeaderProps {
   readonly conversation: Conversation;
