@@ -214,8 +214,6 @@ export const texts: Language['texts'] = {
   searchEmoji: 'Emoji suchen',
   suggestions: 'Vorschläge',
   // Groups and slash commands
-  groupMembers: { one: 'Das einzige Mitglied von {room}', other: 'Die {n} Mitglieder von {room}' },
-  groupTooLarge: '{room} hat mehr als {limit} Mitglieder, zu viele für eine Erwähnung. Verwende @all oder schreibe dort.',
   unknownCommand: 'Unbekannter Befehl {command}. Tippe / für eine Liste.',
   ambiguousName: '{name} kann {names} bedeuten. Schreib einen dieser Namen und den Rest in eine neue Zeile.',
   commandNeedsRoom: '{command} geht nur in Räumen.',

@@ -221,8 +221,6 @@ export const texts = {
   searchEmoji: 'Search emoji',
   suggestions: 'Suggestions',
   // Groups and slash commands
-  groupMembers: { one: 'The only member of {room}', other: 'The {n} members of {room}' },
-  groupTooLarge: '{room} has more than {limit} members, too many to mention. Use @all, or post there.',
   unknownCommand: 'Unknown command {command}. Type / for a list.',
   ambiguousName: '{name} can mean {names}. Type one of these, and put the rest on a new line.',
   commandNeedsRoom: '{command} works only in rooms.',

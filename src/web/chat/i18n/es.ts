@@ -214,8 +214,6 @@ export const texts: Language['texts'] = {
   searchEmoji: 'Buscar emojis',
   suggestions: 'Sugerencias',
   // Groups and slash commands
-  groupMembers: { one: 'El único miembro de {room}', other: 'Los {n} miembros de {room}' },
-  groupTooLarge: '{room} tiene más de {limit} miembros, demasiados para una mención. Usa @all o escribe allí.',
   unknownCommand: 'Comando {command} desconocido. Escribe / para ver la lista.',
   ambiguousName: '{name} puede ser {names}. Escribe uno de estos nombres y pon el resto en otra línea.',
   commandNeedsRoom: '{command} solo funciona en las salas.',

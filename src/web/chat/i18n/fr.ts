@@ -214,8 +214,6 @@ export const texts: Language['texts'] = {
   searchEmoji: 'Chercher un émoji',
   suggestions: 'Suggestions',
   // Groups and slash commands
-  groupMembers: { one: 'Le seul membre de {room}', other: 'Les {n} membres de {room}' },
-  groupTooLarge: '{room} compte plus de {limit} membres, trop pour une mention. Utilisez @all ou écrivez dans ce salon.',
   unknownCommand: 'Commande {command} inconnue. Tapez / pour voir la liste.',
   ambiguousName: '{name} peut désigner {names}. Écrivez l’un de ces noms, et la suite sur une nouvelle ligne.',
   commandNeedsRoom: '{command} ne fonctionne que dans les salons.',
