@@ -248,9 +248,13 @@ export class Twin {
     this.machine.apply = (committed) => {
       const { node, bytes, start, end, clusterTimeMs } = committed;
       const firstNew = this.lastId + 1;
-      const result = apply(committed);
       const command = plainly(decodeCommand(bytes, start, end))!;
-      const step = command.body.kind === this.#pending?.body.kind ? this.#pending : null;
+      const sender = this.machine.connection(node, command.connection)?.account?.name;
+      const result = apply(committed);
+      // Another user's IRC session may submit a command of the same kind meanwhile, such as a read mark.
+      const pending = this.#pending;
+      const step =
+        command.body.kind === pending?.body.kind && (sender ?? pending.by) === pending.by ? pending : null;
       this.#model?.applied(node, command, clusterTimeMs, result, step && { at: this.#at, by: step.by });
       if (step !== null) [this.#pending, this.#result] = [null, result];
       if (this.#observer !== null)
