@@ -34,9 +34,11 @@ export function wholeMessages<Line extends MessageLine>(lines: readonly Line[]):
   for (const [at, line] of lines.entries()) {
     if (line.isContinued !== true || lines[at - 1]?.id !== line.id - 1) firstAt = -1;
     const first = messages[firstAt];
-    if (first !== undefined && hasText(line))
-      messages[firstAt] = { ...first, further: [...(first.further ?? []), line] };
-    else {
+    if (first !== undefined && hasText(line)) {
+      // The first line may have been folded before, and then has this one already.
+      const earlier = first.further?.filter(({ id }) => id < line.id) ?? [];
+      messages[firstAt] = { ...first, further: [...earlier, line] };
+    } else {
       if (hasText(line)) firstAt = messages.length;
       messages.push(line);
     }

@@ -122,3 +122,13 @@ describe('a message with several files', () => {
     expect(captionEdits({ id: 7, kind: 'text', text: 'tea' }, 'coffee')).toEqual([{ id: 7, text: 'coffee' }]);
   });
 });
+
+it('messageAround lists each file once if its line is a whole message already', () => {
+  fc.assert(
+    fc.property(sent, (messages) => {
+      const lines = linesOf(messages).flat();
+      for (const message of wholeMessages(lines))
+        expect(messageAround(message, (id) => lines[id - 1])).toEqual(message);
+    }),
+  );
+});
