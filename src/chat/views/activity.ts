@@ -12,6 +12,7 @@ import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
 import { budgets } from '../state/budgets.ts';
+import { timeOfLine } from '../state/changes/lines.ts';
 import { memberOf } from '../state/conversation.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
 import { mentionMatcher } from '../text/mentions.ts';
@@ -32,8 +33,8 @@ const REPLIES_CHECKED = 10;
  */
 const MAX_INDEX_BATCHES = 1_000;
 /**
- * Below a room's read mark, a reminder looks for unread comments only this long before the room's last line.
- * Otherwise each check of an absent user would scan all the history of their rooms.
+ * Below a room's read mark, a reminder looks for unread comments only if they are this recent. Otherwise each
+ * check of an absent user would scan all the history of their rooms.
  */
 const COMMENT_REMINDER_MS = 7 * 24 * 3_600_000;
 
@@ -229,7 +230,7 @@ export function* withUnreadMentions(
   { counts, lastReply }: { readonly counts: 'unread' | 'unseen'; readonly lastReply: number },
 ): Generator<Pause, ChatSummary> {
   const { state, account, turn } = reader;
-  const { notifications, unread, unreadFrom, readUpTo, last, lastMs } = summary;
+  const { notifications, unread, unreadFrom, readUpTo, last } = summary;
   if (notifications === null || state.conversations.table.get(room)?.kind !== 'room') return summary;
   const isForEmail = counts === 'unseen';
   const addsComments = isForEmail && state.rules >= VERSION_WITH_COMMENTS;
@@ -245,7 +246,9 @@ export function* withUnreadMentions(
   // The summary has counted the texts after this one.
   const lastRead = unreadFrom > 0 ? unreadFrom - 1 : Math.max(readUpTo, index.lastPostIn(room, account));
   const recent = addsComments
-    ? yield* readWithoutBlocking(state, () => reader.firstSince(room, lastMs - COMMENT_REMINDER_MS))
+    ? yield* readWithoutBlocking(state, () =>
+        reader.firstSince(room, timeOfLine(state, 0) - COMMENT_REMINDER_MS),
+      )
     : Infinity;
   const after = addsComments ? Math.max(entries.upTo, Math.min(readUpTo, recent - 1)) : lastRead;
   let [inRoom, cleared, comments, checked] = [0, 0, 0, 0];

@@ -443,6 +443,15 @@ test('sends a reminder for a mention in a comment although its room is read', as
   expect(emails).toMatchObject([{ text: expect.stringContaining('- You were mentioned once in #open\n') }]);
 });
 
+test('sends no reminder for an old comment in a room that is read and has been quiet since', async () => {
+  const id = mentionedInComment();
+  chat.connect().send('0|ann123|secret', `read|#open|${id}`, 'bye');
+  chat.cluster.timeMs += 8 * 24 * HOUR_MS;
+  chat.connect().send('0|ann123|secret', 'bye');
+  await startReminders(() => 'taken')(2 * HOUR_MS);
+  expect(emails).toEqual([]);
+});
+
 test.each(['activity-read|ID', 'activity-read|ID|only', 'comment|ID|yes', 'notify|#open|none'])(
   'sends no reminder for a mention in a comment after %s',
   async (command) => {
