@@ -56,12 +56,14 @@ export function proseCursor(text: string): (offset: number) => boolean {
 }
 
 const WORD_PART = String.raw`[\w.\p{M}${ALPHABETS}-]`;
+/** One or two letters before a slash, as in `w/` and `cc/`. */
+const ABBREVIATION = String.raw`(?<!\/|${WORD_PART})[a-zA-Z]{1,2}`;
 /**
  * The pattern for an `@` that can begin a mention. It is not inside a word, as in `josé@example.com`, or a
- * path, as in `example.com/@ann`. `@ann/@bob` is no path. A mark counts only on a letter, because emoji end
- * with marks too.
+ * path, as in `example.com/@ann`. `@ann/@bob` and `w/@ann` are no paths. A mark counts only on a letter,
+ * because emoji end with marks too.
  */
-export const MENTION_START = String.raw`@(?<![\w.-]@|[${ALPHABETS}]\p{M}*@|(?<!@|${WORD_PART})${WORD_PART}+\/@)`;
+export const MENTION_START = String.raw`@(?<![\w.-]@|[${ALPHABETS}]\p{M}*@|(?<!@|${WORD_PART})${WORD_PART}+(?<!${ABBREVIATION})\/@)`;
 /** The pattern for the end of a mention. Neither a word nor a path continues there. */
 export const MENTION_END = `(?![./-]*${CONTINUES_WORD})`;
 /** The first lookahead rejects each shorter name in one step, which keeps the search linear. */

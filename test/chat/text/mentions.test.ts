@@ -38,6 +38,8 @@ describe('mention detection', () => {
     '@bobさん/@ann',
     '@ann/ @bob',
     '@ann’s',
+    'lunch w/@ann',
+    'cc/@ann',
   ])('finds a mention of ann in %s', (text) => {
     expect(mentions(text, 'ann')).toBe(true);
   });
@@ -60,6 +62,8 @@ describe('mention detection', () => {
     'josé@ann',
     'jose\u0301@ann',
     'example.com/@ann',
+    'x.co/@ann',
+    'packages/ui/@ann',
   ])('finds no mention of ann inside the longer word or path %s', (text) => {
     expect(mentions(text, 'ann')).toBe(false);
   });
@@ -170,7 +174,7 @@ describe('mention tokenizer', () => {
     ['a name before an accent', `@${'a'.repeat(1e6)}é`],
     ['slashes', `@a${'/.'.repeat(5e5)}é`],
     ['a long path', `${'a'.repeat(1e6)}/@ann`],
-    ['many paths', 'a/@ann '.repeat(1e5)],
+    ['many paths', 'src/@ann '.repeat(1e5)],
     ['marks', `a${'\u0301'.repeat(1e6)}@ann`],
     ['signs', '@'.repeat(1e6)],
   ])('reads a megabyte of %s', (_, text) => {
