@@ -124,11 +124,11 @@ export function conversationLines(session: IrcSession, stored: Line): readonly S
 }
 
 /**
- * The nick of a line's author. One whose account is gone gets a nick that no user can have. A `left` line has
- * the real nick, because clients must remove that from their member list.
+ * The nick of a line's author. One whose account is gone gets a nick that no user can have. Joins and parts
+ * have the real nick, because clients update their member lists from them.
  */
 export const nickOf = ({ from, kind, isAuthorGone }: Line): string =>
-  isAuthorGone && kind !== 'left' ? `${from}[gone]` : from;
+  isAuthorGone && kind !== 'left' && kind !== 'joined' ? `${from}[gone]` : from;
 
 /** The IRC target of a line, which is a room or the recipient's nick. */
 const targetOf = (session: IrcSession, { conversation, from }: Line): string =>

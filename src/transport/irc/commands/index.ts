@@ -69,6 +69,8 @@ function channelFor(session: IrcSession, typed: string, command: string): string
     if (command !== 'NOTICE') session.reply('403', typed, ambiguityText(ambiguousName(typed, names)));
     return [];
   }
+  // A client matches a batch of history to the name that it asked for.
+  if (command === 'CHATHISTORY' && names.length === 0) return typed;
   const room = session.rooms.find(names[0] ?? typed);
   return room === null || isSameName(room.name, typed) ? typed : room.name;
 }
