@@ -44,11 +44,16 @@ export function mergeReadEntries(one: ReadEntries, other: ReadEntries): ReadEntr
   return { upTo, also: also.slice(-MAX_READ_ENTRIES) };
 }
 
-/** Returns the entries without the replies in muted threads, unless these mention the user. */
-export const entriesOf = ({ activity, account }: ChatState): readonly Entry[] =>
-  activity?.lines.filter(
-    ({ thread, text }) => !activity.muted.includes(thread) || mentions(text, account?.name ?? ''),
-  ) ?? [];
+/**
+ * Returns the entries without the replies in muted threads, unless these mention the user. It also omits the
+ * rooms that the user has left since the entries were loaded.
+ */
+export const entriesOf = ({ activity, account, conversations, isLoaded }: ChatState): readonly Entry[] =>
+  activity?.lines.filter(({ conversation, thread, text }) => {
+    const room = conversations.get(keyOf(conversation));
+    if (isLoaded && (room === undefined || room.isPreview)) return false;
+    return !activity.muted.includes(thread) || mentions(text, account?.name ?? '');
+  }) ?? [];
 
 /** Returns the unread entries, newest first. */
 export const unreadEntries = (state: ChatState): readonly Entry[] =>

@@ -216,7 +216,7 @@ function useSearch(route: Route, showsList: boolean): Search {
 
 /**
  * Moves from the search field through the results, or else the conversations, with the arrow keys. Enter in
- * the search field opens the first result.
+ * the search field opens the first result, unless it belongs to an earlier query.
  */
 function moveInList(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
   const { key, target, currentTarget } = event;
@@ -227,7 +227,8 @@ function moveInList(event: KeyboardEvent & { readonly currentTarget: HTMLElement
   const index = focusable.indexOf(target as HTMLElement);
   if (index === -1) return;
   if (key !== 'Enter') focusable[key === 'ArrowDown' ? index + 1 : index - 1]?.focus();
-  else if (index === 0 && showsResults) focusable[1]?.click();
+  else if (index === 0 && showsResults && focusable[1]?.closest('[aria-busy=true]') === null)
+    focusable[1].click();
   else return;
   event.preventDefault();
 }

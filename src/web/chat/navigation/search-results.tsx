@@ -39,15 +39,18 @@ interface SearchResultsProps {
 /** Lists the people, rooms and messages that match a query. */
 export function SearchResults(props: SearchResultsProps): JSX.Element {
   const { query, state, session, isHidden, onClose, onOpenMessage } = props;
-  const [people, setPeople] = useState<readonly string[]>([]);
+  const [people, setPeople] = useState({ query, names: [] as readonly string[] });
+  /** The query of the results that are shown. They stay while the next ones are loading. */
+  const [searched, setSearched] = useState('');
   const lines = state.found?.filter(({ kind }) => kind !== 'deleted') ?? null;
   const messages = useWholeTexts(lines ?? [], (line) => loadMessage(session, line));
   const textOf = useEmojiCodes(messages);
   useDebouncedEffect([query, session], DEBOUNCE_MS, async (isCurrent) => {
     const found = query.length >= MIN_QUERY_LENGTH ? await session.findPeople(query) : [];
     if (!isCurrent()) return;
-    setPeople(found.map(({ name }) => name));
+    setPeople({ query, names: found.map(({ name }) => name) });
     await search(session, query);
+    if (isCurrent()) setSearched(query);
   });
   useEffect(() => () => void search(session, ''), [session]);
 
@@ -60,18 +63,20 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
       </header>
       <div class="activity">
         <ul>
-          {conversationsMatching(state, query, people).map((name) => (
-            <li key={name}>
-              <PersonEntry name={name} state={state} onOpen={onClose} />
-            </li>
-          ))}
+          {conversationsMatching(state, query, query.startsWith(people.query) ? people.names : []).map(
+            (name) => (
+              <li key={name}>
+                <PersonEntry name={name} state={state} onOpen={onClose} />
+              </li>
+            ),
+          )}
         </ul>
         <h3 class="date">{say('messages')}</h3>
         {lines === null && <p class="soft hint">{say('searching')}</p>}
         {lines?.length === 0 && (
           <p class="soft hint">{searchProblem(query, state) || say('nothingFound', { words: query })}</p>
         )}
-        <ul>
+        <ul aria-busy={searched !== query}>
           {messages.map((line) => (
             <li key={line.id}>
               <a
