@@ -12,8 +12,6 @@ export interface Room {
   readonly name: string;
   /** A name for display, without `#`. Optional, and sent from version 6 of the rules on. */
   readonly displayName?: string;
-  /** The name before the last rename, which still leads to the room. Sent to members and invited users. */
-  readonly formerName?: string;
   /** The user who sent the account's pending invitation. From version 6 of the rules on. */
   readonly invitedBy?: string;
   /** `open`: anyone may join. `invited`: people need an invitation. */
@@ -126,7 +124,6 @@ export function readRoom(fields: string): Room {
   return {
     name,
     ...optional('displayName', decodeURIComponent(attribute('display'))),
-    ...optional('formerName', attribute('former')),
     ...optional('invitedBy', attribute('by')),
     entry: attribute('entry') === 'invited' ? 'invited' : 'open',
     members: Number(attribute('members')),

@@ -166,6 +166,43 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     expect(sam.errors).toEqual([]);
   });
 
+  it('does not open a result of the previous search with Enter', async () => {
+    const tim = await signUp('tim');
+    const { page } = tim;
+    await page.getByRole('searchbox').fill('gas');
+    await page.locator('[aria-busy=false] .found').first().waitFor();
+    // Both events come before the next search can end.
+    await page.getByRole('searchbox').evaluate(async (field: HTMLInputElement) => {
+      field.value = 'pelican';
+      field.dispatchEvent(new Event('input', { bubbles: true }));
+      await Promise.resolve();
+      field.dispatchEvent(new KeyboardEvent('keydown', { key: 'Enter', bubbles: true }));
+    });
+    await page.getByText('Nothing was found for “pelican”').waitFor();
+  });
+
+  it('opens a person from a URL with their display name', async () => {
+    const { page, errors } = await signUp('una');
+    await page.evaluate(() => void (location.hash = 'Ben Yilmaz'));
+    await page.locator('[data-conversation="ben"]').waitFor();
+    expect(errors).toEqual([]);
+  });
+
+  it('drops the unread mentions of a room from the title when the user is removed', async () => {
+    const vic = await signUp('vic');
+    const { page } = vic;
+    for (const line of ['create|#pit|all', 'invite|#pit|vic']) await ben.ask(line);
+    await vic.openConversation('#pit');
+    await page.getByRole('button', { name: /^Join/ }).click();
+    await vic.send('hello');
+    const id = await savedMessage(vic, 'hello').getAttribute('data-id');
+    await vic.openConversation('#general');
+    await ben.ask(`comment|${id}|@vic look`);
+    await until('the mention counts', async () => (await page.title()) === '(1) Conclave');
+    await ben.ask('remove|#pit|vic');
+    await until('the mention is gone', async () => !(await page.title()).includes('('));
+  });
+
   it('returns from a search result to the results on a phone', async () => {
     const phone = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
     const pia = await Person.open(cluster, 'n1', 'pia', browser, phone);

@@ -11,9 +11,16 @@ export const visibleForm = (name: string): string =>
 /**
  * Returns a key that is equal for all spellings of a name, in any case and Unicode form. The round trip
  * through upper case unifies ß with ss, and the sigmas. The Turkish İ leaves a dot behind, which is dropped.
+ * Phones type the apostrophe as ’.
  */
 export const foldName = (name: string): string =>
-  visibleForm(name).toLowerCase().toUpperCase().toLowerCase().replaceAll('i\u0307', 'i').normalize('NFC');
+  visibleForm(name)
+    .toLowerCase()
+    .toUpperCase()
+    .toLowerCase()
+    .replaceAll('i\u0307', 'i')
+    .replaceAll('’', "'")
+    .normalize('NFC');
 
 /**
  * Homoglyphs. Each letter of the first string looks like the Latin letter at the same index of the second.

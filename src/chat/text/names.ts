@@ -102,9 +102,12 @@ export function namePrefixes(
   mayEndAt: (offset: number) => boolean,
 ): readonly NamePrefix[] {
   const [line = ''] = text.slice(0, MAX_NAME_UNITS).split('\n', 1);
+  // One character can stand for 18, and each lookup folds the whole prefix, so the limit counts those.
+  let foldedUnits = 0;
   return [...line.matchAll(/\S/gu)].flatMap(({ index, 0: last }) => {
     const end = index + last.length;
-    const names = mayEndAt(end) ? resolve(line.slice(0, end)) : [];
+    foldedUnits += last.normalize('NFKC').length;
+    const names = foldedUnits <= MAX_NAME_UNITS && mayEndAt(end) ? resolve(line.slice(0, end)) : [];
     return names.length === 0 ? [] : { end, names };
   });
 }
@@ -133,11 +136,14 @@ const NAME_END = /^[,:;.!?]?(?:\s|$)/;
  * Reads the name with which a command's arguments start. It never guesses between `#sales` and
  * `#Sales Leads`, because the wrong one would receive a private message. An unknown first word counts as an
  * address.
+ * @param next what follows the name. Before a `text`, an exact address ends the name, so that `ann Lee is
+ *   late` loses no word if ann is shown as `Ann Lee`.
  * @returns null if the text starts with neither a known name nor a valid address.
  */
 export function readLeadingName(
   text: string,
   resolve: NameResolver,
+  next: 'names' | 'text' = 'names',
 ): { readonly kind: 'name'; readonly name: string; readonly rest: string } | AmbiguousName | null {
   const prefixes = namePrefixes(text, resolve, (end) => NAME_END.test(text.slice(end, end + 2)));
   const { end = text.search(/\s|$/), names: longest = [] } = prefixes.at(-1) ?? {};
@@ -148,7 +154,13 @@ export function readLeadingName(
     : [...new Set(prefixes.flatMap((it) => it.names))];
   if (names.length > 1) return ambiguousName(typed, names);
   const name = names[0] ?? addressIn(typed);
-  return name === null ? null : { kind: 'name', name, rest: text.slice(end).replace(NAME_END, '').trim() };
+  const address =
+    next === 'text' ? prefixes.find((it) => addressIn(text.slice(0, it.end)) === name) : undefined;
+  const rest = text
+    .slice(address?.end ?? end)
+    .replace(NAME_END, '')
+    .trim();
+  return name === null ? null : { kind: 'name', name, rest };
 }
 
 /** The refusal of an ambiguous name, for the protocol, IRC and the terminal. */

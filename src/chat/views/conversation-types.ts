@@ -99,8 +99,6 @@ export const newestFirst = (a: ChatSummary, b: ChatSummary): number =>
 export interface RoomSummary {
   readonly name: string;
   readonly displayName?: string | undefined;
-  /** The name before the last rename. Only for members and invited users. */
-  readonly formerName?: string | undefined;
   /** Who sent the caller's open invitation, if that is known. */
   readonly invitedBy?: string | undefined;
   /** Whether the room is open to everyone, or by invitation only. */

@@ -172,7 +172,7 @@ export const roomLine = (room: RoomSummary, reader: 'program' | 'person'): strin
   const rankField = rank === null ? '' : `;rank=${rank}`;
   const permissionFields = `${writersField(room)}${topics === 'all' ? '' : `;topics=${topics}`}${speaks ? ';speaks=yes' : ''}${participantsField(room)}`;
   if (reader === 'program')
-    return `${name}|entry=${entry};members=${members};role=${role};shows=${shows}${rankField}${permissionFields}${displayField(room)}${fieldIf('by', room.invitedBy)}${fieldIf('former', room.formerName)}|${encodeDeviceText(topic)}`;
+    return `${name}|entry=${entry};members=${members};role=${role};shows=${shows}${rankField}${permissionFields}${displayField(room)}${fieldIf('by', room.invitedBy)}|${encodeDeviceText(topic)}`;
   const ownRoleText = rank === null ? OWN_ROLE[role] : OWN_RANK[rank];
   const writers = writes === 'operators' && speaks ? `${WRITERS.operators}, and you` : WRITERS[writes];
   const entryText = entry === 'open' ? 'open' : 'by invitation';

@@ -100,7 +100,10 @@ export function lookAlikeRoom(
   own = '',
 ): string | null {
   if (roomNamed(state, name) !== null) return null;
-  const other = roomsLike(state, name).find(({ index }) => index !== state.conversations.findRoom(own));
+  const renamed = roomNamed(state, own);
+  // For a non-member, the result must not show whether `own` is the room that looks alike.
+  const ownIndex = renamed !== null && memberOf(renamed, account) !== null ? renamed.index : undefined;
+  const other = roomsLike(state, name).find(({ index }) => index !== ownIndex);
   if (other === undefined) return null;
   return summaryFor(state, other, account) === null ? name : other.name;
 }
@@ -136,8 +139,6 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
   const summary = {
     name,
     displayName: room.displayName === '' ? undefined : room.displayName,
-    // Hidden from outsiders, because the room may have been private under that name.
-    formerName: room.formerName === '' || role === 'none' ? undefined : room.formerName,
     invitedBy: inviterOf(state, room.memberships.get(account)),
     entry,
     shows,

@@ -33,7 +33,7 @@ export async function withAddresses(
     // If no text or other name can follow, a name that fills the line is the only valid reading.
     const whole = /^(?:3|talk)\|/.test(template) ? [] : resolve(rest);
     if (whole.length === 1) return `${verb} ${whole[0]}`;
-    const found = readLeadingName(rest, resolve);
+    const found = readLeadingName(rest, resolve, template.startsWith('3|') ? 'text' : 'names');
     if (found?.kind === 'ambiguous') return { explain: ambiguityText(found) };
     if (found === null) break;
     words.push(found.name);

@@ -88,17 +88,22 @@ function newRoomNames(request: Request): readonly string[] {
   return request.setting === 'name' ? [request.to] : [];
 }
 
+/** The `lookKeys` of the room names in pending requests, each of which is compared with all later ones. */
+const lookKeysByRequest = new WeakMap<Request, readonly string[]>();
+
+function lookKeysOf(request: Request): readonly string[] {
+  const names = newRoomNames(request);
+  if (names.length > 0 && !lookKeysByRequest.has(request))
+    lookKeysByRequest.set(request, names.flatMap(lookKeys));
+  return lookKeysByRequest.get(request) ?? [];
+}
+
 /** Whether an earlier request of the connection is about to give a room a name that `guard` must compare. */
 export function awaitsLookAlike({ queue }: Connection, pending: PendingRequest): boolean {
-  const keys = newRoomNames(pending.request).flatMap(lookKeys);
+  const keys = lookKeysOf(pending.request);
   for (const earlier of keys.length === 0 ? [] : queue.unsettled()) {
     if (earlier === pending) break;
-    if (
-      newRoomNames(earlier.request)
-        .flatMap(lookKeys)
-        .some((key) => keys.includes(key))
-    )
-      return true;
+    if (lookKeysOf(earlier.request).some((key) => keys.includes(key))) return true;
   }
   return false;
 }

@@ -10,6 +10,7 @@ const resolve = nameResolver([
   { name: 'anna2', displayName: 'Anna Muller' },
   { name: 'anna3', displayName: 'Anna Müller' },
   { name: 'zoe', displayName: '' },
+  { name: 'mj', displayName: "Mary O'Neil" },
   { name: 'wang', displayName: '王芳' },
   { name: 'eve', displayName: '#sales' },
   { name: '#sales' },
@@ -28,6 +29,7 @@ describe('nameResolver', () => {
     ['ben koc', ['ben.k']],
     ['@BEN', ['ben']],
     ['Zoe', ['zoe']],
+    ['Mary O’Neil', ['mj']],
     ['王芳', ['wang']],
     ['王芳 (wang)', ['wang']],
     ['Anna Muller', ['anna2']],
@@ -116,6 +118,15 @@ describe('namePrefixes', () => {
 });
 
 describe('readLeadingName', () => {
+  it.each([
+    ['ben Yılmaz is late', 'text', 'Yılmaz is late'],
+    ['@ben yılmaz is late', 'text', 'yılmaz is late'],
+    ['Ben Yılmaz is late', 'text', 'is late'],
+    ['ben yılmaz zoe', 'names', 'zoe'],
+  ] as const)('reads %j, with %s after the name, as ben and %j', (text, next, rest) => {
+    expect(readLeadingName(text, resolve, next)).toEqual({ kind: 'name', name: 'ben', rest });
+  });
+
   it('returns the room whose name starts the text, or all candidates, and never another room', () => {
     const phrase = fc.array(fc.constantFrom('sales', 'Büro', 'süd', '日本'), { minLength: 1, maxLength: 3 });
     fc.assert(

@@ -253,7 +253,6 @@ export function roomsFor(
       return {
         name,
         displayName: it.displayName || undefined,
-        formerName: roleIn(it, account) === 'none' ? undefined : it.formerName || undefined,
         invitedBy: membership?.kind === 'invited' ? state.accounts.get(membership.by ?? 0)?.name : undefined,
         entry,
         shows,

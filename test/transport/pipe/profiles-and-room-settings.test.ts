@@ -79,7 +79,7 @@ describe('room changes', () => {
     );
     ann.send('rank|#hall|cleo|operator');
     expect(phone.send('#3|rooms')).toContain(
-      '#3|+|#hall|entry=open;members=3;role=member;shows=joining;rank=operator;former=#den|',
+      '#3|+|#hall|entry=open;members=3;role=member;shows=joining;rank=operator|',
     );
   });
 });

@@ -118,11 +118,11 @@ it.each([
   expect(roomsMatching(withRooms, query)[0]?.name).toBe(name);
 });
 
-const roomsOf = (...rooms: readonly (readonly [name: string, displayName: string, fields?: string])[]) =>
+const roomsOf = (...rooms: readonly (readonly [name: string, displayName: string, formerName?: string])[]) =>
   new Map(
-    rooms.map(([name, displayed, fields = '']) => [
+    rooms.map(([name, displayed, formerName]) => [
       name,
-      readRoom(`${name}|display=${encodeURIComponent(displayed)};${fields}|`),
+      { ...readRoom(`${name}|display=${encodeURIComponent(displayed)}|`), formerName },
     ]),
   );
 
@@ -162,7 +162,7 @@ it.each([
   ['#payroll-eu #payrollé', []],
 ])('%j links to %j, whatever display names other rooms take', (text, linked) => {
   const rooms = roomsOf(
-    ['#payroll', '', 'former=#old'],
+    ['#payroll', '', '#old'],
     ['#a', 'payroll.'],
     ['#b', 'payroll for help'],
     ['#c', 'old for help'],
@@ -173,6 +173,17 @@ it.each([
   expect(roomLinker(rooms)(markup(text)).flatMap((it) => (it.type === 'room' ? it.name : []))).toEqual(
     linked,
   );
+});
+
+it('the work of linking rooms does not grow with characters that fold to many', () => {
+  const normalizedUnits = (character: string): number => {
+    const normalize = vi.spyOn(String.prototype, 'normalize');
+    roomLinker(state.rooms)([{ type: 'words', text: `#${character.repeat(129)} `.repeat(10) }]);
+    const units = normalize.mock.contexts.reduce((sum: number, text) => sum + String(text).length, 0);
+    normalize.mockRestore();
+    return units;
+  };
+  expect(normalizedUnits('\ufdfa')).toBeLessThan(normalizedUnits('語'));
 });
 
 it('the work of linking rooms grows linearly with a text that is full of #', () => {

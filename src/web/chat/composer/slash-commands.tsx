@@ -8,6 +8,7 @@ import { useContext, useState } from 'preact/hooks';
 import { language, say } from '../i18n/say.ts';
 import { keyOf, conversationAddress } from '../model/conversation.ts';
 import { personWordsIn, readSlashCommand, type Effect, type CommandError } from '../model/slash-commands.ts';
+import { resolverFor } from '../model/names.ts';
 import { leaveWarning } from '../rooms/conversation-dialogs.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import { NamesContext } from '../ui/names-context.ts';
@@ -74,8 +75,10 @@ export function useSlashCommands(props: SlashCommandsProps): {
     setFeedback({ text: say('done'), forText: '' });
     if (open !== undefined) location.hash = conversationAddress(open);
   };
-  const sendDirectMessage = async (to: string, words: string): Promise<void> => {
+  const sendDirectMessage = async (typed: string, words: string): Promise<void> => {
+    await session.lists.findRenamedRooms([typed]);
     const { rooms, conversations } = session.state.value;
+    const [to = typed] = resolverFor(rooms)(typed);
     const isKnown = rooms.has(keyOf(to)) || conversations.has(keyOf(to)) || isPerson(to);
     if (!isKnown && !(await session.exists(to))) return fail(say('noSuchConversation', { name: to }));
     if (words !== '') onPostTo(to, words);

@@ -570,7 +570,7 @@ export const texts: Language['texts'] = {
   'Here, *one star* is italic. Type **bold** or ~~struck~~.': 'Hier ist *ein Stern* kursiv. Schreib **fett** oder ~~durchgestrichen~~.',
   '{name} is ambiguous. Enter one of these in quotation marks: {names}.': '{name} ist mehrdeutig. Schreib einen dieser Namen in Anführungszeichen: {names}.',
   'Earlier messages may be hidden from you.': 'Frühere Nachrichten sind für dich möglicherweise ausgeblendet.',
-  '{room} can mean several rooms.': 'Mit {room} können mehrere Räume gemeint sein.',
+  '{name} can mean several conversations.': '{name} kann mehrere Unterhaltungen meinen.',
   '{name} (former user)': '{name} (ehemaliges Konto)',
   'Write a direct message': 'Direktnachricht schreiben',
 };

@@ -570,7 +570,7 @@ export const texts: Language['texts'] = {
   'Here, *one star* is italic. Type **bold** or ~~struck~~.': 'Aquí, *un asterisco* es cursiva. Escribe **negrita** o ~~tachado~~.',
   '{name} is ambiguous. Enter one of these in quotation marks: {names}.': '{name} es ambiguo. Escribe uno de estos nombres entre comillas: {names}.',
   'Earlier messages may be hidden from you.': 'Puede que haya mensajes anteriores ocultos para ti.',
-  '{room} can mean several rooms.': '{room} puede referirse a varias salas.',
+  '{name} can mean several conversations.': '{name} puede referirse a varias conversaciones.',
   '{name} (former user)': '{name} (cuenta antigua)',
   'Write a direct message': 'Escribir un mensaje directo',
 };

@@ -570,7 +570,7 @@ export const texts: Language['texts'] = {
   'Here, *one star* is italic. Type **bold** or ~~struck~~.': 'Ici, *une étoile* met en italique. Écrivez **gras** ou ~~barré~~.',
   '{name} is ambiguous. Enter one of these in quotation marks: {names}.': '{name} est ambigu. Écrivez l’un de ces noms entre guillemets : {names}.',
   'Earlier messages may be hidden from you.': 'Des messages plus anciens vous sont peut-être masqués.',
-  '{room} can mean several rooms.': '{room} peut désigner plusieurs salons.',
+  '{name} can mean several conversations.': '{name} peut désigner plusieurs conversations.',
   '{name} (former user)': '{name} (ancien compte)',
   'Write a direct message': 'Écrire un message privé',
 };

@@ -154,7 +154,9 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   useEffect(() => {
     annotations.load(name);
     void session.people.ensure(pages.flatMap(({ lines }) => lines.map(({ from }) => from)));
-  }, [session, name, pages, state.rules]);
+    if (state.isLoaded)
+      void session.lists.findRenamedRooms(pages.flatMap(({ lines }) => lines.map(({ text }) => text)));
+  }, [session, name, pages, state.rules, state.isLoaded]);
   // After leaving the conversation, it opens with the newest lines again.
   useEffect(() => () => history.showNewest(name), [history, name]);
   const files = useFiles(conversation.name, session, supports(state, 'files') && !isNonMember, setProblem);

@@ -29,6 +29,9 @@ import {
 import { notifiedCount, applyChange, unreadIn, withFormerAuthor, withGap, withLine } from './history.ts';
 import type { Outgoing, Refused } from './outgoing.ts';
 
+/** A room, with its previous address if the page has seen the rename or looked that address up. */
+type KnownRoom = Room & { readonly formerName?: string | undefined };
+
 /** The state of the connection to the cluster. */
 export type ConnectionState =
   | { readonly kind: 'connecting' }
@@ -63,7 +66,7 @@ export interface ChatState {
   readonly account: Account | null;
   /** All conversations, by `keyOf` their names. `keyOf` converts a name to lower case. */
   readonly conversations: ReadonlyMap<string, Conversation>;
-  readonly rooms: ReadonlyMap<string, Room>;
+  readonly rooms: ReadonlyMap<string, KnownRoom>;
   /** The names of the people who are online, by their `keyOf`. */
   readonly online: ReadonlyMap<string, string>;
   /** The names of the people that the account has blocked, by their `keyOf`. */

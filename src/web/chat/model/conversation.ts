@@ -205,8 +205,8 @@ export interface Route {
   /** The ID of the line to show; null for the newest. */
   readonly line: number | null;
   /**
-   * Set if the address can only be a room's display name. It is untrusted, and is only compared with the
-   * known rooms.
+   * Set if the address can only be a display name. It is untrusted, and is only compared with the
+   * known rooms and people.
    */
   readonly displayName?: string;
 }
@@ -237,7 +237,8 @@ export const messageAddress = (id: number): string => `/#/${id}`;
 
 /**
  * Parses the hash of the page's address. The hash is untrusted, so an invalid name never reaches a command.
- * One that starts with `#` or is not ASCII may be a room's display name, and any other leads to the list.
+ * One that starts with `#`, has several words or is not ASCII may be a display name, and any other leads to
+ * the list.
  */
 export function parseRoute(hash: string): Route {
   if (hash === ACTIVITY_ADDRESS) return ACTIVITY;
@@ -247,7 +248,7 @@ export function parseRoute(hash: string): Route {
     const conversation = decodeURIComponent(address);
     const line = id === undefined ? null : Number(id);
     if (CONVERSATION.test(conversation)) return { conversation, line };
-    const mayBeDisplayName = /^#.|[^\0-~]/.test(conversation);
+    const mayBeDisplayName = /^#.|^[\w.'-]+ [\w.' -]+$|[^\0-~]/.test(conversation);
     return mayBeDisplayName ? { conversation: null, line, displayName: conversation } : LIST_ROUTE;
   } catch {
     return LIST_ROUTE;

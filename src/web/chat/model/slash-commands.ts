@@ -71,7 +71,7 @@ function parseJoin(rest: string, _: string, resolve: NameResolver): Effect | Amb
 }
 
 function parseMessage(rest: string, _: string, resolve: NameResolver): Effect | AmbiguousName | null {
-  const to = readLeadingName(rest, resolve);
+  const to = readLeadingName(rest, resolve, 'text');
   return to?.kind === 'name' ? { kind: 'message', to: to.name, text: to.rest } : to;
 }
 

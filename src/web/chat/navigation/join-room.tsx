@@ -43,9 +43,10 @@ const ReadOnlyDraft = ({ text }: { readonly text: string }): JSX.Element => (
 );
 
 /**
- * Looks for the room that an address names, and redirects to it if the address is another of its names.
+ * Looks for the room or person that an address names, and redirects to it if the address is another of its
+ * names.
  * @param line the ID of the message to show there.
- * @returns the rooms that the address can mean; null until the lookup has ended.
+ * @returns the rooms or people that the address can mean; null until the lookup has ended.
  */
 function useRoomLookup(
   typed: string,
@@ -54,14 +55,21 @@ function useRoomLookup(
   session: ChatSession,
 ): readonly string[] | null {
   const name = `#${typedName(typed).replaceAll('|', ' ')}`;
+  const mayBePerson = !typed.startsWith('#');
   const [fromNode, setFromNode] = useState<readonly string[] | null>(null);
   useEffect(() => {
     // The room may be new, and only the node knows the former address of a room that the user is not in.
-    void Promise.all([session.request(`rooms|${name}`), session.lists.load()]).then(([{ lines }]) =>
+    const profiles = mayBePerson ? session.findPeople(name.slice(1)) : null;
+    void Promise.all([session.request(`rooms|${name}`), session.lists.load(), profiles]).then(([{ lines }]) =>
       setFromNode(lines.map((fields) => readRoom(fields).name)),
     );
   }, [session, name]);
-  const rooms = fromNode?.length ? fromNode : resolverFor(state.rooms)(name);
+  const namedRooms = fromNode?.length ? fromNode : resolverFor(state.rooms)(name);
+  // A room comes first, and all people with the name are known only after the lookup.
+  const rooms =
+    namedRooms.length === 0 && mayBePerson && fromNode !== null
+      ? resolverFor(state.people)(typed)
+      : namedRooms;
   const found = rooms.length === 1 ? rooms[0] : undefined;
   useLayoutEffect(() => {
     if (found === undefined || keyOf(found) === keyOf(typed)) return;
@@ -85,7 +93,7 @@ export function RoomByDisplayName({ typed, state, session }: RoomByDisplayNamePr
     <div class="placeholder">
       <p role="status">
         {candidates !== null && candidates.length > 1
-          ? say('{room} can mean several rooms.', { room })
+          ? say('{name} can mean several conversations.', { name: room.slice(1) })
           : say(candidates?.length === 0 ? 'noSuchRoom' : 'lookingFor', { room })}
       </p>
       {candidates?.map((name) => (

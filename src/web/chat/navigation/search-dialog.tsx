@@ -286,6 +286,9 @@ export async function search(session: ChatSession, typed: string, below = 0): Pr
   // The page may not have the profiles of the people in the filters.
   for (const [, word = ''] of typed.matchAll(/(?<!\S)from:["“„«@]*([^\s"“”»]+)/gi))
     await session.findPeople(word);
+  await session.lists.findRenamedRooms(
+    Array.from(typed.matchAll(/(?<!\S)in:#?(\S+)/gi), ([, it]) => `#${it}`),
+  );
   if (currentSearch !== typed) return;
   if (searchProblem(typed, state.value) !== '') return set({ found: [], foundDownTo: 0 });
   const query = searchArguments(typed, state.value);

@@ -33,12 +33,18 @@ import {
   type HistoryRange,
 } from '../model/history.ts';
 import { readRequest } from '../model/membership.ts';
+import { resolverFor } from '../model/names.ts';
 import { hasUnreadBefore, lastReadId, othersMessagesAfter } from '../model/reading.ts';
 import type { Store } from './store.ts';
 
 /** Maximum number of direct and group conversations whose last lines are preloaded for the list. */
 const MAX_PREVIEWS = 12;
 const PREVIEW_LINES = 5;
+
+/** Matches a word that can be a room's address. It skips `#17`, which is an issue number or the like. */
+const ADDRESSES = /(?<![\w&/#])#(?!\d+\b)\w(?:[\w.-]{0,30}\w)?/g;
+/** Limits the lookups for some texts, because each address takes one request. */
+const MAX_LOOKUPS = 20;
 
 /**
  * Loads the lists of conversations, rooms, and online and blocked people. It runs after each connection,
@@ -52,6 +58,8 @@ export class ListLoader {
   #loading: Promise<void> = Promise.resolve();
   #queuedLoad: Promise<void> | null = null;
   #previews: 'idle' | 'loading' = 'idle';
+  /** The addresses that `findRenamedRooms` has looked up since the list of rooms was loaded. */
+  readonly #lookedUp = new Set<string>();
 
   constructor(
     state: Store<ChatState>,
@@ -76,12 +84,34 @@ export class ListLoader {
     return this.#queuedLoad;
   }
 
+  /**
+   * Looks up the last unknown addresses in these texts, because each may be a room's previous one. The list
+   * of rooms has none of those, since a room may have been private under its previous name.
+   */
+  async findRenamedRooms(texts: readonly string[]): Promise<void> {
+    const resolve = resolverFor(this.#state.value.rooms);
+    const addresses = new Set(texts.flatMap((text) => text.match(ADDRESSES) ?? []).map(keyOf));
+    for (const address of [...addresses].filter((it) => resolve(it).length === 0).slice(-MAX_LOOKUPS)) {
+      if (this.#lookedUp.has(address)) continue;
+      this.#lookedUp.add(address);
+      const [room] = (await this.#request(`rooms|${address}`)).lines.map(readRoom);
+      if (room === undefined || keyOf(room.name) === address) continue;
+      this.#set({
+        rooms: new Map(this.#state.value.rooms).set(keyOf(room.name), { ...room, formerName: address }),
+      });
+    }
+  }
+
   async #loadAll(): Promise<void> {
     // Rooms come first. Without them, a conversation would show neither its display name nor the composer.
     const rooms = await this.#request('rooms');
     if (rooms.code === 'ok') {
-      const known = rooms.lines.map(readRoom);
+      const before = this.#state.value.rooms;
+      const known = rooms.lines
+        .map(readRoom)
+        .map((room) => ({ ...room, formerName: before.get(keyOf(room.name))?.formerName }));
       this.#set({ rooms: new Map(known.map((room) => [keyOf(room.name), room])) });
+      this.#lookedUp.clear();
     }
     const stateAtRequest = this.#state.value;
     const chats = await this.#request('chats');

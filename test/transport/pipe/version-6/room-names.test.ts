@@ -58,11 +58,12 @@ describe('a typed room name', () => {
     expect(team.request(team.ben, 'rooms|#hidden')).toEqual(['ok|0 rooms']);
   });
 
-  it('may be the former address, which only members see in the list', () => {
+  it('may be the former address, which the list of rooms shows to nobody', () => {
     const team = teamWith('#old');
     team.ann.send('room|#old|name|#fresh');
-    expect(team.request(team.ann, 'rooms').join()).toContain('former=#old');
-    expect(team.request(team.ben, 'rooms').join()).not.toContain('#old');
+    team.ann.send('invite|#fresh|cleo');
+    for (const user of [team.ann, team.ben, team.cleo])
+      expect(team.request(user, 'rooms').join()).not.toContain('#old');
     expect(team.request(team.ben, 'rooms|#OLD')[0]).toMatch(/^#fresh\|/);
   });
 });
@@ -90,6 +91,14 @@ describe('a new room name', () => {
     const team = teamWith('#general');
     for (const line of ['room|#hall|name|#generaI', 'create|#Über|name=#generaI'])
       expect(team.outcome(team.ann, line)).toBe('taken|[there is already a room #general]');
+  });
+
+  it('does not show a stranger which private room it looks like', () => {
+    const team = teamWith('#first|invited', '#second|invited');
+    const [same, other] = ['#first', '#second'].map((room) =>
+      team.outcome(team.ben, `room|${room}|name|#first.`),
+    );
+    expect(same).toBe(other);
   });
 
   it('is compared with a room that the previous line of the connection creates', () => {

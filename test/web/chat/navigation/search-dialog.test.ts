@@ -70,7 +70,7 @@ it('searchTerms treats quoted words as one phrase', () => {
 
 describe('names in search filters', () => {
   const people = { 'anna.m': 'Anna Müller', 'anna.s': 'Anna Schmidt', ben: 'Ben Okafor', zoe2: 'Zoë' };
-  const rooms = ['#sued|display=B%C3%BCro%20S%C3%BCd;former=#old|', '#sales||', '#sl|display=Sales%20Leads|'];
+  const rooms = ['#sued|display=B%C3%BCro%20S%C3%BCd|', '#sales||', '#sl|display=Sales%20Leads|'];
   const known = {
     ...['#sued', '#sales', '#sl', 'anna.m'].reduce(
       (now, name) => withConversation(now, name, (it) => it),
@@ -82,7 +82,11 @@ describe('names in search filters', () => {
         { ...readPerson(`${name}||`), displayName },
       ]),
     ),
-    rooms: new Map(rooms.map(readRoom).map((room) => [room.name, room])),
+    rooms: new Map(
+      rooms
+        .map(readRoom)
+        .map((room) => [room.name, { ...room, formerName: room.name === '#sued' ? '#old' : undefined }]),
+    ),
   };
 
   it.each([
