@@ -160,7 +160,7 @@ describe('messages in the history file', () => {
     }
   });
 
-  it('are found by their edited text, and by the marker of a removed file', () => {
+  it("are found by their edited text, and by a removed file's name but not its address", () => {
     const room = new TeaRoom();
     const message = messageId(room.say('the old word'));
     room.say(`/files/${'a'.repeat(32)}/plan.pdf?bytes=1`);
@@ -171,7 +171,8 @@ describe('messages in the history file', () => {
     room.idle();
     expect(room.find('old')).toEqual([]);
     expect(room.find('new')).toEqual(['the new word']);
-    expect(room.find('gone=yes')).toHaveLength(1);
+    expect(room.find('plan.pdf')).toEqual([expect.stringContaining('gone=yes')]);
+    for (const word of ['gone=yes', 'bytes']) expect(room.find(word)).toEqual([]);
   });
 
   it('are not read one by one in a search for a rare word', () => {
