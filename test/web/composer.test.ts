@@ -223,7 +223,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     await page.getByRole('region', { name: 'Conversation with ben' }).getByText('a secret').waitFor();
     await jon.openConversation('#general');
     await jon.send('/search waves');
-    await page.getByRole('navigation').getByText('* waves').waitFor();
+    await page.getByRole('region', { name: 'Search results' }).getByText('* waves').waitFor();
     expect(await savedMessage(jon, 'a secret').count()).toBe(0);
     expect(jon.errors).toEqual([]);
   });

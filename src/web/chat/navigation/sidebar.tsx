@@ -132,7 +132,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               placeholder={say('search')}
               value={query}
               onInput={({ currentTarget }) => onSearch(currentTarget.value)}
-              onFocus={() => onSearch(query)}
+              onFocus={({ currentTarget }) => onSearch(currentTarget.value)}
             />
           </label>
           <SwitcherButton isShown={query === ''} onOpen={setDialog} />
