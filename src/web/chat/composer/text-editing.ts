@@ -61,8 +61,11 @@ export function pasteLink(event: ClipboardEvent & { readonly currentTarget: HTML
   typeInto(event.currentTarget, start, end, link);
 }
 
-/** Whether a text has Slack's `*bold*` or `~struck~` outside code and URLs, which are at odd indexes. */
+const hasSlackMarks = (text: string): boolean => [BOLD, STRIKETHROUGH].some((it) => text.search(it) >= 0);
+
+/**
+ * Whether a text has Slack's `*bold*` or `~struck~` outside code and URLs, which are at odd indexes. It runs
+ * on each keystroke, so a text without such marks is not parsed.
+ */
 export const hasSlackMarkup = (text: string): boolean =>
-  splitProse(text).some(
-    (part, at) => at % 2 === 0 && [BOLD, STRIKETHROUGH].some((it) => part.search(it) >= 0),
-  );
+  hasSlackMarks(text) && splitProse(text).some((part, at) => at % 2 === 0 && hasSlackMarks(part));

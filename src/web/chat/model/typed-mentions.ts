@@ -71,6 +71,7 @@ function candidatesIn(typed: string, people: People): ReadonlyMap<string, number
  * @param choices the accounts that the user has chosen for the ambiguous names, in their order.
  */
 export function resolveMentions(text: string, people: People, choices: readonly string[] = []): ResolvedText {
+  if (!text.includes('@')) return { text, unknown: [], ambiguous: null };
   const isProse = proseCursor(text);
   const unusedChoices = choices.values();
   const unknown = new Set<string>();
