@@ -74,6 +74,7 @@ async function takeChat(cluster: RealCluster, browser: Browser, path: string): P
   await ben('3|ann.miller|Lunch at 12?');
   await ann.page.getByText('Lunch at 12?').waitFor({ state: 'attached' });
   await ann.page.getByRole('link', { name: /^Activity 1\b/ }).waitFor();
+  await ann.page.getByRole('button', { name: 'No notifications' }).click();
   await ann.page.mouse.move(0, 0);
   // Pause the other nodes, or the page would reconnect before the screenshot is taken.
   for (const id of cluster.others(own)) cluster.signal(id, 'SIGSTOP');
