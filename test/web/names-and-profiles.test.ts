@@ -104,26 +104,26 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     });
 
     it('follows the previous address of a room in a newly loaded page', async () => {
-      const vera = await signUp('vera');
+      const tove = await signUp('tove');
       const other = await cluster.connect('n1');
       for (const line of ['1|walt', 'welcome', 'create|#cellar|all', 'create|#loft|all', 'create|#shed|all'])
         await other.ask(line);
-      for (const line of ['3|#general|see #cellar', '3|#shed|a rake', 'invite|#loft|vera'])
+      for (const line of ['3|#general|see #cellar', '3|#shed|a rake', 'invite|#loft|tove'])
         await other.ask(line);
       for (const room of ['cellar', 'loft', 'shed']) await other.ask(`room|#${room}|name|#${room}-new`);
-      const { page } = vera;
-      await vera.openConversation('#general');
+      const { page } = tove;
+      await tove.openConversation('#general');
       await page.reload();
       await page.locator('.message a[href$="%23cellar-new"]').waitFor();
       await page.getByRole('searchbox').fill('rake in:shed');
       await page.locator('.found', { hasText: '#shed-new' }).waitFor();
       await page.getByRole('searchbox').fill('');
       // The space closes the list of suggestions.
-      await vera.send('/msg #loft ');
+      await tove.send('/msg #loft ');
       await page.locator('[data-conversation="#loft-new"]').waitFor();
       await page.evaluate(() => void (location.hash = '%23shed'));
       await page.locator('[data-conversation="#shed-new"]').getByText('a rake').waitFor();
-      expect(vera.errors).toEqual([]);
+      expect(tove.errors).toEqual([]);
     });
 
     it('sends /msg to the picked private room, and refuses a name that can mean two rooms', async () => {
@@ -167,12 +167,12 @@ describe.skipIf(chromium === null || !IS_DEEP)(
           `1|${name}`,
           'profile|name|Vera Klein',
           'join|#general',
-          `3|#general|Hello from ${name}`,
+          `3|#general|Greetings from ${name}`,
         ])
           await client.askAll(line);
       for (const name of ['vera.k', 'vera.x'])
         await page.locator('.message', { hasText: `Vera Klein (${name})` }).waitFor();
-      await page.getByPlaceholder('Search').fill('from:vera hello');
+      await page.getByPlaceholder('Search').fill('from:vera greetings');
       await page.getByText('@vera.k, @vera.x').waitFor();
       await page.getByPlaceholder('Search').fill('');
 
