@@ -12,7 +12,6 @@ import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
 import { budgets } from '../state/budgets.ts';
-import { timeOfLine } from '../state/changes/lines.ts';
 import { memberOf } from '../state/conversation.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
 import { mentionMatcher } from '../text/mentions.ts';
@@ -245,10 +244,9 @@ export function* withUnreadMentions(
   if (index === null) return summary;
   // The summary has counted the texts after this one.
   const lastRead = unreadFrom > 0 ? unreadFrom - 1 : Math.max(readUpTo, index.lastPostIn(room, account));
+  const wallTimeMs = state.atMs + state.conversations.offsetMs;
   const recent = addsComments
-    ? yield* readWithoutBlocking(state, () =>
-        reader.firstSince(room, timeOfLine(state, 0) - COMMENT_REMINDER_MS),
-      )
+    ? yield* readWithoutBlocking(state, () => reader.firstSince(room, wallTimeMs - COMMENT_REMINDER_MS))
     : Infinity;
   const after = addsComments ? Math.max(entries.upTo, Math.min(readUpTo, recent - 1)) : lastRead;
   let [inRoom, cleared, comments, checked] = [0, 0, 0, 0];
