@@ -19,7 +19,7 @@ export type Verdict =
       /** CPU time. */
       readonly seconds: number;
     }
-  /** Caught by the test file `by`. `what` lists its failing tests. */
+  /** Caught by the test file `by`. `what` is its first failing test. */
   | { readonly kind: 'held'; readonly by: string; readonly what: string }
   | { readonly kind: 'survived'; readonly runs: number; readonly events: number; readonly seconds: number };
 

@@ -47,9 +47,7 @@ export async function main(args: readonly string[]): Promise<number> {
   const known = values.list ? [...MUTANTS, ...UNOBSERVABLE] : MUTANTS;
   const unknown = (values.only ?? []).find((name) => !known.some((mutant) => mutant.name.startsWith(name)));
   if (unknown !== undefined) {
-    console.error(
-      `There is no planted bug "${unknown}". Which ones there are says: npm run mutants -- --list`,
-    );
+    console.error(`Unknown planted bug "${unknown}". List the bugs with: npm run mutants -- --list`);
     return EXIT_MISUSE;
   }
   const wanted = chosen(MUTANTS, values.only ?? []);

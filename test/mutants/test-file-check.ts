@@ -15,7 +15,7 @@ const MAX_REPORT_BYTES = 16 * 1024 * 1024;
 
 /** A test file "holds" a bug if it fails with the bug and passes without it. */
 export type TestFileResult =
-  /** `what` lists the failing tests and their errors. */
+  /** `what` is the first failing test and its error. */
   { readonly kind: 'held'; readonly what: string } | { readonly kind: 'passes-all-the-same' };
 
 /**
@@ -29,10 +29,21 @@ export async function checkWithTestFile(
 ): Promise<TestFileResult> {
   const withBug = await failures(copies.take(mutant), file);
   if (withBug.length === 0) return { kind: 'passes-all-the-same' };
-  const without = await failures(copies.take(null), file);
+  const without = await failuresWithoutBug(copies, file);
   if (without.length > 0)
     throw new Error(`${file} fails on the source as it is, so it holds no bug: ${without.join('; ')}`);
   return { kind: 'held', what: withBug.join('; ') };
+}
+
+/** By pool and test file. One file can hold dozens of bugs, and takes minutes to pass. */
+const controlRuns = new WeakMap<Copies, Map<string, Promise<readonly string[]>>>();
+
+function failuresWithoutBug(copies: Copies, file: string): Promise<readonly string[]> {
+  const runs = controlRuns.get(copies) ?? new Map<string, Promise<readonly string[]>>();
+  controlRuns.set(copies, runs);
+  const run = runs.get(file) ?? failures(copies.take(null), file);
+  runs.set(file, run);
+  return run;
 }
 
 /** The fields of vitest's JSON report that are used here. */
@@ -61,7 +72,7 @@ function runVitest(
   folder: string,
   file: string,
 ): Promise<{ readonly stdout: string; readonly isOutOfTime: boolean }> {
-  const args = [VITEST, 'run', file, '--reporter=json', '--root', folder];
+  const args = [VITEST, 'run', file, '--reporter=json', '--bail=1', '--root', folder];
   const options = {
     cwd: folder,
     // Includes all random runs, because one of them may be what catches the bug.
