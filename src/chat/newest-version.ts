@@ -29,3 +29,10 @@ export const VERSION_WITH_SHARED_SETTINGS = 6;
  * wrote in this chat.
  */
 export const VERSION_WITH_IMPORT_UPDATES = 6;
+/**
+ * From this version on, an account can be an administrator. The version's other features are in
+ * docs/decisions/0010-version-7-of-the-rules.md.
+ */
+export const VERSION_WITH_ADMINISTRATORS = 7;
+/** From this version on, banning or removing a user withdraws their invitations. */
+export const VERSION_WITH_WITHDRAWALS = 7;

@@ -70,6 +70,7 @@ export function adminSource(parts: NodeParts, openBackup: () => Promise<OpenedBa
       return backup.kind === 'opened' ? backup.file : `Nothing was saved: ${backup.why}.`;
     },
     people: {
+      newestRules: parts.release.rules.length,
       // The URL of the chat page on this node, and on all nodes.
       page: site,
       pages: () => [...new Set(nodesOfSite().map(({ url }) => url))],

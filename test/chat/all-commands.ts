@@ -1,3 +1,4 @@
+import { ADMINISTRATOR_COMMANDS } from '../../src/chat/commands/administer.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import type { LoginProof } from '../../src/chat/rules/logins.ts';
 import {
@@ -282,6 +283,11 @@ export class AllCommands {
       delete: () => ({ id: this.#id() }),
       app: () => ({ name: pick('irssi', 'Irssi', 'bot'), key: this.#key() }),
       invitation: () => ({ key: this.#key() }),
+      administer: () => {
+        const kind = pick(...ADMINISTRATOR_COMMANDS, 'password-link');
+        const fields = kind === 'password-link' ? named() : this.#operatorCommands[kind]();
+        return { action: { kind, ...fields } as Fields<CommandBody, 'administer'>['action'] };
+      },
       unapp: () => ({ name: pick('irssi', 'bot') }),
       mail: none,
 
@@ -438,6 +444,10 @@ export class AllCommands {
       }),
       export: named,
       'remove-picture': named,
+      'grant-admin': named,
+      'revoke-admin': named,
+      owner: () => ({ room: this.#room(), ...named() }),
+      'require-sso': () => ({ required: pick('on', 'off') }),
       registration: () => ({ registration: pick('open', 'open', 'open', 'invited', 'closed') }),
       invite: () => ({
         key: this.#key(),

@@ -92,6 +92,11 @@ export class AllQueries {
           this.#maybe(2, () => `${name().slice(0, 1)}.*`),
         ),
       apps: () => 'apps',
+      administration: () =>
+        line(
+          'administration',
+          this.#pick('', 'invitations', 'webhooks', 'rooms', 'audit', `members|${room()}`),
+        ),
       rooms: () => 'rooms',
       members: () => line('members', room()),
       outsiders: () => line('outsiders', room()),

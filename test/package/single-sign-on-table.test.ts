@@ -41,6 +41,7 @@ beforeEach(async () => {
     accountMail: {
       confirm: (account, mail) => accountMail.confirm(account, mail),
       requestPasswordReset: (mail, addressKey) => accountMail.requestPasswordReset(mail, addressKey),
+      invite: (mail, code) => accountMail.invite(mail, code),
       verifyResetTicket: (resetTicket) => accountMail.verifyResetTicket(resetTicket),
     },
   });

@@ -1,5 +1,5 @@
 import { defineInternalCommand } from '../rules/command.ts';
-import { logIn, loginProof } from '../rules/logins.ts';
+import { logInByPassword, loginProof } from '../rules/logins.ts';
 import { messageOrNone, text } from '../schema/field.ts';
 import { decideLogin } from './login.ts';
 
@@ -17,7 +17,7 @@ export const attach = defineInternalCommand('attach', {
   sender: 'anyone',
   sinceVersion: 4,
   decide(state, source, { id, proof, after }) {
-    const { result, changes } = decideLogin(state, source, { id, proof }, logIn);
+    const { result, changes } = decideLogin(state, source, { id, proof }, logInByPassword);
     return {
       result,
       changes: changes.map((it) => (it.kind === 'beginDeviceLogin' ? { ...it, after } : it)),

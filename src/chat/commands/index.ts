@@ -9,6 +9,8 @@ import type { ConnectionNumber } from '../ids.ts';
 import { acknowledge } from './acknowledge.ts';
 import { activity, threads } from './activity.ts';
 import { activityRead, mute } from './activity-marks.ts';
+import { administer } from './administer.ts';
+import { administration } from './administration.ts';
 import { app, apps, logInApp, unapp } from './app.ts';
 import { answer, file } from './file.ts';
 import { attach } from './attach.ts';
@@ -113,6 +115,8 @@ export const PROTOCOL_REQUESTS = [
   mail,
   register,
   invitation,
+  administer,
+  administration,
   createRoom,
   openGroup,
   join,

@@ -5,13 +5,18 @@ import { digest } from '../schema/field.ts';
 import { fault } from '../schema/line.ts';
 import { createInvitation } from '../operator/invite.ts';
 import { DAY_MS } from '../operator/operator-command.ts';
-import { MAX_INVITATIONS } from '../state/people.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { MAX_INVITATIONS, type Invitation } from '../state/people.ts';
 import { invitationsPerUser } from '../state/settings-and-hooks.ts';
 
-const CODE_PATTERN = /^[A-Za-z0-9]{16,128}$/;
-const VALID_MS = 7 * DAY_MS;
+export const CODE_PATTERN = /^[A-Za-z0-9]{16,128}$/;
+export const VALID_MS = 7 * DAY_MS;
 /** Users may create only half of all invitations. The other half is reserved for operators. */
-const MAX_USER_INVITATIONS = MAX_INVITATIONS / 2;
+export const MAX_USER_INVITATIONS = MAX_INVITATIONS / 2;
+
+/** The usable invitations from users. An operator's invitation has the inviter 0. */
+export const invitationsOfUsers = ({ people, atMs }: ChatState): readonly Invitation[] =>
+  [...people.invitations.values()].filter((it) => it.inviter !== 0 && it.uses > 0 && it.untilMs >= atMs);
 
 /**
  * Lets a user create an invitation for one new account. Operators enable this with `invitationsPerUser`. It
@@ -30,10 +35,7 @@ export const invitation = defineCommand('invitation', {
     if (state.people.registration === 'closed') return refuse('registration-closed', '');
     const limit = invitationsPerUser(state);
     if (limit === 0) return refuse('invitations-by-operators', '');
-    // The usable invitations from users. An operator's invitation has the inviter 0.
-    const userInvitations = [...state.people.invitations.values()].filter(
-      (it) => it.inviter !== 0 && it.uses > 0 && it.untilMs >= state.atMs,
-    );
+    const userInvitations = invitationsOfUsers(state);
     const ownInvitations = userInvitations.filter((it) => it.inviter === inviter);
     if (ownInvitations.some((it) => it.key === key)) return done('invitation-made', { subject: name }, []);
     if (ownInvitations.length >= limit) return refuse('too-many-invitations-of-yours', '', limit);

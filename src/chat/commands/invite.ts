@@ -1,8 +1,8 @@
 import { defineCommand, isRefusal, refuse } from '../rules/command.ts';
 import { doneInRoom, refuseHookBot, roomOfMember } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
-import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
-import { isBlocked } from '../state/conversation.ts';
+import { VERSION_WITH_COMMENTS, VERSION_WITH_WITHDRAWALS } from '../newest-version.ts';
+import { isBlocked, membershipIn } from '../state/conversation.ts';
 import type { Change } from '../state/changes/change.ts';
 import { findAccount } from '../state/people.ts';
 
@@ -23,7 +23,7 @@ export const invite = defineCommand('invite', {
     if (room.groupAccounts !== null) return refuse('talk-stays', room.name);
     const invitee = findAccount(state, name);
     if (invitee === undefined) return refuse('no-person', name);
-    const membership = room.memberships.get(invitee.index);
+    const membership = membershipIn(state, room, invitee.index);
     if (membership?.kind === 'member') return refuse('member-already', invitee.name);
     const botRefusal = refuseHookBot(state, invitee);
     if (botRefusal !== null) return botRefusal;
@@ -32,7 +32,7 @@ export const invite = defineCommand('invite', {
     // Invited, removed and banned users together are limited to the same number as members.
     const nonMembers = room.memberships.size - room.members;
     const { roomMembers } = state.conversations.limits;
-    if (membership === undefined && nonMembers >= roomMembers)
+    if (!room.memberships.has(invitee.index) && nonMembers >= roomMembers)
       return refuse('room-full', room.name, roomMembers);
     const notification: Change = {
       kind: 'sendToDevices',
@@ -40,9 +40,13 @@ export const invite = defineCommand('invite', {
       line: { kind: 'invitation', sender: caller.index, from: caller.name, about: 0, text: room.name },
     };
     // From version 6 of the rules on, an invitation records who sent it.
+    const { liftedBans } = state.people.personOf(caller.index);
+    const wasBarred = membership?.kind === 'invited' ? membership.wasBarred : membership?.kind === 'barred';
     const invited = {
       kind: 'invited',
       ...(state.rules >= VERSION_WITH_COMMENTS && { by: caller.index }),
+      ...(liftedBans > 0 && { inviterLiftedBans: liftedBans }),
+      ...(state.rules >= VERSION_WITH_WITHDRAWALS && wasBarred === true && { wasBarred }),
     } as const;
     // The notification goes into the two users' direct conversation, and must not predate its last line.
     const pair = state.conversations.pairOf(caller.index, invitee.index);

@@ -2,6 +2,7 @@ import { defineCommand, done, isRefusal, type Decision } from '../rules/command.
 import { doneInRoom, latestLineMs, leaveChanges, findRoom, roomOfMember } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import { membershipIn } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
 
 /** Leaves a room, or declines an invitation to it. */
@@ -12,7 +13,7 @@ export const leave = defineCommand('leave', {
   sinceVersion: 4,
   decide(state, caller, body) {
     const room = findRoom(state, body.room);
-    return room?.memberships.get(caller.index)?.kind === 'invited'
+    return room !== null && membershipIn(state, room, caller.index)?.kind === 'invited'
       ? done('declined', { subject: room.name }, [
           { kind: 'setMembership', room: room.index, account: caller.index, membership: null },
         ])

@@ -1,5 +1,5 @@
 import { changeNothing, defineCommand, type Decision, type CommandSource } from '../rules/command.ts';
-import { checkProof, logIn, loginProof, type LoginProof } from '../rules/logins.ts';
+import { checkProof, logInByPassword, loginProof, type LoginProof } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
 import { fault, firstField } from '../schema/line.ts';
 import { logInWithoutPerson } from '../rules/older-rules.ts';
@@ -21,7 +21,7 @@ export const login = defineCommand('login', {
   fields: { id: text, proof: loginProof },
   sender: 'anyone',
   sinceVersion: 3,
-  decide: (state, source, body) => decideLogin(state, source, body, logIn),
+  decide: (state, source, body) => decideLogin(state, source, body, logInByPassword),
   // The rules that `decide` replaced in version 3, keyed by the first version that used each.
   olderRules: { 1: (state, source, body) => decideLogin(state, source, body, logInWithoutPerson) },
 

@@ -14,13 +14,14 @@ import {
   removeMember,
   roomLine,
   roomOfMember,
+  withdrawInvitations,
 } from '../rules/rooms.ts';
 import { text, word } from '../schema/field.ts';
 import { fault, isFault, lineReader } from '../schema/line.ts';
 import type { Change } from '../state/changes/change.ts';
 import { roomEventText } from '../text/room-events.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { isOperatorOf, memberOf, type Member, type Room } from '../state/conversation.ts';
+import { isOperatorOf, memberOf, membershipIn, type Member, type Room } from '../state/conversation.ts';
 import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 
@@ -152,7 +153,7 @@ function decideRank(
     case 'banned':
       return ban(state, caller, room, target);
     case 'none':
-      return clearMembership(caller, room, target);
+      return clearMembership(state, caller, room, target);
     default:
       return requested satisfies never;
   }
@@ -209,7 +210,10 @@ function ban(
   const changes: readonly Change[] =
     membership === 'member'
       ? removeMember(state, room, caller, target, banned)
-      : [{ kind: 'setMembership', room: room.index, account: target.index, membership: banned }];
+      : [
+          ...withdrawInvitations(state, room, target.index),
+          { kind: 'setMembership', room: room.index, account: target.index, membership: banned },
+        ];
   return doneInRoom(state, latestLineMs(state, room), 'banned', room.name, target.name, changes);
 }
 
@@ -218,11 +222,12 @@ function ban(
  * may do.
  */
 function clearMembership(
+  state: ChatState,
   caller: ReadonlyAccount,
   room: Readonly<Room>,
   target: ReadonlyAccount,
 ): Decision<'unbanned' | 'invitation-withdrawn'> {
-  const membership = room.memberships.get(target.index);
+  const membership = membershipIn(state, room, target.index);
   if (membership === undefined) return refuse('no-place', target.name);
   if (membership.kind === 'member') return refuse('member-already', target.name);
   if (membership.kind !== 'invited' && !isOperatorOf(room, caller.index))

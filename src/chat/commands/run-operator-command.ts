@@ -29,7 +29,7 @@ const rejectingNameAll =
 
 /**
  * The log entry that carries an operator command, such as adding or banning a user (see `chat/operator`). Its
- * stored kind is `operate`. It exists from version 3 of the rules on, and `decide` is its rule from version 6
+ * stored kind is `operate`. It exists from version 3 of the rules on, and `decide` is its rule from version 7
  * on.
  */
 export const runOperatorCommand = defineInternalCommand('operate', {
@@ -37,13 +37,14 @@ export const runOperatorCommand = defineInternalCommand('operate', {
   /** `operator` is the operator's name, for the audit log. */
   fields: { operator: text, command: operatorCommandCodec },
   sender: 'node',
-  sinceVersion: 6,
+  sinceVersion: 7,
   decide: rejectingNameAll(decideOperatorCommand),
-  // The rules that `decide` replaced in version 6, keyed by the first version that used each.
+  // The rules that `decide` replaced in version 7, keyed by the first version that used each.
   olderRules: {
     3: ruleOfVersion(3),
     4: rejectingNameAll(ruleOfVersion(4)),
     5: rejectingNameAll(ruleOfVersion(5)),
+    6: rejectingNameAll(ruleOfVersion(6)),
   },
   // Version 6 added the field `inviter` to the operator command `invite`.
   extensions: {

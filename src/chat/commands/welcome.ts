@@ -4,6 +4,7 @@ import { checkRoomQuota } from '../rules/limits.ts';
 import { conversationIndex } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import { membershipIn, type Room } from '../state/conversation.ts';
 import { nameKey } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { WELCOME, welcomeRooms } from '../state/settings-and-hooks.ts';
@@ -74,12 +75,8 @@ function mayCreate(state: ChatState, caller: ReadonlyAccount, name: string, pend
   return checkRoomQuota(state, caller.index, name, pendingRooms) === null;
 }
 
-function canJoin(
-  { conversations }: ChatState,
-  caller: ReadonlyAccount,
-  { memberships, entry, members }: NonNullable<ReturnType<typeof findRoom>>,
-): boolean {
-  const membership = memberships.get(caller.index)?.kind ?? 'none';
-  const mayJoin = membership === 'invited' || (membership === 'none' && entry === 'open');
-  return mayJoin && members < conversations.limits.roomMembers;
+function canJoin(state: ChatState, caller: ReadonlyAccount, room: Readonly<Room>): boolean {
+  const membership = membershipIn(state, room, caller.index)?.kind ?? 'none';
+  const mayJoin = membership === 'invited' || (membership === 'none' && room.entry === 'open');
+  return mayJoin && room.members < state.conversations.limits.roomMembers;
 }

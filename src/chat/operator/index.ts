@@ -3,21 +3,24 @@
  * reply and command line. To add one, copy the most similar file, add its kind to `AUDIT_KINDS`
  * (`state/people.ts`), and list it here.
  */
+import type { AccountIndex } from '../ids.ts';
 import type { CommandSource, Decision } from '../rules/command.ts';
 import type { Codec } from '../schema/field.ts';
 import { oneOf, type ValuesOf } from '../schema/group.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { AUDIT_KINDS, type AuditKind } from '../state/people.ts';
 import { add } from './add.ts';
+import { grantAdmin, revokeAdmin } from './administrators.ts';
 import { ban } from './ban.ts';
 import { clear } from './clear.ts';
 import { deletePerson } from './delete.ts';
 import { exportPerson } from './export.ts';
 import { hook } from './hook.ts';
 import { invite } from './invite.ts';
-import { address, login, mail } from './login.ts';
+import { address, login, mail, requireSso } from './login.ts';
 import { logOut } from './log-out.ts';
 import type { OperatorOutcome, DeclaredOperatorCommand } from './operator-command.ts';
+import { owner } from './owner.ts';
 import { pushServices } from './push-services.ts';
 import { push } from './push.ts';
 import { registration } from './registration.ts';
@@ -59,6 +62,10 @@ export const OPERATOR_COMMANDS = {
   mail,
   address,
   settings,
+  'grant-admin': grantAdmin,
+  'revoke-admin': revokeAdmin,
+  owner,
+  'require-sso': requireSso,
 } as const satisfies { readonly [Kind in AuditKind]: DeclaredOperatorCommand<Kind> };
 
 type Declarations = typeof OPERATOR_COMMANDS;
@@ -74,12 +81,16 @@ export const operatorCommandCodec = oneOf(
   Object.fromEntries(AUDIT_KINDS.map((kind) => [kind, OPERATOR_COMMANDS[kind].fields])),
 ) as unknown as Codec<OperatorCommand>;
 
-/** Decides an operator command. A successful one gets an audit entry that names the operator. */
+/**
+ * Decides an operator command. A successful one gets an audit entry that names the operator.
+ * @param administrator set if an administrator sent the command. `operator` is then their name.
+ */
 export function decideOperatorCommand(
   state: ChatState,
   _ref: unknown,
   { operator, command }: { readonly operator: string; readonly command: OperatorCommand },
   source: CommandSource,
+  administrator?: AccountIndex,
 ): Decision<never> {
   const decide = OPERATOR_COMMANDS[command.kind].decide as (
     state: ChatState,
@@ -92,6 +103,6 @@ export function decideOperatorCommand(
   // is audited.
   if ('result' in outcome) return outcome;
   const { subject, changes, note = '', count = 0 } = outcome;
-  const audit = auditChange(state, { by: operator, what: command.kind, subject, note });
+  const audit = auditChange(state, { by: operator, what: command.kind, subject, note, administrator });
   return { result: operatorResult(subject, count), changes: [...changes, audit] };
 }

@@ -1,3 +1,4 @@
+import type { AccountIndex } from '../ids.ts';
 import { refuse, type Decision } from '../rules/command.ts';
 import { added, type ValuesOf } from '../schema/group.ts';
 import { account, digest, text, whole } from '../schema/field.ts';
@@ -46,6 +47,10 @@ export function createInvitation(
     ],
   };
 }
+
+/** The changes that revoke a user's invitations to sign up. */
+export const revokeInvitationsBy = ({ people }: ChatState, inviter: AccountIndex): readonly Change[] =>
+  people.invitationsBy.of(inviter).map(({ number }) => ({ kind: 'dropInvitation', number }));
 
 /**
  * The operator command that creates an invitation to sign up. In `formatReply`, `count` is the invitation's

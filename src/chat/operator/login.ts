@@ -1,13 +1,14 @@
 /*
- * The operator commands for single sign-on (`login`), the mail server (`mail`), and the email address of an
- * account (`address`). The first two take a URL, `off`, or `on`. With `on` the URL field stays empty, and
- * `switchService` reuses the stored settings, or returns null if there are none.
+ * The operator commands for single sign-on (`login`, `require-sso`), the mail server (`mail`), and the email
+ * address of an account (`address`). `login` and `mail` take a URL, `off`, or `on`. With `on` the URL field
+ * stays empty, and `switchService` reuses the stored settings, or returns null if there are none.
  */
 
+import { VERSION_WITH_ADMINISTRATORS } from '../newest-version.ts';
 import { refuse } from '../rules/command.ts';
 import { refuseHookBot } from '../rules/rooms.ts';
 import { text, whole, word } from '../schema/field.ts';
-import { asciiAddress, switchService, isMailAddress } from '../state/login-and-mail.ts';
+import { SSO_REQUIRED, asciiAddress, switchService, isMailAddress, isOn } from '../state/login-and-mail.ts';
 import {
   withAccount,
   type Parameter,
@@ -100,6 +101,33 @@ export const login = defineOperatorCommand('login', {
           ? ''
           : ` At the provider, allow exactly ${pages.length === 1 ? 'this redirect URL' : 'these redirect URLs'}:\n${pages.map((page) => `  ${page}/login/done`).join('\n')}`) +
         '\nTo test it: npx --no conclave doctor',
+});
+
+/** Sets whether accounts that are linked to the provider may still log in with a password. */
+export const requireSso = defineOperatorCommand('require-sso', {
+  sinceVersion: VERSION_WITH_ADMINISTRATORS,
+  fields: { required: word(...STATES) },
+  decide: (state, { required }) =>
+    required === 'on' && !isOn(state, 'login')
+      ? refuse('no-such-provider', '')
+      : {
+          subject: required,
+          changes: [{ kind: 'setSetting', setting: { name: SSO_REQUIRED, value: required } }],
+        },
+
+  method: 'POST',
+  path: '/login/required',
+  usage: 'require-sso <required>',
+  help: 'refuse password logins for accounts that are linked to the provider',
+  parameters: {
+    required: { ...oneOfWords(STATES, 'on: refuse them; off: allow them'), displayName: 'on-or-off' },
+  },
+  toFields: ({ required }) => ({ required }),
+  formatReply: (_done, { required }) =>
+    required === 'off'
+      ? 'Linked accounts can log in with a password again.'
+      : 'Linked accounts must use single sign-on or an app password. Current logins last until they expire.' +
+        '\nTo list the accounts that are not linked: npx --no conclave doctor',
 });
 
 /** An smtp or smtps URL that consists of a host and an optional port. */

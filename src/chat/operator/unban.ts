@@ -1,3 +1,4 @@
+import { VERSION_WITH_WITHDRAWALS } from '../newest-version.ts';
 import { text } from '../schema/field.ts';
 import { withAccount, defineOperatorCommand } from './operator-command.ts';
 
@@ -5,7 +6,10 @@ import { withAccount, defineOperatorCommand } from './operator-command.ts';
 export const unban = defineOperatorCommand('unban', {
   fields: { name: text },
   decide: withAccount((state, { index }) => {
-    const person = { ...state.people.personOf(index), ban: null };
+    const before = state.people.personOf(index);
+    const isCounted = before.ban !== null && state.rules >= VERSION_WITH_WITHDRAWALS;
+    const liftedBans = before.liftedBans + (isCounted ? 1 : 0);
+    const person = { ...before, ban: null, isBanByAdministrator: false, liftedBans };
     return { changes: [{ kind: 'setPerson', person }] };
   }),
 

@@ -17,7 +17,7 @@ import { changeNothing, refuse, type Decision, type CommandSource } from './comm
 import { UnreadableBytesError } from '../bytes/byte-reader.ts';
 import type { Codec } from '../schema/field.ts';
 import { Person, findAccount, accountWithId, isTaken, nameKey } from '../state/people.ts';
-import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
+import { isSsoExpired, isSsoRequired, providerOf } from '../state/login-and-mail.ts';
 import { refuseIfFull } from './limits.ts';
 import { oldestClients } from '../state/presence.ts';
 
@@ -88,6 +88,19 @@ export function logIn(
       },
     ],
   };
+}
+
+/** Decides a login whose password was correct. */
+export function logInByPassword(
+  state: ChatState,
+  source: CommandSource,
+  account: Readonly<Account>,
+): Decision<never> {
+  const { ssoIdentity, oneTimePasswordUntilMs, ban } = state.people.personOf(account.index);
+  const isOwnPasswordOfLinkedUser = ssoIdentity !== '' && oneTimePasswordUntilMs === null && ban === null;
+  return isOwnPasswordOfLinkedUser && isSsoRequired(state)
+    ? refuse('sso-required', providerOf(state)?.name ?? '')
+    : logIn(state, source, account);
 }
 
 /** The name of the app password with which the caller logged in; '' if none. */

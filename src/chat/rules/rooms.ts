@@ -9,7 +9,7 @@
  */
 
 import { messageId, type AccountIndex, type MessageId } from '../ids.ts';
-import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
+import { VERSION_WITH_COMMENTS, VERSION_WITH_WITHDRAWALS } from '../newest-version.ts';
 import { timeOfLine } from '../state/changes/lines.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -17,6 +17,8 @@ import {
   isBeingImported,
   isOperatorOf,
   memberOf,
+  membershipIn,
+  withoutInvitation,
   type Member,
   type Rank,
   type Room,
@@ -61,7 +63,7 @@ export const addMember = (
 ): Extract<Change, { readonly kind: 'setMembership' }> & { readonly membership: Member } => {
   const since = messageId(state.nextMessage + linesBefore);
   const conversation = state.conversations.table.get(room);
-  const previous = conversation?.kind === 'room' ? conversation.memberships.get(account) : undefined;
+  const previous = conversation?.kind === 'room' ? membershipIn(state, conversation, account) : undefined;
   return {
     kind: 'setMembership',
     room,
@@ -115,6 +117,18 @@ const deleteHookChanges = (
   { kind: 'deleteHookBot', bot: bot.index },
 ];
 
+/** The changes that withdraw the open invitations which this user sent for the room. */
+export const withdrawInvitations = (
+  { rules }: ChatState,
+  { index: room, memberships }: Readonly<Room>,
+  inviter: AccountIndex,
+): readonly Change[] =>
+  Array.from(rules < VERSION_WITH_WITHDRAWALS ? [] : memberships).flatMap(([account, it]): Change[] =>
+    it.kind === 'invited' && it.by === inviter
+      ? [{ kind: 'setMembership', room, account, membership: withoutInvitation(it) ?? null }]
+      : [],
+  );
+
 /** The changes that remove a member from a room. Removing a webhook's bot deletes the webhook. */
 export const removeMember = (
   state: ChatState,
@@ -126,6 +140,7 @@ export const removeMember = (
   state.hooks.has(person.index)
     ? deleteHookChanges(room, person, caller.name)
     : [
+        ...withdrawInvitations(state, room, person.index),
         ...leaveChanges(state, room, person, membership, caller.name),
         // The user no longer receives the room's lines, so their devices are notified directly.
         {
@@ -141,6 +156,17 @@ export const removeMember = (
  */
 export const refuseHookBot = (state: ChatState, { index, name }: ReadonlyAccount): Decision<never> | null =>
   state.hooks.has(index) ? refuse('only-posts', name) : null;
+
+/** Returns a refusal unless the account is an active user in the room. */
+export function refuseAsOwner(
+  state: ChatState,
+  room: Readonly<Room>,
+  account: ReadonlyAccount,
+): Decision<never> | null {
+  if (memberOf(room, account.index) === null) return refuse('no-member', account.name);
+  if (state.people.personOf(account.index).ban !== null) return refuse('is-deactivated', account.name);
+  return refuseHookBot(state, account);
+}
 
 /**
  * Chooses the next owner of the room. A deleted account that has not left yet is the last resort. It can then
@@ -184,7 +210,7 @@ export function roomToJoin(
 ): Readonly<Room> | Decision<never> {
   const room = findRoom(state, name);
   if (room === null || isBeingImported(room)) return refuse('no-room', name);
-  const membership = room.memberships.get(caller.index)?.kind ?? 'none';
+  const membership = membershipIn(state, room, caller.index)?.kind ?? 'none';
   if (membership === 'member') return room;
   if (membership === 'banned') return refuse('banned-from', room.name);
   // `groupAccounts` lists the participants of a group conversation, and is null for other rooms. A

@@ -20,13 +20,14 @@ import {
   ITEM_TARGET_BYTES,
   ITEM,
   PIECE_BYTES,
+  WITH_ADMINISTRATORS,
   WITH_APPS,
   WITH_CONVERSATIONS,
   WITH_FLAGS,
   WITH_METADATA,
   WITH_PEOPLE,
 } from './snapshot-format.ts';
-import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
+import { VERSION_WITH_ADMINISTRATORS, VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { signed } from '../schema/field.ts';
 import { Pair, Room, block, membershipField } from '../state/conversation.ts';
 import { ConversationScalars, Hour, type FrozenConversations } from '../state/conversation-tables.ts';
@@ -156,7 +157,8 @@ function oldestFormatFor({ rules, conversations, people }: FrozenState): number 
   if (people.countedFrom === 0) return conversations.firstLine === 0 ? FORMAT : WITH_CONVERSATIONS;
   if (rules < FIRST_WITH_METADATA) return WITH_PEOPLE;
   if (rules < FIRST_WITH_APPS) return WITH_METADATA;
-  return rules < VERSION_WITH_COMMENTS ? WITH_APPS : WITH_FLAGS;
+  if (rules < VERSION_WITH_COMMENTS) return WITH_APPS;
+  return rules < VERSION_WITH_ADMINISTRATORS ? WITH_FLAGS : WITH_ADMINISTRATORS;
 }
 
 function writeHead(writer: ByteWriter, state: FrozenState): void {

@@ -51,6 +51,9 @@ export const FIRST_WITH_APPS = 5;
 /** The format that adds flags on lines, and the records and fields of version 6 of the rules. */
 export const WITH_FLAGS = 8;
 
+/** The format that adds the records and fields of version 7 of the rules. */
+export const WITH_ADMINISTRATORS = 9;
+
 /** Half of the largest piece that Raft accepts, so that writing or reading one takes a millisecond or two. */
 export const PIECE_BYTES = 32 * 1_024;
 

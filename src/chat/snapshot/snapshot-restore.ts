@@ -8,7 +8,7 @@ import { ByteReader, UnreadableBytesError } from '../bytes/byte-reader.ts';
 import { UnknownRulesError } from '../versions.ts';
 import { nodeId, type StateRestore } from '../../base/ordered-log.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { FORMAT, ITEM, ItemSplitter, SnapshotError, WITH_FLAGS } from './snapshot-format.ts';
+import { FORMAT, ITEM, ItemSplitter, SnapshotError, WITH_ADMINISTRATORS } from './snapshot-format.ts';
 import { limits, newNodeRecord, nodeFact } from '../state/records.ts';
 import { AccountBuilder, ClientBuilder, ConnectionBuilder } from './restored-accounts.ts';
 import { ConversationBuilder, MessageBuilder } from './restored-conversations.ts';
@@ -254,9 +254,9 @@ class StateBuilder {
 
   #readHead(reader: ByteReader): void {
     const format = reader.byte();
-    if (format < FORMAT || format > WITH_FLAGS) {
+    if (format < FORMAT || format > WITH_ADMINISTRATORS) {
       throw new SnapshotError(
-        `its format is ${format}, and this program reads formats ${FORMAT} to ${WITH_FLAGS}`,
+        `its format is ${format}, and this program reads formats ${FORMAT} to ${WITH_ADMINISTRATORS}`,
       );
     }
     const rules = reader.whole();

@@ -25,6 +25,7 @@ import {
   copyConversation,
   isBeingImported,
   memberOf,
+  membershipIn,
   otherSide,
   type Blocks,
   type Conversation,
@@ -478,10 +479,11 @@ function deletedAccount(state: ChatState, account: AccountIndex, name: string): 
  * Whether the room exists and is visible to the account. Invitation-only rooms are hidden unless it is a
  * member, invited or banned.
  */
-export function isRoomVisible({ conversations }: ChatState, account: AccountIndex, name: string): boolean {
+export function isRoomVisible(state: ChatState, account: AccountIndex, name: string): boolean {
+  const { conversations } = state;
   const index = conversations.findRoom(name);
   const room = index === undefined ? undefined : conversations.table.get(index);
-  return room?.kind === 'room' && (room.entry === 'open' || room.memberships.has(account));
+  return room?.kind === 'room' && (room.entry === 'open' || membershipIn(state, room, account) !== undefined);
 }
 
 /** The wall-clock time of the command that is being decided, derived from cluster time. */

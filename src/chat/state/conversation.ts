@@ -29,6 +29,7 @@ import {
 import { added, group, addedWithDefault, oneOf } from '../schema/group.ts';
 import { derived, factOf, initially, record, type MutableRecord } from '../schema/record.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
+import { VERSION_WITH_WITHDRAWALS } from '../newest-version.ts';
 import { version } from './records.ts';
 import type { Fact } from '../schema/state-hash.ts';
 import type { ChatState } from './chat-state.ts';
@@ -113,7 +114,13 @@ export const membershipField = oneOf('membership', {
     /** The user whose invitation the member accepted. */
     invitedBy: added(account),
   },
-  invited: { by: added(account) },
+  invited: {
+    by: added(account),
+    /** The inviter's `liftedBans` at the time, unless that was 0. */
+    inviterLiftedBans: added(whole),
+    /** Set if the invitee was `barred` before. */
+    wasBarred: added(flag),
+  },
   /** Removed from the room, and needs an invitation to come back. */
   barred: {},
   /** Banned, until an operator of the room lifts it. */
@@ -267,6 +274,37 @@ export function inviterOf(membership: RoomMembership | undefined): AccountIndex 
   if (membership?.kind === 'member') return membership.invitedBy;
   return membership?.kind === 'invited' ? membership.by : undefined;
 }
+
+type RoomInvitation = Extract<RoomMembership, { readonly kind: 'invited' }>;
+
+/** The invitee's status once the invitation is withdrawn; undefined for none. */
+export const withoutInvitation = ({ wasBarred }: RoomInvitation): RoomMembership | undefined =>
+  wasBarred === true ? { kind: 'barred' } : undefined;
+
+/**
+ * The account's status in the room. An invitation is void if its sender has been banned or deleted since.
+ * Its record stays, because a ban cannot visit all rooms in one command.
+ */
+export function membershipIn(
+  { rules, accounts, people }: ChatState,
+  room: Readonly<Room>,
+  account: AccountIndex,
+): RoomMembership | undefined {
+  const membership = room.memberships.get(account);
+  if (membership?.kind !== 'invited' || membership.by === undefined || rules < VERSION_WITH_WITHDRAWALS)
+    return membership;
+  const { ban, liftedBans } = people.personOf(membership.by);
+  const isSenderActive = accounts.get(membership.by) !== undefined && ban === null;
+  return isSenderActive && liftedBans === (membership.inviterLiftedBans ?? 0)
+    ? membership
+    : withoutInvitation(membership);
+}
+
+/** Whether the room's owner is banned or deleted. A group conversation needs no owner. */
+export const lacksActiveOwner = ({ accounts, people }: ChatState, room: Readonly<Room>): boolean =>
+  room.groupAccounts === null &&
+  !isBeingImported(room) &&
+  (accounts.get(room.owner) === undefined || people.personOf(room.owner).ban !== null);
 
 /** How far an account has read a conversation. */
 export interface Marks {

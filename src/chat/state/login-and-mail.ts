@@ -69,6 +69,13 @@ export const isOn = ({ settings }: WithSettings, service: Service): boolean =>
 export const providerOf = (state: WithSettings): Provider | null =>
   isOn(state, 'login') ? configOf(state, 'login') : null;
 
+/** The name of the setting that is `on` if accounts with a single sign-on identity may use no password. */
+export const SSO_REQUIRED = 'login.required';
+
+/** False while single sign-on is off, because nobody with an identity could log in otherwise. */
+export const isSsoRequired = (state: WithSettings): boolean =>
+  state.settings.get(SSO_REQUIRED)?.value === 'on' && isOn(state, 'login');
+
 /** The mail server's configuration; null if email is off. */
 export const mailServerOf = (state: WithSettings): MailServer | null =>
   isOn(state, 'mail') ? configOf(state, 'mail') : null;

@@ -21,7 +21,7 @@ import {
   type Field,
   type ValueOf,
 } from '../schema/field.ts';
-import { FIRST_ADDED_CODE, group, addedWithDefault } from '../schema/group.ts';
+import { FIRST_ADDED_CODE, added, group, addedWithDefault } from '../schema/group.ts';
 import { initially, record } from '../schema/record.ts';
 import type { AccountIndex, ConversationIndex } from '../ids.ts';
 import type { StoredTables } from './containers/stored-tables.ts';
@@ -113,6 +113,12 @@ export const Person = record(
     quietHours: addedWithDefault('', text),
     /** The user whose invitation created the account; 0: none. */
     invitedBy: addedWithDefault<AccountIndex | 0>(0, accountOrNone),
+    /** Whether the user may send `administer`. */
+    isAdministrator: addedWithDefault(false, flag),
+    /** Whether an administrator set `ban`, and not an operator. Only then may an administrator lift it. */
+    isBanByAdministrator: addedWithDefault(false, flag),
+    /** How often a ban was lifted. It dates the user's invitations to rooms (`membershipIn`). */
+    liftedBans: addedWithDefault(0, whole),
   },
 );
 
@@ -215,10 +221,14 @@ export const AUDIT_KINDS = [
   'address',
   'settings',
   'remove-picture',
+  'grant-admin',
+  'revoke-admin',
+  'owner',
+  'require-sso',
 ] as const;
 export type AuditKind = (typeof AUDIT_KINDS)[number];
 
-/** An entry of the audit log, which records what operators did. */
+/** An entry of the audit log, which records what operators and administrators did. */
 export type AuditEntry = ValueOf<typeof AuditEntry>;
 export const AuditEntry = record(
   'auditEntry',
@@ -228,13 +238,15 @@ export const AuditEntry = record(
     number: whole,
     /** Wall-clock time. */
     atMs: whole,
-    /** The operator's name. */
+    /** The name of the operator or administrator. */
     by: text,
     /** The kind of action. */
     what: word(...AUDIT_KINDS),
     /** The account or other object of the action. */
     subject: text,
     note: text,
+    /** The administrator's account; undefined for an operator. */
+    administrator: added(account),
   },
 );
 
@@ -253,11 +265,15 @@ export class PeopleTables implements PeopleScalars {
   readonly bySsoIdentity;
   /** People by the `mailKey` of their email address, if they have one. */
   readonly byMail;
+  /** The administrators, all under the key 0. */
+  readonly administrators;
   readonly invitations;
   /** Invitations by the user who created them. */
   readonly invitationsBy;
   /** The newest entries of the audit log. */
   readonly auditLog;
+  /** The entries of the audit log by their administrator. */
+  readonly auditEntriesBy;
   readonly departures;
 
   /** Derived: each sender's unread messages, for the quota. */
@@ -267,9 +283,11 @@ export class PeopleTables implements PeopleScalars {
     this.persons = tables.of(Person, (it) => it.account);
     this.bySsoIdentity = this.persons.indexedBy((it) => (it.ssoIdentity === '' ? null : it.ssoIdentity));
     this.byMail = this.persons.indexedBy((it) => (it.mail === '' ? null : mailKey(it.mail)));
+    this.administrators = this.persons.indexedBy((it) => (it.isAdministrator ? 0 : null));
     this.invitations = tables.of(Invitation, (it) => it.number);
     this.invitationsBy = this.invitations.indexedBy((it) => (it.inviter === 0 ? null : it.inviter));
     this.auditLog = tables.of(AuditEntry, (it) => it.number);
+    this.auditEntriesBy = this.auditLog.indexedBy((it) => it.administrator ?? null);
     this.departures = tables.of(Departure, (it) => it.account);
   }
 

@@ -182,6 +182,27 @@ export const REFUSALS = {
   'too-many-blocks': ['full', 'you have blocked people {limit} times within the stored history, the limit'],
   'invitations-by-operators': ['denied', 'only the operators of this server can invite people to sign up'],
   'too-many-invitations-of-yours': ['full', 'you already have {limit} unused invitations, the limit'],
+  'not-an-administrator': ['denied', 'only administrators can do that'],
+  /** `subject`: the account, here and in the next six. */
+  'is-administrator': ['denied', '{subject} is an administrator, so only an operator can do that'],
+  'is-deactivated': ['denied', '{subject} is deactivated'],
+  'not-deactivated': ['conflict', '{subject} is not deactivated'],
+  'banned-by-operator': ['denied', 'an operator has banned {subject}, so only an operator can lift the ban'],
+  'has-no-credential': ['denied', '{subject} needs a password or single sign-on first'],
+  'has-no-address': ['denied', '{subject} has no email address, so only an operator can reset the password'],
+  'uses-sso': ['denied', '{subject} uses single sign-on, and has no password to reset'],
+  'no-mail-server': ['denied', 'email is off, so only an operator can reset the password'],
+  /** `subject`: the room. */
+  'no-ownerless-room': ['not-found', '{subject} is not among the rooms without an active owner'],
+  'too-many-admin-actions': [
+    'full',
+    'an administrator can make {limit} changes in 24 hours: wait, or ask an operator',
+  ],
+  /** `subject`: the provider's display name. */
+  'sso-required': [
+    'denied',
+    'this account must sign in with {subject} on the web page; other clients need an app password',
+  ],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

@@ -15,6 +15,7 @@ import {
   type ActivityQuery,
   type ActivityMatch,
 } from './activity.ts';
+import { administrationList, type AdministrationQuery } from './administration.ts';
 import { isBehind, nextLines, pushedLine, type LinesQuery, type NextLines } from './next-lines.ts';
 import {
   publicProfileByName,
@@ -351,6 +352,14 @@ export class ConversationViews {
   /** The account's app passwords, the oldest first. */
   apps(account: AccountIndex): readonly AppPassword[] {
     return this.#state.appsOf.of(account).toSorted((a, b) => a.createdMs - b.createdMs);
+  }
+
+  /** The lines of one of the lists for administrators. */
+  administration(
+    account: AccountIndex,
+    query: AdministrationQuery,
+  ): Generator<undefined, readonly string[] | Refusal> {
+    return administrationList(this.#state, account, query);
   }
 
   /** Searches for people by a part of their name. */

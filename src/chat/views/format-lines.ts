@@ -17,12 +17,12 @@ import { hasText } from '../text/whole-message.ts';
  * functions have two forms. Programs get `|`-separated fields, and people get readable text, mostly in
  * brackets. A `Line` is one item of a conversation's history, a message or an event.
  */
-const isoTime = (timeMs: number): string => new Date(timeMs).toISOString();
+export const isoTime = (timeMs: number): string => new Date(timeMs).toISOString();
 
 /** Formats a time for a person, as in `2026-01-31 12:00`. */
 const shortTime = (timeMs: number): string => isoTime(timeMs).slice(0, 16).replace('T', ' ');
 /** Formats a text as one line for a person. */
-const singleLineText = (text: string): string =>
+export const singleLineText = (text: string): string =>
   safeLine(text.replaceAll('\n', ' / ').replaceAll('\t', '  '));
 
 const flagSuffix = ({ flags = 0, isAuthorGone, isSettled }: Line): string =>
@@ -135,7 +135,7 @@ export const fieldIf = (name: string, value: string | undefined): string =>
   value === undefined ? '' : `;${name}=${value}`;
 
 /** The `display` field. The name is percent-encoded, because it may contain `;` and `=`. */
-const displayField = ({ displayName }: Pick<ChatSummary, 'displayName'>): string =>
+export const displayField = ({ displayName }: Pick<ChatSummary, 'displayName'>): string =>
   fieldIf('display', displayName && encodeURIComponent(displayName));
 
 /** The message from which the account marked the conversation as unread, and its star. */
@@ -217,6 +217,8 @@ export const personLine = (
     const fields = [
       `online=${yesOrNo(isOnline)}`,
       `bot=${yesOrNo(isBot)}`,
+      ...(profile.isAdministrator === true ? ['admin=yes'] : []),
+      ...(profile.isDeactivated === true ? ['deactivated=yes'] : []),
       ...(profile.statusUntilMs === undefined ? [] : [`until=${isoTime(profile.statusUntilMs)}`]),
       ...(profile.picture === undefined ? [] : [`picture=${profile.picture}`]),
       ...(quietHours === '' ? [] : [`hours=${quietHours}`]),
@@ -231,6 +233,8 @@ export const personLine = (
   }
   const details = [
     isBot ? 'bot' : '',
+    profile.isAdministrator === true ? 'administrator' : '',
+    profile.isDeactivated === true ? 'deactivated' : '',
     isOnline ? 'online' : '',
     away === '' ? '' : `away: ${away}`,
     profile.statusUntilMs === undefined ? status : `${status} until ${isoTime(profile.statusUntilMs)}`,

@@ -271,6 +271,9 @@ export interface PublicProfile {
   readonly away: string;
   readonly isBot: boolean;
   readonly isOnline: boolean;
+  readonly isAdministrator?: true;
+  /** Set if the account is banned. */
+  readonly isDeactivated?: true;
 }
 
 /** The details that only an account's owner sees. Times are wall-clock times, and 0 if not set. */
@@ -356,7 +359,8 @@ export function publicProfileByName(state: ChatState, name: string): PublicProfi
 }
 
 function publicProfileOf(state: ChatState, { index, name }: Readonly<Account>): PublicProfile {
-  const { displayName, status, statusUntilMs, away, isBot } = state.people.personOf(index);
+  const { displayName, status, statusUntilMs, away, isBot, isAdministrator, ban } =
+    state.people.personOf(index);
   const hasExpiry = statusUntilMs !== 0 && status !== '';
   const isExpired = hasExpiry && statusUntilMs <= wallTimeNow(state);
   return {
@@ -368,5 +372,7 @@ function publicProfileOf(state: ChatState, { index, name }: Readonly<Account>): 
     away,
     isBot,
     isOnline: state.presence.online.has(index),
+    ...(isAdministrator && { isAdministrator }),
+    ...(ban !== null && { isDeactivated: true }),
   };
 }

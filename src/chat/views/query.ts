@@ -19,6 +19,8 @@ export interface QueryContext {
   /** The current state. It may change at each `yield`. */
   readonly views: ConversationViews;
   readonly account: AccountIndex;
+  /** The name of the app password with which the caller logged in, if any. */
+  readonly appPassword?: string;
   /** The conversations that the query covers. The default is the account's own. */
   readonly scope?: ReadScope;
   /** Programs get `|`-separated fields, and people get readable text. */

@@ -11,6 +11,7 @@ import {
   blocksOf,
   isOperatorOf,
   memberOf,
+  membershipIn,
   type RoomMembership,
   type Room,
 } from '../state/conversation.ts';
@@ -53,11 +54,13 @@ export function* roomsInSteps(
 }
 
 /** How many rooms `roomsInSteps` lists. */
-export function roomCountFor({ conversations }: ChatState, account: AccountIndex): number {
+export function roomCountFor(state: ChatState, account: AccountIndex): number {
+  const { conversations } = state;
   let count = 0;
   for (const index of conversations.roomIndexes()) {
     const room = conversations.table.get(index);
-    if (room?.kind === 'room' && (room.entry !== 'invited' || roleIn(room, account) !== 'none')) count += 1;
+    if (room?.kind === 'room' && (room.entry !== 'invited' || roleIn(state, room, account) !== 'none'))
+      count += 1;
   }
   return count;
 }
@@ -131,7 +134,7 @@ const SUMMARY_UNITS = 7;
 
 function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountIndex): RoomSummary | null {
   const { name, entry, shows, members, topic, writes, topics } = room;
-  const role = roleIn(room, account);
+  const role = roleIn(state, room, account);
   if (role === 'none' && entry === 'invited') return null;
   countEntries(SUMMARY_UNITS);
   const speaks = memberOf(room, account)?.speaks ?? false;
@@ -139,7 +142,7 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
   const summary = {
     name,
     displayName: room.displayName === '' ? undefined : room.displayName,
-    invitedBy: inviterOf(state, room.memberships.get(account)),
+    invitedBy: inviterOf(state, membershipIn(state, room, account)),
     entry,
     shows,
     members,
@@ -301,7 +304,9 @@ export function* outsidersOf(
   if (typeof room === 'string') return room;
   if (room.kind !== 'room') return 'no-room';
   const isOperator = isOperatorOf(room, account);
-  const outsiders = yield* mapInSteps(room.memberships, ([index, membership]): OutsiderSummary | null => {
+  const outsiders = yield* mapInSteps(room.memberships.keys(), (index): OutsiderSummary | null => {
+    const membership = membershipIn(state, room, index);
+    if (membership === undefined) return null;
     const { kind } = membership;
     const other = state.accounts.get(index);
     if (other === undefined || kind === 'member' || (kind !== 'invited' && !isOperator)) return null;
@@ -311,9 +316,9 @@ export function* outsidersOf(
 }
 
 /** The account's membership in the room. */
-function roleIn(room: Readonly<Room>, account: AccountIndex): RoomSummary['role'] {
+function roleIn(state: ChatState, room: Readonly<Room>, account: AccountIndex): RoomSummary['role'] {
   if (memberOf(room, account) !== null) return room.owner === account ? 'owner' : 'member';
-  return room.memberships.get(account)?.kind === 'invited' ? 'invited' : 'none';
+  return membershipIn(state, room, account)?.kind === 'invited' ? 'invited' : 'none';
 }
 
 /** Whether the account is an operator of the room other than its owner, or is banned. */

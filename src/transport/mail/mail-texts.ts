@@ -17,6 +17,9 @@ const en = {
   passwordSubject: 'Reset your chat password',
   passwordText:
     'To choose a new password for {name}, open this link within an hour:\n\n{link}\n\nIf you did not request this, ignore this email. Your password stays the same.',
+  invitationSubject: 'An invitation to the chat',
+  invitationText:
+    'You are invited to the chat. To create your account, open this link within 7 days:\n\n{link}',
   unsubscribePrompt: 'Unsubscribe from emails about missed messages?',
   unsubscribeButton: 'Unsubscribe',
   unsubscribeDone: 'You will no longer get emails about missed messages.',
@@ -44,6 +47,9 @@ const de: MailTexts = {
   passwordSubject: 'Dein Chat-Passwort zurücksetzen',
   passwordText:
     'Wähle innerhalb einer Stunde ein neues Passwort für {name}:\n\n{link}\n\nWenn du das nicht angefordert hast, musst du nichts tun: Dein Passwort bleibt, wie es ist.',
+  invitationSubject: 'Eine Einladung zum Chat',
+  invitationText:
+    'Du bist zum Chat eingeladen. Um dein Konto zu erstellen, öffne diesen Link innerhalb von 7 Tagen:\n\n{link}',
   unsubscribePrompt: 'Mails über verpasste Nachrichten abbestellen?',
   unsubscribeButton: 'Abbestellen',
   unsubscribeDone: 'Du bekommst keine Mails mehr darüber, was du verpasst hast.',
@@ -69,6 +75,9 @@ const fr: MailTexts = {
   passwordSubject: 'Réinitialisez votre mot de passe',
   passwordText:
     'Choisissez un nouveau mot de passe pour {name} dans l’heure :\n\n{link}\n\nSi vous n’avez rien demandé, ne faites rien : votre mot de passe reste le même.',
+  invitationSubject: 'Une invitation à la messagerie',
+  invitationText:
+    'Vous avez reçu une invitation à la messagerie. Pour créer votre compte, ouvrez ce lien dans les 7 jours :\n\n{link}',
   unsubscribePrompt: 'Se désabonner des e-mails sur les messages manqués ?',
   unsubscribeButton: 'Se désabonner',
   unsubscribeDone: 'Vous ne recevez plus d’e-mails sur ce que vous avez manqué.',
@@ -94,6 +103,9 @@ const es: MailTexts = {
   passwordSubject: 'Restablece tu contraseña del chat',
   passwordText:
     'Elige una contraseña nueva para {name} antes de una hora:\n\n{link}\n\nSi no la has pedido, no hagas nada: tu contraseña sigue igual.',
+  invitationSubject: 'Una invitación al chat',
+  invitationText:
+    'Tienes una invitación al chat. Para crear tu cuenta, abre este enlace en un plazo de 7 días:\n\n{link}',
   unsubscribePrompt: '¿Dejar de recibir correos sobre mensajes perdidos?',
   unsubscribeButton: 'Darse de baja',
   unsubscribeDone: 'Ya no recibes correos sobre lo que te has perdido.',

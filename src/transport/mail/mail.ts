@@ -161,6 +161,16 @@ export class AccountMail {
     return 'sent';
   }
 
+  /** Emails the link of an administrator's invitation. @param languages the browser's `accept-language`. */
+  invite(mail: string, code: string, languages?: string): Sent {
+    const keyOrRefusal = this.#checkAndCharge(mail, this.#emailLimits, `invitation ${code}`);
+    if (typeof keyOrRefusal === 'string') return keyOrRefusal;
+    const texts = mailTextsFor(languages);
+    const link = `${keyOrRefusal.site}/#invitation=${code}`;
+    const text = fillPlaceholders(texts.invitationText, { link });
+    return this.send({ to: mail, subject: texts.invitationSubject, text });
+  }
+
   /**
    * Handles a forgotten password. Emails a reset link, or sign-in instructions to a single sign-on user.
    * @param addressKey the rate-limit key of the client's address.

@@ -281,6 +281,7 @@ export class Answers {
         return current;
       },
       account,
+      appPassword: views.connection(this.#context.node, connection.number)?.app ?? '',
       reader,
       wantsFlags: connection.wantsFlags,
       readable: (line) => withFileUrl(line, files, reader),

@@ -38,7 +38,7 @@ interface SsoService {
   } | null;
 }
 
-/** Sends emails that confirm an address (`confirm`) or reset a password (`requestPasswordReset`). */
+/** Sends emails that confirm an address, reset a password, or invite a new user. */
 interface AccountMailService {
   confirm(
     account: { readonly index: AccountIndex; readonly name: string },
@@ -46,6 +46,7 @@ interface AccountMailService {
     languages?: string,
   ): 'sent' | 'off' | 'too-many';
   requestPasswordReset(mail: string, addressKey: string, languages?: string): 'sent' | 'off' | 'too-many';
+  invite(mail: string, code: string, languages?: string): 'sent' | 'off' | 'too-many';
   /** Verifies the signed token in a password reset link. Null if it is invalid. */
   verifyResetTicket(ticket: string): { readonly account: number; readonly credentialVersion: number } | null;
 }

@@ -33,6 +33,7 @@ import {
   invitationKeyOf,
   loginCodeKeyOf,
 } from './secret-hashes.ts';
+import { administer } from './administer.ts';
 import { DeviceLogins } from './device-logins.ts';
 import { subscribe } from './push-subscription.ts';
 import { wait, type Connection, type PendingRequest, type Role, type Steps } from './connection.ts';
@@ -169,6 +170,9 @@ export class RequestRunner {
         return;
       case 'invitation':
         this.submit(connection, pending, { kind: 'invitation', key: invitationKeyOf(request.code) });
+        return;
+      case 'administer':
+        this.#runHandler(pending, administer(this.#service, pending, request));
         return;
       case 'hook': {
         const { kind, room, name, code } = request;

@@ -85,6 +85,7 @@ const CONVERSATION_VIEWS = {
   outsidersInSteps: 'in a query',
   hooks: 'in a query',
   apps: 'in a query',
+  administration: 'in a query',
   findPeople: 'in a query',
   thread: 'in a query',
   activity: 'in a query',

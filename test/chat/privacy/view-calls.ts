@@ -3,6 +3,7 @@
  * so twins must agree on them all. A new method does not compile until it has a call or an exemption here.
  */
 
+import { ADMINISTRATION_LISTS } from '../../../src/chat/views/administration.ts';
 import type { Pause } from '../../../src/base/cold-store.ts';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { conversationIndex, messageId } from '../../../src/chat/ids.ts';
@@ -105,6 +106,8 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   hooks: (views, { account, room }) => views.hooks(account, room),
 
   apps: (views, { account }) => views.apps(account),
+  administration: (views, { account, room, finish }) =>
+    ADMINISTRATION_LISTS.map((list) => finish(views.administration(account, { list, room }))),
   findPeople: (views, { finish }) => finish(views.findPeople({ words: '', after: 0 })),
   publicProfile: (views, { name }) => views.publicProfile(name),
   privateProfile: (views, { account }) => views.privateProfile(account),

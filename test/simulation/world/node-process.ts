@@ -180,6 +180,7 @@ const fakeExternalServices = (views: ChatViews): Pick<PipeContext, 'sso' | 'acco
   accountMail: {
     confirm: () => 'sent',
     requestPasswordReset: () => 'sent',
+    invite: () => 'sent',
     verifyResetTicket: (typed) => views.credentialById(`${accountOfLink(typed) ?? ''}123`) ?? null,
   },
 });

@@ -41,6 +41,7 @@ beforeEach(() => {
     confirm: (...all: Parameters<AccountMail['confirm']>) => accountMail.confirm(...all),
     requestPasswordReset: (...all: Parameters<AccountMail['requestPasswordReset']>) =>
       accountMail.requestPasswordReset(...all),
+    invite: (...all: Parameters<AccountMail['invite']>) => accountMail.invite(...all),
     verifyResetTicket: (linkToken: string) => accountMail.verifyResetTicket(linkToken),
   };
   chat = new PipeHarness({ freeGuesses: Infinity }, {}, NEXT_RULES, undefined, undefined, {

@@ -75,6 +75,8 @@ export interface AdminSource {
 
 /** What the routes for managing users need from the node. */
 export interface PeopleSource {
+  /** The newest version of the rules that this node supports. Defaults to `NEWEST`. */
+  readonly newestRules?: number;
   /** The view of accounts; null before version 3 of the rules. */
   views(): PeopleViews | null;
   conversations(): ConversationViews | null;

@@ -1,19 +1,9 @@
-/*
- * Audit log entries for backups and limit changes. The state machine defines no such entries, and its
- * released behavior cannot change. So each entry is stored as an invitation with no uses, and the operator's
- * name gets the suffix `, backup` or `, limits`, which no real name can contain. `shownAuditEntry` decodes it
- * again. Earlier releases show the entry as an invitation.
- */
+/* Builds the audit entries for backups and limit changes. `chat/views/audit-entries.ts` has their format. */
 
 import { randomBytes } from 'node:crypto';
 import type { OperatorCommand } from '../../../chat/operator/index.ts';
-import type { AuditEntry } from '../../../chat/state/people.ts';
+import { NOTE_PREFIX, type EncodedAction } from '../../../chat/views/audit-entries.ts';
 import { invitationKeyOf } from '../../pipe/secret-hashes.ts';
-
-const SUFFIXED_OPERATOR = /^(.*), (backup|limits)$/s;
-const NOTE_PREFIX = 'no invitation: ';
-
-type Action = 'backup' | 'limits';
 
 /** The operator command that writes an audit entry, and the suffixed operator name to submit it under. */
 export interface AuditNote {
@@ -21,7 +11,7 @@ export interface AuditNote {
   readonly command: OperatorCommand;
 }
 
-const encodeAsInvitation = (operator: string, action: Action, text: string): AuditNote => ({
+const encodeAsInvitation = (operator: string, action: EncodedAction, text: string): AuditNote => ({
   operator: `${operator}, ${action}`,
   command: {
     kind: 'invite',
@@ -38,16 +28,3 @@ export const backupAuditEntry = (operator: string): AuditNote =>
 /** The entry for a change of limits. @param changes such as `historyDays=30`. */
 export const limitsAuditEntry = (operator: string, changes: string): AuditNote =>
   encodeAsInvitation(operator, 'limits', changes);
-
-/**
- * Converts an audit entry for display, decoding the entries written by this file. In an entry, `by` is the
- * operator and `what` is the action.
- */
-export function shownAuditEntry(
-  entry: AuditEntry,
-): Omit<AuditEntry, 'what'> & { readonly what: AuditEntry['what'] | Action } {
-  const [, by, action] = SUFFIXED_OPERATOR.exec(entry.by) ?? [];
-  if (entry.what !== 'invite' || by === undefined) return entry;
-  const note = action === 'limits' ? entry.note.slice(NOTE_PREFIX.length) : '';
-  return { ...entry, by, what: action as Action, subject: 'the whole chat', note };
-}

@@ -28,7 +28,7 @@ import { addressesIn } from '../../../chat/state/login-and-mail.ts';
 import { ExportPages, exportPage, streamPage, toApiUser, type ExportPage } from './person-export.ts';
 import { ADDRESS_LIST } from './address-list.ts';
 import type { ChatResult } from '../../../chat/state/result.ts';
-import { shownAuditEntry } from './audit-notes.ts';
+import { shownAuditEntry } from '../../../chat/views/audit-entries.ts';
 import { hashPassword } from '../../pipe/passwords/password-hasher.ts';
 
 export { backupAuditEntry } from './audit-notes.ts';
@@ -138,10 +138,11 @@ function addOperatorCommandRoutes(
   requests: PeopleRequests,
   source: PeopleSource,
 ): void {
+  const { newestRules = NEWEST } = source;
   for (const declaration of Object.values(OPERATOR_COMMANDS) as readonly DeclaredOperatorCommand[])
     // An export is paged, and has its own route, as does a command with an empty `usage`. A command that
     // is newer than this release's rules gets none.
-    if (declaration.kind !== 'export' && declaration.usage !== '' && declaration.sinceVersion <= NEWEST)
+    if (declaration.kind !== 'export' && declaration.usage !== '' && declaration.sinceVersion <= newestRules)
       addOperatorCommandRoute(app, requests, declaration, source);
 }
 

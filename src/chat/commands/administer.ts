@@ -1,0 +1,173 @@
+/*
+ * The command with which an administrator runs one of a few operator commands. It adds the checks that
+ * keep an administrator from becoming another user, or from reading more than before (SECURITY.md).
+ */
+
+import { VERSION_WITH_ADMINISTRATORS } from '../newest-version.ts';
+import { withRoomPrefix } from '../operator/hook.ts';
+import { OPERATOR_COMMANDS, decideOperatorCommand, type OperatorCommand } from '../operator/index.ts';
+import { DAY_MS } from '../operator/operator-command.ts';
+import { auditChange } from '../rules/audit.ts';
+import { defineCommand, done, refuse, type CommandSource, type Decision } from '../rules/command.ts';
+import { refuseIfFull } from '../rules/limits.ts';
+import { refuseIfAppPassword } from '../rules/logins.ts';
+import { findRoom, refuseHookBot } from '../rules/rooms.ts';
+import { text, type Codec } from '../schema/field.ts';
+import { oneOf } from '../schema/group.ts';
+import { fault, firstField, type Fault } from '../schema/line.ts';
+import type { Change } from '../state/changes/change.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { lacksActiveOwner } from '../state/conversation.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
+import { isOn } from '../state/login-and-mail.ts';
+import { findAccount } from '../state/people.ts';
+import type { Account } from '../state/records.ts';
+import { operatorResult } from '../state/result.ts';
+import { refusalText } from '../text/refusals.ts';
+import { CODE_PATTERN, MAX_USER_INVITATIONS, VALID_MS, invitationsOfUsers } from './invitation.ts';
+
+/** The operator commands that an administrator may send. Their order is stored. */
+export const ADMINISTRATOR_COMMANDS = ['invite', 'revoke', 'ban', 'unban', 'unhook', 'owner'] as const;
+
+type AllowedCommand = Extract<OperatorCommand, { readonly kind: (typeof ADMINISTRATOR_COMMANDS)[number] }>;
+type Action = AllowedCommand | { readonly kind: 'password-link'; readonly name: string };
+
+/** An action as it was typed. The node replaces an invitation's code with its digest. */
+type TypedAction =
+  | Exclude<Action, { readonly kind: 'invite' }>
+  | { readonly kind: 'invite'; readonly code: string; readonly note: string };
+
+const actionCodec = oneOf('administratorAction', {
+  ...Object.fromEntries(ADMINISTRATOR_COMMANDS.map((kind) => [kind, OPERATOR_COMMANDS[kind].fields])),
+  'password-link': { name: text },
+}) as unknown as Codec<Action>;
+
+/** Limits one administrator's audit entries, so that they cannot push earlier ones out of the log. */
+const MAX_ACTIONS_PER_DAY = 100;
+const MAX_NOTE_LENGTH = 200;
+
+/** Runs an action for an administrator. The result's `subject` is that of the audit entry. */
+export const administer = defineCommand('administer', {
+  code: 97,
+  fields: { action: actionCodec },
+  sender: 'account',
+  sinceVersion: VERSION_WITH_ADMINISTRATORS,
+  decide(state, caller, { action }, source) {
+    if (!state.people.personOf(caller.index).isAdministrator) return refuse('not-an-administrator', '');
+    const refusal =
+      refuseIfAppPassword(source) ?? refuseOverDailyLimit(state, caller) ?? refuseAction(state, action);
+    if (refusal !== null) return refusal;
+    const decision =
+      action.kind === 'password-link'
+        ? recordPasswordLink(state, caller, action.name)
+        : runAsAdministrator(state, caller, action, source);
+    const { result, changes } = decision;
+    return result.kind === 'ordered'
+      ? done(`admin-${action.kind}`, { subject: result.subject }, changes)
+      : decision;
+  },
+
+  syntax: 'admin|ban|name|reason',
+  parse(rest) {
+    const action = parseAction(rest);
+    return 'fault' in action ? action : { action };
+  },
+  help: 'for administrators; also invite, revoke, unban, unhook, owner and password-link',
+  slashCommand: null,
+  replies: {
+    'admin-invite': 'one person can sign up with invitation {subject} within 7 days',
+    // The node puts this in place of the previous reply.
+    'admin-invite-emailed': 'invitation {subject} is on its way by email, and is valid for 7 days',
+    'admin-revoke': 'invitation {subject} is revoked',
+    'admin-ban': '{subject} is deactivated',
+    'admin-unban': '{subject} can log in again',
+    'admin-unhook': 'the webhook in {subject} is deleted',
+    'admin-owner': '{subject} now owns the room',
+    'admin-password-link': 'a link to a new password is on its way to {subject}',
+  },
+  scope: 'account', // It does not concern conversations.
+});
+
+function refuseOverDailyLimit(state: ChatState, { index }: Readonly<Account>): Decision<never> | null {
+  const sinceMs = wallTimeNow(state) - DAY_MS;
+  const recent = state.people.auditEntriesBy.of(index).filter(({ atMs }) => atMs > sinceMs);
+  return recent.length < MAX_ACTIONS_PER_DAY
+    ? null
+    : refuse('too-many-admin-actions', '', MAX_ACTIONS_PER_DAY);
+}
+
+/** Returns a refusal for an action that only an operator may take. */
+function refuseAction(state: ChatState, action: Action): Decision<never> | null {
+  if (action.kind === 'revoke' || action.kind === 'unhook') return null;
+  if (action.kind === 'invite') {
+    if (state.people.registration === 'closed') return refuse('registration-closed', '');
+    return invitationsOfUsers(state).length < MAX_USER_INVITATIONS
+      ? refuseIfFull(state)
+      : refuse('too-many-invitations', '', MAX_USER_INVITATIONS);
+  }
+  if (action.kind === 'owner') {
+    // A hidden room with an active owner must look like a missing one.
+    const room = findRoom(state, action.room);
+    if (room === null || !lacksActiveOwner(state, room)) return refuse('no-ownerless-room', action.room);
+  }
+  const target = findAccount(state, action.name);
+  if (target === undefined) return refuse('no-person', action.name);
+  const { isAdministrator, ban, isBanByAdministrator } = state.people.personOf(target.index);
+  if (isAdministrator) return refuse('is-administrator', target.name);
+  if (action.kind !== 'unban') return ban === null ? null : refuse('is-deactivated', target.name);
+  if (ban === null) return refuse('not-deactivated', target.name);
+  return isBanByAdministrator ? null : refuse('banned-by-operator', target.name);
+}
+
+function runAsAdministrator(
+  state: ChatState,
+  { index, name }: Readonly<Account>,
+  action: AllowedCommand,
+  source: CommandSource,
+): Decision<never> {
+  const command = action.kind === 'invite' ? { ...action, uses: 1, forMs: VALID_MS, inviter: index } : action;
+  const { result, changes } = decideOperatorCommand(state, null, { operator: name, command }, source, index);
+  // The operators' refusals would tell a private room from a missing one.
+  if (action.kind === 'unhook' && result.kind === 'refused') return refuse('no-hook', action.name);
+  const markBan = (change: Change): Change =>
+    change.kind === 'setPerson'
+      ? { ...change, person: { ...change.person, isBanByAdministrator: true } }
+      : change;
+  return { result, changes: action.kind === 'ban' ? changes.map(markBan) : changes };
+}
+
+/** Writes the audit entry for a password link. The submitting node emails the link afterwards. */
+function recordPasswordLink(state: ChatState, caller: Readonly<Account>, name: string): Decision<never> {
+  const target = findAccount(state, name);
+  if (target === undefined) return refuse('no-person', name);
+  const { ssoIdentity, mail } = state.people.personOf(target.index);
+  const botRefusal = refuseHookBot(state, target);
+  if (botRefusal !== null) return botRefusal;
+  if (ssoIdentity !== '') return refuse('uses-sso', target.name);
+  if (!isOn(state, 'mail')) return refuse('no-mail-server', '');
+  if (mail === '') return refuse('has-no-address', target.name);
+  const entry = { by: caller.name, administrator: caller.index, subject: target.name };
+  return {
+    result: operatorResult(target.name, 0),
+    changes: [auditChange(state, { ...entry, what: 'reset', note: 'link by email' })],
+  };
+}
+
+function parseAction(rest: string | null): TypedAction | Fault {
+  const [word, fields] = firstField(rest);
+  const [first, remainder] = firstField(fields);
+  const second = remainder?.trim() ?? '';
+  const kind = word.toLowerCase();
+  if (second.length > MAX_NOTE_LENGTH)
+    return fault(refusalText('too-long', { subject: 'the text', limit: MAX_NOTE_LENGTH }));
+  if (kind === 'invite' && CODE_PATTERN.test(first)) return { kind, code: first, note: second };
+  if (kind === 'revoke' && /^[1-9]\d{0,14}$/.test(first)) return { kind, invitation: Number(first) };
+  if (kind === 'ban' && first !== '') return { kind, name: first, note: second };
+  if ((kind === 'unban' || kind === 'password-link') && first !== '') return { kind, name: first };
+  if ((kind === 'unhook' || kind === 'owner') && first !== '' && second !== '')
+    return { kind, room: withRoomPrefix(first), name: second };
+  return fault(
+    'admin takes invite|CODE|note, revoke|7, ban|name|reason, unban|name, unhook|#room|name, owner|#room|name ' +
+      'or password-link|name; CODE is 16 to 128 random letters and digits',
+  );
+}

@@ -1,0 +1,29 @@
+import { VERSION_WITH_ADMINISTRATORS } from '../newest-version.ts';
+import { withRoomPrefix } from '../operator/hook.ts';
+import { fault, firstField } from '../schema/line.ts';
+import { ADMINISTRATION_LISTS, type AdministrationQuery } from '../views/administration.ts';
+import { defineQuery, listAnswer } from '../views/query.ts';
+
+/**
+ * Lists the administrators, for everybody. The other lists are for administrators, and not for their app
+ * passwords.
+ */
+export const administration = defineQuery<'administration', AdministrationQuery>('administration', {
+  syntax: 'administration|list',
+  parse(rest) {
+    const [word, room] = firstField(rest);
+    const list =
+      word === '' ? 'administrators' : ADMINISTRATION_LISTS.find((it) => it === word.toLowerCase());
+    return list === undefined || (list === 'members') === (room === null)
+      ? fault('administration takes nothing, or invitations, webhooks, rooms, members|#room or audit')
+      : { list, room: room === null ? '' : withRoomPrefix(room.trim()) };
+  },
+  sinceVersion: VERSION_WITH_ADMINISTRATORS,
+  help: 'list the administrators; for them also invitations, webhooks, rooms, members|#room and audit',
+  slashCommand: null,
+  *answer({ views, account, appPassword = '' }, query) {
+    if (query.list !== 'administrators' && appPassword !== '')
+      return { refused: 'only-logs-in', subject: appPassword };
+    return listAnswer(yield* views.administration(account, query), query.room, String, 'entry', 'entries');
+  },
+});

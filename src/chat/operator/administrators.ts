@@ -1,0 +1,53 @@
+/* The operator commands that grant and revoke an administrator's role. `commands/administer.ts` uses it. */
+
+import { VERSION_WITH_ADMINISTRATORS } from '../newest-version.ts';
+import { changeNothing, refuse } from '../rules/command.ts';
+import { refuseHookBot } from '../rules/rooms.ts';
+import { text } from '../schema/field.ts';
+import { operatorResult } from '../state/result.ts';
+import { NO_PASSWORD } from '../state/settings-and-hooks.ts';
+import { revokeInvitationsBy } from './invite.ts';
+import { defineOperatorCommand, withAccount } from './operator-command.ts';
+
+/** Grants the role. Anybody can log in to an account without a password, so such an account is refused. */
+export const grantAdmin = defineOperatorCommand('grant-admin', {
+  sinceVersion: VERSION_WITH_ADMINISTRATORS,
+  fields: { name: text },
+  decide: withAccount((state, account) => {
+    const { index, name, passwordHash } = account;
+    const person = state.people.personOf(index);
+    const botRefusal = refuseHookBot(state, account);
+    if (botRefusal !== null) return botRefusal;
+    if (person.ban !== null) return refuse('is-deactivated', name);
+    if (passwordHash === null || (passwordHash === NO_PASSWORD && person.ssoIdentity === ''))
+      return refuse('has-no-credential', name);
+    return { changes: [{ kind: 'setPerson', person: { ...person, isAdministrator: true } }] };
+  }),
+
+  method: 'POST',
+  path: '/people/:name/admin',
+  usage: 'grant-admin <name>',
+  help: 'make a user an administrator, who manages people and rooms on the web page',
+  toFields: ({ name }) => ({ name }),
+  formatReply: ({ subject }) => `${subject} is an administrator, and finds Administration on the web page.`,
+});
+
+/** Revokes the role, and the user's open invitations to sign up. */
+export const revokeAdmin = defineOperatorCommand('revoke-admin', {
+  sinceVersion: VERSION_WITH_ADMINISTRATORS,
+  fields: { name: text },
+  decide: withAccount((state, { index, name }) => {
+    const person = state.people.personOf(index);
+    if (!person.isAdministrator) return changeNothing(operatorResult(name, 0));
+    const demotion = { kind: 'setPerson', person: { ...person, isAdministrator: false } } as const;
+    return { changes: [demotion, ...revokeInvitationsBy(state, index)], count: 1 };
+  }),
+
+  method: 'DELETE',
+  path: '/people/:name/admin',
+  usage: 'revoke-admin <name>',
+  help: "end an administrator's role, and revoke their open invitations",
+  toFields: ({ name }) => ({ name }),
+  formatReply: ({ subject, count }) =>
+    count === 0 ? `${subject} is not an administrator.` : `${subject} is no longer an administrator.`,
+});

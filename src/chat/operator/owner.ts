@@ -1,0 +1,36 @@
+import { VERSION_WITH_ADMINISTRATORS } from '../newest-version.ts';
+import { refuse } from '../rules/command.ts';
+import { findRoom, refuseAsOwner, roomLine } from '../rules/rooms.ts';
+import { text } from '../schema/field.ts';
+import { isBeingImported } from '../state/conversation.ts';
+import { withRoomPrefix } from './hook.ts';
+import { defineOperatorCommand, requiredText, withAccount } from './operator-command.ts';
+
+/** The operator command that makes a member the owner of a room. */
+export const owner = defineOperatorCommand('owner', {
+  sinceVersion: VERSION_WITH_ADMINISTRATORS,
+  fields: { room: text, name: text },
+  decide: withAccount((state, account, { room: roomName }) => {
+    const room = findRoom(state, roomName);
+    if (room === null || room.groupAccounts !== null || isBeingImported(room))
+      return refuse('no-room', roomName);
+    return (
+      refuseAsOwner(state, room, account) ?? {
+        note: room.name,
+        changes: [
+          { kind: 'setOwner', room: room.index, owner: account.index },
+          // A line needs an account as its author, and an operator has none.
+          roomLine(room.index, account, 'owner', account.name),
+        ],
+      }
+    );
+  }),
+
+  method: 'POST',
+  path: '/rooms/:room/owner',
+  usage: 'owner <room> <name>',
+  help: 'make a member the owner of a room',
+  parameters: { name: requiredText('the new owner, who must be in the room') },
+  toFields: ({ room, name }) => ({ room: withRoomPrefix(room), name }),
+  formatReply: ({ subject }, { room }) => `${subject} now owns ${withRoomPrefix(room)}.`,
+});

@@ -1,0 +1,108 @@
+/*
+ * The lists of the query `administration`, as lines of the pipe protocol. They show no message, topic or
+ * credential. SECURITY.md says what they do show.
+ */
+
+import type { AccountIndex } from '../ids.ts';
+import { findRoom, refuseAsOwner } from '../rules/rooms.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { lacksActiveOwner } from '../state/conversation.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
+import type { AuditEntry, Invitation } from '../state/people.ts';
+import type { Refusal } from '../state/result.ts';
+import type { Hook } from '../state/settings-and-hooks.ts';
+import { shownAuditEntry } from './audit-entries.ts';
+import { displayField, fieldIf, hookLine, isoTime, singleLineText } from './format-lines.ts';
+import { mapInSteps, sortInSteps } from './in-steps.ts';
+import { hookSummary } from './room-views.ts';
+
+export const ADMINISTRATION_LISTS = ['invitations', 'webhooks', 'rooms', 'members', 'audit'] as const;
+
+export interface AdministrationQuery {
+  readonly list: 'administrators' | (typeof ADMINISTRATION_LISTS)[number];
+  /** The room whose `members` are listed. */
+  readonly room: string;
+}
+
+/** Returns the lines of a list. Only `administrators` is public. */
+export function* administrationList(
+  state: ChatState,
+  account: AccountIndex,
+  { list, room }: AdministrationQuery,
+): Generator<undefined, readonly string[] | Refusal> {
+  const { people, accounts, hooks, conversations } = state;
+  if (list !== 'administrators' && !people.personOf(account).isAdministrator) return 'not-an-administrator';
+  switch (list) {
+    case 'administrators':
+      return yield* sorted(people.administrators.of(0), (it) => accounts.get(it.account)?.name ?? null);
+    case 'invitations':
+      return yield* sorted(people.invitations.values(), (it) => invitationLine(state, it), newestFirst);
+    case 'webhooks':
+      return yield* sorted(hooks.values(), (it) => webhookLine(state, it));
+    case 'rooms':
+      return yield* sorted(conversations.roomIndexes(), (index) => {
+        const it = conversations.table.get(index);
+        if (it?.kind !== 'room' || !lacksActiveOwner(state, it)) return null;
+        return `${it.name}|members=${it.members}${fieldIf('owner', accounts.get(it.owner)?.name)}${displayField(it)}`;
+      });
+    case 'members':
+      return yield* ownerCandidates(state, room);
+    case 'audit':
+      return yield* sorted(people.auditLog.values(), auditLine, newestFirst);
+    default:
+      return list satisfies never;
+  }
+}
+
+/** Formats the items, and sorts the lines. */
+function* sorted<Item>(
+  items: Iterable<Item>,
+  lineOf: (item: Item) => string | null,
+  compare = (a: string, b: string): number => (a < b ? -1 : 1),
+): Generator<undefined, readonly string[]> {
+  return yield* sortInSteps(yield* mapInSteps(items, lineOf), compare);
+}
+
+/** Compares lines that begin with a sequence number. */
+const newestFirst = (a: string, b: string): number => parseInt(b) - parseInt(a);
+
+/** The members of a room without an active owner whom an administrator can choose as its owner. */
+function* ownerCandidates(state: ChatState, name: string): Generator<undefined, readonly string[] | Refusal> {
+  const room = findRoom(state, name);
+  if (room === null || !lacksActiveOwner(state, room)) return 'no-ownerless-room';
+  return yield* sorted(room.memberships.keys(), (index) => {
+    const member = state.accounts.get(index);
+    if (member === undefined || state.people.personOf(index).isAdministrator) return null;
+    return refuseAsOwner(state, room, member) === null ? member.name : null;
+  });
+}
+
+/** `7|left=1;until=2026-01-31T12:00:00.000Z;by=ann|note`; null if the invitation is used up or expired. */
+function invitationLine(
+  state: ChatState,
+  { number, uses, untilMs, inviter, note }: Invitation,
+): string | null {
+  if (uses === 0 || untilMs < state.atMs) return null;
+  const until = isoTime(wallTimeNow(state) + untilMs - state.atMs);
+  const by = inviter === 0 ? undefined : state.accounts.get(inviter)?.name;
+  return `${number}|left=${uses};until=${until}${fieldIf('by', by)}|${singleLineText(note)}`;
+}
+
+/** The room, and then the webhook's line of the query `hooks`. */
+function webhookLine(state: ChatState, hook: Hook): string | null {
+  const room = state.conversations.table.get(hook.room);
+  if (room?.kind !== 'room') return null;
+  const disabled = state.people.personOf(hook.account).ban === null ? undefined : 'yes';
+  return `${room.name}|${hookLine(hookSummary(state, hook), 'program')}${fieldIf('disabled', disabled)}`;
+}
+
+/** The notes of other actions can hold email addresses and settings. */
+const ACTIONS_WITH_SHOWN_NOTES: ReadonlySet<string> = new Set(['invite', 'ban', 'hook', 'unhook', 'owner']);
+
+/** `12|at=…;role=administrator;by=ann;action=ban;subject=eve|note`, with `by` and `subject` percent-encoded. */
+function auditLine(entry: AuditEntry): string {
+  const { number, atMs, by, what, subject, note, administrator } = shownAuditEntry(entry);
+  const role = administrator === undefined ? 'operator' : 'administrator';
+  const fields = `at=${isoTime(atMs)};role=${role};by=${encodeURIComponent(by)};action=${what};subject=${encodeURIComponent(subject)}`;
+  return `${number}|${fields}|${ACTIONS_WITH_SHOWN_NOTES.has(what) ? singleLineText(note) : ''}`;
+}

@@ -1,0 +1,23 @@
+/*
+ * Decodes the audit entries for backups and limit changes. The state machine defines no such entries, and its
+ * released behavior cannot change. So each is stored as an invitation with no uses, and the operator's name
+ * gets the suffix `, backup` or `, limits`, which no real name can contain. Earlier releases show the entry
+ * as an invitation.
+ */
+
+import type { AuditEntry } from '../state/people.ts';
+
+const SUFFIXED_OPERATOR = /^(.*), (backup|limits)$/s;
+export const NOTE_PREFIX = 'no invitation: ';
+
+export type EncodedAction = 'backup' | 'limits';
+
+/** Converts an audit entry for display. In an entry, `by` is the operator and `what` is the action. */
+export function shownAuditEntry(
+  entry: AuditEntry,
+): Omit<AuditEntry, 'what'> & { readonly what: AuditEntry['what'] | EncodedAction } {
+  const [, by, action] = SUFFIXED_OPERATOR.exec(entry.by) ?? [];
+  if (entry.what !== 'invite' || by === undefined) return entry;
+  const note = action === 'limits' ? entry.note.slice(NOTE_PREFIX.length) : '';
+  return { ...entry, by, what: action as EncodedAction, subject: 'the whole chat', note };
+}
