@@ -36,7 +36,7 @@ import { VERSION_WITH_IMPORT_UPDATES } from '../newest-version.ts';
 import { importedEnd, type ImportedEnd, type ImportedLine } from '../state/changes/imported.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { TOPIC_SETTERS, WRITERS, isBeingImported } from '../state/conversation.ts';
+import { membershipIn, TOPIC_SETTERS, WRITERS, isBeingImported } from '../state/conversation.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { fileLimits, storedFile } from '../state/message-metadata.ts';
 import { nameKey } from '../state/people.ts';
@@ -363,7 +363,8 @@ function completeRoom(
   const { roomMembers } = state.conversations.limits;
   const ranks = new Map(members.map((it) => [it.account, it.rank]));
   const newMembers = [...ranks].filter(
-    ([account]) => state.accounts.get(account) !== undefined && room?.memberships.has(account) !== true,
+    ([account]) =>
+      state.accounts.get(account) !== undefined && (room && membershipIn(state, room, account)) === undefined,
   );
   const owner = newMembers[0]?.[0];
   if (owner === undefined) return [];

@@ -1,5 +1,5 @@
 import { defineCommand, isRefusal, refuse } from '../rules/command.ts';
-import { doneInRoom, refuseHookBot, roomOfMember } from '../rules/rooms.ts';
+import { doneInRoom, makeSpaceForOutsider, refuseHookBot, roomOfMember } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { VERSION_WITH_COMMENTS, VERSION_WITH_WITHDRAWALS } from '../newest-version.ts';
 import { isBlocked, membershipIn } from '../state/conversation.ts';
@@ -29,11 +29,8 @@ export const invite = defineCommand('invite', {
     if (botRefusal !== null) return botRefusal;
     if (membership?.kind === 'banned') return refuse('banned-there', invitee.name);
     if (isBlocked(state, invitee.index, caller.index)) return refuse('blocked-by', invitee.name);
-    // Invited, removed and banned users together are limited to the same number as members.
-    const nonMembers = room.memberships.size - room.members;
-    const { roomMembers } = state.conversations.limits;
-    if (!room.memberships.has(invitee.index) && nonMembers >= roomMembers)
-      return refuse('room-full', room.name, roomMembers);
+    const space = makeSpaceForOutsider(state, room, invitee.index);
+    if (isRefusal(space)) return space;
     const notification: Change = {
       kind: 'sendToDevices',
       to: invitee.index,
@@ -52,6 +49,7 @@ export const invite = defineCommand('invite', {
     const pair = state.conversations.pairOf(caller.index, invitee.index);
     const latestMs = pair === undefined ? 0 : state.conversations.lines.latestMs(pair);
     return doneInRoom(state, latestMs, 'invited', room.name, invitee.name, [
+      ...space,
       { kind: 'setMembership', room: room.index, account: invitee.index, membership: invited },
       ...(membership?.kind === 'invited' ? [] : [notification]),
     ]);

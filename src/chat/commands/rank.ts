@@ -10,6 +10,7 @@ import {
   refuseUnprivileged,
   refuseRemoval,
   latestLineMs,
+  makeSpaceForOutsider,
   refuseHookBot,
   removeMember,
   roomLine,
@@ -203,14 +204,14 @@ function ban(
   const refusal = refuseRemoval(room, caller, target);
   if (refusal !== null) return refusal;
   const membership = room.memberships.get(target.index)?.kind ?? 'none';
-  const { roomMembers } = state.conversations.limits;
-  if (membership === 'none' && room.memberships.size - room.members >= roomMembers)
-    return refuse('room-full', room.name, roomMembers);
+  const space = makeSpaceForOutsider(state, room, target.index);
+  if (isRefusal(space)) return space;
   const banned = { kind: 'banned' as const };
   const changes: readonly Change[] =
     membership === 'member'
       ? removeMember(state, room, caller, target, banned)
       : [
+          ...space,
           ...withdrawInvitations(state, room, target.index),
           { kind: 'setMembership', room: room.index, account: target.index, membership: banned },
         ];

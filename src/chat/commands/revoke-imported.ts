@@ -11,7 +11,7 @@ import { accountIndex, type AccountIndex } from '../ids.ts';
 import { VERSION_WITH_IMPORT_UPDATES } from '../newest-version.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { inviterOf, isBeingImported, type Member, type Room } from '../state/conversation.ts';
+import { inviterOf, isBeingImported, membershipIn, type Member, type Room } from '../state/conversation.ts';
 import { roomEventText, type RoomEvent } from '../text/room-events.ts';
 import { operatorResult } from '../state/result.ts';
 import { auditChange } from '../rules/audit.ts';
@@ -49,7 +49,7 @@ export const revokeImported = defineInternalCommand('revoke-imported', {
     for (const member of maxRanks.keys())
       if (
         state.hooks.has(member) ||
-        (room.entry !== 'open' && inviterOf(room.memberships.get(member)) !== undefined)
+        (room.entry !== 'open' && inviterOf(membershipIn(state, room, member)) !== undefined)
       )
         maxRanks.delete(member);
     const owner = chooseOwner(state, room, (it) => maxRanks.get(it) !== 'none');
@@ -57,7 +57,7 @@ export const revokeImported = defineInternalCommand('revoke-imported', {
     const changes: Change[] = owner === room.owner ? [] : [{ kind: 'setOwner', room: room.index, owner }];
     for (const [member, rank] of maxRanks) {
       const person = state.accounts.get(member);
-      const membership = room.memberships.get(member);
+      const membership = membershipIn(state, room, member);
       if (person === undefined || member === owner) continue;
       const removal = { kind: 'revokeMembership', room: room.index, account: member } as const;
       const changesBefore = changes.length;

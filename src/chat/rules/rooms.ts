@@ -129,6 +129,25 @@ export const withdrawInvitations = (
       : [],
   );
 
+/**
+ * Invited, removed and banned users together are limited to the same number as members. Returns the changes
+ * that make space for this account among them by dropping void invitations, or else a refusal.
+ */
+export function makeSpaceForOutsider(
+  state: ChatState,
+  room: Readonly<Room>,
+  outsider: AccountIndex,
+): readonly Change[] | Decision<never> {
+  const { roomMembers } = state.conversations.limits;
+  const outsiders = room.memberships.size - room.members;
+  if (outsiders < roomMembers || membershipIn(state, room, outsider) !== undefined) return [];
+  const accounts = state.rules < VERSION_WITH_WITHDRAWALS ? [] : Array.from(room.memberships.keys());
+  const voided = accounts.filter((it) => membershipIn(state, room, it) === undefined);
+  return outsiders - voided.length >= roomMembers
+    ? refuse('room-full', room.name, roomMembers)
+    : voided.map((account) => ({ kind: 'setMembership', room: room.index, account, membership: null }));
+}
+
 /** The changes that remove a member from a room. Removing a webhook's bot deletes the webhook. */
 export const removeMember = (
   state: ChatState,

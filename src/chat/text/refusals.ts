@@ -185,7 +185,7 @@ export const REFUSALS = {
   'not-an-administrator': ['denied', 'only administrators can do that'],
   /** `subject`: the account, here and in the next six. */
   'is-administrator': ['denied', '{subject} is an administrator, so only an operator can do that'],
-  'is-deactivated': ['denied', '{subject} is deactivated'],
+  'is-deactivated': ['denied', '{subject} is deactivated, so nothing was changed'],
   'not-deactivated': ['conflict', '{subject} is not deactivated'],
   'banned-by-operator': ['denied', 'an operator has banned {subject}, so only an operator can lift the ban'],
   'has-no-credential': ['denied', '{subject} needs a password or single sign-on first'],

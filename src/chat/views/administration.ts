@@ -43,7 +43,8 @@ export function* administrationList(
       return yield* sorted(conversations.roomIndexes(), (index) => {
         const it = conversations.table.get(index);
         if (it?.kind !== 'room' || !lacksActiveOwner(state, it)) return null;
-        return `${it.name}|members=${it.members}${fieldIf('owner', accounts.get(it.owner)?.name)}${displayField(it)}`;
+        const display = it.displayName === '' ? '' : displayField(it);
+        return `${it.name}|members=${it.members}${fieldIf('owner', accounts.get(it.owner)?.name)}${display}`;
       });
     case 'members':
       return yield* ownerCandidates(state, room);

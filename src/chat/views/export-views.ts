@@ -23,6 +23,7 @@ import { importedEnd } from '../state/changes/imported.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import {
   inviterOf,
+  membershipIn,
   isBeingImported,
   isOperatorOf,
   memberOf,
@@ -358,11 +359,12 @@ export class ExportViews {
     };
   }
 
-  #accessTo({ entry, writes, owner, memberships }: Readonly<Room>): RoomAccess {
+  #accessTo(room: Readonly<Room>): RoomAccess {
+    const { entry, writes, owner, memberships } = room;
     const members: number[] = [];
     const invited: number[] = [];
     for (const [account, { kind }] of memberships)
-      if (kind === 'invited') invited.push(account);
+      if (membershipIn(this.#state, room, account)?.kind === 'invited') invited.push(account);
       else if (kind === 'member' && !this.#state.hooks.has(account)) members.push(account);
     const access = { entry, writes, owner, members, invited };
     if (!this.supportsImportUpdates) return access;

@@ -11,7 +11,6 @@ import fc from 'fast-check';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId, type AccountIndex, type MessageId } from '../../../src/chat/ids.ts';
-import { NEWEST } from '../../../src/chat/newest-version.ts';
 import {
   DEFAULT_CONVERSATION_LIMITS,
   type ConversationLimits,
@@ -19,6 +18,7 @@ import {
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { textWithFile } from '../../../src/chat/text/file-address.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
 import { Chat, logout, n1, send, type TestConnection } from '../harness.ts';
 
 export const HOSTILE = 'eve';
@@ -214,12 +214,17 @@ export class HostileChat {
     this.size = size;
     this.namesPerText = options.namesPerText ?? 8;
     const limits = { mailboxMessages: UNLIMITED, storedMessages: UNLIMITED, accounts: UNLIMITED };
-    this.chat = new Chat({ ...limits, ...options.limits }, options.machine ?? new ChatMachine());
-    this.chat.machine.behaviourChanged(NEWEST);
+    this.chat = new Chat(
+      { ...limits, ...options.limits },
+      options.machine ?? new ChatMachine({ rules: NEXT_RULES }),
+    );
+    this.chat.machine.behaviourChanged(this.chat.machine.newestBehaviour);
     this.#configure(options.conversationLimits);
     const crowd = Array.from({ length: size }, (_, at) => this.person(at));
     for (const name of ['ann', BYSTANDER, HOSTILE, ...crowd])
-      this.#connections.set(name, this.chat.createUser(name));
+      this.#connections.set(name, this.chat.createUser(name, n1, name === HOSTILE ? 'hash' : null));
+    const grant = { kind: 'grant-admin', name: HOSTILE } as const;
+    this.chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command: grant });
     this.do('ann', { kind: 'found', room: COMMON_ROOM, entry: 'open', shows: 'all' });
     for (const name of [BYSTANDER, HOSTILE]) this.do(name, { kind: 'join', room: COMMON_ROOM });
     this.do('ann', send(COMMON_ROOM, `tea @${BYSTANDER} @${HOSTILE}`));

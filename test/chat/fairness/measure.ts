@@ -11,6 +11,7 @@ import { budgets } from '../../../src/chat/state/budgets.ts';
 import { searchTextsOf } from '../../../src/chat/state/messages/search-texts.ts';
 import { n1 } from '../harness.ts';
 import { piecesOf, restore } from '../snapshot/snapshot-helpers.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
 import { inOneTurn, noCost, type Cost } from './cost.ts';
 import { ForgetfulHistory } from './forgetful-history.ts';
 import { BYSTANDER, HOSTILE, HostileChat, type HostileOptions } from './hostile-chats.ts';
@@ -72,7 +73,10 @@ class TrialRun {
   constructor(trial: Trial) {
     this.#trial = trial;
     const { scenario, size, limits = {}, conversationLimits = {} } = trial;
-    const machine = new ChatMachine({ cold: scenario.storage === 'memory' ? null : this.#disk });
+    const machine = new ChatMachine({
+      rules: NEXT_RULES,
+      cold: scenario.storage === 'memory' ? null : this.#disk,
+    });
     this.#hostile = new HostileChat(scenario.shape, size, { machine, limits, conversationLimits });
   }
 

@@ -7,6 +7,7 @@
 import { LOGGED_COMMANDS, QUERIES, type CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId, type AccountIndex } from '../../../src/chat/ids.ts';
 import type { Room } from '../../../src/chat/state/conversation.ts';
+import { ADMINISTRATION_LISTS } from '../../../src/chat/views/administration.ts';
 import { NEXT } from '../../support/next-rules.ts';
 import { AllCommands } from '../all-commands.ts';
 import { AllQueries, PREVIEW_KINDS, type QueryKind, type QueryPools } from '../all-queries.ts';
@@ -71,6 +72,7 @@ const QUERY_WEIGHTS: Weights<QueryKind> = {
   pins: 6,
   reactions: 6,
   list: 1,
+  administration: 1,
   apps: 1,
   members: 1,
   outsiders: 1,
@@ -93,9 +95,14 @@ export interface Scenario {
   readonly past: 'none or its own' | 'older rules' | 'predecessor';
   /** If set, most rooms are open, the observer is seldom in them, and most queries have the prefix. */
   readonly hasPreviews?: boolean;
+  /** If set, the observer is an administrator, and often acts as one. */
+  readonly isAdministrator?: boolean;
 }
 
-export function generateRun({ storage, past, hasPreviews = false }: Scenario, seed: number): Run {
+export function generateRun(
+  { storage, past, hasPreviews = false, isAdministrator = false }: Scenario,
+  seed: number,
+): Run {
   const dice = new Dice(seed);
   const settings = {
     storage,
@@ -104,7 +111,7 @@ export function generateRun({ storage, past, hasPreviews = false }: Scenario, se
     firstRules: past === 'older rules' ? 3 : NEXT,
     variation: dice.pick('blank', 'blank', 'blank', 'loud'),
   } as const;
-  return { ...settings, steps: new Script(settings, dice).write(past) };
+  return { ...settings, steps: new Script(settings, dice, isAdministrator).write(past) };
 }
 
 /** Writes the steps of one run. */
@@ -114,6 +121,7 @@ class Script {
   readonly #commands: AllCommands;
   readonly #queries: AllQueries;
   readonly #hasPreviews: boolean;
+  readonly #isAdministrator: boolean;
   readonly #steps: Step[] = [];
   /** The sender and the kind of the command that is being drawn. */
   #sender: string = NODE;
@@ -125,8 +133,9 @@ class Script {
   /** The messages that commands have referred to. Using them again combines edits, replies and pins. */
   readonly #referenced: number[] = [];
 
-  constructor(settings: Omit<Run, 'steps'>, dice: Dice) {
+  constructor(settings: Omit<Run, 'steps'>, dice: Dice, isAdministrator: boolean) {
     this.#dice = dice;
+    this.#isAdministrator = isAdministrator;
     this.#hasPreviews = settings.hasPreviews === true;
     this.#chat = new Twin({ ...settings, storage: 'memory' });
     const chat = new Chat().withMachine(this.#chat.machine);
@@ -324,6 +333,7 @@ class Script {
     for (let left = mayLoseRights ? 8 : 0; left > 0; left -= 1)
       this.#query('slow', dice.weighted({ ...QUERY_WEIGHTS, search: 8, history: 60 }));
     this.#changeRights();
+    if (this.#isAdministrator && this.#isObserved) this.#administer();
     for (let left = 6 + dice.below(8); left > 0; left -= 1) this.#write();
     for (let left = dice.below(4); left > 0; left -= 1) this.#anyCommand();
     if (dice.oneIn(12)) this.#add({ kind: 'snapshot' });
@@ -428,6 +438,27 @@ class Script {
     if (change === 'join') this.#command(name, { kind: 'join', room });
   }
 
+  /** Lets the observer deactivate the owner of the room, read every list, and take further actions. */
+  #administer(): void {
+    const room = this.#focusRoom;
+    if (room === undefined) return;
+    const name = this.#ownerOf(room);
+    this.#operate({ kind: 'grant-admin', name: OBSERVER });
+    this.#command(OBSERVER, { kind: 'administer', action: { kind: 'ban', name, note: '' } });
+    for (const list of [...ADMINISTRATION_LISTS.filter((it) => it !== 'members'), `members|${room.name}`])
+      this.#add({
+        kind: 'query',
+        by: OBSERVER,
+        line: `administration|${list}`,
+        as: 'program',
+        budgetSeed: 0,
+      });
+    const action = { kind: 'owner', room: room.name, name: this.#name() } as const;
+    this.#command(OBSERVER, { kind: 'administer', action });
+    this.#commandOfKind(OBSERVER, 'administer');
+    for (const name of OTHERS) this.#operate({ kind: 'unban', name });
+  }
+
   /** Lets users write while the room is closed to newcomers, and then opens it with its history. */
   #reopen({ name }: Readonly<Room>, owner: string): void {
     const set = (setting: string) => this.#command(owner, parsed(`room|${name}|${setting}`) as CommandBody);
@@ -507,6 +538,8 @@ class Script {
 /** Whether the command would end the observation, because the observer could not log in again. */
 function locksOutObserver(body: CommandBody): boolean {
   if (body.kind === 'delete') return body.id === `${OBSERVER}123`;
+  if (body.kind === 'administer') return body.action.kind === 'ban' && body.action.name === OBSERVER;
+  if (body.kind === 'operate' && body.command.kind === 'require-sso') return true;
   if (body.kind !== 'operate' || !('name' in body.command)) return false;
   return body.command.name === OBSERVER && ['ban', 'delete', 'reset'].includes(body.command.kind);
 }

@@ -78,6 +78,7 @@ export class HiddenContent {
     if (rules >= 4) this.#model.enableVersion4();
     if (rules >= 5) this.#model.enableVersion5();
     if (rules >= 6) this.#model.enableVersion6();
+    if (rules >= 7) this.#model.enableVersion7();
   }
 
   /** Content that the observer could read only before this call counts as hidden. */

@@ -35,6 +35,9 @@ const PREVIEW_SCENARIOS: typeof SCENARIOS = [
   { storage: 'history file', past: 'none or its own', hasPreviews: true, count: 3 },
   { storage: 'memory', past: 'none or its own', hasPreviews: true, count: 1 },
 ];
+const ADMINISTRATOR_SCENARIOS: typeof SCENARIOS = [
+  { storage: 'memory', past: 'none or its own', isAdministrator: true, count: 2 },
+];
 const STORAGES = ['memory', 'history file'];
 
 /** What must occur in some run, or equal twins would prove little. */
@@ -44,7 +47,9 @@ const REQUIRED = [
   ...['send', 'reply', 'comment', 'edit', 'notice', 'topic', 'file', 'files', 'answer'].map(
     (kind) => `hidden ${kind}`,
   ),
-  ...QUERIES.filter(({ kind }) => kind !== 'preview').map(({ kind }) => `results of ${kind}`),
+  ...QUERIES.filter(({ kind }) => kind !== 'preview' && kind !== 'administration').map(
+    ({ kind }) => `results of ${kind}`,
+  ),
   ...['search', 'activity', 'threads', 'thread', 'history'].map((kind) => `cursor of ${kind}`),
   'reply to a command',
   'plain connection',
@@ -97,6 +102,15 @@ describe('privacy', () => {
   it('content that joining would not show has no effect on what a user receives with preview', async () => {
     const coverage = await expectTwinsToAgree(PREVIEW_SCENARIOS);
     const required = ['results of preview', 'cursor of preview', 'visitor', 'banned member', ...STORAGES];
+    expect(
+      required.filter((label) => !coverage.has(label)),
+      'no run covers these',
+    ).toEqual([]);
+  });
+
+  it('an administrator receives nothing that depends on content which a member may not read', async () => {
+    const coverage = await expectTwinsToAgree(ADMINISTRATOR_SCENARIOS);
+    const required = ['results of administration', 'hidden send', 'hidden topic'];
     expect(
       required.filter((label) => !coverage.has(label)),
       'no run covers these',

@@ -1,5 +1,6 @@
 import type { Mutant } from '../mutant.ts';
 import { accountBugs } from './accounts.ts';
+import { administratorBugs } from './administrators.ts';
 import { bootstrapBugs } from './bootstrap.ts';
 import { cacheBugs } from './caches.ts';
 import { chatBugs } from './chat.ts';
@@ -67,6 +68,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...uploadBugs,
   ...accountBugs,
   ...loginBugs,
+  ...administratorBugs,
   ...integrationBugs,
   ...pipeBugs,
   ...clientBugs,

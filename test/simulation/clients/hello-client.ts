@@ -16,6 +16,7 @@ import type { ClientSocket } from '../world/sockets.ts';
 import type { World } from '../world/world.ts';
 import {
   certainAccount,
+  administrationLine,
   certainLine,
   deviceAccount,
   deviceLine,
@@ -49,6 +50,8 @@ export class HelloClient {
   readonly #stream: Stream;
   readonly #importStream: Stream;
   readonly #version6: Stream;
+  /** The shared account that this client prefers in runs with administrators. */
+  readonly #usualAccount: number;
   #machine: ClientMachine | null = null;
   #saved: SavedState | null = null;
   #socket: { readonly attempt: number; readonly socket: ClientSocket } | null = null;
@@ -71,6 +74,7 @@ export class HelloClient {
     this.who = `${kind}-${number}`;
     this.#stream = world.dice.of('client', number);
     this.#importStream = world.dice.of('client', number, 'elsewhere');
+    this.#usualAccount = number;
     this.#version6 = world.dice.of('client', number, 'version-6');
   }
 
@@ -167,6 +171,8 @@ export class HelloClient {
       this.#stream.chance(0.4)
     )
       return this.#send(joiningLine(this.#stream), null);
+    if (this.kind === 'wild' && this.#world.hasAdministrators && this.#stream.chance(0.9))
+      return this.#send(administrationLine(this.#stream, this.#usualAccount), null);
     if (this.kind !== 'certain' && this.#world.hasVersion6 && this.#version6.chance(0.2))
       return this.#send(this.#version6Line(), null);
     const line =

@@ -272,6 +272,41 @@ export function version6Line(
   return personalLine(stream);
 }
 
+/**
+ * Requests for version 7: administrators' actions, every kind of login, and invitations by users who are
+ * then removed or banned. Each client mostly logs in to an account of its own, so that logins last.
+ */
+export function administrationLine(stream: Stream, client: number): string {
+  const [own, other] = [`w${client % WILD_ACCOUNTS}`, wildAccount(stream)];
+  const room = stream.pick(['#yard', '#shed']);
+  const [code] = LOGIN_CODES;
+  const roll = stream.next();
+  if (roll < 0.14) return `0|${own}123|${stream.pick(['right', 'right', 'right', code])}`;
+  if (roll < 0.22)
+    return stream.pick([
+      `1|${own}|right`,
+      `1|${other}`,
+      `app|bot|${code}`,
+      `app|bot|${code}`,
+      `vouch|w0|any`,
+    ]);
+  if (roll < 0.26) return `create|${room}${stream.pick(['', '|invited', '|invited'])}`;
+  if (roll < 0.4) return `invite|${room}|${other}`;
+  if (roll < 0.54) return `join|${room}`;
+  if (roll < 0.66)
+    return stream.pick([
+      `remove|${room}|${other}`,
+      `remove|${room}|${other}`,
+      `leave|${room}`,
+      `rank|${room}|${other}|none`,
+    ]);
+  if (roll < 0.68)
+    return stream.pick([`rank|${room}|${other}|banned`, `hook|${room}|alerts|${HOOK_CODES[0]}`]);
+  if (roll < 0.92)
+    return `admin|${stream.pick([`ban|${other}|left`, `unban|${other}`, `unban|${other}`, `owner|${room}|${other}`])}`;
+  return `admin|${stream.pick([`invite|${stream.pick(USER_CODES)}`, `revoke|${stream.between(1, 4)}`, `unhook|${room}|alerts`, `password-link|${other}`])}`;
+}
+
 /** A random ID of an uploaded file. */
 const newFile = (stream: Stream): string => Buffer.from(stream.bytes(16)).toString('hex');
 

@@ -139,6 +139,7 @@ function withTheme(plan: Plan, theme: Theme, dice: Dice): Plan {
       ? {}
       : { devices: stream.pick(theme.devices), everyday: true as const, outside: true as const }),
     ...(theme.departures && { departures: true, wildClients: 2 }),
+    ...(theme.administrators && { administrators: true, wildClients: 4 }),
     weather: { ...CALM, clockRates: plan.weather.clockRates, ...theme.weather },
     settings: {
       ...plan.settings,

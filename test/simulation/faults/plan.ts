@@ -318,6 +318,8 @@ export interface Plan {
   readonly outside?: true;
   /** Whether shared accounts join rooms. Once deleted, they leave one room per command. */
   readonly departures?: true;
+  /** Whether shared accounts become administrators, and invite and remove each other in rooms. */
+  readonly administrators?: true;
   /**
    * Whether the operator knows of destroyed disks before the leader does, and so keeps the nodes that are
    * needed.

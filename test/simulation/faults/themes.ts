@@ -74,6 +74,8 @@ export interface Theme {
   readonly historyFiles?: true;
   /** See `Plan.departures`. Needs `devices`. */
   readonly departures?: true;
+  /** See `Plan.administrators`. Needs `devices`. */
+  readonly administrators?: true;
   /** The number of machines that may join. */
   readonly spares?: number;
   /**
@@ -427,6 +429,16 @@ export const THEMES: readonly Theme[] = [
     thinkMs: BUSY,
     devices: [2],
     departures: true,
+    inRuns: 0.01,
+  },
+  {
+    name: 'administrators',
+    kinds: [leaderDies, gone],
+    weather: {},
+    snapshots: often,
+    thinkMs: BUSY,
+    devices: [1],
+    administrators: true,
     inRuns: 0.01,
   },
 ];

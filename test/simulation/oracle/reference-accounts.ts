@@ -2,6 +2,7 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult, Refusal } from '../../../src/chat/state/result.ts';
 import type { LoginProof } from '../../../src/chat/rules/logins.ts';
 import type { RefAccount, RefConnection, ReferenceState } from './reference-state.ts';
+import { changeRights } from './reference-administrators.ts';
 import { devicesOf, emptyFor } from './reference-mailboxes.ts';
 import { isOnline } from './reference-reading.ts';
 import { endPairs, leaveAllRooms } from './reference-rooms.ts';
@@ -74,8 +75,10 @@ export function applyOperatorCommand(
   conversations: ReferenceConversations,
   { operator, command }: Of<'operate'>,
   machineResult: ChatResult,
+  by: 'operator' | 'administrator' = 'operator',
 ): ChatResult {
   if (machineResult.kind !== 'ordered') return machineResult;
+  if (command.kind === 'require-sso') state.isSsoRequired = command.required === 'on';
   if (command.kind === 'add') state.addAccount(command.name, command.passwordHash);
   if (command.kind === 'login') {
     const { days } = command.issuer === '' ? state.provider : command;
@@ -86,6 +89,8 @@ export function applyOperatorCommand(
   const account = 'name' in command ? state.accountCalled(command.name) : undefined;
   if (account === undefined) return machineResult;
   const { index } = account;
+  const refusal = changeRights(conversations, account, command, by);
+  if (refusal !== null) return refusal;
   switch (command.kind) {
     case 'reset':
       setPassword(account, command.passwordHash);

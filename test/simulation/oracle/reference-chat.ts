@@ -16,12 +16,13 @@ import {
   setPassword,
   purgeMessages,
 } from './reference-accounts.ts';
+import { administratorRefusal, passwordRefusal } from './reference-administrators.ts';
 import { changeApps, logInWithoutPassword, expireSsoLogins } from './reference-logins.ts';
 import { executeMessageCommand } from './reference-message-commands.ts';
 import { noteReaders } from './reference-reading.ts';
 import { hidePrivateRoom, executeRanks } from './reference-ranks.ts';
 import { executeRoomCommand } from './reference-room-commands.ts';
-import { depart, endPairs, storeFullRefusal, leaveAllRooms } from './reference-rooms.ts';
+import { depart, endPairs, storeFullRefusal, leaveAllRooms, voidInvitations } from './reference-rooms.ts';
 import {
   clientOf,
   connectionAt,
@@ -43,7 +44,7 @@ type AccountCommand =
   | Parameters<typeof executeRanks>[3]
   | Parameters<typeof executeMessageCommand>[3]
   | Parameters<typeof executeRoomCommand>[3]
-  | Extract<CommandBody, { readonly kind: 'hook' | 'unhook' | 'app' | 'unapp' }>;
+  | Extract<CommandBody, { readonly kind: 'hook' | 'unhook' | 'app' | 'unapp' | 'administer' }>;
 
 type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
 
@@ -97,6 +98,15 @@ export class ReferenceChat {
     if (conversations !== null) conversations.departing ??= new Map();
   }
 
+  /** Version 7: administrators, and withdrawn invitations. */
+  enableVersion7(): void {
+    const { conversations, accounts } = this.state;
+    if (conversations === null) return;
+    conversations.hasVersion7 = true;
+    for (let index = 1; index <= this.state.accountsEver; index += 1)
+      if (accounts.get(index)?.bannedBy !== null) voidInvitations(conversations, index);
+  }
+
   /** Version 5: write permissions in rooms. */
   enableVersion5(): void {
     const { conversations } = this.state;
@@ -121,6 +131,9 @@ export class ReferenceChat {
     const result = isNodeCommand(body)
       ? this.#applyNodeCommand(conversations, body)
       : this.#applyToConnection(node, command);
+    // A new status replaces a void invitation.
+    for (const { voided, memberships } of conversations.rooms)
+      for (const invitee of voided.keys()) if (memberships.has(invitee)) voided.delete(invitee);
     for (let id = before + 1; id <= this.state.messages.length; id += 1)
       noteReaders(this.state, conversations, id);
     // A refused node command does not trigger trimming.
@@ -176,6 +189,7 @@ export class ReferenceChat {
     const { conversations, quotas } = this.state;
     if (conversations === null) return 1;
     if (quotas === null) return 2;
+    if (conversations.hasVersion7) return 7;
     if (conversations.departing !== null) return 6;
     return conversations.hasVersion5 ? 5 : conversations.hasVersion4 ? 4 : 3;
   }
@@ -320,7 +334,7 @@ export class ReferenceChat {
         const verdict = checkProof(account, body.proof);
         if (verdict === 'not-checked') return { kind: 'check-again' };
         if (verdict === 'refused') return { kind: 'not-recognized', id: body.id };
-        return this.#refusal ?? this.#logIn(node, number, account);
+        return this.#refusal ?? passwordRefusal(state, account) ?? this.#logIn(node, number, account);
       }
       case 'choose-password':
       case 'enter': {
@@ -395,6 +409,17 @@ export class ReferenceChat {
         );
       case 'rank':
         return executeRanks(state, conversations, sender, body, machineResult);
+      case 'administer': {
+        const { action } = body;
+        if (machineResult.kind !== 'done' && sender.isAdministrator) return machineResult;
+        const app = (clientOf(state, here) ?? here)?.app ?? '';
+        const refusal = administratorRefusal(state, conversations, sender, app, action);
+        if (refusal !== null || action.kind === 'password-link') return refusal ?? machineResult;
+        const operation = { kind: 'operate', operator: sender.name, command: action } as const;
+        const success = { kind: 'ordered', subject: '', count: 0 } as const;
+        const result = applyOperatorCommand(state, conversations, operation, success, 'administrator');
+        return result === success ? machineResult : result;
+      }
       case 'app':
       case 'unapp':
         return changeApps(state, sender, body, machineResult);

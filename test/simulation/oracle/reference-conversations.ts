@@ -59,6 +59,11 @@ export interface RefRoom extends Common {
   /** The participants of a group conversation; null for a named room. */
   readonly of: readonly number[] | null;
   readonly memberships: Map<number, RefMembership>;
+  /**
+   * The senders of void invitations, by invitee. These grant nothing, but a deleted invitee needs a step to
+   * leave the room.
+   */
+  readonly voided: Map<number, number>;
 }
 
 export type RefMembership =
@@ -75,7 +80,7 @@ export type RefMembership =
       speaks: boolean;
     }
   /** `by`: who sent the invitation, from version 6 of the rules on. */
-  | { readonly kind: 'invited'; readonly by?: number }
+  | { readonly kind: 'invited'; readonly by?: number; readonly wasBarred?: boolean }
   | { readonly kind: 'barred' | 'banned' };
 
 export interface RefBlock {
@@ -119,6 +124,8 @@ export class ReferenceConversations {
   hasVersion4 = false;
   /** Whether version 5 of the rules is in force. */
   hasVersion5 = false;
+  /** Whether version 7 of the rules is in force. */
+  hasVersion7 = false;
   /** Deleted accounts that are still in rooms; null before version 6. */
   departing: Map<number, RefAccount> | null = null;
   /** By message, the line of its last edit. Kept from version 4 on. */

@@ -156,6 +156,7 @@ export class ReferenceLog {
       if (behaviour > 3) this.chat?.enableVersion4();
       if (behaviour > 4) this.chat?.enableVersion5();
       if (behaviour > 5) this.chat?.enableVersion6();
+      if (behaviour > 6) this.chat?.enableVersion7();
     }
     this.#machine.behaviourChanged(behaviour);
     const { index } = entry;
@@ -268,7 +269,13 @@ export class ReferenceLog {
     const names = this.chat?.state.names ?? [];
     // Names also change when a webhook's bot is created, or deleted with its room.
     const namesChanged = names.join() !== this.names.at(-1)?.names.join();
-    if (namesChanged || result.kind === 'deleted' || result.kind === 'ordered' || body.kind === 'invitation')
+    if (
+      namesChanged ||
+      result.kind === 'deleted' ||
+      result.kind === 'ordered' ||
+      body.kind === 'invitation' ||
+      body.kind === 'administer'
+    )
       this.names.push({ ordinal, names, ...accessState(this.#machine, names) });
   }
 

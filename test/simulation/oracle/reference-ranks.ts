@@ -7,6 +7,7 @@ import {
   enter,
   rankRefusal,
   createRoom,
+  hasSpaceForOutsider,
   inRoom,
   isBlockedBy,
   isOperatorOf,
@@ -14,6 +15,7 @@ import {
   removalRefusal,
   removeMember,
   addRoomLine,
+  withdrawInvitations,
 } from './reference-rooms.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
 import type { ReferenceConversations, RefRoom } from './reference-conversations.ts';
@@ -184,9 +186,10 @@ function rank(
     const left = removeMember(conversations, room, sender, person, { kind: 'banned' });
     return done('banned', room.name, person.name, left);
   }
-  const others = [...room.memberships.values()].filter(({ kind }) => kind !== 'member').length;
   const limit = conversations.limits.roomMembers;
-  if (membership === undefined && others >= limit) return refused('room-full', room.name, limit);
+  if (membership === undefined && !hasSpaceForOutsider(conversations, room))
+    return refused('room-full', room.name, limit);
+  withdrawInvitations(conversations, room, person.index);
   room.memberships.set(person.index, { kind: 'banned' });
   return done('banned', room.name, person.name, null);
 }

@@ -61,7 +61,8 @@ export const isBlockedBy = (conversations: ReferenceConversations, account: numb
 
 /** Removes a deleted account from its rooms. From version 6 on, each command handles only some of them. */
 export function leaveAllRooms(conversations: ReferenceConversations, who: RefAccount): void {
-  const rooms = conversations.rooms.filter(({ memberships }) => memberships.has(who.index));
+  voidInvitations(conversations, who.index);
+  const rooms = conversations.rooms.filter((it) => it.memberships.has(who.index) || it.voided.has(who.index));
   const maxCount =
     conversations.departing === null
       ? Infinity
@@ -69,6 +70,7 @@ export function leaveAllRooms(conversations: ReferenceConversations, who: RefAcc
   for (const room of rooms.slice(0, maxCount)) {
     if (room.memberships.get(who.index)?.kind === 'member') leaveRoom(conversations, room, who, null, '');
     else room.memberships.delete(who.index);
+    room.voided.delete(who.index);
   }
   if (rooms.length > maxCount) conversations.departing?.set(who.index, who);
   else conversations.departing?.delete(who.index);
@@ -91,6 +93,37 @@ export function endPairs(state: ReferenceState, conversations: ReferenceConversa
       conversations.end(it);
 }
 
+/** From version 7 on, withdraws a user's invitations to a room. Returns the users who have no status now. */
+export function withdrawInvitations(
+  conversations: ReferenceConversations,
+  { memberships, voided }: RefRoom,
+  inviter: number,
+): readonly number[] {
+  const strangers = [...voided].flatMap(([invitee, by]) => (by === inviter ? invitee : []));
+  for (const [invitee, it] of conversations.hasVersion7 ? memberships : []) {
+    if (it.kind !== 'invited' || it.by !== inviter) continue;
+    if (it.wasBarred === true) memberships.set(invitee, { kind: 'barred' });
+    else if (memberships.delete(invitee)) strangers.push(invitee);
+  }
+  for (const invitee of strangers) voided.delete(invitee);
+  return strangers;
+}
+
+/** Voids the invitations of a banned or deleted account. */
+export function voidInvitations(conversations: ReferenceConversations, inviter: number): void {
+  for (const room of conversations.rooms)
+    for (const invitee of withdrawInvitations(conversations, room, inviter))
+      room.voided.set(invitee, inviter);
+}
+
+/** Whether the room has space for another invited, removed or banned user. Void invitations give way. */
+export function hasSpaceForOutsider({ limits }: ReferenceConversations, room: RefRoom): boolean {
+  const outsiders = room.memberships.size - membersOf(room).length;
+  if (outsiders >= limits.roomMembers) return false;
+  if (outsiders + room.voided.size >= limits.roomMembers) room.voided.clear();
+  return true;
+}
+
 /** Removes a member from a room. For a bot, this deletes its webhook and sends no notice. */
 export function removeMember(
   conversations: ReferenceConversations,
@@ -105,6 +138,7 @@ export function removeMember(
     conversations.hooks.end(hook);
     return line;
   }
+  withdrawInvitations(conversations, room, person.index);
   const left = leaveRoom(conversations, room, person, membership, sender.name);
   notifyRemoved(conversations, room, sender, person);
   return left;
@@ -254,6 +288,7 @@ export function newRoom(
     formerName: '',
     displayName: '',
     memberships: new Map(),
+    voided: new Map(),
   };
   conversations.all.push(room);
   return room;
@@ -336,10 +371,13 @@ export function invite(
   if (membership === 'banned') return refused('banned-there', person.name);
   if (isBlockedBy(conversations, person.index, sender.index)) return refused('blocked-by', person.name);
   const limit = conversations.limits.roomMembers;
-  if (membership === undefined && room.memberships.size - membersOf(room).length >= limit)
+  if (membership === undefined && !hasSpaceForOutsider(conversations, room))
     return refused('room-full', room.name, limit);
+  const before = room.memberships.get(person.index);
+  const wasBarred = before?.kind === 'invited' ? before.wasBarred === true : membership === 'barred';
   room.memberships.set(person.index, {
     kind: 'invited',
+    wasBarred: conversations.hasVersion7 && wasBarred,
     ...(conversations.departing !== null && { by: sender.index }),
   });
   if (membership === 'invited') return done('invited', room.name, person.name, null);

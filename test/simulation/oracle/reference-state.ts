@@ -24,6 +24,8 @@ export interface RefAccount {
   origin: string;
   /** Whether its owner has logged in by single sign-on. */
   usesSso: boolean;
+  isAdministrator: boolean;
+  bannedBy: 'operator' | 'administrator' | null;
 }
 
 export type RefSession =
@@ -93,6 +95,8 @@ export class ReferenceState {
   quotas: ReferenceQuotas | null = null;
   /** Whether single sign-on is enabled, and for how many days a login is valid. */
   provider = { isOn: false, days: Infinity };
+  /** Whether accounts that use single sign-on may not log in with a password. */
+  isSsoRequired = false;
   accountsEver = 0;
   uses = 0;
 
@@ -147,6 +151,8 @@ export class ReferenceState {
       apps: new Map<string, string>(),
       origin: '',
       usesSso: false,
+      isAdministrator: false,
+      bannedBy: null,
     };
     this.accounts.set(index, account);
     return account;

@@ -53,8 +53,9 @@ export class Version6Checks {
   }
 }
 
-/** The feature of version 6 that a command uses, or null. */
+/** The feature of version 6 or 7 that a command uses, or null. */
 function featureOf(body: CommandBody): string | null {
+  if (body.kind === 'administer') return `admin-${body.action.kind}`;
   if (body.kind === 'operate')
     return /^(settings|remove-picture)$/.test(body.command.kind) ? body.command.kind : null;
   if (body.kind === 'profile') return /^(until|hours)$/.test(body.part) ? body.part : null;

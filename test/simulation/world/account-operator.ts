@@ -78,12 +78,17 @@ export class AccountOperator {
     const running = this.#world.hosts.filter(({ process }) => process !== null);
     if (running.length === 0 || !this.#world.hasVersion3) return;
     const host = this.#stream.pick(running);
+    if (this.#world.hasAdministrators && this.#stream.chance(0.9))
+      return this.#operate(host, administrationCommand(this.#stream));
     if (this.#world.hasVersion5 && this.#stream.chance(0.1)) return this.#purge(host);
     if (this.#world.hasVersion5 && this.#stream.chance(0.05)) return this.#limit(host);
     if (this.#world.hasVersion5 && this.#stream.chance(0.25)) return this.#importBatch(host);
     const isOfVersion6 = this.#world.hasVersion6 && this.#stream.chance(0.2);
     const olderCommand = this.#world.hasVersion5 && this.#stream.chance(0.1) ? ssoCommand : accountCommand;
-    const command = (isOfVersion6 ? version6Command : olderCommand)(this.#stream);
+    this.#operate(host, (isOfVersion6 ? version6Command : olderCommand)(this.#stream));
+  }
+
+  #operate(host: NodeHost, command: OperatorCommand): void {
     this.#world.record({ kind: 'operator', what: `orders at ${host.id}: ${JSON.stringify(command)}` });
     host.act(({ service }) => service.nodeCommands.operate('keeper', command, () => undefined));
   }
@@ -130,6 +135,19 @@ export class AccountOperator {
         service.nodeCommands.submit(command, () => undefined);
     });
   }
+}
+
+/** Roles, owners, required single sign-on, and the bans that administrators must not lift. */
+function administrationCommand(stream: Stream): OperatorCommand {
+  const name = stream.pick(ACCOUNTS);
+  const roll = stream.next();
+  if (roll < 0.25) return { kind: 'grant-admin', name };
+  if (roll < 0.45) return { kind: 'revoke-admin', name };
+  if (roll < 0.52) return { kind: 'ban', name, note: 'spam' };
+  if (roll < 0.75) return { kind: 'unban', name };
+  if (roll < 0.85) return { kind: 'owner', room: stream.pick(['#yard', '#shed']), name };
+  if (roll < 0.9) return { kind: 'require-sso', required: stream.pick(['on', 'on', 'off']) };
+  return ssoCommand(stream);
 }
 
 /** Shared settings, including the move from a node's file, and the removal of pictures. */

@@ -158,6 +158,11 @@ export class World {
     return this.plan.everyday === true && this.checker.reference.behaviour > 5;
   }
 
+  /** Whether the run uses the administrators of version 7. */
+  get hasAdministrators(): boolean {
+    return this.plan.administrators === true && this.checker.reference.behaviour > 6;
+  }
+
   /** The hosts that can run. The others refused to start, or their disks were destroyed. */
   get survivors(): readonly NodeHost[] {
     return this.hosts.filter(({ health }) => health.lost === null);

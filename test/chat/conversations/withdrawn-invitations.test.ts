@@ -1,0 +1,88 @@
+import { beforeEach, describe, expect, it } from 'vitest';
+import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
+import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
+import { copyOf } from '../snapshot/snapshot-helpers.ts';
+import { TypingUsers } from './typing-users.ts';
+
+const JOINED = '[you are in #den]';
+const HIDDEN = '[there is no room #den]';
+let users: TypingUsers;
+
+const ban = (): string => users.asOperator({ kind: 'ban', name: 'bob', note: '' });
+const unban = (): string => users.asOperator({ kind: 'unban', name: 'bob' });
+const upgrade = (): void => users.chat.machine.behaviourChanged(NEXT);
+const SANCTIONS = {
+  'removal from the room': () => users.type('ann', 'remove|#den|bob'),
+  'ban from the room': () => users.type('ann', 'rank|#den|bob|banned'),
+  'ban after leaving the room': () => [
+    users.type('bob', 'leave|#den'),
+    users.type('ann', 'rank|#den|bob|banned'),
+  ],
+  'ban of the account': ban,
+  'ban that was lifted': () => [ban(), unban()],
+  'deletion of the account': () => users.asOperator({ kind: 'delete', name: 'bob' }),
+};
+
+/** ann owns the private room #den. She has invited cleo, and bob has invited eve. The rules are version 6. */
+beforeEach(() => {
+  users = new TypingUsers('ann', 'bob', 'cleo', 'dan', 'eve');
+  users.typeAll('ann', 'create|#den|invited', 'invite|#den|bob', 'invite|#den|cleo');
+  users.typeAll('bob', 'join|#den', 'invite|#den|eve');
+});
+
+describe("a member's invitation to a room", () => {
+  it.each(Object.entries(SANCTIONS))('is withdrawn by their %s', (_, sanction) => {
+    upgrade();
+    sanction();
+    expect(users.room('eve', '#den')).toBeUndefined();
+    expect(JSON.stringify(users.views.outsiders(users.account('ann'), '#den'))).not.toContain('eve');
+    for (const line of ['join|#den', 'leave|#den']) expect(users.type('eve', line)).toBe(HIDDEN);
+    expect(users.type('cleo', 'join|#den')).toBe(JOINED);
+  });
+
+  it.each(Object.entries(SANCTIONS))('survives their %s under version 6', (_, sanction) => {
+    sanction();
+    expect(users.type('eve', 'join|#den')).toBe(JOINED);
+  });
+
+  it('survives if they leave by themselves', () => {
+    upgrade();
+    users.type('bob', 'leave|#den');
+    expect(users.type('eve', 'join|#den')).toBe(JOINED);
+  });
+
+  it('is void if they were banned before the upgrade', () => {
+    ban();
+    upgrade();
+    unban();
+    expect(users.type('eve', 'join|#den')).toBe(HIDDEN);
+  });
+
+  it('is valid if it is sent again after the ban was lifted, also in a snapshot', () => {
+    upgrade();
+    SANCTIONS['ban that was lifted']();
+    users.chat.do(users.connectionOf('bob'), { kind: 'login', id: 'bob123', proof: { kind: 'none' } });
+    users.type('bob', 'invite|#den|eve');
+    const copy = copyOf(users.chat.machine, NEXT_RULES).conversations()!;
+    expect(copy.rooms(users.account('eve'))).toMatchObject([{ name: '#den', role: 'invited' }]);
+    expect(users.type('eve', 'join|#den')).toBe(JOINED);
+  });
+
+  it.each(Object.entries(SANCTIONS))('leaves a removed user barred after their %s', (_, sanction) => {
+    upgrade();
+    users.type('eve', 'join|#den');
+    users.typeAll('ann', 'room|#den|entry|open', 'remove|#den|eve');
+    users.typeAll('bob', 'invite|#den|eve', 'invite|#den|eve');
+    sanction();
+    expect(users.type('eve', 'join|#den')).toBe('[ask a member of #den to invite you]');
+  });
+
+  it("no longer counts against the room's limit once it is void", () => {
+    upgrade();
+    users.asNode({ kind: 'configure', limits: { ...DEFAULT_CONVERSATION_LIMITS, roomMembers: 2 } });
+    expect(users.type('ann', 'invite|#den|dan')).toContain('is full');
+    ban();
+    expect(users.type('ann', 'invite|#den|dan')).toBe('[you invited dan to #den]');
+    expect(users.type('ann', 'invite|#den|eve')).toContain('is full');
+  });
+});

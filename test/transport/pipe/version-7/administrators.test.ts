@@ -1,0 +1,237 @@
+import { beforeEach, describe, expect, it } from 'vitest';
+import { ADMINISTRATOR_COMMANDS } from '../../../../src/chat/commands/administer.ts';
+import { RULES } from '../../../../src/chat/versions.ts';
+import { copyOf } from '../../../chat/snapshot/snapshot-helpers.ts';
+import { NEXT_RULES } from '../../../support/next-rules.ts';
+import { APP_PASSWORD, AdministeredChat, SITE } from './administered-chat.ts';
+
+const CODE = 'AnInvitationOfAnAdministrator';
+const ACTIONS = [
+  `invite|${CODE}`,
+  'revoke|1',
+  'ban|ben',
+  'unban|ben',
+  'unhook|#sales|disk',
+  'owner|#sales|ben',
+  'password-link|ben',
+].map((it) => `admin|${it}`);
+const LISTS = ['invitations', 'webhooks', 'rooms', 'members|#sales', 'audit'].map(
+  (it) => `administration|${it}`,
+);
+const ONLY_ADMINISTRATORS = '[only administrators can do that]';
+
+let chat: AdministeredChat;
+const repliesOf = (name: string): readonly string[] => [
+  ...new Set([...ACTIONS, ...LISTS].map((line) => chat.type(name, line))),
+];
+const machine = () => chat.harness.cluster.machine;
+
+/** ann is an administrator. eve owns the private room #sales, and ben is in it. */
+beforeEach(() => {
+  chat = new AdministeredChat(['ann', 'ben', 'eve']);
+  chat.operate({ kind: 'grant-admin', name: 'ann' });
+  chat.type('eve', 'create|#sales|invited', 'invite|#sales|ben', 'topic|#sales|the merger');
+  chat.type('ben', 'join|#sales');
+});
+
+describe("an administrator's role", () => {
+  it('allows exactly six operator commands', () => {
+    expect(ADMINISTRATOR_COMMANDS).toEqual(['invite', 'revoke', 'ban', 'unban', 'unhook', 'owner']);
+    for (const line of ['reset|ben', 'address|ben|ann@example.com', 'hook|#sales|x', 'grant-admin|ben'])
+      expect(chat.type('ann', `admin|${line}`)).toContain('admin takes');
+  });
+
+  it('is needed for every action and list', () => {
+    expect(repliesOf('ben')).toEqual([ONLY_ADMINISTRATORS]);
+  });
+
+  it('is never carried by an app password', () => {
+    chat.type('ann', `app|irssi|${APP_PASSWORD}`);
+    chat.open('ann', `0|ann123|${APP_PASSWORD}`);
+    expect(repliesOf('ann')).toEqual([expect.stringContaining('an app password only logs in')]);
+  });
+
+  it('ends when an operator revokes it, together with the open invitations', () => {
+    chat.type('ann', `admin|invite|${CODE}`);
+    chat.operate({ kind: 'revoke-admin', name: 'ann' });
+    expect(repliesOf('ann')).toEqual([ONLY_ADMINISTRATORS]);
+    expect(machine().people()!.invitations).toEqual([]);
+  });
+
+  it('ends with a ban, and neither it nor the invitations return with the account', () => {
+    chat.type('ann', `admin|invite|${CODE}`);
+    chat.operate({ kind: 'ban', name: 'ann', note: '' });
+    chat.operate({ kind: 'unban', name: 'ann' });
+    chat.open('ann');
+    expect(repliesOf('ann')).toEqual([ONLY_ADMINISTRATORS]);
+    expect(machine().people()!.invitations).toEqual([]);
+  });
+
+  it('does not pass to a later account of the same name', () => {
+    chat.operate({ kind: 'delete', name: 'ann' });
+    chat.open('ann', '1|ann|secret');
+    expect(repliesOf('ann')).toEqual([ONLY_ADMINISTRATORS]);
+    expect(chat.list('ben', 'administration')).toEqual(['[0 entries]']);
+  });
+
+  it('needs an active account with a password or single sign-on', () => {
+    chat.turnOnSso();
+    chat.open('sam', 'vouch|sam|any');
+    chat.open('open', '1|open');
+    chat.type('eve', 'hook|#sales|disk|a-code-for-the-webhook');
+    chat.operate({ kind: 'ban', name: 'ben', note: '' });
+    expect(
+      ['sam', 'open', 'disk-bot', 'ben'].map((name) => chat.operate({ kind: 'grant-admin', name })),
+    ).toEqual(['ordered', 'has-no-credential', 'only-posts', 'is-deactivated']);
+  });
+
+  it('is visible to everybody, and so is a deactivation', () => {
+    chat.type('ann', 'admin|ban|eve|private reason');
+    expect(chat.list('ben', 'administration')).toEqual(['ann', '[1 entry]']);
+    expect(chat.list('ben', 'people').join()).toMatch(/\[ann, administrator.*\[eve, deactivated\]/);
+  });
+
+  it('survives a snapshot, with its bans and audit entries', () => {
+    chat.type('ann', 'admin|ban|eve');
+    const copy = copyOf(machine(), NEXT_RULES);
+    expect(copy.recomputeHash()).toBe(machine().stateHash());
+    expect(copy.people()!.byName('ann')).toMatchObject({ isAdministrator: true });
+    expect(copy.people()!.byName('eve')).toMatchObject({ isBanByAdministrator: true });
+    expect(copy.people()!.auditLog.at(-1)).toMatchObject({ by: 'ann', administrator: 1 });
+  });
+
+  it('does not exist under version 6 of the rules', () => {
+    const old = new AdministeredChat(['ann'], RULES.slice(0, 6));
+    expect(old.operate({ kind: 'grant-admin', name: 'ann' })).toBe('unreadable');
+    expect(old.type('ann', 'admin|ban|ann')).toContain('"admin" is no command');
+    expect(old.list('ann', 'help').join()).not.toContain('admin');
+  });
+});
+
+describe('an administrator', () => {
+  it('deactivates and reactivates a user', () => {
+    expect(chat.type('ann', 'admin|ban|eve|left the company')).toBe('[eve is deactivated]');
+    expect(chat.open('eve')).toContain('left the company');
+    expect(chat.type('ann', 'admin|unban|eve')).toBe('[eve can log in again]');
+    expect(chat.open('eve')).toContain('logged in');
+  });
+
+  it("cannot lift an operator's ban, even by banning again or first", () => {
+    chat.type('ann', 'admin|ban|eve');
+    chat.operate({ kind: 'ban', name: 'eve', note: '' });
+    expect(chat.type('ann', 'admin|ban|eve')).toContain('nothing was changed');
+    expect(chat.type('ann', 'admin|unban|eve')).toContain('only an operator can lift the ban');
+  });
+
+  it('cannot act on another administrator, or on themselves', () => {
+    chat.turnOnEmail();
+    chat.type('eve', 'invite|#sales|ann');
+    chat.type('ann', 'join|#sales', 'admin|ban|eve');
+    chat.operate({ kind: 'grant-admin', name: 'ben' });
+    for (const name of ['ann', 'ben'])
+      for (const action of ['ban', 'password-link', 'owner|#sales'])
+        expect(chat.type('ann', `admin|${action}|${name}`)).toContain(`${name} is an administrator`);
+    expect(chat.list('ann', 'administration|members|#sales')).toEqual(['[0 entries]']);
+  });
+
+  it('chooses a member as the owner of a room whose owner is deactivated', () => {
+    chat.open('cleo', '1|cleo|secret');
+    chat.type('ann', 'admin|ban|eve');
+    expect(chat.list('ann', 'administration|rooms')).toEqual(['#sales|members=2;owner=eve', '[1 entry]']);
+    expect(chat.list('ann', 'administration|members|#sales')).toEqual(['ben', '[1 entry]']);
+    expect(chat.type('ann', 'admin|owner|#sales|cleo')).toBe('[cleo is not in the room]');
+    expect(chat.type('ann', 'admin|owner|#sales|ben')).toBe('[ben now owns the room]');
+    expect(chat.type('ben', 'remove|#sales|eve')).toBe('[you removed eve from #sales]');
+    expect(chat.list('ann', 'administration|rooms')).toEqual(['[0 entries]']);
+    expect(chat.type('ann', 'history|#sales')).toBe('[there is no room #sales]');
+  });
+
+  it('cannot tell a private room with an active owner from a missing one', () => {
+    for (const line of ['admin|owner|ROOM|ben', 'admin|unhook|ROOM|disk', 'administration|members|ROOM']) {
+      const [hidden, missing] = ['#sales', '#none'].map((room) =>
+        chat.type('ann', line.replace('ROOM', room)).replace(room, 'ROOM'),
+      );
+      expect(hidden).toBe(missing);
+    }
+  });
+
+  it('creates an invitation for one account, and revokes it', () => {
+    chat.operate({ kind: 'registration', registration: 'invited' });
+    chat.type('ann', `admin|invite|${CODE}|for Zoe`, `admin|invite|${CODE}2`);
+    expect(chat.list('ann', 'administration|invitations')[1]).toMatch(/^1\|left=1;until=.*;by=ann\|for Zoe$/);
+    expect(chat.type('ann', 'admin|revoke|2')).toBe('[invitation 2 is revoked]');
+    expect(chat.open('zoe', `register|${CODE}|zoe|secret`)).toContain('zoe');
+    for (const code of [CODE, `${CODE}2`])
+      expect(chat.open('yan', `register|${code}|yan|secret`)).toContain('this invitation is not known');
+  });
+
+  it('emails an invitation whose note is an address, if email is on', () => {
+    expect(chat.type('ann', `admin|invite|${CODE}|zoe@example.com`)).toContain('one person can sign up');
+    chat.turnOnEmail();
+    expect(chat.type('ann', `admin|invite|${CODE}|zoe@example.com`)).toContain('by email');
+    expect(chat.emails).toMatchObject([
+      { to: 'zoe@example.com', text: expect.stringContaining(`${SITE}/#invitation=${CODE}`) },
+    ]);
+  });
+
+  it('cannot invite while only operators create accounts', () => {
+    chat.operate({ kind: 'registration', registration: 'closed' });
+    expect(chat.type('ann', `admin|invite|${CODE}`)).toContain('only the operators');
+  });
+
+  it('lists and deletes any webhook, without seeing its code', () => {
+    chat.type('eve', 'hook|#sales|disk|a-code-for-the-webhook');
+    expect(chat.list('ann', 'administration|webhooks')[0]).toMatch(
+      /^#sales\|disk\|bot=disk-bot;by=eve;created=[^;]*;used=never$/,
+    );
+    expect(chat.type('ann', 'admin|unhook|#sales|disk')).toBe('[the webhook in #sales is deleted]');
+    expect(chat.list('ann', 'administration|webhooks')).toEqual(['[0 entries]']);
+  });
+
+  it('has a password link emailed to the user, and never sees it', () => {
+    chat.turnOnEmail();
+    chat.operate({ kind: 'address', name: 'ben', mail: 'ben@example.com' });
+    expect(chat.list('ann', 'admin|password-link|ben')).toEqual([
+      '[a link to a new password is on its way to ben]',
+    ]);
+    expect(chat.emails).toMatchObject([{ to: 'ben@example.com' }]);
+    const [, ticket] = /#password=ben%7C(\S+)/.exec(chat.emails[0]!.text)!;
+    expect(chat.open('ben', `0|ben123|${ticket}|a new one`)).toContain('logged in');
+    expect(chat.list('ann', 'administration|audit').join()).not.toMatch(/ben@example|#password/);
+  });
+
+  it('is told if too many links were sent to one address', () => {
+    chat.turnOnEmail();
+    chat.operate({ kind: 'address', name: 'ben', mail: 'ben@example.com' });
+    expect(chat.type('ann', ...Array<string>(4).fill('admin|password-link|ben'))).toContain('too many links');
+    expect(chat.emails).toHaveLength(3);
+  });
+
+  it('gets no password link without email, without an address, or for single sign-on', () => {
+    expect(chat.type('ann', 'admin|password-link|ben')).toContain('email is off');
+    chat.turnOnEmail();
+    expect(chat.type('ann', 'admin|password-link|ben')).toContain('only an operator can reset');
+    chat.turnOnSso();
+    chat.operate({ kind: 'address', name: 'ben', mail: 'ben@example.com' });
+    chat.type('ben', 'vouch|ben|any');
+    expect(chat.type('ann', 'admin|password-link|ben')).toContain('uses single sign-on');
+    expect(chat.emails).toEqual([]);
+  });
+
+  it('is named in the audit log, which tells them from an operator', () => {
+    chat.type('ann', 'admin|ban|eve|left | early');
+    expect(chat.list('ann', 'administration|audit').map((line) => line.replace(/at=[^;]*;/, ''))).toEqual([
+      '2|role=administrator;by=ann;action=ban;subject=eve|left | early',
+      '1|role=operator;by=root;action=grant-admin;subject=ann|',
+      '[2 entries]',
+    ]);
+  });
+});
+
+it('an operator chooses the owner of any room, among its active users', () => {
+  chat.type('eve', 'hook|#sales|disk|a-code-for-the-webhook');
+  const choose = (name: string): string => chat.operate({ kind: 'owner', room: '#sales', name });
+  expect(['ann', 'disk-bot', 'ben'].map(choose)).toEqual(['no-member', 'only-posts', 'ordered']);
+  chat.operate({ kind: 'ban', name: 'eve', note: '' });
+  expect(choose('eve')).toBe('is-deactivated');
+});
