@@ -36,3 +36,9 @@ export const VERSION_WITH_IMPORT_UPDATES = 6;
 export const VERSION_WITH_ADMINISTRATORS = 7;
 /** From this version on, banning or removing a user withdraws their invitations. */
 export const VERSION_WITH_WITHDRAWALS = 7;
+/** From this version on, an operator can delete the messages from before a day. */
+export const VERSION_WITH_DELETION_BY_DATE = 7;
+/** From this version on, a pin protects all lines of a message with several files. */
+export const VERSION_WITH_WHOLE_PINS = 7;
+/** From this version on, the size limits remove a flooder's own lines first. */
+export const VERSION_WITH_FLOODERS = 7;
