@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { ReplayOptions } from './replay/replay.ts';
 import type { DeclaredOperatorCommand } from '../chat/operator/operator-command.ts';
+import { NEWEST, VERSION_WITH_ADMINISTRATORS } from '../chat/newest-version.ts';
 import { programFile } from '../config/folders.ts';
 import type { Release } from '../node/release.ts';
 import type { LimitsOptions } from './admin/limits.ts';
@@ -20,7 +21,7 @@ import type { JoinOptions } from './setup/join.ts';
 import type { RestartOptions } from './setup/restart.ts';
 import type { ImportOptions } from './import-export/import-command.ts';
 import type { NodeOptions } from './node/node.ts';
-import { rewriteCommands } from './output.ts';
+import { printLines, rewriteCommands } from './output.ts';
 import type { StartOptions } from './node/preflight.ts';
 import type { RecoverOptions } from './admin/restore.ts';
 import type { StatusOptions } from './diagnose/status.ts';
@@ -42,17 +43,31 @@ const ASK_OPTION = [
   '--ask <address>',
   'HTTP address of any node, to use instead of a configuration',
 ] as const;
+
+/** The headings of `conclave help`, each with its commands in order. */
+const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
+  'Get started:': ['up', 'init', 'demo', 'chat'],
+  'Users and rooms:': ['users', 'invitations', 'rooms', 'messages', 'webhooks', 'audit'],
+  'Configuration:': ['settings', 'limits', 'sso', 'email', 'push', 'secret', 'keys'],
+  'Nodes:': ['node', 'members', 'join', 'restart', 'transfer', 'upgrade', 'snapshot'],
+  'Data:': ['backup', 'restore', 'recover', 'import', 'export'],
+  'Diagnosis:': ['status', 'doctor', 'replay', 'bench'],
+  'About:': ['version'],
+};
+
 /**
  * Declares all commands and their options. Each command loads its code only when it is run.
  * @param finish awaits a running command, and records its exit code.
- * @param operatorCommands the declarations from which the subcommands of `people` are generated.
- * @param release the version that `conclave node` runs as; by default, this one.
+ * @param operatorCommands the declarations from which the verbs of `users` and other nouns are generated.
+ * @param release the version that the program runs as; by default, this one.
  */
 export function buildProgram(
   finish: Finish,
   operatorCommands: readonly DeclaredOperatorCommand[],
   release?: Release,
 ): Command {
+  const newestRules = release?.rules.length ?? NEWEST;
+  const hasAdministrators = newestRules >= VERSION_WITH_ADMINISTRATORS;
   const program = new Command('conclave')
     .description(
       'A chat server that keeps running when a machine dies. No database or other service to install.',
@@ -68,7 +83,9 @@ export function buildProgram(
     .description('start all configured nodes on this machine; Ctrl-C stops them')
     .option(...CONFIG_OPTION)
     .option(...DATA_OPTION)
-    .action(async (options: StartOptions) => finish((await import('./local/up.ts')).upCommand(options)));
+    .action(async (options: StartOptions) =>
+      finish((await import('./local/up.ts')).upCommand(options, hasAdministrators)),
+    );
   program
     .command('node')
     .description('run a single node')
@@ -179,7 +196,7 @@ export function buildProgram(
     );
   addBackupCommands(program, finish);
   addImportExport(program, finish);
-  addKeysCommands(program, finish);
+  addKeysCommands(program, finish, hasAdministrators);
   const withCluster = (command: Command): Command =>
     command
       .option(...CONFIG_OPTION)
@@ -191,7 +208,8 @@ export function buildProgram(
     .action(async (changes: string[], options: ClusterOptions) =>
       finish((await import('./admin/settings.ts')).settingsCommand(changes, options)),
     );
-  addPeople(program, finish, withCluster, operatorCommands);
+  const supported = operatorCommands.filter(({ sinceVersion }) => sinceVersion <= newestRules);
+  addPeople(program, finish, withCluster, supported);
   program
     .command('demo')
     .description(
@@ -224,7 +242,21 @@ export function buildProgram(
     .command('schema', { hidden: true })
     .description('print the JSON Schema of the configuration')
     .action(async () => finish(Promise.resolve((await import('./setup/init.ts')).schemaCommand())));
+  program
+    .command('version')
+    .description('print the version of this program')
+    .action(() => printLines(ownVersion()));
+  groupHelp(program);
   return program;
+}
+
+/** Arranges the commands under `HELP_GROUPS`. Commander lists groups and commands in their stored order. */
+function groupHelp(program: Command): void {
+  const order = Object.values(HELP_GROUPS).flat();
+  (program.commands as Command[]).sort((a, b) => order.indexOf(a.name()) - order.indexOf(b.name()));
+  for (const [heading, names] of Object.entries(HELP_GROUPS))
+    for (const command of program.commands) if (names.includes(command.name())) command.helpGroup(heading);
+  program.commandsGroup('About:').helpCommand(true);
 }
 
 function addMembers(program: Command, finish: Finish): void {
@@ -383,7 +415,7 @@ function addImportExport(program: Command, finish: Finish): void {
 }
 
 /** Adds the commands about the cluster's secret and its operators' keys: `init`, `secret` and `keys`. */
-function addKeysCommands(program: Command, finish: Finish): void {
+function addKeysCommands(program: Command, finish: Finish, hasAdministrators: boolean): void {
   program
     .command('init')
     .description('create the configuration and secret for a new cluster on several machines')
@@ -393,7 +425,7 @@ function addKeysCommands(program: Command, finish: Finish): void {
     .option('--data <folder>', 'data folder on every machine (default: ./data)')
     .option('--start', 'copy both files to the other machines with ssh, and start all nodes')
     .action(async (hosts: string[], options: InitOptions) =>
-      finish((await import('./setup/init.ts')).initCommand(hosts, options)),
+      finish((await import('./setup/init.ts')).initCommand(hosts, options, hasAdministrators)),
     );
   const secret = program.command('secret').description('show or change the cluster secret');
   const loadKeysModule = () => import('./admin/keys.ts');

@@ -119,7 +119,7 @@ function sharedMail({ people }: Plan, { cluster }: CommandFormatter): readonly s
   const names = shared.map(({ name, source }) => `${name} (${visibleText(source.mail)})`);
   return [
     `No email address is stored for people who share theirs with another account: ${truncatedList(names)}`,
-    `After the import, set one with: ${cluster('people address NAME ADDRESS')}`,
+    `After the import, set one with: ${cluster('users set-email NAME ADDRESS')}`,
   ];
 }
 
@@ -176,7 +176,7 @@ function accessFixes(
       : []),
     ...accounts.flatMap(({ name, category }) => [
       `${name} ${STALE_ACCOUNT_TEXT[category]}:`,
-      indented(commands.cluster('people ban', name)),
+      indented(commands.cluster('users ban', name)),
     ]),
     ...(accounts.some(({ category }) => category === 'guest' || category === 'external')
       ? ['To keep such an account instead, add --guests NAME.']

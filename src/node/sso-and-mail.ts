@@ -192,7 +192,7 @@ export class SsoAndMail {
       );
     else if (mailTo !== '')
       checks.push(
-        Promise.resolve('no mail server is configured. Set one with npx --no conclave people mail'),
+        Promise.resolve('no mail server is configured. Set one with npx --no conclave email setup'),
       );
     return (await Promise.all(checks)).filter((problem) => problem !== null);
   }

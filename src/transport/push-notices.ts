@@ -235,7 +235,7 @@ const MAX_CHARACTERS = 500;
 const MAX_PAYLOAD_BYTES = 3_993;
 /** Logged if a service refuses the request's token. Apple's requires a real contact address in it. */
 const CONTACT_ADVICE =
-  'Apple takes notices only from who names a real mail address: npx --no conclave people push on --contact ADDRESS';
+  'Apple takes notices only from who names a real mail address: npx --no conclave push on --contact ADDRESS';
 const DEFAULT_BACKOFF_MS = 60_000;
 /**
  * The backoff after a service did not respond. Otherwise a node without internet access would wait in vain

@@ -25,6 +25,7 @@ describe('conclave command line', () => {
     };
     expect(await conclave('--version')).toEqual({ code: 0, out: `${version}\n`, err: '' });
     expect((await conclave('-v')).out).toBe(`${version}\n`);
+    expect(await conclave('version')).toEqual({ code: 0, out: `${version}\n`, err: '' });
     const help = await conclave('--help');
     expect(help.code).toBe(0);
     for (const command of ['up', 'node', 'chat', 'status', 'members', 'transfer', 'upgrade', 'demo'])
@@ -40,6 +41,8 @@ describe('conclave command line', () => {
 
   it.each([
     [['nonsense'], "unknown command 'nonsense'"],
+    [['users', 'grant-admin', 'ann'], "unknown command 'grant-admin'"],
+    [['users', 'ban'], "missing required argument 'name'"],
     [['node'], "missing required argument 'id'"],
     [['status', '--nonsense'], "unknown option '--nonsense'"],
     [['members', 'remov', 'n1'], "unknown command 'members remov' (commands: list, add, remove, replace)"],

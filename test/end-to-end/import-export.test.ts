@@ -108,7 +108,7 @@ it.runIf(IS_DEEP)('under rules version 5, an import prints commands that revoke 
   const path = await newerExport(old, 'old');
   const report = await conclaveOn(old, 'import', path);
   expect(report).toContain('#layoffs is private in Slack and open here.');
-  const commands = [...report.matchAll(/ (people ban .*|import .*--restrict.*)/g)];
+  const commands = [...report.matchAll(/ (users ban .*|import .*--restrict.*)/g)];
   expect(commands).toHaveLength(2);
   for (const [, command = ''] of commands) await conclaveOn(old, ...command.split(' '));
   expect(await conclaveOn(old, 'import', path)).not.toContain('fix access');

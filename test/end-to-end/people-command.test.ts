@@ -105,6 +105,19 @@ describe('conclave people', () => {
     expect(await peopleOutput('welcome', '')).toBe('New accounts join no room.\n');
   });
 
+  it('lists rooms, and names the new owner of a room when its owner is deleted', async () => {
+    const [ida, joe] = [await cluster.connect('n1'), await cluster.connect('n1')];
+    await ida.ask('1|ida|secret');
+    await joe.ask('1|joe|secret');
+    await ida.ask('create|#sales');
+    await joe.ask('join|#sales');
+    const conclave = async (...args: string[]) => (await Command.run(args, cluster.folder)).stdout;
+    expect(await conclave('users', 'delete', 'ida')).toContain('\n  #sales now belongs to joe\n');
+    expect(await conclave('rooms', 'list')).toMatch(
+      /^ROOM +OWNER +MEMBERS +ENTRY +NOTE\n#sales +joe +1 +open$/m,
+    );
+  });
+
   it.runIf(IS_DEEP)('deletes the unread messages that a spammer sent', async () => {
     const [flood, friend] = [await cluster.connect('n1'), await cluster.connect('n1')];
     await flood.ask('1|flood|secret');

@@ -71,12 +71,12 @@ test.runIf(IS_DEEP)(
   async () => {
     writeFileSync(join(cluster.folder, 'secret.txt'), `${CLIENT.secret}\n`);
     const output = await conclave(
-      `people login ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Example_Ltd`,
+      `sso setup ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Example_Ltd`,
     );
     expect(output).toMatch(
       /^People can sign in with Example_Ltd now\. .* exactly these redirect URLs:\n(?: {2}http:\S+\/login\/done\n){3}To test it: \S+conclave\.js doctor\n$/,
     );
-    expect(await conclave('people journal')).not.toContain(CLIENT.secret);
+    expect(await conclave('audit')).not.toContain(CLIENT.secret);
 
     const [first, second] = [await cluster.leader(), await cluster.follower()];
     const browser = new LoginBrowser(provider.ca);
@@ -107,10 +107,10 @@ test.runIf(IS_DEEP)(
   async () => {
     writeFileSync(join(cluster.folder, 'password.txt'), 'hush');
     await conclave(
-      `people mail ${mail.address} --from chat@example.com --user chat --password-file password.txt`,
+      `email setup ${mail.address} --from chat@example.com --user chat --password-file password.txt`,
     );
     expect(await sendCommand('n1', '1|bob|secret')).toContain('bob123');
-    await conclave('people address bob bob@example.com');
+    await conclave('users set-email bob bob@example.com');
     await until('the node knows the address', async () => {
       await sendCommand('n2', 'mail|bob@example.com');
       return mail.mails.length > 0;
@@ -121,7 +121,9 @@ test.runIf(IS_DEEP)(
     expect(await sendCommand('n3', `0|bob123|${loginTicket}|a new one`)).toBe('user : bob is now logged in');
     expect(await sendCommand('n1', '0|bob123|a new one')).toBe('user : bob is now logged in');
 
-    expect(await conclave('people invite --to eve@example.com')).toContain('on its way to eve@example.com');
+    expect(await conclave('invitations create --to eve@example.com')).toContain(
+      'on its way to eve@example.com',
+    );
     const doctor = new Command(['doctor', '--mail-to', 'root@example.com'], cluster.folder);
     await within('conclave doctor ended', doctor.ended);
     expect(doctor.stdout).not.toMatch(/single sign-on with|cannot send email/);

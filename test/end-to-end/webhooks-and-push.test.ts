@@ -84,9 +84,10 @@ describe('webhooks', () => {
     await bob.ask('create|#build');
     await bob.ask('hook|#build|ci|bob-knows-this-code');
     await ann.ask('join|#build');
-    expect(await people('ban', 'bob')).toContain('conclave.js people hook build ci');
+    expect(await people('ban', 'bob')).toContain('conclave.js webhooks create build ci');
     const { stdout } = await Command.run(['doctor'], cluster.folder);
     expect(stdout).toContain('The webhook ci in #build has no owner: bob');
+    expect(stdout).toContain('is banned, deleted or no longer in the room');
     await people('hook', 'build', 'ci');
     expect((await post('/hooks/bob-knows-this-code', 'x')).status).toBe(404);
     expect((await Command.run(['doctor'], cluster.folder)).stdout).not.toContain('has no owner');
@@ -228,7 +229,7 @@ describe('push notifications', () => {
       );
       restored.startAll();
       await restored.untilVoting('n1');
-      expect(await conclave(restored, 'status')).toContain('conclave.js people push on');
+      expect(await conclave(restored, 'status')).toContain('conclave.js push on');
       const gus = await restored.connect('n1');
       await gus.ask('1|gus');
       await gus.ask('3|rob|a rehearsal');

@@ -440,7 +440,7 @@ describe('importing again', () => {
     const channels = ['den', 'new'].map((name) => channel(name, ['ann', 'ben'], { is_private: true }));
     const laterExport = slack(channels, users, messageOn('den', 14, 'about ben'));
     expect(await report(laterExport)).toMatch(
-      /ben is deactivated.*\n.*\$ people ban ben\n.*cem is not in the export/,
+      /ben is deactivated.*\n.*\$ users ban ben\n.*cem is not in the export/,
     );
     await runImport(laterExport);
     expect([texts('#den'), rooms()['#new']]).toEqual([[], 'invited ann']);

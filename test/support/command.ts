@@ -18,11 +18,13 @@ const IN_PROCESS_COMMANDS: ReadonlySet<string> = new Set([
   'limits',
   'members',
   'people',
+  'rooms',
   'schema',
   'secret',
   'snapshot',
   'status',
   'transfer',
+  'users',
 ]);
 
 export interface CommandEnd {

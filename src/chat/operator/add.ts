@@ -32,10 +32,10 @@ export const add = defineOperatorCommand('add', {
     return { subject: name, changes };
   },
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/people',
-  usage: 'add <name>',
+  usage: 'users create <name>',
   help: 'create an account with a one-time password',
   parameters: { name: newName, days: passwordDays },
   secret: 'password',

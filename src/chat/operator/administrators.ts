@@ -26,7 +26,7 @@ export const grantAdmin = defineOperatorCommand('grant-admin', {
 
   method: 'POST',
   path: '/people/:name/admin',
-  usage: 'grant-admin <name>',
+  usage: 'users grant-admin <name>',
   help: 'make a user an administrator, who manages people and rooms on the web page',
   toFields: ({ name }) => ({ name }),
   formatReply: ({ subject }) => `${subject} is an administrator, and finds Administration on the web page.`,
@@ -45,7 +45,7 @@ export const revokeAdmin = defineOperatorCommand('revoke-admin', {
 
   method: 'DELETE',
   path: '/people/:name/admin',
-  usage: 'revoke-admin <name>',
+  usage: 'users revoke-admin <name>',
   help: "end an administrator's role, and revoke their open invitations",
   toFields: ({ name }) => ({ name }),
   formatReply: ({ subject, count }) =>

@@ -1,8 +1,14 @@
-import { VERSION_WITH_WITHDRAWALS } from '../newest-version.ts';
+import { VERSION_WITH_ADMINISTRATORS, VERSION_WITH_WITHDRAWALS } from '../newest-version.ts';
 import { endLogins } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
 import { revokeInvitationsBy } from './invite.ts';
-import { withAccount, optionalText, defineOperatorCommand, webhookReminder } from './operator-command.ts';
+import {
+  withAccount,
+  optionalText,
+  defineOperatorCommand,
+  listOwnedRooms,
+  webhookReminder,
+} from './operator-command.ts';
 
 /** Bans an account, and ends its logins and its role. `note` is the reason, which the user sees. */
 export const ban = defineOperatorCommand('ban', {
@@ -21,13 +27,23 @@ export const ban = defineOperatorCommand('ban', {
     };
   }),
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/people/:name/ban',
-  usage: 'ban <name> [reason]',
+  usage: 'users ban <name> [reason]',
   help: 'log an account out and block its logins',
   parameters: { reason: optionalText('the reason, which the user sees') },
   toFields: ({ name, reason }) => ({ name, note: reason }),
-  formatReply: ({ subject, webhooks }) =>
-    `Banned ${subject}, and logged out all of the account's devices.${webhookReminder(subject, webhooks)}`,
+  formatReply: ({ subject, webhooks, ownedRooms, rules }) => {
+    const remedy =
+      rules < VERSION_WITH_ADMINISTRATORS
+        ? 'Deleting the account passes them to other members.'
+        : 'To choose a new owner: npx --no conclave rooms owner ROOM NAME';
+    return (
+      `Banned ${subject}, and logged out all of the account's devices.` +
+      listOwnedRooms(`${subject} still owns these rooms:`, ownedRooms, ({ address }) => address) +
+      (ownedRooms.count === 0 ? '' : `\n${remedy}`) +
+      webhookReminder(subject, webhooks)
+    );
+  },
 });

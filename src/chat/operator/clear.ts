@@ -18,10 +18,10 @@ export const clear = defineOperatorCommand('clear', {
     return { changes: [{ kind: 'dropMail', mail }], note: `${direction} ${count}`, count };
   }),
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/people/:name/clear',
-  usage: 'clear <name> <mail>',
+  usage: 'users delete-unread <name> <mail>',
   help: 'delete unread messages',
   parameters: { mail: oneOfWords(UNREAD_MAIL, 'kept: messages to the account; sent: messages from it') },
   returnsCount: true,

@@ -1,7 +1,7 @@
 import { leaveSomeRooms } from '../rules/departures.ts';
 import { endLogins } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
-import { withAccount, defineOperatorCommand, webhookReminder } from './operator-command.ts';
+import { withAccount, defineOperatorCommand, listOwnedRooms, webhookReminder } from './operator-command.ts';
 
 /** Deletes an account. It is first logged out, its mailbox is emptied, and it starts to leave its rooms. */
 export const deletePerson = defineOperatorCommand('delete', {
@@ -15,12 +15,19 @@ export const deletePerson = defineOperatorCommand('delete', {
     ],
   })),
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'DELETE',
   path: '/people/:name',
-  usage: 'delete <name>',
+  usage: 'users delete <name>',
   help: 'delete an account; recipients keep its messages',
   toFields: ({ name }) => ({ name }),
-  formatReply: ({ subject, webhooks }) =>
-    `Deleted the account ${subject}. Recipients keep its messages.${webhookReminder(subject, webhooks)}`,
+  formatReply: ({ subject, webhooks, ownedRooms }) =>
+    `Deleted the account ${subject}. Recipients keep its messages.` +
+    listOwnedRooms(`${subject} owned these rooms:`, ownedRooms, ({ address, owner, hasEnded }) => {
+      if (hasEnded) return `${address} is deleted, because it had no other members`;
+      return owner === null
+        ? `${address} passes to another member shortly, if it has one`
+        : `${address} now belongs to ${owner}`;
+    }) +
+    webhookReminder(subject, webhooks),
 });

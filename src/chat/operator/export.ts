@@ -9,10 +9,10 @@ export const exportPerson = defineOperatorCommand('export', {
   fields: { name: text },
   decide: withAccount(() => ({ changes: [] })),
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/people/:name/export',
-  usage: 'export <name>',
+  usage: 'users export <name>',
   help: 'print all data stored about a user, one JSON object per line',
   toFields: ({ name }) => ({ name }),
   formatReply: ({ subject }) => `All data stored about ${subject}.`,

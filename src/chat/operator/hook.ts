@@ -24,10 +24,10 @@ export const hook = defineOperatorCommand('hook', {
         );
   },
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/webhooks',
-  usage: 'hook <room> <name>',
+  usage: 'webhooks create <room> <name>',
   help: 'create a webhook that posts to a room, or change its URL',
   parameters: { room: requiredText('the room'), name: requiredText('the name of the webhook') },
   secret: 'hook',

@@ -60,10 +60,10 @@ export const invite = defineOperatorCommand('invite', {
   fields,
   decide: createInvitation,
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/invitations',
-  usage: 'invite',
+  usage: 'invitations create',
   help: 'create an invitation to sign up',
   parameters: {
     uses: number(10_000, 1, 'how many accounts it can create'),

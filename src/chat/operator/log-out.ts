@@ -7,10 +7,10 @@ export const logOut = defineOperatorCommand('log-out', {
   fields: { name: text },
   decide: withAccount((_state, account) => ({ changes: endLogins(account, 'operator', null) })),
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/people/:name/logout',
-  usage: 'logout <name>',
+  usage: 'users logout <name>',
   help: 'log an account out on all devices',
   toFields: ({ name }) => ({ name }),
   formatReply: ({ subject }) => `${subject} is logged out everywhere.`,

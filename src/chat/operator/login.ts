@@ -30,8 +30,7 @@ const MAIL_TRUST = ['verified', 'trusted'] as const;
 
 const issuerParameter: Parameter<string> = {
   type: 'note',
-  description:
-    "the provider's issuer URL, such as https://login.example.com/realms/staff; or off; or on, to reuse the previous settings",
+  description: "the provider's issuer URL, such as https://login.example.com/realms/staff",
 };
 
 /** The provider's name on the sign-in button and in refusals. Defaults to the issuer's host. */
@@ -67,13 +66,14 @@ export const login = defineOperatorCommand('login', {
   validate: ({ issuer, client }) =>
     issuer !== '' && client === '' ? '--client is required: the client ID from the provider' : null,
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/login',
-  usage: 'login <issuer>',
-  help: 'set up single sign-on (OpenID Connect), or turn it off',
+  usage: 'sso setup <issuer>',
+  help: 'set up single sign-on (OpenID Connect)',
+  switches: { on: 'turn single sign-on on, with its previous settings', off: 'turn single sign-on off' },
   parameters: {
-    issuer: { ...issuerParameter, displayName: 'issuer-or-off' },
+    issuer: issuerParameter,
     client: optionalText('the client ID from the provider'),
     secret: secretInFile('a file that contains the client secret'),
     name: optionalText('the provider\'s name on the sign-in button, such as "Example Ltd"'),
@@ -117,7 +117,7 @@ export const requireSso = defineOperatorCommand('require-sso', {
 
   method: 'POST',
   path: '/login/required',
-  usage: 'require-sso <required>',
+  usage: 'sso require <required>',
   help: 'refuse password logins for accounts that are linked to the provider',
   parameters: {
     required: { ...oneOfWords(STATES, 'on: refuse them; off: allow them'), displayName: 'on-or-off' },
@@ -135,8 +135,7 @@ const SERVER = /^smtps?:\/\/[^\s/?#@]+$/;
 
 const serverParameter: Parameter<string> = {
   type: 'note',
-  description:
-    'the SMTP server, such as smtp://mail.example.com:587; or off; or on, to reuse the previous settings',
+  description: 'the SMTP server, such as smtp://mail.example.com:587',
 };
 
 /** Sets the mail server that nodes use, or turns email off. */
@@ -158,10 +157,11 @@ export const mail = defineOperatorCommand('mail', {
 
   method: 'POST',
   path: '/mail',
-  usage: 'mail <server>',
-  help: 'set up the mail server, or turn email off',
+  usage: 'email setup <server>',
+  help: 'set up the mail server',
+  switches: { on: 'turn email on, with its previous settings', off: 'turn email off' },
   parameters: {
-    server: { ...serverParameter, displayName: 'server-or-off' },
+    server: serverParameter,
     from: optionalText("the sender's email address"),
     user: optionalText('the SMTP user name, if the server requires one'),
     password: secretInFile('a file that contains the SMTP password'),
@@ -201,12 +201,15 @@ export const address = defineOperatorCommand('address', {
 
   method: 'POST',
   path: '/people/:name/address',
-  usage: 'address <name> [mail]',
+  usage: 'users set-email <name> [mail]',
   help: 'set the email address of an account, or remove it',
   parameters: {
-    mail: optionalText(
-      'the address (omit it to remove it); single sign-on with this address opens the account',
-    ),
+    mail: {
+      ...optionalText(
+        'the address (omit it to remove it); single sign-on with this address opens the account',
+      ),
+      displayName: 'address',
+    },
   },
   toFields: ({ name, mail }) => ({ name, mail: asciiAddress(mail) }),
   formatReply: ({ subject }, { mail }) =>

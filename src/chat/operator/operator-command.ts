@@ -1,6 +1,6 @@
 /*
  * How operator commands are declared, and helpers that the declarations share. An operator of the cluster
- * runs such a command with `conclave people`, or over HTTP. The node turns its parameters into log fields
+ * runs such a command on the command line, or over HTTP. The node turns its parameters into log fields
  * (`toFields`), every replica runs its rule (`decide`), and the node formats the result (`formatReply`). See
  * `ban.ts` for an example.
  */
@@ -10,7 +10,7 @@ import type { Codecs, ValuesOf } from '../schema/group.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { findAccount, type AuditKind } from '../state/people.ts';
-import type { PeopleViews } from '../views/people-views.ts';
+import type { OwnedRooms, PeopleViews } from '../views/people-views.ts';
 import type { Account } from '../state/records.ts';
 
 /** The outcome of a successful operator command. It is recorded in the audit log. */
@@ -25,8 +25,8 @@ export interface OperatorOutcome {
 }
 
 /**
- * A parameter of an operator command. It is passed in the HTTP body, or as an argument or option of
- * `conclave people`.
+ * A parameter of an operator command. It is passed in the HTTP body, or on the command line as an argument or
+ * option.
  */
 export interface Parameter<Value> {
   /**
@@ -40,9 +40,9 @@ export interface Parameter<Value> {
   readonly max?: number;
   /** The allowed values, if the type is `word`. */
   readonly words?: readonly Value[];
-  /** The help text in `conclave people`. */
+  /** The help text on the command line. */
   readonly description: string;
-  /** The name shown in `conclave people`, if it differs from the key. */
+  /** The name shown on the command line, if it differs from the key. */
   readonly displayName?: string;
 }
 
@@ -57,7 +57,7 @@ export const optionalText = (description: string): Parameter<string> => ({
 /** A required text. */
 export const requiredText = (description: string): Parameter<string> => ({ type: 'note', description });
 /**
- * A secret for another service. `conclave people` reads it from a file, because other users can see command
+ * A secret for another service. `conclave` reads it from a file, because other users can see command
  * lines.
  */
 export const secretInFile = (description: string): Parameter<string> => ({
@@ -125,11 +125,16 @@ interface OperatorCommandSpec<F extends Codecs, Path extends string, Params exte
   /** The HTTP route. */
   readonly path: Path;
   /**
-   * The usage in `conclave people`. Parameters that are not named here become options. Empty if the command
-   * has a subcommand and route of its own.
+   * The noun, verb and arguments on the command line. Parameters that are not named here become options.
+   * Empty if the command has a subcommand and route of its own.
    */
   readonly usage: string;
-  /** The help text in `conclave people`. */
+  /**
+   * The help texts of the additional verbs `on` and `off`, which pass themselves as the first argument. They
+   * have the command's options only if `usage` has no verb.
+   */
+  readonly switches?: { readonly on: string; readonly off: string };
+  /** The help text on the command line. */
   readonly help: string;
   /** The parameters, by name. Those in `path` need no declaration. */
   readonly parameters?: Params;
@@ -157,6 +162,10 @@ interface OperatorCommandSpec<F extends Codecs, Path extends string, Params exte
       readonly pages: readonly string[];
       /** The webhooks that the affected user has created. */
       readonly webhooks: readonly { readonly room: string; readonly name: string }[];
+      /** The rooms that a banned or deleted user owned, with their present owners. */
+      readonly ownedRooms: OwnedRooms;
+      /** The cluster's version of the rules. */
+      readonly rules: number;
     },
     args: ArgumentsOf<Path, Params>,
   ) => string;
@@ -235,7 +244,20 @@ export const webhookReminder = (
   webhooks.length === 0
     ? ''
     : `\n${subject} knows the URLs of webhooks that still work. Change each URL, then update the programs that use it:` +
-      webhooks.map(({ room, name }) => `\n  npx --no conclave people hook ${room.slice(1)} ${name}`).join('');
+      webhooks
+        .map(({ room, name }) => `\n  npx --no conclave webhooks create ${room.slice(1)} ${name}`)
+        .join('');
+
+/** Lists the rooms below a heading, each with the text that `describe` returns. Empty if there are none. */
+export function listOwnedRooms(
+  heading: string,
+  { count, first }: OwnedRooms,
+  describe: (room: OwnedRooms['first'][number]) => string,
+): string {
+  if (count === 0) return '';
+  const more = count > first.length ? [`and ${count - first.length} more: npx --no conclave rooms list`] : [];
+  return `\n${[heading, ...first.map(describe), ...more].join('\n  ')}`;
+}
 
 /**
  * The instructions for using a one-time password. The example is a login line, in which the account ID is the

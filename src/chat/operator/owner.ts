@@ -28,7 +28,7 @@ export const owner = defineOperatorCommand('owner', {
 
   method: 'POST',
   path: '/rooms/:room/owner',
-  usage: 'owner <room> <name>',
+  usage: 'rooms owner <room> <name>',
   help: 'make a member the owner of a room',
   parameters: { name: requiredText('the new owner, who must be in the room') },
   toFields: ({ room, name }) => ({ room: withRoomPrefix(room), name }),

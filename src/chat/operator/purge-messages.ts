@@ -7,7 +7,7 @@ import { withAccount, optionalText, defineOperatorCommand, time } from './operat
 import { operatorResult } from '../state/result.ts';
 
 /**
- * The operator command to purge an account's messages. Its stored kind and its subcommand are `unsay`. It
+ * The operator command to purge an account's messages. Its stored kind is `unsay`. It
  * only writes the audit entry, and the node then removes the messages with separate commands. The node counts
  * the matching messages first, and passes the count as `found`.
  */
@@ -23,10 +23,10 @@ export const purgeMessages = defineOperatorCommand('unsay', {
     return { changes: [], note: `${found}${where}${since}`, count: found };
   }),
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/people/:name/unsay',
-  usage: 'unsay <name>',
+  usage: 'users delete-messages <name>',
   help: 'delete all messages and files of an account; ban it first',
   parameters: {
     in: optionalText('only in this room'),

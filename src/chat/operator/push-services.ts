@@ -28,10 +28,10 @@ export const pushServices = defineOperatorCommand('push-services', {
     return { subject: value, changes, count: names.length };
   },
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/push/services',
-  usage: 'push-services <services>',
+  usage: 'push services <services>',
   help: 'allow additional push services',
   parameters: { services: servicesParameter },
   toFields: ({ services }) => ({ services: services.toLowerCase() }),

@@ -24,11 +24,12 @@ export const push = defineOperatorCommand('push', {
     };
   },
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/push',
   usage: 'push <push>',
   help: 'turn push notifications on or off',
+  switches: { on: 'let users enable push notifications', off: 'send no push notifications' },
   parameters: {
     push: {
       ...oneOfWords(STATES, 'on: users can enable notifications; off: none are sent'),

@@ -16,10 +16,10 @@ export const registration = defineOperatorCommand('registration', {
     changes: [{ kind: 'setRegistration', registration }],
   }),
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/registration',
-  usage: 'registration [registration]',
+  usage: 'users registration [registration]',
   help: 'show or change who may create an account',
   parameters: {
     registration: {

@@ -14,10 +14,10 @@ export const removePicture = defineOperatorCommand('remove-picture', {
       : changeNothing(operatorResult(name, 0)),
   ),
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'DELETE',
   path: '/people/:name/picture',
-  usage: 'remove-picture <name>',
+  usage: 'users delete-picture <name>',
   help: "delete an account's picture",
   returnsCount: true,
   toFields: ({ name }) => ({ name }),

@@ -31,10 +31,10 @@ export const reset = defineOperatorCommand('reset', {
     };
   }),
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/people/:name/password',
-  usage: 'reset <name>',
+  usage: 'users reset-password <name>',
   help: 'replace a forgotten password with a one-time password, and log the account out',
   parameters: { days: passwordDays },
   secret: 'password',

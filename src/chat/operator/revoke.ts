@@ -10,10 +10,10 @@ export const revoke = defineOperatorCommand('revoke', {
       ? { subject: `${invitation}`, changes: [{ kind: 'dropInvitation', number: invitation }] }
       : refuse('no-invitation', `${invitation}`),
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'DELETE',
   path: '/invitations/:number',
-  usage: 'revoke <number>',
+  usage: 'invitations delete <number>',
   help: 'revoke an invitation',
   // Text that is not a number becomes 0, which names no invitation.
   toFields: ({ number }) => ({ invitation: Math.trunc(Math.abs(Number(number))) || 0 }),

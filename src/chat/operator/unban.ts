@@ -13,10 +13,10 @@ export const unban = defineOperatorCommand('unban', {
     return { changes: [{ kind: 'setPerson', person }] };
   }),
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/people/:name/unban',
-  usage: 'unban <name>',
+  usage: 'users unban <name>',
   help: 'lift the ban on an account',
   toFields: ({ name }) => ({ name }),
   formatReply: ({ subject }) => `${subject} can log in again.`,

@@ -19,10 +19,10 @@ export const unhook = defineOperatorCommand('unhook', {
       : toOperatorOutcome(deleteHook(state, room, { index: 0, name: operator }, name), room.name, name);
   },
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'DELETE',
   path: '/webhooks/:room/:name',
-  usage: 'unhook <room> <name>',
+  usage: 'webhooks delete <room> <name>',
   help: 'delete a webhook; its messages stay',
   toFields: ({ room, name }) => ({ room: withRoomPrefix(room), name: hookOf(name) }),
   formatReply: ({ subject }, { name }) => `Deleted the webhook ${hookOf(name)} in ${subject}.`,

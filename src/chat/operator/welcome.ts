@@ -31,10 +31,10 @@ export const welcome = defineOperatorCommand('welcome', {
     return missing.length === 0 ? null : `there is no room ${missing.join(' and no ')}`;
   },
 
-  // The rest declares its HTTP route, and its subcommand of `conclave people`.
+  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/welcome',
-  usage: 'welcome <rooms>',
+  usage: 'rooms welcome <rooms>',
   help: 'set the rooms that new accounts join',
   parameters: { rooms: roomsParameter },
   toFields: ({ rooms }) => ({ rooms }),

@@ -170,7 +170,7 @@ export function busyAfterPost({ busyUntilMs }: Pick<Hook, 'busyUntilMs'>, nowMs:
  * After a restore, this replaces the value `on` of a setting. It is also the ban reason of a webhook's bot.
  */
 export const RESTORED = 'restored from a backup';
-/** The ban reason after `conclave people hooks off`. */
+/** The ban reason after `conclave webhooks off`. */
 export const WEBHOOKS_OFF = 'webhooks are off';
 
 /** The features that a restore turned off, and that no operator has turned on or off since. */
@@ -216,13 +216,13 @@ export function suspendedWarning({ push, webhooks, login, mail }: SuspendedFeatu
   const hooks = webhooks === 1 ? '1 webhook is off' : `${webhooks} webhooks are off`;
   const parts = [
     [push, 'push notifications are off', 'push'],
-    [webhooks > 0, hooks, 'hooks'],
-    [login, 'single sign-on is off', 'login'],
-    [mail, 'email is off', 'mail'],
+    [webhooks > 0, hooks, 'webhooks'],
+    [login, 'single sign-on is off', 'sso'],
+    [mail, 'email is off', 'email'],
   ] as const;
   const suspended = parts.filter(([isSuspended]) => isSuspended === true);
   const descriptions = suspended.map(([, description]) => description);
-  const remedies = suspended.map(([, , subcommand]) => `npx --no conclave people ${subcommand} on (or off)`);
+  const remedies = suspended.map(([, , subcommand]) => `npx --no conclave ${subcommand} on (or off)`);
   return descriptions.length === 0
     ? null
     : `was restored from a backup. In case this is a rehearsal, ${joinWithAnd(descriptions)}. To decide, run ${joinWithAnd(remedies)}`;

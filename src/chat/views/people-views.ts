@@ -7,12 +7,13 @@
 import { VERSION_WITH_SHARED_SETTINGS } from '../newest-version.ts';
 import type { Pause } from '../../base/cold-store.ts';
 import { logOut } from '../rules/logins.ts';
-import { accountIndex, type AccountIndex } from '../ids.ts';
+import { accountIndex, conversationIndex, type AccountIndex } from '../ids.ts';
 import { Turn } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { memberOf } from '../state/conversation.ts';
+import { memberOf, type RoomEntry } from '../state/conversation.ts';
 import {
   isSsoExpired,
+  isSsoRequired,
   loginUntilMs,
   mailServerOf,
   providerOf,
@@ -54,6 +55,33 @@ export interface WebhookSummary extends HookSummary {
   /** The reason for the ban, if its bot is banned. */
   readonly ban?: string;
 }
+
+/** A room, for an operator. */
+export interface RoomListing {
+  /** The name, including the `#`. */
+  readonly address: string;
+  /** Null if the owner's account is deleted. */
+  readonly owner: string | null;
+  /** False if the owner is banned or deleted. */
+  readonly ownerActive: boolean;
+  readonly members: number;
+  readonly entry: RoomEntry;
+}
+
+/** How many rooms a user owned, and what has become of the first ones. */
+export interface OwnedRooms {
+  readonly count: number;
+  readonly first: readonly (Pick<RoomListing, 'address' | 'owner'> & { readonly hasEnded: boolean })[];
+}
+
+/** How many accounts are not linked to the provider, and the names of the oldest ones. */
+export interface UnlinkedAccounts {
+  readonly count: number;
+  readonly names: readonly string[];
+}
+
+/** The most rooms or accounts that a message to an operator names. */
+const MAX_NAMED = 20;
 
 /** An account and its profile, as shown to an operator. */
 export interface PersonSummary extends Person {
@@ -229,6 +257,65 @@ export class PeopleViews {
 
   hasRoom(name: string): boolean {
     return this.#state.conversations.findRoom(name) !== undefined;
+  }
+
+  /** The highest conversation index ever assigned. */
+  get lastConversationIndex(): number {
+    return this.#state.conversations.createdCount;
+  }
+
+  /** The room with this index. Null for other conversations, and for a room without members. */
+  roomAt(index: number): RoomListing | null {
+    const { conversations, accounts, people } = this.#state;
+    const room = conversations.table.get(conversationIndex(index));
+    if (room?.kind !== 'room' || room.groupAccounts !== null || room.members === 0) return null;
+    const owner = accounts.get(room.owner)?.name ?? null;
+    const ownerActive = owner !== null && people.personOf(room.owner).ban === null;
+    return { address: room.name, owner, ownerActive, members: room.members, entry: room.entry };
+  }
+
+  /** The addresses of the rooms that the account with this name or ID owns, sorted. */
+  roomsOwnedBy(name: string): readonly string[] {
+    const { conversations } = this.#state;
+    const account = findAccount(this.#state, name);
+    return (account === undefined ? [] : conversations.joinedRooms(account.index))
+      .flatMap((index) => {
+        const room = conversations.table.get(index);
+        return room?.kind === 'room' && room.owner === account?.index ? [room.name] : [];
+      })
+      .sort();
+  }
+
+  /** Looks up the present owners of rooms that `roomsOwnedBy` returned earlier. */
+  presentOwnersOf(addresses: readonly string[]): OwnedRooms {
+    const first = addresses.slice(0, MAX_NAMED).map((address) => {
+      const index = this.#state.conversations.findRoom(address);
+      const room = index === undefined ? null : this.roomAt(index);
+      return { address, owner: room?.owner ?? null, hasEnded: room === null };
+    });
+    return { count: addresses.length, first };
+  }
+
+  /**
+   * The accounts that required single sign-on does not cover, without bots and banned accounts. Finds none
+   * unless it is required. Yields about every millisecond.
+   */
+  *unlinkedAccounts(): Generator<undefined, UnlinkedAccounts> {
+    const { accounts, people } = this.#state;
+    const names: string[] = [];
+    let count = 0;
+    const turn = new Turn();
+    const end = isSsoRequired(this.#state) ? this.lastAccountIndex : 0;
+    for (let index = 1; index <= end; index += 1) {
+      while (turn.isOver()) yield;
+      const account = accounts.get(accountIndex(index));
+      if (account === undefined) continue;
+      const { ssoIdentity, isBot, ban } = people.personOf(account.index);
+      if (ssoIdentity !== '' || isBot || ban !== null) continue;
+      count += 1;
+      if (count <= MAX_NAMED) names.push(account.name);
+    }
+    return { count, names };
   }
 
   /** The account with this index, if it exists and its lower-case name contains `namePart`. */

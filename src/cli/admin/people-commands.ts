@@ -1,11 +1,11 @@
 /*
- * Declares the subcommands of `conclave people` for Commander. people.ts implements them, and is loaded only
- * when one runs. The commands that only read are written out here. The others are generated from the
- * declarations of operator commands, which are the changes that an operator can make, such as a ban.
+ * Declares `conclave users`, `rooms` and the other nouns for Commander, and `people`, their released
+ * spelling. people.ts implements them, and is loaded only when one runs. The commands that only read are
+ * written out here. The others are generated from the declarations of operator commands, which are the
+ * changes that an operator can make, such as a ban.
  */
 
 import { type Command, Argument } from 'commander';
-import { NEWEST } from '../../chat/newest-version.ts';
 import type { DeclaredOperatorCommand } from '../../chat/operator/operator-command.ts';
 import type { ClusterOptions } from '../api/query-cluster.ts';
 import type { CommandArguments } from './people.ts';
@@ -15,10 +15,29 @@ export type Finish = (command: Promise<number>) => Promise<void>;
 
 const loadPeopleModule = () => import('./people.ts');
 
+/** The nouns, with their help texts. The `usage` of an operator command starts with one of them. */
+const NOUNS: Readonly<Record<string, string>> = {
+  users: 'list, create, ban or delete accounts, reset passwords, and control sign-up',
+  invitations: 'list, create or delete invitations to sign up',
+  rooms: 'list and manage rooms',
+  webhooks: 'list, create or delete webhooks',
+  audit: 'show the audit log',
+  sso: 'set up single sign-on, or turn it on or off',
+  email: 'set up the mail server, or turn email on or off',
+  push: 'turn push notifications on or off',
+};
+
+/** `people` has the operator commands up to this version of the rules, and gets no new ones. */
+const LAST_VERSION_OF_PEOPLE = 6;
+const JSON_OPTION = ['--json', 'print one JSON object per line'] as const;
+
+/** Whether this word of a command line may select a command that is generated from a declaration. */
+export const needsDeclarations = (word: string): boolean => word === 'people' || Object.hasOwn(NOUNS, word);
+
 /**
- * Adds `conclave people` and its subcommands.
+ * Adds the nouns with their verbs, and the hidden `conclave people`.
  * @param withCluster adds the options for finding the cluster.
- * @param operatorCommands their declarations, which the caller loads only if `people` is run.
+ * @param operatorCommands the declarations of those that this release supports.
  */
 export function addPeople(
   program: Command,
@@ -26,31 +45,85 @@ export function addPeople(
   withCluster: (command: Command) => Command,
   operatorCommands: readonly DeclaredOperatorCommand[],
 ): void {
-  const group = program
-    .command('people')
-    .description('manage accounts: list, reset passwords, ban, delete, and control sign-up');
-  const add = (name: string, description: string): Command =>
-    withCluster(group.command(name)).description(description);
-
-  add('list', 'list accounts')
-    .argument('[text]', 'list only names that contain this text', '')
-    .option('--json', 'print one JSON object per line')
-    .action(async (text: string, options) => finish((await loadPeopleModule()).listPeople(text, options)));
-  add('show', 'show the details of an account')
-    .argument('<name>')
-    .action(async (name: string, options) => finish((await loadPeopleModule()).showPerson(name, options)));
-  // Skip commands that this release does not enable yet, and those with no command-line form (no usage).
-  for (const declaration of operatorCommands)
-    if (declaration.sinceVersion <= NEWEST && declaration.usage !== '')
-      addOperatorCommand(declaration, add, finish);
-  add('invitations', 'list valid invitations').action(async (options) =>
-    finish((await loadPeopleModule()).showInvitations(options)),
+  const groups = new Map(
+    Object.entries(NOUNS).map(([noun, help]) => [noun, program.command(noun).description(help)]),
   );
-  add('hooks', 'list webhooks, or turn them all on or off')
+  const peopleHelp = `the older spelling of ${Object.keys(NOUNS).join(', ')}`;
+  groups.set('people', program.command('people', { hidden: true }).description(peopleHelp));
+  const add = (spelling: string, description: string): Command => {
+    const [noun = '', verb = ''] = spelling.split(' ');
+    const group = groups.get(noun);
+    if (group === undefined) throw new Error(`${noun} is not among the nouns of the command line`);
+    // `audit` has only one verb.
+    return withCluster(group.command(verb, { isDefault: noun === 'audit' })).description(description);
+  };
+  addListings(add, finish);
+  // A command without a usage has no command-line form, or declares its own.
+  for (const declaration of operatorCommands.filter(({ usage }) => usage !== '')) {
+    const { kind, usage, help, switches, parameters, sinceVersion } = declaration;
+    const words = usage.split(' ');
+    const placeholders = words.filter((word) => /^[<[]/.test(word));
+    const hasVerb = words.length - placeholders.length > 1;
+    if (hasVerb) addOperatorCommand(add(usage, help), declaration, placeholders, finish);
+    for (const [state, description] of Object.entries(switches ?? {})) {
+      const preset = { [placeholders[0]?.slice(1, -1) ?? '']: state };
+      const command = add(`${words[0]} ${state}`, description);
+      if (!hasVerb) addOptions(command, parameters, Object.keys(preset));
+      command.action(async (options: ClusterOptions & CommandArguments) =>
+        finish(
+          (await loadPeopleModule()).runOperatorCommand(declaration, { ...options, ...preset }, options),
+        ),
+      );
+    }
+    // The verbs of `people` are the kinds in the log, with one exception.
+    const releasedVerb = kind === 'log-out' ? 'logout' : kind;
+    if (sinceVersion <= LAST_VERSION_OF_PEOPLE)
+      addOperatorCommand(add(`people ${releasedVerb}`, help), declaration, placeholders, finish);
+  }
+  addWebhookSwitches(add, finish);
+}
+
+/** Adds a subcommand, such as `users list`. */
+type AddVerb = (spelling: string, description: string) => Command;
+
+/** Adds the commands that only read, in both spellings. */
+function addListings(add: AddVerb, finish: Finish): void {
+  for (const noun of ['users', 'people']) {
+    add(`${noun} list`, 'list accounts')
+      .argument('[text]', 'list only names that contain this text', '')
+      .option(...JSON_OPTION)
+      .action(async (text: string, options) => finish((await loadPeopleModule()).listPeople(text, options)));
+    add(`${noun} show`, 'show the details of an account')
+      .argument('<name>')
+      .action(async (name: string, options) => finish((await loadPeopleModule()).showPerson(name, options)));
+  }
+  for (const spelling of ['invitations list', 'people invitations'])
+    add(spelling, 'list valid invitations').action(async (options) =>
+      finish((await loadPeopleModule()).showInvitations(options)),
+    );
+  for (const spelling of ['audit list', 'people journal'])
+    add(spelling, 'show the audit log of operator actions')
+      .option(...JSON_OPTION)
+      .action(async (options) => finish((await loadPeopleModule()).showJournal(options)));
+  add('rooms list', 'list all rooms with their owners, including private rooms')
+    .option(...JSON_OPTION)
+    .action(async (options) => finish((await loadPeopleModule()).listRooms(options)));
+  add('webhooks list', 'list webhooks, with their creators and last use')
+    .option(...JSON_OPTION)
+    .action(async (options) => finish((await loadPeopleModule()).showHooks(options)));
+}
+
+/** Adds `webhooks on` and `off`, and `people hooks`, which also lists. */
+function addWebhookSwitches(add: AddVerb, finish: Finish): void {
+  for (const state of ['on', 'off'] as const)
+    add(`webhooks ${state}`, `turn all webhooks ${state}; they keep their URLs`).action(async (options) =>
+      finish((await loadPeopleModule()).setWebhooksEnabled(state, options)),
+    );
+  add('people hooks', 'list webhooks, or turn them all on or off')
     .addArgument(
       new Argument('[on-or-off]', 'off: webhooks reject posts but keep their URLs').choices(['on', 'off']),
     )
-    .option('--json', 'print one JSON object per line')
+    .option(...JSON_OPTION)
     .action(async (state: 'on' | 'off' | undefined, options) =>
       finish(
         state === undefined
@@ -58,23 +131,33 @@ export function addPeople(
           : (await loadPeopleModule()).setWebhooksEnabled(state, options),
       ),
     );
-  add('journal', 'show the audit log of operator actions')
-    .option('--json', 'print one JSON object per line')
-    .action(async (options) => finish((await loadPeopleModule()).showJournal(options)));
+}
+
+/** Adds an option for each parameter that is not an argument. */
+function addOptions(
+  command: Command,
+  parameters: DeclaredOperatorCommand['parameters'],
+  argumentNames: readonly string[],
+): void {
+  for (const [option, { type, description }] of Object.entries(parameters ?? {})) {
+    // A secret is read from a file, as in `--token-file <file>`.
+    const valueName = type === 'number' ? '<n>' : '<text>';
+    const suffix = type === 'secret' ? '-file <file>' : ` ${valueName}`;
+    if (!argumentNames.includes(option)) command.option(`--${option}${suffix}`, description);
+  }
 }
 
 /**
- * Adds the subcommand for an operator command. Placeholders in its usage, such as `<name>` or `[reason]`,
+ * Makes a subcommand run an operator command. The placeholders of its usage, such as `<name>` or `[reason]`,
  * become arguments. Its other parameters become options.
  */
 function addOperatorCommand(
+  command: Command,
   declaration: DeclaredOperatorCommand,
-  add: (name: string, description: string) => Command,
+  placeholders: readonly string[],
   finish: Finish,
 ): void {
-  const [name = '', ...placeholders] = declaration.usage.split(' ');
   const { parameters = {} } = declaration;
-  const command = add(name, declaration.help);
   const argumentNames = placeholders.map((placeholder) => placeholder.slice(1, -1));
   for (const [i, placeholder] of placeholders.entries()) {
     const name = argumentNames[i] ?? '';
@@ -85,12 +168,7 @@ function addOperatorCommand(
       parameter?.defaultValue,
     );
   }
-  for (const [option, { type, description }] of Object.entries(parameters)) {
-    // A secret is read from a file, as in `--token-file <file>`.
-    const valueName = type === 'number' ? '<n>' : '<text>';
-    const suffix = type === 'secret' ? '-file <file>' : ` ${valueName}`;
-    if (!argumentNames.includes(option)) command.option(`--${option}${suffix}`, description);
-  }
+  addOptions(command, parameters, argumentNames);
   // A trailing reason needs no quotes, as in `ban spammer too loud`.
   const endsWithFreeText =
     placeholders.at(-1)?.startsWith('[') === true && parameters[argumentNames.at(-1) ?? '']?.type === 'note';

@@ -1,6 +1,6 @@
 /*
- * The subcommands of `conclave people`, whose arguments people-commands.ts declares. In order:
- * - listings of accounts, the audit log, webhooks and invitations;
+ * `conclave users`, `rooms` and the other commands that people-commands.ts declares. In order:
+ * - listings of accounts, rooms, the audit log, webhooks and invitations;
  * - operator commands, which change something, such as a ban;
  * - `sendOperatorCommand` and `readAsOperator`, which call the nodes' admin API, for other commands too.
  */
@@ -11,7 +11,7 @@ import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
 import { sendAdminRequest, pickNodeAddress, type AdminRequest } from '../api/admin-request.ts';
 import { visibleText } from '../../chat/text/visible-text.ts';
-import type { WebhookSummary } from '../../chat/views/people-views.ts';
+import type { RoomListing, WebhookSummary } from '../../chat/views/people-views.ts';
 import type { AuditEntry } from '../../chat/state/people.ts';
 import type { ExportPage, toApiUser } from '../../transport/http/admin/person-export.ts';
 import { RESTORED, WEBHOOKS_OFF, botOf } from '../../chat/state/settings-and-hooks.ts';
@@ -35,10 +35,10 @@ const textMode = ({ json }: ListOptions): 'for a terminal' | 'exact' =>
 
 const PAGE_SIZE = 1_000;
 /** The right-aligned columns of the tables below. Each table explains its own headings. */
-const NUMERIC_COLUMNS = new Set(['LOGINS', 'KEPT', 'UNREAD', 'LEFT', 'NO']);
+const NUMERIC_COLUMNS = new Set(['LOGINS', 'KEPT', 'UNREAD', 'LEFT', 'NO', 'MEMBERS']);
 
 /**
- * `conclave people list`: prints all accounts, or those whose names contain a text. Each page is printed as
+ * `conclave users list`: prints all accounts, or those whose names contain a text. Each page is printed as
  * it arrives.
  */
 export async function listPeople(name: string, options: ListOptions): Promise<number> {
@@ -60,7 +60,7 @@ export async function listPeople(name: string, options: ListOptions): Promise<nu
   return EXIT.ok;
 }
 
-/** `conclave people show`: prints the details of one account. */
+/** `conclave users show`: prints the details of one account. */
 export async function showPerson(name: string, options: ClusterOptions): Promise<number> {
   const person: ApiUser = await readAsOperator(options, accountPath(name));
   print(
@@ -71,7 +71,33 @@ export async function showPerson(name: string, options: ClusterOptions): Promise
   return EXIT.ok;
 }
 
-/** `conclave people journal`: prints the audit log of operator actions, newest last. */
+/** `conclave rooms list`: prints all rooms, including private ones, sorted by address. */
+export async function listRooms(options: ListOptions): Promise<number> {
+  const rooms: RoomListing[] = [];
+  let cursor: number | null = 0;
+  while (cursor !== null) {
+    const page: { readonly rooms: readonly RoomListing[]; readonly next: number | null } =
+      await readAsOperator(options, `/rooms?after=${cursor}&max=${PAGE_SIZE}`, textMode(options));
+    rooms.push(...page.rooms);
+    cursor = page.next;
+  }
+  rooms.sort((a, b) => (a.address.toLowerCase() < b.address.toLowerCase() ? -1 : 1));
+  if (options.json === true) {
+    print(rooms.map((room) => jsonLine(room)));
+    return EXIT.ok;
+  }
+  const rows = rooms.map(({ address, owner, members, entry, ownerActive }) => [
+    address,
+    visibleText(owner ?? '-'),
+    `${members}`,
+    entry,
+    ownerActive ? '' : `the owner is ${owner === null ? 'deleted' : 'banned'}`,
+  ]);
+  print(alignTable(['ROOM', 'OWNER', 'MEMBERS', 'ENTRY', 'NOTE'], rows, NUMERIC_COLUMNS));
+  return EXIT.ok;
+}
+
+/** `conclave audit list`: prints the audit log of operator actions, newest last. */
 export async function showJournal(options: ListOptions): Promise<number> {
   const { journal } = await readAsOperator<{ readonly journal: readonly AuditEntry[] }>(
     options,
@@ -82,9 +108,9 @@ export async function showJournal(options: ListOptions): Promise<number> {
     print(journal.map((entry) => jsonLine(entry)));
     return EXIT.ok;
   }
-  const rows = journal.map(({ atMs, by: operator, what: action, subject, note }) => [
+  const rows = journal.map(({ atMs, by: operator, what: action, subject, note, administrator }) => [
     new Date(atMs).toISOString().slice(0, 19).replace('T', ' '),
-    visibleText(operator),
+    visibleText(operator) + (administrator === undefined ? '' : ' (administrator)'),
     action,
     visibleText(subject),
     visibleText(note),
@@ -103,7 +129,7 @@ const CREATOR_NOTES: Readonly<Record<WebhookSummary['madeBy'], string>> = {
   'nobody-there': 'no owner',
 };
 
-/** `conclave people hooks`: all webhooks, and when each was last used. */
+/** `conclave webhooks list`: all webhooks, and when each was last used. */
 export async function showHooks(options: ListOptions): Promise<number> {
   const { webhooks } = await readAsOperator<{ readonly webhooks: readonly WebhookSummary[] }>(
     options,
@@ -130,7 +156,7 @@ export async function showHooks(options: ListOptions): Promise<number> {
 }
 
 /**
- * `conclave people invitations`: lists the valid ones, each with its number (NO) and remaining uses (LEFT).
+ * `conclave invitations list`: lists the valid ones, each with its number (NO) and remaining uses (LEFT).
  */
 export async function showInvitations(options: ClusterOptions): Promise<number> {
   const { invitations } = await readAsOperator<{
@@ -158,7 +184,7 @@ function accountTable(people: readonly ApiUser[]): readonly string[] {
     person.password,
     `${person.kept}`,
     `${person.unreadByOthers}`,
-    person.banned === null ? '' : `banned ${visibleText(person.banned)}`.trim(),
+    person.banned === null ? (person.role ?? '') : `banned ${visibleText(person.banned)}`.trim(),
   ]);
   return alignTable(
     ['NAME', 'NOW', 'LOGINS', 'LAST LOGIN', 'PASSWORD', 'KEPT', 'UNREAD', 'NOTE'],
@@ -173,12 +199,12 @@ function print(lines: readonly string[]): void {
 
 /**
  * Whether a webhook is off because all were turned off, and not by an individual ban. `ban` holds the reason,
- * which is `RESTORED` after a restore from backup, and `WEBHOOKS_OFF` after `hooks off`.
+ * which is `RESTORED` after a restore from backup, and `WEBHOOKS_OFF` after `webhooks off`.
  */
 const isTurnedOffWithAll = ({ ban }: WebhookSummary): boolean => ban === RESTORED || ban === WEBHOOKS_OFF;
 
 /**
- * `conclave people hooks on` and `off`. Each webhook posts as a bot account, and is turned off by banning
+ * `conclave webhooks on` and `off`. Each webhook posts as a bot account, and is turned off by banning
  * that bot. Individual bans are left alone.
  * @returns the exit code.
  */
@@ -203,15 +229,13 @@ export async function setWebhooksEnabled(state: 'on' | 'off', options: ClusterOp
   const banned = webhooks.filter((webhook) => webhook.ban !== undefined && !isTurnedOffWithAll(webhook));
   const enabledCount = webhooks.length - banned.length;
   if (state === 'off')
-    printLines(
-      'All webhooks are off. They keep their URLs. To turn them on: npx --no conclave people hooks on',
-    );
+    printLines('All webhooks are off. They keep their URLs. To turn them on: npx --no conclave webhooks on');
   else
     printLines(
       enabledCount === 1 ? '1 webhook is on.' : `${enabledCount} webhooks are on.`,
       ...banned.map(({ name }) => {
         const bot = botOf(name);
-        return `${bot} is still banned. To lift the ban: npx --no conclave people unban ${bot}`;
+        return `${bot} is still banned. To lift the ban: npx --no conclave users unban ${bot}`;
       }),
     );
   return EXIT.ok;

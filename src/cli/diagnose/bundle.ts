@@ -228,7 +228,7 @@ const REDACTIONS: readonly (readonly [RegExp, string])[] = [
   // A cluster's secret or an operator's key, such as one that was pasted in place of a path.
   [/[\w-]{43,}/g, '[removed]'],
   // Accounts, rooms and webhook codes in the paths of requests.
-  [/(?<=\/(?:people|hooks|webhooks)\/)[^\s"]+/g, '[removed]'],
+  [/(?<=\/(?:people|rooms|hooks|webhooks)\/)[^\s"]+/g, '[removed]'],
   // Email addresses, but not systemd units such as `conclave@n1.service`.
   [/(?<![\w.+-])[\w.+-]{1,64}@(?![\w-]+\.service\b)[\w-]{1,63}\.[\w.-]+/g, '[email]'],
 ];

@@ -4,7 +4,8 @@
  * checks: small functions that return one sentence per problem, and nothing if all is well.
  */
 
-import type { WebhookSummary } from '../../chat/views/people-views.ts';
+import { VERSION_WITH_ADMINISTRATORS } from '../../chat/newest-version.ts';
+import type { UnlinkedAccounts, WebhookSummary } from '../../chat/views/people-views.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import type { ConfigError } from '../../config/config-error.ts';
 import { loadLeniently } from '../../config/last-valid.ts';
@@ -79,6 +80,7 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
     known: [
       ...(examined.known ?? []),
       ...notes,
+      ...(scope === 'all' ? unlinkedNote(await fetchUnlinked(cluster, quietOptions)) : []),
       ...(externalProblems.length === 0 ? testEmailNote(options.mailTo) : []),
     ],
   };
@@ -141,6 +143,28 @@ async function fetchWebhooks(options: ClusterOptions): Promise<readonly WebhookS
   }
 }
 
+/** Fetches the accounts that required single sign-on does not cover; null if the cluster cannot list them. */
+async function fetchUnlinked(
+  { answers }: ClusterAnswers,
+  options: ClusterOptions,
+): Promise<UnlinkedAccounts | null> {
+  const isSupported = answers.some(
+    (answer) => answer.kind === 'up' && answer.status.versions.behaviour >= VERSION_WITH_ADMINISTRATORS,
+  );
+  return isSupported ? readAsOperator<UnlinkedAccounts>(options, '/login/unlinked').catch(() => null) : null;
+}
+
+/** Only a note, because guests may have no account at the provider. Pure. */
+export function unlinkedNote(unlinked: UnlinkedAccounts | null): readonly string[] {
+  if (unlinked === null || unlinked.count === 0) return [];
+  const { count, names } = unlinked;
+  const more = count > names.length ? [`${count - names.length} more`] : [];
+  return [
+    `Single sign-on is required, but these accounts are not linked to the provider, and can log in without it: ${joinWithAnd([...names, ...more])}. ` +
+      'To link an account at its next single sign-on: npx --no conclave users set-email NAME ADDRESS',
+  ];
+}
+
 /** The data that `conclave doctor` collects for its checks. */
 export interface Examination {
   readonly answers: readonly NodeAnswer[];
@@ -180,7 +204,7 @@ const SLOW_SYNC_MS = 250;
 const MIN_CLIENTS = 1_000;
 /** Shown until an operator has turned push notifications on or off. */
 const PUSH_UNDECIDED =
-  'Phones and closed pages get no notifications until you run: npx --no conclave people push on --contact you@example.com ("push off" hides this line)';
+  'Phones and closed pages get no notifications until you run: npx --no conclave push on --contact you@example.com ("push off" hides this line)';
 
 /** Runs all checks on the collected status and configuration. Pure. */
 export function examine(examination: Examination): Findings {
@@ -472,8 +496,8 @@ const abandonedWebhooks = (webhooks: readonly WebhookSummary[]): readonly string
     .map(({ room, name, by: creator }) => {
       const hookArguments = `${room.slice(1)} ${name}`;
       return (
-        `The webhook ${name} in ${room} has no owner: ${creator} created it, knows its URL, and has left the room. ` +
-        `To change its URL: npx --no conclave people hook ${hookArguments}. To delete it: npx --no conclave people unhook ${hookArguments}`
+        `The webhook ${name} in ${room} has no owner: ${creator} created it, knows its URL, and is banned, deleted or no longer in the room. ` +
+        `To change its URL: npx --no conclave webhooks create ${hookArguments}. To delete it: npx --no conclave webhooks delete ${hookArguments}`
       );
     });
 

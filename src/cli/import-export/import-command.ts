@@ -359,7 +359,7 @@ async function restrict({ archive, plan, options, commands }: Job, cluster: Impo
       const fix =
         account === access.owner ? `${name} owns it and must leave it` : 'Its owner can remove them';
       printError(
-        `warning: ${name} is still in ${room.name}. ${fix}. To lock the account instead: ${commands.cluster('people ban', name)}`,
+        `warning: ${name} is still in ${room.name}. ${fix}. To lock the account instead: ${commands.cluster('users ban', name)}`,
       );
     }
   }

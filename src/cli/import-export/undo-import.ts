@@ -58,7 +58,7 @@ export async function undoImport(
       ]),
       ...section('keeps', [
         ...keptText,
-        `All accounts. To delete one: ${commands.cluster('people delete NAME')}`,
+        `All accounts. To delete one: ${commands.cluster('users delete NAME')}`,
       ]),
       '',
       `Nothing was changed.${toRemove.length === 0 ? '' : ` To remove them: ${commands.importAgain('--undo --yes')}`}`,

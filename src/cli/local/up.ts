@@ -40,10 +40,11 @@ import { NodeControls, LinkTokens } from './node-controls.ts';
 
 /**
  * `conclave up`: runs all nodes as child processes and prints their logs, until it is asked to stop.
+ * @param hasAdministrators whether this release supports the role.
  * @returns the exit code: 0 after a stop, 1 if no node is left.
  * @throws {CliError} if so many nodes cannot start that no majority is left.
  */
-export async function upCommand(options: StartOptions): Promise<number> {
+export async function upCommand(options: StartOptions, hasAdministrators: boolean): Promise<number> {
   makeTerminalNonBlocking();
   const config = configToRun(options, process.cwd());
   await preflight(config, config.nodes);
@@ -59,6 +60,7 @@ export async function upCommand(options: StartOptions): Promise<number> {
     paint: coloursFor(process.stdout),
     write: (text) => writeIfRoom(process.stdout, rewriteCommands(text)),
     startupLog,
+    hasAdministrators,
   });
   onStopSignals({ stop: () => launched.stop(), stopNow: () => launched.kill() });
   const outcome = await launched.outcome;
@@ -88,6 +90,7 @@ interface LaunchOptions {
    * all.
    */
   readonly startupLog?: 'all' | 'warnings';
+  readonly hasAdministrators?: boolean;
   /** A script to run instead of Conclave, for tests. */
   readonly program?: string;
 }
@@ -206,14 +209,17 @@ class TerminalCluster implements LaunchedCluster {
   }
 
   #banner(healthSummary: string, nonMembers: readonly UnlistedNode[], clusterPage: string): string {
-    const { config, folder, paint } = this.#options;
+    const { config, folder, paint, hasAdministrators = false } = this.#options;
     const nodes = this.#cluster.processes.flatMap((process) => {
       const addresses = this.#cluster.addresses(process.node);
       return addresses === undefined || process.hasExited || nonMembers.some(({ id }) => id === process.node)
         ? []
         : [{ id: process.node, pid: process.pid, addresses }];
     });
-    return renderBanner({ config, nodes, nonMembers, verdict: healthSummary, folder, clusterPage }, paint);
+    return renderBanner(
+      { config, nodes, nonMembers, verdict: healthSummary, folder, clusterPage, hasAdministrators },
+      paint,
+    );
   }
 
   #onExit(exited: NodeProcess, { code, signal }: NodeExit): void {
@@ -278,6 +284,8 @@ interface BannerInput {
   readonly clusterPage: string;
   /** The folder in which the commands would be typed. */
   readonly folder: string;
+  /** Whether to show the command that makes a user an administrator. */
+  readonly hasAdministrators?: boolean;
 }
 
 /**
@@ -290,6 +298,7 @@ export function renderBanner(input: BannerInput, paint: Colours): string {
   const clients = input.nodes.map((node) => formatAddress(node.addresses.client));
   const clientWidth = Math.max(...clients.map((client) => client.length));
   const firstNode = input.nodes[0]?.addresses;
+  const grant = `npx --no conclave users grant-admin NAME${configFlag}${dataArgument(input.config, input.folder)}`;
   return [
     paint('bold', `Conclave is up: ${input.verdict}.`),
     '',
@@ -302,6 +311,9 @@ export function renderBanner(input: BannerInput, paint: Colours): string {
     ...(firstNode === undefined ? [] : [`  netcat         ${paint('cyan', netcatLine(firstNode.client))}`]),
     ...(firstNode?.irc === undefined ? [] : [`  IRC            ${paint('cyan', ircLine(firstNode.irc))}`]),
     `  status         ${paint('cyan', inFolder(input.folder, `npx --no conclave status${configFlag}`))}`,
+    ...(input.hasAdministrators === true
+      ? [`  administrator  ${paint('cyan', inFolder(input.folder, grant))}`]
+      : []),
     '',
     ...input.nodes.map(
       (node, index) =>
@@ -319,9 +331,12 @@ export function renderBanner(input: BannerInput, paint: Colours): string {
 
 /** Returns the command that restarts a dead node in another terminal. */
 export function restartCommandLine(config: ClusterConfig, node: string, folder: string): string {
-  const dataFlag = config.dataDirSource === 'option' ? ` --data ${shellPath(config.dataDir, folder)}` : '';
-  return inFolder(folder, `npx --no conclave node ${node}${configArgument(config, folder)}${dataFlag}`);
+  const flags = configArgument(config, folder) + dataArgument(config, folder);
+  return inFolder(folder, `npx --no conclave node ${node}${flags}`);
 }
+
+const dataArgument = ({ dataDirSource, dataDir }: ClusterConfig, folder: string): string =>
+  dataDirSource === 'option' ? ` --data ${shellPath(dataDir, folder)}` : '';
 
 function netcatLine(client: Address): string {
   const { host, port } = withLocalhost(client);

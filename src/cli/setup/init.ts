@@ -43,13 +43,23 @@ export interface InitOptions {
 const CONFIG_FILE = 'cluster.config.json';
 const SUBFOLDER = 'cluster';
 const PUSH_STEP = 'Once the page has HTTPS, turn on push notifications for phones:';
-const PUSH_COMMAND = 'npx --no conclave people push on --contact you@example.com';
+const PUSH_COMMAND = 'npx --no conclave push on --contact you@example.com';
+const ADMIN_STEP = 'Once you have an account, make it an administrator:';
+const ADMIN_COMMAND = 'npx --no conclave users grant-admin NAME';
+
+/** What to do once the cluster runs. */
+type LaterStep = readonly [text: string, command: string];
 
 /**
  * `conclave init HOST…`: writes the configuration and the secret for a new cluster, and prints the next
  * steps.
+ * @param hasAdministrators whether this release supports the role.
  */
-export async function initCommand(hosts: readonly string[], options: InitOptions): Promise<number> {
+export async function initCommand(
+  hosts: readonly string[],
+  options: InitOptions,
+  hasAdministrators: boolean,
+): Promise<number> {
   // Null unless Conclave was installed with a systemd unit, such as `conclave@`.
   const unit = systemdTemplate();
   if (options.start === true) requireUnit('--start', 'Run init without --start.');
@@ -74,7 +84,11 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
   writeSecretFile(secretFile, { secrets: [newSecret()], plainPeers: 'refused', operators: [] });
   writeFileSync(configFile, text, { flag: 'wx' });
   adoptPath(configFile);
-  if (options.start === true) return startAll(nodes, [configFile, secretFile]);
+  const laterSteps: readonly LaterStep[] = [
+    ...(hasAdministrators ? [[ADMIN_STEP, ADMIN_COMMAND] as const] : []),
+    [PUSH_STEP, PUSH_COMMAND],
+  ];
+  if (options.start === true) return startAll(nodes, [configFile, secretFile], laterSteps);
   // A new shell on another machine opens in another folder.
   const inClusterFolder = (command: string): string => (unit === null ? inFolder(folder, command) : command);
   const start = (id: string): string =>
@@ -97,7 +111,7 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
         : [certificateStep(options.cert, options.key)]),
       ['Start the node on each machine:', nodes.map(({ id, peer }) => `${start(id)}   # on ${peer.host}`)],
       ['Check the cluster from any of the machines:', [inClusterFolder('npx --no conclave status')]],
-      [PUSH_STEP, [inClusterFolder(PUSH_COMMAND)]],
+      ...laterSteps.map(([text, command]) => [text, [inClusterFolder(command)]] as const),
     ]),
     '',
     ...evenCountAdvice(nodes.length),
@@ -153,7 +167,11 @@ const STARTUP_TIMEOUT_MS = 60_000;
 const POLL_EVERY_MS = 200;
 
 /** Runs the commands that `init` would print, and waits until all nodes follow a leader. */
-async function startAll(nodes: readonly NodeConfig[], files: readonly [string, string]): Promise<number> {
+async function startAll(
+  nodes: readonly NodeConfig[],
+  files: readonly [string, string],
+  laterSteps: readonly LaterStep[],
+): Promise<number> {
   const starts = nodes.map(
     ({ id, peer: { host } }) =>
       `${isThisMachine(host) ? '' : `ssh ${host} `}systemctl enable --now ${systemdTemplate()}${id}`,
@@ -175,7 +193,7 @@ async function startAll(nodes: readonly NodeConfig[], files: readonly [string, s
         '',
         `The cluster is running: ${line}`,
         ...evenCountAdvice(nodes.length),
-        `${PUSH_STEP} ${PUSH_COMMAND}`,
+        ...laterSteps.map((step) => step.join(' ')),
         `To chat, open ${page}`,
       );
       return EXIT.ok;

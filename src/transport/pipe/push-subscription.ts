@@ -23,7 +23,7 @@ export function* subscribe(
   if (isServiceForbidden()) yield* reads.untilReadable(pending);
   if (isServiceForbidden() && runner.storedResult(pending.connection, pending) === undefined)
     return invalidReply(
-      "this browser's push service is not allowed. An operator can add it with conclave people push-services",
+      "this browser's push service is not allowed. An operator can add it with conclave push services",
     );
   return yield* runner.submitAndWait(pending, request);
 }

@@ -13,6 +13,7 @@ it.each([
   ['GET /login/done?code=abc&state=d failed', 'GET /login/done?[removed] failed'],
   [`cannot read /etc/conclave/${newSecret()}.`, 'cannot read /etc/conclave/[removed].'],
   ['POST /people/ann/ban, /hooks/k7mq', 'POST /people/[removed] /hooks/[removed]'],
+  ['POST /rooms/sales/owner', 'POST /rooms/[removed]'],
   ['an email to <ann.b+c@example.co.uk> failed', 'an email to <[email]> failed'],
   ['conclave@n1.service at 192.0.2.11:8001', 'conclave@n1.service at 192.0.2.11:8001'],
 ])('redacts credentials and personal data, and nothing else (case %#)', (text, expected) => {

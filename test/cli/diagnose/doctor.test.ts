@@ -8,7 +8,13 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { examine, report, type Examination, type Findings } from '../../../src/cli/diagnose/doctor.ts';
+import {
+  examine,
+  report,
+  unlinkedNote,
+  type Examination,
+  type Findings,
+} from '../../../src/cli/diagnose/doctor.ts';
 import { comparedSettings, resolveConfig } from '../../../src/config/load-config.ts';
 import type { KeysStatus, MemberStatus, NodeStatus } from '../../../src/status/node-status.ts';
 import { down, up } from './node-answers.ts';
@@ -83,7 +89,7 @@ describe('conclave doctor', () => {
     expect(runDoctor({ answers: undecided })).toEqual({
       toDo: [],
       unknown: [],
-      known: [expect.stringContaining('people push on')],
+      known: [expect.stringContaining('conclave push on')],
     });
     expect(runDoctor({ answers: answersWithN1({ pushUndecided: true }) }).known).toBeUndefined();
   });
@@ -362,5 +368,17 @@ describe('conclave doctor', () => {
   it('reports no problem for older releases, whose status has fewer fields', () => {
     const answers = IDS.map((id) => up(id, { members, role: id === 'n2' ? 'leader' : 'follower' }));
     expect(runDoctor({ answers })).toEqual({ toDo: [], unknown: [] });
+  });
+});
+
+describe('the note about unlinked accounts', () => {
+  it('names the first accounts, and counts the rest', () => {
+    expect(unlinkedNote({ count: 5, names: ['ann', 'bob'] })).toEqual([
+      expect.stringContaining(': ann, bob and 3 more. '),
+    ]);
+  });
+
+  it('is absent if there are none', () => {
+    expect(unlinkedNote({ count: 0, names: [] })).toEqual([]);
   });
 });

@@ -353,6 +353,7 @@ export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
   ...[
     '/registration',
     '/invitations',
+    '/rooms',
     '/webhooks',
     '/journal',
     '/files',

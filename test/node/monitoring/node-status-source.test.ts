@@ -148,7 +148,7 @@ describe('statusSource warnings', () => {
       warningsFor({}, { views: viewsWith({ integrations: () => ({ undecided }) as IntegrationViews }) });
     expect(afterRestore({ push: false, webhooks: 0 })).toEqual([]);
     expect(afterRestore({ push: true, webhooks: 2 })).toEqual([
-      'this chat was restored from a backup. In case this is a rehearsal, push notifications are off and 2 webhooks are off. To decide, run npx --no conclave people push on (or off) and npx --no conclave people hooks on (or off)',
+      'this chat was restored from a backup. In case this is a rehearsal, push notifications are off and 2 webhooks are off. To decide, run npx --no conclave push on (or off) and npx --no conclave webhooks on (or off)',
     ]);
     expect(afterRestore({ push: false, webhooks: 1 })[0]).not.toContain('push');
     expect(afterRestore({ push: false, webhooks: 1, login: true, mail: true })[0]).toContain(

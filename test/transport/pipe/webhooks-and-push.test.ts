@@ -75,7 +75,7 @@ describe('push notifications', () => {
     runOperatorCommand({ kind: 'push', push: 'on', contact: '' });
     // Google's push service is allowed by default. "This browser is told" confirms a subscription.
     expect(subscribe('jmt17.google.com')).toContain('this browser is told');
-    expect(subscribe('push.example')).toContain('people push-services');
+    expect(subscribe('push.example')).toContain('conclave push services');
     runOperatorCommand({ kind: 'push-services', services: 'push.example:443' });
     expect(subscribe('push.example')).toContain('this browser is told');
   });

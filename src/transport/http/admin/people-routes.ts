@@ -1,7 +1,7 @@
 /*
- * The operators' routes for accounts, registration, invitations and webhooks. Reads are answered from this
- * node's view of the state. Each change is an operator command, which goes through the Raft log. Its route,
- * body schema and reply are generated from its declaration in `OPERATOR_COMMANDS`.
+ * The operators' routes for accounts, registration, invitations, rooms and webhooks. Reads are answered from
+ * this node's view of the state. Each change is an operator command, which goes through the Raft log. Its
+ * route, body schema and reply are generated from its declaration in `OPERATOR_COMMANDS`.
  * "The rules" are the versioned code that decides commands. A command is refused until the cluster runs its
  * `sinceVersion` of them.
  */
@@ -11,14 +11,14 @@ import { runView } from '../../../base/run-view.ts';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { randomBytes, randomInt } from 'node:crypto';
-import type { PeopleViews, PersonSummary, WebhookSummary } from '../../../chat/views/people-views.ts';
+import type { PeopleViews, WebhookSummary } from '../../../chat/views/people-views.ts';
 import type { AdminSource, PeopleSource } from './admin-source.ts';
 import { EmptyBody, badRequest } from './admin-bodies.ts';
 import { NO_MAJORITY, OUTCOME_UNKNOWN, refusalOf, send, type AdminReply } from './admin-replies.ts';
 import { ADMIN_TIMEOUT_MS, withCallbackTimeout, withKeepAlive } from '../timeouts.ts';
 import type { TaskDone } from '../../pipe/submissions.ts';
 import { admits } from './admin-guard.ts';
-import { NEWEST } from '../../../chat/newest-version.ts';
+import { NEWEST, VERSION_WITH_ADMINISTRATORS } from '../../../chat/newest-version.ts';
 import { OPERATOR_COMMANDS, type OperatorCommand } from '../../../chat/operator/index.ts';
 import type { Parameter, DeclaredOperatorCommand } from '../../../chat/operator/operator-command.ts';
 import { parseUtcTime as timeIn } from '../../../chat/text/search-terms.ts';
@@ -33,7 +33,7 @@ import { hashPassword } from '../../pipe/passwords/password-hasher.ts';
 
 export { backupAuditEntry } from './audit-notes.ts';
 
-/** The most accounts scanned for one page. A search with few matches takes several pages. */
+/** The most accounts or conversations scanned for one page. A search with few matches takes several pages. */
 const MAX_SCANNED = 20_000;
 
 /** A path that names an account. */
@@ -72,19 +72,26 @@ export function addPeopleRoutes(
         send(reply, badRequest(query.error));
         return reply;
       }
-      const { after, max, name } = query.data;
-      const nameFilter = name.toLowerCase();
-      const people: PersonSummary[] = [];
-      let index = after;
-      const end = Math.min(views.lastAccountIndex, after + MAX_SCANNED);
-      while (index < end && people.length < max) {
-        index += 1;
-        const person = views.at(index, nameFilter);
-        if (person !== null) people.push(person);
-      }
-      return { people: people.map(toApiUser), next: index < views.lastAccountIndex ? index : null };
+      const nameFilter = query.data.name.toLowerCase();
+      const { found, next } = scanPage(query.data, views.lastAccountIndex, (at) => views.at(at, nameFilter));
+      return { people: found.map(toApiUser), next };
     }),
   );
+  app.get('/rooms', admits('operators'), (request, reply) =>
+    requests.handleRead(reply, (views) => {
+      const query = PageQuery.safeParse(request.query);
+      if (!query.success) {
+        send(reply, badRequest(query.error));
+        return reply;
+      }
+      const { found, next } = scanPage(query.data, views.lastConversationIndex, (at) => views.roomAt(at));
+      return { rooms: found, next };
+    }),
+  );
+  if ((source.newestRules ?? NEWEST) >= VERSION_WITH_ADMINISTRATORS)
+    app.get('/login/unlinked', admits('operators'), (_request, reply) =>
+      requests.handleRead(reply, (views) => runView(views.unlinkedAccounts())),
+    );
   app.get<NameInPath>('/people/:name', admits('operators'), (request, reply) =>
     requests.handleRead(reply, (views) => {
       const person = views.byName(request.params.name);
@@ -132,6 +139,23 @@ export function addPeopleRoutes(
   }
 }
 
+/** Collects one page of the items with indexes up to `last`. `next` is null on the last page. */
+function scanPage<Item>(
+  { after, max }: z.infer<typeof PageQuery>,
+  last: number,
+  itemAt: (index: number) => Item | null,
+): { readonly found: readonly Item[]; readonly next: number | null } {
+  const found: Item[] = [];
+  let index = after;
+  const end = Math.min(last, after + MAX_SCANNED);
+  while (index < end && found.length < max) {
+    index += 1;
+    const item = itemAt(index);
+    if (item !== null) found.push(item);
+  }
+  return { found, next: index < last ? index : null };
+}
+
 /** Adds a route for each operator command, generated from its declaration in `OPERATOR_COMMANDS`. */
 function addOperatorCommandRoutes(
   app: FastifyInstance,
@@ -175,6 +199,10 @@ function addOperatorCommandRoute(
       // The command's arguments are the fields of the body and the parameters of the path. Their type differs
       // by command, hence `never`.
       const argumentsOf = (body: unknown): never => ({ ...Object(body), ...Object(request.params) }) as never;
+      const isDeparture = kind === 'ban' || kind === 'delete';
+      // Read first, because a deletion passes the rooms on.
+      const { name = '' } = request.params as Partial<NameInPath['Params']>;
+      const addresses = isDeparture ? (source.views()?.roomsOwnedBy(name) ?? []) : [];
       return requests.handleCommand<unknown>(
         request,
         reply,
@@ -185,9 +213,19 @@ function addOperatorCommandRoute(
           const webhooks = requests.webhooksOf(subject);
           const page = source.page?.() ?? null;
           const pages = source.pages?.() ?? [];
-          const outcomeDetails = { subject, count, secret, page, pages, webhooks };
-          const operatorKey =
-            kind === 'ban' || kind === 'delete' ? source.operatorKeyOf?.(subject) : undefined;
+          const views = source.views();
+          const ownedRooms = views?.presentOwnersOf(addresses) ?? { count: 0, first: [] };
+          const outcomeDetails = {
+            subject,
+            count,
+            secret,
+            page,
+            pages,
+            webhooks,
+            ownedRooms,
+            rules: views?.rules ?? 0,
+          };
+          const operatorKey = isDeparture ? source.operatorKeyOf?.(subject) : undefined;
           const message =
             formatReply(outcomeDetails as never, argumentsOf(body)) +
             (operatorKey === undefined ? '' : revokeKeyAdvice(operatorKey));
@@ -367,7 +405,7 @@ export class PeopleRequests {
       (address) => this.#source.mail?.(address, 'An invitation to the chat', invitation) ?? 'off',
     );
     return sent.includes('off')
-      ? '\nIt was not emailed, because no mail server is configured. Set one with npx --no conclave people mail.'
+      ? '\nIt was not emailed, because no mail server is configured. Set one with npx --no conclave email setup.'
       : `\nIt is on its way to ${addresses.join(', ')}. If it does not arrive, send it yourself.`;
   }
 
@@ -400,12 +438,13 @@ const ExportBody = z.strictObject({
   after: z.number({ error: 'must be the number of a message' }).int().min(0).default(0),
 });
 
-/** Selects a page of accounts with a creation index above `after`, and a name that contains `name`. */
-const ListQuery = z.strictObject({
+/** Selects a page of accounts or rooms with a creation index above `after`. */
+const PageQuery = z.strictObject({
   after: z.coerce.number().int().min(0).default(0),
   max: z.coerce.number().int().min(1).max(1_000).default(100),
-  name: z.string().max(64).default(''),
 });
+/** Selects a page of accounts whose names contain `name`. */
+const ListQuery = PageQuery.extend({ name: z.string().max(64).default('') });
 
 /**
  * The alphabet of one-time secrets. It omits characters that are easily confused when read aloud or written

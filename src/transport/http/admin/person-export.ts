@@ -176,6 +176,7 @@ export const toApiUser = (person: PersonSummary) => ({
   kept: person.kept,
   unreadByOthers: person.unreadByOthers,
   unreadBytes: person.unreadBytes,
+  ...(person.isAdministrator && { role: 'administrator' }),
   ...(person.inviter !== undefined && { invitedBy: person.inviter }),
   ...(person.picture !== undefined && { picture: person.picture }),
 });

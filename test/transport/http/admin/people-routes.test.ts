@@ -1,0 +1,173 @@
+/*
+ * The operators' routes that list rooms and unlinked accounts, and the replies to a ban and a deletion. They
+ * run on a real state machine without Raft. In the log, `found` creates a room, and `vouch` is a single
+ * sign-on.
+ */
+
+import Fastify from 'fastify';
+import { describe, expect, it } from 'vitest';
+import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
+import type { OperatorCommand } from '../../../../src/chat/operator/index.ts';
+import { addPeopleRoutes } from '../../../../src/transport/http/admin/people-routes.ts';
+import { Chat, n1, send, type TestConnection } from '../../../chat/harness.ts';
+import { NEXT_RULES } from '../../../support/next-rules.ts';
+
+/** A node of a release with this newest version, in a cluster that uses version `rules`. */
+function startNode(rules: number, newestRules = rules) {
+  const chat = new Chat({ accounts: 1_000 }, new ChatMachine({ rules: NEXT_RULES }));
+  chat.machine.behaviourChanged(rules);
+  const operate = (command: OperatorCommand) =>
+    chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
+  const app = Fastify();
+  addPeopleRoutes(
+    app,
+    {
+      newestRules,
+      views: () => chat.machine.people(),
+      conversations: () => chat.machine.conversations(),
+      operate: (_operator, command, done) => done('done', operate(command)),
+    },
+    { logRequest: () => undefined },
+  );
+  const request = async (method: 'GET' | 'POST' | 'DELETE', url: string, payload?: object) =>
+    (await app.inject({ method, url, ...(payload !== undefined && { payload }) })).json();
+  const createRoom = (owner: TestConnection, room: string, ...members: readonly TestConnection[]): void => {
+    chat.do(owner, { kind: 'found', room, entry: 'open', shows: 'all' });
+    for (const member of members) chat.do(member, { kind: 'join', room });
+  };
+  const [ann, eve] = [chat.createUser('ann', n1, 'hash'), chat.createUser('eve', n1, 'hash')];
+  return { chat, operate, request, createRoom, ann, eve };
+}
+
+describe('GET /rooms', () => {
+  it('lists open and private rooms under version 6, and whether their owners are active', async () => {
+    const { chat, request, createRoom, ann, eve } = startNode(6);
+    createRoom(eve, '#sales', ann);
+    chat.do(ann, { kind: 'found', room: '#board', entry: 'invited', shows: 'all' });
+    await request('POST', '/people/eve/ban');
+    expect(await request('GET', '/rooms')).toEqual({
+      rooms: [
+        { address: '#sales', owner: 'eve', ownerActive: false, members: 2, entry: 'open' },
+        { address: '#board', owner: 'ann', ownerActive: true, members: 1, entry: 'invited' },
+      ],
+      next: null,
+    });
+  });
+
+  it('omits direct messages, group conversations and rooms that have ended', async () => {
+    const { chat, request, createRoom, ann } = startNode(6);
+    chat.createUser('bob');
+    chat.do(ann, send('eve', 'hello'));
+    chat.do(ann, { kind: 'talk', names: ['eve', 'bob'] });
+    createRoom(ann, '#gone');
+    chat.do(ann, { kind: 'leave', room: '#gone' });
+    expect(chat.machine.people()?.lastConversationIndex).toBe(3);
+    expect(await request('GET', '/rooms')).toEqual({ rooms: [], next: null });
+  });
+
+  it('is paged, and refuses a page that is too large', async () => {
+    const { request, createRoom, ann } = startNode(6);
+    for (const room of ['#a', '#b', '#c']) createRoom(ann, room);
+    const first = await request('GET', '/rooms?max=2');
+    expect(first.rooms).toMatchObject([{ address: '#a' }, { address: '#b' }]);
+    expect(await request('GET', `/rooms?max=2&after=${first.next}`)).toMatchObject({
+      rooms: [{ address: '#c' }],
+      next: null,
+    });
+    expect(await request('GET', '/rooms?max=1001')).toMatchObject({ code: 'bad-request' });
+  });
+});
+
+describe('the reply to a ban', () => {
+  it.each([
+    [6, 6, 'Deleting the account passes them to other members.'],
+    [6, 7, 'Deleting the account passes them to other members.'],
+    [7, 7, 'To choose a new owner: npx --no conclave rooms owner ROOM NAME'],
+  ])('names the rooms of the user under version %i, in a release with %i', async (rules, newest, remedy) => {
+    const { request, createRoom, ann, eve } = startNode(rules, newest);
+    createRoom(eve, '#sales', ann);
+    createRoom(eve, '#ads');
+    createRoom(ann, '#other', eve);
+    const { message } = await request('POST', '/people/EVE/ban');
+    expect(message.split('\n').slice(1)).toEqual([
+      'eve still owns these rooms:',
+      '  #ads',
+      '  #sales',
+      remedy,
+    ]);
+  });
+
+  it('is one line for a user without rooms', async () => {
+    const { request } = startNode(7);
+    expect((await request('POST', '/people/eve/ban')).message).toBe(
+      "Banned eve, and logged out all of the account's devices.",
+    );
+  });
+
+  it('names at most 20 rooms', async () => {
+    const { request, createRoom, eve } = startNode(6);
+    for (let n = 10; n < 32; n += 1) createRoom(eve, `#room${n}`);
+    const { message } = await request('POST', '/people/eve/ban');
+    expect(message).toContain('  #room29\n  and 2 more: npx --no conclave rooms list\n');
+  });
+});
+
+describe('the reply to a deletion', () => {
+  it('names the new owner of each room, and the rooms that have ended', async () => {
+    const { request, createRoom, ann, eve } = startNode(6);
+    createRoom(eve, '#sales', ann);
+    createRoom(eve, '#ads');
+    expect((await request('DELETE', '/people/eve')).message.split('\n')).toEqual([
+      'Deleted the account eve. Recipients keep its messages.',
+      'eve owned these rooms:',
+      '  #ads is deleted, because it had no other members',
+      '  #sales now belongs to ann',
+    ]);
+  });
+
+  it('names no owner for a room that the account leaves in a later step', async () => {
+    const { request, createRoom, ann, eve } = startNode(6);
+    // One step leaves 100 rooms.
+    for (let n = 0; n < 100; n += 1) createRoom(n % 2 === 0 ? ann : eve, `#z${n}`, n % 2 === 0 ? eve : ann);
+    createRoom(eve, '#last', ann);
+    expect((await request('DELETE', '/people/eve')).message).toContain(
+      '#last passes to another member shortly',
+    );
+    expect((await request('GET', '/rooms?after=100')).rooms).toMatchObject([
+      { address: '#last', owner: null, ownerActive: false },
+    ]);
+  });
+});
+
+describe('GET /login/unlinked', () => {
+  async function startNodeWithSso() {
+    const node = startNode(7);
+    await node.request('POST', '/login', { issuer: 'https://login.example.com', client: 'chat' });
+    return node;
+  }
+
+  it('lists no linked, banned or bot account, and none until single sign-on is required', async () => {
+    const { chat, request, createRoom, ann } = await startNodeWithSso();
+    const identity = { company: 'identity', mail: '', name: 'linked', displayName: '' };
+    chat.do(chat.connect(), { kind: 'vouch', ...identity });
+    createRoom(ann, '#ops');
+    await request('POST', '/webhooks', { room: 'ops', name: 'ci' });
+    await request('POST', '/people/eve/ban');
+    expect(chat.names()).toEqual(['ann', 'eve', 'linked', 'ci-bot']);
+    expect(await request('GET', '/login/unlinked')).toEqual({ count: 0, names: [] });
+    await request('POST', '/login/required', { required: 'on' });
+    expect(await request('GET', '/login/unlinked')).toEqual({ count: 1, names: ['ann'] });
+  });
+
+  it('counts all accounts, and names 20', async () => {
+    const { chat, request } = await startNodeWithSso();
+    for (let n = 0; n < 30; n += 1) chat.createUser(`user${n}`);
+    await request('POST', '/login/required', { required: 'on' });
+    const { count, names } = await request('GET', '/login/unlinked');
+    expect([count, names.length]).toEqual([32, 20]);
+  });
+
+  it('does not exist in a release without version 7', async () => {
+    expect(await startNode(6).request('GET', '/login/unlinked')).toMatchObject({ statusCode: 404 });
+  });
+});
