@@ -129,9 +129,8 @@ export class NodeFiles implements FileService {
     void this.store.uploadRefusal(account, bytes).then((why) => {
       const id = randomBytes(16).toString('hex');
       const untilMs = Date.now() + SENDABLE_FOR_MS;
-      done(
-        why === null ? { ticket: signUploadTicket(key, { id, account, untilMs }) } : { why, code: 'full' },
-      );
+      const permit = { id, account, untilMs, clusterMs: this.#context?.views.files()?.ticketClusterMs };
+      done(why === null ? { ticket: signUploadTicket(key, permit) } : { why, code: 'full' });
     });
   }
 

@@ -33,6 +33,7 @@ const TOO_MANY_UNSENT = 'too many files were uploaded but never sent: send them,
 const TOO_MANY_UPLOADS = 'too many uploads are in progress: try again in a moment';
 const ALREADY_SENT = 'this file was already sent';
 const UPLOAD_TICKET_TOO_OLD = 'the ticket is too old: request a new one';
+const UPLOAD_TICKET_SPENT = 'the ticket was already used, or is too old: request a new one';
 const TICK_MS = 250;
 /** How often files that never got a message are removed. */
 const SWEEP_EVERY_MS = 3_600_000;
@@ -174,16 +175,24 @@ export class FileStore {
     return this.#deleted.has(id) && this.#findReferenced(id) === null;
   }
 
+  /** Whether the replicated state refuses the upload's ticket. It has the deletions that this node missed. */
+  #isSpent({ id, account, clusterMs }: Upload | IncomingUpload): boolean {
+    if (clusterMs === undefined) return false;
+    return this.#options.referencedFiles()?.isSpent(id, account, clusterMs) === true;
+  }
+
   /** Refuses an upload ticket whose file was sent, even if it was deleted since. */
-  #assertUnused({ id, issuedAtMs }: IncomingUpload): void {
+  #assertUnused(incoming: IncomingUpload): void {
+    const { id, issuedAtMs } = incoming;
     if (this.#findReferenced(id) !== null || this.wasDeleted(id))
       throw new UploadError('sent-already', ALREADY_SENT);
+    if (this.#isSpent(incoming)) throw new UploadError('sent-already', UPLOAD_TICKET_SPENT);
     if (!this.#deleted.isCompleteSince(issuedAtMs))
       throw new UploadError('sent-already', UPLOAD_TICKET_TOO_OLD);
   }
 
   async #storeUpload(arrival: Arrival, incoming: IncomingUpload): Promise<Upload> {
-    const { id, account, name, body, expectedBytes, maxBytes } = incoming;
+    const { id, account, clusterMs, name, body, expectedBytes, maxBytes } = incoming;
     const file = await this.#options.folder.begin(id, expectedBytes);
     this.#keeper.beginArrival(id);
     try {
@@ -200,6 +209,7 @@ export class FileStore {
         bytes: file.bytes,
         checksum: file.checksum(),
         account,
+        clusterMs,
       };
       // The ID may have been used while the bytes arrived.
       this.#assertUnused(incoming);
@@ -290,7 +300,7 @@ export class FileStore {
     if (!this.#keeper.has(id)) await this.#copier.fetchUnsent(id);
     const upload = await folder.readMetadata(id);
     const held = upload === null ? null : await folder.statFile(id);
-    if (upload === null || held === null || upload.account !== account) return null;
+    if (upload === null || held === null || upload.account !== account || this.#isSpent(upload)) return null;
     if (Date.now() - held.modifiedAtMs > SENDABLE_FOR_MS || this.wasDeleted(id)) return null;
     const replicated = this.#waitForReplication(id);
     this.#keeper.replicate(id, Date.now());

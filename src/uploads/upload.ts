@@ -26,12 +26,15 @@ export interface Upload extends FileInfo {
   readonly checksum: string;
   /** The uploader's account number. Only that account may send the file. */
   readonly account: number;
+  /**
+   * The cluster time at which its upload ticket was issued. Tickets of imports lack it, and so do those from
+   * before version 7 of the chat's rules.
+   */
+  readonly clusterMs?: number | undefined;
 }
 
 /** A client's upload, before its bytes are read. */
-export interface IncomingUpload {
-  readonly id: string;
-  readonly account: number;
+export interface IncomingUpload extends Pick<Upload, 'id' | 'account' | 'clusterMs'> {
   /** When its upload ticket (the signed permission to upload) was issued, in milliseconds since 1970. */
   readonly issuedAtMs: number;
   readonly name: string;
@@ -49,13 +52,16 @@ export const isFileId = (id: unknown): id is string => typeof id === 'string' &&
 /** Parses metadata from the disk or another node. Returns null if it is invalid. */
 export function readUpload(json: string): Upload | null {
   const fields = parseObject(json);
-  const { id, name, type, bytes, checksum, width, height, account } = fields;
+  const { id, name, type, bytes, checksum, width, height, account, clusterMs } = fields;
   const isDimension = (size: unknown): size is number | null => size === null || Number.isSafeInteger(size);
   if (!isFileId(id) || typeof name !== 'string' || typeof type !== 'string') return null;
   if (!Number.isSafeInteger(bytes) || !Number.isSafeInteger(account)) return null;
   if (typeof checksum !== 'string' || !CHECKSUM.test(checksum) || !isDimension(width) || !isDimension(height))
     return null;
-  return { id, name, type, bytes: Number(bytes), checksum, width, height, account: Number(account) };
+  const upload = { id, name, type, bytes: Number(bytes), checksum, width, height, account: Number(account) };
+  return Number.isSafeInteger(clusterMs) && Number(clusterMs) >= 0
+    ? { ...upload, clusterMs: Number(clusterMs) }
+    : upload;
 }
 
 function parseObject(json: string): Readonly<Record<string, unknown>> {
@@ -119,6 +125,8 @@ export interface ReferencedFiles {
   all(): Iterable<ReferencedFile>;
   /** When its message was sent, in milliseconds since 1970; 0 if that is not known. */
   sentMs(id: string): number;
+  /** Whether the chat's rules refuse this upload ticket, because its file was sent or may have been. */
+  isSpent(id: string, account: number, clusterMs: number): boolean;
   /**
    * Returns the IDs that were added and removed since the last call. `everything` means that the caller must
    * reread `all`.

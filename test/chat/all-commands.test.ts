@@ -16,6 +16,7 @@ import { LOGGED_COMMANDS } from '../../src/chat/commands/index.ts';
 import { recomputeBytes } from '../../src/chat/state/chat-state.ts';
 import { AuditEntry, Invitation } from '../../src/chat/state/people.ts';
 import { Setting } from '../../src/chat/state/settings-and-hooks.ts';
+import { SPENT_FOR_MS } from '../../src/chat/state/spent-uploads.ts';
 import { connectionNumber } from '../../src/chat/ids.ts';
 import type { CommittedCommand } from '../../src/base/ordered-log.ts';
 import { seededRandom } from '../../src/raft/core/random.ts';
@@ -85,6 +86,8 @@ function deleteAllAccounts(chat: Chat): void {
   });
   for (const name of chat.names())
     chat.do(NODE, { kind: 'operate', operator: 'root', command: { kind: 'delete', name } });
+  // The IDs of an account's uploads stay until their tickets have expired.
+  chat.advanceTime(SPENT_FOR_MS + 60_000);
   for (let at = 0; at < SMALL_LIMITS.storedMessages; at += 1) {
     chat.do(NODE, { kind: 'depart' });
     chat.do(NODE, { kind: 'trim' });

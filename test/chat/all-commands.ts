@@ -12,6 +12,7 @@ import {
 } from '../../src/chat/ids.ts';
 import type { OperatorCommand } from '../../src/chat/operator/index.ts';
 import type { seededRandom } from '../../src/raft/core/random.ts';
+import { withTicket } from '../support/with-ticket.ts';
 import { n1, n2, type Chat, type TestConnection } from './harness.ts';
 import type { Step } from './random-log.ts';
 
@@ -85,7 +86,8 @@ export class AllCommands {
       return command({ node, number: before + 1 }, this.make(this.#pick('hello', 'hello-device', 'create')));
     }
     const connection = { node, number: Math.max(1, before - this.#random.below(4)) };
-    const body = this.#withRoomSetup(connection, this.make(this.#kindFor(connection)));
+    const drawn = this.#withRoomSetup(connection, this.make(this.#kindFor(connection)));
+    const body = withTicket(this.#chat.machine, connection, drawn);
     const client = this.#chat.machine.clientAt(node, connectionNumber(connection.number));
     const next = client === undefined ? null : (this.#chat.machine.client(client)?.next ?? null);
     return command(connection, body, next === null || !this.#oneIn(20) ? next : Math.max(1, next - 1));

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FileFolder } from '../../src/uploads/file-folder.ts';
-import type { FilePeers, ReferencedFile, Upload } from '../../src/uploads/upload.ts';
+import type { FilePeers, ReferencedFile, ReferencedFiles, Upload } from '../../src/uploads/upload.ts';
 import { inspectBytes } from '../../src/uploads/file-look.ts';
 import { FileStore } from '../../src/uploads/file-store.ts';
 import { nodeId, type NodeId } from '../../src/base/ordered-log.ts';
@@ -21,6 +21,8 @@ interface Node {
 /** The file stores of several nodes, with real folders, one fake log and no sockets. */
 export class FileStoreCluster {
   readonly warnings: string[] = [];
+  /** The replicated state's answer about an upload ticket. */
+  isSpent: ReferencedFiles['isSpent'] = () => false;
   readonly #folder = mkdtempSync(join(tmpdir(), 'conclave-stores-'));
   readonly #nodes: readonly Node[];
   readonly #referenced = new Map<string, ReferencedFile>();
@@ -73,11 +75,13 @@ export class FileStoreCluster {
     body: AsyncIterable<Uint8Array>,
     account = 1,
     issuedAtMs = Date.now(),
+    clusterMs?: number,
   ): Promise<Upload> {
     return this.at(at).receive({
       id,
       account,
       issuedAtMs,
+      clusterMs,
       name: 'a.bin',
       body,
       expectedBytes: 0,
@@ -130,6 +134,7 @@ export class FileStoreCluster {
         find: (id) => this.#referenced.get(id) ?? null,
         all: () => this.#referenced.values(),
         sentMs: (id) => this.#sentMs.get(id) ?? 0,
+        isSpent: (...ticket) => this.isSpent(...ticket),
         takeChanges: () => {
           const node = this.#node(self);
           const { news } = node;

@@ -13,6 +13,8 @@ import { PassThrough, Readable } from 'node:stream';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { FileFolder } from '../../src/uploads/file-folder.ts';
 import type { Upload } from '../../src/uploads/upload.ts';
+import { NamedUsers } from '../chat/conversations/named-users.ts';
+import { NEXT } from '../support/next-rules.ts';
 import { until } from '../support/until.ts';
 import { FileStoreCluster } from './file-store-cluster.ts';
 
@@ -130,6 +132,38 @@ describe('FileStore after a file was deleted', () => {
     await until('n1 has removed the file', () => !hasFile('n1'));
     stores.addReference(upload);
     expect(await stores.at('n1').find(ID, 10_000)).not.toBeNull();
+  });
+});
+
+describe('FileStore under version 7, after a majority missed a deletion', () => {
+  /** Sends and removes a picture in a real chat, while no node reads the log. Returns the ticket's time. */
+  async function sendAndDeleteUnseen(): Promise<number> {
+    await open(3);
+    const users = new NamedUsers(['ann'], { version: NEXT });
+    const files = users.chat.machine.files()!;
+    stores.isSpent = (...ticket) => files.isSpent(...ticket);
+    const ticket = { account: users.account('ann'), clusterMs: files.ticketClusterMs! };
+    const upload = await stores.upload('n1', ID, body('invoice'), 1, Date.now(), ticket.clusterMs);
+    // The cluster time travels with the copies.
+    expect(await stores.at('n2').ensureReplicated(ID, 1)).toMatchObject({ clusterMs: ticket.clusterMs });
+    users.do('ann', { kind: 'picture', file: { ...upload, type: 'image/png' }, ticket });
+    users.do('ann', { kind: 'picture', file: null });
+    for (const node of nodes) stores.installSnapshot(node);
+    expect(nodes.filter((node) => stores.at(node).wasDeleted(ID))).toEqual([]);
+    return ticket.clusterMs;
+  }
+
+  it('refuses the upload ticket at every node', async () => {
+    const clusterMs = await sendAndDeleteUnseen();
+    for (const node of nodes)
+      await expect(stores.upload(node, ID, body('invoice'), 1, Date.now(), clusterMs)).rejects.toMatchObject(
+        TICKET_USED,
+      );
+  });
+
+  it('does not send the copies that are left', async () => {
+    await sendAndDeleteUnseen();
+    for (const node of nodes) expect(await stores.at(node).ensureReplicated(ID, 1)).toBeNull();
   });
 });
 

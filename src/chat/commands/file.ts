@@ -1,14 +1,16 @@
 /*
  * Sending one uploaded file: `file` sends it to a conversation, and `answer` sends it as a reply. The user
  * uploads the bytes over HTTP first, and names the upload's ID in the command. `files.ts` shares
- * `fileRefusal` and `sendTo`.
+ * `claimFiles` and `sendTo`.
  */
 
 import { changeNothing, defineCommand, done, isRefusal, refuse, type Decision } from '../rules/command.ts';
 import { latestLineMs, roomLine, roomToWriteIn } from '../rules/rooms.ts';
 import { enforceQuotas } from '../rules/limits.ts';
+import { TICKET_EXTENSION, spendTicket, uploadTicket, type CommandTicket } from '../rules/upload-tickets.ts';
 import { message, name, textInPlace, type ValueOf } from '../schema/field.ts';
 import { fault, firstField, isFault, lineReader } from '../schema/line.ts';
+import type { Change } from '../state/changes/change.ts';
 import { timeOfLine } from '../state/changes/lines.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { MessageMetadata, fileLimits, storedFile, type StoredFile } from '../state/message-metadata.ts';
@@ -16,7 +18,7 @@ import { findAccount } from '../state/people.ts';
 import { fileWithId } from '../state/activity-marks-and-pictures.ts';
 import type { Account } from '../state/records.ts';
 import { sendDirect } from './send.ts';
-import type { MessageId } from '../ids.ts';
+import type { AccountIndex, MessageId } from '../ids.ts';
 import { replyTo } from './reply.ts';
 
 const MEGABYTE = 2 ** 20;
@@ -30,12 +32,13 @@ export const FILE_ID = /^[0-9a-f]{32}$/;
  */
 export const file = defineCommand('file', {
   code: 46,
-  fields: { to: name, text: textInPlace, file: storedFile },
+  fields: { to: name, text: textInPlace, file: storedFile, ticket: uploadTicket },
   sender: 'account',
   sinceVersion: 4,
+  extensions: TICKET_EXTENSION,
   needsSpaceFor: 'line', // Refused while the history has no space for another entry.
-  decide: (state, caller, { to, text, file: attachment }) =>
-    withFile(state, caller, attachment, () => sendTo(state, caller, to, text)),
+  decide: (state, caller, { to, text, file: attachment, ticket }) =>
+    withFile(state, caller, attachment, ticket, () => sendTo(state, caller, to, text)),
 
   syntax: 'file|#lobby|ID|caption',
   /** The node builds the text from these fields, and adds the upload's metadata. */
@@ -65,10 +68,11 @@ function withFile(
   state: ChatState,
   caller: Readonly<Account>,
   attachment: StoredFile,
+  ticket: CommandTicket,
   send: () => Decision<never>,
 ): Decision<never> {
-  const refusal = fileRefusal(state, attachment);
-  if (refusal !== null) return refusal;
+  const claim = claimFiles(state, caller.index, [attachment], ticket);
+  if (isRefusal(claim)) return claim;
   const metadata = { ...MessageMetadata.create({ message: state.nextMessage }), file: attachment };
   const { result, changes } = send();
   // No changes means that the message was refused.
@@ -76,12 +80,35 @@ function withFile(
   // Also stores the message's metadata, and removes the oldest files above the limits.
   return {
     result,
-    changes: [...changes, { kind: 'setMetadata', metadata }, { kind: 'evictFiles', sender: caller.index }],
+    changes: [
+      ...changes,
+      ...claim,
+      { kind: 'setMetadata', metadata },
+      { kind: 'evictFiles', sender: caller.index },
+    ],
   };
 }
 
+/**
+ * Checks that the account may send these uploads in one message. Returns a refusal, or the changes that the
+ * command must add if the message is sent.
+ */
+export function claimFiles(
+  state: ChatState,
+  sender: AccountIndex,
+  files: readonly StoredFile[],
+  ticket: CommandTicket,
+): readonly Change[] | Decision<never> {
+  for (const [position, attachment] of files.entries()) {
+    const isRepeated = files.findIndex(({ id }) => id === attachment.id) < position;
+    const refusal = isRepeated ? refuse('file-sent', attachment.name) : fileRefusal(state, attachment);
+    if (refusal !== null) return refusal;
+  }
+  return spendTicket(state, sender, files, ticket);
+}
+
 /** Returns a refusal if the file is too large, was already sent, or storage is full. Otherwise null. */
-export function fileRefusal(state: ChatState, attachment: StoredFile): Decision<never> | null {
+function fileRefusal(state: ChatState, attachment: StoredFile): Decision<never> | null {
   const limits = fileLimits(state);
   if (attachment.bytes > limits.file)
     return refuse('file-too-large', attachment.name, Math.ceil(limits.file / MEGABYTE));
@@ -122,17 +149,19 @@ const parseReplyTarget = lineReader('answer|17');
 /** Replies to a message with a file, as `reply` does with a text. */
 export const answer = defineCommand('answer', {
   code: 74,
-  fields: { message, text: textInPlace, file: storedFile },
+  fields: { message, text: textInPlace, file: storedFile, ticket: uploadTicket },
   sender: 'account',
   sinceVersion: 5,
+  extensions: TICKET_EXTENSION,
   needsSpaceFor: 'line',
-  decide: (state, caller, { message: replyTarget, text, file }) =>
+  decide: (state, caller, { message: replyTarget, text, file, ticket }) =>
     // The cast hides the outcome from this command's type, because the command `reply` already declares its
     // reply text.
     withFile(
       state,
       caller,
       file,
+      ticket,
       () => replyTo(state, caller, replyTarget, text) as Decision as Decision<never>,
     ),
 

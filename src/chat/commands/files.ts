@@ -1,4 +1,5 @@
-import { changeNothing, defineCommand, refuse, type Decision } from '../rules/command.ts';
+import { changeNothing, defineCommand, isRefusal, refuse, type Decision } from '../rules/command.ts';
+import { TICKET_EXTENSION, uploadTicket } from '../rules/upload-tickets.ts';
 import { list, message, name, textInPlace, type ValueOf } from '../schema/field.ts';
 import { group, oneOf } from '../schema/group.ts';
 import { fault, firstField } from '../schema/line.ts';
@@ -8,7 +9,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { MessageMetadata, storedFile } from '../state/message-metadata.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
 import type { Account } from '../state/records.ts';
-import { FILE_ID, fileRefusal, sendTo } from './file.ts';
+import { FILE_ID, claimFiles, sendTo } from './file.ts';
 import { replyTo } from './reply.ts';
 
 const MAX_FILES = 10;
@@ -29,18 +30,21 @@ type Target = ValueOf<typeof target>;
  */
 export const files = defineCommand('files', {
   code: 87,
-  fields: { target, parts: list(group('part', { text: textInPlace, file: storedFile })) },
+  fields: {
+    target,
+    parts: list(group('part', { text: textInPlace, file: storedFile })),
+    ticket: uploadTicket,
+  },
   sender: 'account',
   sinceVersion: 6,
+  extensions: TICKET_EXTENSION,
   needsSpaceFor: 'line', // Refused while the history has no space for another entry.
-  decide(state, caller, { target: to, parts }) {
+  decide(state, caller, { target: to, parts, ticket }) {
     const [first] = parts;
     if (first === undefined || parts.length > MAX_FILES) return refuse('too-many-files', '', MAX_FILES);
-    for (const [position, { file }] of parts.entries()) {
-      const isRepeated = parts.findIndex((it) => it.file.id === file.id) < position;
-      const refusal = isRepeated ? refuse('file-sent', file.name) : fileRefusal(state, file);
-      if (refusal !== null) return refusal;
-    }
+    const attachments = parts.map(({ file }) => file);
+    const claim = claimFiles(state, caller.index, attachments, ticket);
+    if (isRefusal(claim)) return claim;
     const { result, changes } = decideFirstLine(state, caller, to, first.text);
     // The first change adds the first line, to a room or as a direct message, and is the template for the
     // line of each file. Without it, the message was refused.
@@ -64,7 +68,7 @@ export const files = defineCommand('files', {
         metadata: { ...MessageMetadata.create({ message: messageId(state.nextMessage + position) }), file },
       },
     ]);
-    return { result, changes: [...lines, { kind: 'evictFiles', sender: caller.index }] };
+    return { result, changes: [...lines, ...claim, { kind: 'evictFiles', sender: caller.index }] };
   },
 
   syntax: 'files|#lobby|ID,ID|caption',

@@ -1,5 +1,6 @@
-import { defineCommand, done, refuse } from '../rules/command.ts';
+import { defineCommand, done, isRefusal, refuse } from '../rules/command.ts';
 import { refuseIfFull } from '../rules/limits.ts';
+import { TICKET_EXTENSION, spendTicket, uploadTicket } from '../rules/upload-tickets.ts';
 import { optional } from '../schema/field.ts';
 import { fault } from '../schema/line.ts';
 import { fileLimits, storedFile } from '../state/message-metadata.ts';
@@ -22,10 +23,11 @@ export const MAX_PIXELS = 1_024;
  */
 export const picture = defineCommand('picture', {
   code: 90,
-  fields: { file: optional(storedFile) },
+  fields: { file: optional(storedFile), ticket: uploadTicket },
   sender: 'account',
   sinceVersion: 6,
-  decide(state, caller, { file }) {
+  extensions: TICKET_EXTENSION,
+  decide(state, caller, { file, ticket }) {
     const subject = caller.name;
     const current = state.pictures.get(caller.index);
     if (file === null)
@@ -33,6 +35,8 @@ export const picture = defineCommand('picture', {
     if (current?.file.id === file.id) return done('picture-set', { subject }, []);
     if (fileWithId(state, file.id) !== null) return refuse('file-sent', file.name);
     if (!TYPES.includes(file.type) || file.bytes > MAX_BYTES) return refuse('not-a-picture', '', MAX_KIB);
+    const claim = spendTicket(state, caller.index, [file], ticket);
+    if (isRefusal(claim)) return claim;
     // Pictures are never deleted to free space, so each one is counted at the maximum size.
     const maxPictures = Math.floor(fileLimits(state).inAll / MAX_BYTES);
     if (current === undefined && state.pictures.size >= maxPictures)
@@ -41,6 +45,7 @@ export const picture = defineCommand('picture', {
       refuseIfFull(state) ??
       done('picture-set', { subject }, [
         { kind: 'setPicture', account: caller.index, file: { ...file, name: 'picture' } },
+        ...claim,
       ])
     );
   },

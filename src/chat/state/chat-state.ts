@@ -58,6 +58,7 @@ import {
 import { FileIndex, MessageMetadata, Pins, newReactionCache } from './message-metadata.ts';
 import { ActivityMarks, Picture } from './activity-marks-and-pictures.ts';
 import { MAX_EXEMPT_FACTOR } from './retention.ts';
+import { SpentUploads } from './spent-uploads.ts';
 import { Hook, Setting, Subscription } from './settings-and-hooks.ts';
 import { Level, blockFact, conversationFact, levelKey, membershipFact } from './conversation.ts';
 import { MessageStore, type FrozenMessages } from './messages/message-store.ts';
@@ -141,6 +142,7 @@ export class ChatState {
   readonly activityMarks = this.tables.of(ActivityMarks, (it) => it.account);
   readonly pictures = this.tables.of(Picture, (it) => it.account);
   readonly picturesByFile = this.pictures.indexedBy((it) => it.file.id);
+  readonly spentUploads = new SpentUploads(this.tables);
   /** Derived: who is online. */
   readonly presence = new Presence();
   /** Derived: how many devices are logged in, all accounts together. */

@@ -57,6 +57,7 @@ export const needsTrimming = (state: ChatState): boolean => {
     ended.length > 0 ||
     nextToShorten !== 0 ||
     hasTooManyFiles(state) ||
+    state.spentUploads.hasExpired(state.atMs) ||
     trimmedTo < lastExpiredId(state) ||
     (trimmedTo < state.messages.length && exceededLimit(state) !== null)
   );
@@ -69,6 +70,7 @@ export function trim(state: ChatState): void {
   if (hasTooManyFiles(state)) evictFiles(state, { sender: null });
   expireUpTo(state, lastExpiredId(state), MAX_DROPS);
   dropOldHours(state);
+  state.spentUploads.expire(state.atMs);
   const exceeded = exceededLimit(state);
   if (exceeded === null) return;
   const maxDrops = isNearlyFull(state) ? MAX_DROPS : GRADUAL_DROPS;

@@ -1,3 +1,4 @@
+import { accountIndex } from '../ids.ts';
 import { fileWithId } from '../state/activity-marks-and-pictures.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import {
@@ -7,6 +8,7 @@ import {
   type FileChanges,
   type StoredFile,
 } from '../state/message-metadata.ts';
+import { VERSION_WITH_SPENT_UPLOADS } from '../state/spent-uploads.ts';
 
 /**
  * Read-only access to the metadata of files. Their bytes are on the node's disk. Anyone who knows a file's ID
@@ -26,6 +28,18 @@ export class FileViews {
   /** The key that signs upload tickets, which authorize uploads. Null if no node has generated it yet. */
   get uploadKey(): string | null {
     return this.#state.settings.get(UPLOAD_KEY)?.value ?? null;
+  }
+
+  /** The cluster time for a new upload ticket. Undefined while the rules do not check tickets. */
+  get ticketClusterMs(): number | undefined {
+    return this.#state.rules < VERSION_WITH_SPENT_UPLOADS ? undefined : Math.floor(this.#state.atMs);
+  }
+
+  /** Whether the rules refuse this upload ticket for good, because its file was sent or may have been. */
+  isSpent(id: string, account: number, clusterMs: number): boolean {
+    const { spentUploads, atMs } = this.#state;
+    const sender = accountIndex(account);
+    return spentUploads.has(sender, id) || spentUploads.isTooOld(sender, clusterMs, atMs);
   }
 
   get count(): number {

@@ -255,6 +255,7 @@ async function receiveUpload(
     const upload = await source.store.receive({
       id: permit.id,
       account: permit.account,
+      clusterMs: permit.clusterMs,
       issuedAtMs: permit.untilMs - SENDABLE_FOR_MS,
       name: sanitizeFileName(String(name) || file.name),
       body: file.body,
@@ -381,28 +382,33 @@ interface UploadTicket {
   /** The number of the account that may upload. */
   readonly account: number;
   readonly untilMs: number;
+  /** The cluster time of its issue, which the rules check from version 7 on. */
+  readonly clusterMs?: number | undefined;
 }
 
-/** Matches `fileId.account.untilMs.signature`. */
-const UPLOAD_TICKET_PATTERN = /^([0-9a-f]{32})\.([1-9][0-9]{0,15})\.([1-9][0-9]{0,15})\.([A-Za-z0-9_-]{43})$/;
+/** Matches `fileId.account.untilMs.signature`, with an optional `.clusterMs` before the signature. */
+const UPLOAD_TICKET_PATTERN =
+  /^(([0-9a-f]{32})\.([1-9][0-9]{0,15})\.([1-9][0-9]{0,15})(?:\.([0-9]{1,15}))?)\.([A-Za-z0-9_-]{43})$/;
 
 /**
  * Encodes and signs an upload ticket.
  * @param key shared by all nodes, so any of them accepts the ticket.
  */
-export function signUploadTicket(key: string, { id, account, untilMs }: UploadTicket): string {
-  const payload = `${id}.${account}.${untilMs}`;
+export function signUploadTicket(key: string, { id, account, untilMs, clusterMs }: UploadTicket): string {
+  const payload = `${id}.${account}.${untilMs}${clusterMs === undefined ? '' : `.${clusterMs}`}`;
   return `${payload}.${signatureOf(key, payload)}`;
 }
 
 /** Verifies and decodes an upload ticket. Returns null if it is invalid, from another cluster, or expired. */
 function verifyUploadTicket(key: string, ticket: string, nowMs: number): UploadTicket | null {
-  const [, id, account, until, signature = ''] = UPLOAD_TICKET_PATTERN.exec(ticket) ?? [];
+  const [, payload = '', id, account, until, issued, signature = ''] =
+    UPLOAD_TICKET_PATTERN.exec(ticket) ?? [];
   if (!isFileId(id)) return null;
-  const expected = signatureOf(key, `${id}.${account}.${until}`);
+  const expected = signatureOf(key, payload);
   if (!timingSafeEqual(Buffer.from(signature), Buffer.from(expected))) return null;
   const untilMs = Number(until);
-  return nowMs < untilMs ? { id, account: Number(account), untilMs } : null;
+  const clusterMs = issued === undefined ? undefined : Number(issued);
+  return nowMs < untilMs ? { id, account: Number(account), untilMs, clusterMs } : null;
 }
 
 const signatureOf = (key: string, payload: string): string =>

@@ -6,6 +6,7 @@
 
 import type { ParsedCommand } from '../../chat/commands/index.ts';
 import { MAX_PIXELS } from '../../chat/commands/picture.ts';
+import type { CommandTicket } from '../../chat/rules/upload-tickets.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import {
@@ -87,8 +88,8 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
   const uploads: ReplicatedUpload[] = [];
   for (const id of 'ids' in request ? request.ids : [request.id]) {
     const alreadySent = views.files()?.find(id) ?? null;
-    // Refuse a file that was sent before. The rules do not know the uploader, and would accept it if its
-    // message were deleted first.
+    // Refuse a file that was sent before. Before version 7, the rules do not know the uploader, and would
+    // accept it if its message were deleted first.
     if (alreadySent !== null && request.kind !== 'picture') return refuse('file-sent', alreadySent.name);
     if (alreadySent === null && files === undefined) return NO_FILES;
     const uploaded =
@@ -98,12 +99,14 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
     if (uploaded === null) return refuse('no-upload', id);
     uploads.push(uploaded);
   }
+  const ticket = views.files()?.ticketClusterMs === undefined ? undefined : ticketOf(account.index, uploads);
   if (request.kind === 'picture') {
     const [upload] = uploads;
     if (Math.max(upload?.width ?? 0, upload?.height ?? 0) > MAX_PIXELS)
       return invalidReply(refusalText('picture-too-wide', { limit: MAX_PIXELS }));
     return yield* service.runner.submitAndWait(pending, {
       kind: 'picture',
+      ticket,
       // Without dimensions, the picture could be too large. Its type is then replaced by one that the rules
       // refuse, unless the file is the account's picture already.
       file:
@@ -120,10 +123,17 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
     file: toStoredFile(stored),
   }));
   const [first] = parts;
-  if (request.kind === 'files') return yield* service.runner.submitAndWait(pending, { ...request, parts });
+  if (request.kind === 'files')
+    return yield* service.runner.submitAndWait(pending, { ...request, parts, ticket });
   return first === undefined
     ? NO_FILES
-    : yield* service.runner.submitAndWait(pending, { ...request, ...first });
+    : yield* service.runner.submitAndWait(pending, { ...request, ...first, ticket });
+}
+
+/** The `ticket` of a command with these uploads of the account. Undefined if one has no cluster time. */
+function ticketOf(account: AccountIndex, uploads: readonly ReplicatedUpload[]): CommandTicket {
+  const clusterMs = Math.min(...uploads.map((it) => it.clusterMs ?? -Infinity));
+  return Number.isFinite(clusterMs) ? { account, clusterMs } : undefined;
 }
 
 const toStoredFile = ({ id, name, type, bytes, checksum }: ReplicatedUpload): StoredFile => ({

@@ -19,6 +19,7 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex, conversationIndex, messageId, type MessageId } from '../../../src/chat/ids.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
+import { withTicket } from '../../support/with-ticket.ts';
 import { Chat, n1, chatWithNextRules, send, type TestConnection } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { withoutYielding } from '../../../src/base/work.ts';
@@ -369,7 +370,7 @@ describe('import of a batch of lines', () => {
     });
     const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
-    chat.do(ann, { kind: 'file', to: 'ben', text: 'mine', file: mine! });
+    chat.do(ann, withTicket(chat.machine, ann, { kind: 'file', to: 'ben', text: 'mine', file: mine! }));
     const lines = [textLine('one', { laterMs: PAST, file: first! }), textLine('two', { file: second! })];
     chat.do(NODE, batch({ lines, opening: OPENING }));
     chat.do(NODE, batch({ after: PAST + 10, lines: [textLine('three')] }));
@@ -420,6 +421,21 @@ describe('undoing an import', () => {
     origins,
   });
   const PAIR = { beginning: { kind: 'pair', one: BEN, other: ANN }, origin: 'slack T1 D1' } as const;
+
+  it('allows importing a file again, but not sending it with the ticket of its import', () => {
+    const chat = newChat();
+    const file = { id: 'ab'.repeat(16), name: 'a.png', type: 'image/png', bytes: 5, checksum: 'c' };
+    const withFile = batch({ lines: [textLine('look', { laterMs: PAST, file })], opening: OPENING });
+    chat.do(NODE, withFile);
+    chat.do(NODE, undo('slack T1 C1'));
+    chat.do(NODE, { kind: 'trim' });
+    const ann = chat.connect();
+    chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
+    // The ticket of an import has no cluster time, so a node submits the command without `ticket`.
+    expect(chat.do(ann, { kind: 'file', to: 'ben', text: 'x', file })).toMatchObject({ why: 'no-upload' });
+    chat.do(NODE, withFile);
+    expect(chat.machine.files()?.find(file.id)).toEqual(file);
+  });
 
   it('removes the imported conversations, and allows importing them again', () => {
     const chat = newChat();

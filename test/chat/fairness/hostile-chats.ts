@@ -19,6 +19,7 @@ import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { textWithFile } from '../../../src/chat/text/file-address.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
+import { withTicket } from '../../support/with-ticket.ts';
 import { Chat, logout, n1, send, type TestConnection } from '../harness.ts';
 
 export const HOSTILE = 'eve';
@@ -265,7 +266,8 @@ export class HostileChat {
   }
 
   do(name: string, body: CommandBody): ChatResult {
-    return this.chat.do(this.connectionOf(name), body);
+    const connection = this.connectionOf(name);
+    return this.chat.do(connection, withTicket(this.chat.machine, connection, body));
   }
 
   eve(body: CommandBody): ChatResult {

@@ -12,6 +12,7 @@ import { searchTextsOf } from '../../../src/chat/state/messages/search-texts.ts'
 import { n1 } from '../harness.ts';
 import { piecesOf, restore } from '../snapshot/snapshot-helpers.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
+import { withTicket } from '../../support/with-ticket.ts';
 import { inOneTurn, noCost, type Cost } from './cost.ts';
 import { ForgetfulHistory } from './forgetful-history.ts';
 import { BYSTANDER, HOSTILE, HostileChat, type HostileOptions } from './hostile-chats.ts';
@@ -156,7 +157,8 @@ class TrialRun {
       detail: JSON.stringify(body),
       when: `as ${isFromNode ? 'a node' : user}`,
     };
-    this.#measure(request, () => this.#hostile.chat.do(connection, body));
+    const submitted = withTicket(this.#machine, connection, body);
+    this.#measure(request, () => this.#hostile.chat.do(connection, submitted));
   }
 
   #measure(request: Pick<Measurement, 'name' | 'key' | 'when' | 'detail'>, start: () => unknown): void {

@@ -24,6 +24,7 @@ import type { FileService } from '../../../src/transport/pipe/files.ts';
 import { PushNotices } from '../../../src/transport/push-notices.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
 import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
+import { withTicket } from '../../support/with-ticket.ts';
 import { plainly } from '../../support/plain-command.ts';
 import { LIMITS, PipeHarness } from '../../transport/pipe/pipe-harness.ts';
 import { Clients, type Recorder } from './clients.ts';
@@ -276,7 +277,7 @@ export class Twin {
     this.#pending = step;
     this.#result = { kind: 'noted' };
     if (at === null) this.#record('reply to a command', this.#request(line!), line!);
-    else this.#submit(at, body);
+    else this.#submit(at, withTicket(this.machine, at, body));
     this.#pending = null;
     if (this.#isObserved(by) && at !== null) this.#record('result', [JSON.stringify(this.#result, listed)]);
     // Nobody receives this. It checks that the two runs are twins.

@@ -2,6 +2,9 @@ import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
 const REPLICATION_TEST = 'test/simulation/file-replication.test.ts';
 const FILE_KEEPER_SOURCE = 'src/uploads/file-keeper.ts';
+const TICKET_RULE_SOURCE = 'src/chat/rules/upload-tickets.ts';
+const SPENT_SOURCE = 'src/chat/state/spent-uploads.ts';
+const TICKET_TEST = 'test/chat/conversations/upload-tickets.test.ts';
 const FILE_STORE_TEST = 'test/uploads/file-store.test.ts';
 
 /** Planted bugs in storing and replicating uploaded files. */
@@ -112,5 +115,59 @@ export const uploadBugs: readonly Mutant[] = [
     find: '        await syncFolder(folder);\n',
     replace: '',
     heldBy: FILE_STORE_TEST,
+  },
+  {
+    name: 'upload-sent-twice',
+    origin: plantedByUs,
+    breaks: 'The rules ignore spent IDs, so a majority that missed a deletion restores the file.',
+    file: TICKET_RULE_SOURCE,
+    find: "  if (spent !== undefined) return refuse('file-sent', spent.name);\n",
+    replace: '',
+    heldBy: REPLICATION_TEST,
+  },
+  {
+    name: 'upload-sent-by-another-account',
+    origin: plantedByUs,
+    breaks: 'The rules ignore the uploader, so another user can take over a file.',
+    file: TICKET_RULE_SOURCE,
+    find: 'ticket?.account === sender',
+    replace: 'ticket !== undefined',
+    heldBy: REPLICATION_TEST,
+  },
+  {
+    name: 'upload-ticket-never-expires',
+    origin: plantedByUs,
+    breaks: 'The rules accept a ticket of any age, so it works again once its ID has expired.',
+    file: SPENT_SOURCE,
+    find: 'Math.max(atMs - SPENT_FOR_MS, oldestOfFullList?.sentMs ?? -1)',
+    replace: '(oldestOfFullList?.sentMs ?? -1)',
+    heldBy: REPLICATION_TEST,
+  },
+  {
+    name: 'spent-upload-expires-early',
+    origin: plantedByUs,
+    breaks: 'An ID expires before its ticket, so the file can be sent again.',
+    file: SPENT_SOURCE,
+    find: '?? 0) + SPENT_FOR_MS)',
+    replace: '?? 0) + SPENT_FOR_MS / 2)',
+    heldBy: REPLICATION_TEST,
+  },
+  {
+    name: 'spent-upload-flushed-by-a-flood',
+    origin: plantedByUs,
+    breaks: "A full list drops IDs whose tickets stay valid, so a flood restores its sender's deleted files.",
+    file: SPENT_SOURCE,
+    find: 'oldestOfFullList?.sentMs ?? -1',
+    replace: '-1',
+    heldBy: TICKET_TEST,
+  },
+  {
+    name: 'upload-ticket-ignored-by-the-node',
+    origin: plantedByUs,
+    breaks: 'A node checks only its own list of deletions, so it accepts an upload with a used ticket.',
+    file: 'src/uploads/file-store.ts',
+    find: '?.isSpent(id, account, clusterMs) === true',
+    replace: '?.isSpent(id, account, clusterMs) === undefined',
+    heldBy: 'test/uploads/upload-ticket-reuse.test.ts',
   },
 ];

@@ -52,9 +52,9 @@ export const version6Bugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'A message can list one file twice, so deleting the first of its lines deletes the file that the other still uses.',
-    file: 'src/chat/commands/files.ts',
-    find: 'it.file.id === file.id) < position',
-    replace: 'it.file.id === file.id) > position',
+    file: 'src/chat/commands/file.ts',
+    find: 'id === attachment.id) < position',
+    replace: 'id === attachment.id) > position',
     heldBy: MESSAGES_TEST,
   },
   {

@@ -7,6 +7,7 @@ import {
 } from '../../../src/uploads/file-keeper.ts';
 import { assessCopies, type Copies } from '../../../src/status/file-copies.ts';
 import { Dice, type Stream } from '../world/dice.ts';
+import { TicketChecks } from './ticket-checks.ts';
 
 /** A log entry: a message with this file was sent or deleted. */
 type Entry = { readonly kind: 'sent' | 'deleted'; readonly id: string; readonly atMs: number };
@@ -38,10 +39,11 @@ const STEP_MS = 100;
 /**
  * Simulates file replication among three real `FileKeeper`s, with fake disks, links, log and users. Nodes
  * crash, lose their disks and fill up, uploads are aborted, and messages are deleted while their files are
- * being copied. Throws if a guarantee is broken.
+ * being copied. `TicketChecks` applies the chat's rules to the same files. Throws if a guarantee is broken.
  */
 export class FileWorld {
   readonly #random: Stream;
+  readonly #tickets: TicketChecks;
   readonly #nodes: Node[];
   readonly #log: Entry[] = [];
   readonly #uploads: Upload[] = [];
@@ -54,6 +56,7 @@ export class FileWorld {
 
   constructor(seed: number) {
     this.#random = new Dice(seed).of('files');
+    this.#tickets = new TicketChecks(new Dice(seed).of('tickets'));
     this.#nodes = Array.from({ length: NODES }, (_, index) => {
       const id = nodeId(`n${index + 1}`);
       const node: Node = {
@@ -89,6 +92,7 @@ export class FileWorld {
     this.#advance(KEEP_UNREFERENCED_MS);
     for (const { keeper } of this.#nodes) keeper.sweep(this.#nowMs);
     this.#checkNothingIsLeft();
+    this.#tickets.finish();
   }
 
   get #referencedFiles(): ReadonlySet<string> {
@@ -117,7 +121,9 @@ export class FileWorld {
         return this.#send();
       case 9: {
         const id = this.#pick([...this.#referencedFiles]);
-        if (id !== undefined) this.#log.push({ kind: 'deleted', id, atMs: this.#nowMs });
+        if (id === undefined) return;
+        this.#tickets.delete(id);
+        this.#log.push({ kind: 'deleted', id, atMs: this.#nowMs });
         return;
       }
       case 10:
@@ -158,6 +164,7 @@ export class FileWorld {
     this.#uploadCount += 1;
     const upload: Upload = { id: `f${this.#uploadCount}`, at, life: at.life, state: 'arriving' };
     this.#uploads.push(upload);
+    this.#tickets.issue(upload.id);
     at.keeper.beginArrival(upload.id);
     at.keeper.replicate(upload.id, this.#nowMs);
     this.#soon(at, () => {
@@ -173,6 +180,7 @@ export class FileWorld {
     if (id === undefined) return;
     this.#safe.delete(id);
     if (!this.#isOnMajority(id)) throw new Error(`${id} was called safe, and no majority has it`);
+    this.#tickets.send(id);
     this.#log.push({ kind: 'sent', id, atMs: this.#nowMs });
   }
 

@@ -164,6 +164,7 @@ const fakeExternalServices = (views: ChatViews): Pick<PipeContext, 'sso' | 'acco
         ...(id.startsWith(PICTURE) ? PICTURE_INFO : UNKNOWN_FILE_INFO),
         id,
         account,
+        clusterMs: views.files()?.ticketClusterMs,
         name: 'notes',
         bytes: 300,
         checksum: 'f'.repeat(64),

@@ -56,6 +56,7 @@ describe('file routes', () => {
         find: (id) => sent.get(id) ?? null,
         all: () => sent.values(),
         sentMs: () => 0,
+        isSpent: () => false,
         takeChanges: () => ({ kind: 'everything' }),
       }),
       members: () => [{ id: self, role: 'voter' }],

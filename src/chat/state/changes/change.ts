@@ -73,6 +73,7 @@ import {
   dropSubscription,
 } from './settings.ts';
 import { setMetadata, setFileLimits, evictFiles, setPins } from '../message-metadata.ts';
+import { spendUploads } from '../spent-uploads.ts';
 import { setLevel } from '../conversation.ts';
 import { setClock } from '../conversation-tables.ts';
 import { setPicture } from '../activity-marks-and-pictures.ts';
@@ -158,6 +159,7 @@ const CHANGES = {
   setMetadata,
   setFileLimits,
   evictFiles,
+  spendUploads,
   setPins,
   setLevel,
   setClock,

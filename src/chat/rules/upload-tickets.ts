@@ -1,0 +1,46 @@
+/*
+ * From version 7 of the rules on, an upload is sent at most once, and only by the account that uploaded it.
+ * Every command that sends uploads has the field `ticket`, and calls `spendTicket`.
+ */
+
+import { account, whole, type ValueOf } from '../schema/field.ts';
+import { added, group } from '../schema/group.ts';
+import type { AccountIndex } from '../ids.ts';
+import type { Change } from '../state/changes/change.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import type { StoredFile } from '../state/message-metadata.ts';
+import { VERSION_WITH_SPENT_UPLOADS } from '../state/spent-uploads.ts';
+import { refuse, type Decision } from './command.ts';
+
+/** The uploader of a command's files, and the cluster time at which their oldest upload ticket was issued. */
+export const uploadTicket = added(group('ticket', { account, clusterMs: whole }));
+export type CommandTicket = ValueOf<typeof uploadTicket>;
+
+export const TICKET_EXTENSION = {
+  sinceVersion: VERSION_WITH_SPENT_UPLOADS,
+  isUsedBy: ({ ticket }: { readonly ticket?: CommandTicket }) => ticket !== undefined,
+  ifUnsupported: 'this cluster does not record upload tickets yet',
+};
+
+/**
+ * Returns the changes that record these files as sent, or a refusal. A command or upload from before the
+ * upgrade has no `ticket`. It is refused, because the state does not know whether its file was sent then.
+ */
+export function spendTicket(
+  { rules, spentUploads, atMs }: ChatState,
+  sender: AccountIndex,
+  files: readonly StoredFile[],
+  ticket: CommandTicket,
+): readonly Change[] | Decision<never> {
+  if (rules < VERSION_WITH_SPENT_UPLOADS) return [];
+  const spent = files.find(({ id }) => spentUploads.has(sender, id));
+  if (spent !== undefined) return refuse('file-sent', spent.name);
+  // A ticket from the future would outlive the record of its file.
+  const isValid =
+    ticket?.account === sender &&
+    ticket.clusterMs <= atMs &&
+    !spentUploads.isTooOld(sender, ticket.clusterMs, atMs);
+  return isValid
+    ? [{ kind: 'spendUploads', sender, ids: files.map(({ id }) => id) }]
+    : refuse('no-upload', files[0]?.id ?? '');
+}

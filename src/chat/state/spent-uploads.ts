@@ -1,0 +1,88 @@
+/*
+ * The uploads that each account has sent recently, from version 7 of the rules on. An upload ticket has the
+ * cluster time of its issue, and is refused once the state may have dropped its file's ID. So an upload is
+ * sent at most once, and no wall clock takes part.
+ */
+
+import { account, digest, list, whole, withMemoryCost, type ValueOf } from '../schema/field.ts';
+import { group } from '../schema/group.ts';
+import { record } from '../schema/record.ts';
+import type { AccountIndex } from '../ids.ts';
+import type { ChatState } from './chat-state.ts';
+import type { StoredTables } from './containers/stored-tables.ts';
+
+export const VERSION_WITH_SPENT_UPLOADS = 7;
+/** A ticket permits an upload for 12 hours, and the upload can be sent for 12 more. */
+export const SPENT_FOR_MS = 24 * 3_600_000;
+/** The most IDs that are kept for one account. Each new one rehashes them all. */
+export const MAX_SPENT = 100;
+/** The most records that one command removes. */
+const MAX_DROPS = 64;
+const MINUTE_MS = 60_000;
+
+/** The IDs that an account has sent, oldest first, each with the cluster time of its command. */
+const SpentIds = record(
+  'spentIds',
+  { item: 36, fact: 44, bytes: 400 },
+  { account, files: list(withMemoryCost(80, group('spentId', { id: digest, sentMs: whole }))) },
+);
+type SpentIds = ValueOf<typeof SpentIds>;
+
+/** The minute of cluster time from which no ticket of the record's files is valid. */
+const expiryMinute = ({ files }: SpentIds): number =>
+  Math.ceil(((files.at(-1)?.sentMs ?? 0) + SPENT_FOR_MS) / MINUTE_MS);
+
+/** The `SpentIds` of all accounts. A record outlives its account until it expires. */
+export class SpentUploads {
+  readonly #table;
+  readonly #byExpiry;
+  /** Caches the earliest expiry for one version of the index, because every command needs it. */
+  #next = { version: 0, minute: 0 };
+
+  constructor(tables: StoredTables) {
+    this.#table = tables.of(SpentIds, (it) => it.account);
+    this.#byExpiry = this.#table.indexedBy(expiryMinute);
+  }
+
+  has(sender: AccountIndex, id: string): boolean {
+    return this.#filesOf(sender).some((it) => it.id === id);
+  }
+
+  /** Whether a file with a ticket from `clusterMs` may have been sent, and its ID dropped since. */
+  isTooOld(sender: AccountIndex, clusterMs: number, atMs: number): boolean {
+    const oldestOfFullList = this.#filesOf(sender).at(-MAX_SPENT);
+    return clusterMs <= Math.max(atMs - SPENT_FOR_MS, oldestOfFullList?.sentMs ?? -1);
+  }
+
+  add(sender: AccountIndex, ids: readonly string[], atMs: number): void {
+    const kept = this.#filesOf(sender).filter(({ sentMs }) => sentMs > atMs - SPENT_FOR_MS);
+    const files = [...kept, ...ids.map((id) => ({ id, sentMs: Math.floor(atMs) }))];
+    this.#table.set({ account: sender, files: files.slice(-MAX_SPENT) });
+  }
+
+  hasExpired(atMs: number): boolean {
+    if (this.#table.size === 0) return false;
+    const { version } = this.#byExpiry;
+    if (this.#next.version !== version || this.#byExpiry.count(this.#next.minute) === 0)
+      this.#next = { version, minute: Math.min(...this.#byExpiry.fields()) };
+    return this.#next.minute * MINUTE_MS <= atMs;
+  }
+
+  /** Removes a bounded number of expired records. */
+  expire(atMs: number): void {
+    if (!this.hasExpired(atMs)) return;
+    for (const it of this.#byExpiry.of(this.#next.minute).slice(0, MAX_DROPS)) this.#table.delete(it.account);
+  }
+
+  #filesOf(sender: AccountIndex): SpentIds['files'] {
+    return this.#table.get(sender)?.files ?? [];
+  }
+}
+
+/** Records that the account has sent these uploads. */
+export function spendUploads(
+  { spentUploads, atMs }: ChatState,
+  { sender, ids }: { sender: AccountIndex; ids: readonly string[] },
+): void {
+  spentUploads.add(sender, ids, atMs);
+}

@@ -1,0 +1,65 @@
+/* How a node passes the cluster times of upload tickets to the rules, from version 7 on. */
+
+import { describe, expect, it } from 'vitest';
+import { SPENT_FOR_MS } from '../../../src/chat/state/spent-uploads.ts';
+import type { FileService } from '../../../src/transport/pipe/files.ts';
+import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
+import { PipeHarness } from './pipe-harness.ts';
+
+const NOW_MS = 2 * SPENT_FOR_MS;
+const [FRESH, EXPIRED, OLD_FORMAT] = ['a', 'b', 'c'].map((it) => it.repeat(32)) as [string, string, string];
+const CLUSTER_TIMES: Readonly<Record<string, number>> = { [FRESH]: NOW_MS, [EXPIRED]: 0 };
+const IMAGE = { name: 'a.png', type: 'image/png', width: 1, height: 1, bytes: 1, checksum: '' };
+
+/** Returns a function that sends a request of ann, and returns its reply. Her first message has the ID 2. */
+function annUnder(version: number): (line: string) => string | undefined {
+  const callbacks: (() => void)[] = [];
+  const files: FileService = {
+    site: null,
+    makeKey: () => 'key',
+    issueUploadTicket: () => undefined,
+    // Like a majority that misses every deletion.
+    ensureReplicated: (id, account, done) =>
+      callbacks.push(() => done({ ...IMAGE, id, account, clusterMs: CLUSTER_TIMES[id] })),
+  };
+  const chat = new PipeHarness({}, {}, NEXT_RULES.slice(0, version), undefined, [], { files });
+  chat.cluster.timeMs = NOW_MS;
+  const ann = chat.createUser('ann');
+  ann.send('create|#hall', '3|#hall|hello');
+  return (line) => {
+    const lines = [...ann.send(`#t|${line}`)];
+    while (callbacks.length > 0) {
+      callbacks.shift()?.();
+      lines.push(...ann.send());
+    }
+    return lines.findLast((it) => it.startsWith('#t|'))?.slice(3);
+  };
+}
+
+describe.each(['file|#hall|ID|', 'answer|2|ID|', 'files|#hall|ID|', 'picture|ID'])(
+  'the request %s',
+  (line) => {
+    it('sends an upload once under version 7, even if the nodes still have it', () => {
+      const ask = annUnder(NEXT);
+      expect(ask(line.replace('ID', FRESH))).toMatch(/^ok/);
+      expect(ask(line.startsWith('picture') ? 'picture|' : 'delete|3')).toMatch(/^ok/);
+      expect(ask(line.replace('ID', FRESH))).toMatch(/^conflict.*was sent already: upload it again/);
+    });
+
+    it('asks for a new upload if its ticket is from before the upgrade to version 7', () => {
+      expect(annUnder(NEXT)(line.replace('ID', OLD_FORMAT))).toMatch(/^not-found.*upload it again/);
+    });
+
+    it('is submitted without a ticket under version 6', () => {
+      expect(annUnder(6)(line.replace('ID', FRESH))).toMatch(/^ok/);
+    });
+  },
+);
+
+describe('several files in one message under version 7', () => {
+  it.each([EXPIRED, OLD_FORMAT])('are refused together if the ticket of %s is invalid', (id) => {
+    const ask = annUnder(NEXT);
+    expect(ask(`files|#hall|${FRESH},${id}|`)).toMatch(/^not-found.*upload it again/);
+    expect(ask(`files|#hall|${FRESH}|`)).toMatch(/^ok/);
+  });
+});
