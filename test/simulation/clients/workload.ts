@@ -281,7 +281,7 @@ export function administrationLine(stream: Stream, client: number): string {
   const room = stream.pick(['#yard', '#shed']);
   const [code] = LOGIN_CODES;
   const roll = stream.next();
-  if (roll < 0.14) return `0|${own}123|${stream.pick(['right', 'right', 'right', code])}`;
+  if (roll < 0.14) return `0|${own}123|${stream.pick(['right', code])}`;
   if (roll < 0.22)
     return stream.pick([
       `1|${own}|right`,

@@ -1,9 +1,11 @@
 /* The reference model of version 7's administrators, required single sign-on, and withdrawn invitations. */
 
+import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { NO_PASSWORD } from '../../../src/chat/state/settings-and-hooks.ts';
+import { BrokenInvariant } from '../invariants/invariant.ts';
 import type { ReferenceConversations } from './reference-conversations.ts';
 import { addRoomLine, refused, voidInvitations } from './reference-rooms.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
@@ -77,6 +79,16 @@ export function changeRights(
     default:
       return null;
   }
+}
+
+/** Throws unless the machine has the same administrators as the model. */
+export function checkRoles(state: ReferenceState, machine: ChatMachine): void {
+  for (const { index, name, isAdministrator } of state.accounts.values())
+    if ((machine.people()?.at(index)?.isAdministrator ?? false) !== isAdministrator)
+      throw new BrokenInvariant(
+        'A Role Lasts From Grant To Ban',
+        `the model disagrees on the role of ${name}`,
+      );
 }
 
 /** The refusal for a login by password, if the account must use single sign-on. */

@@ -16,6 +16,7 @@ import { ReferenceChat } from './reference-chat.ts';
 import { ImportAndEmailChecks } from './import-and-email-checks.ts';
 import { firstTextOf } from './reference-reply.ts';
 import { sameResult } from './same-result.ts';
+import { checkRoles } from './reference-administrators.ts';
 import { Version6Checks } from './version-6-checks.ts';
 
 /** One item that every replica must apply, in log order. */
@@ -229,6 +230,7 @@ export class ReferenceLog {
     checkResult?.(machineResult);
     if (this.chat !== null) this.importAndEmail.afterCommand(this.chat.state);
     if (command !== null && this.behaviour > 5) this.version6.after(command.body, machineResult);
+    if (command?.body.kind === 'operate' && this.chat !== null) checkRoles(this.chat.state, this.#machine);
     if (!sameResult(expected, machineResult))
       throw new BrokenInvariant(
         'Results Equal The Reference Model',
