@@ -7,7 +7,11 @@ import { readFileSync } from 'node:fs';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { ReplayOptions } from './replay/replay.ts';
 import type { DeclaredOperatorCommand } from '../chat/operator/operator-command.ts';
-import { NEWEST, VERSION_WITH_ADMINISTRATORS } from '../chat/newest-version.ts';
+import {
+  NEWEST,
+  VERSION_WITH_ADMINISTRATORS,
+  VERSION_WITH_DELETION_BY_DATE,
+} from '../chat/newest-version.ts';
 import { programFile } from '../config/folders.ts';
 import type { Release } from '../node/release.ts';
 import type { LimitsOptions } from './admin/limits.ts';
@@ -25,6 +29,7 @@ import { printLines, rewriteCommands } from './output.ts';
 import type { StartOptions } from './node/preflight.ts';
 import type { RecoverOptions } from './admin/restore.ts';
 import type { StatusOptions } from './diagnose/status.ts';
+import { addMessages } from './admin/delete-messages.ts';
 import { type Finish, addPeople } from './admin/people-commands.ts';
 
 const CONFIG_OPTION = [
@@ -210,6 +215,7 @@ export function buildProgram(
     );
   const supported = operatorCommands.filter(({ sinceVersion }) => sinceVersion <= newestRules);
   addPeople(program, finish, withCluster, supported);
+  if (newestRules >= VERSION_WITH_DELETION_BY_DATE) addMessages(program, finish, withCluster);
   program
     .command('demo')
     .description(

@@ -142,6 +142,10 @@ describe('the commands of version 7', () => {
     expect(verbsOf(noun, VERSION_6)).not.toContain(verb);
     expect(await callOf(line, VERSION_7)).toEqual(call);
   });
+
+  it('offer conclave messages delete only in a release that supports it', () => {
+    expect([verbsOf('messages', VERSION_6), verbsOf('messages', VERSION_7)]).toEqual([[], ['delete']]);
+  });
 });
 
 describe('conclave help', () => {
