@@ -99,6 +99,10 @@ export interface Person {
   readonly away: string;
   readonly isOnline: boolean;
   readonly isBot: boolean;
+  /** Present if the account is banned from the whole chat, and so cannot log in. */
+  readonly isDeactivated?: true;
+  /** Present if they are an administrator. Needs version 7 of the rules. */
+  readonly isAdministrator?: true;
 }
 
 /** Parses `ann|online=yes;bot=no|Anna Müller|status|away`. */
@@ -112,6 +116,8 @@ export function readPerson(fields: string): Person {
     away,
     isOnline: attribute('online') === 'yes',
     isBot: attribute('bot') === 'yes',
+    ...(attribute('deactivated') === 'yes' && { isDeactivated: true }),
+    ...(attribute('admin') === 'yes' && { isAdministrator: true }),
     ...optional('statusUntil', attribute('until')),
     ...optional('picture', attribute('picture')),
     ...optional('quietHours', attribute('hours')),
