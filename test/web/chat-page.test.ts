@@ -4,8 +4,6 @@
  * Protocol: `1|NAME` creates an account and logs in. A password may follow the name.
  */
 
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { connect } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import type { Browser } from 'playwright-core';
@@ -17,13 +15,13 @@ import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { ExtraNode } from '../support/extra-node.ts';
 import { until, within } from '../support/until.ts';
+import { accessibilityViolations } from './accessibility.ts';
 import { fillRoom } from './fill-room.ts';
 import { findChromium, startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 import { scrollToText } from './scroll-to-text.ts';
 
 const chromium = findChromium();
-const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
 /**
  * Allowed jumps of the scroll position. A real bug would cause one for each of about a hundred loaded pages,
@@ -366,7 +364,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await jan.page.getByText('An operator has signed you out.').waitFor();
       await jan.page.getByLabel('Password').fill('newer');
       await jan.page.getByRole('button', { name: 'Sign in' }).last().click();
-      await jan.page.getByText('An operator has closed this account. Too many jokes').waitFor();
+      await jan.page.getByText('This account is deactivated. Too many jokes').waitFor();
       expect(jan.errors).toEqual([]);
     },
   );
@@ -429,13 +427,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       const eve = await Person.open(cluster, 'n1', `eve-${colorScheme}`, browser, { colorScheme });
       const { page } = eve;
       const check = async (where: string): Promise<void> => {
-        await page.evaluate(axe);
-        const { violations } = await page.evaluate(
-          // The previous evaluate() defined the global `axe`.
-          () => (globalThis as unknown as { axe: { run(): Promise<AxeResults> } }).axe.run(),
-        );
-        const found = violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`);
-        expect(found, where).toEqual([]);
+        expect(await accessibilityViolations(page), where).toEqual([]);
       };
       const closeDialog = async (): Promise<void> => {
         await page.keyboard.press('Escape');
@@ -492,10 +484,3 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     },
   );
 });
-
-interface AxeResults {
-  readonly violations: readonly {
-    readonly id: string;
-    readonly nodes: readonly { readonly html: string }[];
-  }[];
-}

@@ -359,6 +359,50 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       expect(await page.getByRole('dialog').innerText()).not.toContain('Quiet hours');
     });
 
+    it('shows a banned user as Deactivated, and suggests them nowhere', async () => {
+      const nora = await signUp('nora');
+      const { page } = nora;
+      const dialog = page.getByRole('dialog');
+      const [, wim] = await Promise.all(
+        ['wilma', 'wim', 'wido'].map(async (name) => {
+          const client = await cluster.connect('n1');
+          for (const line of [`1|${name}`, 'join|#general']) await client.askAll(line);
+          return client;
+        }),
+      );
+      for (const line of ['3|#general|Farewell', '3|nora|Goodbye']) await wim?.askAll(line);
+      await conclave('people', 'ban', 'wido');
+      await conclave('people', 'ban', 'wim');
+      await page.locator('nav .entry', { hasText: 'wim' }).getByText('Deactivated').waitFor();
+
+      const expectOptions = async (field: Locator, typed: string, names: string[]): Promise<void> => {
+        await field.fill(typed);
+        await expect.poll(() => page.getByRole('option').locator('.name').allTextContents()).toEqual(names);
+        await field.fill('');
+      };
+      const close = (): Promise<void> => dialog.getByRole('button', { name: 'Close', exact: true }).click();
+      await expectOptions(page.getByRole('textbox', { name: 'Message to #general' }), '@wi', ['wilma']);
+      await button(nora, 'New message').click();
+      await expectOptions(dialog.getByRole('combobox'), 'wi', ['wilma']);
+      await close();
+      await page.keyboard.press('Control+k');
+      // Nora has a conversation with Wim.
+      await expectOptions(dialog.getByRole('combobox'), 'wi', ['wim', 'wilma', 'Search messages for “wi”']);
+      await close();
+
+      await button(nora, 'All people').click();
+      await dialog.getByRole('link', { name: 'wido Deactivated' }).waitFor();
+      await close();
+      await page.getByRole('button', { name: /^\d+ members$/ }).click();
+      await dialog.getByRole('listitem').filter({ hasText: 'wido' }).getByText('Deactivated').waitFor();
+      await close();
+      await page.locator('.message', { hasText: 'Farewell' }).getByRole('button', { name: 'wim' }).click();
+      await dialog.getByText('Account: wim · Deactivated').waitFor();
+      await dialog.getByRole('link', { name: 'Write a direct message' }).click();
+      await page.locator('[data-conversation="wim"] > header').getByText('Deactivated').waitFor();
+      expect(await page.getByText(/delivered later|Administrat/).count()).toBe(0);
+    });
+
     // This test must run last, because it restricts registration.
     it('lets a user invite a colleague if the operator allows it', async () => {
       const kim = await signUp('kim');

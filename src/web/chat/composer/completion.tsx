@@ -12,6 +12,7 @@ import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isDirectOrGroup, isRoom, keyOf } from '../model/conversation.ts';
 import { findNames, type Mentionable } from '../model/names.ts';
+import { activePeople, isDeactivated } from '../model/roles.ts';
 import { SLASH_COMMANDS } from '../model/slash-commands.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useAsyncEffect, usePeopleSearch } from '../ui/async-effect.ts';
@@ -189,7 +190,8 @@ export function personChoices(
   const note = say(isDirectOrGroup(state, conversation) ? 'notInConversation' : 'notInRoom');
   const isEveryone = ({ name }: Mentionable): boolean =>
     (name === 'all' || ALL_ALIASES.has(name)) && !state.people.has(name);
-  const found = findMentions(members, word);
+  const active = members.filter(({ name }) => !isDeactivated(state.people, name));
+  const found = findMentions(active, word);
   const people = [
     ...found.filter((one) => !isEveryone(one)).map(personChoice),
     ...findOutsiders(state, conversation, members, word).map((one) => ({ ...personChoice(one), note })),
@@ -246,7 +248,7 @@ export function findOutsiders(
   // listed. Everyone would then look like a non-member.
   if (members.length < Math.min(2, rooms.get(keyOf(conversation))?.members ?? 1)) return [];
   const memberKeys = new Set([account?.name ?? '', ...members.map(({ name }) => name)].map(keyOf));
-  const others = [...people.values()].filter(({ name, isBot }) => !isBot && !memberKeys.has(keyOf(name)));
+  const others = activePeople(people).filter(({ name, isBot }) => !isBot && !memberKeys.has(keyOf(name)));
   return findNames(others, word, MAX_SHOWN);
 }
 

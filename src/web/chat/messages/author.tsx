@@ -9,6 +9,7 @@ import { formatDateTime, formatTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { conversationAddress, keyOf } from '../model/conversation.ts';
+import { accountLabel } from '../model/roles.ts';
 import { Popup } from '../ui/dialog-parts.tsx';
 import { Avatar } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
@@ -52,13 +53,13 @@ export function MessageHeader({ line, isShown }: MessageHeaderProps): JSX.Elemen
   );
 }
 
-/** A person's account name, away message and status, in one line. */
+/** A person's account name, role, away message and status, in one line. */
 export const aboutPerson = (person: Person): string =>
   [
     say('accountIs', { name: person.name }),
     person.isBot ? say('aBot') : '',
-    person.away && say('awayAs', { why: person.away }),
-    statusText(person),
+    accountLabel(person),
+    ...(person.isDeactivated ? [] : [person.away && say('awayAs', { why: person.away }), statusText(person)]),
   ]
     .filter(Boolean)
     .join(' · ');

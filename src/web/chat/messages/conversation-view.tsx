@@ -33,6 +33,7 @@ import { summarizeReplies } from '../model/history.ts';
 import { isMemberOf } from '../model/membership.ts';
 import { displayName, groupInitials, conversationName } from '../model/names.ts';
 import type { VisibleRange } from '../model/reading.ts';
+import { isDeactivated } from '../model/roles.ts';
 import { JoinRoom, ReadOnlyNotice } from '../navigation/join-room.tsx';
 import { PersonDialog, RoomDialog } from '../rooms/conversation-dialogs.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
@@ -153,7 +154,8 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const replies = useMemo(() => summarizeReplies(pages), [pages]);
   useEffect(() => {
     annotations.load(name);
-    void session.people.ensure(pages.flatMap(({ lines }) => lines.map(({ from }) => from)));
+    const authors = pages.flatMap(({ lines }) => lines.map(({ from }) => from));
+    void session.people.ensure(isOtherPerson ? [name, ...authors] : authors);
     if (state.isLoaded)
       void session.lists.findRenamedRooms(pages.flatMap(({ lines }) => lines.map(({ text }) => text)));
   }, [session, name, pages, state.rules, state.isLoaded]);
@@ -421,6 +423,7 @@ function subtitleOf(name: string, { account, rooms, people, online, blocked }: C
   const topic = rooms.get(key)?.topic ?? '';
   if (isRoom(name)) return topic === '' ? '' : ` · ${topic}`;
   if (key === keyOf(account?.name ?? '')) return say('notes');
+  if (isDeactivated(people, name)) return say('deactivated');
   if (blocked.has(key)) return say('youBlocked');
   const { away = '', status = '' } = people.get(key) ?? {};
   const presence = say(online.has(key) ? 'online' : 'offlineDeliveredLater');

@@ -9,6 +9,7 @@ import { keyOf, listedConversations, conversationAddress } from '../model/conver
 import { MAX_COMMENT, forwardedTexts } from '../model/forward.ts';
 import { findNames, groupInitials, conversationName } from '../model/names.ts';
 import type { WholeLine } from '../model/rows.ts';
+import { activePeople } from '../model/roles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { usePeopleSearch } from '../ui/async-effect.ts';
 import { Avatar, Dialog, Field, InputField } from '../ui/elements.tsx';
@@ -35,7 +36,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
   const word = typed.trim().replace(/^[@#]/, '');
   usePeopleSearch(session, word, DEBOUNCE_MS);
   const names = new Map(
-    [...listedConversations(state), ...state.people.values()].map(({ name }) => [keyOf(name), name]),
+    [...listedConversations(state), ...activePeople(state.people)].map(({ name }) => [keyOf(name), name]),
   );
   const targets = [...names]
     .filter(([key]) => state.rooms.get(key)?.mayWrite !== false)

@@ -1,6 +1,6 @@
 /*
  * The popup menu of a message.
- * To add an item, copy the one for "Copy text". A new label can be written in English, as in `say('Print')`,
+ * To add an item, copy the one for "Copy text". A new label can be written in English, as in `say('Manage')`,
  * and the icons are in `ui/elements.tsx`. An item sends a command to the server with `onCommand`, which shows
  * refusals. Logic that needs no browser goes in `model`. To find another component, look up one of its texts
  * in `i18n/en.ts`, and search for the key.

@@ -31,6 +31,7 @@ const FIRST_VERSION = {
   statusExpiry: 6,
   quietHours: 6,
   roomDisplayNames: 6,
+  administrators: 7,
 } as const;
 
 export type Feature = keyof typeof FIRST_VERSION;

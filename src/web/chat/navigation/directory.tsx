@@ -22,6 +22,7 @@ import {
   type Conversation,
 } from '../model/conversation.ts';
 import { displayName, findNames, groupInitials, roomTitle, conversationName } from '../model/names.ts';
+import { accountLabel, administratorNames, isDeactivated } from '../model/roles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Lock } from '../ui/badges.tsx';
 import { Avatar, Dialog, InputField } from '../ui/elements.tsx';
@@ -50,6 +51,7 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
     return () => clearTimeout(timer);
   }, [kind, query, session]);
   const label = say(kind === 'people' ? 'findPeople' : 'findRooms');
+  const administrators = kind === 'people' ? administratorNames(state.people) : '';
   const entries =
     kind === 'people' ? personEntries(state, query, onClose) : roomEntries(state, query, onClose);
   return (
@@ -61,7 +63,8 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
           {say(state.isLoaded ? 'noMatches' : 'loading')}
         </p>
       )}
-      {kind === 'people' && <InviteColleague session={session} />}
+      {administrators !== '' && <p class="soft">{say('administratorsAre', { names: administrators })}</p>}
+      {kind === 'people' && <InviteColleague session={session} hasAdministrators={administrators !== ''} />}
     </Dialog>
   );
 }
@@ -71,7 +74,7 @@ function personEntries(state: ChatState, query: string, onOpen: () => void): rea
   for (const [key, person] of state.people) known.set(key, person);
   known.delete(keyOf(state.account?.name ?? ''));
   const presenceRank = ({ name }: { readonly name: string }): number =>
-    state.online.has(keyOf(name)) ? 0 : 1;
+    state.online.has(keyOf(name)) ? 0 : 1 + Number(isDeactivated(state.people, name));
   const all = [...known.values()].sort(
     (a, b) => presenceRank(a) - presenceRank(b) || sortName(a).localeCompare(sortName(b)),
   );
@@ -235,8 +238,14 @@ interface PersonEntryProps {
 export function PersonEntry({ name, state, fallbackText = '', onOpen }: PersonEntryProps): JSX.Element {
   const shown = isRoom(name) ? conversationName(state, name) : displayName(state.people, name);
   const isOnline = state.online.has(keyOf(name));
-  const { away = '', status = '', isBot = false } = state.people.get(keyOf(name)) ?? {};
-  const details = [isBot ? say('isBot') : '', away === '' ? '' : say('away', { why: away }), status]
+  const person = state.people.get(keyOf(name));
+  const { away = '', status = '' } = person?.isDeactivated ? {} : (person ?? {});
+  const details = [
+    accountLabel(person),
+    person?.isBot && say('isBot'),
+    away && say('away', { why: away }),
+    status,
+  ]
     .filter(Boolean)
     .join(' · ');
   return (

@@ -7,6 +7,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { NotificationOffer } from '../account/notification-offer.tsx';
 import { SsoReminder } from '../account/single-sign-on.tsx';
+import { AdministrationDialog } from '../administration/administration-dialog.tsx';
 import { shortTime } from '../i18n/dates.ts';
 import { locale, say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
@@ -22,6 +23,7 @@ import {
 import { supports } from '../model/features.ts';
 import { withNames } from '../model/mentions.ts';
 import { groupInitials, shownName, conversationName } from '../model/names.ts';
+import { isAdministrator, isDeactivated } from '../model/roles.ts';
 import { NewRoomDialog } from '../rooms/room-naming.tsx';
 import { browserStorage } from '../session/device-storage.ts';
 import type { Drafts } from '../session/drafts.ts';
@@ -38,7 +40,8 @@ import { ShortcutList, Switcher, SwitcherButton } from './switcher.tsx';
 
 const BY_NAME = new Intl.Collator(locale);
 
-type SidebarDialog = 'new-room' | 'new-message' | 'rooms' | 'people' | 'search' | 'switcher' | 'shortcuts';
+type SidebarDialog =
+  'new-room' | 'new-message' | 'rooms' | 'people' | 'search' | 'switcher' | 'shortcuts' | 'administration';
 
 interface SidebarProps {
   readonly state: ChatState;
@@ -110,6 +113,10 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   }, []);
   const me = state.account?.name ?? '';
   const close = (): void => setDialog(null);
+  const mayAdminister = isAdministrator(state);
+  useLayoutEffect(() => {
+    if (dialog === 'administration' && !mayAdminister) close();
+  }, [dialog, mayAdminister]);
   return (
     <>
       <nav class="sidebar" aria-label={say('conversations')}>
@@ -140,6 +147,14 @@ export function Sidebar(props: SidebarProps): JSX.Element {
         </div>
         <div class="above">
           <ActivityEntry state={state} isOpen={showsActivity} />
+          {mayAdminister && (
+            <button class="entry room" type="button" onClick={() => setDialog('administration')}>
+              <span class="sign">
+                <Icon name="shield" />
+              </span>
+              <span class="name">{say('administration')}</span>
+            </button>
+          )}
         </div>
         <div class="list" ref={list}>
           {hasPushStopped && (
@@ -212,6 +227,9 @@ export function Sidebar(props: SidebarProps): JSX.Element {
           onShortcuts={() => setDialog('shortcuts')}
           onClose={() => setDialog((now) => (now === 'switcher' ? null : now))}
         />
+      )}
+      {dialog === 'administration' && (
+        <AdministrationDialog state={state} session={session} onClose={close} />
       )}
       {dialog === 'shortcuts' && <ShortcutList onClose={close} />}
       {dialog === 'new-message' && (
@@ -372,7 +390,10 @@ const PersonLink = memo(
       >
         <Avatar name={name} shown={shown} letters={letters} presence={isOnline ? 'online' : 'offline'} />
         <span class="about">
-          <span class="name">{shown}</span>
+          <span class="name">
+            {shown}
+            {isDeactivated(people, name) && <small class="soft"> {say('deactivated')}</small>}
+          </span>
           {isOnline && <span class="for-readers">, {say('online')}</span>}
           {/* Reserves the space until the preview is loaded. */}
           {(preview !== '' || conversation.older === 'unknown') && (

@@ -10,6 +10,7 @@ import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf, listedConversations } from '../model/conversation.ts';
 import { findNames, groupInitials, conversationName } from '../model/names.ts';
+import { activePeople } from '../model/roles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { usePeopleSearch } from '../ui/async-effect.ts';
 import { UnreadCount } from '../ui/badges.tsx';
@@ -105,7 +106,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
   const query = typed.trim();
   usePeopleSearch(session, query, DEBOUNCE_MS);
   useEffect(() => list.current?.children[selected]?.scrollIntoView({ block: 'nearest' }), [selected]);
-  const people = findNames([...state.people.values()], query.replace(/^@/, ''), MAX_SHOWN).map(
+  const people = findNames(activePeople(state.people), query.replace(/^@/, ''), MAX_SHOWN).map(
     (person) => person.name,
   );
   const names = (query === '' ? recent : conversationsMatching(state, query, people)).slice(0, MAX_SHOWN);

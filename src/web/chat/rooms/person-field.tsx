@@ -9,6 +9,7 @@ import { nameResolver } from '../../../chat/text/names.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import { findNames, resolverFor, type Mentionable } from '../model/names.ts';
+import { isDeactivated } from '../model/roles.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import { useDebouncedEffect } from '../ui/async-effect.ts';
 import { useDraftText, outcomeText } from '../ui/dialog-parts.tsx';
@@ -51,7 +52,7 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
     if (word === '') setPeople([]);
   }, [word]);
   useDebouncedEffect([word, session], DEBOUNCE_MS, async (isCurrent) => {
-    if (word !== '') await session.findPeople(word).then((found) => isCurrent() && setPeople(found));
+    if (word !== '') await findActivePeople(session, word).then((found) => isCurrent() && setPeople(found));
   });
   const suggestions =
     isOpen && word !== ''
@@ -137,6 +138,10 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
   );
 }
 
+/** A deactivated person is not suggested, and is chosen only by a whole name. */
+const findActivePeople = async (session: ChatSession, word: string): Promise<readonly Mentionable[]> =>
+  (await session.findPeople(word)).filter(({ name }) => !isDeactivated(session.state.value.people, name));
+
 /** Returns the typed text without a leading `@`. */
 const withoutAtSign = (typed: string): string => typed.trim().replace(/^@/, '');
 
@@ -148,7 +153,7 @@ type ResolvedPerson =
 /** Resolves a typed account name or display name to an account. */
 export async function resolvePerson(session: ChatSession, typed: string): Promise<ResolvedPerson> {
   const word = withoutAtSign(typed);
-  const people = await session.findPeople(word);
+  const people = await findActivePeople(session, word);
   const [name, ...others] = resolverFor(session.state.value.people)(word);
   if (others.length > 0)
     return {

@@ -60,12 +60,8 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
   };
   const isOperator = rank === 'owner' || rank === 'operator';
   const listed = findNames(members ?? [], query.trim(), MAX_SHOWN);
-  // Loads the profiles of listed members who have a picture. In a large cluster, not all profiles are loaded
-  // in advance.
-  useEffect(
-    () => void session.people.ensure(listed.flatMap((one) => (one.picture === undefined ? [] : one.name))),
-    [session, members, query],
-  );
+  // In a large chat, not all profiles are loaded in advance.
+  useEffect(() => void session.people.ensure(listed.map((one) => one.name)), [session, members, query]);
   return (
     <>
       {room.talk !== null ? (
@@ -151,10 +147,11 @@ function MemberRow({ member, room, me, onChange, onOpen }: MemberRowProps): JSX.
   const [isOpen, setIsOpen] = useState(false);
   const mayManage =
     keyOf(name) !== keyOf(me) && (room.rank === 'owner' || (room.rank === 'operator' && rank === 'member'));
-  const { isBot } = useContext(NamesContext);
+  const { isBot, label } = useContext(NamesContext);
   const labels = [
     isBot(name) ? say('bot') : '',
     displayName === '' ? '' : name,
+    label(name),
     rank === 'member' ? '' : say(rank),
     rank === 'member' && member.isSpeaker && room.writes === 'operators' ? say('speaker') : '',
     isOnline ? say('online').toLowerCase() : '',

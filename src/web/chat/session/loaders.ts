@@ -121,6 +121,7 @@ export class ListLoader {
     // loading is missed.
     await this.#request('who|on');
     await this.#people.load();
+    await this.#people.loadAdministrators();
     const who = await this.#request('who');
     if (who.code === 'ok') this.#set({ online: byKey(who.lines) });
     const blocked = await this.#request('blocked');
@@ -433,6 +434,16 @@ export class ProfileLoader {
     }
   }
 
+  /** Loads the profiles of those who gained or lost the role. A large chat's first pages may lack them. */
+  async loadAdministrators(): Promise<void> {
+    if (!supports(this.#state.value, 'administrators')) return;
+    const { code, lines } = await this.#request('administration');
+    if (code !== 'ok') return;
+    const known = [...this.#state.value.people.values()].flatMap((it) => (it.isAdministrator ? it.name : []));
+    for (const name of new Set([...lines, ...known]))
+      if (lines.includes(name) !== known.includes(name)) await this.refresh(name);
+  }
+
   /** Marks the profiles for reloading, because changes may have been missed. */
   expire(): void {
     this.#isLoaded = false;
@@ -451,7 +462,11 @@ export class ProfileLoader {
   /** Reloads one profile. */
   async refresh(name: string): Promise<void> {
     const reply = await this.#request(`people|@${name}`);
-    if (reply.code === 'ok') this.#cache(reply.lines.map(readPerson));
+    if (reply.code !== 'ok') return;
+    const found = reply.lines.map(readPerson);
+    // A deleted account keeps its display name on this page, but not its role.
+    const { isAdministrator, ...former } = this.#state.value.people.get(keyOf(name)) ?? readPerson(name);
+    this.#cache(found.length === 0 && isAdministrator ? [former] : found);
   }
 
   /**

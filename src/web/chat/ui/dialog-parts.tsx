@@ -218,6 +218,8 @@ export function RadioGroup<Value extends string>(props: RadioGroupProps<Value>):
 
 export interface Section {
   readonly title: string;
+  /** The number of things that need attention, shown beside the title. */
+  readonly count?: number;
   readonly content: JSX.Element;
 }
 
@@ -250,12 +252,12 @@ export function Sections({
   return (
     <>
       <div class="choice" role="tablist" onKeyDown={move}>
-        {sections.map(({ title }) => (
+        {sections.map(({ title, count = 0 }, index) => (
           <button
             key={title}
             type="button"
             role="tab"
-            id={`${id}-${title}`}
+            id={`${id}-${index}`}
             aria-selected={title === open?.title}
             aria-controls={id}
             tabIndex={title === open?.title ? 0 : -1}
@@ -265,6 +267,7 @@ export function Sections({
             }}
           >
             {title}
+            {count > 0 && <span class="count alerts">{count}</span>}
           </button>
         ))}
       </div>
@@ -273,7 +276,7 @@ export function Sections({
         class="section"
         role="tabpanel"
         id={id}
-        aria-labelledby={`${id}-${open?.title}`}
+        aria-labelledby={`${id}-${sections.findIndex((section) => section === open)}`}
         key={open?.title}
       >
         {open?.content}

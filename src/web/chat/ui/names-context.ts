@@ -7,6 +7,7 @@ import { createContext } from 'preact';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf } from '../model/conversation.ts';
 import { roomTitle, shownName, type Mentionable } from '../model/names.ts';
+import { accountLabel } from '../model/roles.ts';
 import { roomLinker, type RoomLinker } from '../model/room-links.ts';
 
 /** The name lookups that rendering a message needs. */
@@ -17,6 +18,8 @@ export interface Names {
   readonly shown: (name: string) => string;
   readonly isPerson: (name: string) => boolean;
   readonly isBot: (name: string) => boolean;
+  /** See `accountLabel`. */
+  readonly label: (name: string) => string;
   readonly isRoom: (name: string) => boolean;
   /** The display name of a room, with its `#`. */
   readonly title: (room: string) => string;
@@ -33,6 +36,7 @@ export const namesOf = ({ account, people, online, conversations, rooms }: ChatS
   shown: (name) => shownName(people, name),
   isPerson: (name) => people.has(keyOf(name)) || online.has(keyOf(name)) || conversations.has(keyOf(name)),
   isBot: (name) => people.get(keyOf(name))?.isBot === true,
+  label: (name) => accountLabel(people.get(keyOf(name))),
   isRoom: (name) => rooms.has(keyOf(name)),
   title: (name) => roomTitle(rooms.get(keyOf(name)) ?? { name }, rooms),
   linkRooms: roomLinker(rooms),
@@ -47,6 +51,7 @@ export const NamesContext = createContext<Names>({
   shown: (name) => name,
   isPerson: () => false,
   isBot: () => false,
+  label: () => '',
   isRoom: () => false,
   title: (name) => name,
   linkRooms: (parts) => parts,

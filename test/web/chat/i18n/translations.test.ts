@@ -95,9 +95,7 @@ it("a known refusal is shown in the page's wording, and an unknown one in the no
   expect(refusalSentence(invalidReply(passwordFault('abc', 'ann') ?? '').text)).toBe(
     'A password needs at least 6 characters.',
   );
-  expect(refusalSentence('[an operator has closed this account]')).toBe(
-    'An operator has closed this account.',
-  );
+  expect(refusalSentence('[an operator has closed this account]')).toBe('This account is deactivated.');
   expect(refusalSentence('[the moon is full]')).toBe('The moon is full.');
 });
 
@@ -134,6 +132,6 @@ it('plurals, numbers, lists and room events are formatted as English sentences',
   );
   const event = (text: string): string => roomEventText('Ann', text, (name) => name.toUpperCase());
   expect(event('renamed #a to #b')).toBe('Ann renamed #a to #b');
-  expect(event('made ben an operator')).toBe('Ann made BEN an operator');
+  expect(event('made ben an operator')).toBe('Ann made BEN a moderator');
   expect(event('painted the room')).toBe('Ann painted the room');
 });

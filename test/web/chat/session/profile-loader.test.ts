@@ -6,7 +6,9 @@
 
 import { expect, it } from 'vitest';
 import type { ClientReply } from '../../../../src/client/client-types.ts';
+import { readPerson } from '../../../../src/client/people.ts';
 import { emptyState, withConversation, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
+import { administratorNames } from '../../../../src/web/chat/model/roles.ts';
 import { HistoryLoader, ProfileLoader, ListLoader } from '../../../../src/web/chat/session/loaders.ts';
 import { Store } from '../../../../src/web/chat/session/store.ts';
 
@@ -86,4 +88,35 @@ it('ProfileLoader loads profiles again if a reconnect happened during the first 
   pendingReplies[1]?.('awake');
   await late;
   expect(store.value.people.get('mia')?.status).toBe('awake');
+});
+
+it('ProfileLoader finds administrators beyond the loaded pages, and those who lost the role', async () => {
+  const known = ['mia|admin=yes', 'ben|admin=yes', 'gone|admin=yes'].map(readPerson);
+  const store = new Store<ChatState>({
+    ...state,
+    rules: 7,
+    people: new Map(known.map((it) => [it.name, it])),
+  });
+  const replies: Readonly<Record<string, readonly string[]>> = {
+    administration: ['mia', 'zoe'],
+    'people|@zoe': ['zoe|admin=yes'],
+    'people|@ben': ['ben|deactivated=yes'],
+    'people|@gone': [],
+  };
+  const queries: string[] = [];
+  const profiles = new ProfileLoader(store, (line) => {
+    queries.push(line);
+    return Promise.resolve({
+      ticket: null,
+      number: null,
+      line,
+      code: 'ok',
+      lines: replies[line] ?? [],
+      text: '',
+    });
+  });
+  await profiles.loadAdministrators();
+  expect(administratorNames(store.value.people)).toBe('mia and zoe');
+  expect(store.value.people.get('ben')?.isDeactivated).toBe(true);
+  expect(queries).toEqual(Object.keys(replies));
 });

@@ -1,0 +1,39 @@
+/*
+ * Administration, the screen for administrators. Its tabs read the query `administration`, and send the
+ * command `admin`. The cluster checks the role for each of them.
+ */
+
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { say } from '../i18n/say.ts';
+import type { ChatProps } from '../session/chat-session.ts';
+import { Sections } from '../ui/dialog-parts.tsx';
+import { Dialog } from '../ui/elements.tsx';
+import { AuditLog } from './audit-log.tsx';
+import { Invitations } from './invitations.tsx';
+import { OwnerlessRooms } from './ownerless-rooms.tsx';
+import { useList } from './parts.tsx';
+import { People } from './people.tsx';
+import { Webhooks } from './webhooks.tsx';
+
+export function AdministrationDialog(props: ChatProps & { readonly onClose: () => void }): JSX.Element {
+  const { state, session, onClose } = props;
+  const [changes, setChanges] = useState(0);
+  const ownerless = useList(session, 'rooms', changes).lines?.length ?? 0;
+  const tab = { state, session, onChange: () => setChanges((count) => count + 1) };
+  return (
+    <Dialog title={say('administration')} onClose={onClose}>
+      <div class="administration">
+        <Sections
+          sections={[
+            { title: say('people'), content: <People {...tab} /> },
+            { title: say('invitations'), content: <Invitations {...tab} /> },
+            { title: say('webhooks'), content: <Webhooks {...tab} /> },
+            { title: say('rooms'), count: ownerless, content: <OwnerlessRooms {...tab} /> },
+            { title: say('auditLog'), content: <AuditLog session={session} /> },
+          ]}
+        />
+      </div>
+    </Dialog>
+  );
+}

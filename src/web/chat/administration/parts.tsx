@@ -1,0 +1,230 @@
+/* What the tabs of Administration share: loading a list, showing a long one, and a row with an action. */
+
+import type { JSX } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { foldForSearch } from '../../../chat/text/search-terms.ts';
+import { Button } from '../../shared/controls.tsx';
+import { say } from '../i18n/say.ts';
+import type { ChatProps, ChatSession } from '../session/chat-session.ts';
+import { useAsyncEffect } from '../ui/async-effect.ts';
+import { ConfirmButton, type StatusMessage } from '../ui/dialog-parts.tsx';
+import { hasKeyboard, InputField, Problem } from '../ui/elements.tsx';
+
+export interface TabProps extends ChatProps {
+  /** Called after each action that succeeded. */
+  readonly onChange: () => void;
+}
+
+const PAGE_SIZE = 50;
+const MAX_NOTE_LENGTH = 200;
+/** A list with more rows than this gets a search field. */
+const SEARCH_ABOVE_ROWS = 15;
+
+interface LoadedList {
+  /** Null while the list is loading, and if it was refused. */
+  readonly lines: readonly string[] | null;
+  readonly problem: string;
+}
+
+/** Loads `administration|LIST`, and again whenever `version` changes. */
+export function useList(session: ChatSession, list: string, version = 0): LoadedList {
+  const [loaded, setLoaded] = useState<LoadedList>({ lines: null, problem: '' });
+  useAsyncEffect([session, list, version], async (isCurrent) => {
+    const { code, lines, text } = await session.request(`administration|${list}`);
+    if (isCurrent())
+      setLoaded(code === 'ok' ? { lines, problem: '' } : { lines: null, problem: session.explain(text) });
+  });
+  return loaded;
+}
+
+/** Stands in for a list that has not been loaded. */
+export const NotLoaded = ({ problem }: Pick<LoadedList, 'problem'>): JSX.Element =>
+  problem === '' ? <p class="soft">{say('loading')}</p> : <Problem text={problem} />;
+
+/** Shows rows one page at a time. */
+export function Rows({ rows }: { readonly rows: readonly JSX.Element[] }): JSX.Element {
+  const [count, setCount] = useState(PAGE_SIZE);
+  return (
+    <>
+      <ul class="members">{rows.slice(0, count)}</ul>
+      {rows.length > count && <Button onClick={() => setCount(count + PAGE_SIZE)}>{say('showMore')}</Button>}
+    </>
+  );
+}
+
+/** What remains to be done after a deactivation. It may arrive below the edge of the screen. */
+export function FollowUp(props: {
+  readonly text: string;
+  readonly rows: readonly JSX.Element[];
+}): JSX.Element {
+  const element = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => element.current?.closest('li')?.scrollIntoView({ block: 'nearest' }), []);
+  return (
+    <div ref={element} class="follow-up">
+      <p role="alert">{props.text}</p>
+      <Rows rows={props.rows} />
+    </div>
+  );
+}
+
+export interface Entry {
+  /** The text that a search finds. */
+  readonly text: string;
+  readonly row: JSX.Element;
+}
+
+interface ListProps {
+  readonly list: LoadedList;
+  readonly entryOf: (line: string) => Entry;
+  /** The text for an empty list. */
+  readonly empty: string;
+}
+
+/** A loaded list, with a search field if it is long. */
+export function List({ list, entryOf, empty }: ListProps): JSX.Element {
+  const [query, setQuery] = useState('');
+  if (list.lines === null) return <NotLoaded problem={list.problem} />;
+  const wanted = foldForSearch(query.trim());
+  const rows = list.lines
+    .map(entryOf)
+    .flatMap(({ text, row }) => (wanted === '' || foldForSearch(text).includes(wanted) ? row : []));
+  return (
+    <>
+      {(list.lines.length > SEARCH_ABOVE_ROWS || query !== '') && (
+        <InputField label={say('search')} type="search" value={query} onText={setQuery} />
+      )}
+      <Rows key={wanted} rows={rows} />
+      {rows.length === 0 && (
+        <p class="soft" role="status">
+          {wanted === '' ? empty : say('noMatches')}
+        </p>
+      )}
+    </>
+  );
+}
+
+interface Action {
+  /** Sends `admin|ACTION`, unless another action is pending. `onDone` returns the sentence for a success. */
+  readonly run: (action: string, onDone: (reply: string) => string | Promise<string>) => void;
+  readonly isDone: boolean;
+  readonly clearOutcome: () => void;
+  /** The outcome of the last action, to show where it was taken. */
+  readonly outcome: JSX.Element;
+}
+
+export function useAction({ session, onChange }: TabProps): Action {
+  const [message, setMessage] = useState<StatusMessage | null>(null);
+  const isBusy = useRef(false);
+  const element = useRef<HTMLParagraphElement>(null);
+  useLayoutEffect(() => {
+    // The focused button may have been removed, which would send keyboard users back to the top.
+    if (message !== null && document.activeElement === document.body) element.current?.focus();
+    if (message !== null) element.current?.scrollIntoView({ block: 'nearest' });
+  }, [message]);
+  const send = async (...[action, onDone]: Parameters<Action['run']>): Promise<void> => {
+    if (isBusy.current) return;
+    isBusy.current = true;
+    setMessage(null);
+    const { code, text } = await session.request(`admin|${action}`);
+    setMessage(
+      code === 'ok'
+        ? { kind: 'done', text: await onDone(text) }
+        : { kind: 'refused', text: session.explain(text) },
+    );
+    isBusy.current = false;
+    if (code === 'ok') onChange();
+  };
+  return {
+    run: (action, onDone) => void send(action, onDone),
+    clearOutcome: () => setMessage(null),
+    isDone: message?.kind === 'done',
+    outcome: (
+      <p ref={element} class={`outcome ${message?.kind ?? ''}`} role="status" tabIndex={-1}>
+        {message?.text}
+      </p>
+    ),
+  };
+}
+
+/** The main text of a row, with its details below. */
+export const Summary = (props: {
+  readonly title: string;
+  readonly details: readonly (string | false)[];
+}): JSX.Element => (
+  <span class="grows">
+    <bdi>{props.title}</bdi>
+    <span class="soft">{props.details.filter(Boolean).join(' · ')}</span>
+  </span>
+);
+
+interface NoteFormProps {
+  /** Explains the effect. */
+  readonly question: string;
+  readonly label: string;
+  readonly button: string;
+  readonly variant: 'primary' | 'danger';
+  readonly onSubmit: (note: string) => void;
+  readonly onCancel: () => void;
+}
+
+/** Confirms an action that has an optional note. It takes the focus, and returns it if it is cancelled. */
+export function NoteForm(props: NoteFormProps): JSX.Element {
+  const { question, label, button, variant, onSubmit, onCancel } = props;
+  const [note, setNote] = useState('');
+  const [opener] = useState(document.activeElement as HTMLElement | null);
+  const form = useRef<HTMLFormElement>(null);
+  useLayoutEffect(() => {
+    form.current?.querySelector<HTMLElement>(hasKeyboard() ? 'input' : '.plain')?.focus();
+    form.current?.scrollIntoView({ block: 'nearest' });
+  }, []);
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    onSubmit(note.trim());
+  };
+  const cancel = (): void => {
+    opener?.focus();
+    onCancel();
+  };
+  return (
+    <form ref={form} class="stack" aria-label={question} onSubmit={submit}>
+      <p>{question}</p>
+      <InputField label={label} dir="auto" maxLength={MAX_NOTE_LENGTH} value={note} onText={setNote} />
+      <div class="buttons">
+        <Button variant={variant} type="submit">
+          {button}
+        </Button>
+        <Button onClick={cancel}>{say('cancel')}</Button>
+      </div>
+    </form>
+  );
+}
+
+interface RevocableRowProps extends TabProps {
+  readonly title: string;
+  readonly details: readonly (string | false)[];
+  readonly question: string;
+  readonly action: string;
+}
+
+/** A row with Revoke. It stays afterwards, to show the outcome. */
+export function RevocableRow({ title, details, question, action, ...tab }: RevocableRowProps): JSX.Element {
+  const { run, isDone, outcome } = useAction(tab);
+  return (
+    <li>
+      <Summary title={title} details={details} />
+      {!isDone && (
+        <span class="actions">
+          <ConfirmButton
+            question={question}
+            yes={say('revokeNow')}
+            onYes={() => run(action, () => say('revoked'))}
+          >
+            {say('revokeNow')}
+            <span class="for-readers"> {title}</span>
+          </ConfirmButton>
+        </span>
+      )}
+      {outcome}
+    </li>
+  );
+}

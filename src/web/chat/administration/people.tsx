@@ -1,0 +1,117 @@
+import type { JSX } from 'preact';
+import { useMemo, useState } from 'preact/hooks';
+import type { Person } from '../../../client/people.ts';
+import { locale, say } from '../i18n/say.ts';
+import { findNames, shownName } from '../model/names.ts';
+import { accountLabel } from '../model/roles.ts';
+import { DEBOUNCE_MS } from '../navigation/directory.tsx';
+import { usePeopleSearch } from '../ui/async-effect.ts';
+import { Avatar, InputField } from '../ui/elements.tsx';
+import { Invite } from './invitations.tsx';
+import { RoomsOwnedBy } from './ownerless-rooms.tsx';
+import { NoteForm, Rows, Summary, useAction, type TabProps } from './parts.tsx';
+import { WebhooksCreatedBy } from './webhooks.tsx';
+
+const BY_NAME = new Intl.Collator(locale);
+
+/** The People tab. A large chat lists its first accounts, and the search finds the others. */
+export function People(tab: TabProps): JSX.Element {
+  const { state, session } = tab;
+  const [query, setQuery] = useState('');
+  const wanted = query.trim().replace(/^@/, '');
+  usePeopleSearch(session, wanted, DEBOUNCE_MS);
+  const sorted = useMemo(
+    () =>
+      [...state.people.values()].sort((a, b) =>
+        BY_NAME.compare(a.displayName || a.name, b.displayName || b.name),
+      ),
+    [state.people],
+  );
+  const found = useMemo(() => findNames(sorted, wanted, Infinity), [sorted, wanted]);
+  return (
+    <>
+      <Invite {...tab} />
+      <InputField label={say('findPeople')} type="search" value={query} onText={setQuery} />
+      {!session.people.isComplete && wanted === '' && <p class="soft">{say('searchForOthers')}</p>}
+      <Rows
+        key={wanted}
+        rows={found.map((it) => (
+          <PersonRow key={it.name} person={it} {...tab} />
+        ))}
+      />
+      {found.length === 0 && (
+        <p class="soft" role="status">
+          {say('noMatches')}
+        </p>
+      )}
+    </>
+  );
+}
+
+function PersonRow({ person, ...tab }: TabProps & { readonly person: Person }): JSX.Element {
+  const { name, displayName, isBot, isAdministrator, isDeactivated } = person;
+  const shown = shownName(tab.state.people, name);
+  const [isAsking, setIsAsking] = useState(false);
+  const { run, isDone, outcome, clearOutcome } = useAction(tab);
+  const change = (action: string, sentence: 'nowDeactivated' | 'nowActive'): void =>
+    run(action, async () => {
+      await tab.session.people.refresh(name);
+      setIsAsking(false);
+      return say(sentence, { name: shown });
+    });
+  const ask = (): void => {
+    clearOutcome();
+    setIsAsking(!isAsking);
+  };
+  const forReaders = <span class="for-readers"> {shown}</span>;
+  return (
+    <li>
+      <Avatar name={name} shown={shown} />
+      <Summary
+        title={displayName || name}
+        details={[displayName && name, isBot && say('isBot'), accountLabel(person)]}
+      />
+      {!isAdministrator && (
+        <span class="actions">
+          {!isDeactivated && !isBot && (
+            <button
+              type="button"
+              onClick={() => run(`password-link|${name}`, () => say('passwordLinkSent', { name: shown }))}
+            >
+              {say('sendPasswordLink')}
+              {forReaders}
+            </button>
+          )}
+          <button
+            type="button"
+            class={isDeactivated ? '' : 'danger'}
+            aria-expanded={isDeactivated ? undefined : isAsking}
+            onClick={() => (isDeactivated ? change(`unban|${name}`, 'nowActive') : ask())}
+          >
+            {say(isDeactivated ? 'reactivate' : 'deactivate')}
+            {forReaders}
+          </button>
+        </span>
+      )}
+      {isAsking && !isDeactivated && (
+        <div class="confirmation">
+          <NoteForm
+            question={say('confirmDeactivate', { name: shown })}
+            label={say('deactivationReason')}
+            button={say('deactivate')}
+            variant="danger"
+            onSubmit={(reason) => change(`ban|${name}|${reason}`, 'nowDeactivated')}
+            onCancel={() => setIsAsking(false)}
+          />
+        </div>
+      )}
+      {outcome}
+      {isDone && isDeactivated && (
+        <>
+          <RoomsOwnedBy name={name} {...tab} />
+          <WebhooksCreatedBy name={name} {...tab} />
+        </>
+      )}
+    </li>
+  );
+}

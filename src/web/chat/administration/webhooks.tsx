@@ -1,0 +1,45 @@
+/* The webhooks of all rooms. A line is the room, followed by the webhook's line of the query `hooks`. */
+
+import type { JSX } from 'preact';
+import { readHook, type Hook } from '../../../client/rooms.ts';
+import { formatDateTime } from '../i18n/dates.ts';
+import { say } from '../i18n/say.ts';
+import { conversationName, shownName } from '../model/names.ts';
+import { FollowUp, List, RevocableRow, useList, type Entry, type TabProps } from './parts.tsx';
+
+const hookIn = (line: string): Hook => readHook(line.slice(line.indexOf('|') + 1));
+
+function entryOf(line: string, tab: TabProps): Entry {
+  const [room = ''] = line.split('|');
+  const { name, by: creator, used } = hookIn(line);
+  const by = shownName(tab.state.people, creator);
+  const names = { name, room: conversationName(tab.state, room) };
+  const title = say('saidIn', names);
+  const details = [
+    used === null ? say('hookNeverUsed', { by }) : say('hookLastUsed', { by, time: formatDateTime(used) }),
+    line.includes(';disabled=yes') && say('deactivated'),
+  ];
+  const row = {
+    title,
+    details,
+    question: say('confirmRevokeWebhook', names),
+    action: `unhook|${room}|${name}`,
+  };
+  return { text: `${title} ${by}`, row: <RevocableRow key={row.action} {...row} {...tab} /> };
+}
+
+/** The Webhooks tab. */
+export function Webhooks(tab: TabProps): JSX.Element {
+  const list = useList(tab.session, 'webhooks');
+  return <List list={list} entryOf={(line) => entryOf(line, tab)} empty={say('noWebhooks')} />;
+}
+
+/** The webhooks of a person who was just deactivated. That person still knows their URLs. */
+export function WebhooksCreatedBy({
+  name,
+  ...tab
+}: TabProps & { readonly name: string }): JSX.Element | null {
+  const lines = useList(tab.session, 'webhooks').lines?.filter((line) => hookIn(line).by === name) ?? [];
+  const text = say('knowsWebhooks', { name: shownName(tab.state.people, name) });
+  return lines.length === 0 ? null : <FollowUp text={text} rows={lines.map((it) => entryOf(it, tab).row)} />;
+}

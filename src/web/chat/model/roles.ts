@@ -1,0 +1,39 @@
+/* Who is an administrator, and who is deactivated, according to the profiles that the page has loaded. */
+
+import { refusalIn } from '../../../chat/text/refusals.ts';
+import type { Person } from '../../../client/people.ts';
+import { formatList, say } from '../i18n/say.ts';
+import type { ChatState } from './chat-state.ts';
+import { keyOf, refusalSentence } from './conversation.ts';
+import { conversationName, shownName } from './names.ts';
+
+type People = ChatState['people'];
+
+export const isDeactivated = (people: People, name: string): boolean =>
+  people.get(keyOf(name))?.isDeactivated === true;
+
+/** The people who may be suggested. */
+export const activePeople = (people: People): readonly Person[] =>
+  [...people.values()].filter((person) => person.isDeactivated !== true);
+
+export const isAdministrator = ({ people, account }: ChatState): boolean =>
+  people.get(keyOf(account?.name ?? ''))?.isAdministrator === true;
+
+/** The administrators' names as a phrase; empty if there are none. */
+export const administratorNames = (people: People): string =>
+  formatList([...people.values()].flatMap((it) => (it.isAdministrator ? shownName(people, it.name) : [])));
+
+/** "Deactivated" or "Administrator"; empty for everybody else. */
+export function accountLabel(person: Person | undefined): string {
+  if (person?.isDeactivated) return say('deactivated');
+  return person?.isAdministrator ? say('administrator') : '';
+}
+
+/** A node's refusal as a sentence, with display names. It names the administrators if they can help. */
+export function explainRefusal(state: ChatState, text: string): string {
+  const { reason, limit = '' } = refusalIn(text) ?? {};
+  const names = administratorNames(state.people);
+  if (names !== '' && reason === 'invitations-by-operators') return say('askToInvite', { names });
+  if (names !== '' && reason === 'too-many-invitations') return say('askToRevoke', { names, limit });
+  return refusalSentence(text, (name) => conversationName(state, name));
+}

@@ -1,0 +1,290 @@
+/*
+ * Browser tests of Administration, on one node with version 7 of the rules. Mia is the administrator, and the
+ * tests share her page. Each test creates the people whom it acts on.
+ *
+ * Protocol: `1|NAME|PASSWORD` creates an account and logs in, `0|NAME123|PASSWORD` logs in.
+ */
+
+import { fileURLToPath } from 'node:url';
+import type { Browser, BrowserContextOptions, Locator } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
+import { operatorCredentials } from '../../src/cli/api/credentials.ts';
+import { formatAddress } from '../../src/config/address.ts';
+import type { LineClient } from '../support/line-client.ts';
+import { TestMailServer } from '../support/mail-server.ts';
+import { launchWithNextRules } from '../support/next-rules-cluster.ts';
+import type { RealCluster } from '../support/real-cluster.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { until } from '../support/until.ts';
+import { accessibilityViolations } from './accessibility.ts';
+import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { Person } from './person.ts';
+
+const chromium = findChromium();
+const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
+const PASSWORD = 'plum-harbour-7';
+
+const button = (within: Locator, name: string): Locator => within.getByRole('button', { name, exact: true });
+const sidebar = ({ page }: Person): Locator => page.locator('nav');
+const dialog = ({ page }: Person): Locator => page.getByRole('dialog');
+const row = (within: Locator, hasText: string): Locator => within.getByRole('listitem').filter({ hasText });
+
+async function expectAccessible({ page }: Person, state: string): Promise<void> {
+  expect(await accessibilityViolations(page), state).toEqual([]);
+}
+
+describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)', () => {
+  let cluster: RealCluster;
+  let browser: Browser;
+  let mail: TestMailServer;
+  let mia: Person;
+  let screen: Locator;
+  let site = '';
+
+  beforeAll(async () => {
+    process.env['NODE_EXTRA_CA_CERTS'] = CA_FILE;
+    mail = await TestMailServer.open();
+    [{ cluster }, browser] = await Promise.all([
+      launchWithNextRules({ nodes: 1, secret: 'one-secret-for-all-nodes-and-operators' }),
+      startChromium(chromium ?? ''),
+    ]);
+    site = `http://${formatAddress(cluster.node('n1').http)}`;
+    await operator('POST', '/mail', { server: mail.address, from: 'chat@example.com' });
+    mia = await signUp('Mia Müller');
+    screen = dialog(mia);
+    await operator('POST', '/people/mia.muller/admin');
+  });
+  afterAll(async () => {
+    delete process.env['NODE_EXTRA_CA_CERTS'];
+    await browser?.close();
+    await cluster?.remove();
+    mail?.close();
+  });
+
+  async function operator(method: 'POST' | 'DELETE', path: string, body = {}): Promise<void> {
+    const { code, message } = await sendAdminRequest(
+      formatAddress(cluster.node('n1').http),
+      { method, path, body },
+      operatorCredentials({ config: cluster.config.file }),
+    );
+    expect(code, message).toBe('done');
+  }
+
+  async function signUp(name: string): Promise<Person> {
+    const person = await Person.open(cluster, 'n1', name, browser);
+    await person.createAccount(PASSWORD);
+    await person.page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
+    return person;
+  }
+
+  /** Creates an account without a browser, and sends its commands. */
+  async function account(name: string, ...commands: readonly string[]): Promise<LineClient> {
+    const client = await cluster.connect('n1');
+    for (const line of [`1|${name}|${PASSWORD}`, ...commands]) await client.askAll(line);
+    return client;
+  }
+
+  const logIn = async (name: string): Promise<string> =>
+    (await cluster.connect('n1')).ask(`0|${name}123|${PASSWORD}`);
+
+  async function openTab(name: string): Promise<void> {
+    if (await screen.isVisible()) await button(screen, 'Close').click();
+    await button(sidebar(mia), 'Administration').click();
+    await screen.getByRole('tab', { name }).click();
+  }
+
+  async function deactivate(name: string): Promise<void> {
+    await button(screen, `Deactivate ${name}`).click();
+    await button(screen, 'Deactivate').click();
+    await screen.getByText(`${name} is deactivated.`).waitFor();
+  }
+
+  async function revoke(title: string): Promise<void> {
+    await button(screen, `Revoke ${title}`).click();
+    await button(screen, 'Revoke').click();
+    await row(screen, title).last().getByText('Revoked.').waitFor();
+  }
+
+  const mailTo = (address: string): Promise<string> =>
+    until(`${address} gets an email`, async () => mail.mails.find(({ to }) => to.includes(address))?.text);
+
+  it('deactivates a person by keyboard after a question, with a reason, and reactivates them', async () => {
+    await account('ben', 'profile|name|Ben Okafor');
+    await openTab('People');
+    await screen.getByLabel('Find people by name').fill('okaf');
+    await expect.poll(() => screen.getByRole('listitem').count()).toBe(1);
+    await button(screen, 'Deactivate Ben Okafor').press('Enter');
+    await screen.getByText('Deactivate Ben Okafor? They are signed out everywhere').waitFor();
+    expect(await logIn('ben')).not.toContain('closed this account');
+    await mia.page.keyboard.type('Left | in May');
+    await expectAccessible(mia, 'the question');
+    await mia.page.keyboard.press('Enter');
+    await screen.getByText('Ben Okafor is deactivated.').waitFor();
+    await screen.getByText('ben · Deactivated').waitFor();
+    expect(await row(screen, 'Ben Okafor').locator(':focus').count()).toBe(1);
+    expect(await logIn('ben')).toContain('closed this account: Left | in May');
+
+    await button(screen, 'Reactivate Ben Okafor').click();
+    await screen.getByText('Ben Okafor can sign in again.').waitFor();
+    expect(await logIn('ben')).not.toContain('closed this account');
+  });
+
+  it("shows the refusal to lift an operator's ban, and offers no action on an administrator", async () => {
+    await account('eve');
+    await operator('POST', '/people/eve/ban');
+    await openTab('People');
+    await button(screen, 'Reactivate eve').click();
+    await row(screen, 'eve').getByText('only an operator can reactivate the account').waitFor();
+    await screen.getByText('mia.muller · Administrator').waitFor();
+    expect(await row(screen, 'Mia Müller').getByRole('button').count()).toBe(0);
+  });
+
+  it('emails a password link, or says that only an operator can reset the password', async () => {
+    await account('carla', 'profile|name|Carla Rossi');
+    await openTab('People');
+    await button(screen, 'Send password link Carla Rossi').click();
+    await row(screen, 'Carla Rossi')
+      .getByText('Carla Rossi has no email address, so only an operator can reset this password.')
+      .waitFor();
+    await expectAccessible(mia, 'refused link');
+    await operator('POST', '/people/carla/address', { mail: 'carla@example.com' });
+    await button(screen, 'Send password link Carla Rossi').click();
+    await screen.getByText('A link to choose a new password is on its way to Carla Rossi.').waitFor();
+    expect(await mailTo('carla@example.com')).toContain(`${site}/#`);
+  });
+
+  it('invites by email and by link, and revokes an invitation', async () => {
+    const invite = async (note: string, outcome: string): Promise<string> => {
+      await button(screen, 'Invite a colleague').click();
+      await screen.getByLabel('Email address or note').fill(note);
+      await expectAccessible(mia, 'invite form');
+      await button(screen, 'Invite').click();
+      await screen.getByText(outcome).waitFor();
+      return screen.getByLabel(/^This link works once/).inputValue();
+    };
+    const register = async (link: string, name: string): Promise<string> =>
+      (await cluster.connect('n1')).ask(`register|${link.split('=')[1]}|${name}|${PASSWORD}`);
+    await openTab('People');
+    const emailed = await invite('dan@example.com', 'The invitation is on its way to dan@example.com.');
+    expect(await mailTo('dan@example.com')).toContain(emailed);
+    await openTab('Invitations');
+    const copied = await invite('the new intern', 'No email was sent');
+    await row(screen, 'the new intern').getByText('Invited by Mia Müller · for 1 person').waitFor();
+    await revoke('Invitation 2: the new intern');
+    await expectAccessible(mia, 'invitations');
+    await operator('POST', '/registration', { registration: 'invited' });
+    expect(await register(copied, 'intern')).toContain('this invitation is not known');
+    expect(await register(emailed, 'dan')).toContain('dan123');
+    await operator('POST', '/registration', { registration: 'open' });
+    await openTab('Invitations');
+    await screen.getByText('There are no open invitations.').waitFor();
+  });
+
+  it("revokes a webhook in another person's private room", async () => {
+    const code = 'w'.repeat(32);
+    await account('finn', 'create|#ops|invited', `hook|#ops|alerts|${code}`);
+    const post = async (): Promise<boolean> =>
+      (await fetch(`${site}/hooks/${code}`, { method: 'POST', body: 'Hello' })).ok;
+    expect(await post()).toBe(true);
+    await openTab('Webhooks');
+    await row(screen, 'alerts in #ops').getByText('created by finn').waitFor();
+    await button(screen, 'Revoke alerts in #ops').click();
+    await expectAccessible(mia, 'webhooks');
+    await button(screen, 'Cancel').click();
+    await revoke('alerts in #ops');
+    expect(await post()).toBe(false);
+  });
+
+  it('shows the rooms and webhooks of a deactivated owner, and gives a room a new owner', async () => {
+    const hook = `hook|#sales|leads|${'x'.repeat(32)}`;
+    await account('gus', 'create|#sales', 'room|#sales|display|Vertrieb Süd', 'create|#solo', hook);
+    const hana = await account('hana', 'profile|name|Hana Sato', 'join|#sales');
+    await openTab('People');
+    await deactivate('gus');
+    await screen.getByText('2 rooms now need a new owner.').waitFor();
+    await screen.getByRole('button', { name: /^Revoke leads in #/ }).waitFor();
+    await expectAccessible(mia, 'deactivated owner');
+
+    await screen.getByRole('tab', { name: 'Rooms 2' }).click();
+    await button(screen, 'Choose an owner #solo').click();
+    await screen.getByText('This room has no active member whom you can choose.').waitFor();
+    await button(screen, 'Choose an owner #Vertrieb Süd').click();
+    const choice = screen.getByLabel('New owner of #Vertrieb Süd');
+    await choice.selectOption({ label: 'Hana Sato' });
+    expect(await choice.getByRole('option').allTextContents()).toEqual(['Choose a member', 'Hana Sato']);
+    await expectAccessible(mia, 'rooms');
+    await button(screen, 'Make owner').click();
+    await screen.getByText('Hana Sato now owns the room').waitFor();
+    await screen.getByRole('tab', { name: 'Rooms 1', selected: true }).waitFor();
+    expect((await hana.askAll('members|#sales')).join()).toContain('(Hana Sato), owner');
+  });
+
+  it('pages and searches the audit log, which names the administrator or operator', async () => {
+    await account('ida');
+    await openTab('People');
+    await deactivate('ida');
+    for (let count = 0; count < 50; count += 1)
+      await operator('POST', '/people/ida/ban', { reason: 'Again' });
+    await openTab('Audit log');
+    await expect.poll(() => screen.getByRole('listitem').count()).toBe(50);
+    expect(await screen.getByRole('listitem').first().innerText()).toMatch(
+      /\(operator\) deactivated ida\.\n.*\d:\d\d.* · Again$/,
+    );
+    const byMia = screen.getByText('mia.muller (administrator) deactivated ida.');
+    expect(await byMia.count()).toBe(0);
+    await button(screen, 'Show more').click();
+    await byMia.waitFor();
+    await screen.getByLabel('Search').fill('MIA.muller');
+    await screen.getByText('(operator) made mia.muller an administrator.').waitFor();
+    expect(await screen.getByText('Again').count()).toBe(0);
+    await expectAccessible(mia, 'audit log');
+  });
+
+  it('shows a member who the administrators are, and no Administration', async () => {
+    const jan = await signUp('jan');
+    await operator('POST', '/registration', { registration: 'invited' });
+    await jan.page.reload();
+    await button(sidebar(jan), 'All people').click();
+    await dialog(jan).getByText('Administrators: Mia Müller').waitFor();
+    await row(dialog(jan), 'Mia Müller').getByText('Administrator').waitFor();
+    await dialog(jan).getByText('Ask one of them to invite a colleague.').waitFor();
+    await expectAccessible(jan, 'all people');
+    expect(await jan.page.getByText('Administration').count()).toBe(0);
+    await operator('POST', '/registration', { registration: 'open' });
+    await jan.page.context().close();
+  });
+
+  it('fits a phone, in German and in the dark theme', async () => {
+    await account('kai');
+    const phone: BrowserContextOptions = {
+      locale: 'de-DE',
+      colorScheme: 'dark',
+      viewport: { width: 390, height: 844 },
+      hasTouch: true,
+      isMobile: true,
+    };
+    const lea = await Person.open(cluster, 'n1', 'lea', browser, phone);
+    await lea.page.getByLabel('Name').fill('lea');
+    await lea.page.getByLabel('Passwort').fill(PASSWORD);
+    await lea.page.keyboard.press('Enter');
+    await lea.page.getByRole('link', { name: 'Alle' }).tap();
+    await operator('POST', '/people/lea/admin');
+    await button(sidebar(lea), 'Verwaltung').tap();
+    await button(dialog(lea), 'Passwort-Link senden kai').tap();
+    await dialog(lea).getByText('kann nur ein Betreiber dieses Passwort zurücksetzen').waitFor();
+    await button(dialog(lea), 'Deaktivieren kai').tap();
+    await expectAccessible(lea, 'german phone');
+    expect(await dialog(lea).evaluate((it) => it.scrollWidth - it.clientWidth)).toBe(0);
+    await lea.page.context().close();
+  });
+
+  // This test must run last, because it ends Mia's role.
+  it('closes at once when the role is revoked', async () => {
+    await openTab('People');
+    await operator('DELETE', '/people/mia.muller/admin');
+    await screen.waitFor({ state: 'detached' });
+    expect(await mia.page.getByText('Administration').count()).toBe(0);
+    expect(mia.errors).toEqual([]);
+  });
+});

@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest';
+import { AUDIT_KINDS } from '../../../../src/chat/state/people.ts';
+import { LOCAL_OPERATOR_NAME } from '../../../../src/transport/http/admin/admin-guard.ts';
+import { readAuditEntry } from '../../../../src/web/chat/i18n/audit-entries.ts';
+
+const sentenceOf = (action: string, subject: string, role = 'operator', by = 'ann'): string =>
+  readAuditEntry(
+    `1|at=2026-01-31T12:00:00.000Z;role=${role};by=${encodeURIComponent(by)};action=${action};subject=${encodeURIComponent(subject)}|`,
+  ).sentence;
+
+it('every kind of audit entry has its own sentence', () => {
+  const kinds = [...AUDIT_KINDS, 'backup', 'limits'];
+  expect(kinds.filter((kind) => sentenceOf(kind, 'x').includes('ran the command'))).toEqual([]);
+});
+
+it.each([
+  ['reset', 'eve', 'operator', 'ann (operator) reset the password of eve.'],
+  ['reset', 'eve', 'administrator', 'ann (administrator) sent eve a password link.'],
+  ['mail', 'off', 'operator', 'ann (operator) turned off email.'],
+  ['ban', 'off', 'operator', 'ann (operator) deactivated off.'],
+  ['add', '12 people', 'operator', 'ann (operator) imported accounts from another chat.'],
+  ['revoke', '#sales', 'operator', 'ann (operator) removed rights in #sales with an import.'],
+  ['paint', '{by}', 'operator', 'ann (operator) ran the command “paint” for {by}.'],
+])('the audit entry %s %s by an %s reads: %s', (action, subject, role, sentence) => {
+  expect(sentenceOf(action, subject, role)).toBe(sentence);
+});
+
+it('an operator without a key has no name in the audit log', () => {
+  expect(sentenceOf('unban', 'eve', 'operator', LOCAL_OPERATOR_NAME)).toBe('An operator reactivated eve.');
+});
