@@ -97,9 +97,9 @@ describe('ChatMachine restore', () => {
 
   it('refuses an unknown format, and reports its number', () => {
     const bytes = emptySnapshot();
-    bytes[2] = 9; // the format
+    bytes[2] = 10; // the format
     expect(() => restore(new ChatMachine(), [bytes])).toThrowError(
-      'the snapshot of the chat cannot be restored: its format is 9, and this program reads formats 3 to 8',
+      'the snapshot of the chat cannot be restored: its format is 10, and this program reads formats 3 to 9',
     );
   });
 
