@@ -363,17 +363,17 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       const nora = await signUp('nora');
       const { page } = nora;
       const dialog = page.getByRole('dialog');
-      const [, wim] = await Promise.all(
-        ['wilma', 'wim', 'wido'].map(async (name) => {
+      const [, zyg] = await Promise.all(
+        ['zyra', 'zyg', 'zyon'].map(async (name) => {
           const client = await cluster.connect('n1');
           for (const line of [`1|${name}`, 'join|#general']) await client.askAll(line);
           return client;
         }),
       );
-      for (const line of ['3|#general|Farewell', '3|nora|Goodbye']) await wim?.askAll(line);
-      await conclave('people', 'ban', 'wido');
-      await conclave('people', 'ban', 'wim');
-      await page.locator('nav .entry', { hasText: 'wim' }).getByText('Deactivated').waitFor();
+      for (const line of ['3|#general|Farewell', '3|nora|Goodbye']) await zyg?.askAll(line);
+      await conclave('users', 'ban', 'zyon');
+      await conclave('users', 'ban', 'zyg');
+      await page.locator('nav .entry', { hasText: 'zyg' }).getByText('Deactivated').waitFor();
 
       const expectOptions = async (field: Locator, typed: string, names: string[]): Promise<void> => {
         await field.fill(typed);
@@ -381,25 +381,25 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         await field.fill('');
       };
       const close = (): Promise<void> => dialog.getByRole('button', { name: 'Close', exact: true }).click();
-      await expectOptions(page.getByRole('textbox', { name: 'Message to #general' }), '@wi', ['wilma']);
+      await expectOptions(page.getByRole('textbox', { name: 'Message to #general' }), '@zy', ['zyra']);
       await button(nora, 'New message').click();
-      await expectOptions(dialog.getByRole('combobox'), 'wi', ['wilma']);
+      await expectOptions(dialog.getByRole('combobox'), 'zy', ['zyra']);
       await close();
       await page.keyboard.press('Control+k');
-      // Nora has a conversation with Wim.
-      await expectOptions(dialog.getByRole('combobox'), 'wi', ['wim', 'wilma', 'Search messages for “wi”']);
+      // Nora has a conversation with Zyg.
+      await expectOptions(dialog.getByRole('combobox'), 'zy', ['zyg', 'zyra', 'Search messages for “zy”']);
       await close();
 
       await button(nora, 'All people').click();
-      await dialog.getByRole('link', { name: 'wido Deactivated' }).waitFor();
+      await dialog.getByRole('link', { name: 'zyon Deactivated' }).waitFor();
       await close();
       await page.getByRole('button', { name: /^\d+ members$/ }).click();
-      await dialog.getByRole('listitem').filter({ hasText: 'wido' }).getByText('Deactivated').waitFor();
+      await dialog.getByRole('listitem').filter({ hasText: 'zyon' }).getByText('Deactivated').waitFor();
       await close();
-      await page.locator('.message', { hasText: 'Farewell' }).getByRole('button', { name: 'wim' }).click();
-      await dialog.getByText('Account: wim · Deactivated').waitFor();
+      await page.locator('.message', { hasText: 'Farewell' }).getByRole('button', { name: 'zyg' }).click();
+      await dialog.getByText('Account: zyg · Deactivated').waitFor();
       await dialog.getByRole('link', { name: 'Write a direct message' }).click();
-      await page.locator('[data-conversation="wim"] > header').getByText('Deactivated').waitFor();
+      await page.locator('[data-conversation="zyg"] > header').getByText('Deactivated').waitFor();
       expect(await page.getByText(/delivered later|Administrat/).count()).toBe(0);
     });
 
