@@ -121,7 +121,8 @@ export class NodeFiles implements FileService {
   /** Issues an upload ticket under a new file ID, or passes the reason for refusing it to `done`. */
   issueUploadTicket(account: AccountIndex, bytes: number, done: (answer: UploadTicketAnswer) => void): void {
     const key = this.#context?.views.files()?.uploadKey ?? null;
-    if (key === null)
+    // A state that was just restored has no cluster time until its next command.
+    if (key === null || this.#context?.views.files()?.ticketClusterMs === 0)
       return done({
         why: 'this node is not ready for files yet: try again in a moment',
         code: 'unavailable',

@@ -114,7 +114,8 @@ function refuseAction(state: ChatState, action: Action): Decision<never> | null 
   if (target === undefined) return refuse('no-person', action.name);
   const { isAdministrator, ban, isBanByAdministrator } = state.people.personOf(target.index);
   if (isAdministrator) return refuse('is-administrator', target.name);
-  if (action.kind !== 'unban') return ban === null ? null : refuse('is-deactivated', target.name);
+  if (action.kind !== 'unban')
+    return ban === null ? refuseHookBot(state, target) : refuse('is-deactivated', target.name);
   if (ban === null) return refuse('not-deactivated', target.name);
   return isBanByAdministrator ? null : refuse('banned-by-operator', target.name);
 }
@@ -141,8 +142,6 @@ function recordPasswordLink(state: ChatState, caller: Readonly<Account>, name: s
   const target = findAccount(state, name);
   if (target === undefined) return refuse('no-person', name);
   const { ssoIdentity, mail } = state.people.personOf(target.index);
-  const botRefusal = refuseHookBot(state, target);
-  if (botRefusal !== null) return botRefusal;
   if (ssoIdentity !== '') return refuse('uses-sso', target.name);
   if (!isOn(state, 'mail')) return refuse('no-mail-server', '');
   if (mail === '') return refuse('has-no-address', target.name);

@@ -212,7 +212,7 @@ function ban(
       ? removeMember(state, room, caller, target, banned)
       : [
           ...space,
-          ...withdrawInvitations(state, room, target.index),
+          ...withdrawInvitations(state, room, new Set([target.index])),
           { kind: 'setMembership', room: room.index, account: target.index, membership: banned },
         ];
   return doneInRoom(state, latestLineMs(state, room), 'banned', room.name, target.name, changes);

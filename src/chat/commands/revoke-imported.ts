@@ -4,7 +4,7 @@
  */
 
 import { changeNothing, defineInternalCommand } from '../rules/command.ts';
-import { roomLine } from '../rules/rooms.ts';
+import { roomLine, withdrawInvitations } from '../rules/rooms.ts';
 import { account, flag, list, text, word } from '../schema/field.ts';
 import { group } from '../schema/group.ts';
 import { accountIndex, type AccountIndex } from '../ids.ts';
@@ -55,6 +55,7 @@ export const revokeImported = defineInternalCommand('revoke-imported', {
     const owner = chooseOwner(state, room, (it) => maxRanks.get(it) !== 'none');
     const changedNames: string[] = [];
     const changes: Change[] = owner === room.owner ? [] : [{ kind: 'setOwner', room: room.index, owner }];
+    const removed = new Set<AccountIndex>();
     for (const [member, rank] of maxRanks) {
       const person = state.accounts.get(member);
       const membership = membershipIn(state, room, member);
@@ -67,7 +68,9 @@ export const revokeImported = defineInternalCommand('revoke-imported', {
       else if (membership?.kind === 'member')
         changes.push(...demotionChanges(room, person, membership, rank === 'speaker'));
       if (changes.length > changesBefore) changedNames.push(person.name);
+      if (membership?.kind === 'member' && rank === 'none') removed.add(member);
     }
+    changes.unshift(...withdrawInvitations(state, room, removed));
     if (closes && room.entry === 'open')
       changes.push(
         { kind: 'setRoom', room: room.index, to: { entry: 'invited' } },

@@ -126,7 +126,8 @@ export const requireSso = defineOperatorCommand('require-sso', {
   formatReply: (_done, { required }) =>
     required === 'off'
       ? 'Linked accounts can log in with a password again.'
-      : 'Linked accounts must use single sign-on or an app password. Current logins last until they expire.' +
+      : 'Linked accounts must use single sign-on or an app password. Current logins continue.' +
+        '\nTo end those of one account: npx --no conclave users logout NAME' +
         '\nTo list the accounts that are not linked: npx --no conclave doctor',
 });
 

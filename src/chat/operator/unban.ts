@@ -1,5 +1,6 @@
 import { VERSION_WITH_WITHDRAWALS } from '../newest-version.ts';
 import { text } from '../schema/field.ts';
+import { revokeInvitationsBy } from './invite.ts';
 import { withAccount, defineOperatorCommand } from './operator-command.ts';
 
 /** The operator command that lifts the ban on an account. */
@@ -10,7 +11,9 @@ export const unban = defineOperatorCommand('unban', {
     const isCounted = before.ban !== null && state.rules >= VERSION_WITH_WITHDRAWALS;
     const liftedBans = before.liftedBans + (isCounted ? 1 : 0);
     const person = { ...before, ban: null, isBanByAdministrator: false, liftedBans };
-    return { changes: [{ kind: 'setPerson', person }] };
+    // A ban under older rules has left the user's invitations to sign up in place.
+    const revoked = isCounted ? revokeInvitationsBy(state, index) : [];
+    return { changes: [{ kind: 'setPerson', person }, ...revoked] };
   }),
 
   // The rest declares its HTTP route, and its command line.

@@ -117,14 +117,14 @@ const deleteHookChanges = (
   { kind: 'deleteHookBot', bot: bot.index },
 ];
 
-/** The changes that withdraw the open invitations which this user sent for the room. */
+/** The changes that withdraw the open invitations which these users sent for the room. */
 export const withdrawInvitations = (
   { rules }: ChatState,
   { index: room, memberships }: Readonly<Room>,
-  inviter: AccountIndex,
+  inviters: ReadonlySet<AccountIndex>,
 ): readonly Change[] =>
   Array.from(rules < VERSION_WITH_WITHDRAWALS ? [] : memberships).flatMap(([account, it]): Change[] =>
-    it.kind === 'invited' && it.by === inviter
+    it.kind === 'invited' && it.by !== undefined && inviters.has(it.by)
       ? [{ kind: 'setMembership', room, account, membership: withoutInvitation(it) ?? null }]
       : [],
   );
@@ -159,7 +159,7 @@ export const removeMember = (
   state.hooks.has(person.index)
     ? deleteHookChanges(room, person, caller.name)
     : [
-        ...withdrawInvitations(state, room, person.index),
+        ...withdrawInvitations(state, room, new Set([person.index])),
         ...leaveChanges(state, room, person, membership, caller.name),
         // The user no longer receives the room's lines, so their devices are notified directly.
         {

@@ -22,9 +22,13 @@ export function* administer(
       ? { kind: typed.kind, key: invitationKeyOf(typed.code), uses: 0, forMs: 0, note: typed.note }
       : typed;
   const result = yield* runner.submitAndWait(pending, { kind: 'administer', action });
-  if (result.kind !== 'done') return result;
-  const { accountMail, views } = context;
-  const { addressKey, listener } = pending.connection;
+  const { accountMail, views, node } = context;
+  const { addressKey, listener, number } = pending.connection;
+  // A retry gets the stored result even after the role has ended.
+  const { account = null, app } = views.connection(node, number) ?? {};
+  const hasRole =
+    account !== null && app === '' && views.people()?.at(account.index)?.isAdministrator === true;
+  if (result.kind !== 'done' || !hasRole) return result;
   if (typed.kind === 'password-link') {
     const mail = views.people()?.byName(result.subject)?.mail ?? '';
     const outcome = accountMail?.requestPasswordReset(mail, addressKey, listener.languages) ?? 'off';

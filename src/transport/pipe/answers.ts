@@ -248,15 +248,17 @@ export class Answers {
   answerQuery(connection: Connection, pending: PendingRequest, query: ConversationQuery): void {
     this.#service.reads.start(connection, pending, () => {
       const { node, views } = this.#context;
-      const account = views.connection(node, connection.number)?.account?.index;
-      if (account === undefined || views.conversations() === null) return pending.answer(NOT_LOGGED_IN);
+      const login = views.connection(node, connection.number);
+      const account = login?.account?.index;
+      if (login === undefined || account === undefined || views.conversations() === null)
+        return pending.answer(NOT_LOGGED_IN);
       if (query.kind === 'upload') return this.#answerUpload(connection, pending, account, query.bytes);
       // Later commands of the connection wait, so that they cannot change the answer.
       pending.progress = { kind: 'preparing' };
       this.#runOrEnqueue({
         connection,
         pending,
-        pieces: this.#answer(connection, pending, account, query),
+        pieces: this.#answer(connection, pending, { account, appPassword: login.app }, query),
       });
     });
   }
@@ -268,7 +270,7 @@ export class Answers {
   *#answer(
     connection: Connection,
     { tag }: PendingRequest,
-    account: AccountIndex,
+    caller: Pick<QueryContext, 'account' | 'appPassword'>,
     query: ConversationQuery,
   ): Generator<string, string | Reply> {
     const { views, files, clock, options } = this.#context;
@@ -280,8 +282,7 @@ export class Answers {
         if (current === null) throw new TypeError('the rules have no conversations any more');
         return current;
       },
-      account,
-      appPassword: views.connection(this.#context.node, connection.number)?.app ?? '',
+      ...caller,
       reader,
       wantsFlags: connection.wantsFlags,
       readable: (line) => withFileUrl(line, files, reader),

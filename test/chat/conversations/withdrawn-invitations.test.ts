@@ -45,6 +45,25 @@ describe("a member's invitation to a room", () => {
     expect(users.type('eve', 'join|#den')).toBe(JOINED);
   });
 
+  it('is withdrawn when an import removes them', () => {
+    upgrade();
+    const [ann, bob] = [users.account('ann'), users.account('bob')];
+    const members = [ann, bob].map((account) => ({ account, rank: 'member' as const }));
+    users.asNode({
+      kind: 'bring',
+      origin: 'slack C1',
+      beginning: { kind: 'room', name: '#old', topic: '', aside: '' },
+      after: 0,
+      authors: [],
+      lines: [],
+      opening: { members, entry: 'invited', shows: 'all', writes: 'all', topics: 'all' },
+    });
+    expect(users.type('bob', 'invite|#old|eve')).toBe('[you invited eve to #old]');
+    const revocation = { members: [{ account: bob, rank: 'none' }], closes: false, archives: false } as const;
+    users.asNode({ kind: 'revoke-imported', operator: 'root', origin: 'slack C1', ...revocation });
+    expect(users.type('eve', 'join|#old')).toBe('[there is no room #old]');
+  });
+
   it('survives if they leave by themselves', () => {
     upgrade();
     users.type('bob', 'leave|#den');
@@ -85,4 +104,13 @@ describe("a member's invitation to a room", () => {
     expect(users.type('ann', 'invite|#den|dan')).toBe('[you invited dan to #den]');
     expect(users.type('ann', 'invite|#den|eve')).toContain('is full');
   });
+});
+
+it('an invitation to sign up stays invalid if a ban from before the upgrade is lifted', () => {
+  users.asOperator({ kind: 'settings', values: [{ name: 'invitationsPerUser', value: '1' }] });
+  expect(users.do('bob', { kind: 'invitation', key: 'key' })).toMatchObject({ kind: 'done' });
+  ban();
+  upgrade();
+  unban();
+  expect(users.chat.machine.people()!.invitations).toEqual([]);
 });

@@ -6,7 +6,7 @@ import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { noteReader } from './reference-reading.ts';
-import { newRoom, addRoomLine } from './reference-rooms.ts';
+import { newRoom, addRoomLine, withdrawInvitations } from './reference-rooms.ts';
 import type { ReferenceState } from './reference-state.ts';
 import type { RefConversation, RefRoom, ReferenceConversations } from './reference-conversations.ts';
 
@@ -141,8 +141,10 @@ export function revokeImported(
   const [room] = importedFrom(conversations, [origin]);
   if (room?.kind !== 'room' || room.owner === 0 || machineResult.kind !== 'ordered') return machineResult;
   for (const person of machineResult.subject.split(',').flatMap((name) => state.accountCalled(name) ?? [])) {
-    if (room.memberships.get(person.index)?.kind === 'member')
+    if (room.memberships.get(person.index)?.kind === 'member') {
       addRoomLine(conversations, room, person, 'left', OPERATOR);
+      withdrawInvitations(conversations, room, person.index);
+    }
     room.memberships.delete(person.index);
   }
   if (!room.memberships.has(room.owner)) {

@@ -51,6 +51,31 @@ describe("an administrator's role", () => {
     expect(repliesOf('ann')).toEqual([expect.stringContaining('an app password only logs in')]);
   });
 
+  it('is not carried by an app password whose login ends while its query waits', () => {
+    const { harness } = chat;
+    chat.type('ann', `app|irssi|${APP_PASSWORD}`);
+    const [app, next] = [harness.connect(), harness.connect()];
+    app.send(`0|ann123|${APP_PASSWORD}`);
+    const crowd = Array.from({ length: 60 }, (_, at) => harness.createUser(`user${at}`));
+    for (const user of crowd) user.sendRaw('rooms\n');
+    app.sendRaw('administration|audit\n');
+    harness.n1.service.flush();
+    harness.n1.log.run();
+    next.send(`0|ann123|${APP_PASSWORD}`);
+    expect(app.read().join()).toContain('an app password only logs in');
+  });
+
+  it('is needed to repeat the email of an earlier action', () => {
+    chat.turnOnEmail();
+    chat.operate({ kind: 'address', name: 'ben', mail: 'ben@example.com' });
+    const client = chat.harness.connect();
+    client.send(`hello|${'x'.repeat(24)}|1|device`, '#1|0|ann123|secret');
+    for (const _ of ['first', 'retry']) client.send('#2|admin|password-link|ben');
+    chat.operate({ kind: 'revoke-admin', name: 'ann' });
+    client.send('#2|admin|password-link|ben');
+    expect(chat.emails).toHaveLength(2);
+  });
+
   it('ends when an operator revokes it, together with the open invitations', () => {
     chat.type('ann', `admin|invite|${CODE}`);
     chat.operate({ kind: 'revoke-admin', name: 'ann' });
@@ -186,6 +211,11 @@ describe('an administrator', () => {
     );
     expect(chat.type('ann', 'admin|unhook|#sales|disk')).toBe('[the webhook in #sales is deleted]');
     expect(chat.list('ann', 'administration|webhooks')).toEqual(['[0 entries]']);
+  });
+
+  it("cannot deactivate a webhook's bot, which would let them undo `webhooks off`", () => {
+    chat.type('eve', 'hook|#sales|disk|a-code-for-the-webhook');
+    expect(chat.type('ann', 'admin|ban|disk-bot')).toContain('belongs to a webhook');
   });
 
   it('has a password link emailed to the user, and never sees it', () => {
