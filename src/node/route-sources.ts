@@ -79,8 +79,8 @@ export function adminSource(parts: NodeParts, openBackup: () => Promise<OpenedBa
       views: () => replication.machine.people(),
       conversations: () => replication.machine.conversations(),
       operate: (operatorName, command, done) => {
-        // A purge (stored as `unsay`) takes several commands, which this node has to prepare.
-        if (command.kind === 'unsay')
+        // A purge (stored as `unsay`) or a deletion by date takes several commands, which this node prepares.
+        if (command.kind === 'unsay' || command.kind === 'delete-messages')
           void purgeMessages(replication, operatorName, command).then((outcome) => done(...outcome));
         else service.nodeCommands.operate(operatorName, command, done);
       },

@@ -391,6 +391,11 @@ export class AllCommands {
           return { conversation, first: this.#message(), last: this.#message(), isSeen: this.#oneIn(2) };
         }),
       }),
+      'delete-before': () => ({
+        beforeMs: pick(0, START_MS, START_MS + this.#chat.nowMs),
+        messages: this.#listOf(12, this.#message),
+        mail: this.#listOf(2, () => ({ account: this.#account(), message: this.#message() })),
+      }),
       post: () => ({ key: this.#key(), text: this.#text() }),
       'end-push': this.#push,
       'sign-push': () => ({ key: pick('s1', 's2') }),
@@ -444,6 +449,7 @@ export class AllCommands {
         sinceMs: pick(0, START_MS),
         found: pick(0, 3),
       }),
+      'delete-messages': () => ({ beforeMs: pick(0, START_MS, 2 * START_MS), found: pick(0, 3) }),
       export: named,
       'remove-picture': named,
       'grant-admin': named,

@@ -88,7 +88,7 @@ import { unhook } from './unhook.ts';
 import { unpin } from './unpin.ts';
 import { unpush } from './unpush.ts';
 import { unreact } from './unreact.ts';
-import { purgeMessages } from './purge-messages.ts';
+import { deleteBefore, purgeMessages } from './purge-messages.ts';
 import { upload } from './upload.ts';
 import { expireSsoLogins, ssoLogin } from './sso-login.ts';
 import { welcome } from './welcome.ts';
@@ -209,6 +209,7 @@ const INTERNAL = [
   limitFiles,
   limitChat,
   purgeMessages,
+  deleteBefore,
   post,
   endPush,
   signPush,

@@ -1,12 +1,14 @@
 /*
- * Lets an operator purge (remove) the messages of one account, such as a spammer. A large purge takes several
- * commands. What happens to a message depends on its delivery: see `ByDelivery`.
+ * Lets an operator purge (remove) the messages of one account, such as a spammer, or all messages from before
+ * a day. A large purge takes several commands. What happens to a message depends on its delivery: see
+ * `ByDelivery`.
  */
 
 import { changeNothing, defineInternalCommand } from '../rules/command.ts';
-import { account, conversation, flag, list, message } from '../schema/field.ts';
+import { account, conversation, flag, list, message, whole } from '../schema/field.ts';
 import { group } from '../schema/group.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import type { Change } from '../state/changes/change.ts';
 import type { MailboxEntry } from '../state/changes/mailbox.ts';
 import { otherSide, sideOf } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
@@ -15,6 +17,7 @@ import { isAuthoredBy } from '../views/visibility.ts';
 import type { ConversationIndex, MessageId } from '../ids.ts';
 import { operatorResult } from '../state/result.ts';
 import { isText } from '../state/messages/message-codec.ts';
+import { VERSION_WITH_DELETION_BY_DATE } from '../newest-version.ts';
 
 /** A conversation whose purge is complete. */
 const purgedRange = group('purgedRange', {
@@ -40,7 +43,8 @@ export const purgeMessages = defineInternalCommand('unsay', {
   decide(state, _node, { account: index, messages, ended }) {
     const author = state.accounts.get(index);
     if (author === undefined) return changeNothing(operatorResult('', 0));
-    const { unread, inFlight, received, count } = groupByDelivery(state, author, messages);
+    const found = groupByDelivery(state, linesBy(state, author, messages));
+    const { unread, inFlight, received, count } = found;
     const conversationsWithSeenMessages = new Set(
       [...inFlight, ...received].map((id) => state.messages.lineHead(id)?.conversation),
     );
@@ -60,17 +64,53 @@ export const purgeMessages = defineInternalCommand('unsay', {
           text: clearingText(author.name, first, last),
         })),
         { kind: 'dropMail', mail: unread },
-        ...inFlight.map((id) => ({
-          kind: 'rewrite' as const,
-          message: id,
-          newKind: 'deleted' as const,
-          text: '',
-        })),
-        { kind: 'dropLines', messages: received },
+        ...removeSent(found),
       ],
     };
   },
 });
+
+/**
+ * Removes one batch of the messages and events from before a time. A node selects them from its own replica,
+ * so those that are gone or newer are skipped. As with expiry, no line reports it. `mail` has messages from
+ * before conversations existed, which are only in a mailbox.
+ */
+export const deleteBefore = defineInternalCommand('delete-before', {
+  code: 98,
+  fields: { beforeMs: whole, messages: list(message), mail: list(group('mail', { account, message })) },
+  sender: 'node',
+  sinceVersion: VERSION_WITH_DELETION_BY_DATE,
+  decide(state, _node, { beforeMs, messages, mail }) {
+    const isOld = (id: MessageId): boolean => (state.messages.get(id)?.wallTimeMs ?? Infinity) < beforeMs;
+    const found = groupByDelivery(state, messages.filter(isOld));
+    const oldMail = mail.filter(
+      (it) => isOld(it.message) && state.accounts.get(it.account)?.mailbox.has(it.message),
+    );
+    return {
+      result: operatorResult('', found.count + oldMail.length),
+      changes: [{ kind: 'dropMail', mail: [...found.unread, ...oldMail] }, ...removeSent(found)],
+    };
+  },
+});
+
+/** Those of the lines that hold this account's words. */
+function* linesBy(
+  state: ChatState,
+  author: Readonly<Account>,
+  ids: readonly MessageId[],
+): Generator<MessageId> {
+  for (const id of ids) {
+    const head = state.messages.lineHead(id);
+    if (head === undefined || !isAuthoredBy(head, author.index)) continue;
+    yield id;
+  }
+}
+
+/** The changes for the messages that are in no mailbox. */
+const removeSent = ({ inFlight, received }: ByDelivery): readonly Change[] => [
+  ...inFlight.map((id): Change => ({ kind: 'rewrite', message: id, newKind: 'deleted', text: '' })),
+  { kind: 'dropLines', messages: received },
+];
 
 interface ByDelivery {
   /** Messages that are still in mailboxes. */
@@ -85,8 +125,8 @@ interface ByDelivery {
   readonly count: number;
 }
 
-/** Groups the account's messages by how far their delivery has got. */
-function groupByDelivery(state: ChatState, author: Readonly<Account>, ids: readonly MessageId[]): ByDelivery {
+/** Groups the messages by how far their delivery has got. */
+function groupByDelivery(state: ChatState, ids: Iterable<MessageId>): ByDelivery {
   const { messages, conversations, accounts } = state;
   const unread: MailboxEntry[] = [];
   const inFlight: MessageId[] = [];
@@ -94,14 +134,14 @@ function groupByDelivery(state: ChatState, author: Readonly<Account>, ids: reado
   let count = 0;
   for (const id of new Set(ids)) {
     const head = messages.lineHead(id);
-    if (head === undefined || !isAuthoredBy(head, author.index)) continue;
+    if (head === undefined) continue;
     if (isText(head.kind)) count += 1;
     if (!messages.isWaiting(id)) {
       received.push(id);
       continue;
     }
     const pair = conversations.table.get(head.conversation);
-    const recipient = pair?.kind === 'pair' ? otherSide(pair, author.index).account : author.index;
+    const recipient = pair?.kind === 'pair' ? otherSide(pair, head.sender).account : head.sender;
     if (accounts.get(recipient)?.mailbox.has(id) === true) unread.push({ account: recipient, message: id });
     else if (isText(head.kind)) inFlight.push(id);
   }

@@ -14,6 +14,7 @@ import { grantAdmin, revokeAdmin } from './administrators.ts';
 import { ban } from './ban.ts';
 import { clear } from './clear.ts';
 import { deletePerson } from './delete.ts';
+import { deleteMessages } from './delete-messages.ts';
 import { exportPerson } from './export.ts';
 import { hook } from './hook.ts';
 import { invite } from './invite.ts';
@@ -66,6 +67,7 @@ export const OPERATOR_COMMANDS = {
   'revoke-admin': revokeAdmin,
   owner,
   'require-sso': requireSso,
+  'delete-messages': deleteMessages,
 } as const satisfies { readonly [Kind in AuditKind]: DeclaredOperatorCommand<Kind> };
 
 type Declarations = typeof OPERATOR_COMMANDS;

@@ -243,7 +243,7 @@ export class MessageBuilder {
       const line = checkMessage(record);
       this.#register(record.id, line);
       hash.add(fact);
-      if (line !== null) this.#state.conversations.history.add(line.conversation, fact.bytes);
+      if (line !== null) this.#state.conversations.history.add(line.conversation, line.sender, fact.bytes);
       this.#conversations.metadata.message(record.id, record);
     });
   }
@@ -282,7 +282,7 @@ export class MessageBuilder {
       next = id;
       const head = messages.isWaiting(id) ? messages.lineHead(id) : undefined;
       if (head !== undefined) {
-        conversations.history.remove(head.conversation, messages.factOf(id)?.bytes ?? 0);
+        conversations.history.remove(head.conversation, head.sender, messages.factOf(id)?.bytes ?? 0);
         countAsUnread(this.#state, id);
       }
       work += head === undefined ? 1 : WORK_PER_LINE;

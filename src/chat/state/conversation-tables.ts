@@ -7,8 +7,8 @@
  * monotonic clock, and a "fact" is a record's contribution to the state's hash.
  */
 
-import { message, messageOrNone, node, signed, whole, type ValueOf } from '../schema/field.ts';
-import { addedWithDefault } from '../schema/group.ts';
+import { account, list, message, messageOrNone, node, signed, whole, type ValueOf } from '../schema/field.ts';
+import { added, addedWithDefault, group } from '../schema/group.ts';
 import { factOf, notInHash, record } from '../schema/record.ts';
 import {
   conversationIndex,
@@ -68,6 +68,10 @@ const PAIR = -1;
 const MAX_LOOK_ALIKES = 32;
 const NONE: readonly never[] = [];
 
+/** A flooder's history is removed up to the message `trimmedTo`, as all history is up to the chat's own. */
+export type FloodMark = ValueOf<typeof floodMark>;
+const floodMark = group('floodMark', { account, trimmedTo: whole });
+
 /** The cluster-wide values that concern conversations. */
 export type ConversationScalars = ValueOf<typeof ConversationScalars>;
 export const ConversationScalars = record(
@@ -93,6 +97,8 @@ export const ConversationScalars = record(
      * no metadata yet.
      */
     metadataFrom: addedWithDefault(0, messageOrNone),
+    /** The marks of the most recent flooders, the newest last. Unset until the first flood. */
+    floodMarks: added(list(floodMark)),
   },
 );
 
@@ -107,6 +113,7 @@ export class ConversationTables implements ConversationScalars {
   nextToShorten = 0;
   offsetMs = 0;
   metadataFrom: MessageId | 0 = 0;
+  floodMarks: readonly FloodMark[] | undefined = undefined;
   /** How far each node's wall clock is ahead of cluster time, as last reported. */
   clocks: ReadonlyMap<NodeId, number> = new Map();
   /** The first message of each hour, ascending. */
@@ -116,6 +123,8 @@ export class ConversationTables implements ConversationScalars {
 
   readonly lines = new LineIndex();
   readonly history = new HistoryUsage();
+  /** The cache of `protectedLines`, by a conversation's list of pins. An entry is freed with that list. */
+  readonly protectedByPins = new WeakMap<readonly MessageId[], readonly MessageId[]>();
   readonly #pairs = new Map<number | string, ConversationIndex>();
   /** The last lookup of `pairOf`. Setting `a` to 0 invalidates it. */
   readonly #lastPair = {
@@ -171,6 +180,11 @@ export class ConversationTables implements ConversationScalars {
   /** The index that the next new conversation gets. */
   get next(): ConversationIndex {
     return conversationIndex(this.createdCount + 1);
+  }
+
+  /** The message up to which this sender's history is removed. Pinned and waiting lines go later. */
+  trimmedToOf(sender: AccountIndex): number {
+    return Math.max(this.trimmedTo, this.floodMarks?.find((it) => it.account === sender)?.trimmedTo ?? 0);
   }
 
   /** The number of rooms, excluding group conversations. */
@@ -530,18 +544,20 @@ export function setClock(
 export function countAsHistory(
   { conversations: { history }, messages }: ChatState,
   conversation: ConversationIndex,
+  sender: AccountIndex,
   id: MessageId,
 ): void {
   const fact = messages.factOf(id);
-  if (fact !== undefined) history.add(conversation, fact.bytes);
+  if (fact !== undefined) history.add(conversation, sender, fact.bytes);
 }
 
 /** Removes a line from the history's counts. Call this before the line changes. */
 export function uncountAsHistory(
   { conversations: { history }, messages }: ChatState,
   conversation: ConversationIndex,
+  sender: AccountIndex,
   id: MessageId,
 ): void {
   const fact = messages.factOf(id);
-  if (fact !== undefined) history.remove(conversation, fact.bytes);
+  if (fact !== undefined) history.remove(conversation, sender, fact.bytes);
 }

@@ -1,14 +1,18 @@
 import { copyIntoLarger } from '../../base/memory.ts';
-import type { ConversationIndex } from '../ids.ts';
+import type { AccountIndex, ConversationIndex } from '../ids.ts';
+import { SenderUsage } from './sender-usage.ts';
 
 const INITIAL_CAPACITY = 4_096;
 
 /**
- * Counts the messages and bytes of history, in total and per conversation, so that retention can enforce its
- * limits. History is every stored line (message or event) that is not waiting for its recipient. Derived from
- * the messages.
+ * Counts the messages and bytes of history, in total, per conversation and per sender, so that retention can
+ * enforce its limits. History is every stored line (message or event) that is not waiting for its recipient.
+ * Derived from the messages.
  */
 export class HistoryUsage {
+  readonly linesBySender = new SenderUsage();
+  /** Excludes metadata, or reactions could make a message's author a flooder. */
+  readonly bytesBySender = new SenderUsage();
   #messages = 0;
   #bytes = 0;
   #lineBytes = 0;
@@ -38,7 +42,7 @@ export class HistoryUsage {
     this.#bytes += bytes;
   }
 
-  add(conversation: ConversationIndex, bytes: number): void {
+  add(conversation: ConversationIndex, sender: AccountIndex, bytes: number): void {
     if (conversation >= this.#messagesOf.length) this.#grow(2 * conversation);
     const before = this.#messagesOf[conversation] ?? 0;
     if (before === 0) this.#conversationCount += 1;
@@ -47,9 +51,11 @@ export class HistoryUsage {
     this.#messages += 1;
     this.#bytes += bytes;
     this.#lineBytes += bytes;
+    this.linesBySender.add(sender, 1);
+    this.bytesBySender.add(sender, bytes);
   }
 
-  remove(conversation: ConversationIndex, bytes: number): void {
+  remove(conversation: ConversationIndex, sender: AccountIndex, bytes: number): void {
     const left = (this.#messagesOf[conversation] ?? 0) - 1;
     if (left === 0) this.#conversationCount -= 1;
     this.#messagesOf[conversation] = left;
@@ -57,6 +63,8 @@ export class HistoryUsage {
     this.#messages -= 1;
     this.#bytes -= bytes;
     this.#lineBytes -= bytes;
+    this.linesBySender.add(sender, -1);
+    this.bytesBySender.add(sender, -bytes);
   }
 
   /** Whether this conversation takes more than the average of all conversations with history. */

@@ -225,6 +225,7 @@ export const AUDIT_KINDS = [
   'revoke-admin',
   'owner',
   'require-sso',
+  'delete-messages',
 ] as const;
 export type AuditKind = (typeof AUDIT_KINDS)[number];
 

@@ -7,13 +7,25 @@
  * Up to the ID `trimmedTo`, all received messages have been removed; the others are removed once they are
  * received. Pinned messages stay until they are unpinned. A message's age is derived from the recorded first
  * message of each hour.
+ *
+ * A "flooder" is an account with more than a quarter of history (`sender-usage.ts`). It has a `trimmedTo` of
+ * its own, so finding its oldest lines needs no index.
  */
 
 import { Hour } from './conversation-tables.ts';
-import { dropLine, trimToLineLimit } from './changes/lines.ts';
-import { dropPin, hasTooManyFiles, isPinned, evictFiles } from './message-metadata.ts';
-import { conversationIndex, messageId, type ConversationIndex, type MessageId } from '../ids.ts';
+import { dropExpired, dropLine, trimToLineLimit } from './changes/lines.ts';
+import { dropPin, hasTooManyFiles, evictFiles } from './message-metadata.ts';
+import { isProtected, linesPinnedWith } from './pinned-lines.ts';
+import { VERSION_WITH_FLOODERS, VERSION_WITH_WHOLE_PINS } from '../newest-version.ts';
+import {
+  conversationIndex,
+  messageId,
+  type AccountIndex,
+  type ConversationIndex,
+  type MessageId,
+} from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
+import type { SenderUsage } from './sender-usage.ts';
 
 const HOURS_A_DAY = 24;
 const HOUR_MS = 3_600_000;
@@ -45,6 +57,8 @@ const MAX_DROPS = 64;
  * shrinks gradually.
  */
 const GRADUAL_DROPS = 4;
+/** How many flooders keep their `FloodMark`. One that lost it is scanned from the start again. */
+const MAX_FLOOD_MARKS = 8;
 
 type LimitKind = 'messages' | 'bytes';
 
@@ -74,6 +88,7 @@ export function trim(state: ChatState): void {
   const exceeded = exceededLimit(state);
   if (exceeded === null) return;
   const maxDrops = isNearlyFull(state) ? MAX_DROPS : GRADUAL_DROPS;
+  if (state.rules >= VERSION_WITH_FLOODERS && trimFlooders(state, exceeded, maxDrops)) return;
   // Take from a flooded conversation if there is one, and otherwise the oldest lines of all.
   if (trimFloodedConversation(state, exceeded, maxDrops) === 0)
     expireUpTo(state, state.messages.length, maxDrops);
@@ -110,6 +125,40 @@ const isNearMessageLimit = ({ messages, limits }: ChatState): boolean =>
 const isNearByteLimit = ({ limitedBytes, limits }: ChatState): boolean =>
   limitedBytes >= limits.stateBytes * NEARLY_FULL;
 
+/** Works on the largest flooder that has lines left to examine. Returns false if there is none. */
+function trimFlooders(state: ChatState, exceeded: LimitKind, maxDrops: number): boolean {
+  const { history } = state.conversations;
+  // While all text is exempt from the byte limit, a line takes the same memory at any length.
+  const isTextCounted = exceeded === 'bytes' && history.lineBytes > state.exemptBytes;
+  const usage = isTextCounted ? history.bytesBySender : history.linesBySender;
+  return usage.flooders().some((account) => trimFlooder(state, account, usage, maxDrops));
+}
+
+/**
+ * Removes a flooder's oldest lines, except the chat's newest line. Returns whether it removed any, or has
+ * more to examine. Others' lines must stay until the scan has reached the flood.
+ */
+function trimFlooder(state: ChatState, account: AccountIndex, usage: SenderUsage, maxDrops: number): boolean {
+  const { conversations, messages } = state;
+  const upTo = messages.length - 1;
+  let trimmedTo = conversations.trimmedToOf(account);
+  let [scanned, drops] = [0, 0];
+  while (trimmedTo < upTo && scanned < MAX_SCANNED && drops < maxDrops && usage.isFlooder(account)) {
+    const id = messages.skipGap(messageId(trimmedTo + 1));
+    trimmedTo = Math.min(id, upTo);
+    if (id > upTo || !messages.has(id)) continue;
+    scanned += 1;
+    const head = messages.lineHead(id);
+    if (head?.sender !== account || messages.isWaiting(id) || isProtected(state, head.conversation, id))
+      continue;
+    dropLine(state, id);
+    drops += 1;
+  }
+  const others = conversations.floodMarks?.filter((it) => it.account !== account) ?? [];
+  conversations.floodMarks = [...others, { account, trimmedTo }].slice(-MAX_FLOOD_MARKS);
+  return drops > 0 || trimmedTo < upTo;
+}
+
 /**
  * If the conversation with the newest line takes more than its share, its own oldest lines are removed first,
  * so a flood only displaces itself. Returns how many lines were removed. The last line stays.
@@ -123,7 +172,7 @@ function trimFloodedConversation(state: ChatState, exceeded: LimitKind, maxDrops
   let drops = 0;
   for (const id of conversations.lines.of(index).after(0, MAX_SCANNED)) {
     if (id === latest || drops === maxDrops || !conversations.history.isAboveAverage(index, exceeded)) break;
-    if (messages.isWaiting(id) || isPinned(state, index, id)) continue;
+    if (messages.isWaiting(id) || isProtected(state, index, id)) continue;
     dropLine(state, id);
     drops += 1;
   }
@@ -158,15 +207,16 @@ export function unpin(
   { conversation, message }: { conversation: ConversationIndex; message: MessageId },
 ): void {
   dropPin(state, conversation, message);
-  const { messages, conversations } = state;
-  if (message <= conversations.trimmedTo && messages.has(message) && !messages.isWaiting(message))
-    dropLine(state, message);
+  const parts = linesPinnedWith(state, message);
+  dropExpired(state, parts);
+  if (state.rules >= VERSION_WITH_WHOLE_PINS)
+    trimToLineLimit(state, conversation, state.conversations.limits.historyLines, parts.length);
 }
 
 function isPinnedAnywhere(state: ChatState, id: MessageId): boolean {
   if (state.pins.size === 0) return false;
   const head = state.messages.lineHead(id);
-  return head !== undefined && isPinned(state, head.conversation, id);
+  return head !== undefined && isProtected(state, head.conversation, id);
 }
 
 /** Drops the `Hour` records that no kept message needs. */

@@ -203,6 +203,8 @@ export const REFUSALS = {
     'denied',
     'this account must sign in with {subject} on the web page; other clients need an app password',
   ],
+  /** `subject`: the day. */
+  'future-day': ['denied', '{subject} is in the future: choose today or an earlier day (UTC)'],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

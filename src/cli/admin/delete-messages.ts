@@ -1,5 +1,4 @@
 import type { Command } from 'commander';
-import { NEWEST, VERSION_WITH_DELETION_BY_DATE } from '../../chat/newest-version.ts';
 import type { ClusterOptions } from '../api/query-cluster.ts';
 import { EXIT, printLines } from '../output.ts';
 import type { Finish } from './people-commands.ts';
@@ -10,7 +9,7 @@ interface DeleteOptions extends ClusterOptions {
 }
 
 /**
- * Adds `conclave messages delete`. The help omits it until its version of the rules is released.
+ * Adds `conclave messages delete`.
  * @param withCluster adds the options for finding the cluster.
  */
 export function addMessages(
@@ -18,9 +17,7 @@ export function addMessages(
   finish: Finish,
   withCluster: (command: Command) => Command,
 ): void {
-  const group = program
-    .command('messages', { hidden: NEWEST < VERSION_WITH_DELETION_BY_DATE })
-    .description('delete old messages');
+  const group = program.command('messages').description('delete old messages');
   withCluster(group.command('delete'))
     .description('delete all messages and files from before a day, including pinned and undelivered ones')
     .requiredOption('--before <day>', 'the first day to keep, in UTC, such as 2025-01-01')

@@ -6,19 +6,22 @@
  * A conversation's history consists of lines (messages and events). `AuthoredLines` has the account's lines
  * in one conversation: `waiting` lists the undelivered ones, `received` the others, and `texts` counts those
  * that are neither events nor deleted.
+ * A deletion by date runs in the same way, with the kinds `delete-messages` and `delete-before`.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runView } from '../../base/run-view.ts';
+import type { CommandBody } from '../../chat/commands/index.ts';
 import type { OperatorCommand } from '../../chat/operator/index.ts';
-import type { AuthoredLines } from '../../chat/views/authored-lines.ts';
+import { totalOf, type AuthoredLines } from '../../chat/views/authored-lines.ts';
 import { messageId, type AccountIndex, type MessageId } from '../../chat/ids.ts';
 import type { NodeCommands, ExternalCommand, TaskDone } from '../../transport/pipe/submissions.ts';
 import type { Replication } from '../replication.ts';
 import { CATCH_UP_TIMEOUT_MS } from '../../transport/http/timeouts.ts';
 
-type PurgeCommand = Extract<OperatorCommand, { readonly kind: 'unsay' }>;
+type PurgeCommand = Extract<OperatorCommand, { readonly kind: 'unsay' | 'delete-messages' }>;
 type RemovalCommand = Extract<ExternalCommand, { readonly kind: 'unsay' }>;
+type DeletionCommand = Extract<CommandBody, { readonly kind: 'delete-before' }>;
 /** The line that is added to a conversation to say that messages were removed. */
 type PurgeNotice = RemovalCommand['ended'][number];
 /** How a submitted command ended (`in-doubt` means unknown), and its result. */
@@ -34,15 +37,20 @@ const MAX_ROUNDS = 3;
 const PAUSE_MS = 500;
 const MAX_TRIES = 20;
 
+/** The part of `NodeCommands` that a purge uses. */
+export interface PurgeSubmitter extends Pick<NodeCommands, 'operate'> {
+  submit(body: ExternalCommand | DeletionCommand, done: TaskDone): void;
+}
+
 type Parts = Pick<Replication, 'isCurrentWithin'> & {
-  readonly service: { readonly nodeCommands: Pick<NodeCommands, 'operate' | 'submit'> };
+  readonly service: { readonly nodeCommands: PurgeSubmitter };
   readonly machine: Pick<Replication['machine'], 'people' | 'conversations'>;
   /** The default is half a second. */
   readonly pauseMs?: number;
 };
 
 /**
- * Runs an operator's command to purge an account's messages. This node finds them in its own replica, and
+ * Runs an operator's command to purge messages. This node finds them in its own replica, and
  * submits removal commands that list them.
  *
  * The purge is recorded in the audit log before anything is removed. If the node crashes midway, repeating
@@ -55,18 +63,21 @@ export async function purgeMessages(
 ): Promise<Outcome> {
   if (!(await parts.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return ['refused'];
   let remaining = await findMessages(parts, purge);
-  const foundCount = remaining.reduce((sum, { texts }) => sum + texts, 0);
+  const foundCount = totalOf(remaining).texts;
   const [outcome, purgeResult] = await awaitOutcome((done) =>
     parts.service.nodeCommands.operate(operatorName, { ...purge, found: foundCount }, done),
   );
   if (outcome !== 'done' || purgeResult?.kind !== 'ordered') return [outcome, purgeResult];
   const account = parts.machine.people()?.byName(purgeResult.subject)?.account;
-  if (account === undefined) return ['done', purgeResult];
   let removedCount = 0;
   for (let round = 1; remaining.length > 0 && round <= MAX_ROUNDS; round += 1) {
     if (round > 1) await sleep(parts.pauseMs ?? PAUSE_MS);
-    const newestId = parts.machine.conversations()?.last;
-    for (const command of removalCommands(account, remaining, { round, last: newestId })) {
+    const last = parts.machine.conversations()?.last;
+    const commands =
+      purge.kind === 'unsay'
+        ? account && removalCommands(account, remaining, { round, last })
+        : deletionCommands(purge.beforeMs, remaining);
+    for (const command of commands || []) {
       const removed = await remove(parts, command);
       if (removed === null) return ['in-doubt'];
       removedCount += removed;
@@ -80,7 +91,7 @@ export async function purgeMessages(
  * Returns the number of removed texts, or null if the cluster does not respond. The command is idempotent, so
  * it is retried across leader changes.
  */
-async function remove(parts: Parts, command: RemovalCommand): Promise<number | null> {
+async function remove(parts: Parts, command: RemovalCommand | DeletionCommand): Promise<number | null> {
   for (let tries = 0; tries < MAX_TRIES; tries += 1) {
     if (tries > 0) await sleep(parts.pauseMs ?? PAUSE_MS);
     const [outcome, result] = await awaitOutcome((done) => parts.service.nodeCommands.submit(command, done));
@@ -94,12 +105,28 @@ const awaitOutcome = (submit: (done: TaskDone) => void): Promise<Outcome> =>
     submit((...outcome) => resolve(outcome));
   });
 
-async function findMessages(
-  { machine }: Parts,
-  { name, room, sinceMs }: PurgeCommand,
-): Promise<readonly AuthoredLines[]> {
-  const search = machine.people()?.writtenBy({ name, room, sinceMs });
+async function findMessages({ machine }: Parts, purge: PurgeCommand): Promise<readonly AuthoredLines[]> {
+  const search = machine.people()?.writtenBy(purge);
   return search === undefined ? [] : runView(search);
+}
+
+/** Splits a deletion by date into commands. Each conversation loses its oldest lines first. */
+export function* deletionCommands(
+  beforeMs: number,
+  found: readonly AuthoredLines[],
+): Generator<DeletionCommand> {
+  const empty = { kind: 'delete-before', beforeMs, messages: [], mail: [] } as const;
+  for (const mail of batchesOf(found.map((it) => it.mail ?? []))) yield { ...empty, mail };
+  const lists = [...found.map((it) => it.waiting), ...found.map((it) => it.received)];
+  for (const messages of batchesOf(lists)) yield { ...empty, messages };
+}
+
+/** Regroups the items of the lists into batches for one command each. */
+function* batchesOf<Item>(lists: readonly (readonly Item[])[]): Generator<readonly Item[]> {
+  const batch: Item[] = [];
+  for (const list of lists)
+    for (const item of list) if (batch.push(item) === MAX_REMOVED_PER_COMMAND) yield batch.splice(0);
+  if (batch.length > 0) yield batch;
 }
 
 /**

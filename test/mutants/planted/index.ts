@@ -26,6 +26,7 @@ import { readBugs } from './reads.ts';
 import { repairBugs } from './repair.ts';
 import { replicationBugs } from './replication.ts';
 import { resourceLimitBugs } from './resource-limits.ts';
+import { retentionBugs } from './retention.ts';
 import { serverIdentityBugs } from './server-identity.ts';
 import { sessionBugs } from './sessions.ts';
 import { snapshotBugs } from './snapshots.ts';
@@ -60,6 +61,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...conversationBugs,
   ...messageMetadataBugs,
   ...historyBugs,
+  ...retentionBugs,
   ...cacheBugs,
   ...rankBugs,
   ...moderationAndImportBugs,

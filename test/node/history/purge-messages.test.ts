@@ -13,6 +13,7 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { clientKey, conversationIndex, messageId } from '../../../src/chat/ids.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
+import { totalOf } from '../../../src/chat/views/authored-lines.ts';
 import { clearingIn } from '../../../src/client/server-line.ts';
 import { removalCommands, purgeMessages } from '../../../src/node/history/purge-messages.ts';
 import { NamedUsers } from '../../chat/conversations/named-users.ts';
@@ -220,7 +221,7 @@ describe('purge removal commands', () => {
     const id = messageId(chat.say('ann', '#hall', 'mine'));
     const [command] = removalCommands(
       chat.account('spammer'),
-      [{ conversation: conversationIndex(1), waiting: [], received: [id], texts: 1 }],
+      [{ ...totalOf([]), conversation: conversationIndex(1), waiting: [], received: [id], texts: 1 }],
       { last: id },
     );
     expect(chat.chat.do(NODE, command!)).toMatchObject({ kind: 'ordered', count: 0 });

@@ -27,6 +27,7 @@ import {
   loginLine,
   importedRoomLine,
   version5Line,
+  retentionLine,
   version3Line,
   personalLine,
   version6Line,
@@ -173,6 +174,13 @@ export class HelloClient {
       return this.#send(joiningLine(this.#stream), null);
     if (this.kind === 'wild' && this.#world.hasAdministrators && this.#stream.chance(0.9))
       return this.#send(administrationLine(this.#stream, this.#usualAccount), null);
+    if (
+      this.kind === 'device' &&
+      plan.retention === true &&
+      this.#world.hasVersion6 &&
+      this.#stream.chance(0.5)
+    )
+      return this.#send(retentionLine(this.#stream, texts, this.#own), null);
     if (this.kind !== 'certain' && this.#world.hasVersion6 && this.#version6.chance(0.2))
       return this.#send(this.#version6Line(), null);
     const line =

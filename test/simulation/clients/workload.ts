@@ -315,3 +315,13 @@ function recipient(stream: Stream, certain: number): string {
   if (certain > 0 && stream.chance(0.6)) return certainAccount(stream.below(certain));
   return stream.chance(0.5) ? wildAccount(stream) : `${wildAccount(stream)}123`;
 }
+
+/** Messages with several files, and pins on them. `own`: IDs of the device's messages. */
+export function retentionLine(stream: Stream, texts: Texts, own: readonly number[]): string {
+  const roll = stream.next();
+  if (roll < 0.25 && own.length > 0) return `pin|${own.at(-1)}`;
+  if (roll < 0.35 && own.length > 0) return `unpin|${stream.pick(own)}`;
+  if (roll < 0.55 && own.length > 0) return `edit|${stream.pick(own)}|${texts.next()}`;
+  const to = stream.pick(['#hall', deviceAccount(stream.below(2))]);
+  return `files|${to}|${newFile(stream)},${newFile(stream)},${newFile(stream)}|${texts.next()}`;
+}

@@ -138,6 +138,7 @@ function withTheme(plan: Plan, theme: Theme, dice: Dice): Plan {
     ...(theme.devices === undefined
       ? {}
       : { devices: stream.pick(theme.devices), everyday: true as const, outside: true as const }),
+    ...(theme.retention && { retention: true }),
     ...(theme.departures && { departures: true, wildClients: 2 }),
     ...(theme.administrators && { administrators: true, wildClients: 4 }),
     weather: { ...CALM, clockRates: plan.weather.clockRates, ...theme.weather },
@@ -150,7 +151,10 @@ function withTheme(plan: Plan, theme: Theme, dice: Dice): Plan {
       ...(theme.devices === undefined
         ? {}
         : {
-            chat: { ...plan.settings.chat, storedMessages: stream.pick([150, 1_000_000]) },
+            chat: {
+              ...plan.settings.chat,
+              storedMessages: stream.pick(theme.retention ? [100] : [150, 1_000_000]),
+            },
             pipe: { ...plan.settings.pipe, maxLinesBehind: stream.pick([6, 1_000]) },
           }),
     },

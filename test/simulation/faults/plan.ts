@@ -312,6 +312,8 @@ export interface Plan {
    * then they start.
    */
   readonly devices?: number;
+  /** Whether history is small, and devices often send and pin messages with several files. */
+  readonly retention?: true;
   /** Whether devices also reply, react, pin, and change rooms and profiles. */
   readonly everyday?: true;
   /** Whether an operator imports another chat and undoes that, and users get emails about missed messages. */

@@ -76,6 +76,8 @@ export interface Theme {
   readonly departures?: true;
   /** See `Plan.administrators`. Needs `devices`. */
   readonly administrators?: true;
+  /** See `Plan.retention`. Needs `devices`. */
+  readonly retention?: true;
   /** The number of machines that may join. */
   readonly spares?: number;
   /**
@@ -439,6 +441,16 @@ export const THEMES: readonly Theme[] = [
     thinkMs: BUSY,
     devices: [1],
     administrators: true,
+    inRuns: 0.01,
+  },
+  {
+    name: 'retention',
+    kinds: [leaderDies, gone],
+    weather: {},
+    snapshots: often,
+    thinkMs: BUSY,
+    devices: [3],
+    retention: true,
     inRuns: 0.01,
   },
 ];

@@ -27,7 +27,7 @@ const SINCE_VERSION = {
   ...introducedIn(5, ['app', 'unapp', 'log-in-app', 'vouch', 'renew-password']),
   ...introducedIn(5, ['bring', 'bring-people', 'unbring', 'rest']),
   ...introducedIn(6, ['comment', 'files', 'depart', 'revoke-imported']),
-  ...introducedIn(7, ['administer']),
+  ...introducedIn(7, ['administer', 'delete-before']),
 };
 type Known = Extract<CommandBody, { readonly kind: keyof typeof SINCE_VERSION }>;
 
@@ -36,6 +36,7 @@ const NODE_COMMANDS = [
   'operate',
   'post',
   'unsay',
+  'delete-before',
   'limit-chat',
   'bring',
   'bring-people',

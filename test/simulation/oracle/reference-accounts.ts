@@ -181,6 +181,30 @@ export function purgeMessages(
   return { kind: 'ordered', subject: author.name, count: texts.length };
 }
 
+/** Deletes the listed messages that are from before a time. A message in flight only loses its text. */
+export function deleteBefore(
+  state: ReferenceState,
+  conversations: ReferenceConversations,
+  { beforeMs, messages, mail }: Of<'delete-before'>,
+): ChatResult {
+  const mailboxes = new Set([...state.accounts.values()].flatMap(({ mailbox }) => mailbox));
+  const isOld = (id: number): boolean => state.messages[id - 1]!.wallTimeMs < beforeMs;
+  const lines = [...new Set(messages)]
+    .flatMap((id) => conversations.lines.get(id) ?? [])
+    .filter(({ id }) => isOld(id));
+  const oldMail = mail.map(({ message }) => message).filter((id) => mailboxes.has(id) && isOld(id));
+  const texts = lines.filter(({ kind }) => ['text', 'edited', 'notice'].includes(kind));
+  const underway = texts.filter(({ id }) => state.stored.has(id) && !mailboxes.has(id));
+  const received = lines.filter(({ id }) => !state.stored.has(id));
+  for (const id of [...lines.map((it) => it.id), ...oldMail]) {
+    if (state.stored.has(id)) state.removed.add(id);
+    if (mailboxes.has(id)) remove(state, conversations, id);
+  }
+  for (const line of underway) conversations.rewrite(line, 'deleted', '');
+  for (const { id } of received) conversations.remove(id);
+  return { kind: 'ordered', subject: '', count: texts.length + oldMail.length };
+}
+
 export function setPassword(account: RefAccount, passwordHash: string): void {
   account.passwordHash = passwordHash;
   account.credentialVersion += 1;

@@ -14,6 +14,7 @@ import {
   applyOperatorCommand,
   ReferenceQuotas,
   setPassword,
+  deleteBefore,
   purgeMessages,
 } from './reference-accounts.ts';
 import { administratorRefusal, passwordRefusal } from './reference-administrators.ts';
@@ -149,6 +150,8 @@ export class ReferenceChat {
         return applyOperatorCommand(state, conversations, body, machineResult);
       case 'unsay':
         return purgeMessages(state, conversations, body);
+      case 'delete-before':
+        return deleteBefore(state, conversations, body);
       case 'post':
         return conversations.hooks.post(body, machineResult);
       case 'limit-chat':

@@ -132,6 +132,8 @@ export class ReferenceConversations {
   readonly lastEdits = new Map<number, number>();
   /** All pinned messages, in the order of pinning. */
   readonly pins: number[] = [];
+  /** The lines that are further files of the message before them. */
+  readonly continued = new Set<number>();
   /** For every line ever written, all wordings that it has had, and the accounts that could read it. */
   readonly ever = new Map<number, { readonly wordings: Set<string>; readonly readers: Set<number> }>();
   /** By device, the line after which it must receive everything since its login. */
@@ -140,6 +142,8 @@ export class ReferenceConversations {
   readonly #clocks = new Map<string, number>();
   readonly #hours = new Map<number, number>();
   #forgottenTo: number;
+  /** By flooder, the message up to which its own lines are trimmed. Has the latest eight. */
+  readonly #floodsForgottenTo = new Map<number, number>();
   /** The number of the next conversation to check against the length limit; 0 if none. */
   #thinning = 0;
 
@@ -255,7 +259,36 @@ export class ReferenceConversations {
   unpin(id: number): void {
     if (!this.pins.includes(id)) return;
     this.pins.splice(this.pins.indexOf(id), 1);
-    if (id <= this.#forgottenTo && !this.#state.stored.has(id)) this.#drop(id);
+    const { conversation } = this.lines.get(id)!;
+    const parts = this.#partsOf(id);
+    this.#dropExpired(parts);
+    if (this.hasVersion7) this.#shorten(conversation, parts.length);
+  }
+
+  /** The lines that a pin on this one protects. From version 7 on, those are all files of its message. */
+  #partsOf(id: number): readonly number[] {
+    const isJoined = (it: number): boolean =>
+      this.hasVersion7 && this.continued.has(it) && this.lines.has(it) && this.lines.has(it - 1);
+    const parts = [id];
+    while (isJoined(parts[0]!)) parts.unshift(parts[0]! - 1);
+    while (isJoined(parts.at(-1)! + 1)) parts.push(parts.at(-1)! + 1);
+    return parts;
+  }
+
+  #isPinned(id: number): boolean {
+    return this.#partsOf(id).some((it) => this.pins.includes(it));
+  }
+
+  #forgottenToOf(sender: number): number {
+    return Math.max(this.#forgottenTo, this.#floodsForgottenTo.get(sender) ?? 0);
+  }
+
+  #isExpired(id: number): boolean {
+    return id <= this.#forgottenToOf(this.lines.get(id)?.sender ?? 0) && !this.#isPinned(id);
+  }
+
+  #dropExpired(ids: readonly number[]): void {
+    for (const id of ids) if (this.#isExpired(id) && !this.#state.stored.has(id)) this.#drop(id);
   }
 
   openPair(a: number, b: number): RefPair {
@@ -283,7 +316,7 @@ export class ReferenceConversations {
 
   /** Marks the message as delivered, and drops it if it was due for trimming. */
   received(id: number): void {
-    if (id <= this.#forgottenTo && !this.pins.includes(id)) this.#drop(id);
+    if (this.#isExpired(id)) this.#drop(id);
   }
 
   /** Records a node's wall clock. The cluster uses the median. */
@@ -342,7 +375,39 @@ export class ReferenceConversations {
     this.#forget(this.#expiredTo(), TRIM_LIMITS.drops);
     if (!this.#isCrowded()) return;
     const maxDrops = this.#isNearlyFull() ? TRIM_LIMITS.drops : TRIM_LIMITS.dropsAboveItsShare;
+    if (this.hasVersion7 && this.#flooders().some((it) => this.#trimFlooder(it, maxDrops))) return;
     if (!this.#trimBusiestConversation(maxDrops)) this.#forget(this.#state.messages.length, maxDrops);
+  }
+
+  /** The accounts that wrote more than a quarter of the history, the largest first. */
+  #flooders(): readonly number[] {
+    const counts = new Map<number, number>();
+    for (const { id, sender } of this.lines.values())
+      if (!this.#state.stored.has(id)) counts.set(sender, (counts.get(sender) ?? 0) + 1);
+    const { history } = this;
+    return [...counts]
+      .filter(([sender, count]) => sender !== 0 && count > history / 4)
+      .sort((a, b) => b[1] - a[1] || a[0] - b[0])
+      .map(([sender]) => sender);
+  }
+
+  /** Trims a flooder's oldest lines. Returns whether any were, or may follow. The newest line stays. */
+  #trimFlooder(sender: number, maxDrops: number): boolean {
+    const upTo = this.#state.messages.length - 1;
+    let [id, looks, drops] = [this.#forgottenToOf(sender), 0, 0];
+    while (id < upTo && looks < TRIM_LIMITS.looks) {
+      id += 1;
+      if (this.lines.has(id)) looks += 1;
+      if (this.lines.get(id)?.sender !== sender || this.#state.stored.has(id) || this.#isPinned(id)) continue;
+      this.#drop(id);
+      drops += 1;
+      if (drops === maxDrops || !this.#flooders().includes(sender)) break;
+    }
+    const marks = this.#floodsForgottenTo;
+    marks.delete(sender);
+    marks.set(sender, id);
+    if (marks.size > 8) marks.delete([...marks.keys()][0]!);
+    return drops > 0 || id < upTo;
   }
 
   /**
@@ -359,7 +424,7 @@ export class ReferenceConversations {
       const conversations = new Set(history.map((it) => it.conversation));
       const here = history.filter((it) => it.conversation === last.conversation);
       if (here.length <= history.length / conversations.size || drops === maxDrops || id === last.id) break;
-      if (this.#state.stored.has(id) || this.pins.includes(id)) continue;
+      if (this.#state.stored.has(id) || this.#isPinned(id)) continue;
       this.#drop(id);
       drops += 1;
     }
@@ -390,7 +455,7 @@ export class ReferenceConversations {
     while (this.#forgottenTo < upTo && looks < TRIM_LIMITS.looks) {
       const id = this.#forgottenTo + 1;
       const waits = this.#state.stored.has(id);
-      const isPinned = this.pins.includes(id);
+      const isPinned = this.#isPinned(id);
       const isHistory = this.lines.has(id) && !waits && !isPinned;
       if (isHistory && drops === maxDrops) return;
       this.#forgottenTo = id;
@@ -411,7 +476,7 @@ export class ReferenceConversations {
   }
 
   #shorten(conversation: RefConversation, maxDrops: number): 'longer' | 'short-enough' {
-    const lines = this.linesOf(conversation).filter(({ id }) => !this.pins.includes(id));
+    const lines = this.linesOf(conversation).filter(({ id }) => !this.#isPinned(id));
     const tooMany = lines.slice(0, Math.max(0, lines.length - this.limits.historyLines));
     for (const [at, { id }] of tooMany.entries()) {
       if (this.#state.stored.has(id)) return 'short-enough';
@@ -423,11 +488,18 @@ export class ReferenceConversations {
 
   /** Drops a line. A direct conversation ends with its last line. */
   #drop(id: number): void {
+    const released = this.lines.has(id) && this.#isPinned(id) ? this.#partsOf(id) : [];
     const conversation = this.lines.get(id)?.conversation;
     this.lines.delete(id);
     this.lastEdits.delete(id);
     if (this.pins.includes(id)) this.pins.splice(this.pins.indexOf(id), 1);
+    this.#dropExpired(released);
     if (conversation === undefined || this.linesOf(conversation).length > 0) return;
-    if (conversation.kind === 'pair' || conversation.status === 'ended') conversation.status = 'gone';
+    // A room without members has ended, or is still being imported.
+    if (
+      conversation.kind === 'pair' ||
+      ![...conversation.memberships.values()].some(({ kind }) => kind === 'member')
+    )
+      conversation.status = 'gone';
   }
 }

@@ -49,10 +49,14 @@ export function executeMessageCommand(
       return (
         storeFullRefusal(state, conversations) ?? sendFile(state, conversations, sender, body, machineResult)
       );
-    case 'files':
-      return (
-        storeFullRefusal(state, conversations) ?? sendFiles(state, conversations, sender, body, machineResult)
-      );
+    case 'files': {
+      const first = conversations.nextLine;
+      const result =
+        storeFullRefusal(state, conversations) ??
+        sendFiles(state, conversations, sender, body, machineResult);
+      for (let id = first + 1; id < conversations.nextLine; id += 1) conversations.continued.add(id);
+      return result;
+    }
     case 'answer':
     case 'comment':
     case 'reply': {

@@ -2,8 +2,13 @@ import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { invitationKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import type { ExternalCommand } from '../../../src/transport/pipe/submissions.ts';
 import { accountIndex, type AccountIndex } from '../../../src/chat/ids.ts';
+import { withoutYielding } from '../../../src/base/work.ts';
 import type { Stream } from './dice.ts';
-import { removalCommands } from '../../../src/node/history/purge-messages.ts';
+import {
+  deletionCommands,
+  removalCommands,
+  type PurgeSubmitter,
+} from '../../../src/node/history/purge-messages.ts';
 import type { NodeHost } from './node-host.ts';
 import { MS } from './settings.ts';
 import type { World } from './world.ts';
@@ -80,6 +85,8 @@ export class AccountOperator {
     const host = this.#stream.pick(running);
     if (this.#world.hasAdministrators && this.#stream.chance(0.9))
       return this.#operate(host, administrationCommand(this.#stream));
+    const hasVersion7 = this.#world.hasVersion6 && this.#world.checker.reference.behaviour > 6;
+    if (hasVersion7 && this.#stream.chance(0.04)) return this.#deleteOld(host);
     if (this.#world.hasVersion5 && this.#stream.chance(0.1)) return this.#purge(host);
     if (this.#world.hasVersion5 && this.#stream.chance(0.05)) return this.#limit(host);
     if (this.#world.hasVersion5 && this.#stream.chance(0.25)) return this.#importBatch(host);
@@ -115,6 +122,21 @@ export class AccountOperator {
     const others = { memoryMB: null, storedMessages: null, accounts: null };
     const body = { kind: 'limit-chat', mailboxMessages, ...others } as const;
     host.act(({ service }) => service.nodeCommands.submit(body, () => undefined));
+  }
+
+  /** Deletes the messages from before a random one. The steps also name newer ones, which must stay. */
+  #deleteOld(host: NodeHost): void {
+    this.#world.record({ kind: 'operator', what: `deletes old messages at ${host.id}` });
+    host.act(({ machine, service }) => {
+      const people = machine.people();
+      const times = Array.from(machine.freeze().messages.values(), ({ wallTimeMs }) => wallTimeMs);
+      if (people === null || times.length === 0) return;
+      const beforeMs = times.sort((a, b) => a - b)[this.#stream.below(Math.ceil(times.length / 2))]!;
+      const submitter: PurgeSubmitter = service.nodeCommands;
+      submitter.operate('keeper', { kind: 'delete-messages', beforeMs, found: 0 }, () => undefined);
+      const found = withoutYielding(people.writtenBy({ beforeMs: beforeMs + 100 }));
+      for (const command of deletionCommands(beforeMs, found)) submitter.submit(command, () => undefined);
+    });
   }
 
   /**

@@ -83,7 +83,7 @@ export function importLines(
       flags: flagsOf(state, conversation, about, extras.isComment),
     };
     hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), 'received'));
-    countAsHistory(state, conversation, id);
+    countAsHistory(state, conversation, sender, id);
     lines.add(conversation, id, wallTimeMs);
     idsByTime.set(wallTimeMs, id);
     const reactions = extras.reactions.filter(({ by }) => by.length > 0);

@@ -13,6 +13,7 @@ import { Hour, countAsHistory, uncountAsHistory } from '../conversation-tables.t
 import { conversationFact, dropNotificationLevel, otherSide, type Conversation } from '../conversation.ts';
 import { textInPlace, type TextInPlace } from '../../bytes/byte-writer.ts';
 import { dropMetadata, dropPin, pinsOf } from '../message-metadata.ts';
+import { isProtected, linesPinnedWith, protectedLines } from '../pinned-lines.ts';
 import {
   accountIndex,
   conversationIndex,
@@ -83,7 +84,7 @@ export function addLine(
   head.about = about;
   head.flags = flags;
   state.hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), status));
-  if (status === 'received') countAsHistory(state, index, id);
+  if (status === 'received') countAsHistory(state, index, sender, id);
   lines.add(index, id, wallTimeMs);
   recordHour(state, id);
   const { historyLines } = conversations.limits;
@@ -103,7 +104,9 @@ export function trimToLineLimit(
   max: number,
 ): 'longer' | 'short-enough' {
   const { lines } = state.conversations;
-  const pinned = pinsOf(state, index);
+  // Checked first, because finding the protected lines may need the disk.
+  if (lines.size(index) <= limit) return 'short-enough';
+  const pinned = protectedLines(state, index);
   for (let dropped = 0; lines.size(index) > limit + pinned.length; dropped++) {
     const ids = lines.of(index);
     const first =
@@ -127,11 +130,11 @@ export function rewrite(
   const oldFact = state.messages.factOf(message);
   if (line === undefined || oldFact === undefined) return;
   const isHistory = !state.messages.isWaiting(message);
-  if (isHistory) uncountAsHistory(state, line.conversation, message);
+  if (isHistory) uncountAsHistory(state, line.conversation, line.sender, message);
   else uncountAsUnread(state, message);
   state.hash.remove(oldFact);
   state.hash.add(state.messages.rewrite({ ...line, kind: newKind }, textInPlace(text)));
-  if (isHistory) countAsHistory(state, line.conversation, message);
+  if (isHistory) countAsHistory(state, line.conversation, line.sender, message);
   else countAsUnread(state, message);
   if (newKind === 'deleted') dropMetadata(state, message);
   const { rewrites } = state.conversations;
@@ -143,10 +146,34 @@ export function dropLines(state: ChatState, { messages }: { messages: readonly M
   for (const id of messages) dropLine(state, id);
 }
 
-/** Removes a line. A conversation is removed with its last line, except for a room that still has members. */
+/** Whether retention has passed this line, and no pin protects it. */
+export const isExpired = (state: ChatState, id: MessageId, { conversation, sender }: LineHead): boolean =>
+  id <= state.conversations.trimmedToOf(sender) && !isProtected(state, conversation, id);
+
+/** Removes those of the lines that only a pin has kept. */
+export function dropExpired(state: ChatState, ids: readonly MessageId[]): void {
+  for (const id of ids) {
+    const line = state.messages.lineHead(id);
+    if (line !== undefined && !state.messages.isWaiting(id) && isExpired(state, id, line))
+      dropLine(state, id);
+  }
+}
+
+/** Removes a line. Other lines of its message go too if they are expired, and lose their pin with it. */
 export function dropLine(state: ChatState, id: MessageId): void {
-  const index = state.messages.lineHead(id)?.conversation;
-  if (index !== undefined && !state.messages.isWaiting(id)) uncountAsHistory(state, index, id);
+  const line = state.messages.lineHead(id);
+  if (line === undefined || !isProtected(state, line.conversation, id)) return removeLine(state, id, line);
+  const parts = linesPinnedWith(state, id);
+  state.conversations.protectedByPins.delete(pinsOf(state, line.conversation));
+  removeLine(state, id, line);
+  dropExpired(state, parts);
+}
+
+/** Removes one line. A conversation is removed with its last line, except for a room that has members. */
+function removeLine(state: ChatState, id: MessageId, line: LineHead | undefined): void {
+  const index = line?.conversation;
+  if (line !== undefined && !state.messages.isWaiting(id))
+    uncountAsHistory(state, line.conversation, line.sender, id);
   if (index !== undefined) {
     dropMetadata(state, id);
     dropPin(state, index, id);

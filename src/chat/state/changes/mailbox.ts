@@ -25,9 +25,8 @@ import {
 } from '../records.ts';
 import type { InFlightEntry } from '../containers/message-lists.ts';
 import { onlineConnection } from '../presence.ts';
-import { dropLine, uncountAsUnread, uncountOnReceipt } from './lines.ts';
+import { dropLine, isExpired, uncountAsUnread, uncountOnReceipt } from './lines.ts';
 import { decodeLineHead, type LineHead } from '../messages/message-codec.ts';
-import { isPinned } from '../message-metadata.ts';
 
 /** A message as it is about to be stored. */
 export interface NewMail {
@@ -292,12 +291,12 @@ function onLineReceived(state: ChatState, recipient: AccountIndex, id: MessageId
   const bytes = messageFactBytes(encoded.end - encoded.start);
   uncountOnReceipt(state, recipient, id, head, bytes);
   if (state.deviceLogins > 0) notifySender(state, head);
-  if (id <= state.conversations.trimmedTo && !isPinned(state, head.conversation, id)) {
+  if (isExpired(state, id, head)) {
     dropLine(state, id);
     return;
   }
   state.messages.mark(id, 'received');
-  state.conversations.history.add(head.conversation, bytes);
+  state.conversations.history.add(head.conversation, head.sender, bytes);
 }
 
 /** Lets the sender's online devices show that the message was received. */

@@ -137,9 +137,8 @@ export function encodeMessage({ from, wallTimeMs, text }: Omit<Message, 'id'>): 
   return writer.view();
 }
 
-/** The fields of a line that its conversation's index needs. */
-export interface CheckedLine {
-  readonly conversation: ConversationIndex;
+/** The fields of a line that the indexes of history need. */
+export interface CheckedLine extends TextOrigin {
   readonly wallTimeMs: number;
 }
 
@@ -153,7 +152,7 @@ export function checkMessage(bytes: BytesInPlace): CheckedLine | null {
   const wallTimeMs = reader.whole();
   reader.skipText();
   reader.end();
-  return head === null ? null : { conversation: head.conversation, wallTimeMs };
+  return head === null ? null : { conversation: head.conversation, sender: head.sender, wallTimeMs };
 }
 
 /** A fully decoded message of a conversation. */

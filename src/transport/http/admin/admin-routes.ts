@@ -21,6 +21,7 @@ import { ADMIN_TIMEOUT_MS, withCallbackTimeout, withKeepAlive } from '../timeout
 import { admits } from './admin-guard.ts';
 import { limitsAuditEntry, type AuditNote } from './audit-notes.ts';
 import { addImportRoutes } from './import-routes.ts';
+import { addMessageRoutes } from './message-routes.ts';
 import { PeopleRequests, addPeopleRoutes, backupAuditEntry } from './people-routes.ts';
 import { addSettingsRoute } from './settings-routes.ts';
 import { addReplayRoutes } from './replay-routes.ts';
@@ -80,6 +81,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
   addBackupRoute(app, source);
   addReplayRoutes(app, source);
   addPeopleRoutes(app, source.people, source);
+  addMessageRoutes(app, source);
   addImportRoutes(app, source.imports, source);
   app.post('/snapshot', admits('own-machine'), (request, reply) =>
     requests.handle(request, reply, EmptyBody, () => ({ kind: 'take-snapshot' })),

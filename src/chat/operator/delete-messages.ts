@@ -1,0 +1,34 @@
+import { VERSION_WITH_DELETION_BY_DATE } from '../newest-version.ts';
+import { refuse } from '../rules/command.ts';
+import { whole } from '../schema/field.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
+import { isoTime } from '../text/search-terms.ts';
+import { defineOperatorCommand, time } from './operator-command.ts';
+
+/** A time as an operator types it: only the day, if it is midnight in UTC. */
+export const dayOf = (ms: number): string => isoTime(ms).replace('T00:00:00.000Z', '');
+
+export const messageCount = (count: number): string => (count === 1 ? '1 message' : `${count} messages`);
+
+/**
+ * The operator command to delete all messages from before a time. It only writes the audit entry, and the
+ * node then removes the messages with `delete-before`. The node counts them first, and passes that as
+ * `found`.
+ */
+export const deleteMessages = defineOperatorCommand('delete-messages', {
+  sinceVersion: VERSION_WITH_DELETION_BY_DATE,
+  fields: { beforeMs: whole, found: whole },
+  decide: (state, { beforeMs, found }) =>
+    beforeMs > wallTimeNow(state)
+      ? refuse('future-day', dayOf(beforeMs))
+      : { subject: `before ${dayOf(beforeMs)}`, changes: [], note: messageCount(found), count: found },
+
+  method: 'POST',
+  path: '/messages/delete',
+  usage: '',
+  help: 'delete all messages and files from before a day',
+  parameters: { before: time('the first day to keep') },
+  timeoutMs: 600_000,
+  toFields: ({ before }) => ({ beforeMs: before, found: 0 }),
+  formatReply: ({ subject, count }) => `Deleted ${messageCount(count)} from ${subject}.`,
+});

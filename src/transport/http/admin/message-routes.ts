@@ -1,0 +1,59 @@
+/* The operators' routes that count and delete the messages from before a day. */
+
+import type { FastifyInstance } from 'fastify';
+import { z } from 'zod';
+import { runView } from '../../../base/run-view.ts';
+import { NEWEST } from '../../../chat/newest-version.ts';
+import { dayOf, deleteMessages, messageCount } from '../../../chat/operator/delete-messages.ts';
+import { refuse } from '../../../chat/rules/command.ts';
+import { parseUtcTime } from '../../../chat/text/search-terms.ts';
+import { totalOf } from '../../../chat/views/authored-lines.ts';
+import { withKeepAlive } from '../timeouts.ts';
+import { badRequest } from './admin-bodies.ts';
+import { admits } from './admin-guard.ts';
+import { refusalOf, send } from './admin-replies.ts';
+import type { AdminSource } from './admin-source.ts';
+import { PeopleRequests } from './people-routes.ts';
+
+const error = 'must be a day, such as 2025-01-01';
+const BeforeBody = z.strictObject({
+  before: z
+    .string({ error })
+    .refine((text) => parseUtcTime(text) !== null, { error })
+    .transform((text) => Math.max(0, parseUtcTime(text) ?? 0)),
+});
+
+/** Adds the routes, if this release has the rules for them. */
+export function addMessageRoutes(app: FastifyInstance, source: AdminSource): void {
+  if ((source.people.newestRules ?? NEWEST) < deleteMessages.sinceVersion) return;
+  const requests = new PeopleRequests(source.people, source);
+
+  app.post('/messages/count', admits('operators'), (request, reply) =>
+    requests.handleRead(reply, async (views) => {
+      const body = BeforeBody.safeParse(request.body ?? {});
+      if (!body.success) return send(reply, badRequest(body.error));
+      const { before: beforeMs } = body.data;
+      if (beforeMs > Date.now()) return send(reply, refusalOf(refuse('future-day', dayOf(beforeMs)).result));
+      const found = await withKeepAlive(reply, () => runView(views.writtenBy({ beforeMs })));
+      const { texts: count, files, pinned, undelivered } = totalOf(found);
+      const message =
+        `Found ${messageCount(count)} from before ${dayOf(beforeMs)} (UTC), including ` +
+        `${files} with a file, ${pinned} pinned and ${undelivered} undelivered.`;
+      return { code: 'done', message, count, files, pinned, undelivered };
+    }),
+  );
+
+  app.post(deleteMessages.path, admits('operators'), (request, reply) =>
+    requests.handleCommand(
+      request,
+      reply,
+      BeforeBody,
+      (body) => ({ kind: deleteMessages.kind, ...deleteMessages.toFields(body as never, '') }),
+      (result, body) => ({
+        code: 'done',
+        message: deleteMessages.formatReply(result as never, body as never),
+        count: result.count,
+      }),
+    ),
+  );
+}

@@ -1,0 +1,31 @@
+import { plantedByUs, type Mutant } from '../mutant.ts';
+
+/** Planted bugs in the retention rules of version 7: pins, floods and deletion by date. */
+export const retentionBugs: readonly Mutant[] = [
+  {
+    name: 'retention-pin-protects-one-file',
+    origin: plantedByUs,
+    breaks: 'A pin protects only the line that it names, so the other files of its message are deleted.',
+    file: 'src/chat/state/pinned-lines.ts',
+    find: 'if (rules < VERSION_WITH_WHOLE_PINS) return [id];',
+    replace: 'if (rules > 0) return [id];',
+    heldBy: 'test/chat/retention/pinned-files.test.ts',
+  },
+  {
+    name: 'retention-flood-deletes-others',
+    origin: plantedByUs,
+    breaks: "A flood deletes the oldest lines of all users, and not the flooder's own.",
+    file: 'src/chat/state/retention.ts',
+    find: 'head?.sender !== account ||',
+    replace: 'head === undefined ||',
+    heldBy: 'test/chat/retention/floods.test.ts',
+  },
+  {
+    name: 'retention-deletion-ignores-the-day',
+    origin: plantedByUs,
+    breaks: 'A deletion by date removes every message that its node names, even a newer one.',
+    file: 'src/chat/commands/purge-messages.ts',
+    find: 'messages.filter(isOld)',
+    replace: 'messages',
+  },
+];
