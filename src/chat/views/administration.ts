@@ -100,7 +100,7 @@ function webhookLine(state: ChatState, hook: Hook): string | null {
 /** The notes of other actions can hold email addresses and settings. */
 const ACTIONS_WITH_SHOWN_NOTES: ReadonlySet<string> = new Set(['invite', 'ban', 'hook', 'unhook', 'owner']);
 
-/** `12|at=…;role=administrator;by=ann;action=ban;subject=eve|note`, with `by` and `subject` percent-encoded. */
+/** `12|at=…;role=operator;by=ann;action=ban;subject=eve|note`. `by` and `subject` are percent-encoded. */
 function auditLine(entry: AuditEntry): string {
   const { number, atMs, by, what, subject, note, administrator } = shownAuditEntry(entry);
   const role = administrator === undefined ? 'operator' : 'administrator';

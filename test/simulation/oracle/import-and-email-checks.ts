@@ -188,7 +188,11 @@ export class ImportAndEmailChecks {
     const hasMail = (this.#machine.people()?.at(account)?.mail ?? '') !== '';
     const isThere = this.#state !== null && isOnline(this.#state, account);
     return ({ kind }) => {
-      if (upTo === 0 && hasMail && kind !== 'unreadable') this.#unsubscribed.set(account, ordinal);
+      if (upTo === 0 && hasMail && kind !== 'unreadable') {
+        if (this.#machine.people()?.at(account)?.isUnsubscribed !== true)
+          throw new BrokenInvariant('Unsubscribing Takes Effect', `account ${account} is still subscribed`);
+        this.#unsubscribed.set(account, ordinal);
+      }
       if (upTo === 0 || kind !== 'ordered') return;
       if (isThere)
         throw new BrokenInvariant(

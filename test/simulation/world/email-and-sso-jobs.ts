@@ -129,7 +129,8 @@ export class EmailAndSsoJobs {
       ? this.#emailed.at(-1)
       : submitter.host?.process?.machine.credentialById(`${this.#stream.pick(OWNERS)}123`)?.account;
     if (account === undefined) return;
-    const unsubscribes = this.#emailed.includes(account) && this.#stream.chance(0.5);
+    // A link may also be from an email before the run.
+    const unsubscribes = this.#stream.chance(this.#emailed.includes(account) ? 0.5 : 0.15);
     const mail = `${this.#stream.pick(OWNERS)}@example.com`;
     this.#world.record({
       kind: 'operator',
