@@ -55,6 +55,11 @@ const BUGS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
     'invitation-survives-removal',
     'invitation-revived-by-unban',
   ],
+  retention: [
+    'retention-pin-protects-one-file',
+    'retention-flood-deletes-others',
+    'retention-deletion-ignores-the-day',
+  ],
   suspected: ['hint-never-cleared'],
   // Three of five nodes must lack entries that the leader sent to the fourth just before it died.
   'last words': ['hint-forgets-the-log'],

@@ -21,7 +21,7 @@ export const deleteMessages = defineOperatorCommand('delete-messages', {
   decide: (state, { beforeMs, found }) =>
     beforeMs > wallTimeNow(state)
       ? refuse('future-day', dayOf(beforeMs))
-      : { subject: `before ${dayOf(beforeMs)}`, changes: [], note: messageCount(found), count: found },
+      : { subject: dayOf(beforeMs), changes: [], note: messageCount(found), count: found },
 
   method: 'POST',
   path: '/messages/delete',
@@ -30,5 +30,5 @@ export const deleteMessages = defineOperatorCommand('delete-messages', {
   parameters: { before: time('the first day to keep') },
   timeoutMs: 600_000,
   toFields: ({ before }) => ({ beforeMs: before, found: 0 }),
-  formatReply: ({ subject, count }) => `Deleted ${messageCount(count)} from ${subject}.`,
+  formatReply: ({ subject, count }) => `Deleted ${messageCount(count)} from before ${subject}.`,
 });

@@ -37,7 +37,7 @@ import { operatorResult } from '../state/result.ts';
 import { auditChange } from '../rules/audit.ts';
 
 /**
- * All operator commands, in the order in which `conclave people` lists them. The keys are their names in the
+ * All operator commands, in the order in which the command line lists them. The keys are their names in the
  * log.
  */
 export const OPERATOR_COMMANDS = {

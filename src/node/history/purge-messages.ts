@@ -37,13 +37,8 @@ const MAX_ROUNDS = 3;
 const PAUSE_MS = 500;
 const MAX_TRIES = 20;
 
-/** The part of `NodeCommands` that a purge uses. */
-export interface PurgeSubmitter extends Pick<NodeCommands, 'operate'> {
-  submit(body: ExternalCommand | DeletionCommand, done: TaskDone): void;
-}
-
 type Parts = Pick<Replication, 'isCurrentWithin'> & {
-  readonly service: { readonly nodeCommands: PurgeSubmitter };
+  readonly service: { readonly nodeCommands: Pick<NodeCommands, 'operate' | 'submit'> };
   readonly machine: Pick<Replication['machine'], 'people' | 'conversations'>;
   /** The default is half a second. */
   readonly pauseMs?: number;

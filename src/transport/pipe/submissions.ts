@@ -166,6 +166,7 @@ export type ExternalCommand = Extract<
       | 'sign-uploads'
       | 'limit-chat'
       | 'unsay'
+      | 'delete-before'
       | 'rest'
       | 'set-mail'
       | 'mailed';

@@ -99,7 +99,7 @@ describe('an operator deletes the messages dated before a day', () => {
     expect(await chat.deleteBefore()).toMatchObject(['done', { count: 2 }]);
     expect(chat.texts()).toEqual(['new']);
     expect(chat.chat.machine.people()?.auditLog).toMatchObject([
-      { by: 'root', what: 'delete-messages', subject: 'before 2023-11-15', note: '2 messages' },
+      { by: 'root', what: 'delete-messages', subject: '2023-11-15', note: '2 messages' },
     ]);
   });
 

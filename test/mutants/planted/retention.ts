@@ -9,7 +9,6 @@ export const retentionBugs: readonly Mutant[] = [
     file: 'src/chat/state/pinned-lines.ts',
     find: 'if (rules < VERSION_WITH_WHOLE_PINS) return [id];',
     replace: 'if (rules > 0) return [id];',
-    heldBy: 'test/chat/retention/pinned-files.test.ts',
   },
   {
     name: 'retention-flood-deletes-others',
@@ -18,7 +17,6 @@ export const retentionBugs: readonly Mutant[] = [
     file: 'src/chat/state/retention.ts',
     find: 'head?.sender !== account ||',
     replace: 'head === undefined ||',
-    heldBy: 'test/chat/retention/floods.test.ts',
   },
   {
     name: 'retention-deletion-ignores-the-day',

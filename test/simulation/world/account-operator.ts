@@ -4,11 +4,7 @@ import type { ExternalCommand } from '../../../src/transport/pipe/submissions.ts
 import { accountIndex, type AccountIndex } from '../../../src/chat/ids.ts';
 import { withoutYielding } from '../../../src/base/work.ts';
 import type { Stream } from './dice.ts';
-import {
-  deletionCommands,
-  removalCommands,
-  type PurgeSubmitter,
-} from '../../../src/node/history/purge-messages.ts';
+import { deletionCommands, removalCommands } from '../../../src/node/history/purge-messages.ts';
 import type { NodeHost } from './node-host.ts';
 import { MS } from './settings.ts';
 import type { World } from './world.ts';
@@ -132,10 +128,10 @@ export class AccountOperator {
       const times = Array.from(machine.freeze().messages.values(), ({ wallTimeMs }) => wallTimeMs);
       if (people === null || times.length === 0) return;
       const beforeMs = times.sort((a, b) => a - b)[this.#stream.below(Math.ceil(times.length / 2))]!;
-      const submitter: PurgeSubmitter = service.nodeCommands;
       submitter.operate('keeper', { kind: 'delete-messages', beforeMs, found: 0 }, () => undefined);
       const found = withoutYielding(people.writtenBy({ beforeMs: beforeMs + 100 }));
-      for (const command of deletionCommands(beforeMs, found)) submitter.submit(command, () => undefined);
+      for (const command of deletionCommands(beforeMs, found))
+        service.nodeCommands.submit(command, () => undefined);
     });
   }
 

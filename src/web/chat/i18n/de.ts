@@ -644,6 +644,7 @@ export const texts: Language['texts'] = {
   'audit:settings': '{by} hat die Einstellungen der Server geändert.',
   'audit:unban': '{by} hat {subject} reaktiviert.',
   'audit:unhook': '{by} hat den Webhook {note} in {subject} widerrufen.',
+  'audit:delete-messages': '{by} hat alle Nachrichten vor dem {subject} gelöscht.',
   'audit:unsay': '{by} hat Nachrichten von {subject} gelöscht.',
   'audit:welcome': '{by} hat geändert, welchen Räumen neue Konten beitreten.',
   showedHistory: '{name} lässt neue Mitglieder alle Nachrichten ab jetzt lesen',

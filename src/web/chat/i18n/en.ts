@@ -651,6 +651,7 @@ export const texts = {
   'audit:settings': '{by} changed the settings of the servers.',
   'audit:unban': '{by} reactivated {subject}.',
   'audit:unhook': '{by} revoked the webhook {note} in {subject}.',
+  'audit:delete-messages': '{by} deleted all messages from before {subject}.',
   'audit:unsay': '{by} deleted messages from {subject}.',
   'audit:welcome': '{by} changed the rooms that new accounts join.',
 } as const;

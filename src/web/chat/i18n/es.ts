@@ -644,6 +644,7 @@ export const texts: Language['texts'] = {
   'audit:settings': '{by} ha cambiado los ajustes de los servidores.',
   'audit:unban': '{by} ha reactivado a {subject}.',
   'audit:unhook': '{by} ha revocado el webhook {note} en {subject}.',
+  'audit:delete-messages': '{by} ha eliminado todos los mensajes anteriores al {subject}.',
   'audit:unsay': '{by} ha eliminado mensajes de {subject}.',
   'audit:welcome': '{by} ha cambiado las salas a las que se unen las cuentas nuevas.',
   showedHistory: '{name} deja que los nuevos miembros lean los mensajes enviados a partir de ahora',

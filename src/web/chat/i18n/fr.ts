@@ -644,6 +644,7 @@ export const texts: Language['texts'] = {
   'audit:settings': '{by} a modifié les réglages des serveurs.',
   'audit:unban': '{by} a réactivé {subject}.',
   'audit:unhook': '{by} a révoqué le webhook {note} dans {subject}.',
+  'audit:delete-messages': '{by} a supprimé tous les messages antérieurs au {subject}.',
   'audit:unsay': '{by} a supprimé des messages de {subject}.',
   'audit:welcome': '{by} a modifié les salons que rejoignent les nouveaux comptes.',
   showedHistory: '{name} permet aux nouveaux membres de lire les messages envoyés à partir de maintenant',
