@@ -128,7 +128,11 @@ export class AccountOperator {
       const times = Array.from(machine.freeze().messages.values(), ({ wallTimeMs }) => wallTimeMs);
       if (people === null || times.length === 0) return;
       const beforeMs = times.sort((a, b) => a - b)[this.#stream.below(Math.ceil(times.length / 2))]!;
-      submitter.operate('keeper', { kind: 'delete-messages', beforeMs, found: 0 }, () => undefined);
+      service.nodeCommands.operate(
+        'keeper',
+        { kind: 'delete-messages', beforeMs, found: 0 },
+        () => undefined,
+      );
       const found = withoutYielding(people.writtenBy({ beforeMs: beforeMs + 100 }));
       for (const command of deletionCommands(beforeMs, found))
         service.nodeCommands.submit(command, () => undefined);

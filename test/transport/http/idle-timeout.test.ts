@@ -47,7 +47,8 @@ const partitionedNode: HttpServerOptions = {
     fileLimits: () => ({ file: 1, inAll: 1, ofSender: 1 }),
     limitFiles: neverAnswer,
     people: {
-      views: () => ({ webhooks: [], last: 0, called: () => null }) as unknown as PeopleViews,
+      views: () =>
+        ({ webhooks: [], last: 0, called: () => null, roomsOwnedBy: () => [] }) as unknown as PeopleViews,
       conversations: () => null,
       operate: neverAnswer,
     },
