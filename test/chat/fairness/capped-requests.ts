@@ -27,7 +27,7 @@ export interface Capped {
   readonly requests: readonly Exclude<RequestName, `query ${string}`>[];
 }
 
-/** Released rules, which must stay as they are. */
+/** Released rules, which must stay as they are. `administer` carries `operate ban`. */
 const RULES: readonly Capped[] = [
   {
     // A session that begins or ends moves its undelivered messages, and its presence in each room.
@@ -43,6 +43,7 @@ const RULES: readonly Capped[] = [
       'command operate ban',
       'command operate log-out',
       'command operate reset',
+      'command administer',
     ],
   },
   { limits: ['mailboxMessages'], requests: ['command collect'] },
@@ -50,8 +51,8 @@ const RULES: readonly Capped[] = [
   // They visit every account.
   { limits: ['accounts'], requests: ['command limit-chat', 'command rest', 'command bring-people'] },
   {
-    // They scan an account's conversations, or a room's members.
-    limits: ['accounts', 'rooms'],
+    // They scan an account's conversations, or a room's members. `clear` also removes undelivered messages.
+    limits: ['accounts', 'rooms', 'mailboxMessages'],
     requests: ['command found', 'command leave', 'command operate clear'],
   },
   {
@@ -61,6 +62,9 @@ const RULES: readonly Capped[] = [
   // It removes up to 64 lines from each of 256 conversations.
   { limits: ['accounts', 'rooms', 'storedMessages'], requests: ['command trim'] },
 ];
+
+/** Rules of version 7. They scan one room's memberships for the removed user's invitations. */
+const WITHDRAWALS: Capped = { limits: ['accounts'], requests: ['command remove', 'command rank'] };
 
 /** Views that need one consistent state, or whose callers cannot yield. */
 const VIEWS: readonly Capped[] = [
@@ -72,7 +76,7 @@ const VIEWS: readonly Capped[] = [
   },
 ];
 
-export const CAPPED: readonly Capped[] = [...RULES, ...VIEWS];
+export const CAPPED: readonly Capped[] = [...RULES, WITHDRAWALS, ...VIEWS];
 
 /** The options of a trial in which only these limits are in eve's way. */
 export function withLimits(limits: readonly Limit[]): Pick<Trial, 'limits' | 'conversationLimits'> {
