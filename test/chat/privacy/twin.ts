@@ -57,6 +57,8 @@ const FILES: FileService = {
 const MAX_PAGES = 6;
 /** How far the node's monotonic clock advances in a step. That keeps IRC clients within their rate limit. */
 const TICK_MS = 200;
+/** Pinned lines can keep history above its limit for ever. */
+const MAX_TRIMS = 64;
 const MINUTE_MS = 60_000;
 
 export class Twin {
@@ -282,6 +284,10 @@ export class Twin {
     if (this.#isObserved(by) && at !== null) this.#record('result', [JSON.stringify(this.#result, listed)]);
     // Nobody receives this. It checks that the two runs are twins.
     this.#record('outcome', [outcomeOf(this.#result)]);
+    // Every command advances retention, also those that other users' clients send after a mention. That is
+    // observable by design, so the twins finish retention at once.
+    for (let left = MAX_TRIMS; left > 0 && this.machine.conversations()!.needsTrimming; left -= 1)
+      this.#submit(this.#connectionFor(NODE), { kind: 'trim' });
   }
 
   /** Returns a connection for this sender, which is logged in if the account can log in. */
