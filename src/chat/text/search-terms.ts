@@ -6,16 +6,16 @@
 import { parseAllFiles } from './file-address.ts';
 
 /**
- * Matches more than 30 combining marks in a row. That is the limit of Unicode's stream-safe format, and more
- * than any language needs.
+ * Matches a run of combining marks, and captures the first 30. That is the limit of Unicode's stream-safe
+ * format, and more than any language needs. It matches short runs too, so that none is scanned twice.
  */
-const EXCESS_MARKS = /(\p{M}{30})\p{M}+/gu;
+const MARKS = /(\p{M}{1,30})\p{M}*/gu;
 
 /**
  * Keeps at most 30 combining marks per letter, so that normalization takes linear time. Normalization sorts
  * each letter's marks, which is quadratic in their number.
  */
-export const limitCombiningMarks = (text: string): string => text.replaceAll(EXCESS_MARKS, '$1');
+export const limitCombiningMarks = (text: string): string => text.replaceAll(MARKS, '$1');
 
 /** Matches texts that need no normalization besides lower case, which is most texts. */
 const PLAIN = /^[\0-\x7fа-зик-я\u3041-\u3096\u30a1-\u30fa\u30fc\u4e00-\u9fff\uac00-\ud7a3]*$/;
