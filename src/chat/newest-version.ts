@@ -42,3 +42,5 @@ export const VERSION_WITH_DELETION_BY_DATE = 7;
 export const VERSION_WITH_WHOLE_PINS = 7;
 /** From this version on, the size limits remove a flooder's own lines first. */
 export const VERSION_WITH_FLOODERS = 7;
+/** From this version on, a webhook can serve several rooms, reply in threads, and post files. */
+export const VERSION_WITH_RICH_POSTS = 7;

@@ -12,7 +12,7 @@ import type { Account } from '../state/records.ts';
 import { FILE_ID, claimFiles, sendTo } from './file.ts';
 import { replyTo } from './reply.ts';
 
-const MAX_FILES = 10;
+export const MAX_FILES = 10;
 /** Matches a target that names the message to reply to, such as `reply=17`. */
 const REPLY_TARGET = /^(reply|comment)=([1-9][0-9]{0,14})$/;
 
@@ -23,6 +23,9 @@ const REPLY_TARGET = /^(reply|comment)=([1-9][0-9]{0,14})$/;
 const target = oneOf('target', { conversation: { to: name }, reply: { message }, comment: { message } });
 type Target = ValueOf<typeof target>;
 
+/** The files of a message, each with the text of its line. */
+export const fileParts = list(group('part', { text: textInPlace, file: storedFile }));
+
 /**
  * Sends several files as one message. It is stored as consecutive lines (history entries) with one file each,
  * because older clients can show only one file per line. Before a node submits this command, it builds each
@@ -32,7 +35,7 @@ export const files = defineCommand('files', {
   code: 87,
   fields: {
     target,
-    parts: list(group('part', { text: textInPlace, file: storedFile })),
+    parts: fileParts,
     ticket: uploadTicket,
   },
   sender: 'account',
@@ -54,21 +57,7 @@ export const files = defineCommand('files', {
     const limit = state.limits.mailboxMessages;
     if (recipient !== undefined && recipient.mailbox.size + recipient.outstanding + parts.length > limit)
       return changeNothing({ kind: 'mailbox-full', recipient: recipient.name, limit });
-    const lines = parts.flatMap(({ text, file }, position): readonly Change[] => [
-      {
-        ...template,
-        line: {
-          ...template.line,
-          text,
-          flags: (template.line.flags ?? 0) | (position === 0 ? 0 : FLAG.continued),
-        },
-      },
-      {
-        kind: 'setMetadata',
-        metadata: { ...MessageMetadata.create({ message: messageId(state.nextMessage + position) }), file },
-      },
-    ]);
-    return { result, changes: [...lines, ...claim, { kind: 'evictFiles', sender: caller.index }] };
+    return { result, changes: fileLines(state, template, parts, claim) };
   },
 
   syntax: 'files|#lobby|ID,ID|caption',
@@ -90,6 +79,30 @@ export const files = defineCommand('files', {
   help: null,
   slashCommand: null,
 });
+
+/** The changes that add a line like `template` for each file. `claim` is the result of `claimFiles`. */
+export function fileLines(
+  state: ChatState,
+  template: Extract<Change, { readonly kind: 'addRoomLine' | 'sendDirect' }>,
+  parts: ValueOf<typeof fileParts>,
+  claim: readonly Change[],
+): readonly Change[] {
+  const lines = parts.flatMap(({ text, file }, position): readonly Change[] => [
+    {
+      ...template,
+      line: {
+        ...template.line,
+        text,
+        flags: (template.line.flags ?? 0) | (position === 0 ? 0 : FLAG.continued),
+      },
+    },
+    {
+      kind: 'setMetadata',
+      metadata: { ...MessageMetadata.create({ message: messageId(state.nextMessage + position) }), file },
+    },
+  ]);
+  return [...lines, ...claim, { kind: 'evictFiles', sender: template.line.sender }];
+}
 
 /** Decides the message as if it had only its first line. */
 function decideFirstLine(

@@ -1,13 +1,12 @@
 import { defineCommand, isRefusal, refuse } from '../rules/command.ts';
-import { makeHook, roomOfOperator } from '../rules/rooms.ts';
+import { makeHook } from '../rules/hooks.ts';
+import { roomOfOperator } from '../rules/rooms.ts';
 import { digest, text } from '../schema/field.ts';
 import { fault, isFault, lineReader } from '../schema/line.ts';
-import { hookOf, isHookName } from '../state/settings-and-hooks.ts';
+import { HOOK_CODE, hookOf, isHookName } from '../state/settings-and-hooks.ts';
 import { refusalText } from '../text/refusals.ts';
 
 const parseHook = lineReader('hook|#room|name');
-/** The webhook's secret code, which the caller chooses. It is part of the URL `/hooks/code`. */
-const CODE_PATTERN = /^[A-Za-z0-9_-]{16,128}$/;
 
 /**
  * Creates a webhook, a URL through which other programs post into a room as a bot. If registration is closed,
@@ -35,7 +34,7 @@ export const hook = defineCommand('hook', {
     const name = hookOf(String(parsed['name']));
     if (!isHookName(name)) return fault(refusalText('bad-hook-name'));
     const code = rest?.split('|').slice(2).join('|').trim() ?? '';
-    return CODE_PATTERN.test(code)
+    return HOOK_CODE.test(code)
       ? { room: String(parsed['room']), name, code }
       : fault(
           'a webhook takes a code of your own that nobody can guess, of 16 to 128 letters, digits, _ and -',

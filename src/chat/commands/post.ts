@@ -1,10 +1,19 @@
-import { done, defineInternalCommand, refuse, type Decision } from '../rules/command.ts';
-import { latestLineMs, roomLine } from '../rules/rooms.ts';
+import { VERSION_WITH_RICH_POSTS } from '../newest-version.ts';
+import { done, defineInternalCommand, isRefusal, refuse, type Decision } from '../rules/command.ts';
+import { latestLineMs } from '../rules/rooms.ts';
 import { refuseIfNoSpaceForLine, withTrim } from '../rules/limits.ts';
-import { digest, textInPlace } from '../schema/field.ts';
+import { uploadTicket } from '../rules/upload-tickets.ts';
+import { conversation, digest, flag, message, textInPlace } from '../schema/field.ts';
+import { added, group } from '../schema/group.ts';
+import type { Change } from '../state/changes/change.ts';
 import { timeOfLine } from '../state/changes/lines.ts';
-import { busyAfterPost, MAX_BURST } from '../state/settings-and-hooks.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { FLAG } from '../state/messages/message-codec.ts';
+import { busyAfterPost, hookRoomKey, MAX_BURST, servesRoom, type Hook } from '../state/settings-and-hooks.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
+import { claimFiles } from './file.ts';
+import { MAX_FILES, fileLines, fileParts } from './files.ts';
+import { findVisibleMessage } from './visible-message.ts';
 
 /**
  * Posts a webhook's message. `key` is the digest of the code in the webhook's URL. The webhook's bot sends
@@ -12,14 +21,31 @@ import { wallTimeNow } from '../state/conversation-tables.ts';
  */
 export const post = defineInternalCommand('post', {
   code: 62,
-  fields: { key: digest, text: textInPlace },
+  fields: {
+    key: digest,
+    /** Unused if there are `parts`. */
+    text: textInPlace,
+    /** One of the webhook's rooms. The default is the first. */
+    roomIndex: added(conversation),
+    /** The message in that room to reply to. A broadcast also appears outside the thread. */
+    thread: added(group('thread', { message, isBroadcast: flag })),
+    parts: added(fileParts),
+    ticket: uploadTicket,
+  },
   sender: 'node',
   sinceVersion: 4,
-  decide(state, _node, { key, text }) {
+  extensions: {
+    sinceVersion: VERSION_WITH_RICH_POSTS,
+    isUsedBy: ({ roomIndex, thread, parts, ticket }) =>
+      (roomIndex ?? thread ?? parts ?? ticket) !== undefined,
+    ifUnsupported: 'webhooks of this cluster post only text, to one room',
+  },
+  decide(state, _node, { key, text, roomIndex, thread, parts = [], ticket }) {
     const [hook] = state.hooksByKey.of(key);
     const bot = hook === undefined ? undefined : state.accounts.get(hook.account);
-    const room = hook === undefined ? undefined : state.conversations.table.get(hook.room);
-    if (hook === undefined || bot === undefined || room?.kind !== 'room') return refuse('no-hook', '');
+    if (hook === undefined || bot === undefined) return refuse('no-hook', '');
+    const room = state.conversations.table.get(roomIndex ?? hook.room);
+    if (room?.kind !== 'room' || !servesRoom(state, hook, room.index)) return refuse('no-room', '');
     const { ban } = state.people.personOf(bot.index);
     if (ban !== null) return refuse('banned', ban);
     // Webhooks may post where only operators write, because many are made for announcements.
@@ -29,13 +55,40 @@ export const post = defineInternalCommand('post', {
     if (busyUntilMs === null) return refuse('hook-busy', '', MAX_BURST);
     const full = refuseIfNoSpaceForLine(state);
     if (full !== null) return full;
+    if (thread !== undefined) {
+      const parent = findVisibleMessage(state, bot, thread.message);
+      if (isRefusal(parent) || parent.head.conversation !== room.index)
+        return refuse('no-message', `${thread.message}`);
+    }
+    if (parts.length > MAX_FILES) return refuse('too-many-files', '', MAX_FILES);
+    const files = parts.map(({ file }) => file);
+    const claim = files.length === 0 ? [] : claimFiles(state, bot.index, files, ticket);
+    if (isRefusal(claim)) return claim;
+    const about = thread?.message ?? 0;
+    const flags = thread?.isBroadcast === false ? FLAG.thread : 0;
+    const notice = {
+      kind: 'addRoomLine',
+      room: room.index,
+      line: { kind: 'notice', sender: bot.index, from: bot.name, about, text, flags },
+    } as const;
     const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
     const posted = done('noticed', { subject: room.name, id: state.nextMessage, wallTimeMs }, [
-      { kind: 'setHook', hook: { ...hook, usedMs: wallTimeNow(state), busyUntilMs } },
-      roomLine(room.index, bot, 'notice', text),
+      ...recordUse(state, { ...hook, busyUntilMs }, room.index),
+      ...(files.length === 0 ? [notice] : fileLines(state, notice, parts, claim)),
     ]);
     // The cast hides the outcome `noticed` from this command's type, because the command `notice` already
     // declares its reply text.
     return withTrim(state, posted) as Decision as Decision<never>;
   },
 });
+
+/** The changes that store the webhook, and the time of its last post to this room. */
+function recordUse(state: ChatState, hook: Hook, room: Hook['room']): readonly Change[] {
+  const usedMs = wallTimeNow(state);
+  const furtherRoom = state.hookRooms.get(hookRoomKey({ account: hook.account, room }));
+  if (furtherRoom === undefined) return [{ kind: 'setHook', hook: { ...hook, usedMs } }];
+  return [
+    { kind: 'setHook', hook },
+    { kind: 'setHookRoom', hookRoom: { ...furtherRoom, usedMs } },
+  ];
+}

@@ -5,6 +5,8 @@ import { importedEnd } from '../state/changes/imported.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { operatorResult } from '../state/result.ts';
+import { removalOf } from '../rules/rooms.ts';
+import { hooksOfRoom } from '../state/settings-and-hooks.ts';
 import { auditChange } from '../rules/audit.ts';
 
 /**
@@ -41,7 +43,7 @@ export const undoImport = defineInternalCommand('unbring', {
       const isDirect = conversations.table.get(index)?.kind === 'pair';
       const lineCount = isDirect ? conversations.lines.size(index) : 0;
       // A room's webhooks are deleted with it.
-      for (const hook of state.hooksIn.of(index)) changes.push({ kind: 'deleteHookBot', bot: hook.account });
+      changes.push(...hooksOfRoom(state, index).map(removalOf));
       // The conversation is gone only if the budget covers all its lines.
       changes.push({ kind: 'removeImported', conversation: index, max: lineBudget });
       if (lineCount <= lineBudget) deletedCount += 1;

@@ -1,12 +1,13 @@
 import { defineCommand, isRefusal } from '../rules/command.ts';
-import { roomOfOperator, deleteHook } from '../rules/rooms.ts';
+import { deleteHook } from '../rules/hooks.ts';
+import { roomOfOperator } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { isFault, lineReader } from '../schema/line.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
 
 const parseHook = lineReader('unhook|#room|name');
 
-/** Deletes a webhook and its bot. The bot's messages are kept. */
+/** Deletes a webhook in a room, and with its last room also its bot. The bot's messages are kept. */
 export const unhook = defineCommand('unhook', {
   code: 61,
   fields: { room: text, name: text },

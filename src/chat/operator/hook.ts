@@ -1,5 +1,6 @@
 import { refuse } from '../rules/command.ts';
-import { makeHook, findRoom } from '../rules/rooms.ts';
+import { makeHook } from '../rules/hooks.ts';
+import { findRoom } from '../rules/rooms.ts';
 import { digest, text } from '../schema/field.ts';
 import { isBeingImported } from '../state/conversation.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';

@@ -1,5 +1,6 @@
 import { refuse } from '../rules/command.ts';
-import { findRoom, deleteHook } from '../rules/rooms.ts';
+import { deleteHook } from '../rules/hooks.ts';
+import { findRoom } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
 import { withRoomPrefix } from './hook.ts';

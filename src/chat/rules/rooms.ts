@@ -1,6 +1,6 @@
 /*
  * Helpers that the rules of several room commands share, in this order: joining and leaving, looking up
- * rooms, the rights of owners and room operators, hiding private rooms, and webhooks. A helper that returns a
+ * rooms, the rights of owners and room operators, and hiding private rooms. A helper that returns a
  * value or a `Decision` returns the latter as a refusal.
  *
  * A room's `memberships` map holds each account's status: member, invited, removed (`barred`) or banned. A
@@ -24,12 +24,12 @@ import {
   type Room,
 } from '../state/conversation.ts';
 import type { LineKind } from '../state/messages/message-codec.ts';
-import { Person, findAccount, isTaken } from '../state/people.ts';
+import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
-import { changeNothing, done, isRefusal, refuse, type Decision, type CommandSource } from './command.ts';
-import { isRoomVisible, wallTimeNow } from '../state/conversation-tables.ts';
-import { Hook, NO_PASSWORD, botOf, isHookName } from '../state/settings-and-hooks.ts';
-import { GROUPS_PER_ROOM, refuseIfFull } from './limits.ts';
+import { done, isRefusal, refuse, type Decision, type CommandSource } from './command.ts';
+import { isRoomVisible } from '../state/conversation-tables.ts';
+import { hooksOfRoom, type Hook } from '../state/settings-and-hooks.ts';
+import { GROUPS_PER_ROOM } from './limits.ts';
 
 type ReadonlyAccount = Readonly<Account>;
 
@@ -84,7 +84,7 @@ export const addMember = (
 /**
  * The changes for a member who leaves. That member also receives the line about it. If the owner leaves, the
  * room passes to the room operator who has been there longest, or else to such a member. If only webhook bots
- * remain, they are deleted, and so is the room.
+ * remain, they are removed, and the room is deleted.
  * @param membership the account's record afterwards, such as a ban; null for none.
  * @param removedBy the name of the user who removed the member; null if they left by themselves.
  */
@@ -101,20 +101,26 @@ export function leaveChanges(
   ];
   const nextOwner = room.owner === member.index ? nextOwnerOf(state, room) : null;
   if (nextOwner !== null) changes.push({ kind: 'setOwner', room: room.index, owner: nextOwner });
-  const bots = state.hooksIn.of(room.index).filter(({ account }) => account !== member.index);
-  if (bots.length === room.members - 1)
-    changes.push(...bots.map(({ account }) => ({ kind: 'deleteHookBot' as const, bot: account })));
+  const bots = hooksOfRoom(state, room.index).filter(({ account }) => account !== member.index);
+  if (bots.length === room.members - 1) changes.push(...bots.map(removalOf));
   return changes;
 }
 
-/** The changes that delete a webhook. `deletedBy` is the name of the user or operator who deleted it. */
-const deleteHookChanges = (
+/** The change that removes a webhook from a room. */
+export const removalOf = ({ account, room }: Pick<Hook, 'account' | 'room'>): Change => ({
+  kind: 'removeHookBot',
+  bot: account,
+  room,
+});
+
+/** The changes that delete a webhook in a room. `deletedBy` is the name of the user or operator. */
+export const deleteHookChanges = (
   room: Readonly<Room>,
   bot: Pick<Account, 'index' | 'name'>,
   deletedBy: string,
 ): readonly Change[] => [
   roomLine(room.index, bot, 'left', deletedBy),
-  { kind: 'deleteHookBot', bot: bot.index },
+  removalOf({ account: bot.index, room: room.index }),
 ];
 
 /** The changes that withdraw the open invitations which these users sent for the room. */
@@ -413,89 +419,3 @@ interface RoomFields {
 /** The room's name as it was typed, because its stored spelling would reveal that it exists. */
 const typedRoomName = ({ room, to, conversation, target }: RoomFields): string | null =>
   room ?? to ?? conversation ?? target?.to ?? null;
-
-const MAX_HOOKS = 10;
-
-/** The account that creates or deletes a webhook. The index 0 stands for an operator of the cluster. */
-interface HookActor {
-  readonly index: AccountIndex | 0;
-  readonly name: string;
-}
-
-/** Creates a webhook, or gives an existing one a new code, which invalidates the old one. */
-export function makeHook(
-  state: ChatState,
-  room: Readonly<Room>,
-  caller: HookActor,
-  { name, key }: { readonly name: string; readonly key: string },
-): Decision<'hook-made' | 'hook-replaced'> {
-  if (!isHookName(name)) return refuse('hook-name', name);
-  if (room.groupAccounts !== null) return refuse('talk-stays', room.name);
-  const existing = findHook(state, room, name);
-  const [other] = state.hooksByKey.of(key);
-  if (other !== undefined && other !== existing?.hook) return refuse('code-taken', '');
-  const hookFields = { key, maker: caller.index, by: caller.name, createdMs: wallTimeNow(state) };
-  if (existing !== null) {
-    // A command that is repeated changes nothing.
-    const changes: readonly Change[] =
-      existing.hook.key === key ? [] : [{ kind: 'setHook', hook: { ...existing.hook, ...hookFields } }];
-    const action = changes.length === 0 ? 'hook-made' : 'hook-replaced';
-    return doneInRoom(state, 0, action, room.name, existing.bot.name, changes);
-  }
-  const bot = { index: state.nextAccount, name: botOf(name) };
-  return (
-    refuseNewBot(state, room, bot.name) ??
-    doneInRoom(state, latestLineMs(state, room), 'hook-made', room.name, bot.name, [
-      { kind: 'createAccount', name: bot.name, passwordHash: NO_PASSWORD },
-      {
-        kind: 'setPerson',
-        person: { ...Person.create({ account: bot.index }), createdMs: hookFields.createdMs, isBot: true },
-      },
-      addMember(state, room.index, bot.index),
-      roomLine(room.index, bot, 'joined', ''),
-      { kind: 'setHook', hook: Hook.create({ ...hookFields, account: bot.index, room: room.index }) },
-    ])
-  );
-}
-
-/** The refusal if a webhook's bot with this name cannot be added to the room; null if it can. */
-function refuseNewBot(state: ChatState, room: Readonly<Room>, bot: string): Decision<never> | null {
-  if (isTaken(state, bot)) return refuse('bot-taken', bot);
-  if (state.hooksIn.count(room.index) >= MAX_HOOKS) return refuse('too-many-hooks', room.name, MAX_HOOKS);
-  const { roomMembers } = state.conversations.limits;
-  if (room.members >= roomMembers) return refuse('room-full', room.name, roomMembers);
-  const { accounts: limit } = state.limits;
-  return state.accounts.size >= limit
-    ? changeNothing({ kind: 'full', what: 'accounts', limit })
-    : refuseIfFull(state);
-}
-
-/** Deletes a webhook. */
-export function deleteHook(
-  state: ChatState,
-  room: Readonly<Room>,
-  caller: HookActor,
-  name: string,
-): Decision<'hook-ended'> {
-  const existing = findHook(state, room, name);
-  return existing === null
-    ? refuse('no-hook', name)
-    : doneInRoom(
-        state,
-        latestLineMs(state, room),
-        'hook-ended',
-        room.name,
-        existing.bot.name,
-        deleteHookChanges(room, existing.bot, caller.name),
-      );
-}
-
-function findHook(
-  state: ChatState,
-  { index }: Readonly<Room>,
-  name: string,
-): { readonly hook: Hook; readonly bot: Readonly<Account> } | null {
-  const bot = findAccount(state, botOf(name));
-  const hook = bot === undefined ? undefined : state.hooks.get(bot.index);
-  return bot === undefined || hook?.room !== index ? null : { hook, bot };
-}

@@ -13,7 +13,7 @@ import { limits, newNodeRecord, nodeFact } from '../state/records.ts';
 import { AccountBuilder, ClientBuilder, ConnectionBuilder } from './restored-accounts.ts';
 import { ConversationBuilder, MessageBuilder } from './restored-conversations.ts';
 import { Level, memberOf } from '../state/conversation.ts';
-import { Hook, Subscription } from '../state/settings-and-hooks.ts';
+import { Hook, HookRoom, Subscription } from '../state/settings-and-hooks.ts';
 import { ActivityMarks, Picture } from '../state/activity-marks-and-pictures.ts';
 import {
   AppPassword,
@@ -318,6 +318,11 @@ const RECORD_CHECKS: Readonly<Record<number, (state: ChatState, record: never) =
       memberOf(conversation, account) !== null &&
       hooksByKey.count(key) === 1
     );
+  },
+  [HookRoom.item]: ({ conversations, hooks }, { account, room }: HookRoom) => {
+    const conversation = conversations.table.get(room);
+    const isFurtherRoom = (hooks.get(account)?.room ?? room) !== room;
+    return isFurtherRoom && conversation?.kind === 'room' && memberOf(conversation, account) !== null;
   },
   [Subscription.item]: ({ accounts }, { account }: Subscription) => accounts.get(account) !== undefined,
 };

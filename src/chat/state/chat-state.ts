@@ -59,7 +59,7 @@ import { FileIndex, MessageMetadata, Pins, newReactionCache } from './message-me
 import { ActivityMarks, Picture } from './activity-marks-and-pictures.ts';
 import { MAX_EXEMPT_FACTOR } from './retention.ts';
 import { SpentUploads } from './spent-uploads.ts';
-import { Hook, Setting, Subscription } from './settings-and-hooks.ts';
+import { Hook, HookRoom, Setting, Subscription, hookRoomKey } from './settings-and-hooks.ts';
 import { Level, blockFact, conversationFact, levelKey, membershipFact } from './conversation.ts';
 import { MessageStore, type FrozenMessages } from './messages/message-store.ts';
 import { StateHash } from '../schema/state-hash.ts';
@@ -128,10 +128,14 @@ export class ChatState {
   readonly pins = this.tables.of(Pins, (it) => it.conversation);
   /** Notification levels and stars, per conversation and account. */
   readonly levels = this.tables.of(Level, (it) => levelKey(it.conversation, it.account));
-  /** Webhooks, by their bot accounts. The next two index them by room and by the digest of their code. */
+  /** Webhooks, by their bot accounts. The next two index them by first room and by their code's digest. */
   readonly hooks = this.tables.of(Hook, (it) => it.account);
   readonly hooksIn = this.hooks.indexedBy((it) => it.room);
   readonly hooksByKey = this.hooks.indexedBy((it) => it.key);
+  /** The further rooms of webhooks. */
+  readonly hookRooms = this.tables.of(HookRoom, (it) => hookRoomKey(it));
+  readonly hookRoomsOf = this.hookRooms.indexedBy((it) => it.account);
+  readonly hookRoomsIn = this.hookRooms.indexedBy((it) => it.room);
   /** Browsers' subscriptions to push notifications. */
   readonly subscriptions = this.tables.of(Subscription, (it) => it.address);
   readonly subscriptionsOf = this.subscriptions.indexedBy((it) => it.account);

@@ -5,7 +5,16 @@
  * snapshots and in the state's hash, and `bytes` estimates its memory use.
  */
 
-import { account, accountOrNone, conversation, digest, text, whole, type ValueOf } from '../schema/field.ts';
+import {
+  account,
+  accountOrNone,
+  conversation,
+  digest,
+  message,
+  text,
+  whole,
+  type ValueOf,
+} from '../schema/field.ts';
 import { initially, record } from '../schema/record.ts';
 import type { ChatState } from './chat-state.ts';
 
@@ -120,6 +129,7 @@ export const Hook = record(
      * The bot that posts. It is a member of the room for as long as the webhook exists, and cannot log in.
      */
     account,
+    /** The first room, which gets the posts that name no room. `HookRoom` has the others. */
     room: conversation,
     /** A digest of the webhook's secret code. Unique. */
     key: digest,
@@ -138,9 +148,53 @@ export const Hook = record(
   },
 );
 
+/** A further room of a webhook, from version 7 of the rules on. */
+export type HookRoom = ValueOf<typeof HookRoom>;
+export const HookRoom = record(
+  'hookRoom',
+  { item: 37, fact: 45, bytes: 400 },
+  {
+    account,
+    room: conversation,
+    /** The line that records the bot's join. It orders the rooms. */
+    since: message,
+    /** The time of the last post to this room. A shared time would reveal the posts to private rooms. */
+    usedMs: initially(0, whole),
+  },
+);
+
+export const hookRoomKey = ({ account, room }: Pick<HookRoom, 'account' | 'room'>): string =>
+  `${account} ${room}`;
+
+/** The webhook as one of its further rooms sees it. */
+const seenFrom = (hook: Hook, { room, usedMs }: HookRoom): Hook => ({ ...hook, room, usedMs });
+
+/** A copy of the webhook for each of its rooms, in the order in which they were added. */
+export const inEachRoom = ({ hookRoomsOf }: ChatState, hook: Hook): readonly Hook[] => [
+  hook,
+  ...hookRoomsOf
+    .of(hook.account)
+    .toSorted((a, b) => a.since - b.since)
+    .map((it) => seenFrom(hook, it)),
+];
+
+/** The webhooks that post to a room. */
+export const hooksOfRoom = (state: ChatState, room: Hook['room']): readonly Hook[] => [
+  ...state.hooksIn.of(room),
+  ...state.hookRoomsIn.of(room).flatMap((it) => {
+    const hook = state.hooks.get(it.account);
+    return hook === undefined ? [] : seenFrom(hook, it);
+  }),
+];
+
+export const servesRoom = ({ hookRooms }: ChatState, hook: Hook, room: Hook['room']): boolean =>
+  hook.room === room || hookRooms.has(hookRoomKey({ account: hook.account, room }));
+
 /** The suffix that turns a webhook's name into that of its account. */
 const BOT_SUFFIX = '-bot';
 const HOOK_NAME = /^[A-Za-z0-9_.-]{1,28}$/;
+/** A webhook's secret code. It is part of the URL `/hooks/code`, and also serves as a bearer token. */
+export const HOOK_CODE = /^[A-Za-z0-9_-]{16,128}$/;
 
 export const botOf = (hook: string): string => `${hook}${BOT_SUFFIX}`;
 /** Converts a bot account's name to the name of its webhook. */

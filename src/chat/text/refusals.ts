@@ -205,6 +205,12 @@ export const REFUSALS = {
   ],
   /** `subject`: the day. */
   'future-day': ['denied', '{subject} is in the future: choose today or an earlier day (UTC)'],
+  /** `subject`: the webhook. */
+  'hook-of-another': [
+    'denied',
+    'only the creator of the webhook {subject}, or an operator, can add a room or change a code of several rooms',
+  ],
+  'too-many-hook-rooms': ['full', 'a webhook can post to {limit} rooms at most: create another webhook'],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

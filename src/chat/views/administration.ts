@@ -10,7 +10,7 @@ import { lacksActiveOwner } from '../state/conversation.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import type { AuditEntry, Invitation } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
-import type { Hook } from '../state/settings-and-hooks.ts';
+import { inEachRoom, type Hook } from '../state/settings-and-hooks.ts';
 import { shownAuditEntry } from './audit-entries.ts';
 import { displayField, fieldIf, hookLine, isoTime, singleLineText } from './format-lines.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
@@ -30,7 +30,7 @@ export function* administrationList(
   account: AccountIndex,
   { list, room }: AdministrationQuery,
 ): Generator<undefined, readonly string[] | Refusal> {
-  const { people, accounts, hooks, conversations } = state;
+  const { people, accounts, conversations } = state;
   if (list !== 'administrators' && !people.personOf(account).isAdministrator) return 'not-an-administrator';
   switch (list) {
     case 'administrators':
@@ -38,7 +38,7 @@ export function* administrationList(
     case 'invitations':
       return yield* sorted(people.invitations.values(), (it) => invitationLine(state, it), newestFirst);
     case 'webhooks':
-      return yield* sorted(hooks.values(), (it) => webhookLine(state, it));
+      return yield* sorted(hooksByRoom(state), (it) => webhookLine(state, it));
     case 'rooms':
       return yield* sorted(conversations.roomIndexes(), (index) => {
         const it = conversations.table.get(index);
@@ -87,6 +87,10 @@ function invitationLine(
   const until = isoTime(wallTimeNow(state) + untilMs - state.atMs);
   const by = inviter === 0 ? undefined : state.accounts.get(inviter)?.name;
   return `${number}|left=${uses};until=${until}${fieldIf('by', by)}|${singleLineText(note)}`;
+}
+
+function* hooksByRoom(state: ChatState): Generator<Hook> {
+  for (const hook of state.hooks.values()) yield* inEachRoom(state, hook);
 }
 
 /** The room, and then the webhook's line of the query `hooks`. */

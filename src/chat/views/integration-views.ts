@@ -31,6 +31,7 @@ import { safeLines } from '../text/visible-text.ts';
 import { isUnread } from '../text/unread.ts';
 import { NO_ACTIVITY_MATCH, asReceived, readEntriesOf, type ActivityMatch } from './activity.ts';
 import { isMention } from './unread-texts.ts';
+import { hookView, type HookView } from './hook-view.ts';
 import { MessageReader } from './message-reader.ts';
 import { Subscribers, pushCandidates } from './push-subscribers.ts';
 
@@ -78,9 +79,10 @@ export class IntegrationViews {
     return pushServices(this.#state);
   }
 
-  /** Whether a webhook exists whose secret code has this digest. */
-  hasHook(key: string): boolean {
-    return this.#state.hooksByKey.count(key) > 0;
+  /** The webhook whose secret code has this digest, or null. */
+  hook(key: string): HookView | null {
+    const [hook] = this.#state.hooksByKey.of(key);
+    return hook === undefined ? null : hookView(this.#state, hook);
   }
 
   hasAccount(name: string): boolean {

@@ -35,6 +35,7 @@ import {
   invitationsPerUser,
   NO_PASSWORD,
   sharedSettings,
+  inEachRoom,
   type Hook,
   type Subscription,
 } from '../state/settings-and-hooks.ts';
@@ -155,7 +156,7 @@ export class PeopleViews {
     return this.#state.nameList.length;
   }
 
-  /** All webhooks, sorted by room and name. */
+  /** All webhooks, once for each of their rooms, sorted by room and name. */
   get webhooks(): readonly WebhookSummary[] {
     return this.#summaries(this.#state.hooks.ascending());
   }
@@ -173,6 +174,7 @@ export class PeopleViews {
   #summaries(hooks: readonly Hook[]): readonly WebhookSummary[] {
     const { conversations, people, accounts } = this.#state;
     return hooks
+      .flatMap((hook) => inEachRoom(this.#state, hook))
       .flatMap((hook): WebhookSummary[] => {
         const room = conversations.table.get(hook.room);
         if (room?.kind !== 'room') return [];

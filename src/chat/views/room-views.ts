@@ -18,7 +18,7 @@ import {
 import { findConversation, isRoomVisible, nameFor } from '../state/conversation-tables.ts';
 import { findAccount } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
-import { hookOf, type Hook } from '../state/settings-and-hooks.ts';
+import { hookOf, hooksOfRoom, type Hook } from '../state/settings-and-hooks.ts';
 import type {
   HookSummary,
   Line,
@@ -283,8 +283,7 @@ export function hooksIn(
 ): readonly HookSummary[] | Refusal {
   const room = conversationFor(state, account, name);
   if (typeof room === 'string') return room;
-  return state.hooksIn
-    .of(room.index)
+  return hooksOfRoom(state, room.index)
     .map((hook) => hookSummary(state, hook))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }

@@ -81,7 +81,7 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
     if (wrongCodeLimiter.isLimited(addressKey, nowMs))
       return retryLater(reply, 'Too many wrong codes have come from this address.');
     const key = hookKeyOf(request.params.code);
-    const isKnown = (): boolean => source.views()?.hasHook(key) === true;
+    const isKnown = (): boolean => (source.views()?.hook(key) ?? null) !== null;
     // The webhook may have been created on another node a moment ago.
     if (!isKnown() && !(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS)))
       return retryLater(reply, 'Nothing was posted: the node could not reach the others.');
@@ -156,7 +156,7 @@ const sendText = (reply: FastifyReply, status: number, text: string): FastifyRep
 /** What the route needs of the node. */
 export interface HookSource {
   /** Read access to webhooks and accounts; null until the cluster is upgraded to a version with webhooks. */
-  readonly views: () => Pick<IntegrationViews, 'hasHook' | 'hasAccount'> | null;
+  readonly views: () => Pick<IntegrationViews, 'hook' | 'hasAccount'> | null;
   /**
    * Waits until this node has applied everything acknowledged before the call. Resolves with false after
    * `ms`.

@@ -109,7 +109,10 @@ const CONVERSATION_VIEWS = {
 
 const INTEGRATION_VIEWS = {
   isViewOf: 'reads no state',
-  hasHook: ({ integrations }) => integrations.hasHook('k1'),
+  hook: ({ integrations, place, index, id }) => {
+    const hook = integrations.hook('k1');
+    return [hook?.findRoom(place, index), hook?.findMessage(index, id)];
+  },
   hasAccount: ({ integrations, name }) => integrations.hasAccount(name),
   pushCandidates: ({ integrations, id }) => integrations.pushCandidates(id),
   noticeFor: ({ integrations, account, id }) => integrations.noticeFor(account, id),

@@ -131,7 +131,8 @@ const INTEGRATION_CALLS: Calls<IntegrationViews> = {
   key: 'getter',
   contact: 'getter',
   services: 'getter',
-  hasHook: (views) => views.hasHook('k1'),
+  // The other fields are for the holder of the secret code.
+  hook: (views) => views.hook('k1') !== null,
   hasAccount: (views, { name }) => views.hasAccount(name),
   pushCandidates: { exempt: 'It only preselects accounts for `noticeFor`.' },
   noticeFor: (views, { account, messages, conversations, finish }) =>

@@ -42,7 +42,7 @@ export const integrationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Undoing an import deletes a room but not the bots of its webhooks, which stay in the user list.',
     file: 'src/chat/commands/undo-import.ts',
-    find: "      for (const hook of state.hooksIn.of(index)) changes.push({ kind: 'deleteHookBot', bot: hook.account });\n",
+    find: '      changes.push(...hooksOfRoom(state, index).map(removalOf));\n',
     replace: '',
   },
   {

@@ -23,6 +23,7 @@ import {
   type HttpServerOptions,
 } from '../../../src/transport/http/http-server.ts';
 import { IS_DEEP } from '../../support/test-depth.ts';
+import { STUB_HOOK } from './stub-hook.ts';
 import { statusWith } from './stub-status.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
 
@@ -54,7 +55,7 @@ const partitionedNode: HttpServerOptions = {
     },
   }),
   hooks: {
-    views: () => ({ hasHook: () => isHookKnown, hasAccount: () => false }),
+    views: () => ({ hook: () => (isHookKnown ? STUB_HOOK : null), hasAccount: () => false }),
     // Takes the longest time allowed.
     isCurrentWithin: (ms) =>
       new Promise((resolve) => {

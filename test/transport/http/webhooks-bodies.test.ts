@@ -7,6 +7,7 @@
 import { describe, expect, it } from 'vitest';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
+import { STUB_HOOK } from './stub-hook.ts';
 import { statusWith } from './stub-status.ts';
 
 const FORM = 'application/x-www-form-urlencoded';
@@ -21,7 +22,7 @@ async function post(body: string | Buffer | object, type = FORM, account = 'ann'
     source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
     admin: adminSourceWith(),
     hooks: {
-      views: () => ({ hasHook: () => true, hasAccount: (name) => name === account }),
+      views: () => ({ hook: () => STUB_HOOK, hasAccount: (name) => name === account }),
       isCurrentWithin: async () => true,
       nodeCommands: {
         submit: (command, done) => {

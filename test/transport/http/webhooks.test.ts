@@ -9,6 +9,7 @@ import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import type { HookSource } from '../../../src/transport/http/webhooks.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import type { TaskOutcome } from '../../../src/transport/pipe/submissions.ts';
+import { STUB_HOOK } from './stub-hook.ts';
 import { statusWith } from './stub-status.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
 
@@ -31,7 +32,7 @@ function createNode(answer: readonly [TaskOutcome, ChatResult?] = ['done', POSTE
   const texts: unknown[] = [];
   const hooks: HookSource = {
     views: () => ({
-      hasHook: (key) => lookup === undefined && key === hookKeyOf(CODE),
+      hook: (key) => (lookup === undefined && key === hookKeyOf(CODE) ? STUB_HOOK : null),
       hasAccount: () => false,
     }),
     isCurrentWithin: async () => lookup === undefined,

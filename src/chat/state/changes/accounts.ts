@@ -22,7 +22,14 @@ import {
   type LoggedOutBecause,
   type StoredResult,
 } from '../records.ts';
-import { connectionNumber, messageId, type AccountIndex, type ClientKey, type MessageId } from '../../ids.ts';
+import {
+  connectionNumber,
+  messageId,
+  type AccountIndex,
+  type ConversationIndex,
+  type ClientKey,
+  type MessageId,
+} from '../../ids.ts';
 import { leavePairs, setBlocks, setMembership } from './conversations.ts';
 import {
   deliverAllOf,
@@ -33,6 +40,7 @@ import {
   returnHeld,
   returnPushes,
 } from './mailbox.ts';
+import { hookRoomKey, inEachRoom } from '../settings-and-hooks.ts';
 import type { ChatState } from '../chat-state.ts';
 import { currentClient, loginOf, unreceivedBy } from '../presence.ts';
 import { appKey, nameKey, type AppPassword } from '../people.ts';
@@ -79,6 +87,7 @@ export function deleteAccount(
   leavePairs(state, index);
   state.people.persons.delete(index);
   state.hooks.delete(index);
+  for (const it of state.hookRoomsOf.of(index)) state.hookRooms.delete(hookRoomKey(it));
   dropSubscriptions(state, { account: index });
   dropAppPasswords(state, { account: index });
   for (const { number } of state.people.invitationsBy.of(index)) state.people.invitations.delete(number);
@@ -89,9 +98,24 @@ export function deleteAccount(
 /** A placeholder for deletions that no connection requested. */
 const NO_CONNECTION = { node: nodeId('-'), number: connectionNumber(0) };
 
-/** Deletes the webhook and the account of its bot. */
-export function deleteHookBot(state: ChatState, { bot }: { bot: AccountIndex }): void {
-  if (!state.hooks.has(bot)) return;
+/**
+ * Removes a webhook from a room. If that was its first room, the next one takes its place. With its last
+ * room, the webhook and the account of its bot are deleted.
+ */
+export function removeHookBot(
+  state: ChatState,
+  { bot, room }: { bot: AccountIndex; room: ConversationIndex },
+): void {
+  const hook = state.hooks.get(bot);
+  if (hook === undefined) return;
+  const first = inEachRoom(state, hook).find((it) => it.room !== room);
+  if (first !== undefined) {
+    state.hooks.set(first);
+    state.hookRooms.delete(hookRoomKey(first));
+    state.hookRooms.delete(hookRoomKey({ account: bot, room }));
+    setMembership(state, { room, account: bot, membership: null });
+    return;
+  }
   for (const index of state.conversations.of(bot).slice())
     if (state.conversations.table.get(index)?.kind === 'room')
       setMembership(state, { room: index, account: bot, membership: null });

@@ -7,7 +7,7 @@ import { VERSION_WITH_COMMENTS } from '../../newest-version.ts';
 import type { ChatState } from '../chat-state.ts';
 import type { ConversationLimits } from '../conversation.ts';
 import type { ChatLimits } from '../records.ts';
-import type { Hook, Setting, Subscription } from '../settings-and-hooks.ts';
+import type { Hook, HookRoom, Setting, Subscription } from '../settings-and-hooks.ts';
 
 /**
  * Switches to a version of the rules (the code that decides commands). For each newly enabled feature, it
@@ -55,6 +55,10 @@ export function dropSetting({ settings }: ChatState, { name }: { name: string })
 
 export function setHook({ hooks }: ChatState, { hook }: { hook: Hook }): void {
   hooks.set(hook);
+}
+
+export function setHookRoom({ hookRooms }: ChatState, { hookRoom }: { hookRoom: HookRoom }): void {
+  hookRooms.set(hookRoom);
 }
 
 export function setSubscription(state: ChatState, { subscription }: { subscription: Subscription }): void {

@@ -1,0 +1,13 @@
+import { accountIndex, conversationIndex } from '../../../src/chat/ids.ts';
+import type { HookView } from '../../../src/chat/views/hook-view.ts';
+
+/** A webhook with one room, in a cluster whose webhooks post only text. */
+export const STUB_HOOK: HookView = {
+  bot: { index: accountIndex(7), name: 'build-bot' },
+  ban: null,
+  hasRichPosts: false,
+  firstRoom: conversationIndex(3),
+  hasSeveralRooms: false,
+  findRoom: () => undefined,
+  findMessage: () => undefined,
+};
