@@ -29,8 +29,17 @@ export const hook = defineOperatorCommand('hook', {
   method: 'POST',
   path: '/webhooks',
   usage: 'webhooks create <room> <name>',
-  help: 'create a webhook that posts to a room, or change its URL',
-  parameters: { room: requiredText('the room'), name: requiredText('the name of the webhook') },
+  help: 'create a webhook that posts to a room, change its URL, or add a room to it',
+  parameters: {
+    room: requiredText('the room'),
+    name: requiredText('the name of the webhook'),
+    code: {
+      type: 'hook-code',
+      defaultValue: '',
+      description:
+        "an existing code or URL: one from Mattermost, or this webhook's own, to add the room to it",
+    },
+  },
   secret: 'hook',
   toFields: ({ room, name }, key) => ({ room: withRoomPrefix(room), name: hookOf(name), key }),
   formatReply: ({ subject, secret, page }, { name }) =>

@@ -31,9 +31,9 @@ export interface OperatorOutcome {
 export interface Parameter<Value> {
   /**
    * How the value is parsed. `note` is any text, `word` is one of `words`, and `addresses` is a list of email
-   * addresses.
+   * addresses. A `hook-code` replaces the secret that the node would generate.
    */
-  readonly type: 'new-name' | 'note' | 'addresses' | 'number' | 'word' | 'time' | 'secret';
+  readonly type: 'new-name' | 'note' | 'addresses' | 'number' | 'word' | 'time' | 'secret' | 'hook-code';
   /** The default value. */
   readonly defaultValue?: Value;
   /** The highest value of a number. */

@@ -23,6 +23,7 @@ import { OPERATOR_COMMANDS, type OperatorCommand } from '../../../chat/operator/
 import type { Parameter, DeclaredOperatorCommand } from '../../../chat/operator/operator-command.ts';
 import { parseUtcTime as timeIn } from '../../../chat/text/search-terms.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
+import { HOOK_CODE } from '../../../chat/state/settings-and-hooks.ts';
 import { hookKeyOf, invitationKeyOf } from '../../pipe/secret-hashes.ts';
 import { addressesIn } from '../../../chat/state/login-and-mail.ts';
 import { ExportPages, exportPage, streamPage, toApiUser, type ExportPage } from './person-export.ts';
@@ -195,7 +196,8 @@ function addOperatorCommandRoute(
     method,
     url: path,
     handler: (request, reply) => {
-      const secret = secretKind === 'hook' ? hookCode() : oneTimeSecret();
+      const generated = secretKind === 'hook' ? hookCode() : oneTimeSecret();
+      const secretOf = (body: unknown): string => (secretKind === 'hook' && Object(body).code) || generated;
       // The command's arguments are the fields of the body and the parameters of the path. Their type differs
       // by command, hence `never`.
       const argumentsOf = (body: unknown): never => ({ ...Object(body), ...Object(request.params) }) as never;
@@ -208,8 +210,12 @@ function addOperatorCommandRoute(
         reply,
         schema,
         async (body) =>
-          ({ kind, ...toFields(argumentsOf(body), await hashSecret(secret, secretKind)) }) as OperatorCommand,
+          ({
+            kind,
+            ...toFields(argumentsOf(body), await hashSecret(secretOf(body), secretKind)),
+          }) as OperatorCommand,
         ({ subject, count }, body) => {
+          const secret = secretOf(body);
           const webhooks = requests.webhooksOf(subject);
           const page = source.page?.() ?? null;
           const pages = source.pages?.() ?? [];
@@ -277,6 +283,11 @@ const SECRET_TEXT = z
   .string({ error: 'must be a string' })
   .max(1_000, { error: 'must be at most 1,000 characters long' });
 
+const CODE_OR_URL = SECRET_TEXT.transform((text) => text.trim().split('/hooks/').at(-1) ?? '').refine(
+  (code) => HOOK_CODE.test(code),
+  { error: 'must be 16 to 128 of A-Z a-z 0-9 _ -, or a URL that ends with /hooks/ and such a code' },
+);
+
 function parameterSchema({ type, max = 0, defaultValue, words = [] }: Parameter<unknown>): z.ZodType {
   switch (type) {
     case 'new-name':
@@ -290,6 +301,8 @@ function parameterSchema({ type, max = 0, defaultValue, words = [] }: Parameter<
       return ADDRESS_LIST.default('');
     case 'secret':
       return SECRET_TEXT.default('');
+    case 'hook-code':
+      return CODE_OR_URL.default('');
     case 'number': {
       const error = `must be a whole number from 1 to ${max}`;
       return z.number({ error }).int(error).min(1, error).max(max, error).default(Number(defaultValue));
