@@ -13,6 +13,7 @@ import { Certificate } from '../secrets/certificate.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import { seededRandom } from '../raft/core/random.ts';
 import { PEER_PROTOCOL } from '../raft/driver/cluster-node.ts';
+import type { UploadSource } from '../transport/http/file-routes.ts';
 import { CATCH_UP_TIMEOUT_MS } from '../transport/http/timeouts.ts';
 import { startHttpServer } from '../transport/http/http-server.ts';
 import type { NodeStatus } from '../status/node-status.ts';
@@ -307,6 +308,11 @@ async function openServices(
     },
     isLeader: () => node.leader() === self.id,
   });
+  const uploads: UploadSource = {
+    store: files.store,
+    views: () => replication.machine.files(),
+    mayUpload: (account) => replication.machine.people()?.at(account)?.ban === null,
+  };
   const http = await startHttpServer({
     address: self.http,
     listenHosts: await listenHosts(self.http),
@@ -329,13 +335,13 @@ async function openServices(
       views: () => replication.machine.integrations(),
       isCurrentWithin: (ms) => replication.isCurrentWithin(ms),
       nodeCommands: service.nodeCommands,
+      files: {
+        ...uploads,
+        service: files,
+        publicUrl: () => nodesOfSite().find(({ id, isPublic }) => id === self.id && isPublic)?.url,
+      },
     },
-    files: {
-      store: files.store,
-      views: () => replication.machine.files(),
-      untilCurrent: () => replication.isCurrentWithin(CATCH_UP_TIMEOUT_MS),
-      mayUpload: (account) => replication.machine.people()?.at(account)?.ban === null,
-    },
+    files: { ...uploads, untilCurrent: () => replication.isCurrentWithin(CATCH_UP_TIMEOUT_MS) },
     logins: replication.ssoAndMail.logins,
     mail: replication.ssoAndMail,
     findOperator: (keys ?? folderKey)?.findOperator,

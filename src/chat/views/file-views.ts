@@ -1,4 +1,4 @@
-import { accountIndex } from '../ids.ts';
+import { accountIndex, type AccountIndex } from '../ids.ts';
 import { fileWithId } from '../state/activity-marks-and-pictures.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import {
@@ -40,6 +40,11 @@ export class FileViews {
     const { spentUploads, atMs } = this.#state;
     const sender = accountIndex(account);
     return spentUploads.has(sender, id) || spentUploads.isTooOld(sender, clusterMs, atMs);
+  }
+
+  /** The file of a message, if this account has sent it within the last day. */
+  sentBy(sender: AccountIndex, id: string): StoredFile | null {
+    return this.#state.spentUploads.has(sender, id) ? this.find(id) : null;
   }
 
   get count(): number {

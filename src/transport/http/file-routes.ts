@@ -18,11 +18,12 @@ import {
   UploadError,
   isFileId,
   type FileFolderFault,
+  type Upload,
   type UploadFault,
 } from '../../uploads/upload.ts';
 import { SENDABLE_FOR_MS } from '../../uploads/file-keeper.ts';
 import type { FileStore } from '../../uploads/file-store.ts';
-import { markBodyAsHandled } from './http-limits.ts';
+import { markBodyAsHandled, pauseBodyTimeout } from './http-limits.ts';
 import { admits } from './admin/admin-guard.ts';
 
 /** What the file routes need from the node. */
@@ -46,8 +47,10 @@ export interface FileRouteSource {
   readonly isFromUs: (request: FastifyRequest) => boolean;
 }
 
+export type UploadSource = Pick<FileRouteSource, 'store' | 'views' | 'mayUpload'>;
+
 /** The idle timeout of a transfer. It is long because phones lose their network for a while. */
-const IDLE_TIMEOUT_MS = 60_000;
+export const IDLE_TIMEOUT_MS = 60_000;
 /** The timeout for fetching a missing file from the other nodes. */
 const FETCH_TIMEOUT_MS = 20_000;
 
@@ -220,61 +223,134 @@ async function sendBytes(
   return reply.code(statusCode).headers(headers).send(stream);
 }
 
-/** Handles `POST /files`. Checks the upload ticket and the size, and streams the body into the file store. */
+/** Why an upload was not stored, as the response of `POST /files`. */
+export class UploadRefusal extends Error {
+  override readonly name = 'UploadRefusal';
+  readonly status: number;
+  readonly code: string;
+
+  constructor(status: number, code: string, message: string) {
+    super(message);
+    this.status = status;
+    this.code = code;
+  }
+
+  static tooLarge(maxBytes: number): UploadRefusal {
+    return new UploadRefusal(
+      413,
+      'too-large',
+      `A file may have ${Math.floor(maxBytes / 2 ** 20)} MB at most.`,
+    );
+  }
+}
+
+/** Handles `POST /files`. Its response has `ok` for Slack's clients. */
 async function receiveUpload(
   request: FastifyRequest,
   reply: FastifyReply,
   source: FileRouteSource,
 ): Promise<unknown> {
   const { ticket = '', name = '' } = request.query as Readonly<Record<string, unknown>>;
+  let hasBegun = false;
+  try {
+    const upload = await storeUpload(request, source, {
+      ticket: String(ticket),
+      expectedBytes: Number(request.headers['content-length'] ?? 0),
+      async readFile() {
+        hasBegun = true;
+        // Keep the request open after an error, because the client reads the response only when it has sent
+        // everything.
+        const wholeBody = { name: '', body: request.raw.iterator({ destroyOnReturn: false }) };
+        const file = isForm(request.raw) ? await fileInForm(request.raw) : wholeBody;
+        if (file === null) throw new UploadError('broken-off', 'there is no file in this form');
+        return { name: String(name) || file.name, body: file.body };
+      },
+    });
+    const { id, type, bytes, checksum, width, height } = upload;
+    return {
+      ok: true,
+      id,
+      name: upload.name,
+      type,
+      bytes,
+      checksum,
+      width,
+      height,
+      path: fileUrlPath(upload),
+    };
+  } catch (error) {
+    if (hasBegun) discardBody(request, source.store, source.views()?.limits.file ?? 0);
+    if (!(error instanceof UploadRefusal)) throw error;
+    return refuse(reply, error.status, error.code, error.message);
+  }
+}
+
+interface IncomingFile {
+  readonly ticket: string;
+  /** 0 if the size is unknown. */
+  readonly expectedBytes: number;
+  /** Called only if the ticket and the size are acceptable. */
+  readonly readFile: () => FormFile | Promise<FormFile>;
+}
+
+/**
+ * Checks the upload ticket and the size, and streams a file of the request into the file store.
+ * @throws {UploadRefusal}
+ */
+export async function storeUpload(
+  request: FastifyRequest,
+  source: UploadSource,
+  { ticket, expectedBytes, readFile }: IncomingFile,
+): Promise<Upload> {
   const views = source.views();
   const key = views?.uploadKey ?? null;
-  const permit = key === null ? null : verifyUploadTicket(key, String(ticket), Date.now());
+  const permit = key === null ? null : verifyUploadTicket(key, ticket, Date.now());
   if (views === null || permit === null)
-    return refuse(
-      reply,
+    throw new UploadRefusal(
       401,
       'no-ticket',
       'This needs a ticket: type upload|81234 in the chat, with the size of the file.',
     );
   if (source.mayUpload?.(permit.account) === false)
-    return refuse(reply, 403, 'not-allowed', 'This account was closed, so it cannot upload anything.');
+    throw new UploadRefusal(403, 'not-allowed', 'This account was closed, so it cannot upload anything.');
   const { file: maxBytes } = views.limits;
-  const expectedBytes = Number(request.headers['content-length'] ?? 0);
-  if (expectedBytes > maxBytes + MAX_FORM_BYTES) return tooLarge(reply, maxBytes);
+  if (expectedBytes > maxBytes + MAX_FORM_BYTES) throw UploadRefusal.tooLarge(maxBytes);
   const { socket } = request.raw;
   socket.setTimeout(IDLE_TIMEOUT_MS);
+  const resumeBodyTimeout = pauseBodyTimeout(request.raw);
   const { server } = request.server;
   server.emit(TRANSFER_STARTED, socket);
   try {
-    // Keep the request open after an error, because the client reads the response only when it has sent
-    // everything.
-    const wholeBody = { name: '', body: request.raw.iterator({ destroyOnReturn: false }) };
-    const file = isForm(request.raw) ? await fileInForm(request.raw) : wholeBody;
-    if (file === null) throw new UploadError('broken-off', 'there is no file in this form');
-    const upload = await source.store.receive({
+    const file = await readFile();
+    return await source.store.receive({
       id: permit.id,
       account: permit.account,
       clusterMs: permit.clusterMs,
       issuedAtMs: permit.untilMs - SENDABLE_FOR_MS,
-      name: sanitizeFileName(String(name) || file.name),
+      name: sanitizeFileName(file.name),
       body: file.body,
       expectedBytes,
       maxBytes,
     });
-    const { id, type, bytes, checksum, width, height } = upload;
-    return { id, name: upload.name, type, bytes, checksum, width, height, path: fileUrlPath(upload) };
   } catch (error) {
-    if (!request.raw.destroyed) {
-      markBodyAsHandled(request.raw);
-      void source.store.discardBody(request.raw, maxBytes);
-    }
-    if (error instanceof UploadError && error.code === 'too-large') return tooLarge(reply, maxBytes);
+    if (error instanceof UploadError && error.code === 'too-large') throw UploadRefusal.tooLarge(maxBytes);
     if (!(error instanceof UploadError || error instanceof FileFolderError)) throw error;
-    return refuse(reply, STATUS_BY_FAULT[error.code], error.code, `Nothing was uploaded: ${error.message}.`);
+    throw new UploadRefusal(
+      STATUS_BY_FAULT[error.code],
+      error.code,
+      `Nothing was uploaded: ${error.message}.`,
+    );
   } finally {
+    resumeBodyTimeout();
     server.emit(TRANSFER_ENDED, socket);
   }
+}
+
+/** Reads and drops the rest of a refused upload, so that the client receives the refusal. */
+export function discardBody({ raw }: FastifyRequest, store: FileStore, maxBytes: number): void {
+  if (raw.destroyed) return;
+  markBodyAsHandled(raw);
+  void store.discardBody(raw, maxBytes);
 }
 
 /**
@@ -283,9 +359,6 @@ async function receiveUpload(
  */
 export const TRANSFER_STARTED = 'conclave.busy';
 export const TRANSFER_ENDED = 'conclave.free';
-
-const tooLarge = (reply: FastifyReply, maxBytes: number): FastifyReply =>
-  refuse(reply, 413, 'too-large', `A file may have ${Math.floor(maxBytes / 2 ** 20)} MB at most.`);
 
 function refuse(reply: FastifyReply, status: number, code: string, message: string): FastifyReply {
   return reply.code(status).send({ code, message });
@@ -308,7 +381,7 @@ function setUploadCors(request: FastifyRequest, reply: FastifyReply, source: Fil
 }
 
 /** A file in a multipart form. */
-interface FormFile {
+export interface FormFile {
   readonly name: string;
   readonly body: AsyncIterable<Uint8Array>;
 }
@@ -316,7 +389,7 @@ interface FormFile {
 /** Only one file is read from a form. Other fields are ignored. */
 const FORM_LIMITS = { files: 1, fields: 0, parts: 20, headerPairs: 20, headerSize: 8_192 };
 
-const isForm = ({ headers }: Pick<IncomingMessage, 'headers'>): boolean =>
+export const isForm = ({ headers }: Pick<IncomingMessage, 'headers'>): boolean =>
   /^multipart\/form-data/i.test(headers['content-type'] ?? '');
 
 /**
@@ -359,7 +432,7 @@ export function fileInForm(request: IncomingMessage): Promise<FormFile | null> {
  * Yields the file's bytes, and finishes only when the whole form has been parsed. Otherwise a truncated file
  * would look complete.
  */
-async function* bodyOf(
+export async function* bodyOf(
   file: AsyncIterable<Uint8Array>,
   formParsed: Promise<void>,
   formFailed: Promise<never>,

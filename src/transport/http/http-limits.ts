@@ -20,6 +20,19 @@ const GRACE_BYTES = 64 * 1_024;
 const handledBodies = new WeakSet<IncomingMessage>();
 export const markBodyAsHandled = (request: IncomingMessage): void => void handledBodies.add(request);
 
+const bodyTimeouts = new WeakMap<IncomingMessage, { readonly timer: NodeJS.Timeout; isPaused: boolean }>();
+
+/** Suspends the timeout of a body while a file in it is stored. The returned function restarts it. */
+export function pauseBodyTimeout(request: IncomingMessage): () => void {
+  const timeout = bodyTimeouts.get(request);
+  if (timeout === undefined) return () => undefined;
+  timeout.isPaused = true;
+  return () => {
+    timeout.isPaused = false;
+    bodyTimeouts.get(request)?.timer.refresh();
+  };
+}
+
 /**
  * Limits the time and bytes spent on reading request bodies.
  * @param timeoutMs the timeout for a body, except for uploads to `/files`.
@@ -27,8 +40,15 @@ export const markBodyAsHandled = (request: IncomingMessage): void => void handle
 export function boundBodies(app: FastifyInstance, timeoutMs: number): void {
   app.addHook('onRequest', async ({ raw, routeOptions }) => {
     if (!hasBody(raw) || routeOptions.url === '/files') return;
-    const timer = setTimeout(() => raw.destroy(), timeoutMs);
-    const stopWaiting = (): void => clearTimeout(timer);
+    const timeout = {
+      timer: setTimeout(() => timeout.isPaused || raw.destroy(), timeoutMs),
+      isPaused: false,
+    };
+    bodyTimeouts.set(raw, timeout);
+    const stopWaiting = (): void => {
+      bodyTimeouts.delete(raw);
+      clearTimeout(timeout.timer);
+    };
     raw.once('end', stopWaiting).once('close', stopWaiting);
   });
   // Otherwise Node reads the whole body of a refused request.

@@ -27,7 +27,8 @@ import type { AdminSource } from './admin/admin-source.ts';
 import { FairSlots, boundBodies, limitHandlerTime } from './http-limits.ts';
 import { EventSockets, addEventsRoute, type EventStream } from './event-routes.ts';
 import { TRANSFER_STARTED, TRANSFER_ENDED, addFileRoutes, type FileRouteSource } from './file-routes.ts';
-import { addHookRoute, isHookRequest, type HookSource } from './webhooks.ts';
+import type { HookSource } from './webhook-poster.ts';
+import { addHookRoutes, isHookRequest } from './webhooks.ts';
 import type { SingleSignOn } from '../sso/single-sign-on.ts';
 import { addLoginRoutes, addMailRoutes, type MailSource } from './login-routes.ts';
 import { ClientAddresses, HttpGate, type ProxyRules, type SiteNode } from './http-gate.ts';
@@ -281,7 +282,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
   addAdminRoutes(app, admin);
   addRestartRoutes(app, source, admin);
   if (events !== undefined) addEventsRoute(app, events, new ClientAddresses(proxies));
-  if (hooks !== undefined) addHookRoute(app, hooks, new ClientAddresses(proxies));
+  if (hooks !== undefined) addHookRoutes(app, hooks, new ClientAddresses(proxies));
   if (logins !== undefined) addLoginRoutes(app, logins, new ClientAddresses(proxies));
   if (mail !== undefined) addMailRoutes(app, mail);
   if (files !== undefined)

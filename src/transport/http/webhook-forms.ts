@@ -7,15 +7,16 @@
 import { isUtf8 } from 'node:buffer';
 import { Busboy } from '@fastify/busboy';
 import { decodeText } from '../../config/config-error.ts';
-import { isCredential } from '../../chat/text/webhook-fields.ts';
+import { isCredential, type Fields } from '../../chat/text/webhook-fields.ts';
 
 export type Form = ReadonlyArray<readonly [name: string, value: string]>;
 
 /** Why a body is not posted. */
-export type BodyFault = 'file' | 'bad-form' | 'direct-message' | 'no-text';
+export type BodyFault = 'file' | 'bad-form' | 'direct-message';
 
 export type Body =
-  | { readonly kind: 'text'; readonly text: string }
+  /** `settings` has Slack's fields that are no text, such as `channel`. */
+  | { readonly kind: 'text'; readonly text: string; readonly settings?: Fields | undefined }
   | { readonly kind: 'form'; readonly form: Form }
   | { readonly kind: 'refused'; readonly why: BodyFault };
 
@@ -41,7 +42,7 @@ export async function decodeBody(bytes: Buffer, contentType: string): Promise<Bo
  * Decodes bytes to text. Prefers Unicode to the declared charset, which is often a library's default. The
  * declared charset is used only if the Unicode reading has garbage in it. The fallback is Windows-1252.
  */
-function decode(bytes: Buffer, contentType: string): string {
+export function decode(bytes: Buffer, contentType: string): string {
   const unicode = decodeText(bytes);
   if (isUtf8(bytes) && !/utf-16/i.test(contentType)) return unicode;
   // oxlint-disable-next-line no-control-regex -- These are the high bytes of UTF-16.
@@ -108,12 +109,16 @@ function plainText(body: string): Body {
   // A body that begins and ends like JSON has no appended field.
   if (/^\s*[{[]/.test(body) && /[}\]]\s*$/.test(body)) return { kind: 'text', text: body };
   let isForUser = false;
+  let settings: Fields | undefined;
   // The extra `&` lets a field at the very start match too. It is sliced off below.
   const text = `&${body}`.replace(JOINED_FIELD, (field, name = '', value = '') => {
-    isForUser ||= name === 'channel' && isUser(percentDecoded(value, ''));
+    if (name === 'channel') settings = { channel: percentDecoded(value, '') };
+    isForUser ||= isUser(settings?.['channel']);
     return isCredential(name) ? '' : field;
   });
-  return isForUser ? { kind: 'refused', why: 'direct-message' } : { kind: 'text', text: text.slice(1) };
+  return isForUser
+    ? { kind: 'refused', why: 'direct-message' }
+    : { kind: 'text', text: text.slice(1), settings };
 }
 
 /** Whether the value of the field `channel` names a user, as in `@ann`. */
@@ -146,8 +151,11 @@ function percentDecoded(encoded: string, contentType: string): string {
   return decode(bytes.subarray(0, length), contentType);
 }
 
+/** Browsers send an empty name if no file was chosen. */
+export const isFilePart = (_field?: string, _type?: string, filename = ''): boolean => filename !== '';
+
 /** Parses a form as `curl -F` sends it. */
-function multipartForm(bytes: Buffer, boundary: string): Promise<Body> {
+export function multipartForm(bytes: Buffer, boundary: string): Promise<Body> {
   const badForm: Body = { kind: 'refused', why: 'bad-form' };
   // Splitting at the boundaries gives one piece per field, plus one before and one after them.
   if (bytes.toString().split(`--${boundary}`, MAX_FIELDS + 3).length > MAX_FIELDS + 2)
@@ -157,8 +165,7 @@ function multipartForm(bytes: Buffer, boundary: string): Promise<Body> {
     new Busboy({
       headers: { 'content-type': `multipart/form-data; boundary="${boundary}"` },
       limits: { files: 0 },
-      // Browsers send an empty name if no file was chosen.
-      isPartAFile: (_field, _type, filename = '') => filename !== '',
+      isPartAFile: isFilePart,
     })
       .on('field', (name, value) => form.push([name, value]))
       .on('filesLimit', () => resolve({ kind: 'refused', why: 'file' }))

@@ -5,7 +5,13 @@
 
 import { normalizeAllMentions } from '../../chat/text/all-mentions.ts';
 import { asText, webhookText } from '../../chat/text/slack-text.ts';
-import { isCredential, isObject, mayPost, withoutTerminalCodes } from '../../chat/text/webhook-fields.ts';
+import {
+  isCredential,
+  isObject,
+  mayPost,
+  withoutTerminalCodes,
+  type Fields,
+} from '../../chat/text/webhook-fields.ts';
 import { hexDigit, isUser, type Body, type Form } from './webhook-forms.ts';
 
 /** The longest text, in bytes of UTF-8. */
@@ -29,20 +35,32 @@ type TextOrRefusal = Exclude<Body, { readonly kind: 'form' }>;
 const DIRECT_MESSAGE_REFUSAL: TextOrRefusal = { kind: 'refused', why: 'direct-message' };
 
 /**
- * Returns the text to post for a body that holds JSON, a form or plain text.
+ * Returns the text to post for a body that holds JSON, a form or plain text. It may be empty.
  * @param type the `Content-Type`.
  */
 export function postedText(body: Body, type: string, isAccount: (name: string) => boolean): TextOrRefusal {
   if (body.kind === 'refused') return body;
   const found = body.kind === 'form' ? textInForm(body.form) : textIn(body.text, type);
   if (found.kind === 'refused') return found;
+  const outer = body.kind === 'form' ? Object.fromEntries(body.form) : body.settings;
+  return { kind: 'text', text: cleaned(found.text, isAccount), settings: { ...outer, ...found.settings } };
+}
+
+/** The text to post for a request to an API: Markdown, and then a message in Slack's format. */
+export const messageText = (
+  markdown: string,
+  message: Fields,
+  isAccount: (name: string) => boolean,
+): string => cleaned(`${markdown}\n${webhookText([message], MAX_BYTES)}`, isAccount);
+
+/** Removes terminal codes, converts mentions, and applies the limit. */
+function cleaned(text: string, isAccount: (name: string) => boolean): string {
   // Bound the work before the exact cut. Twice the limit is enough, because a character takes at least a
   // byte, and CRLF shrinks to one.
-  const beginning = withoutTerminalCodes(found.text)
+  const beginning = withoutTerminalCodes(text)
     .trim()
     .slice(0, 2 * MAX_BYTES + 2);
-  const text = truncate(normalizeAllMentions(beginning.replaceAll(/\r\n?/g, '\n'), isAccount));
-  return text === '' ? { kind: 'refused', why: 'no-text' } : { kind: 'text', text };
+  return truncate(normalizeAllMentions(beginning.replaceAll(/\r\n?/g, '\n'), isAccount));
 }
 
 /**
@@ -72,7 +90,14 @@ function textIn(text: string, type = ''): TextOrRefusal {
 const textInMessages = (messages: readonly unknown[]): TextOrRefusal =>
   messages.some((message) => isObject(message) && isUser(message['channel']))
     ? DIRECT_MESSAGE_REFUSAL
-    : { kind: 'text', text: webhookText(messages, MAX_BYTES) };
+    : { kind: 'text', text: webhookText(messages, MAX_BYTES), settings: settingsOf(messages[0]) };
+
+function settingsOf(message: unknown): Fields {
+  const names = ['channel', 'thread_ts', 'reply_broadcast'];
+  return isObject(message)
+    ? Object.fromEntries(names.flatMap((it) => (it in message ? [[it, message[it]]] : [])))
+    : {};
+}
 
 /**
  * Removes credentials from a text that looks like JSON but does not parse. The rest stays unchanged, because
@@ -80,18 +105,20 @@ const textInMessages = (messages: readonly unknown[]): TextOrRefusal =>
  */
 function textInMalformedJson(json: string): TextOrRefusal {
   let isForUser = false;
+  let settings: Fields | undefined;
   const text = json.replace(JSON_FIELD, (field, name: string, value: string) => {
-    isForUser ||= name === 'channel' && isUser(value);
+    if (name === 'channel') settings = { channel: value };
+    isForUser ||= isUser(settings?.['channel']);
     return isCredential(name) ? '' : field;
   });
-  return isForUser ? DIRECT_MESSAGE_REFUSAL : { kind: 'text', text };
+  return isForUser ? DIRECT_MESSAGE_REFUSAL : { kind: 'text', text, settings };
 }
 
 /**
  * Parses JSON, or returns undefined. It tolerates raw line breaks and Windows paths in strings, which scripts
  * often send.
  */
-function parseLenientJson(text: string): unknown {
+export function parseLenientJson(text: string): unknown {
   try {
     return JSON.parse(repairJsonEscapes(text.trim()));
   } catch {

@@ -117,11 +117,7 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
   }
   // Devices (clients that sync a whole account) escape newlines and tabs.
   const caption = connection.isDevice ? decodeDeviceText(request.caption) : request.caption;
-  // Each file is one message. The first one carries the caption.
-  const parts = uploads.map((stored, index) => ({
-    text: textWithFile(index === 0 ? caption : '', { ...stored, isGone: false }),
-    file: toStoredFile(stored),
-  }));
+  const parts = partsOf(caption, uploads);
   const [first] = parts;
   if (request.kind === 'files')
     return yield* service.runner.submitAndWait(pending, { ...request, parts, ticket });
@@ -130,8 +126,18 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
     : yield* service.runner.submitAndWait(pending, { ...request, ...first, ticket });
 }
 
+/** Each file is one line. The first one carries the caption. */
+export const partsOf = (
+  caption: string,
+  uploads: readonly ReplicatedUpload[],
+): ReadonlyArray<{ readonly text: string; readonly file: StoredFile }> =>
+  uploads.map((stored, index) => ({
+    text: textWithFile(index === 0 ? caption : '', { ...stored, isGone: false }),
+    file: toStoredFile(stored),
+  }));
+
 /** The `ticket` of a command with these uploads of the account. Undefined if one has no cluster time. */
-function ticketOf(account: AccountIndex, uploads: readonly ReplicatedUpload[]): CommandTicket {
+export function ticketOf(account: AccountIndex, uploads: readonly ReplicatedUpload[]): CommandTicket {
   const clusterMs = Math.min(...uploads.map((it) => it.clusterMs ?? -Infinity));
   return Number.isFinite(clusterMs) ? { account, clusterMs } : undefined;
 }

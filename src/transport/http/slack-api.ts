@@ -1,0 +1,176 @@
+/* The methods of Slack's Web API that post, with a webhook's code as the token. */
+
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { z } from 'zod';
+import { FILE_ID } from '../../chat/commands/file.ts';
+import { MAX_FILES } from '../../chat/commands/files.ts';
+import { hookOf } from '../../chat/state/settings-and-hooks.ts';
+import { fileUrlPath, sanitizeFileName } from '../../chat/text/file-address.ts';
+import { isObject, type Fields } from '../../chat/text/webhook-fields.ts';
+import { admits } from './admin/admin-guard.ts';
+import { isForm } from './file-routes.ts';
+import { badForm, readText, validated } from './webhook-bodies.ts';
+import { HookError, onHookError } from './webhook-errors.ts';
+import { decode, multipartForm, MAX_FIELDS } from './webhook-forms.ts';
+import {
+  bearerToken,
+  directMessageError,
+  type HookPoster,
+  type Sender,
+  type Thread,
+} from './webhook-poster.ts';
+import { messageText, parseLenientJson } from './webhook-text.ts';
+
+type Method = (poster: HookPoster, sender: Sender, args: Fields) => Promise<object>;
+
+const METHODS = new Map<string, Method>([
+  ['auth.test', testAuth],
+  ['chat.postMessage', postMessage],
+  ['files.getUploadURLExternal', getUploadUrl],
+  ['files.completeUploadExternal', completeUpload],
+]);
+
+/**
+ * Slack's clients retry after any status but 200, and never after `ok: false`. So only temporary failures
+ * have an error status.
+ */
+export function addSlackRoute(routes: FastifyInstance, poster: HookPoster): void {
+  onHookError(routes, ({ isTemporary, apiStatus, slackError, message }, reply) =>
+    reply
+      .code(isTemporary ? apiStatus : 200)
+      .send({ ok: false, error: slackError, response_metadata: { messages: [`[ERROR] ${message}`] } }),
+  );
+  routes.route<{ Params: { method: string } }>({
+    ...admits('anyone'),
+    method: ['GET', 'POST'],
+    url: '/api/:method',
+    exposeHeadRoute: false,
+    async handler(request) {
+      const method = METHODS.get(request.params.method);
+      if (method === undefined)
+        throw new HookError(
+          'unsupported',
+          `This method is not supported. Use ${[...METHODS.keys()].join(', ')}.`,
+        );
+      const token = bearerToken(request);
+      const bearer = token === '' ? null : await poster.authorize(request, token);
+      const args = { ...Object(request.query), ...(await argumentsIn(request)) } as Fields;
+      const sender = bearer ?? (await poster.authorize(request, validated(TOKEN, args).token));
+      return { ok: true, ...(await method(poster, sender, args)) };
+    },
+  });
+}
+
+/** Reads a body that is JSON or a form. */
+async function argumentsIn(request: FastifyRequest): Promise<Fields> {
+  const bytes = await readText(request);
+  const type = request.headers['content-type'] ?? '';
+  if (isForm(request)) {
+    const body = await multipartForm(bytes, /boundary="?([^\s";]+)/i.exec(type)?.[1] ?? '');
+    if (body.kind !== 'form') throw badForm();
+    return Object.fromEntries(body.form);
+  }
+  const text = decode(bytes, type).trimStart();
+  if (!text.startsWith('{')) {
+    if (text.split('&', MAX_FIELDS + 1).length > MAX_FIELDS) throw badForm();
+    return Object.fromEntries(new URLSearchParams(text));
+  }
+  const json = parseLenientJson(text);
+  if (!isObject(json)) throw new HookError('invalid', 'Nothing was done: the body is not valid JSON.');
+  return json;
+}
+
+const TEXT = z
+  .union([z.string(), z.number()], { error: 'must be a string' })
+  .nullish()
+  .transform((value) => String(value ?? ''));
+/** In a form, a list is a JSON text. */
+const fromJson = (value: unknown): unknown =>
+  typeof value === 'string' ? (value === '' ? null : (parseLenientJson(value) ?? value)) : value;
+const LIST = z
+  .preprocess(fromJson, z.custom<unknown[]>(Array.isArray, 'must be a list').nullish())
+  .optional();
+
+const TOKEN = z.object({ token: TEXT });
+const MESSAGE = z.object({ channel: TEXT, text: TEXT, markdown_text: TEXT, attachments: LIST, blocks: LIST });
+const UPLOAD = z.object({ filename: z.string().min(1), length: z.coerce.number().int().min(0) });
+const FILE = z.object({ id: z.string().regex(FILE_ID, 'must be the file_id of an upload'), title: TEXT });
+const COMPLETION = z.object({
+  // The length is checked first, so that a long list is not validated.
+  files: LIST.pipe(
+    z.custom((list) => Object(list).length <= MAX_FILES, `must list 1 to ${MAX_FILES} files`),
+  ).pipe(z.array(FILE).min(1)),
+  channel_id: TEXT,
+  channels: TEXT.refine((names) => !names.includes(','), 'must be one room; upload the file for each room'),
+  initial_comment: TEXT,
+  blocks: LIST,
+});
+
+const slackId = (prefix: string, index: number): string => `${prefix}${String(index).padStart(10, '0')}`;
+
+/** Slack sends a message with a user's ID as its `channel` to that user alone. */
+function checkedChannel(channel: string): string {
+  if (/^[UWD]\d[\dA-Z]{7,10}$/.test(channel)) throw directMessageError();
+  return channel;
+}
+
+/** Reads `thread_ts`. The `ts` of a post is its time in seconds, a period, and its ID. */
+export function threadOfTs({ thread_ts: ts, reply_broadcast: broadcast }: Fields): Thread | undefined {
+  const text = typeof ts === 'number' ? ts.toFixed(6) : ts;
+  const [, seconds, id] = (typeof text === 'string' && /^(\d{1,12})\.(\d{6,15})$/.exec(text)) || [];
+  const isBroadcast = [true, 1, 'true', 'True', '1'].includes(broadcast as string);
+  return id === undefined ? undefined : { id: Number(id), seconds: Number(seconds), isBroadcast };
+}
+
+async function testAuth(poster: HookPoster, sender: Sender): Promise<object> {
+  await poster.checkActive(sender);
+  const { index, name } = sender.bot;
+  const team = { url: `${poster.siteFor(sender)}/`, team: 'Conclave', team_id: slackId('T', 1) };
+  return { ...team, user: name, user_id: slackId('U', index), bot_id: slackId('B', index) };
+}
+
+async function postMessage(poster: HookPoster, sender: Sender, args: Fields): Promise<object> {
+  const { channel, markdown_text: markdown, ...message } = validated(MESSAGE, args);
+  const text = messageText(markdown, message, poster.isAccount);
+  const thread = threadOfTs(args);
+  const posted = await poster.post(sender, { text, channel: checkedChannel(channel), thread });
+  const ts = `${Math.floor(posted.wallTimeMs / 1_000)}.${String(posted.id).padStart(6, '0')}`;
+  const { index, name } = sender.bot;
+  const author = { user: slackId('U', index), bot_id: slackId('B', index), username: hookOf(name) };
+  const reply = posted.isReply && { thread_ts: args['thread_ts'] };
+  return {
+    channel: slackId('C', posted.room),
+    ts,
+    message: { type: 'message', text, ts, ...author, ...reply },
+  };
+}
+
+async function getUploadUrl(poster: HookPoster, sender: Sender, args: Fields): Promise<object> {
+  const { filename, length } = validated(UPLOAD, args);
+  const ticket = await poster.uploadTicket(sender, length);
+  const query = new URLSearchParams({ ticket, name: sanitizeFileName(filename) });
+  // A ticket begins with the ID of its file.
+  return { upload_url: `${poster.siteFor(sender)}/files?${query.toString()}`, file_id: ticket.split('.')[0] };
+}
+
+async function completeUpload(poster: HookPoster, sender: Sender, args: Fields): Promise<object> {
+  const { files, channel_id: id, channels, initial_comment: text, blocks } = validated(COMPLETION, args);
+  const uploads = await poster.findUploads(
+    sender,
+    files.map((it) => it.id),
+  );
+  const described = uploads.map((file) => {
+    const title = files.find((it) => it.id === file.id)?.title || file.name;
+    const permalink = `${poster.siteFor(sender)}${fileUrlPath(file)}`;
+    return { id: file.id, name: file.name, title, mimetype: file.type, size: file.bytes, permalink };
+  });
+  // A file has only a name here, so a title that differs from it goes into the text.
+  const titles = described.flatMap(({ name, title }) => (sanitizeFileName(title) === name ? [] : title));
+  await poster.post(sender, {
+    text: messageText(titles.join('\n'), { text, blocks }, poster.isAccount),
+    channel: checkedChannel(id || channels),
+    thread: threadOfTs(args),
+    files: uploads,
+  });
+  return { files: described };
+}

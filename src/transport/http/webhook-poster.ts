@@ -1,0 +1,309 @@
+/*
+ * What the holder of a webhook's code can do, whichever API it uses: upload files, and post. The code is the
+ * only credential. The cluster stores its hash, the `key`. Failures are thrown as `HookError`.
+ */
+
+import type { FastifyRequest } from 'fastify';
+import type { ConversationIndex, MessageId } from '../../chat/ids.ts';
+import type { StoredFile } from '../../chat/state/message-metadata.ts';
+import { refused } from '../../chat/state/result.ts';
+import { MAX_BURST } from '../../chat/state/settings-and-hooks.ts';
+import { fileUrlPath } from '../../chat/text/file-address.ts';
+import type { HookView } from '../../chat/views/hook-view.ts';
+import type { IntegrationViews } from '../../chat/views/integration-views.ts';
+import type { Upload } from '../../uploads/upload.ts';
+import { partsOf, ticketOf, type FileService, type UploadTicketAnswer } from '../pipe/files.ts';
+import { rateLimitKey } from '../pipe/rate-limits.ts';
+import { hookKeyOf } from '../pipe/secret-hashes.ts';
+import type { ExternalCommand, NodeCommands, TaskDone } from '../pipe/submissions.ts';
+import { isThroughProxy } from './admin/admin-guard.ts';
+import {
+  IDLE_TIMEOUT_MS,
+  UploadRefusal,
+  discardBody,
+  storeUpload,
+  type UploadSource,
+} from './file-routes.ts';
+import type { ClientAddresses } from './http-gate.ts';
+import { KeyedRateLimiter } from './http-limits.ts';
+import { CATCH_UP_TIMEOUT_MS, withCallbackTimeout } from './timeouts.ts';
+import type { FileReceiver } from './webhook-bodies.ts';
+import { HookError, refusalError } from './webhook-errors.ts';
+import { isUser } from './webhook-forms.ts';
+
+/** What the routes need of the node. */
+export interface HookSource {
+  /** Read access to webhooks and accounts; null until the cluster is upgraded to a version with webhooks. */
+  readonly views: () => Pick<IntegrationViews, 'hook' | 'hasAccount'> | null;
+  /**
+   * Waits until this node has applied everything acknowledged before the call. Resolves with false after
+   * `ms`.
+   */
+  readonly isCurrentWithin: (ms: number) => Promise<boolean>;
+  readonly nodeCommands: Pick<NodeCommands, 'submit'>;
+  readonly files?: UploadSource & {
+    readonly service: FileService;
+    /** This node's `publicUrl`, if it has one. */
+    readonly publicUrl: () => string | undefined;
+  };
+}
+
+/** A request's webhook, as it was when the code was checked. */
+export interface Sender extends HookView {
+  readonly key: string;
+  readonly request: FastifyRequest;
+}
+
+export interface Post {
+  readonly text: string;
+  /** A room's name, or an ID from a response. Empty for the first room. */
+  readonly channel: string;
+  /** Whether an unknown `channel` means the first room even if the webhook has several. */
+  readonly isLenient?: true;
+  readonly thread?: Thread | undefined;
+  readonly files?: readonly PostedFile[];
+}
+
+/** A new upload, or a file that the bot has already sent. */
+type PostedFile = Upload | StoredFile;
+const isUnsent = (file: PostedFile): file is Upload => 'account' in file;
+
+/** The message to reply to. */
+export interface Thread {
+  readonly id: number;
+  /** Its time in seconds. It tells a `ts` of this chat from one that a script has kept from Slack. */
+  readonly seconds?: number;
+  readonly isBroadcast: boolean;
+  /** Whether to refuse the post if the message is not in the room. Otherwise it is posted to the room. */
+  readonly isRequired?: true;
+}
+
+export interface Posted {
+  readonly room: ConversationIndex;
+  readonly id: number;
+  readonly wallTimeMs: number;
+  readonly isReply: boolean;
+}
+
+/**
+ * Shorter than Alertmanager's timeout. Gitea gives up after 5 s and never retries, but its message is still
+ * posted.
+ */
+const POST_TIMEOUT_MS = 6_000;
+/** A room's ID in both APIs: `C`, and its index with leading zeros. */
+const ROOM_ID = /^c(0\d{9,24})$/i;
+
+const unreachable = (): HookError =>
+  new HookError('unavailable', 'Nothing was posted: the node could not reach the others.');
+
+export const directMessageError = (): HookError =>
+  new HookError(
+    'no-room',
+    'Nothing was posted: a webhook cannot send a direct message. To post to its room, remove "channel".',
+  );
+
+export class HookPoster {
+  readonly #source: HookSource;
+  readonly #addresses: ClientAddresses;
+  /** Per address, 20 wrong codes at once and then one per second. */
+  readonly #wrongCodes = new KeyedRateLimiter(20, 1);
+  /** Per webhook, twice the chat's own limit. The chat refuses excess posts, but parsing them takes time. */
+  readonly #requests = new KeyedRateLimiter(2 * MAX_BURST, 2);
+
+  constructor(source: HookSource, addresses: ClientAddresses) {
+    this.#source = source;
+    this.#addresses = addresses;
+  }
+
+  readonly isAccount = (name: string): boolean => this.#source.views()?.hasAccount(name) === true;
+
+  /** Checks the code and the rate limits. Call it before the body is read, unless the code is in the body. */
+  async authorize(request: FastifyRequest, code: string): Promise<Sender> {
+    if (code === '') throw new HookError('no-token', 'Send the code of a webhook as the bearer token.');
+    const address = rateLimitKey(this.#addresses.of(request.raw));
+    const nowMs = performance.now();
+    if (this.#wrongCodes.isLimited(address, nowMs))
+      throw new HookError('rate-limited', 'Too many wrong codes have come from this address.');
+    const key = hookKeyOf(code);
+    const hook = await this.#lookUp(() => this.#source.views()?.hook(key) ?? undefined);
+    if (hook === undefined) {
+      this.#wrongCodes.consume(address, nowMs);
+      throw new HookError('unknown-code', 'No webhook has this code.');
+    }
+    if (this.#requests.isLimited(key, nowMs)) throw refusalError(refused('hook-busy', '', MAX_BURST));
+    this.#requests.consume(key, nowMs);
+    return { ...hook, key, request };
+  }
+
+  /** Refuses a request of a banned bot. A post does not need this, because the chat checks it. */
+  async checkActive({ key }: Sender): Promise<void> {
+    const ban = (): string | null => this.#source.views()?.hook(key)?.ban ?? null;
+    if (await this.#lookUp(() => (ban() === null ? true : undefined))) return;
+    throw refusalError(refused('banned', ban() ?? ''));
+  }
+
+  /** Looks again after catching up, because another node may have made the change a moment ago. */
+  async #lookUp<Found>(
+    find: () => Found | undefined | Promise<Found | undefined>,
+  ): Promise<Found | undefined> {
+    const found = await find();
+    if (found !== undefined) return found;
+    if (!(await this.#source.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) throw unreachable();
+    return find();
+  }
+
+  /** Resolves once a majority has the message on disk. */
+  async post(sender: Sender, post: Post): Promise<Posted> {
+    const { key, hasRichPosts } = sender;
+    const content = this.#contentOf(sender, post);
+    if (content.text === '' && content.parts === undefined)
+      throw new HookError('no-text', 'There is no text in it. Send {"text": "…"}, or the text alone.');
+    const room = await this.#roomOf(sender, post);
+    const thread = hasRichPosts ? await this.#threadOf(sender, room, post) : undefined;
+    const command = {
+      kind: 'post',
+      key,
+      ...content,
+      ...(hasRichPosts && { roomIndex: room, thread }),
+    } as const;
+    const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
+      POST_TIMEOUT_MS,
+      ['in-doubt'],
+      (callback) => this.#source.nodeCommands.submit(command, (...answer) => callback(answer)),
+    );
+    if (outcome === 'refused') throw unreachable();
+    if (outcome === 'in-doubt')
+      throw new HookError('unavailable', 'It is not known whether this was posted.');
+    if (result !== undefined && result.kind !== 'done') throw refusalError(result);
+    return { room, id: result?.id ?? 0, wallTimeMs: result?.wallTimeMs ?? 0, isReply: thread !== undefined };
+  }
+
+  async #roomOf(sender: Sender, { channel, isLenient }: Post): Promise<ConversationIndex> {
+    const name = channel.trim();
+    if (isUser(name)) throw directMessageError();
+    if (name === '' || !sender.hasRichPosts) return sender.firstRoom;
+    const current = (): HookView => this.#source.views()?.hook(sender.key) ?? sender;
+    const index = Number(ROOM_ID.exec(name)?.[1] ?? 0);
+    const room = await this.#lookUp(() =>
+      current().findRoom(name.startsWith('#') ? name : `#${name}`, index),
+    );
+    if (room !== undefined) return room;
+    if (isLenient || !current().hasSeveralRooms) return current().firstRoom;
+    throw new HookError(
+      'no-room',
+      'Nothing was posted: this webhook does not post to that room. Send the name of one of its rooms.',
+    );
+  }
+
+  async #threadOf(
+    { key }: Sender,
+    room: ConversationIndex,
+    { thread }: Post,
+  ): Promise<{ message: MessageId; isBroadcast: boolean } | undefined> {
+    if (thread === undefined) return undefined;
+    const { id, seconds, isBroadcast, isRequired } = thread;
+    const parent = await this.#lookUp(() => this.#source.views()?.hook(key)?.findMessage(room, id));
+    if (parent !== undefined && (seconds === undefined || seconds === Math.floor(parent.wallTimeMs / 1_000)))
+      return { message: parent.id, isBroadcast };
+    if (isRequired) throw new HookError('no-thread', 'Nothing was posted: that message is not in this room.');
+    return undefined;
+  }
+
+  /** Finds the bot's uploads, sent or not, and makes sure that a majority has them. */
+  async findUploads(sender: Sender, ids: readonly string[]): Promise<readonly PostedFile[]> {
+    const found: PostedFile[] = [];
+    for (const id of new Set(ids)) {
+      const { views, service } = this.#filesOf(sender);
+      const bot = sender.bot.index;
+      sender.request.raw.socket.setTimeout(IDLE_TIMEOUT_MS);
+      const file = await this.#lookUp(
+        async () =>
+          views()?.sentBy(bot, id) ??
+          (await new Promise<Upload | null>((done) => service.ensureReplicated(id, bot, done))) ??
+          undefined,
+      );
+      if (file === undefined) throw refusalError(refused('no-upload', id));
+      found.push(file);
+    }
+    return found;
+  }
+
+  /**
+   * An upload is sent only once, but the sender may not know that its first attempt succeeded. So a file that
+   * was already sent becomes a link.
+   */
+  #contentOf(sender: Sender, { text, files = [] }: Post): PostContent {
+    const links = files.flatMap((file) =>
+      isUnsent(file) ? [] : `${this.siteFor(sender)}${fileUrlPath(file)}`,
+    );
+    const caption = [text, ...links].join('\n').trimStart();
+    const uploads = files.filter(isUnsent);
+    if (uploads.length === 0) return { text: caption };
+    return { text: '', parts: partsOf(caption, uploads), ticket: ticketOf(sender.bot.index, uploads) };
+  }
+
+  #filesOf({ hasRichPosts }: Sender): NonNullable<HookSource['files']> {
+    const { files } = this.#source;
+    if (hasRichPosts && files !== undefined) return files;
+    throw new HookError(
+      'no-files',
+      'Nothing was posted: webhooks of this cluster do not accept files yet. Ask an operator to run conclave upgrade.',
+    );
+  }
+
+  /** Issues a ticket for `POST /files`. */
+  async uploadTicket(sender: Sender, bytes: number): Promise<string> {
+    const { views, service } = this.#filesOf(sender);
+    await this.checkActive(sender);
+    const maxBytes = views()?.limits.file ?? 0;
+    if (bytes > maxBytes) throw new HookError('file-too-large', UploadRefusal.tooLarge(maxBytes).message);
+    // A cluster to which no client has connected has no key for tickets yet.
+    if (views()?.uploadKey === null)
+      this.#source.nodeCommands.submit({ kind: 'sign-uploads', key: service.makeKey() }, () => undefined);
+    const answer = await new Promise<UploadTicketAnswer>((done) =>
+      service.issueUploadTicket(sender.bot.index, bytes, done),
+    );
+    if ('why' in answer) throw new HookError('unavailable', `Nothing was uploaded: ${answer.why}.`);
+    return answer.ticket;
+  }
+
+  /** Runs `read`, which stores the files of the request. After a failure, the rest of the body is dropped. */
+  async receiveFiles<Read>(sender: Sender, read: (receiver: FileReceiver) => Promise<Read>): Promise<Read> {
+    const { request } = sender;
+    const { files } = this.#source;
+    const maxBytes = files?.views()?.limits.file ?? 0;
+    let hasFiles = false;
+    try {
+      return await read({
+        maxBytes,
+        store: async (file) => {
+          hasFiles = true;
+          const ticket = await this.uploadTicket(sender, 0);
+          return storeUpload(request, this.#filesOf(sender), {
+            ticket,
+            expectedBytes: 0,
+            readFile: () => file,
+          });
+        },
+      });
+    } catch (error) {
+      if (hasFiles && files !== undefined) discardBody(request, files.store, maxBytes);
+      if (!(error instanceof UploadRefusal)) throw error;
+      if (error.status === 413) throw new HookError('file-too-large', error.message);
+      throw new HookError(error.status === 400 ? 'invalid' : 'unavailable', error.message);
+    }
+  }
+
+  /** The URL at which the sender reaches this node. A proxy may have replaced the `Host` header. */
+  siteFor({ request }: Sender): string {
+    const publicUrl = isThroughProxy(request.raw) ? this.#source.files?.publicUrl() : undefined;
+    const protocol = request.headers['x-forwarded-proto'] === 'https' ? 'https' : request.protocol;
+    return publicUrl ?? `${protocol}://${request.host}`;
+  }
+}
+
+type PostContent = Pick<Extract<ExternalCommand, { readonly kind: 'post' }>, 'text' | 'parts' | 'ticket'>;
+
+/** The token in the `Authorization` header. Mattermost's clients also send `BEARER` and `Token`. */
+export const bearerToken = ({ headers }: FastifyRequest): string =>
+  /^(?:bearer|token) +(\S+)$/i.exec(headers.authorization ?? '')?.[1] ?? '';
