@@ -4,7 +4,7 @@
  * `test/support/trial-copy.sh` with a new cluster, because data stored by unreleased rules may become
  * unreadable.
  */
-export const NEWEST = 6;
+export const NEWEST = 7;
 
 /** From this version on, the cluster supports single sign-on and email. */
 export const VERSION_WITH_LOGINS = 5;
