@@ -70,7 +70,10 @@ export function mergeClaims(idToken: Claims, userInfo: Claims): Claims {
 }
 
 function isAddressAccepted({ mail }: Provider, claims: Claims): boolean {
-  const flag = claims[verifiedClaim(claims) ?? 'email_verified'];
+  const name = verifiedClaim(claims) ?? 'email_verified';
+  const flag = claims[name];
+  if (DIFFERENCES.verifiedValueOfClaim.variants.some((it) => it.claim === name && it.value === flag))
+    return true;
   return mail === 'trusted' || DIFFERENCES.verifiedValue.variants.some((value) => value === flag);
 }
 

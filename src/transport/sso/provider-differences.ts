@@ -74,6 +74,12 @@ export const DIFFERENCES = {
   /** The values of that claim that mean yes. Cognito sends a string. */
   verifiedValue: row([true, 'true'], 'https://github.com/zitadel/oidc/issues/137'),
 
+  /** Further values that mean yes, but only in one claim. Entra sends either `true` or `"1"`. */
+  verifiedValueOfClaim: row(
+    [{ claim: 'xms_edov', value: '1' }],
+    'supabase/auth: internal/api/provider/oidc.go',
+  ),
+
   /** The claim with the username. GitLab uses `nickname`. */
   username: row(
     ['preferred_username', 'nickname'],
