@@ -1,0 +1,48 @@
+/* Services that know nothing of Slack post their own JSON, with the title and link in nested objects. */
+
+import { expect, it } from 'vitest';
+import { webhookText } from '../../../src/chat/text/slack-text.ts';
+
+const SITE = 'https://github.example/acme/shop';
+const sender = { login: 'ann', html_url: 'https://github.example/ann' };
+const repository = { name: 'shop', owner: sender, html_url: SITE, url: 'https://api.github.example/shop' };
+const commit = { id: 'abc', message: 'Fix the cart', url: `${SITE}/commit/abc`, author: { name: 'Ann' } };
+const run = { name: 'CI', display_title: 'Fix the cart', status: 'completed', conclusion: 'failure' };
+
+it.each([
+  [
+    'a GitHub push',
+    { ref: 'refs/heads/main', repository, sender, commits: [commit], head_commit: commit },
+    `refs/heads/main\nshop ${SITE}\nFix the cart ${SITE}/commit/abc`,
+  ],
+  [
+    'a failed GitHub workflow',
+    {
+      action: 'completed',
+      workflow_run: { ...run, html_url: `${SITE}/runs/1`, head_commit: commit },
+      sender,
+    },
+    `completed\nfailure: Fix the cart ${SITE}/runs/1`,
+  ],
+  [
+    'a GitHub release without a name',
+    { action: 'published', release: { html_url: `${SITE}/v1`, tag_name: 'v1', name: null, body: 'Notes' } },
+    `published\nv1 ${SITE}/v1`,
+  ],
+  [
+    "Sentry's older webhook plugin",
+    { level: 'error', message: '', url: 'https://sentry.example/27', event: { title: 'TypeError' } },
+    'level: error\nurl: https://sentry.example/27\nTypeError',
+  ],
+  [
+    'a Sentry metric alert',
+    {
+      action: 'critical',
+      actor: { id: 'sentry', name: 'Sentry' },
+      data: { description_title: 'Too many errors', web_url: 'https://sentry.example/4' },
+    },
+    'critical\nToo many errors https://sentry.example/4',
+  ],
+])('a webhook posts the title and link of %s', (_, body, text) => {
+  expect(webhookText([body], 8_000)).toBe(text);
+});
