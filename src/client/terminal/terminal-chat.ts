@@ -12,6 +12,7 @@ import type { Readable, Writable } from 'node:stream';
 import { createCommandClient, type ClientOptions } from '../create-client.ts';
 import { readChange, logoutReasonText } from '../notices.ts';
 import { isConversationLine, type ConversationLine, type PushedMessage } from '../server-line.ts';
+import { ScriptSender, isForScript } from './script-sender.ts';
 import { WELCOME, completions } from './slash-commands.ts';
 import { TypedChat, type LineOutcome } from './typed-chat.ts';
 import type { ChatOutput } from './chat-output.ts';
@@ -320,6 +321,7 @@ export async function pipedChat(
   const connectedNodes = new Set<string>();
   const client = createCommandClient({
     ...options,
+    as: 'device',
     giveUpAfterMs: timeouts.answerMs,
     limits: { maxInFlight: 1 },
     ...statusHandlers,
@@ -327,15 +329,21 @@ export async function pipedChat(
       if (status.kind === 'connected') connectedNodes.add(status.node.id);
       statusHandlers.onStatus?.(status);
     },
+    onExpired(expiry) {
+      if (!sender.onExpired(expiry.wasLoggedInAs) || expiry.uncertain.length > 0)
+        statusHandlers.onExpired?.(expiry);
+    },
     // A message that cannot be written, as after `| head -1`, stays in the mailbox.
     acknowledge: 'when-read',
     onMessage(message) {
+      if (!isForScript(message)) return client.read(message.id);
       output.write(`${formatMessage(message)}\n`, (error) => {
         if (!error) client.read(message.id);
       });
     },
   });
-  const chat = new TypedChat(client, chatOutput);
+  const sender = new ScriptSender(client);
+  const chat = new TypedChat(sender, chatOutput);
   const enter = async (line: string): Promise<LineOutcome> => {
     const timer = setTimeout(() => {
       if (connectedNodes.size === 0) void client.close(0);
