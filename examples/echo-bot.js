@@ -1,6 +1,15 @@
 // A bot that echoes every message. It survives a crash of any node, and its own.
+// Create the account echo as docs/client.md describes, and set CONCLAVE_PASSWORD.
 // Run it beside a cluster: node examples/echo-bot.js [HOST:PORT ...]
 import { createClient } from 'conclave/client';
+
+const password = process.env.CONCLAVE_PASSWORD;
+if (!password) {
+  console.error(
+    'Set the environment variable CONCLAVE_PASSWORD. See "An account for a bot" in docs/client.md.',
+  );
+  process.exit(2);
+}
 
 const given = process.argv.slice(2);
 const client = createClient({
@@ -14,10 +23,7 @@ const client = createClient({
 const stop = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stop.abort());
 
-await client.login('echo').catch((error) => {
-  if (error.code !== 'NOT_FOUND') throw error;
-  return client.createAccount('echo');
-});
+await client.login('echo', password);
 console.log('Ready: send a message to echo.');
 
 for await (const message of client.messages({ signal: stop.signal })) {
