@@ -49,6 +49,7 @@ export function run(plan: Plan, listener: Listener | null = null): Outcome {
       shownToDevices: deviceOracle.count,
       entries: checker.history.committed.length,
       executed: checker.reference.ordinal,
+      rulesVersion: checker.reference.behaviour,
       terms: checker.history.leaderOfTerm.size,
       lost: world.hosts.filter(({ health }) => health.lost !== null || health.isForeign).length,
       ...checker.census.counts,
@@ -71,6 +72,9 @@ function simulate(world: World): void {
   world.faults.begin();
   if (hasRooms) {
     world.operator.roll(ROLL_EVERY_MS);
+    const { version6ForMs } = world.plan;
+    if (version6ForMs !== undefined)
+      world.in(version6ForMs * MS, () => world.operator.rollFromVersion6(ROLL_EVERY_MS));
     world.operator.limitHistory();
     new AccountOperator(world).begin();
   }

@@ -14,9 +14,9 @@ import type { Stream } from '../world/dice.ts';
 import { MS } from '../world/settings.ts';
 import type { ClientSocket } from '../world/sockets.ts';
 import type { World } from '../world/world.ts';
+import { administrationLine } from './administration-workload.ts';
 import {
   certainAccount,
-  administrationLine,
   certainLine,
   deviceAccount,
   deviceLine,
@@ -32,10 +32,12 @@ import {
   personalLine,
   version6Line,
   wildLine,
+  WILD_ACCOUNTS,
 } from './workload.ts';
 
 const MAX_UNANSWERED = 6;
 const POLL_EVERY_MS = 10;
+const GUIDED_THINK_MS = 30;
 
 /**
  * A simulated program that uses the real client state machine. It numbers its commands, saves its state,
@@ -51,8 +53,6 @@ export class HelloClient {
   readonly #stream: Stream;
   readonly #importStream: Stream;
   readonly #version6: Stream;
-  /** The shared account that this client prefers in runs with administrators. */
-  readonly #usualAccount: number;
   #machine: ClientMachine | null = null;
   #saved: SavedState | null = null;
   #socket: { readonly attempt: number; readonly socket: ClientSocket } | null = null;
@@ -75,7 +75,6 @@ export class HelloClient {
     this.who = `${kind}-${number}`;
     this.#stream = world.dice.of('client', number);
     this.#importStream = world.dice.of('client', number, 'elsewhere');
-    this.#usualAccount = number;
     this.#version6 = world.dice.of('client', number, 'version-6');
   }
 
@@ -139,7 +138,9 @@ export class HelloClient {
 
   #scheduleNextCommand(): void {
     const startCount = this.#startCount;
-    this.#world.in(this.#stream.skewed(this.#world.plan.thinkMs * 4 * MS), () => {
+    const { guided, thinkMs } = this.#world.plan;
+    const maxMs = this.kind === 'wild' && guided !== undefined ? GUIDED_THINK_MS : thinkMs * 4;
+    this.#world.in(this.#stream.skewed(maxMs * MS), () => {
       if (startCount !== this.#startCount || this.#machine === null || !this.#world.isFaultPhase) return;
       if (this.#machine.unanswered < MAX_UNANSWERED) this.#sendRandomCommand();
       this.#scheduleNextCommand();
@@ -156,6 +157,7 @@ export class HelloClient {
 
   #sendRandomCommand(): void {
     const { texts, plan } = this.#world;
+    if (this.kind === 'wild' && plan.guided !== undefined) return this.#sendGuided();
     if (this.kind === 'device' && this.#world.hasVersion4 && this.#stream.chance(0.05)) this.#post();
     const certain = plan.certainClients;
     if (
@@ -172,8 +174,6 @@ export class HelloClient {
       this.#stream.chance(0.4)
     )
       return this.#send(joiningLine(this.#stream), null);
-    if (this.kind === 'wild' && this.#world.hasAdministrators && this.#stream.chance(0.9))
-      return this.#send(administrationLine(this.#stream, this.#usualAccount), null);
     if (
       this.kind === 'device' &&
       plan.retention === true &&
@@ -198,6 +198,14 @@ export class HelloClient {
               ? version3Line(this.#stream)
               : wildLine(this.#stream, certain, texts);
     this.#send(line, this.#stream.chance(0.1) ? this.#nowMs + this.#stream.between(50, 800) : null);
+  }
+
+  /** Sends a line that is chosen from the model's state. That is current only if no command is pending. */
+  #sendGuided(): void {
+    if (this.#world.guided === undefined || this.#machine?.unanswered !== 0) return;
+    const { model } = this.#world;
+    const client = model.clients.get(clientKeyOf(this.#machine.savedState().clientId));
+    this.#send(administrationLine(this.#stream, model, `w${this.#number % WILD_ACCOUNTS}`, client), null);
   }
 
   #version6Line(): string {

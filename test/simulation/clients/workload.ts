@@ -3,11 +3,14 @@
  * (create an account), 2 (list accounts), 3 (send), 4 (read the mailbox) and 5 (delete the account).
  */
 
-import { INVITATION_CODE, ONE_TIME_PASSWORD } from '../world/account-operator.ts';
 import type { Stream } from '../world/dice.ts';
 
+/** The one-time password that the operator sets, and an invitation code. The simulated clients know both. */
+export const ONE_TIME_PASSWORD = 'made';
+export const INVITATION_CODE = 'code';
+
 /** The number of shared ("wild") accounts, which any client may log in to, read and delete. */
-const WILD_ACCOUNTS = 5;
+export const WILD_ACCOUNTS = 5;
 
 /** Generates message texts. Each is unique in a run, so that it can be tracked. */
 export class Texts {
@@ -30,7 +33,7 @@ export const certainAccount = (client: number): string => `c${client}`;
 /** All devices share two accounts. */
 export const deviceAccount = (client: number): string => `d${client % 2}`;
 
-const wildAccount = (stream: Stream): string => `w${stream.below(WILD_ACCOUNTS)}`;
+export const wildAccount = (stream: Stream): string => `w${stream.below(WILD_ACCOUNTS)}`;
 /** Some shared accounts have a password, and some attempts use a wrong one. */
 const password = (stream: Stream): string =>
   stream.chance(0.6) ? `|${stream.chance(0.9) ? 'right' : 'wrong'}` : '';
@@ -60,7 +63,7 @@ export function wildLine(stream: Stream, certain: number, texts: Texts): string 
 export const joiningLine = (stream: Stream): string =>
   `${stream.pick(['create', 'join'])}|${stream.pick(['#hall', '#den', '#yard', '#shed'])}`;
 
-const LOGIN_CODES = ['a-code-that-nobody-guesses', 'another-code-like-that'];
+export const LOGIN_CODES = ['a-code-that-nobody-guesses', 'another-code-like-that'];
 
 /** Requests of version 3 of the rules: password changes, login codes and invitations. */
 export function version3Line(stream: Stream): string {
@@ -226,7 +229,7 @@ export function importedRoomLine(stream: Stream, texts: Texts): string {
 export const PICTURE = 'ffff';
 /** Few, so that users and messages compete for them. */
 const somePicture = (stream: Stream): string => PICTURE.padEnd(31, '0') + stream.below(8);
-const USER_CODES = ['AnInvitationOfAUser', 'AnotherInvitationOfAUser'];
+export const USER_CODES = ['AnInvitationOfAUser', 'AnotherInvitationOfAUser'];
 
 /**
  * What any account does from version 6 of the rules on. Wild accounts are also banned and deleted meanwhile.
@@ -270,41 +273,6 @@ export function version6Line(
   if (roll < 0.7) return `create|#${stream.pick(['Höhle', 'Dén'])}${stream.pick(['', '|invited'])}`;
   if (roll < 0.75) return `${stream.pick(['join', 'leave'])}|#${stream.pick(['Höhle', 'Dén'])}`;
   return personalLine(stream);
-}
-
-/**
- * Requests for version 7: administrators' actions, every kind of login, and invitations by users who are
- * then removed or banned. Each client mostly logs in to an account of its own, so that logins last.
- */
-export function administrationLine(stream: Stream, client: number): string {
-  const [own, other] = [`w${client % WILD_ACCOUNTS}`, wildAccount(stream)];
-  const room = stream.pick(['#yard', '#shed']);
-  const [code] = LOGIN_CODES;
-  const roll = stream.next();
-  if (roll < 0.14) return `0|${own}123|${stream.pick(['right', code])}`;
-  if (roll < 0.22)
-    return stream.pick([
-      `1|${own}|right`,
-      `1|${other}`,
-      `app|bot|${code}`,
-      `app|bot|${code}`,
-      `vouch|w0|any`,
-    ]);
-  if (roll < 0.26) return `create|${room}${stream.pick(['', '|invited', '|invited'])}`;
-  if (roll < 0.4) return `invite|${room}|${other}`;
-  if (roll < 0.54) return `join|${room}`;
-  if (roll < 0.66)
-    return stream.pick([
-      `remove|${room}|${other}`,
-      `remove|${room}|${other}`,
-      `leave|${room}`,
-      `rank|${room}|${other}|none`,
-    ]);
-  if (roll < 0.68)
-    return stream.pick([`rank|${room}|${other}|banned`, `hook|${room}|alerts|${HOOK_CODES[0]}`]);
-  if (roll < 0.92)
-    return `admin|${stream.pick([`ban|${other}|left`, `unban|${other}`, `unban|${other}`, `owner|${room}|${other}`])}`;
-  return `admin|${stream.pick([`invite|${stream.pick(USER_CODES)}`, `revoke|${stream.between(1, 4)}`, `unhook|${room}|alerts`, `password-link|${other}`])}`;
 }
 
 /** A random ID of an uploaded file. */

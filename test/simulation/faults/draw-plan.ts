@@ -32,6 +32,9 @@ const SINGLE_NODE_SHARE = 0.06;
 /** The share of runs that have a theme: a few kinds of faults on an otherwise reliable network. */
 const THEMED_SHARE = 0.4;
 
+/** The share of runs with rooms that use version 6 of the rules for a while, or to their end. */
+const VERSION_6_SHARE = 0.3;
+
 const THEMES_OF_SEVERAL = THEMES.filter(({ nodes, inRuns }) => nodes === undefined && inRuns === undefined);
 
 /**
@@ -135,12 +138,12 @@ function withTheme(plan: Plan, theme: Theme, dice: Dice): Plan {
     thinkMs: stream.pick(theme.thinkMs),
     spares: theme.spares ?? plan.spares,
     people: theme.people ?? plan.people,
-    ...(theme.devices === undefined
-      ? {}
-      : { devices: stream.pick(theme.devices), everyday: true as const, outside: true as const }),
+    ...(theme.devices === undefined ? {} : { devices: stream.pick(theme.devices), everyday: true as const }),
+    ...(theme.devices !== undefined && theme.guided === undefined && { outside: true }),
+    ...(theme.devices !== undefined && drawVersion6(dice.of('version 6'), plan.forMs)),
     ...(theme.retention && { retention: true }),
     ...(theme.departures && { departures: true, wildClients: 2 }),
-    ...(theme.administrators && { administrators: true, wildClients: 4 }),
+    ...(theme.guided && { guided: theme.guided, wildClients: 5, certainClients: 1 }),
     weather: { ...CALM, clockRates: plan.weather.clockRates, ...theme.weather },
     settings: {
       ...plan.settings,
@@ -161,6 +164,9 @@ function withTheme(plan: Plan, theme: Theme, dice: Dice): Plan {
     faults: inOrder(drawFaults(theme.kinds, dice, nodeIds(plan.nodes), plan.forMs)),
   };
 }
+
+const drawVersion6 = (stream: Stream, forMs: number): Pick<Plan, 'version6ForMs'> =>
+  stream.chance(VERSION_6_SHARE) ? { version6ForMs: stream.below(Math.round(1.3 * forMs)) } : {};
 
 export function nodeIds(count: number): readonly NodeId[] {
   return Array.from({ length: count }, (_, index) => nodeId(`n${index + 1}`));

@@ -312,6 +312,11 @@ export interface Plan {
    * then they start.
    */
   readonly devices?: number;
+  /**
+   * If set, that upgrade ends at version 6 of the rules, and a second one to the newest version begins after
+   * this time. If the faults end first, the cluster stays on version 6.
+   */
+  readonly version6ForMs?: number;
   /** Whether history is small, and devices often send and pin messages with several files. */
   readonly retention?: true;
   /** Whether devices also reply, react, pin, and change rooms and profiles. */
@@ -320,8 +325,11 @@ export interface Plan {
   readonly outside?: true;
   /** Whether shared accounts join rooms. Once deleted, they leave one room per command. */
   readonly departures?: true;
-  /** Whether shared accounts become administrators, and invite and remove each other in rooms. */
-  readonly administrators?: true;
+  /**
+   * A dense workload for the `wild` clients and the operator, which is chosen from the reference model's
+   * state. Each client then prefers one shared account.
+   */
+  readonly guided?: 'administrators';
   /**
    * Whether the operator knows of destroyed disks before the leader does, and so keeps the nodes that are
    * needed.

@@ -2,7 +2,7 @@ import type { SnapshotSettings } from '../../../src/raft/driver/snapshots.ts';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
 import type { Stream } from '../world/dice.ts';
 import { KINDS, type Kind } from './kinds.ts';
-import type { Weather } from './plan.ts';
+import type { Plan, Weather } from './plan.ts';
 import {
   always,
   backlog,
@@ -74,8 +74,8 @@ export interface Theme {
   readonly historyFiles?: true;
   /** See `Plan.departures`. Needs `devices`. */
   readonly departures?: true;
-  /** See `Plan.administrators`. Needs `devices`. */
-  readonly administrators?: true;
+  /** See `Plan.guided`. Needs `devices`. */
+  readonly guided?: Plan['guided'];
   /** See `Plan.retention`. Needs `devices`. */
   readonly retention?: true;
   /** The number of machines that may join. */
@@ -105,6 +105,17 @@ const oftenOrSeldom = (stream: Stream): Partial<SnapshotSettings> => ({
 });
 
 const BUSY = [8, 25];
+
+/** Other users are few and slow, because they take over the guided clients' accounts and delete them. */
+const GUIDED: Omit<Theme, 'name'> = {
+  kinds: [leaderDies, gone],
+  weather: {},
+  snapshots: (stream) => ({ ...NO_TRAIL, everyLogBytes: stream.pick([1_500, 6_000]) }),
+  thinkMs: [300],
+  people: 1,
+  devices: [1],
+  inRuns: 0.01,
+};
 
 export const THEMES: readonly Theme[] = [
   { name: 'overtaken', kinds: [overtaken, diesOverSnapshot], weather: {}, snapshots: seldom, thinkMs: BUSY },
@@ -435,13 +446,8 @@ export const THEMES: readonly Theme[] = [
   },
   {
     name: 'administrators',
-    kinds: [leaderDies, gone],
-    weather: {},
-    snapshots: often,
-    thinkMs: BUSY,
-    devices: [1],
-    administrators: true,
-    inRuns: 0.01,
+    ...GUIDED,
+    guided: 'administrators',
   },
   {
     name: 'retention',

@@ -11,7 +11,7 @@ import type { NodeRecord } from '../invariants/node-record.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
 import type { NodeHost } from '../world/node-host.ts';
 import type { NodeProcess } from '../world/node-process.ts';
-import { RELEASE_WITH_ROOMS } from '../world/releases.ts';
+import { NEXT_RELEASE } from '../world/releases.ts';
 import type { World } from '../world/world.ts';
 import { RareEventCounter } from './rare-event-counter.ts';
 import { ReferenceLog, type Executed } from './reference-log.ts';
@@ -42,7 +42,7 @@ export class Checker {
 
   constructor(world: World) {
     this.#world = world;
-    this.reference = new ReferenceLog(world.nextRelease === RELEASE_WITH_ROOMS ? 'rooms' : 'made-up');
+    this.reference = new ReferenceLog(world.nextRelease === NEXT_RELEASE ? 'made-up' : 'rooms');
     const limits = { ...world.settings.raft, segmentBytes: world.settings.segmentBytes };
     this.history = new History(world.allIds, limits, (entry) => {
       if (entry.kind === 'version') this.#assertReadByAll(entry);

@@ -3,15 +3,13 @@ import { invitationKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import type { ExternalCommand } from '../../../src/transport/pipe/submissions.ts';
 import { accountIndex, type AccountIndex } from '../../../src/chat/ids.ts';
 import { withoutYielding } from '../../../src/base/work.ts';
+import { administrationCommand } from '../clients/administration-workload.ts';
+import { INVITATION_CODE, ONE_TIME_PASSWORD } from '../clients/workload.ts';
 import type { Stream } from './dice.ts';
 import { deletionCommands, removalCommands } from '../../../src/node/history/purge-messages.ts';
 import type { NodeHost } from './node-host.ts';
 import { MS } from './settings.ts';
 import type { World } from './world.ts';
-
-/** The one-time password that the operator sets, and an invitation code. The simulated clients know both. */
-export const ONE_TIME_PASSWORD = 'made';
-export const INVITATION_CODE = 'code';
 
 const EVERY_MS = 30;
 const DAY_MS = 86_400_000;
@@ -79,16 +77,24 @@ export class AccountOperator {
     const running = this.#world.hosts.filter(({ process }) => process !== null);
     if (running.length === 0 || !this.#world.hasVersion3) return;
     const host = this.#stream.pick(running);
-    if (this.#world.hasAdministrators && this.#stream.chance(0.9))
-      return this.#operate(host, administrationCommand(this.#stream));
-    const hasVersion7 = this.#world.hasVersion6 && this.#world.checker.reference.behaviour > 6;
-    if (hasVersion7 && this.#stream.chance(0.04)) return this.#deleteOld(host);
+    if (this.#world.guided !== undefined && this.#stream.chance(0.99)) return this.#actGuided(host);
+    if (this.#world.hasVersion7 && this.#stream.chance(0.04)) return this.#deleteOld(host);
     if (this.#world.hasVersion5 && this.#stream.chance(0.1)) return this.#purge(host);
     if (this.#world.hasVersion5 && this.#stream.chance(0.05)) return this.#limit(host);
     if (this.#world.hasVersion5 && this.#stream.chance(0.25)) return this.#importBatch(host);
     const isOfVersion6 = this.#world.hasVersion6 && this.#stream.chance(0.2);
     const olderCommand = this.#world.hasVersion5 && this.#stream.chance(0.1) ? ssoCommand : accountCommand;
     this.#operate(host, (isOfVersion6 ? version6Command : olderCommand)(this.#stream));
+  }
+
+  /** Acts less often than the clients, or it would undo their sequences halfway. */
+  #actGuided(host: NodeHost): void {
+    const stream = this.#stream;
+    if (stream.chance(0.85)) return;
+    this.#operate(
+      host,
+      stream.chance(0.1) ? ssoCommand(stream) : administrationCommand(stream, this.#world.model),
+    );
   }
 
   #operate(host: NodeHost, command: OperatorCommand): void {
@@ -157,19 +163,6 @@ export class AccountOperator {
         service.nodeCommands.submit(command, () => undefined);
     });
   }
-}
-
-/** Roles, owners, required single sign-on, and the bans that administrators must not lift. */
-function administrationCommand(stream: Stream): OperatorCommand {
-  const name = stream.pick(ACCOUNTS);
-  const roll = stream.next();
-  if (roll < 0.25) return { kind: 'grant-admin', name };
-  if (roll < 0.45) return { kind: 'revoke-admin', name };
-  if (roll < 0.52) return { kind: 'ban', name, note: 'spam' };
-  if (roll < 0.75) return { kind: 'unban', name };
-  if (roll < 0.85) return { kind: 'owner', room: stream.pick(['#yard', '#shed']), name };
-  if (roll < 0.9) return { kind: 'require-sso', required: stream.pick(['on', 'on', 'off']) };
-  return ssoCommand(stream);
 }
 
 /** Shared settings, including the move from a node's file, and the removal of pictures. */

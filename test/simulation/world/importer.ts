@@ -7,7 +7,7 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { ImportFacts, KnownRoom } from '../../../src/chat/views/export-views.ts';
 import type { ExternalCommand } from '../../../src/transport/pipe/submissions.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
-import { ONE_TIME_PASSWORD } from './account-operator.ts';
+import { ONE_TIME_PASSWORD } from '../clients/workload.ts';
 import { CommandSubmitter } from './command-submitter.ts';
 import type { Stream } from './dice.ts';
 import { MS } from './settings.ts';

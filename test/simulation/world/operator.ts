@@ -6,7 +6,7 @@ import { empty } from '../faults/damage.ts';
 import type { Fault } from '../faults/plan.ts';
 import { addressesOf } from './addresses.ts';
 import type { NodeHost } from './node-host.ts';
-import { FIRST_RELEASE } from './releases.ts';
+import { FIRST_RELEASE, RELEASE_WITH_ROOMS } from './releases.ts';
 import { MS } from './settings.ts';
 import type { World } from './world.ts';
 
@@ -141,6 +141,23 @@ export class Operator {
   roll(everyMs: number): void {
     if (this.#isRaiseRequested) return;
     this.#isRaiseRequested = true;
+    this.#installEverywhere(everyMs);
+  }
+
+  /** A second rolling upgrade, from version 6 of the rules to the newest. It waits for the first one. */
+  rollFromVersion6(everyMs: number): void {
+    if (!this.#isActive) return;
+    if (!this.#isRaised) return this.#world.in(POLL_EVERY_MS * MS, () => this.rollFromVersion6(everyMs));
+    this.#world.nextRelease = RELEASE_WITH_ROOMS;
+    this.#installEverywhere(everyMs);
+  }
+
+  /** Whether the cluster uses the rules of the release that it is upgraded to. */
+  get #isRaised(): boolean {
+    return this.#world.checker.reference.behaviour === this.#world.nextRelease.program.behaviour;
+  }
+
+  #installEverywhere(everyMs: number): void {
     const { hosts } = this.#world;
     for (const [index, host] of hosts.entries())
       this.#world.in(index * everyMs * MS, () => {
@@ -178,7 +195,7 @@ export class Operator {
    * After the faults, advances an unfinished upgrade by one step. Returns whether the upgrade is complete.
    */
   advanceUpgrade(): boolean {
-    if (!this.#isRaiseRequested || this.#world.checker.reference.behaviour > 1) return true;
+    if (!this.#isRaiseRequested || this.#isRaised) return true;
     const behind = this.#world.hosts.find(
       ({ isInUse, release }) => isInUse && release !== this.#world.nextRelease,
     );
@@ -299,8 +316,7 @@ export class Operator {
         answer.kind === 'done' ? answer.what : answer.kind === 'refused' ? answer.why : answer.kind;
       this.#log(`is told: ${what}`);
       // A leader on the current release knows no later version, and reports success.
-      const isRaised = this.#world.checker.reference.behaviour > 1;
-      answered = answer.kind === 'done' && (request.kind !== 'raise-version' || isRaised);
+      answered = answer.kind === 'done' && (request.kind !== 'raise-version' || this.#isRaised);
     };
     const leader = this.leader;
     if (leader !== undefined) {

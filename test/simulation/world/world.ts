@@ -6,6 +6,7 @@ import { nodeIds } from '../faults/draw-plan.ts';
 import type { Plan } from '../faults/plan.ts';
 import { Checker } from '../oracle/checker.ts';
 import { ClientOracle } from '../oracle/client-oracle.ts';
+import type { ReferenceState } from '../oracle/reference-state.ts';
 import { ShownOracle } from '../oracle/shown-oracle.ts';
 import { EventLog, type RunEvent, type Listener } from '../report/event-log.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
@@ -15,7 +16,7 @@ import type { Release } from '../../../src/node/release.ts';
 import { DeviceOracle } from '../oracle/device-oracle.ts';
 import { Importer } from './importer.ts';
 import { Operator } from './operator.ts';
-import { NEXT_RELEASE, RELEASE_WITH_ROOMS } from './releases.ts';
+import { NEXT_RELEASE, RELEASE_WITH_ROOMS, RELEASE_WITH_VERSION_6 } from './releases.ts';
 import { NodeHost } from './node-host.ts';
 import { PeerMesh } from './peer-mesh.ts';
 import { MS, type WorldSettings } from './settings.ts';
@@ -39,7 +40,7 @@ export class World {
   readonly shownOracle: ShownOracle;
   readonly deviceOracle: DeviceOracle;
   /** The release that nodes are upgraded to. */
-  readonly nextRelease: Release;
+  nextRelease: Release;
   readonly mesh: PeerMesh;
   readonly sockets: Sockets;
   readonly hosts: readonly NodeHost[];
@@ -63,7 +64,8 @@ export class World {
     this.allIds = nodeIds(plan.nodes + plan.spares);
     this.eventLog = new EventLog(listener);
     const { devices = 0 } = plan;
-    this.nextRelease = devices > 0 ? RELEASE_WITH_ROOMS : NEXT_RELEASE;
+    const withRooms = plan.version6ForMs === undefined ? RELEASE_WITH_ROOMS : RELEASE_WITH_VERSION_6;
+    this.nextRelease = devices > 0 ? withRooms : NEXT_RELEASE;
     this.checker = new Checker(this);
     this.clientOracle = new ClientOracle(this.checker.reference);
     this.shownOracle = new ShownOracle(this.checker.reference);
@@ -158,9 +160,21 @@ export class World {
     return this.plan.everyday === true && this.checker.reference.behaviour > 5;
   }
 
-  /** Whether the run uses the administrators of version 7. */
-  get hasAdministrators(): boolean {
-    return this.plan.administrators === true && this.checker.reference.behaviour > 6;
+  /** Whether the run uses version 7 (administrators, deletion by date and shared webhooks). */
+  get hasVersion7(): boolean {
+    return this.plan.everyday === true && this.checker.reference.behaviour > 6;
+  }
+
+  /** The guided workload, once it runs. It begins under version 6, to prepare state for the upgrade. */
+  get guided(): Plan['guided'] {
+    return this.hasVersion6 ? this.plan.guided : undefined;
+  }
+
+  /** The reference model's state after the committed log. It exists once the cluster is bootstrapped. */
+  get model(): ReferenceState {
+    const { chat } = this.checker.reference;
+    if (chat === null) throw new Error('the cluster is not bootstrapped yet');
+    return chat.state;
   }
 
   /** The hosts that can run. The others refused to start, or their disks were destroyed. */
