@@ -55,6 +55,16 @@ const BUGS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
     'invitation-survives-removal',
     'invitation-revived-by-unban',
   ],
+  webhooks: [
+    'hook-room-added-by-stranger',
+    'hook-shared-code-replaced-by-moderator',
+    'hook-unhook-ends-all-rooms',
+    'hook-last-room-becomes-first',
+    'hook-posts-to-any-room',
+    'hook-thread-in-another-room',
+    'hook-posts-upload-of-another',
+    'hook-posts-too-many-files',
+  ],
   retention: [
     'retention-pin-protects-one-file',
     'retention-flood-deletes-others',

@@ -12,6 +12,7 @@ import { drawPlan } from './faults/draw-plan.ts';
 import type { Budget } from './faults/plan.ts';
 import { failureReport } from './report/failure-report.ts';
 import { run } from './run.ts';
+import { NEXT } from '../support/next-rules.ts';
 import { IS_DEEP, randomRuns } from '../support/test-depth.ts';
 
 /** For longer runs, use `npm run simulate -- --for 8h`. */
@@ -57,6 +58,22 @@ describe('simulated cluster that is upgraded to rooms, history and devices', () 
       expectNoFailure(first, last, 'within', 'rooms');
     },
   );
+});
+
+describe('simulated cluster under version 7 of the chat rules', () => {
+  it.each(['administrators', 'webhooks'])('holds all invariants in the theme %s', (theme) => {
+    expectNoFailure(1, randomRuns(6), 'within', theme);
+  });
+
+  it.each([
+    { ending: 'stays on version 6', version6ForMs: 60_000, rulesVersion: 6 },
+    { ending: 'is upgraded from version 6 under load', version6ForMs: 300, rulesVersion: NEXT },
+  ])('holds all invariants if it $ending', ({ version6ForMs, rulesVersion }) => {
+    const plan = drawPlan(3, { nodes: 3, steps: null, budget: 'within', theme: 'administrators' });
+    const outcome = run({ ...plan, forMs: 600, version6ForMs });
+    expect(outcome.failure, failureReport(outcome, 40)).toBeNull();
+    expect(outcome.counts).toMatchObject({ rulesVersion });
+  });
 });
 
 describe('simulated cluster under version 6 of the chat rules', () => {

@@ -26,6 +26,8 @@ export const HOSTILE = 'eve';
 export const BYSTANDER = 'bob';
 /** An ordinary room of ann, bob and eve, which every hostile chat has. */
 export const COMMON_ROOM = '#hall';
+/** eve's webhook, which serves as many of her rooms as it may. `AllCommands` also draws its name and key. */
+export const WEBHOOK = { name: 'disk', key: 'k1' };
 /** The vocabulary of all texts. No text has the last word. */
 export const WORDS = ['tea', 'cake', 'scone'] as const;
 
@@ -236,6 +238,7 @@ export class HostileChat {
     const { isMany, open } = PLACES[shape.place];
     const count = isMany ? Math.ceil(size / COMMANDS_PER_CONVERSATION) : 1;
     this.places = Array.from({ length: count }, (_, at) => open(this, at)).filter((it) => it !== '');
+    this.inEachRoom((room) => this.eve({ kind: 'hook', room, ...WEBHOOK }));
     for (const to of this.places) this.write(to, 'tea');
     const { before, after }: BystanderSteps = BYSTANDERS[shape.bystander];
     before?.(this);

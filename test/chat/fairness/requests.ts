@@ -5,6 +5,7 @@
  */
 
 import type { Pause } from '../../../src/base/cold-store.ts';
+import { MAX_FILES } from '../../../src/chat/commands/files.ts';
 import { LOGGED_COMMANDS, QUERIES, type CommandBody } from '../../../src/chat/commands/index.ts';
 import { conversationIndex, messageId } from '../../../src/chat/ids.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
@@ -13,7 +14,7 @@ import type { AnswerOrGenerator, QueryContext } from '../../../src/chat/views/qu
 import { seededRandom, type Random } from '../../../src/raft/core/random.ts';
 import { AllCommands } from '../all-commands.ts';
 import { AllQueries, type QueryKind } from '../all-queries.ts';
-import { BYSTANDER, COMMON_ROOM, HOSTILE, HostileChat, WORDS } from './hostile-chats.ts';
+import { BYSTANDER, COMMON_ROOM, HOSTILE, HostileChat, WEBHOOK, WORDS } from './hostile-chats.ts';
 import { VIEW_CALLS, type Call, type ViewName } from './view-calls.ts';
 
 export type RequestName =
@@ -96,19 +97,41 @@ export class Requests {
     ].toSorted((a, b) => a.order - b.order);
   }
 
-  /** Each command once. */
+  /** Each command at least once. */
   writes(): readonly Write[] {
     // The generator draws accounts and times from a chat, which must not grow with the trial.
     const { chat } = new HostileChat({ place: 'one room', floods: [], bystander: 'reads' }, 1);
     const text = () => `tea @${BYSTANDER} @all`;
     const commands = new AllCommands(chat, this.#random, new Set(), { ...this.#pools, text });
-    return LOGGED_COMMANDS.flatMap(({ kind, sender }) =>
+    const drawn = LOGGED_COMMANDS.flatMap(({ kind, sender }) =>
       this.#drawn(kind, MORE_DRAWS[kind] ?? 1, (): Write => {
         const body = commands.make(kind as CommandBody['kind']);
         const name = body.kind === 'operate' ? (`operate ${body.command.kind}` as const) : body.kind;
         return { name: `command ${name}`, body, isFromNode: sender === 'node' };
       }),
     );
+    return [...this.#largestPost(), ...drawn];
+  }
+
+  /** A post with the most files, in the thread of the first flooded message. None if eve has no webhook. */
+  #largestPost(): readonly Write[] {
+    const { machine } = this.#chat.chat;
+    const hook = machine.integrations()!.hook(WEBHOOK.key);
+    if (hook === null) return [];
+    const parts = Array.from({ length: MAX_FILES }, (_, at) => ({
+      text: `tea @${BYSTANDER} @all`,
+      file: { id: `${at}`.padStart(32, 'f'), name: 'cake.jpg', type: 'image/jpeg', bytes: 10, checksum: '' },
+    }));
+    const body = {
+      kind: 'post',
+      key: WEBHOOK.key,
+      text: '',
+      roomIndex: hook.firstRoom,
+      thread: { message: this.#chat.first(this.#flooded), isBroadcast: false },
+      parts,
+      ticket: { account: hook.bot.index, clusterMs: machine.files()!.ticketClusterMs! },
+    } as const;
+    return [{ name: 'command post', body, isFromNode: true }];
   }
 
   /** Each kind has its own random numbers, so that a new kind does not change the others. */

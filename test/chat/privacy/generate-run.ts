@@ -7,6 +7,7 @@
 import { LOGGED_COMMANDS, QUERIES, type CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId, type AccountIndex } from '../../../src/chat/ids.ts';
 import type { Room } from '../../../src/chat/state/conversation.ts';
+import { botOf } from '../../../src/chat/state/settings-and-hooks.ts';
 import { ADMINISTRATION_LISTS } from '../../../src/chat/views/administration.ts';
 import { NEXT } from '../../support/next-rules.ts';
 import { AllCommands } from '../all-commands.ts';
@@ -26,6 +27,8 @@ type Weights<Key extends string> = Readonly<Partial<Record<Key, number>>>;
 const ROOMS = ['#hall', '#den', '#nook'] as const;
 /** A valid private key for Web Push. */
 const PUSH_KEY = Buffer.alloc(32, 7).toString('base64url');
+/** The webhook that serves several rooms. */
+const WEBHOOK = { name: 'feed', key: 'k5' };
 const EPISODES = 12;
 
 const WRITES: Weights<Kind> = {
@@ -335,6 +338,7 @@ class Script {
     this.#changeRights();
     if (this.#isAdministrator && this.#isObserved) this.#administer();
     for (let left = 6 + dice.below(8); left > 0; left -= 1) this.#write();
+    if (dice.oneIn(3)) this.#post();
     for (let left = dice.below(4); left > 0; left -= 1) this.#anyCommand();
     if (dice.oneIn(12)) this.#add({ kind: 'snapshot' });
     if (dice.oneIn(12)) this.#add({ kind: 'pass', ms: dice.pick(3_600_000, 86_400_000) });
@@ -436,6 +440,27 @@ class Script {
       this.#command(owner, { kind: 'rank', room, name, rank: 'none' });
     this.#command(owner, { kind: 'invite', room, name });
     if (change === 'join') this.#command(name, { kind: 'join', room });
+  }
+
+  /** Adds two rooms to one webhook, which then posts to them, also in threads and with files. */
+  #post(): void {
+    const dice = this.#dice;
+    for (const room of [this.#room(), dice.pick(...ROOMS)]) this.#operate({ kind: 'hook', room, ...WEBHOOK });
+    [this.#sender, this.#kind] = [botOf(WEBHOOK.name), 'post'];
+    const ticket = { account: this.#accountOf(this.#sender), clusterMs: 0 };
+    for (let left = ticket.account === 0 ? 0 : 4; left > 0; left -= 1) {
+      const roomIndex = (dice.oneIn(3) ? dice.among(this.#rooms) : this.#focusRoom)?.index;
+      const thread = { message: messageId(this.#messageForSender()), isBroadcast: dice.oneIn(2) };
+      const parts = [1, 2].map(() => ({ text: drawText(dice), file: drawFile(dice, 0) }));
+      const content = dice.oneIn(3) ? { text: '', parts, ticket } : { text: this.#text() };
+      this.#command(NODE, {
+        kind: 'post',
+        key: WEBHOOK.key,
+        roomIndex,
+        ...content,
+        ...(dice.oneIn(2) && { thread }),
+      });
+    }
   }
 
   /** Lets the observer deactivate the owner of the room, read every list, and take further actions. */

@@ -44,7 +44,7 @@ const STORAGES = ['memory', 'history file'];
 const REQUIRED = [
   ...ROLES,
   ...STORAGES,
-  ...['send', 'reply', 'comment', 'edit', 'notice', 'topic', 'file', 'files', 'answer'].map(
+  ...['send', 'reply', 'comment', 'edit', 'notice', 'topic', 'file', 'files', 'answer', 'post'].map(
     (kind) => `hidden ${kind}`,
   ),
   ...QUERIES.filter(({ kind }) => kind !== 'preview' && kind !== 'administration').map(

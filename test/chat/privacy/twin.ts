@@ -279,7 +279,7 @@ export class Twin {
     this.#pending = step;
     this.#result = { kind: 'noted' };
     if (at === null) this.#record('reply to a command', this.#request(line!), line!);
-    else this.#submit(at, withTicket(this.machine, at, body));
+    else this.#submit(at, this.#withTicket(at, body));
     this.#pending = null;
     if (this.#isObserved(by) && at !== null) this.#record('result', [JSON.stringify(this.#result, listed)]);
     // Nobody receives this. It checks that the two runs are twins.
@@ -288,6 +288,12 @@ export class Twin {
     // observable by design, so the twins finish retention at once.
     for (let left = MAX_TRIMS; left > 0 && this.machine.conversations()!.needsTrimming; left -= 1)
       this.#submit(this.#connectionFor(NODE), { kind: 'trim' });
+  }
+
+  /** A post brings its own ticket, which names the bot but lacks the time. */
+  #withTicket(at: ConnectionRef, body: CommandBody): CommandBody {
+    if (body.kind !== 'post' || body.ticket === undefined) return withTicket(this.machine, at, body);
+    return { ...body, ticket: { ...body.ticket, clusterMs: this.machine.files()?.ticketClusterMs ?? 0 } };
   }
 
   /** Returns a connection for this sender, which is logged in if the account can log in. */

@@ -15,6 +15,7 @@ import { MS } from '../world/settings.ts';
 import type { ClientSocket } from '../world/sockets.ts';
 import type { World } from '../world/world.ts';
 import { administrationLine } from './administration-workload.ts';
+import { richPost, webhookLine } from './webhook-workload.ts';
 import {
   certainAccount,
   certainLine,
@@ -149,10 +150,16 @@ export class HelloClient {
 
   /** Posts to a webhook through a random node, as an external program would. */
   #post(): void {
-    const { hosts, texts } = this.#world;
+    const { hosts, texts, model, hasVersion6, hasVersion7 } = this.#world;
     const key = hookKeyOf(this.#stream.pick(HOOK_CODES));
-    const service = this.#stream.pick(hosts).process?.service;
-    service?.nodeCommands.submit({ kind: 'post', key, text: texts.next() }, () => undefined);
+    const { process } = this.#stream.pick(hosts);
+    if (process === null) return;
+    // Under version 6, a post with the new fields must have no effect.
+    const post =
+      hasVersion6 && this.#stream.chance(hasVersion7 ? 0.9 : 0.2)
+        ? richPost(this.#stream, model, texts, process.machine.files()?.ticketClusterMs ?? 0)
+        : ({ kind: 'post', key, text: texts.next() } as const);
+    process.service.nodeCommands.submit(post, () => undefined);
   }
 
   #sendRandomCommand(): void {
@@ -203,9 +210,11 @@ export class HelloClient {
   /** Sends a line that is chosen from the model's state. That is current only if no command is pending. */
   #sendGuided(): void {
     if (this.#world.guided === undefined || this.#machine?.unanswered !== 0) return;
-    const { model } = this.#world;
+    const { guided, model, texts } = this.#world;
+    if (guided === 'webhooks' && this.#stream.chance(0.3)) return this.#post();
     const client = model.clients.get(clientKeyOf(this.#machine.savedState().clientId));
-    this.#send(administrationLine(this.#stream, model, `w${this.#number % WILD_ACCOUNTS}`, client), null);
+    const choose = guided === 'webhooks' ? webhookLine : administrationLine;
+    this.#send(choose(this.#stream, model, `w${this.#number % WILD_ACCOUNTS}`, client, texts), null);
   }
 
   #version6Line(): string {

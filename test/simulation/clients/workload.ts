@@ -276,7 +276,7 @@ export function version6Line(
 }
 
 /** A random ID of an uploaded file. */
-const newFile = (stream: Stream): string => Buffer.from(stream.bytes(16)).toString('hex');
+export const newFile = (stream: Stream): string => Buffer.from(stream.bytes(16)).toString('hex');
 
 function recipient(stream: Stream, certain: number): string {
   if (stream.chance(0.03)) return 'nobody';

@@ -329,7 +329,7 @@ export interface Plan {
    * A dense workload for the `wild` clients and the operator, which is chosen from the reference model's
    * state. Each client then prefers one shared account.
    */
-  readonly guided?: 'administrators';
+  readonly guided?: 'administrators' | 'webhooks';
   /**
    * Whether the operator knows of destroyed disks before the leader does, and so keeps the nodes that are
    * needed.

@@ -444,11 +444,8 @@ export const THEMES: readonly Theme[] = [
     departures: true,
     inRuns: 0.01,
   },
-  {
-    name: 'administrators',
-    ...GUIDED,
-    guided: 'administrators',
-  },
+  { name: 'administrators', ...GUIDED, guided: 'administrators' },
+  { name: 'webhooks', ...GUIDED, guided: 'webhooks' },
   {
     name: 'retention',
     kinds: [leaderDies, gone],

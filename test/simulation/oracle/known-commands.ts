@@ -60,7 +60,12 @@ export const isNodeCommand = (body: CommandBody): body is NodeCommandBody =>
 export const isSupportedBy = (version: number, body: Known): boolean =>
   SINCE_VERSION[body.kind] <= version &&
   (version >= 5 || !isOfVersion5(body)) &&
-  (version >= 6 || !isOfVersion6(body));
+  (version >= 6 || !isOfVersion6(body)) &&
+  (version >= 7 || !isOfVersion7(body));
+
+/** Whether a post uses a field from version 7. */
+const isOfVersion7 = (body: Known): boolean =>
+  body.kind === 'post' && (body.roomIndex ?? body.thread ?? body.parts ?? body.ticket) !== undefined;
 
 /** Whether an older command uses a value or field from version 6. */
 const isOfVersion6 = (body: Known): boolean =>

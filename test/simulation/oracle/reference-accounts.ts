@@ -77,6 +77,8 @@ export function applyOperatorCommand(
   machineResult: ChatResult,
   by: 'operator' | 'administrator' = 'operator',
 ): ChatResult {
+  if (command.kind === 'hook' || command.kind === 'unhook')
+    return conversations.hooks.change({ index: 0, name: operator }, command, machineResult);
   if (machineResult.kind !== 'ordered') return machineResult;
   if (command.kind === 'require-sso') state.isSsoRequired = command.required === 'on';
   if (command.kind === 'add') state.addAccount(command.name, command.passwordHash);
@@ -84,8 +86,6 @@ export function applyOperatorCommand(
     const { days } = command.issuer === '' ? state.provider : command;
     state.provider = { isOn: command.login === 'on', days };
   }
-  if (command.kind === 'hook' || command.kind === 'unhook')
-    return conversations.hooks.change(operator, command, machineResult);
   const account = 'name' in command ? state.accountCalled(command.name) : undefined;
   if (account === undefined) return machineResult;
   const { index } = account;

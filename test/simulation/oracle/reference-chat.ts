@@ -428,7 +428,7 @@ export class ReferenceChat {
         return changeApps(state, sender, body, machineResult);
       case 'hook':
       case 'unhook':
-        return conversations.hooks.change(sender.name, body, machineResult);
+        return conversations.hooks.change(sender, body, machineResult);
       case 'reply':
       case 'comment':
       case 'notice':

@@ -1,20 +1,32 @@
 import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import { refused } from './reference-accounts.ts';
-import { done, addRoomLine } from './reference-rooms.ts';
+import { messageFor } from './reference-reading.ts';
+import { done, addRoomLine, refused } from './reference-rooms.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
-import type { ReferenceConversations, RefRoom } from './reference-conversations.ts';
+import type { RefLine, ReferenceConversations, RefRoom } from './reference-conversations.ts';
 
-interface RefHook {
+export interface RefHook {
   readonly bot: RefAccount;
-  readonly room: RefRoom;
+  /** In the order in which they were added. There is only one before version 7 of the rules. */
+  rooms: readonly RefRoom[];
   key: string;
+  /** The account that chose the code; 0 for an operator of the cluster. */
+  creator: number;
 }
 
 type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
+/** The index 0 stands for an operator of the cluster. */
+type Actor = Pick<RefAccount, 'index' | 'name'>;
 
-/** The model's webhooks: bots that post into rooms. The real machine decides permissions and rate limits. */
+const MAX_FILES = 10;
+/** The refusals that the model predicts. The real machine decides all others, such as limits. */
+const MODELED = new Set(['no-hook', 'hook-of-another', 'no-message', 'too-many-files']);
+
+const isLeftToMachine = (result: ChatResult): boolean =>
+  result.kind === 'refused' ? !MODELED.has(result.why) : result.kind !== 'done' && result.kind !== 'ordered';
+
+/** The model's webhooks: bots that post into rooms. The real machine decides ranks and rate limits. */
 export class ReferenceHooks {
   readonly #state: ReferenceState;
   readonly #conversations: ReferenceConversations;
@@ -30,13 +42,19 @@ export class ReferenceHooks {
   }
 
   in(room: RefRoom): readonly RefHook[] {
-    return this.hooks.filter((it) => it.room === room);
+    return this.hooks.filter(({ rooms }) => rooms.includes(room));
   }
 
-  /** Deletes the webhook without adding a line, because the room ends or the line was already added. */
-  end({ bot }: RefHook): void {
-    for (const { memberships } of this.#conversations.rooms) memberships.delete(bot.index);
-    this.#state.removeAccount(bot.index);
+  /**
+   * Removes the webhook from a room, and deletes it with its last one. It adds no line, because the room ends
+   * or the line was already added.
+   */
+  leave(hook: RefHook, room: RefRoom): void {
+    room.memberships.delete(hook.bot.index);
+    hook.rooms = hook.rooms.filter((it) => it !== room);
+    if (hook.rooms.length > 0) return;
+    for (const { memberships } of this.#conversations.rooms) memberships.delete(hook.bot.index);
+    this.#state.removeAccount(hook.bot.index);
   }
 
   /** Forgets the webhook of a deleted bot account. */
@@ -44,56 +62,86 @@ export class ReferenceHooks {
     this.hooks = this.hooks.filter(({ bot }) => bot.index !== account);
   }
 
-  /** Creates or deletes a webhook, for a room member or a cluster operator. */
+  /** Creates, changes or deletes a webhook in one room. */
   change(
-    actorName: string,
+    actor: Actor,
     command:
       Pick<Of<'hook'>, 'kind' | 'room' | 'name' | 'key'> | Pick<Of<'unhook'>, 'kind' | 'room' | 'name'>,
     machineResult: ChatResult,
   ): ChatResult {
     const room = this.#conversations.roomCalled(command.room);
-    if (room === undefined || (machineResult.kind !== 'done' && machineResult.kind !== 'ordered'))
-      return machineResult;
+    if (room === undefined || isLeftToMachine(machineResult)) return machineResult;
+    const succeed = (action: string, { bot }: RefHook, line: RefLine | null): ChatResult =>
+      machineResult.kind === 'ordered' ? machineResult : done(action, room.name, bot.name, line);
     const botName = `${command.name}-bot`;
-    const known = this.in(room).find(({ bot }) => bot.name.toLowerCase() === botName.toLowerCase());
+    const named = this.hooks.find(({ bot }) => bot.name.toLowerCase() === botName.toLowerCase());
+    const isHere = named?.rooms.includes(room) === true;
     if (command.kind === 'unhook') {
-      if (known === undefined) return refused('no-hook', command.name);
-      const line = addRoomLine(this.#conversations, room, known.bot, 'left', actorName);
-      this.end(known);
-      return machineResult.kind === 'done'
-        ? done('hook-ended', room.name, known.bot.name, line)
-        : machineResult;
+      if (!isHere) return refused('no-hook', command.name);
+      const line = addRoomLine(this.#conversations, room, named.bot, 'left', actor.name);
+      this.leave(named, room);
+      return succeed('hook-ended', named, line);
     }
-    if (known !== undefined) {
-      known.key = command.key;
-      return machineResult;
+    const { key } = command;
+    if (named === undefined) {
+      const hook = { bot: this.#state.addAccount(botName, 'none'), rooms: [], key, creator: actor.index };
+      this.hooks.push(hook);
+      return succeed('hook-made', hook, this.#enter(hook, room));
     }
-    const bot = this.#state.addAccount(botName, 'none');
-    const line = addRoomLine(this.#conversations, room, bot, 'joined', '');
-    const from = room.shows === 'all' ? room.opened : line.id;
-    const membership = {
+    if (isHere && named.key === key) return succeed('hook-made', named, null);
+    if (!isHere && (named.key !== key || !this.#conversations.hasVersion7))
+      return refused('bot-taken', botName);
+    const affectsOtherRooms = !isHere || named.rooms.length > 1;
+    if (affectsOtherRooms && actor.index !== 0 && actor.index !== named.creator)
+      return refused('hook-of-another', command.name);
+    if (!isHere) return succeed('hook-made', named, this.#enter(named, room));
+    [named.key, named.creator] = [key, actor.index];
+    return succeed('hook-replaced', named, null);
+  }
+
+  #enter(hook: RefHook, room: RefRoom): RefLine {
+    const line = addRoomLine(this.#conversations, room, hook.bot, 'joined', '');
+    room.memberships.set(hook.bot.index, {
       kind: 'member',
       since: line.id,
       read: line.id,
-      from,
+      from: room.shows === 'all' ? room.opened : line.id,
       unread: 0,
       rank: 'member',
       speaks: false,
-    } as const;
-    room.memberships.set(bot.index, { ...membership });
-    this.hooks.push({ bot, room, key: command.key });
-    return machineResult.kind === 'done' ? done('hook-made', room.name, botName, line) : machineResult;
+    });
+    hook.rooms = [...hook.rooms, room];
+    return line;
   }
 
-  post({ key, text }: Of<'post'>, machineResult: ChatResult): ChatResult {
+  post(
+    { key, text, roomIndex, thread, parts = [], ticket }: Of<'post'>,
+    machineResult: ChatResult,
+  ): ChatResult {
+    const conversations = this.#conversations;
     const hook = this.hooks.find((it) => it.key === key);
     if (hook === undefined) return refused('no-hook', '');
-    if (machineResult.kind !== 'done') return machineResult;
-    return done(
-      'noticed',
-      hook.room.name,
-      '',
-      addRoomLine(this.#conversations, hook.room, hook.bot, 'notice', plainText(text)),
+    const { bot, rooms } = hook;
+    const room = rooms.find(({ number }) => roomIndex === undefined || number === roomIndex);
+    if (room === undefined) return refused('no-room', '');
+    const deniesRoom = machineResult.kind === 'refused' && machineResult.why === 'no-room';
+    if (isLeftToMachine(machineResult) && !deniesRoom) return machineResult;
+    const about = thread?.message ?? 0;
+    if (thread !== undefined && messageFor(conversations, bot.index, about)?.conversation !== room)
+      return refused('no-message', `${about}`);
+    if (parts.length > MAX_FILES) return refused('too-many-files', '', MAX_FILES);
+    if (parts[0] !== undefined && ticket?.account !== bot.index)
+      return refused('no-upload', parts[0].file.id);
+    const [first, ...more] = (parts.length === 0 ? [{ text }] : parts).map((it) =>
+      conversations.add(room, {
+        sender: bot.index,
+        from: bot.name,
+        kind: 'notice',
+        about,
+        text: plainText(it.text),
+      }),
     );
+    for (const { id } of more) conversations.continued.add(id);
+    return done('noticed', room.name, '', first ?? null);
   }
 }

@@ -120,7 +120,7 @@ export function undoImport(conversations: ReferenceConversations, { origins }: O
   for (const it of ending) {
     if (it.kind === 'pair') for (const { id } of conversations.linesOf(it)) conversations.remove(id);
     else {
-      for (const hook of conversations.hooks.in(it)) conversations.hooks.end(hook);
+      for (const hook of conversations.hooks.in(it)) conversations.hooks.leave(hook, it);
       conversations.end(it);
     }
   }

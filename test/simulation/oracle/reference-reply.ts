@@ -16,8 +16,8 @@ function textOf(body: ChatCommand['body']): string {
 
 /** The text of the first line that a command sends. */
 export function firstTextOf(body: ChatCommand['body']): string | undefined {
-  const first = body.kind === 'files' ? body.parts[0] : body;
-  return first !== undefined && 'text' in first ? plainText(first.text) : undefined;
+  const first = 'parts' in body ? (body.parts?.[0] ?? body) : body;
+  return 'text' in first ? plainText(first.text) : undefined;
 }
 
 /**

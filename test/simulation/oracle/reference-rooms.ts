@@ -124,7 +124,7 @@ export function hasSpaceForOutsider({ limits }: ReferenceConversations, room: Re
   return true;
 }
 
-/** Removes a member from a room. For a bot, this deletes its webhook and sends no notice. */
+/** Removes a member from a room. A bot loses this room of its webhook, and gets no notice. */
 export function removeMember(
   conversations: ReferenceConversations,
   room: RefRoom,
@@ -135,7 +135,7 @@ export function removeMember(
   const hook = conversations.hooks.hooks.find(({ bot }) => bot === person);
   if (hook !== undefined) {
     const line = addRoomLine(conversations, room, person, 'left', sender.name);
-    conversations.hooks.end(hook);
+    conversations.hooks.leave(hook, room);
     return line;
   }
   withdrawInvitations(conversations, room, person.index);
@@ -349,7 +349,7 @@ export function leaveRoom(
   const users = byAge.filter(({ account }) => conversations.departing?.has(account) !== true);
   const heir = users.find(({ rank }) => rank === 'operator') ?? users[0] ?? byAge[0];
   if (heir === undefined) {
-    for (const hook of bots) if (hook.bot !== who) conversations.hooks.end(hook);
+    for (const hook of bots) if (hook.bot !== who) conversations.hooks.leave(hook, room);
     conversations.end(room);
   } else if (room.owner === who.index) room.owner = heir.account;
   return line;

@@ -4,7 +4,7 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
 
 /** Commands that can change what is checked here. */
-const CHECKED = /^(files?|answer|picture|activity-read|mute|invitation|register|delete|operate)$/;
+const CHECKED = /^(files?|post|answer|picture|activity-read|mute|invitation|register|delete|operate)$/;
 
 /**
  * Checks the parts of version 6 of the rules that the reference model leaves to the machine: pictures, marks
@@ -56,6 +56,8 @@ export class Version6Checks {
 /** The feature of version 6 or 7 that a command uses, or null. */
 function featureOf(body: CommandBody): string | null {
   if (body.kind === 'administer') return `admin-${body.action.kind}`;
+  if (body.kind === 'post' && body.parts !== undefined) return 'post-files';
+  if (body.kind === 'post' && body.thread !== undefined) return 'post-thread';
   if (body.kind === 'operate')
     return /^(settings|remove-picture)$/.test(body.command.kind) ? body.command.kind : null;
   if (body.kind === 'profile') return /^(until|hours)$/.test(body.part) ? body.part : null;

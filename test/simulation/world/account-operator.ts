@@ -4,6 +4,7 @@ import type { ExternalCommand } from '../../../src/transport/pipe/submissions.ts
 import { accountIndex, type AccountIndex } from '../../../src/chat/ids.ts';
 import { withoutYielding } from '../../../src/base/work.ts';
 import { administrationCommand } from '../clients/administration-workload.ts';
+import { webhookCommand } from '../clients/webhook-workload.ts';
 import { INVITATION_CODE, ONE_TIME_PASSWORD } from '../clients/workload.ts';
 import type { Stream } from './dice.ts';
 import { deletionCommands, removalCommands } from '../../../src/node/history/purge-messages.ts';
@@ -91,10 +92,9 @@ export class AccountOperator {
   #actGuided(host: NodeHost): void {
     const stream = this.#stream;
     if (stream.chance(0.85)) return;
-    this.#operate(
-      host,
-      stream.chance(0.1) ? ssoCommand(stream) : administrationCommand(stream, this.#world.model),
-    );
+    const { guided, model } = this.#world;
+    if (guided === 'webhooks') return this.#operate(host, webhookCommand(stream, model));
+    this.#operate(host, stream.chance(0.1) ? ssoCommand(stream) : administrationCommand(stream, model));
   }
 
   #operate(host: NodeHost, command: OperatorCommand): void {
