@@ -6,6 +6,7 @@
 
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
+import { unlessStopped } from '../base/unless-stopped.ts';
 import { Arrival, FileWaiters, admitUpload, type Arrivals } from './arrivals.ts';
 import { DeletedFiles } from './deleted-files.ts';
 import { UnsentUploads } from './unsent-uploads.ts';
@@ -472,7 +473,8 @@ export class FileStore {
     const { folder } = this.#options;
     const pieces = body[Symbol.asyncIterator]();
     // An abort must also end an upload whose client has stalled.
-    const next = (): Promise<IteratorResult<Uint8Array>> => Promise.race([pieces.next(), arrival.stopped]);
+    const unlessAborted = unlessStopped(arrival.stopped);
+    const next = (): Promise<IteratorResult<Uint8Array>> => unlessAborted(pieces.next());
     try {
       for (let piece = await next(); piece.done !== true; piece = await next()) {
         const { byteLength } = piece.value;

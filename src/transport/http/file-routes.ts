@@ -10,6 +10,7 @@ import fastifySend from '@fastify/send';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { Busboy, type BusboyHeaders, type BusboyInstance } from '@fastify/busboy';
 import { createHmac, timingSafeEqual } from 'node:crypto';
+import { unlessStopped } from '../../base/unless-stopped.ts';
 import type { FileViews } from '../../chat/views/file-views.ts';
 import type { StoredFile } from '../../chat/state/message-metadata.ts';
 import { sanitizeFileName, fileUrlPath } from '../../chat/text/file-address.ts';
@@ -438,12 +439,13 @@ export async function* bodyOf(
   formFailed: Promise<never>,
 ): AsyncGenerator<Uint8Array> {
   const chunks = file[Symbol.asyncIterator]();
+  const unlessFailed = unlessStopped(formFailed);
   for (;;) {
-    const chunk = await Promise.race([chunks.next(), formFailed]);
+    const chunk = await unlessFailed(chunks.next());
     if (chunk.done === true) break;
     yield chunk.value;
   }
-  await Promise.race([formParsed, formFailed]);
+  await unlessFailed(formParsed);
 }
 
 /**

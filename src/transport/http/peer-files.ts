@@ -18,6 +18,7 @@ import { pipeline } from 'node:stream/promises';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { TLSSocket } from 'node:tls';
+import { unlessStopped } from '../../base/unless-stopped.ts';
 import {
   FileFolderError,
   isFileId,
@@ -211,11 +212,11 @@ export class HttpPeers implements FilePeers {
       const refused = responsePromise.then((response) => {
         throw new Error(`answered ${response.statusCode}`);
       });
-      refused.catch(() => undefined);
+      const unlessRefused = unlessStopped(refused);
       let next = await source.next();
       while (next.done !== true) {
-        if (!request.write(next.value)) await Promise.race([once(request, 'drain'), refused]);
-        next = await Promise.race([source.next(), refused]);
+        if (!request.write(next.value)) await unlessRefused(once(request, 'drain'));
+        next = await unlessRefused(source.next());
       }
       request.addTrailers({ [UPLOAD_HEADER]: encodeURIComponent(JSON.stringify(next.value)) });
       request.end();
