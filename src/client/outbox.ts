@@ -287,10 +287,11 @@ export class Outbox {
 
   /**
    * Restarts the numbering for a new session. Requeues the commands that certainly did not run. Removes and
-   * returns those in doubt.
+   * returns those in doubt. The attempts in flight add no doubt, because a connection's commands run and are
+   * answered in order, so they came after the expiry too.
    */
   resetSession(): readonly NumberedCommand[] {
-    this.connectionLost();
+    this.#inFlight = 0;
     const all = this.numbered;
     const notRun = all.flatMap(({ doubt, purpose }) =>
       doubt === 'none' && purpose.kind === 'user' ? [purpose.command] : [],

@@ -94,6 +94,19 @@ describe('client whose identity has expired', () => {
     expect([...client.cluster.clients.keys()]).toEqual(['client-1-0000000000000000000000']);
     expect(client.machine.login).toBeNull();
   });
+
+  it('resends the commands that were first sent with or after the one that got `expired`', () => {
+    const client = loggedIn();
+    client.cluster.forget('client-0-0000000000000000000000');
+    client.command('2|refused');
+    client.command('2|behind it');
+    client.heal();
+    expect(client.events).toContainEqual({ kind: 'expired', uncertain: [], wasLoggedInAs: 'ann123' });
+    expect(client.replies.slice(-2).map(({ line, code }) => [line, code])).toEqual([
+      ['2|refused', 'ok'],
+      ['2|behind it', 'ok'],
+    ]);
+  });
 });
 
 describe('pushed messages', () => {

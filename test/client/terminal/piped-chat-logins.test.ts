@@ -73,6 +73,14 @@ describe('piped runs on one account', () => {
     expect(await postsOf('matrix')).toEqual(runs.map(() => 'passed'));
   });
 
+  it('all post once, if five times as many start together as the account has clients', async () => {
+    await (await member('burst')).close();
+    const jobs = Array.from({ length: 5 * LIMITS.clientsPerAccount }, (_, index) => `job ${index}`);
+    const results = await Promise.all(jobs.map((job) => start(`/login burst\n/to #builds ${job}\n`).end()));
+    expect(results).toMatchObject(jobs.map(() => ({ succeeded: true })));
+    expect((await postsOf('burst')).toSorted()).toEqual(jobs.toSorted());
+  });
+
   it('log in again and post once, if more were logged in than the account has clients', async () => {
     await member('ci', 'a password');
     const runs = [];
