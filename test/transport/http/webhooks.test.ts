@@ -3,7 +3,7 @@
  * tests check the HTTP responses, with a stub in place of the chat.
  */
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { refused, type ChatResult } from '../../../src/chat/state/result.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import type { HookSource } from '../../../src/transport/http/webhook-poster.ts';
@@ -83,6 +83,9 @@ describe('POST /hooks/CODE', () => {
 
   it('answers 503 without submitting when a webhook far exceeds its rate limit', async () => {
     const { texts, post } = createNode();
+    // The limit must not refill while the requests run.
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+    onTestFinished(() => clock.mockRestore());
     const replies = await Promise.all(Array.from({ length: 150 }, () => post('x', FORM)));
     // The chat allows a burst of 60. The node itself stops submitting at twice that number.
     expect(texts).toHaveLength(120);

@@ -1,0 +1,309 @@
+/* Slack's and Mattermost's own clients post to a real cluster, with a webhook's code as their token. */
+
+import { randomBytes } from 'node:crypto';
+import { Client4 } from '@mattermost/client';
+import { LogLevel, WebClient } from '@slack/web-api';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { formatAddress } from '../../src/config/address.ts';
+import { Command } from '../support/command.ts';
+import type { LineClient } from '../support/line-client.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+
+/** A code in the form of Mattermost's. It serves #ops and #dev. */
+const CODE = 'x8k3jq7wbfg9zr4tm1ncye6dha';
+/** It serves only #ops. */
+const SINGLE = 'xoxb-1234567890-1234567890-abcdefghijklmnopqrstuvwx';
+
+let cluster: RealCluster;
+let ann: LineClient;
+let tags = 0;
+
+const siteOf = (id = 'n2'): string => `http://${formatAddress(cluster.node(id).http)}`;
+const conclave = (...args: readonly string[]) => Command.run(args, cluster.folder);
+
+/** The lines of a reply, as a program gets them. */
+async function request(line: string): Promise<readonly string[]> {
+  const tag = `#t${++tags}|`;
+  const lines: string[] = [];
+  for (let next = await ann.ask(`${tag}${line}`); ; next = await ann.nextLine()) {
+    if (next.startsWith(`${tag}+|`)) lines.push(next.slice(tag.length + 2));
+    else if (next.startsWith(tag)) return lines;
+  }
+}
+
+const lastLine = async (room: string): Promise<string> => (await request(`history|${room}`)).at(-1) ?? '';
+
+/** Downloads the file of a line from another node than the one that received it. */
+const download = async (line = ''): Promise<Buffer> =>
+  Buffer.from(await (await fetch(`${siteOf('n3')}${/\/files\/[^?]+/.exec(line)?.[0]}`)).arrayBuffer());
+
+const slack = (token = CODE, id = 'n2'): WebClient =>
+  new WebClient(token, {
+    slackApiUrl: `${siteOf(id)}/api/`,
+    logger: {
+      ...console,
+      debug() {},
+      info() {},
+      warn() {},
+      error() {},
+      setLevel() {},
+      setName() {},
+      getLevel: () => LogLevel.ERROR,
+    },
+    retryConfig: { retries: 200, factor: 1, minTimeout: 200 },
+  });
+
+function mattermost(token = CODE, id = 'n2'): Client4 {
+  const client = new Client4();
+  client.setUrl(siteOf(id));
+  client.setToken(token);
+  return client;
+}
+
+function form(...parts: ReadonlyArray<readonly [string, string | Buffer, string?]>): FormData {
+  const data = new FormData();
+  for (const [name, value, filename] of parts)
+    if (typeof value === 'string') data.append(name, value);
+    else data.append(name, new Blob([new Uint8Array(value)]), filename);
+  return data;
+}
+
+async function postToHook(body: FormData | string): Promise<string> {
+  const response = await fetch(`${siteOf()}/hooks/${CODE}`, { method: 'POST', body });
+  return `${response.status} ${await response.text()}`;
+}
+
+beforeAll(async () => {
+  cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 60_000 } });
+  ann = await cluster.connect('n1');
+  await ann.ask('1|ann');
+  await until('the cluster supports rooms', async () => (await ann.ask('create|#ops')).includes('#ops'));
+  await request('create|#dev');
+  await request('create|#board');
+  await request(`hook|#ops|single|${SINGLE}`);
+  const { stdout } = await conclave('webhooks', 'create', 'ops', 'ci', '--code', CODE);
+  expect(stdout).toContain(`/hooks/${CODE}`);
+  await conclave('webhooks', 'create', 'dev', 'ci', '--code', `https://mattermost.example.com/hooks/${CODE}`);
+});
+
+afterAll(() => cluster?.remove());
+
+describe('webhooks create --code', () => {
+  it('lists the webhook in both rooms', async () => {
+    expect((await conclave('webhooks', 'list')).stdout).toMatch(/^#dev +ci .*\n#ops +ci /m);
+  });
+
+  it('refuses a code that is easy to guess', async () => {
+    const { code, stderr } = await conclave('webhooks', 'create', 'ops', 'weak', '--code', 'secret');
+    expect([code, stderr]).toEqual([
+      expect.toSatisfy((it) => it !== 0),
+      expect.stringContaining('16 to 128'),
+    ]);
+  });
+});
+
+describe("Slack's client", () => {
+  it('tests its token', async () => {
+    expect(await slack().auth.test()).toMatchObject({ ok: true, user: 'ci-bot', url: `${siteOf()}/` });
+    await expect(slack('a-wrong-code').auth.test()).rejects.toMatchObject({
+      data: { error: 'invalid_auth' },
+    });
+  });
+
+  it('posts to a room by name, and replies through another node by the returned IDs', async () => {
+    const attachments = [{ color: 'danger', text: 'two tests failed' }];
+    const { channel, ts } = await slack().chat.postMessage({ channel: '#dev', text: '*build*', attachments });
+    expect(await lastLine('#dev')).toMatch(/ci-bot.*\*\*build\*\*.*two tests failed 🔴$/);
+    await slack(CODE, 'n3').chat.postMessage({ channel: channel!, thread_ts: ts, text: 'fixed' });
+    expect((await request(`thread|${Number(ts!.split('.')[1])}`)).at(-1)).toMatch(/fixed$/);
+  });
+
+  it('posts to the room if thread_ts comes from Slack, even if it ends with the ID of a message', async () => {
+    const { ts } = await slack().chat.postMessage({ channel: 'ops', text: 'unrelated' });
+    const id = ts!.split('.')[1];
+    await slack().chat.postMessage({ channel: 'ops', thread_ts: `1503435956.${id}`, text: 'late reply' });
+    expect(await request(`thread|${Number(id)}`)).toHaveLength(1);
+    expect(await lastLine('#ops')).toMatch(/late reply$/);
+  });
+
+  it.each(['#board', '#no-such-room', 'C024BE91L'])(
+    'gets channel_not_found for %s, unless the code has one room',
+    async (channel) => {
+      const message = { channel, text: `for ${channel}` };
+      await expect(slack().chat.postMessage(message)).rejects.toMatchObject({
+        data: { error: 'channel_not_found' },
+      });
+      await slack(SINGLE).chat.postMessage(message);
+      expect(await lastLine('#ops')).toContain(message.text);
+    },
+  );
+
+  it('uploads two files as one message, into a thread', async () => {
+    const [report, log] = [randomBytes(700_000), Buffer.from('all good')];
+    const { channel, ts } = await slack().chat.postMessage({ channel: 'dev', text: 'nightly' });
+    await slack().filesUploadV2({
+      channel_id: channel!,
+      thread_ts: ts!,
+      initial_comment: 'results',
+      file_uploads: [
+        { file: report, filename: 'März report.bin', title: 'The report' },
+        { file: log, filename: 'log.txt' },
+      ],
+    });
+    const [, first, second] = await request(`thread|${Number(ts!.split('.')[1])}`);
+    expect(first).toMatch(/The report.*results .*\/M%C3%A4rz%20report\.bin\?/);
+    expect([(await download(first)).equals(report), await download(second)]).toEqual([true, log]);
+  });
+
+  it('gets a link posted when it repeats the completion of an upload', async () => {
+    const { upload_url: url, file_id: id } = await slack().files.getUploadURLExternal({
+      filename: 'a.txt',
+      length: 3,
+    });
+    expect((await fetch(url!, { method: 'POST', body: 'abc' })).status).toBe(200);
+    const files: [{ id: string }] = [{ id: id! }];
+    await expect(slack(SINGLE).files.completeUploadExternal({ files })).rejects.toMatchObject({
+      data: { error: 'file_not_found' },
+    });
+    for (const node of ['n3', 'n1']) await slack(CODE, node).files.completeUploadExternal({ files });
+    expect(await lastLine('#ops')).toMatch(new RegExp(`/files/${id}/a.txt$`));
+    await expect(slack(SINGLE).files.completeUploadExternal({ files })).rejects.toThrow('file_not_found');
+  });
+
+  it('cannot read', async () => {
+    await expect(slack().conversations.history({ channel: 'ops' })).rejects.toMatchObject({
+      data: {
+        error: 'unknown_method',
+        response_metadata: { messages: [expect.stringContaining('not supported')] },
+      },
+    });
+  });
+});
+
+describe("Mattermost's client", () => {
+  it('tests its token', async () => {
+    expect(await mattermost().getMe()).toMatchObject({ username: 'ci-bot', is_bot: true });
+    await expect(mattermost('a-wrong-code').getMe()).rejects.toMatchObject({ status_code: 401 });
+  });
+
+  it('posts Markdown unchanged, and replies with a file that another node received', async () => {
+    const root = await mattermost().createPost({ channel_id: 'dev', message: '*soon* @channel' } as never);
+    expect(await lastLine('#dev')).toMatch(/\|\*soon\* @all$/);
+    const bytes = randomBytes(400_000);
+    const { file_infos: infos, client_ids: clientIds } = await mattermost(CODE, 'n1').uploadFile(
+      form(['channel_id', root.channel_id], ['client_ids', 'mine'], ['files', bytes, 'dump.bin']),
+    );
+    expect([infos, clientIds]).toMatchObject([[{ name: 'dump.bin', size: bytes.length }], ['mine']]);
+    const reply = { channel_id: root.channel_id, root_id: root.id, file_ids: [infos[0]!.id] };
+    expect(await mattermost().createPost(reply as never)).toMatchObject(reply);
+    const [, line] = await request(`thread|${Number(root.id.slice(1))}`);
+    expect((await download(line)).equals(bytes)).toBe(true);
+    await expect(
+      mattermost().createPost({ channel_id: 'ops', root_id: root.id, message: 'elsewhere' } as never),
+    ).rejects.toMatchObject({ status_code: 400, server_error_id: 'api.post.create_post.root_id.app_error' });
+  });
+
+  it('uploads a raw body', async () => {
+    const response = await fetch(`${siteOf()}/api/v4/files?channel_id=ops&filename=raw.txt`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${CODE}` },
+      body: 'raw',
+    });
+    expect([response.status, await response.json()]).toMatchObject([201, { file_infos: [{ size: 3 }] }]);
+  });
+
+  it('cannot read, or post to other rooms', async () => {
+    await expect(mattermost().getPosts('ops')).rejects.toMatchObject({ status_code: 501 });
+    await expect(
+      mattermost().createPost({ channel_id: 'board', message: 'x' } as never),
+    ).rejects.toMatchObject({
+      status_code: 404,
+      server_error_id: 'channel_not_found',
+    });
+  });
+});
+
+describe("a webhook's own URL", () => {
+  it.each([
+    ['#dev', '#dev'],
+    ['DEV', '#dev'],
+    ['#board', '#ops'],
+  ])('posts a message for %s to %s', async (channel, room) => {
+    expect(await postToHook(JSON.stringify({ channel, text: `to ${channel}` }))).toBe('200 ok');
+    expect(await lastLine(room)).toContain(`to ${channel}`);
+  });
+
+  it.each([0, 10, 3_000_000])('posts a file of %i bytes with the fields that follow it', async (size) => {
+    const bytes = randomBytes(size);
+    const fields = [
+      ['initial_comment', 'the report'],
+      ['channel', 'dev'],
+      ['token', 'xoxb-1'],
+    ] as const;
+    expect(await postToHook(form(['file', bytes, 'report.pdf'], ...fields))).toBe('200 ok');
+    const line = await lastLine('#dev');
+    expect(line).toMatch(/\|the report \S*\/report\.pdf\?/);
+    expect((await download(line)).equals(bytes)).toBe(true);
+  });
+
+  it('posts nothing of a form that breaks a limit', async () => {
+    const before = await lastLine('#ops');
+    const file = ['file', Buffer.from('x'), 'x.txt'] as const;
+    expect(await postToHook(form(...Array.from({ length: 11 }, () => file)))).toMatch(/^400 .*10 files/);
+    expect(await postToHook(form(file, ['text', 'x'.repeat(270_000)]))).toMatch(/^413 .*256 KiB/);
+    await conclave('limits', 'fileMB=1');
+    expect(await postToHook(form(['file', Buffer.alloc(1_500_000), 'big']))).toMatch(/^413 .*1 MB/);
+    await expect(
+      slack().filesUploadV2({ file: Buffer.alloc(1_500_000), filename: 'big.bin' }),
+    ).rejects.toThrow('file_upload_size_restricted');
+    expect(await lastLine('#ops')).toBe(before);
+  });
+
+  it('posts nothing of a truncated form', async () => {
+    const response = await fetch(`${siteOf()}/hooks/${CODE}`, {
+      method: 'POST',
+      headers: { 'content-type': 'multipart/form-data; boundary=b' },
+      body: `--b\r\nContent-Disposition: form-data; name="file"; filename="cut.txt"\r\n\r\n${'x'.repeat(400_000)}`,
+    });
+    expect(response.status).toBe(400);
+    expect(await lastLine('#ops')).not.toContain('cut.txt');
+  });
+});
+
+describe('a killed leader', () => {
+  it('loses no acknowledged post or file, and no node logs a token', async () => {
+    await conclave('webhooks', 'create', 'board', 'failover', '--code', `${CODE}-2`);
+    const leader = await cluster.leader();
+    const [one, other] = cluster.others(leader) as [string, string];
+    const acknowledged: string[] = [];
+    let killed: Promise<unknown> | undefined;
+    const sendEach = async (name: string, send: (text: string) => Promise<unknown>): Promise<void> => {
+      for (let i = 0; i < 6; i++) {
+        await send(`${name}-${i}.txt`);
+        if (acknowledged.push(`${name}-${i}.txt`) === 5) killed = cluster.kill(leader);
+      }
+    };
+    const [slackClient, mattermostClient] = [slack(`${CODE}-2`, one), mattermost(`${CODE}-2`, other)];
+    await Promise.all([
+      sendEach('slack', (text) => slackClient.chat.postMessage({ channel: 'board', text })),
+      sendEach('file', (filename) => slackClient.filesUploadV2({ content: filename, filename })),
+      // Mattermost's client does not retry by itself.
+      sendEach('mattermost', (message) =>
+        until('the post is acknowledged', () =>
+          mattermostClient.createPost({ channel_id: 'board', message } as never).then(
+            () => true,
+            (error) => void expect(error).toMatchObject({ status_code: 503 }),
+          ),
+        ),
+      ),
+    ]);
+    await killed;
+    ann = await cluster.connect(one);
+    await until('ann is logged in', async () => (await ann.ask('0|ann123')).includes('logged in'));
+    const history = (await request('history|#board|100')).join('\n');
+    expect([acknowledged.length, acknowledged.filter((it) => !history.includes(it))]).toEqual([18, []]);
+    const logs = cluster.ids.flatMap((id) => cluster.linesOf(id)).join('\n');
+    expect([logs.includes(CODE), logs.includes(SINGLE)]).toEqual([false, false]);
+  });
+});
