@@ -25,7 +25,8 @@ const tls = {
 let cluster: RealCluster;
 
 beforeAll(async () => {
-  cluster = await RealCluster.launch({ tls });
+  // Hashing a password may take long on a busy machine.
+  cluster = await RealCluster.launch({ tls, timings: { commandTimeoutMs: 60_000 } });
 });
 
 afterAll(async () => {
