@@ -12,6 +12,10 @@ export const plainly = (command: ChatCommand | null): ChatCommand | null => {
     const parts = body.parts.map((part) => ({ ...part, text: plainText(part.text) }));
     return { ...command, body: { ...body, parts } };
   }
+  if (body.kind === 'post' && body.parts !== undefined) {
+    const parts = body.parts.map((part) => ({ ...part, text: plainText(part.text) }));
+    return { ...command, body: { ...body, text: plainText(body.text), parts } };
+  }
   if (body.kind !== 'bring')
     return 'text' in body ? { ...command, body: { ...body, text: plainText(body.text) } } : command;
   const lines = body.lines.map((line) => ({ ...line, text: plainText(line.text) }));

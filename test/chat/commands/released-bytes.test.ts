@@ -11,6 +11,7 @@ import {
   messageId,
 } from '../../../src/chat/ids.ts';
 import { NEWEST } from '../../../src/chat/newest-version.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { NO_MAIL, REFUSALS, chatResult, type ChatResult } from '../../../src/chat/state/result.ts';
 import { plainly } from '../../support/plain-command.ts';
 
@@ -419,7 +420,70 @@ const VERSION_6_COMMANDS: readonly (readonly [CommandBody, string])[] = [
   ],
 ];
 
-const ALL_COMMANDS = [...COMMANDS, ...VERSION_4_COMMANDS, ...VERSION_5_COMMANDS, ...VERSION_6_COMMANDS];
+/** A sample upload ticket, and below it its bytes. */
+const ticket = { account: accountIndex(300), clusterMs: 5000 };
+const TICKET_BYTES = 'ac028827';
+const POST = { kind: 'post', key: KEY, text: 'hi' } as const;
+const POST_BYTES = `3e 01${KEY}026869`;
+const operate = (command: OperatorCommand): CommandBody => ({ kind: 'operate', operator: 'root', command });
+
+/** Added in version 7 of the rules. */
+const VERSION_7_COMMANDS: readonly (readonly [CommandBody, string])[] = [
+  [
+    { kind: 'administer', action: { kind: 'invite', key: KEY, uses: 1, forMs: 5000, note: 'hi' } },
+    `61 0001${KEY}018827026869`,
+  ],
+  [{ kind: 'administer', action: { kind: 'revoke', invitation: 300 } }, '61 01ac02'],
+  [{ kind: 'administer', action: { kind: 'ban', name: 'bob', note: 'hi' } }, '61 0203626f62026869'],
+  [{ kind: 'administer', action: { kind: 'unban', name: 'bob' } }, '61 0303626f62'],
+  [{ kind: 'administer', action: { kind: 'unhook', room: '#den', name: 'ci' } }, '61 04042364656e026369'],
+  [{ kind: 'administer', action: { kind: 'owner', room: '#den', name: 'bob' } }, '61 05042364656e03626f62'],
+  [{ kind: 'administer', action: { kind: 'password-link', name: 'bob' } }, '61 0603626f62'],
+  [
+    {
+      kind: 'delete-before',
+      beforeMs: AT_MS,
+      messages: [messageId(42), messageId(300)],
+      mail: [{ account: accountIndex(300), message: messageId(7) }],
+    },
+    '62 80bcb29fc133022aac0201ac0207',
+  ],
+  [
+    { kind: 'file', to: '#den', text: 'hi', file: CAT, ticket },
+    `2e 042364656e026869${CAT_BYTES}02${TICKET_BYTES}`,
+  ],
+  [
+    { kind: 'answer', message: messageId(42), text: 'hi', file: CAT, ticket },
+    `4a 2a026869${CAT_BYTES}02${TICKET_BYTES}`,
+  ],
+  [
+    {
+      kind: 'files',
+      target: { kind: 'reply', message: messageId(42) },
+      parts: [{ text: '', file: CAT }],
+      ticket,
+    },
+    `57 012a0100${CAT_BYTES}02${TICKET_BYTES}`,
+  ],
+  [{ kind: 'picture', file: CAT, ticket }, `5a 01${CAT_BYTES}02${TICKET_BYTES}`],
+  [{ ...POST, roomIndex: conversationIndex(300) }, `${POST_BYTES}02ac02`],
+  [{ ...POST, thread: { message: messageId(42), isBroadcast: true } }, `${POST_BYTES}032a01`],
+  [{ ...POST, parts: [{ text: '', file: CAT }], ticket }, `${POST_BYTES}040100${CAT_BYTES}05${TICKET_BYTES}`],
+  [operate({ kind: 'grant-admin', name: 'ann' }), '1d 04726f6f741603616e6e'],
+  [operate({ kind: 'revoke-admin', name: 'ann' }), '1d 04726f6f741703616e6e'],
+  [operate({ kind: 'owner', room: '#den', name: 'ann' }), '1d 04726f6f7418042364656e03616e6e'],
+  [operate({ kind: 'require-sso', required: 'on' }), '1d 04726f6f741900'],
+  [operate({ kind: 'require-sso', required: 'off' }), '1d 04726f6f741901'],
+  [operate({ kind: 'delete-messages', beforeMs: AT_MS, found: 300 }), '1d 04726f6f741a80bcb29fc133ac02'],
+];
+
+const ALL_COMMANDS = [
+  ...COMMANDS,
+  ...VERSION_4_COMMANDS,
+  ...VERSION_5_COMMANDS,
+  ...VERSION_6_COMMANDS,
+  ...VERSION_7_COMMANDS,
+];
 
 const RESULTS: readonly (readonly [ChatResult, string])[] = [
   [{ kind: 'created', name: 'Ann' }, '00 03416e6e'],
@@ -470,7 +534,7 @@ const RESULTS: readonly (readonly [ChatResult, string])[] = [
 const RELEASED_OUTCOMES =
   'founded joined left said invited removed handed-on topic-set edited deleted read blocked unblocked configured topic-cleared password-changed pass-made';
 const RELEASED_REFUSALS =
-  'no-room no-person no-message room-taken not-a-member not-invited not-the-owner no-member member-already not-your-message blocked-by too-many-rooms too-many-rooms-of-yours room-full too-many-blocked other-kind-of-client no-conversation not-yourself banned registration-closed invitation-needed no-invitation too-many-invitations choose-password password-lapsed wrong-password unread-by unread-in-all rooms-owned no-pass deleted-message too-many-emoji too-many-reactions not-an-operator file-too-large file-sent files-full too-many-pins owns-the-room banned-there no-place banned-from no-such-rooms name-of-another only-posts no-hook hook-name bot-taken code-taken too-many-hooks hooks-by-operators hook-busy push-off no-contact no-such-services no-upload operators-write nobody-writes only-logs-in too-many-apps no-provider other-login rests no-such-provider no-such-server no-mail-address mail-taken no-ticket link-used no-app limit-in-use talk-stays talk-of-two talk-too-large too-many-talks too-many-talks-of-yours in-too-many-talks too-many-talks-begun';
+  'no-room no-person no-message room-taken not-a-member not-invited not-the-owner no-member member-already not-your-message blocked-by too-many-rooms too-many-rooms-of-yours room-full too-many-blocked other-kind-of-client no-conversation not-yourself banned registration-closed invitation-needed no-invitation too-many-invitations choose-password password-lapsed wrong-password unread-by unread-in-all rooms-owned no-pass deleted-message too-many-emoji too-many-reactions not-an-operator file-too-large file-sent files-full too-many-pins owns-the-room banned-there no-place banned-from no-such-rooms name-of-another only-posts no-hook hook-name bot-taken code-taken too-many-hooks hooks-by-operators hook-busy push-off no-contact no-such-services no-upload operators-write nobody-writes only-logs-in too-many-apps no-provider other-login rests no-such-provider no-such-server no-mail-address mail-taken no-ticket link-used no-app limit-in-use talk-stays talk-of-two talk-too-large too-many-talks too-many-talks-of-yours in-too-many-talks too-many-talks-begun too-many-files not-a-picture too-many-pictures too-many-blocks invitations-by-operators too-many-invitations-of-yours not-an-administrator is-administrator is-deactivated not-deactivated banned-by-operator has-no-credential has-no-address uses-sso no-mail-server no-ownerless-room too-many-admin-actions sso-required future-day hook-of-another too-many-hook-rooms';
 
 const DONE = { kind: 'done', subject: '', name: '', id: 0, wallTimeMs: 0 } as const;
 /** The second byte of an encoded result. For a `done` result, it is the code of the outcome. */
