@@ -1,48 +1,70 @@
-/*
- * An import of another chat's history asks for a fixed ID for each file, so that it can be resumed. If the
- * import was undone and its file deleted, that ID must not be used again.
- */
-
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import type { ChatViews } from '../../src/chat/views/chat-views.ts';
 import { NodeFiles } from '../../src/node/node-files.ts';
 import type { NodeSnapshot } from '../../src/raft/driver/node-status.ts';
+import type { UploadTicketAnswer } from '../../src/transport/pipe/files.ts';
+import { NamedUsers } from '../chat/conversations/named-users.ts';
+import { n1, send } from '../chat/harness.ts';
+import { copyOf } from '../chat/snapshot/snapshot-helpers.ts';
+
+/** Starts the files of a node that has no peers, until the end of the test. */
+async function startFiles(views: ChatViews): Promise<NodeFiles> {
+  const folderPath = mkdtempSync(join(tmpdir(), 'conclave-node-files-'));
+  const logger = pino({ level: 'silent' });
+  const files = new NodeFiles({ self: nodeId('n1'), folderPath, logger, credentials: () => [] });
+  onTestFinished(async () => {
+    await files.close();
+    rmSync(folderPath, { recursive: true });
+  });
+  await files.begin({
+    views,
+    snapshot: () => ({ members: [] }) as unknown as NodeSnapshot,
+    isCurrent: () => true,
+    site: () => null,
+  });
+  return files;
+}
 
 describe('NodeFiles', () => {
+  // An import asks for a fixed ID for each file, so that it can be resumed.
   it('gives an import a new, stable ID for a file that was deleted', async () => {
-    const folderPath = mkdtempSync(join(tmpdir(), 'conclave-node-files-'));
-    const logger = pino({ level: 'silent' });
-    const files = new NodeFiles({ self: nodeId('n1'), folderPath, logger, credentials: () => [] });
     const removed: string[] = [];
     // A stub of the chat state, which reports each ID in `removed` once as deleted.
     const takeChanges = () => ({ kind: 'some', added: [], removed: removed.splice(0) });
-    await files.begin({
-      views: { files: () => ({ uploadKey: 'key', find: () => null, takeChanges }) } as unknown as ChatViews,
-      snapshot: () => ({ members: [] }) as unknown as NodeSnapshot,
-      isCurrent: () => true,
-      site: () => null,
-    });
+    const views = { files: () => ({ uploadKey: 'key', find: () => null, takeChanges }) };
+    const files = await startFiles(views as unknown as ChatViews);
     const requestedId = 'a'.repeat(32);
     // An upload ticket is a signed permission to upload. Its first 32 characters are the file's ID.
     const issuedFileId = (): string => files.importUploadTicket(requestedId, 1)?.slice(0, 32) ?? '';
-    try {
-      expect(issuedFileId()).toBe(requestedId);
-      const used: string[] = [];
-      // Undo the import twice. Each time the next ID is new, and the same on every request.
-      for (let undoCount = 0; undoCount < 2; undoCount++) {
-        used.push(issuedFileId());
-        removed.push(issuedFileId());
-        expect(used).not.toContain(issuedFileId());
-        expect(issuedFileId()).toBe(issuedFileId());
-      }
-    } finally {
-      await files.close();
-      rmSync(folderPath, { recursive: true });
+    expect(issuedFileId()).toBe(requestedId);
+    const used: string[] = [];
+    // Undo the import twice. Each time the next ID is new, and the same on every request.
+    for (let undoCount = 0; undoCount < 2; undoCount++) {
+      used.push(issuedFileId());
+      removed.push(issuedFileId());
+      expect(used).not.toContain(issuedFileId());
+      expect(issuedFileId()).toBe(issuedFileId());
     }
+  });
+
+  it('issues no upload ticket after a restore, until a command sets the cluster time', async () => {
+    const users = new NamedUsers(['ann']);
+    users.chat.do({ node: n1, number: 0 }, { kind: 'sign-uploads', key: 'key' });
+    users.chat.machine = copyOf(users.chat.machine);
+    const files = await startFiles(users.chat.machine);
+    const askForTicket = () =>
+      new Promise<UploadTicketAnswer>((done) => files.issueUploadTicket(users.account('ann'), 10, done));
+    expect(users.chat.machine.files()?.uploadKey).toBe('key');
+    expect(await askForTicket()).toMatchObject({ code: 'unavailable' });
+
+    users.do('ann', send('ann', 'hi'));
+    // The fourth part of a ticket is its cluster time.
+    const answer = await askForTicket();
+    expect('ticket' in answer && answer.ticket.split('.')[3]).toBe(`${users.chat.nowMs}`);
   });
 });
