@@ -5,7 +5,7 @@ import { anonymously, type Step } from '../../test/end-to-end/worst-case/steps.t
 import { Walk } from '../../test/end-to-end/worst-case/walk.ts';
 import { ACTORS } from '../../test/end-to-end/worst-case/worst-chat.ts';
 import { PauseNotes } from '../pauses/pause-notes.ts';
-import { UNREPEATABLE } from './unrepeatable-steps.ts';
+import { SINGLE_ATTEMPT, UNREPEATABLE } from './unrepeatable-steps.ts';
 import { LONGEST_TURN_MS, type TimedStep } from './worst-case-report.ts';
 
 /**
@@ -47,7 +47,8 @@ export async function runWorstCase(say: (line: string) => void): Promise<readonl
  */
 async function timeAttempts(walk: Walk, notes: PauseNotes, title: string, step: Step): Promise<number[]> {
   const turnsMs: number[] = [];
-  const attempts = ACTORS.length * (UNREPEATABLE.has(title) ? 1 : ATTEMPTS_PER_ACTOR);
+  const attemptsPerActor = UNREPEATABLE.has(title) ? 1 : ATTEMPTS_PER_ACTOR;
+  const attempts = SINGLE_ATTEMPT.has(title) ? 1 : ACTORS.length * attemptsPerActor;
   while (turnsMs.length < attempts && Math.min(...turnsMs) > LONGEST_TURN_MS) {
     await walk.prepare(step, turnsMs.length);
     const notedBefore = notes.read().length;

@@ -18,4 +18,13 @@ export const UNREPEATABLE: ReadonlySet<string> = new Set([
   'asking for a password link',
   'subscribing browsers',
   'delete',
+  'a webhook with the most rooms',
+  "an administrator's password link",
+  "deleting a webhook's first room",
+  'deleting the bot of a webhook with the most rooms',
+  'POST /people/:name/admin',
+  'DELETE /people/:name/admin',
 ]);
+
+/** The titles of the steps whose first attempt leaves nothing to do for any account. */
+export const SINGLE_ATTEMPT: ReadonlySet<string> = new Set(['POST /messages/delete']);

@@ -5,12 +5,14 @@ import { PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
 import { NEWEST } from '../../../src/chat/newest-version.ts';
 import { buildHttpApp, routesOf, type HttpServerOptions } from '../../../src/transport/http/http-server.ts';
 import { COMMANDS as IRC_COMMANDS } from '../../../src/transport/irc/commands/index.ts';
-import { HTTP_STEPS, IRC_STEPS, PIPE_STEPS } from './steps.ts';
-import { DELETION_STEPS, VERSION_6_STEPS } from './version-6-steps.ts';
+import { ITINERARY } from './itinerary.ts';
+import { IRC_STEPS } from './steps.ts';
+
+const TITLES = ITINERARY.map(([title]) => title);
 
 describe('coverage of the worst-case steps', () => {
   it('includes every command and query', () => {
-    expect(Object.keys({ ...PIPE_STEPS, ...VERSION_6_STEPS, ...DELETION_STEPS })).toEqual(
+    expect(TITLES).toEqual(
       expect.arrayContaining(
         PROTOCOL_REQUESTS.flatMap(({ kind, sinceVersion }) => (sinceVersion <= NEWEST ? kind : [])),
       ),
@@ -37,9 +39,7 @@ describe('coverage of the worst-case steps', () => {
     const app = buildHttpApp(options as HttpServerOptions);
     await app.ready();
     const routes = routesOf(app).flatMap(({ method, url }) => (method === 'HEAD' ? [] : `${method} ${url}`));
-    const covered = Object.keys({ ...HTTP_STEPS, ...VERSION_6_STEPS, ...DELETION_STEPS }).filter((title) =>
-      /^[A-Z]+ /.test(title),
-    );
+    const covered = TITLES.filter((title) => /^[A-Z]+ [/*]/.test(title));
     expect(covered.sort()).toEqual(routes.sort());
   });
 });

@@ -3,6 +3,7 @@
 import { EXTERNAL_SERVICE_STEPS } from './external-service-steps.ts';
 import { HTTP_STEPS, IRC_STEPS, PIPE_STEPS, type Step } from './steps.ts';
 import { DELETION_STEPS, VERSION_6_STEPS } from './version-6-steps.ts';
+import { ADMINISTRATION_STEPS, DELETION_BY_DATE_STEPS, VERSION_7_STEPS } from './version-7-steps.ts';
 
 type TitledStep = readonly [title: string, step: Step];
 
@@ -24,8 +25,11 @@ export const ITINERARY: readonly TitledStep[] = [
   ['IRC login', IRC_LOGIN],
   ...pipeSteps.slice(3),
   ...Object.entries(VERSION_6_STEPS),
+  ...Object.entries(VERSION_7_STEPS),
   ...Object.entries(IRC_STEPS).map(([word, lines]): TitledStep => [`IRC ${word}`, ircStep(word, lines)]),
   ...Object.entries(HTTP_STEPS),
   ...Object.entries(EXTERNAL_SERVICE_STEPS),
+  ...Object.entries(ADMINISTRATION_STEPS),
   ...Object.entries(DELETION_STEPS),
+  ...Object.entries(DELETION_BY_DATE_STEPS),
 ];

@@ -40,10 +40,10 @@ export interface Attempt extends Landmarks {
   readonly ircClient: () => Promise<IrcFlooder>;
   /** Makes a request as an operator. Resolves with "<status> <body>". */
   readonly http: (method: string, path: string, body?: object) => Promise<string>;
-  /** Makes a request without credentials. Resolves with "<status> ". */
-  get(path: string, method?: string): Promise<string>;
-  /** Posts the body without credentials. Resolves with "<status> <body>". */
-  post(path: string, type: string, body: string | Buffer): Promise<string>;
+  /** Makes a request, with a webhook's code as the bearer token if given. Resolves with "<status> ". */
+  get(path: string, method?: string, token?: string): Promise<string>;
+  /** Posts the body, with the same optional token. Resolves with "<status> <body>". */
+  post(path: string, type: string, body: string | Buffer, token?: string): Promise<string>;
 }
 
 /**

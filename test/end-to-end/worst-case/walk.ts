@@ -32,6 +32,8 @@ const AUDIENCE = 20;
 const APP_PASSWORD = 'an-app-password-for-irc';
 const TIMEOUT_MS = 600_000;
 
+const bearer = (token?: string) => (token === undefined ? {} : { authorization: `Bearer ${token}` });
+
 export interface WalkOptions {
   /** The node's entry point, if it is not `bin/conclave.js`. */
   readonly program?: string;
@@ -114,8 +116,8 @@ export class Walk {
           return this.#ircClients.get(name)!;
         },
         http: (method, path, body) => this.#asOperator(method, path, body),
-        get: (path, method) => this.#get(path, method),
-        post: (path, type, body) => this.#post(path, type, body),
+        get: (path, method, token) => this.#get(path, method, token),
+        post: (path, type, body, token) => this.#post(path, type, body, token),
       });
       if (!answers.some((answer) => expects.test(answer)))
         throw new Error(`No reply matches ${expects}. The first ones:\n${answers.slice(0, 3).join('\n')}`);
@@ -166,14 +168,15 @@ export class Walk {
     return `${reply.status} ${reply.status === 200 || method === 'GET' ? '' : JSON.stringify(reply.json())}`;
   }
 
-  async #get(path: string, method = 'GET'): Promise<string> {
-    const reply = await this.#request(path, { method });
+  async #get(path: string, method = 'GET', token?: string): Promise<string> {
+    const reply = await this.#request(path, { method, headers: bearer(token) });
     reply.destroy();
     return `${reply.statusCode} `;
   }
 
-  async #post(path: string, type: string, body: string | Buffer): Promise<string> {
-    const reply = await this.#request(path, { method: 'POST', headers: { 'content-type': type } }, body);
+  async #post(path: string, type: string, body: string | Buffer, token?: string): Promise<string> {
+    const headers = { 'content-type': type, ...bearer(token) };
+    const reply = await this.#request(path, { method: 'POST', headers }, body);
     return `${reply.statusCode} ${await text(reply)}`;
   }
 

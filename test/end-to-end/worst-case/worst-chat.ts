@@ -19,6 +19,7 @@ import { encodeVersions } from '../../../src/raft/driver/versions.ts';
 import { bootstrapFromState } from '../../../src/raft/runtime/raft-folder.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import { Chat, n1, n2, type TestConnection } from '../../chat/harness.ts';
+import { withTicket } from '../../support/with-ticket.ts';
 
 export const times = <It>(count: number, make: (at: number) => It): It[] =>
   Array.from({ length: count }, (_, at) => make(at));
@@ -114,7 +115,8 @@ class Builder {
 
   /** Runs a command as this user. Returns the ID of the chat's newest line. */
   do(name: string, body: CommandBody): MessageId {
-    const result = this.chat.do(this.#seats.get(name)!, body);
+    const seat = this.#seats.get(name)!;
+    const result = this.chat.do(seat, withTicket(this.machine, seat, body));
     if (result.kind !== 'done' && result.kind !== 'sent')
       throw new Error(`${body.kind} by ${name}: ${JSON.stringify(result)}`);
     return messageId(this.machine.conversations()!.last);

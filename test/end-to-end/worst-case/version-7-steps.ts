@@ -1,0 +1,206 @@
+/* Worst-case steps (see walk.ts) for the commands and routes of rules version 7. */
+
+import { MAX_FILES } from '../../../src/chat/commands/files.ts';
+import { MAX_HOOK_ROOMS } from '../../../src/chat/rules/hooks.ts';
+import { botOf } from '../../../src/chat/state/settings-and-hooks.ts';
+import { until } from '../../support/until.ts';
+import { FEW, OK, asDevice, randomCode, request, victim, type Attempt, type Step } from './steps.ts';
+import { hookCode, longText, person, times } from './worst-chat.ts';
+
+const JSON_TYPE = 'application/json';
+const BOUNDARY = 'boundary';
+const MULTIPART_TYPE = `multipart/form-data; boundary=${BOUNDARY}`;
+const SLACK_OK = /^200 \{"ok":true/;
+/** A day after all prepared messages, and before those that the steps send. */
+const DAY = '2020-01-01';
+
+/** Each actor creates one webhook, whose first room is #big. */
+const hookName = ({ round }: Attempt): string => `wide${round}`;
+const tokenOf = ({ round }: Attempt): string => hookCode(-2, round);
+const hookRoom = (at: number, { round }: Attempt): string =>
+  at === 0 ? '#big' : `#room${round * MAX_HOOK_ROOMS + at}`;
+
+const postJson = (attempt: Attempt, path: string, body: object): Promise<string> =>
+  attempt.post(path, JSON_TYPE, JSON.stringify(body), tokenOf(attempt));
+
+/** A form with the given parts. Each has the parameters of its `Content-Disposition`, and its content. */
+const multipart = (parts: readonly (readonly [parameters: string, content: string])[]): string =>
+  parts
+    .map(
+      ([name, content]) => `--${BOUNDARY}\r\nContent-Disposition: form-data; ${name}\r\n\r\n${content}\r\n`,
+    )
+    .join('') + `--${BOUNDARY}--\r\n`;
+
+const ATTACHMENTS = times(12_000, () => ({ text: '*a*' }));
+const BLOCKS = times(4_000, () => ({ type: 'section', text: { type: 'mrkdwn', text: '<@ann>' } }));
+const NESTED = `{"text":${'['.repeat(120_000)}${']'.repeat(120_000)}}`;
+
+type Body = readonly [type: string, body: string];
+const json = (body: object): Body => [JSON_TYPE, JSON.stringify(body)];
+
+const SLACK_BODIES: readonly Body[] = [
+  json({ channel: 'big', text: '<a|'.repeat(80_000) }),
+  json({ channel: 'é'.repeat(100_000), markdown_text: longText(1) }),
+  json({ attachments: ATTACHMENTS }),
+  json({ blocks: BLOCKS }),
+  [JSON_TYPE, NESTED],
+  ['application/x-www-form-urlencoded', `attachments=${JSON.stringify(ATTACHMENTS)}`],
+  ['application/x-www-form-urlencoded', 'a=%5C&'.repeat(40_000)],
+  [MULTIPART_TYPE, multipart(times(100, () => ['name="text"', '\\'.repeat(2_400)]))],
+];
+
+const MATTERMOST_BODIES: readonly Body[] = [
+  json({ channel_id: 'big', message: '\u200b\n'.repeat(50_000) }),
+  json({ message: '@ann '.repeat(50_000) }),
+  json({ props: { attachments: ATTACHMENTS } }),
+  json({ file_ids: times(60_000, () => 'a') }),
+  [JSON_TYPE, NESTED],
+];
+
+const postAll = (path: string, bodies: readonly Body[], expects: RegExp): Step => ({
+  run: (attempt) =>
+    Promise.all(bodies.map(([type, body]) => attempt.post(path, type, body, tokenOf(attempt)))),
+  expects,
+});
+
+/** Parses the body of a reply in the form "<status> <body>". */
+const bodyOf = (reply: string): unknown => JSON.parse(reply.slice(reply.indexOf(' ')));
+
+async function postFilesToSlack(attempt: Attempt): Promise<string> {
+  const files: object[] = [];
+  while (files.length < MAX_FILES) {
+    const content = randomCode();
+    const asked = { filename: 'é'.repeat(10_000), length: content.length };
+    const reply = await postJson(attempt, '/api/files.getUploadURLExternal', asked);
+    const { upload_url: url, file_id: id } = bodyOf(reply) as { upload_url: string; file_id: string };
+    await attempt.post(url.slice(url.indexOf('/files')), 'text/plain', content);
+    files.push({ id, title: longText(files.length) });
+  }
+  return postJson(attempt, '/api/files.completeUploadExternal', { files, channel_id: 'big' });
+}
+
+/** Uploads the most files that one form can have, with nearly the most fields. */
+function uploadToMattermost(attempt: Attempt, bytes: number): Promise<string> {
+  const form = multipart([
+    ...times(99, () => ['name="client_ids"', 'a'.repeat(2_000)] as const),
+    // The content resembles the boundary, which slows the parser down.
+    ...times(MAX_FILES, (at) => [`name="files"; filename="${at}.txt"`, '\r\n--'.repeat(bytes / 4)] as const),
+  ]);
+  return attempt.post('/api/v4/files', MULTIPART_TYPE, form, tokenOf(attempt));
+}
+
+async function postFilesToThread(attempt: Attempt): Promise<string> {
+  const uploaded = bodyOf(await uploadToMattermost(attempt, 100)) as { file_infos: { id: string }[] };
+  return postJson(attempt, '/api/v4/posts', {
+    message: longText(1),
+    root_id: `p${String(attempt.thread).padStart(25, '0')}`,
+    file_ids: uploaded.file_infos.map(({ id }) => id),
+  });
+}
+
+/** In the order in which they run. They need the whole history, so they run before any limit is lowered. */
+export const VERSION_7_STEPS: Readonly<Record<string, Step>> = {
+  'a webhook with the most rooms': asDevice(
+    MAX_HOOK_ROOMS,
+    (at, attempt) => `hook|${hookRoom(at, attempt)}|${hookName(attempt)}|${tokenOf(attempt)}`,
+  ),
+  'GET /api/:method': request(
+    (attempt) => attempt.get(`/api/chat.postMessage?text=${'%3Ca'.repeat(2_000)}`, 'GET', tokenOf(attempt)),
+    /^200 /,
+    FEW,
+  ),
+  'POST /api/:method': postAll('/api/chat.postMessage', SLACK_BODIES, SLACK_OK),
+  "files through Slack's API": request(postFilesToSlack, SLACK_OK),
+  'GET /api/v4/users/me': request((it) => it.get('/api/v4/users/me', 'GET', tokenOf(it)), /^200 /, FEW),
+  'POST /api/v4/posts': postAll('/api/v4/posts', MATTERMOST_BODIES, /^201 /),
+  'POST /api/v4/files': request((attempt) => uploadToMattermost(attempt, 2e6), /^201 /),
+  "files in a thread through Mattermost's API": request(postFilesToThread, /^201 .*"root_id":"p/),
+  ...Object.fromEntries(
+    ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'].map((method) => [
+      `${method} /api/v4/*`,
+      request((attempt) => attempt.get(`/api/v4/${'a/'.repeat(4_000)}`, method), /^501 /, 20),
+    ]),
+  ),
+  'POST /messages/count': request(({ http }) => http('POST', '/messages/count', { before: DAY })),
+};
+
+const PASSWORD = 'the password of an administrator';
+/** The actors have no password, so they cannot be administrators. */
+const administrator = ({ round }: Attempt): string => `chief${round}`;
+
+/** A step that sends lines as an administrator. Only the reply to the last one counts. */
+const asAdministrator = (lines: (attempt: Attempt) => readonly string[]): Step => ({
+  async run(attempt) {
+    const replies = await attempt
+      .connect()
+      .send([`0|${administrator(attempt)}123|${PASSWORD}`, ...lines(attempt)]);
+    return replies.slice(-1);
+  },
+  expects: OK,
+});
+
+/** Extends a step, so that the owner of #big is banned while it runs. */
+const withoutOwner = ({ run, expects }: Step): Step => ({
+  async run(attempt) {
+    await attempt.http('POST', `/people/${person(0)}/ban`, {});
+    const replies = await run(attempt);
+    await attempt.http('POST', `/people/${person(0)}/unban`, {});
+    await attempt.http('POST', '/rooms/big/owner', { name: person(0) });
+    return replies;
+  },
+  expects,
+});
+
+/** In the order in which they run. They need email and single sign-on (`EXTERNAL_SERVICE_STEPS`). */
+export const ADMINISTRATION_STEPS: Readonly<Record<string, Step>> = {
+  'POST /people/:name/admin': request(async (attempt) => {
+    await attempt.connect().send([`1|${administrator(attempt)}|${PASSWORD}`]);
+    return attempt.http('POST', `/people/${administrator(attempt)}/admin`, {});
+  }),
+  administration: withoutOwner(
+    asAdministrator(() =>
+      ['', '|invitations', '|webhooks', '|rooms', '|audit', '|members|#big'].map(
+        (it) => `administration${it}`,
+      ),
+    ),
+  ),
+  administer: asAdministrator((attempt) => [
+    `admin|ban|${victim(2, attempt)}|${'é'.repeat(200)}`,
+    `admin|unban|${victim(2, attempt)}`,
+  ]),
+  "an administrator's invitations": asAdministrator(() =>
+    times(20, () => `admin|invite|${randomCode().replaceAll(/[-_]/g, 'x')}|${'é'.repeat(200)}`),
+  ),
+  "an administrator's password link": asAdministrator(({ round }) => [
+    `admin|password-link|forgetful${round}`,
+  ]),
+  "an administrator's choice of an owner": withoutOwner(
+    asAdministrator(() => [`admin|owner|#big|${person(1)}`]),
+  ),
+  "deleting a webhook's first room": asAdministrator((attempt) => [`admin|unhook|#big|${hookName(attempt)}`]),
+  'deleting the bot of a webhook with the most rooms': request((attempt) =>
+    attempt.http('DELETE', `/people/${botOf(hookName(attempt))}`),
+  ),
+  'POST /rooms/:room/owner': request(({ http, number }) =>
+    http('POST', '/rooms/big/owner', { name: person(1 + number) }),
+  ),
+  'GET /login/unlinked': request(({ http }) => http('GET', '/login/unlinked')),
+  'POST /login/required': request(({ http }) => http('POST', '/login/required', { required: 'on' })),
+  'DELETE /people/:name/admin': request((it) => it.http('DELETE', `/people/${administrator(it)}/admin`)),
+};
+
+/** This runs last, because it deletes all prepared messages. */
+export const DELETION_BY_DATE_STEPS: Readonly<Record<string, Step>> = {
+  'POST /messages/delete': {
+    async run({ http, device }) {
+      const hasOldMessage = async (): Promise<boolean> =>
+        (await device.lines(`history|${person(2_999)}`)).some((line) => line.endsWith('hello'));
+      if (!(await hasOldMessage())) return ['The prepared messages are gone already.'];
+      const reply = await http('POST', '/messages/delete', { before: DAY });
+      await until('the old message is deleted', async () => !(await hasOldMessage()));
+      return [reply];
+    },
+    expects: /^200 /,
+    isPaced: true,
+  },
+};
