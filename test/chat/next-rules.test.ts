@@ -26,14 +26,14 @@ describe('the next, unreleased version of the rules', () => {
     expect(tooNew).toEqual([]);
   });
 
-  it('writes snapshot format 9, while versions 5 and 6 keep formats 7 and 8', () => {
-    const formats = [5, 6, NEXT].map((version) => {
+  it('writes the snapshot format of version 7, while versions 5 to 7 keep formats 7 to 9', () => {
+    const formats = [5, 6, 7, NEXT].map((version) => {
       const { machine } = new Chat({}, new ChatMachine({ rules: NEXT_RULES }));
       machine.behaviourChanged(version);
       // The format is the third byte, after the first item's length and kind.
       return machine.takeSnapshot().next().value?.[2];
     });
-    expect(formats).toEqual([7, 8, 9]);
+    expect(formats).toEqual([7, 8, 9, 9]);
   });
 
   it('restores the same state from its own snapshot', () => {

@@ -41,7 +41,6 @@ describe('conclave command line', () => {
 
   it.each([
     [['nonsense'], "unknown command 'nonsense'"],
-    [['users', 'grant-admin', 'ann'], "unknown command 'grant-admin'"],
     [['users', 'ban'], "missing required argument 'name'"],
     [['node'], "missing required argument 'id'"],
     [['status', '--nonsense'], "unknown option '--nonsense'"],

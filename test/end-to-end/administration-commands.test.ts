@@ -8,22 +8,21 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Command } from '../support/command.ts';
-import { launchWithNextRules } from '../support/next-rules-cluster.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until, within } from '../support/until.ts';
 
 let cluster: RealCluster;
-let program: string;
 
 beforeAll(async () => {
   // A password check may take long on a busy machine.
-  ({ cluster, program } = await launchWithNextRules({ timings: { commandTimeoutMs: 60_000 } }));
+  cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 60_000 } });
+  await cluster.untilNewestRules();
 });
 
 afterAll(() => cluster?.remove());
 
 async function run(line: string, folder = cluster.folder) {
-  const command = new Command(line.split(' '), folder, program);
+  const command = new Command(line.split(' '), folder);
   try {
     const { code } = await within(`conclave ${line} ended`, command.ended);
     return { code, stdout: command.stdout, stderr: command.stderr };
@@ -103,7 +102,7 @@ it('init prints the command that grants the role', async () => {
 
 it('up prints the command that grants the role', async () => {
   const local = await RealCluster.prepare({ nodes: 1 });
-  const up = new Command(['up'], local.folder, program);
+  const up = new Command(['up'], local.folder);
   try {
     await up.untilPrinted(/Ctrl-C stops all nodes/);
     expect(up.stdout).toMatch(/^ {2}administrator .* users grant-admin NAME$/m);

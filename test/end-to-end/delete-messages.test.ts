@@ -1,17 +1,16 @@
-/* Tests `conclave messages delete` against real nodes that use the unreleased rules. */
+/* Tests `conclave messages delete` against real nodes. */
 
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { buildProgram } from '../../src/cli/commands.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
-import { NEXT_RULES } from '../support/next-rules.ts';
-import { launchWithNextRules } from '../support/next-rules-cluster.ts';
-import type { RealCluster } from '../support/real-cluster.ts';
+import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
 let cluster: RealCluster;
 
 beforeAll(async () => {
-  ({ cluster } = await launchWithNextRules({ timings: { commandTimeoutMs: 60_000 } }));
+  cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 60_000 } });
+  await cluster.untilNewestRules();
 });
 
 afterAll(() => cluster?.remove());
@@ -20,7 +19,7 @@ afterAll(() => cluster?.remove());
 async function run(...args: readonly string[]) {
   const result = { code: -1, output: '' };
   const finish = async (command: Promise<number>) => void (result.code = await command);
-  const program = buildProgram(finish, [], { ...THIS_RELEASE, rules: NEXT_RULES });
+  const program = buildProgram(finish, [], THIS_RELEASE);
   const spies = [process.stdout, process.stderr].map((stream) =>
     vi.spyOn(stream, 'write').mockImplementation((text) => Boolean((result.output += String(text)))),
   );

@@ -28,7 +28,6 @@ it('conclave init creates a working cluster whose operator commands require its 
   expect([result.code, result.stderr]).toEqual([0, '']);
   expect(result.stdout).toContain(`cd ${realpathSync(folder)} && ${BIN} node n1`);
   expect(result.stdout).toContain(`${BIN} push on`);
-  expect(result.stdout).not.toContain('grant-admin');
   expect(statSync(join(folder, 'cluster.secret.json')).mode & 0o777).toBe(0o600);
 
   const again = await Command.run(['init', '127.0.0.1'], folder);

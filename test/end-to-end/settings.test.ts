@@ -12,6 +12,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sendOperatorCommand } from '../../src/cli/admin/people.ts';
+import { NEWEST } from '../../src/chat/newest-version.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { nonDefaultSharedValues } from '../../src/config/shared-settings.ts';
 import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
@@ -98,7 +99,7 @@ const httpStatusForHost = (host: string): Promise<number | undefined> =>
 
 describe.runIf(IS_DEEP).each([
   { version: 5, where: 'the file of a running node', change: editFile },
-  { version: 6, where: 'the cluster', change: changeShared },
+  { version: NEWEST, where: 'the cluster', change: changeShared },
 ])('changing a setting in $where (rules version $version)', ({ version, change }) => {
   useNodeWithRules(version);
 
@@ -178,7 +179,7 @@ describe.runIf(IS_DEEP).each([
 });
 
 describe.runIf(IS_DEEP)('conclave status after the configuration file changes', () => {
-  useNodeWithRules(6);
+  useNodeWithRules(NEWEST);
 
   it('reports that a shared setting has no effect in the file, and the command to apply it', async () => {
     await editFile({ limits: { lineBytes: 256 } }, 'has no effect');

@@ -31,19 +31,24 @@ const LISTENER = 'listener';
  */
 const MOVED_PEERS = new URL('../releases/moved-peers.js', import.meta.url).href;
 
+/** The name and code of the webhook in #hall, in the data of releases that have webhooks. */
+const [HOOK_NAME, HOOK_CODE] = ['kettle', 'code-of-the-stored-data'];
+
 /** The stored releases, except the current version. */
 const OLDER_RELEASES = RELEASES.filter((version) => version !== packageJson.version);
 
 describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version) => {
   const contents = contentsOf(version);
   const received: PushedMessage[] = [];
+  const hasWebhook = contents.talk?.asked.some(({ command }) => command === 'hooks|#hall') === true;
   let cluster: RealCluster;
   let listener: CommandClient;
   let numberedSender: NumberedSender;
   let plainSender: PlainSender;
 
   beforeAll(async () => {
-    cluster = await RealCluster.prepare();
+    // A password check may take long on a busy machine.
+    cluster = await RealCluster.prepare({ timings: { commandTimeoutMs: 60_000 } });
     unpackData(version, cluster.folder);
     const oldProgram = unpackProgram(version, join(cluster.folder, 'old'));
     const moved = contents.nodes.map(({ id, peer }) => [peer, cluster.node(id).peer]);
@@ -106,6 +111,7 @@ describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version
       const { stdout } = await Command.run(['upgrade', '--config', cluster.config.file], cluster.folder);
       return stdout.startsWith(successText);
     });
+    await cluster.untilNewestRules();
     await untilNextAcknowledged([numberedSender, plainSender]);
   }
 
@@ -124,6 +130,7 @@ describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version
     expect(await client.ask('password|old|new')).toContain(
       supportsPasswordChange ? 'Please create or login your account first' : '"password" is no command',
     );
+    expect(await client.ask('administration')).toContain('"administration" is no command');
     await activateNewestVersion();
     for (const sender of senders) sender.stop();
     await Promise.all(running);
@@ -152,5 +159,38 @@ describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version
     expect(await bob.ask('3|#today|hello')).toBe('[sent to #today]');
     expect(await ann.nextLine()).toBe('bob-of-today in #today: hello');
     expect(await ann.ask('history|#today|1')).toMatch(/ bob-of-today: hello\]$/);
+  });
+
+  it('lets an operator grant the role of administrator, who can then ban a user', async () => {
+    const [admin, max] = [new Dialogue(await cluster.connect('n1')), await cluster.connect('n3')];
+    await admin.ask('1|admin-of-today|a long password');
+    await max.ask('1|max-of-today');
+    expect(await admin.askTagged('#q|admin|ban|max-of-today|spam')).toEqual([
+      expect.stringMatching(/^#q\|denied\|/),
+    ]);
+    const granted = await Command.run(['users', 'grant-admin', 'admin-of-today'], cluster.folder);
+    expect(granted).toMatchObject({ code: 0, stderr: '' });
+    expect(await admin.ask('admin|ban|max-of-today|spam')).toEqual(['[max-of-today is deactivated]']);
+    const login = await new Dialogue(await cluster.connect('n2')).askTagged('#q|0|max-of-today123');
+    expect(login).toEqual([expect.stringMatching(/^#q\|denied\|.*spam/)]);
+  });
+
+  it.runIf(hasWebhook)('lets a webhook from before gain a room, and post to both rooms', async () => {
+    const creator = new Dialogue(await cluster.connect('n2'));
+    await creator.ask('0|host123');
+    await creator.ask('create|#kitchen');
+    expect(await creator.askTagged(`#q|hook|#kitchen|${HOOK_NAME}|${HOOK_CODE}`)).toEqual([
+      expect.stringMatching(/^#q\|ok\|/),
+    ]);
+    for (const channel of ['#kitchen', '#hall']) {
+      const text = `boiling in ${channel}`;
+      const reply = await fetch(`http://${formatAddress(cluster.node('n2').http)}/hooks/${HOOK_CODE}`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify({ channel, text }),
+      });
+      expect(reply.status, await reply.text()).toBe(200);
+      expect((await creator.ask(`history|${channel}|1`)).join()).toContain(text);
+    }
   });
 });

@@ -2,15 +2,15 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LineClient } from '../support/line-client.ts';
-import { launchWithNextRules } from '../support/next-rules-cluster.ts';
-import type { RealCluster } from '../support/real-cluster.ts';
+import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
 describe('upload tickets on real nodes under version 7', () => {
   let cluster: RealCluster;
 
   beforeAll(async () => {
-    ({ cluster } = await launchWithNextRules());
+    cluster = await RealCluster.launch();
+    await cluster.untilNewestRules();
   }, 180_000);
   afterAll(() => cluster.remove());
 

@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { NEWEST } from '../../src/chat/newest-version.ts';
 import { queryNode, checkReady } from '../../src/cli/api/query-node.ts';
 import { LocalCluster, type NodeExit, type NodeProcess } from '../../src/cli/local/local-cluster.ts';
 import type { ClientNode } from '../../src/client/client-types.ts';
@@ -118,6 +119,15 @@ export class RealCluster {
       throw new Error(`the cluster did not come up:\n${logs.join('\n')}`, { cause: error });
     }
     return cluster;
+  }
+
+  /** Waits until all nodes use the newest rules. A new cluster switches to them after its first election. */
+  async untilNewestRules(): Promise<void> {
+    for (const id of this.ids)
+      await until(
+        `${id} uses the newest rules`,
+        async () => (await this.status(id))?.versions.behaviour === NEWEST,
+      );
   }
 
   startAll(): void {

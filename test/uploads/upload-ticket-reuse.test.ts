@@ -13,8 +13,8 @@ import { PassThrough, Readable } from 'node:stream';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { FileFolder } from '../../src/uploads/file-folder.ts';
 import type { Upload } from '../../src/uploads/upload.ts';
+import { NEWEST } from '../../src/chat/newest-version.ts';
 import { NamedUsers } from '../chat/conversations/named-users.ts';
-import { NEXT } from '../support/next-rules.ts';
 import { until } from '../support/until.ts';
 import { FileStoreCluster } from './file-store-cluster.ts';
 
@@ -139,7 +139,7 @@ describe('FileStore under version 7, after a majority missed a deletion', () => 
   /** Sends and removes a picture in a real chat, while no node reads the log. Returns the ticket's time. */
   async function sendAndDeleteUnseen(): Promise<number> {
     await open(3);
-    const users = new NamedUsers(['ann'], { version: NEXT });
+    const users = new NamedUsers(['ann'], { version: NEWEST });
     const files = users.chat.machine.files()!;
     stores.isSpent = (...ticket) => files.isSpent(...ticket);
     const ticket = { account: users.account('ann'), clusterMs: files.ticketClusterMs! };

@@ -185,7 +185,7 @@ export class ModelCheckedChat {
    * Upgrades the chat and the model from version 1. Version 2 added conversations, 3 account management, 4
    * message metadata, 5 write permissions, and 6 incremental account deletion.
    */
-  upgradeTo(version = RULES.length): void {
+  upgradeTo(version: number): void {
     this.chat.machine.behaviourChanged(version);
     this.checker.model.enableVersion2(DEFAULT_CONVERSATION_LIMITS);
     if (version > 2) this.checker.model.enableVersion3();
@@ -202,9 +202,9 @@ export class ModelCheckedChat {
     this.checker.model.enableVersion4();
   }
 
-  /** Upgrades from version 4 to the newest. */
-  upgradeToNewest(): void {
-    this.chat.machine.behaviourChanged(RULES.length);
+  /** Upgrades from version 4 to 6, the newest that this class models. */
+  upgradeToVersion6(): void {
+    this.chat.machine.behaviourChanged(6);
     this.checker.model.enableVersion5();
     this.checker.model.enableVersion6();
   }

@@ -5,6 +5,7 @@ import { parseLine } from '../../../src/chat/protocol/requests.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { n1 } from '../harness.ts';
 import { NEWEST } from '../../../src/chat/newest-version.ts';
+import { withTicket } from '../../support/with-ticket.ts';
 import { NamedUsers } from './named-users.ts';
 
 const replyOf = (result: ChatResult): string =>
@@ -25,6 +26,11 @@ export class TypingUsers extends NamedUsers {
   upgraded(): this {
     this.chat.machine.behaviourChanged(NEWEST);
     return this;
+  }
+
+  /** Adds an upload ticket to a command with files, as a node does. */
+  override do(name: string, body: CommandBody): ChatResult {
+    return super.do(name, withTicket(this.chat.machine, this.connectionOf(name), body));
   }
 
   /** Runs a line as this user, and returns the reply. */

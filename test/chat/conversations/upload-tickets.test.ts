@@ -7,8 +7,12 @@ import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId } from '../../../src/chat/ids.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
-import { MAX_SPENT, SPENT_FOR_MS } from '../../../src/chat/state/spent-uploads.ts';
-import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
+import {
+  VERSION_WITH_SPENT_UPLOADS,
+  MAX_SPENT,
+  SPENT_FOR_MS,
+} from '../../../src/chat/state/spent-uploads.ts';
+import { NEWEST } from '../../../src/chat/newest-version.ts';
 import { n1 } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { NamedUsers } from './named-users.ts';
@@ -25,7 +29,7 @@ const fileOf = (id: string) => ({ id, name: 'a.png', type: 'image/png', bytes: 1
 class Uploaders extends NamedUsers {
   readonly #firstMessage;
 
-  constructor(version = NEXT, names = ['ann', 'eve']) {
+  constructor(version = NEWEST, names = ['ann', 'eve']) {
     super(names, { version, limits: { accounts: 200, storedMessages: 10_000 } });
     this.do('ann', { kind: 'found', room: '#hall', entry: 'open', shows: 'all' });
     this.do('eve', { kind: 'join', room: '#hall' });
@@ -61,7 +65,8 @@ class Uploaders extends NamedUsers {
 
   /** Sends a file as ann, and deletes it. Returns its ticket. */
   sendAndDelete(kind: Kind, id: string): Ticket {
-    const ticket = this.chat.machine.rulesVersion < NEXT ? undefined : this.ticket('ann');
+    const ticket =
+      this.chat.machine.rulesVersion < VERSION_WITH_SPENT_UPLOADS ? undefined : this.ticket('ann');
     expect(this.send('ann', kind, id, ticket)).toBe('sent');
     this.do(
       'ann',
@@ -100,14 +105,14 @@ describe.each(KINDS)('the command %s under version 7', (kind) => {
   it('refuses a deleted upload on a node that was restored from a snapshot', () => {
     const users = new Uploaders();
     const ticket = users.sendAndDelete(kind, 'a');
-    users.chat.machine = copyOf(users.chat.machine, NEXT_RULES);
+    users.chat.machine = copyOf(users.chat.machine);
     expect(users.send('ann', kind, 'a', ticket)).toBe('file-sent');
   });
 
   it('asks for a new upload if the command or its ticket is from before the upgrade', () => {
     const users = new Uploaders(6);
     users.sendAndDelete(kind, 'a');
-    users.chat.machine.behaviourChanged(NEXT);
+    users.chat.machine.behaviourChanged(NEWEST);
     expect(users.send('ann', kind, 'a', undefined)).toBe('no-upload');
   });
 
@@ -177,10 +182,10 @@ describe('the IDs of sent uploads under version 7', () => {
 
   it('expire in bounded steps, in the same order on a restored node', () => {
     const names = ['ann', 'eve', ...Array.from({ length: 98 }, (_, at) => `user${at}`)];
-    const users = new Uploaders(NEXT, names);
+    const users = new Uploaders(NEWEST, names);
     for (const name of names.toReversed())
       expect(users.send(name, 'picture', name, users.ticket(name))).toBe('sent');
-    const restored = users.chat.withMachine(copyOf(users.chat.machine, NEXT_RULES));
+    const restored = users.chat.withMachine(copyOf(users.chat.machine));
     for (const chat of [users.chat, restored]) chat.advanceTime(2 * SPENT_FOR_MS);
     for (const isWorkLeft of [true, false]) {
       for (const chat of [users.chat, restored]) chat.do(NODE, { kind: 'trim' });

@@ -37,7 +37,7 @@ describe('version 5 features on random logs', () => {
         const run = new ModelCheckedChat(LOOSE_LIMITS, NEXT_RULES);
         run.upgradeTo(4);
         for (const [position, step] of steps.entries()) {
-          if (position === splitAt) run.upgradeToNewest();
+          if (position === splitAt) run.upgradeToVersion6();
           run.play([step]);
           if (position % 8 === 0) run.checker.compareViews();
         }

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
-import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
+import { NEWEST } from '../../../src/chat/newest-version.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { TypingUsers } from './typing-users.ts';
 
@@ -10,7 +10,7 @@ let users: TypingUsers;
 
 const ban = (): string => users.asOperator({ kind: 'ban', name: 'bob', note: '' });
 const unban = (): string => users.asOperator({ kind: 'unban', name: 'bob' });
-const upgrade = (): void => users.chat.machine.behaviourChanged(NEXT);
+const upgrade = (): void => users.chat.machine.behaviourChanged(NEWEST);
 const SANCTIONS = {
   'removal from the room': () => users.type('ann', 'remove|#den|bob'),
   'ban from the room': () => users.type('ann', 'rank|#den|bob|banned'),
@@ -82,7 +82,7 @@ describe("a member's invitation to a room", () => {
     SANCTIONS['ban that was lifted']();
     users.chat.do(users.connectionOf('bob'), { kind: 'login', id: 'bob123', proof: { kind: 'none' } });
     users.type('bob', 'invite|#den|eve');
-    const copy = copyOf(users.chat.machine, NEXT_RULES).conversations()!;
+    const copy = copyOf(users.chat.machine).conversations()!;
     expect(copy.rooms(users.account('eve'))).toMatchObject([{ name: '#den', role: 'invited' }]);
     expect(users.type('eve', 'join|#den')).toBe(JOINED);
   });

@@ -2,7 +2,8 @@ import { beforeEach, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { accountIndex } from '../../../src/chat/ids.ts';
 import { MAX_INVITATIONS } from '../../../src/chat/state/people.ts';
-import { n1, chatWithNextRules, type Chat, type TestConnection } from '../harness.ts';
+import { NEWEST } from '../../../src/chat/newest-version.ts';
+import { Chat, n1, type TestConnection } from '../harness.ts';
 
 const HOUR_MS = 3_600_000;
 let chat: Chat;
@@ -22,7 +23,8 @@ function newAdministrator(name: string): TestConnection {
 }
 
 beforeEach(() => {
-  chat = chatWithNextRules();
+  chat = new Chat();
+  chat.machine.behaviourChanged(NEWEST);
   ann = newAdministrator('ann');
 });
 

@@ -6,7 +6,7 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex, messageId } from '../../../src/chat/ids.ts';
 import { totalOf } from '../../../src/chat/views/authored-lines.ts';
 import { purgeMessages } from '../../../src/node/history/purge-messages.ts';
-import { NEXT } from '../../support/next-rules.ts';
+import { NEWEST } from '../../../src/chat/newest-version.ts';
 import { checkConversations } from '../conversations/conversation-invariants.ts';
 import { collect, delivered, logout, textsOf } from '../harness.ts';
 import { DAY_MS, RetentionChat, START_MS } from './retention-chat.ts';
@@ -19,7 +19,7 @@ class DatedChat extends RetentionChat {
   /** Simulates a crash: after this many steps, further ones end in doubt. */
   crashAfter = Infinity;
 
-  constructor(version = NEXT) {
+  constructor(version = NEWEST) {
     super({ storedMessages: 10_000 }, version);
     this.asNode({ kind: 'clock', wallTimeMs: this.wallTimeMs });
     if (version > 1) this.createRoom('#hall', 'ann', 'bob');
@@ -143,7 +143,7 @@ describe('an operator deletes the messages dated before a day', () => {
     chat.do('bob', logout);
     for (const wallTimeMs of [BEFORE_MS - 2, BEFORE_MS - 1, BEFORE_MS])
       chat.do('ann', { kind: 'send', to: 'bob', text: 'hello', wallTimeMs });
-    chat.chat.machine.behaviourChanged(NEXT);
+    chat.chat.machine.behaviourChanged(NEWEST);
     chat.asNode({ kind: 'clock', wallTimeMs: chat.wallTimeMs });
     expect(chat.count()).toMatchObject({ texts: 2, undelivered: 2 });
     expect(await chat.deleteBefore()).toMatchObject(['done', { count: 2 }]);
@@ -191,7 +191,7 @@ describe('an operator deletes the messages dated before a day', () => {
     const step = { kind: 'delete-before', beforeMs: BEFORE_MS, messages, mail: [] } as const;
     expect(await chat.deleteBefore()).toEqual(['done', { kind: 'unreadable' }]);
     expect(chat.asNode(step)).toEqual({ kind: 'unreadable' });
-    chat.chat.machine.behaviourChanged(NEXT);
+    chat.chat.machine.behaviourChanged(NEWEST);
     expect(chat.do('ann', step)).toEqual({ kind: 'unreadable' });
     expect(chat.stored(messages)).toEqual(messages);
   });
@@ -205,7 +205,7 @@ describe('the upgrade to version 7', () => {
     chat.do('ann', { kind: 'pin', message: chat.sendFiles('ann', '#hall')[0] });
     chat.say('bob', '#hall', 4_000);
     const { messages } = chat.chat.machine.counts();
-    chat.chat.machine.behaviourChanged(NEXT);
+    chat.chat.machine.behaviourChanged(NEWEST);
     chat.chat.advanceTime(29 * DAY_MS);
     chat.asNode({ kind: 'trim' });
     expect(chat.chat.machine.counts().messages).toBe(messages);

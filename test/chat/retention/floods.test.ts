@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { workDone } from '../../../src/base/work.ts';
 import { accountIndex, type MessageId } from '../../../src/chat/ids.ts';
 import { SenderUsage } from '../../../src/chat/state/sender-usage.ts';
-import { NEXT } from '../../support/next-rules.ts';
+import { NEWEST } from '../../../src/chat/newest-version.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { delivered } from '../harness.ts';
 import { RetentionChat } from './retention-chat.ts';
@@ -30,7 +30,7 @@ function flood(chat: RetentionChat, rooms: number, each: number, text?: string):
 
 describe("a flood deletes the flooder's own messages first", () => {
   it.each([
-    [NEXT, 100],
+    [NEWEST, 100],
     [6, 0],
   ])('when long messages move on to 40 new rooms: version %i keeps %i of 100 others', (version, kept) => {
     const chat = new RetentionChat({ stateBytes: 4 * 2 ** 20, storedMessages: 1_000_000 }, version);

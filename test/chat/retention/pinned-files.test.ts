@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { workDone } from '../../../src/base/work.ts';
 import { conversationIndex } from '../../../src/chat/ids.ts';
-import { NEXT } from '../../support/next-rules.ts';
+import { NEWEST } from '../../../src/chat/newest-version.ts';
 import { delivered } from '../harness.ts';
 import { DAY_MS, RetentionChat } from './retention-chat.ts';
 
 /** A chat in which ann has pinned one line of a message with three files. */
-function withPin({ version = NEXT, pinnedPart = 0 } = {}) {
+function withPin({ version = NEWEST, pinnedPart = 0 } = {}) {
   const chat = new RetentionChat({ storedMessages: 400 }, version);
   chat.createRoom('#hall', 'ann', 'bob', 'cleo', 'dan', 'eve');
   const parts = chat.sendFiles('ann', '#hall');
@@ -65,7 +65,7 @@ describe('a pin protects all files of its message', () => {
 
     it('if it was pinned before the upgrade', () => {
       const { chat, parts } = withPin({ version: 6 });
-      chat.chat.machine.behaviourChanged(NEXT);
+      chat.chat.machine.behaviourChanged(NEWEST);
       exceed(chat);
       expect(chat.stored(parts)).toEqual(parts);
     });

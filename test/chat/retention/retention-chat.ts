@@ -4,7 +4,8 @@ import { messageId, type MessageId } from '../../../src/chat/ids.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
+import { VERSION_WITH_SPENT_UPLOADS } from '../../../src/chat/state/spent-uploads.ts';
+import { NEWEST } from '../../../src/chat/newest-version.ts';
 import { NamedUsers } from '../conversations/named-users.ts';
 import { n1 } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
@@ -16,7 +17,7 @@ export const DAY_MS = 86_400_000;
 export class RetentionChat extends NamedUsers {
   #files = 0;
 
-  constructor(limits: Partial<ChatLimits> = {}, version = NEXT) {
+  constructor(limits: Partial<ChatLimits> = {}, version = NEWEST) {
     super(['ann', 'bob', 'cleo', 'dan', 'eve', 'fay'], { version, limits });
   }
 
@@ -50,7 +51,7 @@ export class RetentionChat extends NamedUsers {
       file: { id: `f${++this.#files}`, name: text, type: 'text/plain', bytes: 10, checksum: '' },
     }));
     const ticket = { account: this.account(name), clusterMs: this.chat.nowMs };
-    const hasTickets = this.chat.machine.rulesVersion >= NEXT;
+    const hasTickets = this.chat.machine.rulesVersion >= VERSION_WITH_SPENT_UPLOADS;
     const last = this.views.last + parts.length;
     this.do(name, {
       kind: 'files',
@@ -89,7 +90,7 @@ export class RetentionChat extends NamedUsers {
   /** Continues on a replica that is restored from a snapshot. */
   restore(): void {
     const hash = this.chat.machine.stateHash();
-    this.chat.machine = copyOf(this.chat.machine, NEXT_RULES);
+    this.chat.machine = copyOf(this.chat.machine);
     expect(this.chat.machine.recomputeHash()).toBe(hash);
   }
 }

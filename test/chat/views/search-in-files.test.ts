@@ -5,6 +5,7 @@ import { budgets } from '../../../src/chat/state/budgets.ts';
 import { textWithFile } from '../../../src/chat/text/file-address.ts';
 import { foldForSearch } from '../../../src/chat/text/search-terms.ts';
 import { randomRuns } from '../../support/test-depth.ts';
+import { withTicket } from '../../support/with-ticket.ts';
 import { QueryChat, STORAGES } from './query-chat.ts';
 import { searchAll } from './search-all.ts';
 
@@ -27,7 +28,8 @@ class FileChat extends QueryChat {
       const address = { ...file, width: 8, height: 6, isGone: false };
       return { text: textWithFile(at === 0 ? caption : '', address), file: { ...file, checksum: 'ff' } };
     });
-    const result = this.do('ann', { kind: 'files', target: { kind: 'conversation', to: '#hall' }, parts });
+    const body = { kind: 'files', target: { kind: 'conversation', to: '#hall' }, parts } as const;
+    const result = this.do('ann', withTicket(this.chat.machine, this.connectionOf('ann'), body));
     if (result.kind === 'refused') throw new Error(JSON.stringify(result));
     return this.views.last - names.length + 1;
   }

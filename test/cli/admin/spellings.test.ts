@@ -11,7 +11,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { OPERATOR_COMMANDS } from '../../../src/chat/operator/index.ts';
 import { buildProgram } from '../../../src/cli/commands.ts';
 import { THIS_RELEASE, type Release } from '../../../src/node/release.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
+import { RULES } from '../../../src/chat/versions.ts';
 
 const calls = vi.hoisted((): unknown[][] => []);
 
@@ -27,8 +27,8 @@ vi.mock('../../../src/cli/admin/people.ts', () => {
   };
 });
 
-const VERSION_6: Release = { ...THIS_RELEASE, rules: NEXT_RULES.slice(0, 6) };
-const VERSION_7: Release = { ...THIS_RELEASE, rules: NEXT_RULES.slice(0, 7) };
+const VERSION_6: Release = { ...THIS_RELEASE, rules: RULES.slice(0, 6) };
+const VERSION_7: Release = { ...THIS_RELEASE, rules: RULES.slice(0, 7) };
 
 const programOf = (release?: Release): Command =>
   buildProgram(async (command) => void (await command), Object.values(OPERATOR_COMMANDS), release);

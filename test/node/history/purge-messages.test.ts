@@ -20,8 +20,8 @@ import { NamedUsers } from '../../chat/conversations/named-users.ts';
 import { checkConversations } from '../../chat/conversations/conversation-invariants.ts';
 import { checkedLogin, delivered, n1, type TestConnection } from '../../chat/harness.ts';
 import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
-import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
 import { withoutYielding } from '../../../src/base/work.ts';
+import { NEWEST } from '../../../src/chat/newest-version.ts';
 
 type PurgeCommand = Extract<OperatorCommand, { readonly kind: 'unsay' }>;
 const START_MS = 1_700_000_000_000;
@@ -35,7 +35,7 @@ class SpammedChat extends NamedUsers {
   /** Simulates a crash: after this many removal commands, further ones end in doubt. */
   crashAfter = Infinity;
 
-  constructor(version = NEXT) {
+  constructor(version = NEWEST) {
     super(['ann', 'bob', 'spammer'], {
       version,
       limits: { storedMessages: 100_000, mailboxMessages: 10_000 },
@@ -80,7 +80,7 @@ class SpammedChat extends NamedUsers {
     );
     const { machine } = this.chat;
     expect(machine.recomputeHash()).toBe(machine.stateHash());
-    expect(copyOf(machine, NEXT_RULES).stateHash()).toBe(machine.stateHash());
+    expect(copyOf(machine).stateHash()).toBe(machine.stateHash());
     checkConversations(machine);
     return outcome;
   }

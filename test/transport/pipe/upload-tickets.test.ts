@@ -3,7 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import { SPENT_FOR_MS } from '../../../src/chat/state/spent-uploads.ts';
 import type { FileService } from '../../../src/transport/pipe/files.ts';
-import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
+import { RULES } from '../../../src/chat/versions.ts';
+import { NEWEST } from '../../../src/chat/newest-version.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
 const NOW_MS = 2 * SPENT_FOR_MS;
@@ -22,7 +23,7 @@ function annUnder(version: number): (line: string) => string | undefined {
     ensureReplicated: (id, account, done) =>
       callbacks.push(() => done({ ...IMAGE, id, account, clusterMs: CLUSTER_TIMES[id] })),
   };
-  const chat = new PipeHarness({}, {}, NEXT_RULES.slice(0, version), undefined, [], { files });
+  const chat = new PipeHarness({}, {}, RULES.slice(0, version), undefined, [], { files });
   chat.cluster.timeMs = NOW_MS;
   const ann = chat.createUser('ann');
   ann.send('create|#hall', '3|#hall|hello');
@@ -40,14 +41,14 @@ describe.each(['file|#hall|ID|', 'answer|2|ID|', 'files|#hall|ID|', 'picture|ID'
   'the request %s',
   (line) => {
     it('sends an upload once under version 7, even if the nodes still have it', () => {
-      const ask = annUnder(NEXT);
+      const ask = annUnder(NEWEST);
       expect(ask(line.replace('ID', FRESH))).toMatch(/^ok/);
       expect(ask(line.startsWith('picture') ? 'picture|' : 'delete|3')).toMatch(/^ok/);
       expect(ask(line.replace('ID', FRESH))).toMatch(/^conflict.*was sent already: upload it again/);
     });
 
     it('asks for a new upload if its ticket is from before the upgrade to version 7', () => {
-      expect(annUnder(NEXT)(line.replace('ID', OLD_FORMAT))).toMatch(/^not-found.*upload it again/);
+      expect(annUnder(NEWEST)(line.replace('ID', OLD_FORMAT))).toMatch(/^not-found.*upload it again/);
     });
 
     it('is submitted without a ticket under version 6', () => {
@@ -58,7 +59,7 @@ describe.each(['file|#hall|ID|', 'answer|2|ID|', 'files|#hall|ID|', 'picture|ID'
 
 describe('several files in one message under version 7', () => {
   it.each([EXPIRED, OLD_FORMAT])('are refused together if the ticket of %s is invalid', (id) => {
-    const ask = annUnder(NEXT);
+    const ask = annUnder(NEWEST);
     expect(ask(`files|#hall|${FRESH},${id}|`)).toMatch(/^not-found.*upload it again/);
     expect(ask(`files|#hall|${FRESH}|`)).toMatch(/^ok/);
   });

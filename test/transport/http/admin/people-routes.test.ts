@@ -10,11 +10,10 @@ import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
 import type { OperatorCommand } from '../../../../src/chat/operator/index.ts';
 import { addPeopleRoutes } from '../../../../src/transport/http/admin/people-routes.ts';
 import { Chat, n1, send, type TestConnection } from '../../../chat/harness.ts';
-import { NEXT_RULES } from '../../../support/next-rules.ts';
 
 /** A node of a release with this newest version, in a cluster that uses version `rules`. */
 function startNode(rules: number, newestRules = rules) {
-  const chat = new Chat({ accounts: 1_000 }, new ChatMachine({ rules: NEXT_RULES }));
+  const chat = new Chat({ accounts: 1_000 }, new ChatMachine());
   chat.machine.behaviourChanged(rules);
   const operate = (command: OperatorCommand) =>
     chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });

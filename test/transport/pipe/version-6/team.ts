@@ -2,7 +2,6 @@ import type { Upload } from '../../../../src/uploads/upload.ts';
 import type { ChatLimits } from '../../../../src/chat/state/records.ts';
 import type { FileService } from '../../../../src/transport/pipe/files.ts';
 import { copyOf } from '../../../chat/snapshot/snapshot-helpers.ts';
-import { NEWEST } from '../../../../src/chat/newest-version.ts';
 import { RULES } from '../../../../src/chat/versions.ts';
 import { PipeHarness, type SimulatedConnection } from '../pipe-harness.ts';
 
@@ -17,7 +16,7 @@ export class Team {
   readonly #pendingCallbacks: (() => void)[] = [];
   #devices = 0;
 
-  constructor(version = NEWEST, limits: Partial<ChatLimits> = {}) {
+  constructor(version = 6, limits: Partial<ChatLimits> = {}) {
     const files: FileService = {
       site: null,
       makeKey: () => 'key',

@@ -1,8 +1,7 @@
 import type { OperatorCommand } from '../../../../src/chat/operator/index.ts';
 import type { ChatResult } from '../../../../src/chat/state/result.ts';
-import type { Rules } from '../../../../src/chat/versions.ts';
+import { RULES, type Rules } from '../../../../src/chat/versions.ts';
 import { AccountMail, type Email } from '../../../../src/transport/mail/mail.ts';
-import { NEXT_RULES } from '../../../support/next-rules.ts';
 import { PipeHarness } from '../pipe-harness.ts';
 
 export const APP_PASSWORD = 'a-code-that-nobody-can-guess';
@@ -17,7 +16,7 @@ export class AdministeredChat {
   readonly emails: Email[] = [];
   readonly #connections = new Map<string, ReturnType<PipeHarness['connect']>>();
 
-  constructor(names: readonly string[], rules: readonly Rules[] = NEXT_RULES) {
+  constructor(names: readonly string[], rules: readonly Rules[] = RULES) {
     const views = () => this.harness.cluster.machine;
     const accountMail = new AccountMail({
       views: { people: () => views().people(), credentialById: (id) => views().credentialById(id) },

@@ -2,7 +2,6 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { ADMINISTRATOR_COMMANDS } from '../../../../src/chat/commands/administer.ts';
 import { RULES } from '../../../../src/chat/versions.ts';
 import { copyOf } from '../../../chat/snapshot/snapshot-helpers.ts';
-import { NEXT_RULES } from '../../../support/next-rules.ts';
 import { APP_PASSWORD, AdministeredChat, SITE } from './administered-chat.ts';
 
 const CODE = 'AnInvitationOfAnAdministrator';
@@ -118,7 +117,7 @@ describe("an administrator's role", () => {
 
   it('survives a snapshot, with its bans and audit entries', () => {
     chat.type('ann', 'admin|ban|eve');
-    const copy = copyOf(machine(), NEXT_RULES);
+    const copy = copyOf(machine());
     expect(copy.recomputeHash()).toBe(machine().stateHash());
     expect(copy.people()!.byName('ann')).toMatchObject({ isAdministrator: true });
     expect(copy.people()!.byName('eve')).toMatchObject({ isBanByAdministrator: true });
