@@ -122,18 +122,21 @@ export class FileCopier {
 
   /**
    * Fetches an upload that no message refers to yet from whichever node has it. The client uploaded it there
-   * before it reconnected to this node.
+   * before it reconnected to this node. Returns whether a majority is known to lack it.
    */
-  async fetchUnsent(id: string): Promise<void> {
+  async fetchUnsent(id: string): Promise<boolean> {
     const { members, self, peers } = this.#options;
+    let lacking = 1;
     for (const { id: from } of members()) {
       if (from === self || this.#keeper.has(id)) continue;
       try {
         if (await peers.holdsUnsent(from, id, null)) await this.#fetchFrom(from, id);
+        else lacking += 1;
       } catch {
         // Try the next node.
       }
     }
+    return 2 * lacking > members().length;
   }
 
   /** Replaces a corrupt file with another node's copy. The corrupt file is still served until then. */

@@ -297,15 +297,22 @@ export class FileStore {
    * Returns null if this account cannot send an upload with this ID.
    */
   async ensureReplicated(id: string, account: number): Promise<Upload | null> {
+    const upload = await this.replicateUnsent(id, account);
+    return upload === 'unavailable' ? null : upload;
+  }
+
+  /** Like `ensureReplicated`, but returns `unavailable` if a later attempt may succeed. */
+  async replicateUnsent(id: string, account: number): Promise<Upload | 'unavailable' | null> {
     const { folder } = this.#options;
-    if (!this.#keeper.has(id)) await this.#copier.fetchUnsent(id);
+    const isSearchComplete = this.#keeper.has(id) || (await this.#copier.fetchUnsent(id));
     const upload = await folder.readMetadata(id);
     const held = upload === null ? null : await folder.statFile(id);
-    if (upload === null || held === null || upload.account !== account || this.#isSpent(upload)) return null;
+    if (upload === null || held === null) return isSearchComplete ? null : 'unavailable';
+    if (upload.account !== account || this.#isSpent(upload)) return null;
     if (Date.now() - held.modifiedAtMs > SENDABLE_FOR_MS || this.wasDeleted(id)) return null;
     const replicated = this.#waitForReplication(id);
     this.#keeper.replicate(id, Date.now());
-    return (await replicated) === 'safe' ? upload : null;
+    return (await replicated) === 'safe' ? upload : 'unavailable';
   }
 
   /**

@@ -244,7 +244,8 @@ export const webhookReminder = (
   webhooks.length === 0
     ? ''
     : `\n${subject} knows the URLs of webhooks that still work. Change each URL, then update the programs that use it:` +
-      webhooks
+      // One command changes the URL for all rooms of a webhook.
+      [...new Map(webhooks.map((it) => [it.name, it])).values()]
         .map(({ room, name }) => `\n  npx --no conclave webhooks create ${room.slice(1)} ${name}`)
         .join('');
 

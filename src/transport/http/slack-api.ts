@@ -11,7 +11,7 @@ import { admits } from './admin/admin-guard.ts';
 import { isForm } from './file-routes.ts';
 import { badForm, readText, validated } from './webhook-bodies.ts';
 import { HookError, onHookError } from './webhook-errors.ts';
-import { decode, multipartForm, MAX_FIELDS } from './webhook-forms.ts';
+import { decode, formFields, multipartForm, MAX_FIELDS } from './webhook-forms.ts';
 import {
   bearerToken,
   directMessageError,
@@ -72,8 +72,9 @@ async function argumentsIn(request: FastifyRequest): Promise<Fields> {
   }
   const text = decode(bytes, type).trimStart();
   if (!text.startsWith('{')) {
-    if (text.split('&', MAX_FIELDS + 1).length > MAX_FIELDS) throw badForm();
-    return Object.fromEntries(new URLSearchParams(text));
+    const form = formFields(text, type);
+    if (form.length > MAX_FIELDS) throw badForm();
+    return Object.fromEntries(form);
   }
   const json = parseLenientJson(text);
   if (!isObject(json)) throw new HookError('invalid', 'Nothing was done: the body is not valid JSON.');

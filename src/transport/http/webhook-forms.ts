@@ -67,13 +67,9 @@ const FIELD = /^([\w.%[\]-]{1,64})=(.*)/s;
  */
 const SEPARATOR = /&(?=[\w.%[\]-]{1,64}=|$)/;
 
-/**
- * Parses `a=1&b=2`. Plain text may look like that too, as `load=5` does. So the text counts as a form only if
- * it has Slack's field `payload` or `text`, or a credential. Returns null otherwise.
- */
-function urlEncodedForm(text: string, contentType: string): Body | null {
-  if (!FIELD.test(text)) return null;
-  const form: Form = text.split(SEPARATOR, MAX_FIELDS + 1).map((field) => {
+/** Splits and decodes a URL-encoded form, up to one field beyond the limit. */
+export function formFields(text: string, contentType: string): Form {
+  return text.split(SEPARATOR, MAX_FIELDS + 1).map((field) => {
     const [, name = '', value = ''] = FIELD.exec(field) ?? [];
     // A sender that leaves spaces in a text means its plus signs literally.
     const hasLiteralPlus = name !== 'payload' && value.includes(' ');
@@ -82,6 +78,15 @@ function urlEncodedForm(text: string, contentType: string): Body | null {
       percentDecoded(hasLiteralPlus ? value.replaceAll('+', '%2B') : value, contentType),
     ];
   });
+}
+
+/**
+ * Parses `a=1&b=2`. Plain text may look like that too, as `load=5` does. So the text counts as a form only if
+ * it has Slack's field `payload` or `text`, or a credential. Returns null otherwise.
+ */
+function urlEncodedForm(text: string, contentType: string): Body | null {
+  if (!FIELD.test(text)) return null;
+  const form = formFields(text, contentType);
   // A properly encoded form has no whitespace, and no `&` except between fields.
   const isEncoded = !/\s|&(?![^&=]{1,64}=|$)/.test(text.trim());
   // Detects a log line that contains a URL. In `level=error url=https://example.com/?a=1&text=b`, the fields

@@ -42,13 +42,13 @@ export interface HookSource {
   readonly isCurrentWithin: (ms: number) => Promise<boolean>;
   readonly nodeCommands: Pick<NodeCommands, 'submit'>;
   readonly files?: UploadSource & {
-    readonly service: FileService;
+    readonly service: Pick<FileService, 'makeKey' | 'issueUploadTicket'>;
     /** This node's `publicUrl`, if it has one. */
     readonly publicUrl: () => string | undefined;
   };
 }
 
-/** A request's webhook, as it was when the code was checked. */
+/** A request's webhook, as it was when the code was checked. Catching up may have changed it since. */
 export interface Sender extends HookView {
   readonly key: string;
   readonly request: FastifyRequest;
@@ -109,6 +109,7 @@ export class HookPoster {
   readonly #wrongCodes = new KeyedRateLimiter(20, 1);
   /** Per webhook, twice the chat's own limit. The chat refuses excess posts, but parsing them takes time. */
   readonly #requests = new KeyedRateLimiter(2 * MAX_BURST, 2);
+  readonly #catchUps = new WeakMap<FastifyRequest, Promise<boolean>>();
 
   constructor(source: HookSource, addresses: ClientAddresses) {
     this.#source = source;
@@ -125,7 +126,7 @@ export class HookPoster {
     if (this.#wrongCodes.isLimited(address, nowMs))
       throw new HookError('rate-limited', 'Too many wrong codes have come from this address.');
     const key = hookKeyOf(code);
-    const hook = await this.#lookUp(() => this.#source.views()?.hook(key) ?? undefined);
+    const hook = await this.#lookUp(request, () => this.#source.views()?.hook(key) ?? undefined);
     if (hook === undefined) {
       this.#wrongCodes.consume(address, nowMs);
       throw new HookError('unknown-code', 'No webhook has this code.');
@@ -136,33 +137,42 @@ export class HookPoster {
   }
 
   /** Refuses a request of a banned bot. A post does not need this, because the chat checks it. */
-  async checkActive({ key }: Sender): Promise<void> {
-    const ban = (): string | null => this.#source.views()?.hook(key)?.ban ?? null;
-    if (await this.#lookUp(() => (ban() === null ? true : undefined))) return;
+  async checkActive(sender: Sender): Promise<void> {
+    const ban = (): string | null => this.#current(sender).ban;
+    if (await this.#lookUp(sender.request, () => (ban() === null ? true : undefined))) return;
     throw refusalError(refused('banned', ban() ?? ''));
   }
 
   /** Looks again after catching up, because another node may have made the change a moment ago. */
-  async #lookUp<Found>(
-    find: () => Found | undefined | Promise<Found | undefined>,
-  ): Promise<Found | undefined> {
-    const found = await find();
+  async #lookUp<Found>(request: FastifyRequest, find: () => Found | undefined): Promise<Found | undefined> {
+    const found = find();
     if (found !== undefined) return found;
-    if (!(await this.#source.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) throw unreachable();
+    if (!(await this.#catchUp(request))) throw unreachable();
     return find();
+  }
+
+  /** Waits at most once for each request. Resolves with false if no majority was reached. */
+  #catchUp(request: FastifyRequest): Promise<boolean> {
+    const isCurrent = this.#catchUps.get(request) ?? this.#source.isCurrentWithin(CATCH_UP_TIMEOUT_MS);
+    this.#catchUps.set(request, isCurrent);
+    return isCurrent;
+  }
+
+  #current(sender: Sender): HookView {
+    return this.#source.views()?.hook(sender.key) ?? sender;
   }
 
   /** Resolves once a majority has the message on disk. */
   async post(sender: Sender, post: Post): Promise<Posted> {
-    const { key, hasRichPosts } = sender;
     const content = this.#contentOf(sender, post);
     if (content.text === '' && content.parts === undefined)
       throw new HookError('no-text', 'There is no text in it. Send {"text": "…"}, or the text alone.');
     const room = await this.#roomOf(sender, post);
+    const { hasRichPosts } = this.#current(sender);
     const thread = hasRichPosts ? await this.#threadOf(sender, room, post) : undefined;
     const command = {
       kind: 'post',
-      key,
+      key: sender.key,
       ...content,
       ...(hasRichPosts && { roomIndex: room, thread }),
     } as const;
@@ -181,14 +191,18 @@ export class HookPoster {
   async #roomOf(sender: Sender, { channel, isLenient }: Post): Promise<ConversationIndex> {
     const name = channel.trim();
     if (isUser(name)) throw directMessageError();
-    if (name === '' || !sender.hasRichPosts) return sender.firstRoom;
-    const current = (): HookView => this.#source.views()?.hook(sender.key) ?? sender;
+    if (name === '') return this.#current(sender).firstRoom;
     const index = Number(ROOM_ID.exec(name)?.[1] ?? 0);
-    const room = await this.#lookUp(() =>
-      current().findRoom(name.startsWith('#') ? name : `#${name}`, index),
-    );
+    const find = () => this.#current(sender).findRoom(name.startsWith('#') ? name : `#${name}`, index);
+    // The room may have been added a moment ago.
+    const isCurrent = find() !== undefined || (await this.#catchUp(sender.request));
+    const room = find();
     if (room !== undefined) return room;
-    if (isLenient || !current().hasSeveralRooms) return current().firstRoom;
+    const { firstRoom, hasSeveralRooms } = this.#current(sender);
+    // Many senders name any room, and never retry. Their post must not fail during an election.
+    if (isLenient && !hasSeveralRooms) return firstRoom;
+    if (!isCurrent) throw unreachable();
+    if (isLenient || !hasSeveralRooms) return firstRoom;
     throw new HookError(
       'no-room',
       'Nothing was posted: this webhook does not post to that room. Send the name of one of its rooms.',
@@ -196,13 +210,13 @@ export class HookPoster {
   }
 
   async #threadOf(
-    { key }: Sender,
+    sender: Sender,
     room: ConversationIndex,
     { thread }: Post,
   ): Promise<{ message: MessageId; isBroadcast: boolean } | undefined> {
     if (thread === undefined) return undefined;
     const { id, seconds, isBroadcast, isRequired } = thread;
-    const parent = await this.#lookUp(() => this.#source.views()?.hook(key)?.findMessage(room, id));
+    const parent = await this.#lookUp(sender.request, () => this.#current(sender).findMessage(room, id));
     if (parent !== undefined && (seconds === undefined || seconds === Math.floor(parent.wallTimeMs / 1_000)))
       return { message: parent.id, isBroadcast };
     if (isRequired) throw new HookError('no-thread', 'Nothing was posted: that message is not in this room.');
@@ -213,15 +227,15 @@ export class HookPoster {
   async findUploads(sender: Sender, ids: readonly string[]): Promise<readonly PostedFile[]> {
     const found: PostedFile[] = [];
     for (const id of new Set(ids)) {
-      const { views, service } = this.#filesOf(sender);
+      const { views, store } = await this.#filesOf(sender);
       const bot = sender.bot.index;
       sender.request.raw.socket.setTimeout(IDLE_TIMEOUT_MS);
-      const file = await this.#lookUp(
-        async () =>
-          views()?.sentBy(bot, id) ??
-          (await new Promise<Upload | null>((done) => service.ensureReplicated(id, bot, done))) ??
-          undefined,
-      );
+      const findSent = () => views()?.sentBy(bot, id) ?? undefined;
+      const file =
+        findSent() ??
+        (await store.replicateUnsent(id, bot).catch(() => 'unavailable' as const)) ??
+        (await this.#lookUp(sender.request, findSent));
+      if (file === 'unavailable') throw unreachable();
       if (file === undefined) throw refusalError(refused('no-upload', id));
       found.push(file);
     }
@@ -242,7 +256,11 @@ export class HookPoster {
     return { text: '', parts: partsOf(caption, uploads), ticket: ticketOf(sender.bot.index, uploads) };
   }
 
-  #filesOf({ hasRichPosts }: Sender): NonNullable<HookSource['files']> {
+  async #filesOf(sender: Sender): Promise<NonNullable<HookSource['files']>> {
+    const hasRichPosts = await this.#lookUp(
+      sender.request,
+      () => this.#current(sender).hasRichPosts || undefined,
+    );
     const { files } = this.#source;
     if (hasRichPosts && files !== undefined) return files;
     throw new HookError(
@@ -253,7 +271,7 @@ export class HookPoster {
 
   /** Issues a ticket for `POST /files`. */
   async uploadTicket(sender: Sender, bytes: number): Promise<string> {
-    const { views, service } = this.#filesOf(sender);
+    const { views, service } = await this.#filesOf(sender);
     await this.checkActive(sender);
     const maxBytes = views()?.limits.file ?? 0;
     if (bytes > maxBytes) throw new HookError('file-too-large', UploadRefusal.tooLarge(maxBytes).message);
@@ -279,7 +297,7 @@ export class HookPoster {
         store: async (file) => {
           hasFiles = true;
           const ticket = await this.uploadTicket(sender, 0);
-          return storeUpload(request, this.#filesOf(sender), {
+          return storeUpload(request, await this.#filesOf(sender), {
             ticket,
             expectedBytes: 0,
             readFile: () => file,

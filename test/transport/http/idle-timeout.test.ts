@@ -84,6 +84,10 @@ const BODIES: Readonly<Record<string, object>> = {
   'POST /members/:id/replace': MEMBER,
   'POST /limits': { rooms: 2, fileMB: 2 },
   'POST /hooks/:code': { text: 'disk full' },
+  'POST /api/:method': { text: 'disk full' },
+  'POST /api/v4/posts': { message: 'disk full' },
+  'POST /rooms/:room/owner': { name: 'zoe' },
+  'POST /login/required': { required: 'on' },
   'POST /people': { name: 'zoe' },
   'POST /people/:name/clear': { mail: 'kept' },
   'POST /people/:name/ban': { reason: 'loud' },
@@ -112,19 +116,32 @@ describe('HTTP idle timeout', () => {
       const name = `${method} ${url}`;
       // Uploads have their own timeouts, and a purge (`/unsay`) reports progress while it runs.
       if (method === 'GET' || method === 'HEAD' || url === '/files' || url.endsWith('/unsay')) continue;
+      // Counting and deleting messages by date report progress too.
+      if (url.startsWith('/messages/')) continue;
       // Imports are refused at once, because this cluster's version does not support them.
       if (url.startsWith('/import')) continue;
       // Restart permits and links to the replay involve no other node.
       if (url.endsWith('/restart') || url.startsWith('/replay')) continue;
+      // Mattermost's other routes are an upload, and the refusal of those that are not supported.
+      if (url.startsWith('/api/v4/') && url !== '/api/v4/posts') continue;
+      isHookKnown = false;
       Object.assign(observed, { clusterCalls: 0, answer: '' });
       // Fill in the route's parameters.
-      const path = url.replace(':number', '1').replace(/:[a-z]+/g, 'zoe');
+      const path = url
+        .replace(':number', '1')
+        .replace(':method', 'chat.postMessage')
+        .replace(/:[a-z]+/g, 'zoe');
       void app
-        .inject({ method: method as 'POST', url: path, payload: BODIES[name] ?? {} })
+        .inject({
+          method: method as 'POST',
+          url: path,
+          payload: BODIES[name] ?? {},
+          headers: { authorization: 'Bearer zoe' },
+        })
         .then(({ body }) => (observed.answer = body));
       await runEventLoop();
-      // Wait in real time for password hashing. The two excluded routes wait for a fake timer first.
-      if (!['/hooks/:code', '/limits'].includes(url))
+      // Wait in real time for password hashing. The excluded routes wait for a fake timer first.
+      if (!/^\/(hooks\/|api\/|limits$)/.test(url))
         while (observed.clusterCalls === 0 && observed.answer === '') await runEventLoop();
       for (let ms = 100; ms < CLOSED_AFTER_MS; ms += 100) {
         await vi.advanceTimersByTimeAsync(100);

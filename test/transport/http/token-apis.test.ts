@@ -1,0 +1,197 @@
+/* The responses of Slack's and Mattermost's APIs to failures and bad input, with a stub in place of the chat. */
+
+import { describe, expect, it } from 'vitest';
+import { refused, type ChatResult } from '../../../src/chat/state/result.ts';
+import { RESTORED } from '../../../src/chat/state/settings-and-hooks.ts';
+import type { HookView } from '../../../src/chat/views/hook-view.ts';
+import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
+import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
+import type { TaskOutcome } from '../../../src/transport/pipe/submissions.ts';
+import { adminSourceWith } from './admin/stub-admin-source.ts';
+import { STUB_HOOK } from './stub-hook.ts';
+import { statusWith } from './stub-status.ts';
+
+const CODE = 'a-code-that-nobody-guesses';
+const KEY = hookKeyOf(CODE);
+const FILE = 'f'.repeat(32);
+const POSTED: ChatResult = {
+  kind: 'done',
+  action: 'noticed',
+  subject: '#den',
+  name: '',
+  id: 0,
+  wallTimeMs: 0,
+};
+const RICH = { hasRichPosts: true };
+
+interface Stub {
+  readonly answer?: readonly [TaskOutcome, ChatResult?];
+  readonly hook?: Partial<HookView>;
+  /** The webhook after the node has caught up; null if it cannot. */
+  readonly current?: Partial<HookView> | null;
+  readonly upload?: 'unavailable' | null;
+}
+
+function createNode({ answer = ['done', POSTED], hook = {}, current = hook, upload = null }: Stub = {}) {
+  const commands: unknown[] = [];
+  const app = buildHttpApp({
+    address: { host: '127.0.0.1', port: 0 },
+    source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
+    admin: adminSourceWith(),
+    hooks: {
+      views: () => ({
+        hook: (key) => (key === KEY ? { ...STUB_HOOK, ...hook } : null),
+        hasAccount: () => false,
+      }),
+      async isCurrentWithin() {
+        hook = current ?? hook;
+        return current !== null;
+      },
+      nodeCommands: {
+        submit(body, done) {
+          commands.push(body);
+          done(...answer);
+        },
+      },
+      files: { views: () => null, store: { replicateUnsent: async () => upload } } as never,
+    },
+  });
+  app.addHook('onRequest', async ({ socket }) => void Object.assign(socket, { setTimeout() {} }));
+  const post = (url: string, payload: string | object, token = CODE) =>
+    app.inject({
+      method: 'POST',
+      url,
+      payload,
+      headers: token === '' ? {} : { authorization: `Bearer ${token}` },
+    });
+  return {
+    commands,
+    post,
+    slack: (payload: string | object, token = CODE) => post('/api/chat.postMessage', payload, token),
+    mattermost: (payload: string | object, token = CODE) => post('/api/v4/posts', payload, token),
+  };
+}
+
+describe('a failed post', () => {
+  it.each([
+    ['no majority', ['refused'], 503, 'service_unavailable'],
+    ['an unknown outcome', ['in-doubt'], 503, 'service_unavailable'],
+    ['a restore', ['done', refused('banned', RESTORED)], 503, 'service_unavailable'],
+    ['full storage for files', ['done', refused('files-full', 'a')], 503, 'service_unavailable'],
+    ['the rate limit', ['done', refused('hook-busy', '', 60)], 429, 'ratelimited'],
+  ] as const)('gets an error status with Retry-After after %s', async (_, answer, status, error) => {
+    const node = createNode({ answer });
+    const replies = [await node.slack({ text: 'x' }), await node.mattermost({ message: 'x' })];
+    expect(replies.map((it) => [it.statusCode, it.headers['retry-after'], it.json()])).toMatchObject([
+      [status, '1', { ok: false, error }],
+      [status, '1', { status_code: status }],
+    ]);
+  });
+
+  it.each([
+    [refused('banned', 'spam'), 'account_inactive', 403],
+    [refused('nobody-writes', '#den'), 'is_archived', 403],
+    [refused('no-hook', ''), 'invalid_auth', 401],
+  ])("gets Slack's ok: false after the permanent refusal %#", async (result, error, status) => {
+    const node = createNode({ answer: ['done', result] });
+    const reply = await node.slack({ text: 'x' });
+    expect([reply.statusCode, reply.json().error]).toEqual([200, error]);
+    expect((await node.mattermost({ message: 'x' })).statusCode).toBe(status);
+  });
+
+  it.each([
+    ['unavailable', 503],
+    [null, 400],
+  ] as const)('with an upload that is %s gets %i', async (upload, status) => {
+    const { mattermost } = createNode({ hook: RICH, upload });
+    expect((await mattermost({ file_ids: [FILE] })).statusCode).toBe(status);
+  });
+
+  it('gets 429 after many wrong tokens from its address', async () => {
+    const { slack } = createNode();
+    const replies = await Promise.all(Array.from({ length: 10 }, () => slack({ text: 'x' }, 'wrong')));
+    expect(replies[0]!.json().error).toBe('invalid_auth');
+    await expect
+      .poll(async () => (await slack({ text: 'x' }, 'wrong')).statusCode, { interval: 1 })
+      .toBe(429);
+  });
+});
+
+describe('before conclave upgrade', () => {
+  it('posts replies to the room, with a command that older nodes can read', async () => {
+    const { slack, mattermost, commands } = createNode();
+    await slack({ channel: '#other', thread_ts: '1700000000.000017', text: 'one' });
+    await mattermost({ channel_id: 'other', root_id: `p${'17'.padStart(25, '0')}`, message: 'two' });
+    expect(commands).toEqual(['one', 'two'].map((text) => ({ kind: 'post', key: KEY, text })));
+  });
+
+  it('refuses files with the command to run', async () => {
+    const { post, mattermost, commands } = createNode();
+    const replies = [
+      await post('/api/files.getUploadURLExternal', 'filename=a&length=1'),
+      await post('/api/v4/files?filename=a', 'bytes'),
+      await mattermost({ message: 'x', file_ids: [FILE] }),
+    ];
+    for (const { body } of replies) expect(body).toContain('run conclave upgrade');
+    expect(commands).toEqual([]);
+  });
+});
+
+describe('a node that lags', () => {
+  it('catches up before it posts a message for an unknown room to the first room', async () => {
+    const { slack, commands } = createNode({ current: { ...RICH, findRoom: () => 9 as never } });
+    await slack({ channel: '#private', text: 'x' });
+    expect(commands).toMatchObject([{ roomIndex: 9 }]);
+  });
+
+  it.each([
+    [false, 200],
+    [true, 503],
+  ])('and cannot catch up answers /hooks/ with hasSeveralRooms %s by %i', async (hasSeveralRooms, status) => {
+    const { post } = createNode({ hook: { ...RICH, hasSeveralRooms }, current: null });
+    expect((await post(`/hooks/${CODE}`, { channel: 'any', text: 'x' })).statusCode).toBe(status);
+  });
+});
+
+describe('the arguments of chat.postMessage', () => {
+  it.each([
+    [`token=${CODE}&text=this+%26+that`, 'this & that'],
+    [`token=${CODE}&text=1 + 1 & 95% full`, '1 + 1 & 95% full'],
+    [`token=${CODE}&attachments=${encodeURIComponent('[{"title":"down"}]')}`, 'down'],
+    [{ token: CODE, markdown_text: '*soon*' }, '*soon*'],
+  ])('can hold the token, which is not posted: %j', async (payload, text) => {
+    const { slack, commands } = createNode();
+    await slack(payload, '');
+    expect(commands).toMatchObject([{ text }]);
+  });
+
+  it.each([
+    [{ text: 'x' }, '', 'not_authed'],
+    [{ channel: 'ops' }, CODE, 'no_text'],
+    [{ text: { nested: CODE } }, CODE, 'invalid_arguments'],
+    [{ text: 'x', blocks: 'no list' }, CODE, 'invalid_arguments'],
+    ['{"text": "cut', CODE, 'invalid_arguments'],
+    ['a=1&'.repeat(60_000), CODE, 'invalid_arguments'],
+    [{ text: 'x'.repeat(256 * 1_024) }, CODE, 'msg_too_long'],
+    [{ text: 'x', channel: '@ann' }, CODE, 'channel_not_found'],
+    [{ text: 'x', channel: 'U024BE7LH' }, CODE, 'channel_not_found'],
+  ])('are refused in case %#', async (payload, token, error) => {
+    const { slack, commands } = createNode();
+    const reply = await slack(payload, token);
+    expect([reply.statusCode, reply.json().error, commands]).toEqual([200, error, []]);
+    expect(reply.body).not.toContain(CODE);
+  });
+});
+
+describe("the body of Mattermost's post", () => {
+  it.each([
+    ['no JSON'],
+    [{ message: 5 }],
+    [{ file_ids: Array(5_000).fill(FILE) }],
+    [{ file_ids: ['../a'] }],
+    [{}],
+  ])('is refused in case %#', async (payload) => {
+    const reply = await createNode().mattermost(payload);
+    expect([reply.statusCode, reply.headers['content-type']]).toEqual([400, 'application/json']);
+  });
+});
