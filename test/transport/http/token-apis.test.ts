@@ -53,7 +53,7 @@ function createNode({ answer = ['done', POSTED], hook = {}, current = hook, uplo
           done(...answer);
         },
       },
-      files: { views: () => null, store: { replicateUnsent: async () => upload } } as never,
+      files: { views: () => null, store: { replicateUnsent: async () => upload, discardBody() {} } } as never,
     },
   });
   app.addHook('onRequest', async ({ socket }) => void Object.assign(socket, { setTimeout() {} }));
