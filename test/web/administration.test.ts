@@ -196,6 +196,70 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     expect(await post()).toBe(false);
   });
 
+  it("offers to deactivate a bot, but not a webhook's bot", async () => {
+    await account('helper-bot', 'profile|bot|yes');
+    await account('nils', 'create|#builds', `hook|#builds|ci|${'c'.repeat(32)}`);
+    await openTab('People');
+    await screen.getByLabel('Find people by name').fill('-bot');
+    await row(screen, 'ci-bot').getByText('webhook (revoke it under Webhooks)').waitFor();
+    expect(await row(screen, 'ci-bot').getByRole('button').count()).toBe(0);
+    await deactivate('helper-bot');
+  });
+
+  it('revokes a webhook in one of its rooms, and leaves it in the other', async () => {
+    const code = 'd'.repeat(32);
+    const hooks = ['#east', '#west'].flatMap((room) => [`create|${room}`, `hook|${room}|deploy|${code}`]);
+    const olga = await account('olga', ...hooks);
+    await openTab('Webhooks');
+    await revoke('deploy in #east');
+    await button(screen, 'Revoke deploy in #west').click();
+    await screen.getByText('If it has other rooms, its URL still works there.').waitFor();
+    expect((await olga.askAll('hooks|#east')).join()).toContain('[0 webhooks]');
+    expect((await olga.askAll('hooks|#west')).join()).toContain('[1 webhook]');
+  });
+
+  it("adds a room to a webhook by its URL in the room's dialog, and explains each refusal", async () => {
+    const [own, others] = ['m'.repeat(26), 'o'.repeat(26)];
+    await account('paul', 'create|#pauls', `hook|#pauls|backup|${others}`);
+    const quinn = await signUp('quinn');
+    const client = await cluster.connect('n1');
+    await client.askAll(`0|quinn123|${PASSWORD}`);
+    for (const room of ['#one', '#two']) await client.askAll(`create|${room}`);
+    const form = dialog(quinn);
+    const openWebhooks = async (room: string): Promise<void> => {
+      await quinn.openConversation(room);
+      await quinn.page.getByRole('button', { name: 'About this room' }).click();
+      await form.getByRole('tab', { name: 'Webhooks' }).click();
+      await form.getByText('Use an existing URL').click();
+    };
+    const create = async (name: string, url: string, outcome: string): Promise<void> => {
+      await form.getByLabel('Name of the program').fill(name);
+      await form.getByLabel('Existing URL or code').fill(url);
+      await button(form, 'Create').click();
+      await form.getByText(outcome).waitFor();
+    };
+    await openWebhooks('#one');
+    await create('jenkins', `https://mattermost.example.com/hooks/${own}`, 'The URL for jenkins.');
+    expect(await form.getByLabel(/^The URL for jenkins/).inputValue()).toBe(`${site}/hooks/${own}`);
+    expect(await form.getByLabel('Existing URL or code').inputValue()).toBe('');
+    await button(form, 'Close').click();
+
+    await openWebhooks('#two');
+    await create('jenkins', `${own}|x`, 'Enter a URL that ends with /hooks/ and a code');
+    await create('jenkins', '', 'If it is your webhook, enter its existing URL to add this room.');
+    await create('hudson', own, 'A webhook with another name has this URL.');
+    await create('backup', others, 'Only the creator of backup or an operator of this server can add a room');
+    await expectAccessible(quinn, 'existing URL');
+    await create('jenkins', ` ${site}/hooks/${own} `, 'The URL for jenkins.');
+    const [, body = '', url = ''] = /^curl -d '(.*)' (.*)$/.exec(await form.locator('pre').innerText()) ?? [];
+    const headers = { 'content-type': 'application/x-www-form-urlencoded' };
+    await fetch(url, { method: 'POST', headers, body });
+    await until('the sample is posted to #two', async () => (await quinn.messages()).includes('Hello'));
+    expect((await client.askAll('hooks|#one')).join()).toContain('[1 webhook]');
+    expect(quinn.errors).toEqual([]);
+    await quinn.page.context().close();
+  });
+
   it('shows the rooms and webhooks of a deactivated owner, and gives a room a new owner', async () => {
     const hook = `hook|#sales|leads|${'x'.repeat(32)}`;
     await account('gus', 'create|#sales', 'room|#sales|display|Vertrieb Süd', 'create|#solo', hook);

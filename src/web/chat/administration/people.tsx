@@ -9,8 +9,8 @@ import { usePeopleSearch } from '../ui/async-effect.ts';
 import { Avatar, InputField } from '../ui/elements.tsx';
 import { Invite } from './invitations.tsx';
 import { RoomsOwnedBy } from './ownerless-rooms.tsx';
-import { NoteForm, Rows, Summary, useAction, type TabProps } from './parts.tsx';
-import { WebhooksCreatedBy } from './webhooks.tsx';
+import { NoteForm, Rows, Summary, useAction, useList, type TabProps } from './parts.tsx';
+import { WebhooksCreatedBy, hookIn } from './webhooks.tsx';
 
 const BY_NAME = new Intl.Collator(locale);
 
@@ -28,6 +28,9 @@ export function People(tab: TabProps): JSX.Element {
     [state.people],
   );
   const found = useMemo(() => findNames(sorted, wanted, Infinity), [sorted, wanted]);
+  // A webhook's bot cannot be deactivated, but other bots can. A new bot may belong to a new webhook.
+  const { lines } = useList(session, 'webhooks', sorted.filter((it) => it.isBot).length);
+  const webhookBots = useMemo(() => lines && new Set(lines.map((it) => hookIn(it).bot)), [lines]);
   return (
     <>
       <Invite {...tab} />
@@ -36,7 +39,7 @@ export function People(tab: TabProps): JSX.Element {
       <Rows
         key={wanted}
         rows={found.map((it) => (
-          <PersonRow key={it.name} person={it} {...tab} />
+          <PersonRow key={it.name} person={it} isWebhook={it.isBot && webhookBots?.has(it.name)} {...tab} />
         ))}
       />
       {found.length === 0 && (
@@ -48,7 +51,13 @@ export function People(tab: TabProps): JSX.Element {
   );
 }
 
-function PersonRow({ person, ...tab }: TabProps & { readonly person: Person }): JSX.Element {
+interface PersonRowProps extends TabProps {
+  readonly person: Person;
+  /** Undefined for a bot until the webhooks are loaded. */
+  readonly isWebhook: boolean | undefined;
+}
+
+function PersonRow({ person, isWebhook, ...tab }: PersonRowProps): JSX.Element {
   const { name, displayName, isBot, isAdministrator, isDeactivated } = person;
   const shown = shownName(tab.state.people, name);
   const [isAsking, setIsAsking] = useState(false);
@@ -69,9 +78,13 @@ function PersonRow({ person, ...tab }: TabProps & { readonly person: Person }): 
       <Avatar name={name} shown={shown} />
       <Summary
         title={displayName || name}
-        details={[displayName && name, isBot && say('isBot'), accountLabel(person)]}
+        details={[
+          displayName && name,
+          isBot && say(isWebhook === true ? 'isWebhook' : 'isBot'),
+          accountLabel(person),
+        ]}
       />
-      {!isAdministrator && (
+      {!isAdministrator && isWebhook === false && (
         <span class="actions">
           {!isDeactivated && !isBot && (
             <button

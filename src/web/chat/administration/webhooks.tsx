@@ -1,4 +1,7 @@
-/* The webhooks of all rooms. A line is the room, followed by the webhook's line of the query `hooks`. */
+/*
+ * The webhooks of all rooms. A line is the room, followed by the webhook's line of the query `hooks`. A
+ * webhook has one line for each of its rooms.
+ */
 
 import type { JSX } from 'preact';
 import { readHook, type Hook } from '../../../client/rooms.ts';
@@ -7,7 +10,7 @@ import { say } from '../i18n/say.ts';
 import { conversationName, shownName } from '../model/names.ts';
 import { FollowUp, List, RevocableRow, useList, type Entry, type TabProps } from './parts.tsx';
 
-const hookIn = (line: string): Hook => readHook(line.slice(line.indexOf('|') + 1));
+export const hookIn = (line: string): Hook => readHook(line.slice(line.indexOf('|') + 1));
 
 function entryOf(line: string, tab: TabProps): Entry {
   const [room = ''] = line.split('|');

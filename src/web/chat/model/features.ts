@@ -32,6 +32,7 @@ const FIRST_VERSION = {
   quietHours: 6,
   roomDisplayNames: 6,
   administrators: 7,
+  multiRoomWebhooks: 7,
 } as const;
 
 export type Feature = keyof typeof FIRST_VERSION;

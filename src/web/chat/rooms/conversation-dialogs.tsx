@@ -30,7 +30,7 @@ import {
   Sections,
   type Section,
 } from '../ui/dialog-parts.tsx';
-import { Avatar, Dialog, Problem } from '../ui/elements.tsx';
+import { Avatar, Dialog, InputField, Problem } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { RoomNameSettings } from './room-naming.tsx';
 import { RoomPeople } from './room-people.tsx';
@@ -85,7 +85,7 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
           <RoomSettings room={room} session={session} hasPostingRights={supports(state, 'postingRights')} />
         ),
       },
-      { title: say('webhooks'), content: <RoomHooks room={room} session={session} /> },
+      { title: say('webhooks'), content: <RoomHooks room={room} state={state} session={session} /> },
     );
   return (
     <Dialog title={conversationName(state, room.name)} onClose={onClose}>
@@ -248,34 +248,53 @@ function RoomSettings({ room, session, hasPostingRights }: RoomSettingsProps): J
   );
 }
 
-interface RoomHooksProps {
-  readonly room: Room;
-  readonly session: ChatSession;
-}
+type RoomHooksProps = Pick<RoomDialogProps, 'room' | 'state' | 'session'>;
+
+/** Matches a webhook's code, alone or at the end of its URL. */
+const HOOK_CODE = /(?<=^|\/hooks\/)[\w-]{16,128}(?=\/?$)/;
 
 /** Manages a room's webhooks. For its owner and operators. */
-function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
+function RoomHooks({ room, state, session }: RoomHooksProps): JSX.Element {
   const { shown } = useContext(NamesContext);
   const [hooks, setHooks] = useState<readonly Hook[] | null>(null);
-  const [created, setCreated] = useState<{ readonly name: string; readonly address: string } | null>(null);
+  const [created, setCreated] = useState<CreatedHook | null>(null);
   const [problem, setProblem] = useState('');
+  const [existingUrl, setExistingUrl] = useState('');
   const load = useCallback(async () => {
     setHooks(((await session.linesOf(`hooks|${room.name}`)) ?? []).map(readHook));
   }, [session, room.name]);
   useEffect(() => void load(), [load]);
   const sendAndReload = async (line: string): Promise<Outcome> => {
     const outcome = await session.command(line);
-    setProblem(outcome.kind === 'done' ? '' : outcome.why);
+    setProblem('');
     await load();
     return outcome;
   };
-  /** Creates a webhook with a random secret code. For an existing name, the new code replaces the old one. */
-  const createHook = async (name: string): Promise<Outcome> => {
-    const code = randomName();
+  const showProblem = (outcome: Outcome): void => setProblem(outcome.kind === 'done' ? '' : outcome.why);
+  /** Creates a webhook or replaces its code. The name and code of another room's webhook add this room. */
+  const createHook = async (name: string, existingCode?: string): Promise<Outcome> => {
+    const code = existingCode ?? randomName();
     const outcome = await sendAndReload(`hook|${room.name}|${name}|${code}`);
-    setCreated(outcome.kind === 'done' ? { name, address: `${location.origin}/hooks/${code}` } : null);
+    // Without a channel, a post goes to the webhook's first room.
+    const body = existingCode === undefined ? 'Hello' : JSON.stringify({ channel: room.name, text: 'Hello' });
+    setCreated(outcome.kind === 'done' ? { name, address: `${location.origin}/hooks/${code}`, body } : null);
     return outcome;
   };
+  const submit = async (name: string): Promise<Outcome> => {
+    const code = HOOK_CODE.exec(existingUrl.trim())?.[0];
+    if (code === undefined && existingUrl.trim() !== '')
+      return { kind: 'refused', why: say('badWebhookUrl') };
+    const outcome = await createHook(name.replaceAll(' ', '-'), code);
+    if (outcome.kind === 'done') setExistingUrl('');
+    return outcome;
+  };
+  const existingUrlField = supports(state, 'multiRoomWebhooks') && (
+    <details onToggle={({ currentTarget }) => currentTarget.open || setExistingUrl('')}>
+      <summary>{say('useExistingUrl')}</summary>
+      <p class="soft">{say('existingUrlHelp')}</p>
+      <InputField label={say('existingUrl')} autocomplete="off" value={existingUrl} onText={setExistingUrl} />
+    </details>
+  );
   return (
     <>
       <p class="soft">{say('webhookHelp')}</p>
@@ -284,7 +303,8 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
         button={say('generate')}
         scope={room.name}
         maxLength={28}
-        onSubmit={(name) => createHook(name.replaceAll(' ', '-'))}
+        fieldFor={() => existingUrlField}
+        onSubmit={submit}
       />
       {created !== null && <NewWebhookUrl key={created.address} {...created} />}
       <Problem text={problem} />
@@ -302,7 +322,7 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
                 variant=""
                 question={say('confirmReplaceWebhook', { name: hook.name })}
                 yes={say('hookReplaceYes')}
-                onYes={() => void createHook(hook.name)}
+                onYes={() => void createHook(hook.name).then(showProblem)}
               >
                 {say('hookReplace')}
                 <span class="for-readers"> {hook.name}</span>
@@ -310,7 +330,7 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
               <ConfirmButton
                 question={say('confirmDeleteWebhook', { name: hook.name })}
                 yes={say('deleteWebhook')}
-                onYes={() => void sendAndReload(`unhook|${room.name}|${hook.name}`)}
+                onYes={() => void sendAndReload(`unhook|${room.name}|${hook.name}`).then(showProblem)}
               >
                 {say('revoke')}
                 <span class="for-readers"> {hook.name}</span>
@@ -324,13 +344,20 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
   );
 }
 
+interface CreatedHook {
+  readonly name: string;
+  readonly address: string;
+  /** The body of a sample post. */
+  readonly body: string;
+}
+
 /** Shows a new webhook's URL, which cannot be retrieved later. */
-function NewWebhookUrl({ name, address }: { readonly name: string; readonly address: string }): JSX.Element {
+function NewWebhookUrl({ name, address, body }: CreatedHook): JSX.Element {
   return (
     <div class="new-address" role="status">
       <Copyable label={say('webhookUrlFor', { name })} text={address} />
       <p class="soft">{say('tryIt')}</p>
-      <pre>{`curl -d 'Hello' ${address}`}</pre>
+      <pre>{`curl -d '${body}' ${address}`}</pre>
     </div>
   );
 }

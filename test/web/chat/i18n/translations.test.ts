@@ -96,6 +96,9 @@ it("a known refusal is shown in the page's wording, and an unknown one in the no
     'A password needs at least 6 characters.',
   );
   expect(refusalSentence('[an operator has closed this account]')).toBe('This account is deactivated.');
+  expect(refusalSentence('[a webhook can post to 100 rooms at most: create another webhook]')).toBe(
+    'A webhook can post in at most 100 rooms. Create another webhook.',
+  );
   expect(refusalSentence('[the moon is full]')).toBe('The moon is full.');
 });
 
