@@ -196,7 +196,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     expect(await post()).toBe(false);
   });
 
-  it("offers to deactivate a bot, but not a webhook's bot", async () => {
+  it("offers to deactivate a bot, but not a webhook's bot, even after its deletion", async () => {
     await account('helper-bot', 'profile|bot|yes');
     await account('nils', 'create|#builds', `hook|#builds|ci|${'c'.repeat(32)}`);
     await openTab('People');
@@ -204,6 +204,12 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     await row(screen, 'ci-bot').getByText('webhook (revoke it under Webhooks)').waitFor();
     expect(await row(screen, 'ci-bot').getByRole('button').count()).toBe(0);
     await deactivate('helper-bot');
+
+    await screen.getByRole('tab', { name: 'Webhooks' }).click();
+    await revoke('ci in #builds');
+    await screen.getByRole('tab', { name: 'People' }).click();
+    await button(screen, 'Reactivate helper-bot').waitFor();
+    await row(screen, 'ci-bot').waitFor({ state: 'detached' });
   });
 
   it('revokes a webhook in one of its rooms, and leaves it in the other', async () => {

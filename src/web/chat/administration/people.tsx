@@ -5,7 +5,7 @@ import { locale, say } from '../i18n/say.ts';
 import { findNames, shownName } from '../model/names.ts';
 import { accountLabel } from '../model/roles.ts';
 import { DEBOUNCE_MS } from '../navigation/directory.tsx';
-import { usePeopleSearch } from '../ui/async-effect.ts';
+import { useAsyncEffect, usePeopleSearch } from '../ui/async-effect.ts';
 import { Avatar, InputField } from '../ui/elements.tsx';
 import { Invite } from './invitations.tsx';
 import { RoomsOwnedBy } from './ownerless-rooms.tsx';
@@ -57,7 +57,7 @@ interface PersonRowProps extends TabProps {
   readonly isWebhook: boolean | undefined;
 }
 
-function PersonRow({ person, isWebhook, ...tab }: PersonRowProps): JSX.Element {
+function PersonRow({ person, isWebhook, ...tab }: PersonRowProps): JSX.Element | null {
   const { name, displayName, isBot, isAdministrator, isDeactivated } = person;
   const shown = shownName(tab.state.people, name);
   const [isAsking, setIsAsking] = useState(false);
@@ -72,6 +72,13 @@ function PersonRow({ person, isWebhook, ...tab }: PersonRowProps): JSX.Element {
     clearOutcome();
     setIsAsking(!isAsking);
   };
+  // A webhook's bot is deleted with its last room, but the page still has its profile.
+  const [isDeleted, setIsDeleted] = useState(false);
+  useAsyncEffect([isWebhook], async () => {
+    if (isBot && isWebhook === false)
+      setIsDeleted((await tab.session.linesOf(`people|@${name}`))?.length === 0);
+  });
+  if (isDeleted) return null;
   const forReaders = <span class="for-readers"> {shown}</span>;
   return (
     <li>
