@@ -26,8 +26,10 @@ export const HOSTILE = 'eve';
 export const BYSTANDER = 'bob';
 /** An ordinary room of ann, bob and eve, which every hostile chat has. */
 export const COMMON_ROOM = '#hall';
-/** eve's webhook, which serves as many of her rooms as it may. `AllCommands` also draws its name and key. */
+/** eve's webhook, which serves her first rooms. `AllCommands` also draws its name and key. */
 export const WEBHOOK = { name: 'disk', key: 'k1' };
+/** A webhook serves at most 100 rooms. A small chat has only 55, so both sizes use fewer. */
+const WEBHOOK_ROOMS = 50;
 /** The vocabulary of all texts. No text has the last word. */
 export const WORDS = ['tea', 'cake', 'scone'] as const;
 
@@ -238,7 +240,8 @@ export class HostileChat {
     const { isMany, open } = PLACES[shape.place];
     const count = isMany ? Math.ceil(size / COMMANDS_PER_CONVERSATION) : 1;
     this.places = Array.from({ length: count }, (_, at) => open(this, at)).filter((it) => it !== '');
-    this.inEachRoom((room) => this.eve({ kind: 'hook', room, ...WEBHOOK }));
+    for (const room of this.places.slice(0, WEBHOOK_ROOMS))
+      if (room.startsWith('#')) this.eve({ kind: 'hook', room, ...WEBHOOK });
     for (const to of this.places) this.write(to, 'tea');
     const { before, after }: BystanderSteps = BYSTANDERS[shape.bystander];
     before?.(this);
