@@ -179,9 +179,8 @@ describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version
     const creator = new Dialogue(await cluster.connect('n2'));
     await creator.ask('0|host123');
     await creator.ask('create|#kitchen');
-    expect(await creator.askTagged(`#q|hook|#kitchen|${HOOK_NAME}|${HOOK_CODE}`)).toEqual([
-      expect.stringMatching(/^#q\|ok\|/),
-    ]);
+    const added = await creator.ask(`hook|#kitchen|${HOOK_NAME}|${HOOK_CODE}`);
+    expect(added.at(-1)).toContain('kettle-bot posts to #kitchen');
     for (const channel of ['#kitchen', '#hall']) {
       const text = `boiling in ${channel}`;
       const reply = await fetch(`http://${formatAddress(cluster.node('n2').http)}/hooks/${HOOK_CODE}`, {

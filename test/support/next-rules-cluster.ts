@@ -13,7 +13,7 @@ const PROGRAM = `
 `;
 
 /** Bundles `conclave` into a folder, with the unreleased rules switched on. Returns the file to run. */
-export const buildWithNextRules = (folder: string): Promise<string> => buildProgram(folder, PROGRAM);
+const buildWithNextRules = (folder: string): Promise<string> => buildProgram(folder, PROGRAM);
 
 /** Starts a new cluster that uses the unreleased rules. `program` restarts its nodes, and runs commands. */
 export async function launchWithNextRules(

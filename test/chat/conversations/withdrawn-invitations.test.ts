@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import { NEWEST } from '../../../src/chat/newest-version.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
-import { TypingUsers } from './typing-users.ts';
+import { TypingUsersOnVersion5, type TypingUsers } from './typing-users.ts';
 
 const JOINED = '[you are in #den]';
 const HIDDEN = '[there is no room #den]';
@@ -25,7 +25,8 @@ const SANCTIONS = {
 
 /** ann owns the private room #den. She has invited cleo, and bob has invited eve. The rules are version 6. */
 beforeEach(() => {
-  users = new TypingUsers('ann', 'bob', 'cleo', 'dan', 'eve');
+  users = new TypingUsersOnVersion5('ann', 'bob', 'cleo', 'dan', 'eve');
+  users.chat.machine.behaviourChanged(6);
   users.typeAll('ann', 'create|#den|invited', 'invite|#den|bob', 'invite|#den|cleo');
   users.typeAll('bob', 'join|#den', 'invite|#den|eve');
 });

@@ -3,7 +3,12 @@
 import { EXTERNAL_SERVICE_STEPS } from './external-service-steps.ts';
 import { HTTP_STEPS, IRC_STEPS, PIPE_STEPS, type Step } from './steps.ts';
 import { DELETION_STEPS, VERSION_6_STEPS } from './version-6-steps.ts';
-import { ADMINISTRATION_STEPS, DELETION_BY_DATE_STEPS, VERSION_7_STEPS } from './version-7-steps.ts';
+import {
+  ADMINISTRATION_STEPS,
+  DELETION_BY_DATE_STEPS,
+  FIRST_ADMINISTRATION_STEPS,
+  VERSION_7_STEPS,
+} from './version-7-steps.ts';
 
 type TitledStep = readonly [title: string, step: Step];
 
@@ -16,6 +21,7 @@ const ircStep = (word: string, lines: readonly string[]): Step =>
     : { run: async ({ ircClient }) => (await ircClient()).send(lines), expects: /label=last/, isPaced: true };
 
 const pipeSteps = Object.entries(PIPE_STEPS);
+const externalSteps = Object.entries(EXTERNAL_SERVICE_STEPS);
 
 export const ITINERARY: readonly TitledStep[] = [
   // These run before any device logs in, because a device would receive the mailbox that `collect` must find.
@@ -28,7 +34,9 @@ export const ITINERARY: readonly TitledStep[] = [
   ...Object.entries(VERSION_7_STEPS),
   ...Object.entries(IRC_STEPS).map(([word, lines]): TitledStep => [`IRC ${word}`, ircStep(word, lines)]),
   ...Object.entries(HTTP_STEPS),
-  ...Object.entries(EXTERNAL_SERVICE_STEPS),
+  ...externalSteps.slice(0, 1),
+  ...Object.entries(FIRST_ADMINISTRATION_STEPS),
+  ...externalSteps.slice(1),
   ...Object.entries(ADMINISTRATION_STEPS),
   ...Object.entries(DELETION_STEPS),
   ...Object.entries(DELETION_BY_DATE_STEPS),

@@ -79,10 +79,10 @@ async function postFilesToSlack(attempt: Attempt): Promise<string> {
   return postJson(attempt, '/api/files.completeUploadExternal', { files, channel_id: 'big' });
 }
 
-/** Uploads the most files that one form can have, with nearly the most fields. */
+/** Uploads the most files that one form can have, and fills its other parts with fields. */
 function uploadToMattermost(attempt: Attempt, bytes: number): Promise<string> {
   const form = multipart([
-    ...times(99, () => ['name="client_ids"', 'a'.repeat(2_000)] as const),
+    ...times(90, () => ['name="client_ids"', 'a'.repeat(2_000)] as const),
     // The content resembles the boundary, which slows the parser down.
     ...times(MAX_FILES, (at) => [`name="files"; filename="${at}.txt"`, '\r\n--'.repeat(bytes / 4)] as const),
   ]);
@@ -151,12 +151,25 @@ const withoutOwner = ({ run, expects }: Step): Step => ({
   expects,
 });
 
-/** In the order in which they run. They need email and single sign-on (`EXTERNAL_SERVICE_STEPS`). */
-export const ADMINISTRATION_STEPS: Readonly<Record<string, Step>> = {
+/** These run once email is on, before another step uses up the password links that an address may request. */
+export const FIRST_ADMINISTRATION_STEPS: Readonly<Record<string, Step>> = {
   'POST /people/:name/admin': request(async (attempt) => {
     await attempt.connect().send([`1|${administrator(attempt)}|${PASSWORD}`]);
     return attempt.http('POST', `/people/${administrator(attempt)}/admin`, {});
   }),
+  "an administrator's password link": {
+    async run(attempt) {
+      const name = `locked${attempt.round}`;
+      await attempt.connect().send([`1|${name}|a password to forget`]);
+      await attempt.http('POST', `/people/${name}/address`, { mail: `${name}@example.com` });
+      return asAdministrator(() => [`admin|password-link|${name}`]).run(attempt);
+    },
+    expects: OK,
+  },
+};
+
+/** In the order in which they run. They need single sign-on (`EXTERNAL_SERVICE_STEPS`). */
+export const ADMINISTRATION_STEPS: Readonly<Record<string, Step>> = {
   administration: withoutOwner(
     asAdministrator(() =>
       ['', '|invitations', '|webhooks', '|rooms', '|audit', '|members|#big'].map(
@@ -171,9 +184,6 @@ export const ADMINISTRATION_STEPS: Readonly<Record<string, Step>> = {
   "an administrator's invitations": asAdministrator(() =>
     times(20, () => `admin|invite|${randomCode().replaceAll(/[-_]/g, 'x')}|${'é'.repeat(200)}`),
   ),
-  "an administrator's password link": asAdministrator(({ round }) => [
-    `admin|password-link|forgetful${round}`,
-  ]),
   "an administrator's choice of an owner": withoutOwner(
     asAdministrator(() => [`admin|owner|#big|${person(1)}`]),
   ),
