@@ -108,7 +108,7 @@ async function createPost(poster: HookPoster, sender: Sender): Promise<object> {
   };
 }
 
-/** The body is a form with files, or else the file itself. An upload belongs to no room until it is posted. */
+/** The body is a form with files, or else the file itself. An upload has no room until it is posted. */
 async function uploadFiles(poster: HookPoster, sender: Sender): Promise<object> {
   const { request } = sender;
   const { body, uploads } = await poster.receiveFiles(sender, async (receiver) => {

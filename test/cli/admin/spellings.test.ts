@@ -86,7 +86,9 @@ describe('conclave people', () => {
       expect(line).toContain(shared);
       return line.replace(shared, '');
     });
-    expect(grammar?.sort()).toEqual(RELEASED.toSorted());
+    // `hook` has gained an option, because it shares its declaration with `webhooks create`.
+    const expected = RELEASED.map((line) => (line.startsWith('hook ') ? `${line} --code <text>` : line));
+    expect(grammar?.sort()).toEqual(expected.toSorted());
   });
 
   it.each([

@@ -76,7 +76,9 @@ describe('piped runs on one account', () => {
   it('all post once, if five times as many start together as the account has clients', async () => {
     await (await member('burst')).close();
     const jobs = Array.from({ length: 5 * LIMITS.clientsPerAccount }, (_, index) => `job ${index}`);
-    const results = await Promise.all(jobs.map((job) => start(`/login burst\n/to #builds ${job}\n`).end()));
+    const runs = jobs.map(() => start('/login burst\n'));
+    for (const run of runs) await run.untilPrinted('is now logged in');
+    const results = await Promise.all(runs.map((run, index) => run.end(`/to #builds ${jobs[index]}\n`)));
     expect(results).toMatchObject(jobs.map(() => ({ succeeded: true })));
     expect((await postsOf('burst')).toSorted()).toEqual(jobs.toSorted());
   });

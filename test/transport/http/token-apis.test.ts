@@ -1,4 +1,4 @@
-/* The responses of Slack's and Mattermost's APIs to failures and bad input, with a stub in place of the chat. */
+/* How Slack's and Mattermost's APIs answer failures and bad input, with a stub in place of the chat. */
 
 import { describe, expect, it } from 'vitest';
 import { refused, type ChatResult } from '../../../src/chat/state/result.ts';
