@@ -94,7 +94,7 @@ export const uploadBugs: readonly Mutant[] = [
     breaks:
       'An upload returns without waiting for replication, so an acknowledged message can lose its file with one node.',
     file: 'src/uploads/file-store.ts',
-    find: "return (await replicated) === 'safe' ? upload : null;",
+    find: "return (await replicated) === 'safe' ? upload : 'unavailable';",
     replace: 'void replicated;\n    return upload;',
     heldBy: FILE_STORE_TEST,
   },
