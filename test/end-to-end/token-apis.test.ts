@@ -115,7 +115,7 @@ describe("Slack's client", () => {
     const attachments = [{ color: 'danger', text: 'two tests failed' }];
     const { channel, ts } = await slack().chat.postMessage({ channel: '#dev', text: '*build*', attachments });
     expect(await lastLine('#dev')).toMatch(/ci-bot.*\*\*build\*\*.*two tests failed 🔴$/);
-    await slack(CODE, 'n3').chat.postMessage({ channel: channel!, thread_ts: ts, text: 'fixed' });
+    await slack(CODE, 'n3').chat.postMessage({ channel: channel!, thread_ts: ts!, text: 'fixed' });
     expect((await request(`thread|${Number(ts!.split('.')[1])}`)).at(-1)).toMatch(/fixed$/);
   });
 

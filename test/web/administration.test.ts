@@ -13,8 +13,7 @@ import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { TestMailServer } from '../support/mail-server.ts';
-import { launchWithNextRules } from '../support/next-rules-cluster.ts';
-import type { RealCluster } from '../support/real-cluster.ts';
+import { RealCluster } from '../support/real-cluster.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
@@ -45,10 +44,11 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
   beforeAll(async () => {
     process.env['NODE_EXTRA_CA_CERTS'] = CA_FILE;
     mail = await TestMailServer.open();
-    [{ cluster }, browser] = await Promise.all([
-      launchWithNextRules({ nodes: 1, secret: 'one-secret-for-all-nodes-and-operators' }),
+    [cluster, browser] = await Promise.all([
+      RealCluster.launch({ nodes: 1, secret: 'one-secret-for-all-nodes-and-operators' }),
       startChromium(chromium ?? ''),
     ]);
+    await cluster.untilNewestRules();
     site = `http://${formatAddress(cluster.node('n1').http)}`;
     await operator('POST', '/mail', { server: mail.address, from: 'chat@example.com' });
     mia = await signUp('Mia Müller');
