@@ -4,7 +4,7 @@ import { collectGarbage } from '../support/heap.ts';
 
 describe('unlessStopped', () => {
   it('rejects the current step and later ones after the stop', async () => {
-    let stop = (_: Error): void => undefined;
+    let stop!: (reason: Error) => void;
     const run = unlessStopped(new Promise<never>((_, reject) => (stop = reject)));
     expect(await run(Promise.resolve(1))).toBe(1);
     const stalled = run(new Promise(() => undefined));

@@ -1,5 +1,7 @@
 /* Slack's and Mattermost's own clients post to a real cluster, with a webhook's code as their token. */
 
+// oxlint-disable unicorn/require-post-message-target-origin -- Slack's method has the name of a window's.
+
 import { randomBytes } from 'node:crypto';
 import { Client4 } from '@mattermost/client';
 import { LogLevel, WebClient } from '@slack/web-api';
@@ -188,7 +190,7 @@ describe("Mattermost's client", () => {
   });
 
   it('posts Markdown unchanged, and replies with a file that another node received', async () => {
-    const root = await mattermost().createPost({ channel_id: 'dev', message: '*soon* @channel' } as never);
+    const root = await mattermost().createPost({ channel_id: 'dev', message: '*soon* @channel' });
     expect(await lastLine('#dev')).toMatch(/\|\*soon\* @all$/);
     const bytes = randomBytes(400_000);
     const { file_infos: infos, client_ids: clientIds } = await mattermost(CODE, 'n1').uploadFile(
@@ -196,11 +198,11 @@ describe("Mattermost's client", () => {
     );
     expect([infos, clientIds]).toMatchObject([[{ name: 'dump.bin', size: bytes.length }], ['mine']]);
     const reply = { channel_id: root.channel_id, root_id: root.id, file_ids: [infos[0]!.id] };
-    expect(await mattermost().createPost(reply as never)).toMatchObject(reply);
+    expect(await mattermost().createPost(reply)).toMatchObject(reply);
     const [, line] = await request(`thread|${Number(root.id.slice(1))}`);
     expect((await download(line)).equals(bytes)).toBe(true);
     await expect(
-      mattermost().createPost({ channel_id: 'ops', root_id: root.id, message: 'elsewhere' } as never),
+      mattermost().createPost({ channel_id: 'ops', root_id: root.id, message: 'elsewhere' }),
     ).rejects.toMatchObject({ status_code: 400, server_error_id: 'api.post.create_post.root_id.app_error' });
   });
 
@@ -215,9 +217,7 @@ describe("Mattermost's client", () => {
 
   it('cannot read, or post to other rooms', async () => {
     await expect(mattermost().getPosts('ops')).rejects.toMatchObject({ status_code: 501 });
-    await expect(
-      mattermost().createPost({ channel_id: 'board', message: 'x' } as never),
-    ).rejects.toMatchObject({
+    await expect(mattermost().createPost({ channel_id: 'board', message: 'x' })).rejects.toMatchObject({
       status_code: 404,
       server_error_id: 'channel_not_found',
     });
@@ -291,9 +291,12 @@ describe('a killed leader', () => {
       // Mattermost's client does not retry by itself.
       sendEach('mattermost', (message) =>
         until('the post is acknowledged', () =>
-          mattermostClient.createPost({ channel_id: 'board', message } as never).then(
+          mattermostClient.createPost({ channel_id: 'board', message }).then(
             () => true,
-            (error) => void expect(error).toMatchObject({ status_code: 503 }),
+            (error) => {
+              expect(error).toMatchObject({ status_code: 503 });
+              return false;
+            },
           ),
         ),
       ),

@@ -122,9 +122,10 @@ async function streamForm(
     yield beginning;
     for await (const chunk of request.raw.readableEnded ? [] : chunksOf(request)) {
       bytesLeft -= chunk.length;
-      if (bytesLeft < 0) return fail(tooLarge());
+      if (bytesLeft < 0) break;
       yield chunk;
     }
+    if (bytesLeft < 0) fail(tooLarge());
   }
   const source = Readable.from(chunks(), { objectMode: false });
   try {

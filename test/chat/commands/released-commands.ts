@@ -1,0 +1,473 @@
+/*
+ * Golden bytes of the commands that releases have stored, in hexadecimal: the code, a space, then
+ * the fields. Add a row for each new command. Never change an existing row.
+ *
+ * The kinds are stored words, which docs/glossary.md translates; only their bytes matter here. An encoded
+ * command also has a format byte (01) before its code, and the connection number after it.
+ */
+
+import type { CommandBody } from '../../../src/chat/commands/index.ts';
+import { accountIndex, clientKey, conversationIndex, messageId } from '../../../src/chat/ids.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
+
+export const KEY = '00112233445566778899aabbccddeeff';
+export const AT_MS = Date.UTC(2026, 0, 31, 12);
+const CHECKED = {
+  kind: 'checked',
+  account: accountIndex(300),
+  credentialVersion: 2,
+  passwordMatches: true,
+} as const;
+
+/** The commands of versions 1 to 3 of the rules. */
+const COMMANDS: readonly (readonly [CommandBody, string])[] = [
+  [{ kind: 'create', name: 'Ann', passwordHash: null }, '01 03416e6e00'],
+  [{ kind: 'create', name: 'Ann', passwordHash: 'scrypt$x' }, '01 03416e6e01087363727970742478'],
+  [{ kind: 'login', id: 'ann123', proof: { kind: 'none' } }, '02 06616e6e31323300'],
+  [{ kind: 'login', id: 'ann123', proof: CHECKED }, '02 06616e6e31323302ac0202'],
+  [
+    {
+      kind: 'login',
+      id: 'ann123',
+      proof: { kind: 'checked', account: accountIndex(300), credentialVersion: 2, passwordMatches: false },
+    },
+    '02 06616e6e31323301ac0202',
+  ],
+  [{ kind: 'logout' }, '03'],
+  [{ kind: 'send', to: 'bob', text: 'héllo', wallTimeMs: AT_MS }, '04 03626f6280bcb29fc1330668c3a96c6c6f'],
+  [{ kind: 'collect', id: 'ann123' }, '05 06616e6e313233'],
+  [{ kind: 'delivered', upTo: 5000 }, '06 8827'],
+  [{ kind: 'delete', id: 'ann123' }, '07 06616e6e313233'],
+  [{ kind: 'hello', client: clientKey(KEY), floor: 7 }, '08 0100112233445566778899aabbccddeeff07'],
+  [{ kind: 'acknowledge', message: messageId(42) }, '09 2a'],
+  [{ kind: 'found', room: '#den', entry: 'open', shows: 'all' }, '0a 042364656e0001'],
+  [{ kind: 'found', room: '#den', entry: 'invited', shows: 'joining' }, '0a 042364656e0100'],
+  [{ kind: 'join', room: '#den' }, '0b 042364656e'],
+  [{ kind: 'leave', room: '#den' }, '0c 042364656e'],
+  [{ kind: 'invite', room: '#den', name: 'bob' }, '0d 042364656e03626f62'],
+  [{ kind: 'remove', room: '#den', name: 'bob' }, '0e 042364656e03626f62'],
+  [{ kind: 'hand-on', room: '#den', name: 'bob' }, '0f 042364656e03626f62'],
+  [{ kind: 'topic', room: '#den', topic: 'Tea' }, '10 042364656e03546561'],
+  [{ kind: 'edit', message: messageId(42), text: 'hi' }, '11 2a026869'],
+  [{ kind: 'erase', message: messageId(42) }, '12 2a'],
+  [{ kind: 'read', conversation: 'bob', message: messageId(42), seen: false }, '13 03626f622a'],
+  [{ kind: 'block', name: 'bob' }, '14 03626f62'],
+  [{ kind: 'unblock', name: 'bob' }, '15 03626f62'],
+  [{ kind: 'hello-device', client: clientKey(KEY), floor: 7 }, '16 0100112233445566778899aabbccddeeff07'],
+  [{ kind: 'clock', wallTimeMs: AT_MS }, '17 80bcb29fc133'],
+  [{ kind: 'trim' }, '18'],
+  [
+    {
+      kind: 'configure',
+      limits: { rooms: 1, roomMembers: 2, roomsOfAccount: 3, blocked: 4, historyLines: 5, historyDays: 300 },
+    },
+    '19 0102030405ac02',
+  ],
+  [{ kind: 'change-password', proof: CHECKED, passwordHash: 'scrypt$x' }, '1a 02ac0202087363727970742478'],
+  [
+    { kind: 'choose-password', id: 'ann123', proof: CHECKED, passwordHash: 'scrypt$x' },
+    '1b 06616e6e31323302ac0202087363727970742478',
+  ],
+  [
+    { kind: 'register', invitation: KEY, name: 'Ann', passwordHash: null },
+    '1c 0100112233445566778899aabbccddeeff03416e6e00',
+  ],
+  [
+    { kind: 'register', invitation: KEY, name: 'Ann', passwordHash: 'scrypt$x' },
+    '1c 0100112233445566778899aabbccddeeff03416e6e01087363727970742478',
+  ],
+  [
+    {
+      kind: 'operate',
+      operator: 'root',
+      command: { kind: 'add', name: 'ann', passwordHash: 'scrypt$x', forMs: 1000 },
+    },
+    '1d 04726f6f740003616e6e087363727970742478e807',
+  ],
+  [
+    {
+      kind: 'operate',
+      operator: 'root',
+      command: { kind: 'reset', name: 'ann', passwordHash: 'scrypt$x', forMs: 1000 },
+    },
+    '1d 04726f6f740103616e6e087363727970742478e807',
+  ],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'log-out', name: 'ann' } },
+    '1d 04726f6f740203616e6e',
+  ],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'ban', name: 'ann', note: 'spam' } },
+    '1d 04726f6f740303616e6e047370616d',
+  ],
+  [{ kind: 'operate', operator: 'root', command: { kind: 'unban', name: 'ann' } }, '1d 04726f6f740403616e6e'],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'delete', name: 'ann' } },
+    '1d 04726f6f740503616e6e',
+  ],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'clear', name: 'ann', mail: 'kept' } },
+    '1d 04726f6f740603616e6e00',
+  ],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'clear', name: 'ann', mail: 'sent' } },
+    '1d 04726f6f740603616e6e01',
+  ],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'export', name: 'ann' } },
+    '1d 04726f6f740a03616e6e',
+  ],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'registration', registration: 'open' } },
+    '1d 04726f6f740700',
+  ],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'registration', registration: 'invited' } },
+    '1d 04726f6f740701',
+  ],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'registration', registration: 'closed' } },
+    '1d 04726f6f740702',
+  ],
+  [
+    {
+      kind: 'operate',
+      operator: 'root',
+      command: { kind: 'invite', key: KEY, uses: 3, forMs: 1000, note: 'team' },
+    },
+    '1d 04726f6f74080100112233445566778899aabbccddeeff03e807047465616d',
+  ],
+  [{ kind: 'operate', operator: 'root', command: { kind: 'revoke', invitation: 9 } }, '1d 04726f6f740909'],
+  [{ kind: 'make-pass', key: KEY }, '1e 0100112233445566778899aabbccddeeff'],
+  [{ kind: 'enter', id: 'ann123', key: KEY }, '1f 06616e6e3132330100112233445566778899aabbccddeeff'],
+];
+
+/** Added in version 4 of the rules, except for the three import commands of version 5. */
+const VERSION_4_COMMANDS: readonly (readonly [CommandBody, string])[] = [
+  [{ kind: 'reply', message: messageId(300), text: 'Hi' }, '28 ac02024869'],
+  [{ kind: 'notice', to: '#den', text: 'Hi' }, '29 042364656e024869'],
+  [{ kind: 'react', message: messageId(300), emoji: '👍' }, '2a ac0204f09f918d'],
+  [{ kind: 'unreact', message: messageId(300), emoji: '👍' }, '2b ac0204f09f918d'],
+  [{ kind: 'pin', message: messageId(300) }, '2c ac02'],
+  [{ kind: 'unpin', message: messageId(300) }, '2d ac02'],
+  [
+    {
+      kind: 'file',
+      to: '#den',
+      text: 'cat',
+      file: { id: KEY, name: 'cat.png', type: 'image/png', bytes: 300, checksum: 'ff' },
+    },
+    '2e 042364656e036361740100112233445566778899aabbccddeeff076361742e706e6709696d6167652f706e67ac02026666',
+  ],
+  [
+    {
+      kind: 'bring',
+      origin: 's C1',
+      beginning: { kind: 'room', name: '#den', topic: 'Tea', aside: '' },
+      after: 300,
+      authors: [{ account: accountIndex(1), name: 'ann' }],
+      lines: [
+        {
+          by: 0,
+          laterMs: 2,
+          answersBeforeMs: 1,
+          kind: 'edited',
+          text: 'hi',
+          reactions: [{ emoji: '+', by: [accountIndex(2)] }],
+          file: null,
+          isPinned: true,
+        },
+      ],
+      opening: {
+        members: [{ account: accountIndex(1), rank: 'operator' }],
+        entry: 'invited',
+        shows: 'all',
+        writes: 'operators',
+        topics: 'operators',
+      },
+    },
+    '45 047320433100042364656e0354656100ac02010103616e6e010002010102686901012b010200010101010201010101',
+  ],
+  [
+    {
+      kind: 'bring-people',
+      operator: 'root',
+      from: 's',
+      people: [
+        {
+          origin: 's U1',
+          account: 0,
+          name: 'ann',
+          displayName: 'Ann',
+          mail: 'a@b',
+          passwordHash: 'x',
+          forMs: 300,
+        },
+      ],
+    },
+    '52 04726f6f7401730104732055310003616e6e03416e6e036140620178ac02',
+  ],
+  [{ kind: 'unbring', operator: 'root', from: 's', origins: ['s C1'] }, '55 04726f6f740173010473204331'],
+  [{ kind: 'limit-files', file: 1, inAll: 2, ofSender: 300 }, '2f 0102ac02'],
+  [{ kind: 'sign-uploads', key: 'B' }, '37 0142'],
+  [{ kind: 'profile', part: 'status', words: 'Tea' }, '32 0103546561'],
+  [{ kind: 'notify', conversation: '#den', level: 'none' }, '33 042364656e02'],
+  [{ kind: 'room', room: '#den', setting: 'entry', to: 'open' }, '34 042364656e01046f70656e'],
+  [{ kind: 'rank', room: '#den', name: 'bob', rank: 'banned' }, '35 042364656e03626f6202'],
+  [{ kind: 'welcome' }, '36'],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'welcome', rooms: '#den' } },
+    '1d 04726f6f740b042364656e',
+  ],
+  [{ kind: 'hook', room: '#den', name: 'disk', key: KEY }, `3c 042364656e046469736b01${KEY}`],
+  [{ kind: 'unhook', room: '#den', name: 'disk' }, '3d 042364656e046469736b'],
+  [{ kind: 'post', key: KEY, text: 'full' }, `3e 01${KEY}0466756c6c`],
+  [{ kind: 'push', address: 'https://a', key: 'B', auth: 'c' }, '3f 0968747470733a2f2f6101420163'],
+  [{ kind: 'unpush', address: 'https://a' }, '40 0968747470733a2f2f61'],
+  [{ kind: 'end-push', address: 'https://a' }, '41 0968747470733a2f2f61'],
+  [{ kind: 'sign-push', key: 'B' }, '42 0142'],
+  [
+    { kind: 'attach', id: 'ann123', proof: { kind: 'none' }, after: messageId(300) },
+    '43 06616e6e31323300ac02',
+  ],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'hook', room: '#den', name: 'disk', key: KEY } },
+    `1d 04726f6f740c042364656e046469736b01${KEY}`,
+  ],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'unhook', room: '#den', name: 'disk' } },
+    '1d 04726f6f740d042364656e046469736b',
+  ],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'push', push: 'on', contact: 'mailto:a@b' } },
+    '1d 04726f6f740e000a6d61696c746f3a614062',
+  ],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'push-services', services: 'a:443' } },
+    '1d 04726f6f740f05613a343433',
+  ],
+];
+
+/** Added in version 5 of the rules. */
+const VERSION_5_COMMANDS: readonly (readonly [CommandBody, string])[] = [
+  [{ kind: 'room', room: '#den', setting: 'writes', to: 'nobody' }, '34 042364656e03066e6f626f6479'],
+  [{ kind: 'room', room: '#den', setting: 'topics', to: 'all' }, '34 042364656e0403616c6c'],
+  [{ kind: 'rank', room: '#den', name: 'bob', rank: 'speaker' }, '35 042364656e03626f6204'],
+  [{ kind: 'app', name: 'irssi', key: KEY }, `4b 05697273736901${KEY}`],
+  [{ kind: 'unapp', name: 'irssi' }, '4c 056972737369'],
+  [{ kind: 'log-in-app', id: 'ann123', key: KEY, after: messageId(300) }, `51 06616e6e31323301${KEY}ac02`],
+  [{ kind: 'read', conversation: 'bob', message: messageId(42), seen: true }, '13 03626f622a0201'],
+  [{ kind: 'talk', names: ['bob', 'cleo'] }, '47 0203626f6204636c656f'],
+  [{ kind: 'profile', part: 'quiet', words: '300' }, '32 0403333030'],
+  [
+    {
+      kind: 'answer',
+      message: messageId(300),
+      text: 'cat',
+      file: { id: KEY, name: 'cat.png', type: 'image/png', bytes: 300, checksum: 'ff' },
+    },
+    '4a ac02036361740100112233445566778899aabbccddeeff076361742e706e6709696d6167652f706e67ac02026666',
+  ],
+  [{ kind: 'star', conversation: '#den', star: true }, '48 042364656e01'],
+  [{ kind: 'unread', message: messageId(300) }, '49 ac02'],
+  [
+    { kind: 'vouch', company: KEY, mail: 'a@b', name: 'ann', displayName: 'Anna' },
+    `4d 01${KEY}0361406203616e6e04416e6e61`,
+  ],
+  [{ kind: 'mail' }, '4e'],
+  [{ kind: 'set-mail', account: accountIndex(300), mail: 'a@b' }, '54 ac0203614062'],
+  [{ kind: 'rest' }, '4f'],
+  [{ kind: 'mailed', account: accountIndex(300), upTo: messageId(300) }, '50 ac02ac02'],
+  [
+    { kind: 'renew-password', account: accountIndex(300), credentialVersion: 2, passwordHash: 'scrypt$x' },
+    '53 ac0202087363727970742478',
+  ],
+  [
+    { kind: 'limit-chat', memoryMB: 300, storedMessages: null, accounts: 2, mailboxMessages: null },
+    '44 01ac0200010200',
+  ],
+  [
+    {
+      kind: 'unsay',
+      account: accountIndex(300),
+      messages: [messageId(1), messageId(300)],
+      ended: [
+        { conversation: conversationIndex(3), first: messageId(1), last: messageId(300), isSeen: true },
+      ],
+    },
+    '46 ac020201ac02010301ac0201',
+  ],
+  [
+    {
+      kind: 'operate',
+      operator: 'root',
+      command: { kind: 'unsay', name: 'ann', room: '#den', sinceMs: 300, found: 2 },
+    },
+    '1d 04726f6f741003616e6e042364656eac0202',
+  ],
+  [
+    {
+      kind: 'operate',
+      operator: 'root',
+      command: {
+        kind: 'login',
+        login: 'on',
+        issuer: 'https://i',
+        client: 'c',
+        secret: 's',
+        name: 'n',
+        only: 'g=c',
+        mail: 'trusted',
+        days: 30,
+      },
+    },
+    '1d 04726f6f7411000968747470733a2f2f6901630173016e03673d63011e',
+  ],
+  [
+    {
+      kind: 'operate',
+      operator: 'root',
+      command: { kind: 'mail', mail: 'on', server: 'smtp://m', from: 'a@b', user: 'u', password: 'p' },
+    },
+    '1d 04726f6f74120008736d74703a2f2f6d0361406201750170',
+  ],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'address', name: 'ann', mail: 'a@b' } },
+    '1d 04726f6f741303616e6e03614062',
+  ],
+];
+
+/** A sample file, and below it its bytes. */
+const CAT = { id: KEY, name: 'cat.png', type: 'image/png', bytes: 300, checksum: 'ff' } as const;
+const CAT_BYTES = `01${KEY}076361742e706e6709696d6167652f706e67ac02026666`;
+
+/** Added in version 6 of the rules. */
+const VERSION_6_COMMANDS: readonly (readonly [CommandBody, string])[] = [
+  [{ kind: 'comment', message: messageId(42), text: 'hi' }, '56 2a026869'],
+  [
+    {
+      kind: 'files',
+      target: { kind: 'conversation', to: '#den' },
+      parts: [
+        { text: 'hi', file: CAT },
+        { text: '', file: CAT },
+      ],
+    },
+    `57 00042364656e02026869${CAT_BYTES}00${CAT_BYTES}`,
+  ],
+  [
+    { kind: 'files', target: { kind: 'reply', message: messageId(42) }, parts: [{ text: '', file: CAT }] },
+    `57 012a0100${CAT_BYTES}`,
+  ],
+  [
+    { kind: 'files', target: { kind: 'comment', message: messageId(42) }, parts: [{ text: '', file: CAT }] },
+    `57 022a0100${CAT_BYTES}`,
+  ],
+  [{ kind: 'activity-read', message: messageId(42), only: true }, '58 2a01'],
+  [{ kind: 'mute', message: messageId(42), muted: true }, '59 2a01'],
+  [{ kind: 'picture', file: CAT }, `5a 01${CAT_BYTES}`],
+  [{ kind: 'picture', file: null }, '5a 00'],
+  [
+    {
+      kind: 'revoke-imported',
+      operator: 'root',
+      origin: 'C1',
+      members: [{ account: accountIndex(300), rank: 'speaker' }],
+      closes: true,
+      archives: false,
+    },
+    '5c 04726f6f7402433101ac02020100',
+  ],
+  [{ kind: 'depart' }, '5f'],
+  [{ kind: 'invitation', key: KEY }, `60 01${KEY}`],
+  [
+    { kind: 'found', room: '#buro', entry: 'open', shows: 'all', displayName: 'Büro' },
+    '0a 05236275726f0001020542c3bc726f',
+  ],
+  [{ kind: 'room', room: '#den', setting: 'display', to: 'Den' }, '34 042364656e050344656e'],
+  [{ kind: 'profile', part: 'until', words: '300' }, '32 0503333030'],
+  [{ kind: 'profile', part: 'hours', words: '' }, '32 0600'],
+  [
+    {
+      kind: 'operate',
+      operator: 'root',
+      command: {
+        kind: 'settings',
+        values: [
+          { name: 'a', value: '1' },
+          { name: 'b', value: null },
+        ],
+      },
+    },
+    '1d 04726f6f7414020161010131016200',
+  ],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'remove-picture', name: 'ann' } },
+    '1d 04726f6f741503616e6e',
+  ],
+];
+
+/** A sample upload ticket, and below it its bytes. */
+const ticket = { account: accountIndex(300), clusterMs: 5000 };
+const TICKET_BYTES = 'ac028827';
+const POST = { kind: 'post', key: KEY, text: 'hi' } as const;
+const POST_BYTES = `3e 01${KEY}026869`;
+const operate = (command: OperatorCommand): CommandBody => ({ kind: 'operate', operator: 'root', command });
+
+/** Added in version 7 of the rules. */
+const VERSION_7_COMMANDS: readonly (readonly [CommandBody, string])[] = [
+  [
+    { kind: 'administer', action: { kind: 'invite', key: KEY, uses: 1, forMs: 5000, note: 'hi' } },
+    `61 0001${KEY}018827026869`,
+  ],
+  [{ kind: 'administer', action: { kind: 'revoke', invitation: 300 } }, '61 01ac02'],
+  [{ kind: 'administer', action: { kind: 'ban', name: 'bob', note: 'hi' } }, '61 0203626f62026869'],
+  [{ kind: 'administer', action: { kind: 'unban', name: 'bob' } }, '61 0303626f62'],
+  [{ kind: 'administer', action: { kind: 'unhook', room: '#den', name: 'ci' } }, '61 04042364656e026369'],
+  [{ kind: 'administer', action: { kind: 'owner', room: '#den', name: 'bob' } }, '61 05042364656e03626f62'],
+  [{ kind: 'administer', action: { kind: 'password-link', name: 'bob' } }, '61 0603626f62'],
+  [
+    {
+      kind: 'delete-before',
+      beforeMs: AT_MS,
+      messages: [messageId(42), messageId(300)],
+      mail: [{ account: accountIndex(300), message: messageId(7) }],
+    },
+    '62 80bcb29fc133022aac0201ac0207',
+  ],
+  [
+    { kind: 'file', to: '#den', text: 'hi', file: CAT, ticket },
+    `2e 042364656e026869${CAT_BYTES}02${TICKET_BYTES}`,
+  ],
+  [
+    { kind: 'answer', message: messageId(42), text: 'hi', file: CAT, ticket },
+    `4a 2a026869${CAT_BYTES}02${TICKET_BYTES}`,
+  ],
+  [
+    {
+      kind: 'files',
+      target: { kind: 'reply', message: messageId(42) },
+      parts: [{ text: '', file: CAT }],
+      ticket,
+    },
+    `57 012a0100${CAT_BYTES}02${TICKET_BYTES}`,
+  ],
+  [{ kind: 'picture', file: CAT, ticket }, `5a 01${CAT_BYTES}02${TICKET_BYTES}`],
+  [{ ...POST, roomIndex: conversationIndex(300) }, `${POST_BYTES}02ac02`],
+  [{ ...POST, thread: { message: messageId(42), isBroadcast: true } }, `${POST_BYTES}032a01`],
+  [{ ...POST, parts: [{ text: '', file: CAT }], ticket }, `${POST_BYTES}040100${CAT_BYTES}05${TICKET_BYTES}`],
+  [operate({ kind: 'grant-admin', name: 'ann' }), '1d 04726f6f741603616e6e'],
+  [operate({ kind: 'revoke-admin', name: 'ann' }), '1d 04726f6f741703616e6e'],
+  [operate({ kind: 'owner', room: '#den', name: 'ann' }), '1d 04726f6f7418042364656e03616e6e'],
+  [operate({ kind: 'require-sso', required: 'on' }), '1d 04726f6f741900'],
+  [operate({ kind: 'require-sso', required: 'off' }), '1d 04726f6f741901'],
+  [operate({ kind: 'delete-messages', beforeMs: AT_MS, found: 300 }), '1d 04726f6f741a80bcb29fc133ac02'],
+];
+
+export const ALL_COMMANDS = [
+  ...COMMANDS,
+  ...VERSION_4_COMMANDS,
+  ...VERSION_5_COMMANDS,
+  ...VERSION_6_COMMANDS,
+  ...VERSION_7_COMMANDS,
+];
