@@ -197,7 +197,7 @@ describe("Mattermost's client", () => {
       form(['channel_id', root.channel_id], ['client_ids', 'mine'], ['files', bytes, 'dump.bin']),
     );
     expect([infos, clientIds]).toMatchObject([[{ name: 'dump.bin', size: bytes.length }], ['mine']]);
-    const reply = { channel_id: root.channel_id, root_id: root.id, file_ids: [infos[0]!.id] };
+    const reply = { channel_id: root.channel_id, root_id: root.id, message: '', file_ids: [infos[0]!.id] };
     expect(await mattermost().createPost(reply)).toMatchObject(reply);
     const [, line] = await request(`thread|${Number(root.id.slice(1))}`);
     expect((await download(line)).equals(bytes)).toBe(true);
