@@ -180,6 +180,10 @@ export class Twin {
         break;
       case 'pass':
         this.#harness.cluster.timeMs += step.ms;
+        if (step.ms === 0) break;
+        // The chat learns the time from its next command, which only one twin may get.
+        this.#submit(this.#connectionFor(NODE), { kind: 'trim' });
+        this.#finishRetention();
         break;
       case 'notifications':
       case 'email':
@@ -284,8 +288,14 @@ export class Twin {
     if (this.#isObserved(by) && at !== null) this.#record('result', [JSON.stringify(this.#result, listed)]);
     // Nobody receives this. It checks that the two runs are twins.
     this.#record('outcome', [outcomeOf(this.#result)]);
-    // Every command advances retention, also those that other users' clients send after a mention. That is
-    // observable by design, so the twins finish retention at once.
+    this.#finishRetention();
+  }
+
+  /**
+   * Every command advances retention, also those that other users' clients send after a mention. That is
+   * observable by design, so the twins finish retention at once.
+   */
+  #finishRetention(): void {
     for (let left = MAX_TRIMS; left > 0 && this.machine.conversations()!.needsTrimming; left -= 1)
       this.#submit(this.#connectionFor(NODE), { kind: 'trim' });
   }
