@@ -83,7 +83,7 @@ export class ReferenceChat {
   /** Version 3: per-user quotas and operator commands. */
   enableVersion3(): void {
     const { state } = this;
-    if (state.conversations !== null) state.quotas = new ReferenceQuotas(state, state.conversations);
+    if (state.conversations !== null) state.quotas ??= new ReferenceQuotas(state, state.conversations);
   }
 
   /** Version 4: replies, notices, files, pins, ranks and webhooks. */

@@ -216,11 +216,12 @@ export class Importer {
   }
 
   *#undo(): ImportRun {
-    for (let lines = Infinity; ;) {
+    for (let before = ''; ;) {
       const ending = this.#undoableRooms(this.#facts());
-      const left = ending.reduce((sum, room) => sum + room.lines, 0);
-      if (ending.length === 0 || left >= lines) return;
-      lines = left;
+      // The total of lines can grow, because retention may remove the last line that a user wrote in a room.
+      const left = ending.map(({ origin, lines }) => `${origin} ${lines}`).join();
+      if (ending.length === 0 || left === before) return;
+      before = left;
       const origins = ending.map(({ origin }) => origin);
       yield { kind: 'unbring', operator: 'mover', from: ARCHIVE.origin, origins };
     }
