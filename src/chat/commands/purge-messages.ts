@@ -1,6 +1,6 @@
 /*
  * Lets an operator purge (remove) the messages of one account, such as a spammer, or all messages from before
- * a day. A large purge takes several commands. What happens to a message depends on its delivery: see
+ * a day. A large purge takes several commands. A message's treatment depends on its delivery: see
  * `ByDelivery`.
  */
 

@@ -1,6 +1,6 @@
 /*
  * The lists of the query `administration`, as lines of the pipe protocol. They show no message, topic or
- * credential. SECURITY.md says what they do show.
+ * credential. SECURITY.md lists their contents.
  */
 
 import type { AccountIndex } from '../ids.ts';

@@ -57,7 +57,7 @@ const FILES: FileService = {
 const MAX_PAGES = 6;
 /** How far the node's monotonic clock advances in a step. That keeps IRC clients within their rate limit. */
 const TICK_MS = 200;
-/** Pinned lines can keep history above its limit for ever. */
+/** Pinned lines can keep history above its limit indefinitely. */
 const MAX_TRIMS = 64;
 const MINUTE_MS = 60_000;
 
