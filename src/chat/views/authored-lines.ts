@@ -31,6 +31,8 @@ export interface AuthoredLines extends Readonly<Counts> {
   readonly received: readonly MessageId[];
   /** Messages from before conversations existed. They have an entry of their own, with conversation 0. */
   readonly mail?: readonly MailboxEntry[];
+  /** The size in kilobytes of each message that has more than one. Removing a message reads all of it. */
+  readonly kilobytes?: ReadonlyMap<MessageId, number>;
 }
 
 export type WrittenQuery =
@@ -89,6 +91,7 @@ function* findLines(
   for (let index = roomIndex ?? conversationIndex(1); index <= last; index = conversationIndex(index + 1)) {
     const waiting: MessageId[] = [];
     const received: MessageId[] = [];
+    const kilobytes = new Map<MessageId, number>();
     const counts = noCounts();
     scan: for (let batch = linesAfter(state, index, 0); batch.length > 0;) {
       yield* messages.cold.load(batch);
@@ -99,6 +102,7 @@ function* findLines(
         if (match === 'stop') break scan;
         if (head === undefined || !match) continue;
         (messages.isWaiting(id) ? waiting : received).push(id);
+        recordSize(messages, id, kilobytes);
         if (!isText(head.kind)) continue;
         counts.texts += 1;
         if (state.messageMetadata.get(id)?.file) counts.files += 1;
@@ -109,7 +113,13 @@ function* findLines(
     }
     while (turn.isOver()) yield;
     if (waiting.length + received.length === 0) continue;
-    written.push({ conversation: index, waiting, received, ...counts });
+    written.push({
+      conversation: index,
+      waiting,
+      received,
+      ...counts,
+      ...(kilobytes.size > 0 && { kilobytes }),
+    });
   }
   return written;
 }
@@ -120,6 +130,7 @@ function* findMail(
   matches: (id: MessageId) => boolean,
 ): Generator<Pause, readonly AuthoredLines[]> {
   const mail: MailboxEntry[] = [];
+  const kilobytes = new Map<MessageId, number>();
   const turn = new Turn();
   for (let account = accountIndex(1); account <= nameList.length; account++)
     for (let after = 0; ;) {
@@ -127,13 +138,20 @@ function* findMail(
       const [message] = accounts.get(account)?.mailbox.after(after, 1) ?? [];
       if (message === undefined || message >= conversations.firstLine) break;
       yield* messages.cold.load([message]);
-      if (matches(message)) mail.push({ account, message });
       after = message;
+      if (!matches(message)) continue;
+      mail.push({ account, message });
+      recordSize(messages, message, kilobytes);
     }
   const counts = { ...noCounts(), texts: mail.length, undelivered: mail.length };
   return mail.length === 0
     ? []
-    : [{ conversation: conversationIndex(0), waiting: [], received: [], mail, ...counts }];
+    : [{ conversation: conversationIndex(0), waiting: [], received: [], mail, kilobytes, ...counts }];
+}
+
+function recordSize(messages: ChatState['messages'], id: MessageId, kilobytes: Map<MessageId, number>): void {
+  const { start = 0, end = 0 } = messages.bytesOf(id) ?? {};
+  if (end - start > 1_000) kilobytes.set(id, Math.ceil((end - start) / 1_000));
 }
 
 const linesAfter = ({ conversations }: ChatState, index: ConversationIndex, after: number) =>

@@ -29,7 +29,7 @@ type Outcome = Parameters<TaskDone>;
 
 /**
  * The maximum number of messages that one command removes. Every node may have to read each of them from disk
- * to apply the command.
+ * to apply the command. A long message counts once for each kilobyte.
  */
 const MAX_REMOVED_PER_COMMAND = 100;
 /** Messages that are in flight to a recipient are removed in a later round. */
@@ -111,18 +111,34 @@ export function* deletionCommands(
   found: readonly AuthoredLines[],
 ): Generator<DeletionCommand> {
   const empty = { kind: 'delete-before', beforeMs, messages: [], mail: [] } as const;
-  for (const mail of batchesOf(found.map((it) => it.mail ?? []))) yield { ...empty, mail };
-  const lists = [...found.map((it) => it.waiting), ...found.map((it) => it.received)];
-  for (const messages of batchesOf(lists)) yield { ...empty, messages };
+  const idOf = (id: MessageId): MessageId => id;
+  for (const mail of batchesOf(found, ['mail'], (it) => it.message)) yield { ...empty, mail };
+  for (const messages of batchesOf(found, ['waiting', 'received'], idOf)) yield { ...empty, messages };
 }
 
-/** Regroups the items of the lists into batches for one command each. */
-function* batchesOf<Item>(lists: readonly (readonly Item[])[]): Generator<readonly Item[]> {
-  const batch: Item[] = [];
+type ItemOf<List extends keyof AuthoredLines> = Extract<AuthoredLines[List], readonly unknown[]>[number];
+
+/** Regroups the items of these lists into batches for one command each. */
+function* batchesOf<List extends 'mail' | 'waiting' | 'received'>(
+  found: readonly AuthoredLines[],
+  lists: readonly List[],
+  idOf: (item: ItemOf<List>) => MessageId,
+): Generator<readonly ItemOf<List>[]> {
+  const batch: ItemOf<List>[] = [];
+  let weight = 0;
   for (const list of lists)
-    for (const item of list) if (batch.push(item) === MAX_REMOVED_PER_COMMAND) yield batch.splice(0);
+    for (const lines of found)
+      for (const item of (lines[list] ?? []) as readonly ItemOf<List>[]) {
+        batch.push(item);
+        weight += weightOf(lines, idOf(item));
+        if (weight < MAX_REMOVED_PER_COMMAND) continue;
+        yield batch.splice(0);
+        weight = 0;
+      }
   if (batch.length > 0) yield batch;
 }
+
+const weightOf = ({ kilobytes }: AuthoredLines, id: MessageId): number => kilobytes?.get(id) ?? 1;
 
 /**
  * Splits a purge into commands. Undelivered messages go first, so that no recipient gets them. The rest
@@ -142,6 +158,7 @@ export function* removalCommands(
   const kind = 'unsay';
   let messages: MessageId[] = [];
   let notices: PurgeNotice[] = [];
+  let weight = 0;
   for (const deliveryState of ['waiting', 'received'] as const) {
     for (const lines of authored) {
       const { conversation, texts, received } = lines;
@@ -149,16 +166,18 @@ export function* removalCommands(
       const isLastGroup = deliveryState === 'received' || received.length === 0;
       for (const [index, id] of ids.entries()) {
         messages.push(id);
+        weight += weightOf(lines, id);
         // Add the notice with the last of the conversation's IDs. A later round that only finds leftovers of
         // in-flight messages adds no second notice.
         if (isLastGroup && (texts > 0 || round === 1) && index === ids.length - 1) {
           const oldestId = messageId(Math.min(id, lines.waiting[0] ?? id));
           notices.push({ conversation, first: oldestId, last: newestId, isSeen: received.length > 0 });
         }
-        if (messages.length < MAX_REMOVED_PER_COMMAND) continue;
+        if (weight < MAX_REMOVED_PER_COMMAND) continue;
         yield { kind, account, messages, ended: notices };
         messages = [];
         notices = [];
+        weight = 0;
       }
     }
   }

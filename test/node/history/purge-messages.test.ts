@@ -15,7 +15,11 @@ import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { totalOf } from '../../../src/chat/views/authored-lines.ts';
 import { clearingIn } from '../../../src/client/server-line.ts';
-import { removalCommands, purgeMessages } from '../../../src/node/history/purge-messages.ts';
+import {
+  deletionCommands,
+  removalCommands,
+  purgeMessages,
+} from '../../../src/node/history/purge-messages.ts';
 import { NamedUsers } from '../../chat/conversations/named-users.ts';
 import { checkConversations } from '../../chat/conversations/conversation-invariants.ts';
 import { checkedLogin, delivered, n1, type TestConnection } from '../../chat/harness.ts';
@@ -249,4 +253,21 @@ it('rejects a purge of an unknown user or room, and does not audit an empty purg
   expect(await chat.purge({ room: '#nowhere' })).toMatchObject(['done', { why: 'no-room' }]);
   expect(await chat.purge()).toMatchObject(['done', { kind: 'ordered', count: 0 }]);
   expect(chat.chat.machine.people()?.auditLog).toEqual([]);
+});
+
+describe('the removal of long messages', () => {
+  it('takes a command for about each 100 kB, in a purge and in a deletion by date', () => {
+    const chat = new SpammedChat();
+    for (let i = 0; i < 30; i++) chat.say('spammer', '#hall', 'x'.repeat(7_500));
+    const people = chat.chat.machine.people()!;
+    const written = withoutYielding(people.writtenBy({ name: 'spammer', room: '', sinceMs: 0 }));
+    const old = withoutYielding(people.writtenBy({ beforeMs: 2 * START_MS }));
+    for (const commands of [
+      [...removalCommands(people.byName('spammer')!.account, written, {})],
+      [...deletionCommands(2 * START_MS, old)],
+    ]) {
+      const sizes = commands.map(({ messages }) => messages.length);
+      expect([sizes.length, sizes[1]]).toEqual([3, 13]);
+    }
+  });
 });
