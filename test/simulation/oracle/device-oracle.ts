@@ -126,7 +126,11 @@ export class DeviceOracle {
     const line = state?.conversations?.lines.get(id);
     const expectedName =
       line === undefined || state === undefined ? null : nameFor(state, account ?? 0, line.conversation);
-    if (!isTheirs || (expectedName !== null && withoutNumber(expectedName) !== withoutNumber(conversation)))
+    // The room may have been renamed since the node sent the line.
+    const wasItsName =
+      line?.conversation.kind === 'room' && (line.conversation.earlierNames.get(conversation) ?? 0) >= id;
+    const isItsName = expectedName === null || withoutNumber(expectedName) === withoutNumber(conversation);
+    if (!isTheirs || !(isItsName || wasItsName))
       throw new BrokenInvariant(
         'Only What One May Read',
         `${who} was shown line ${id} of ${conversation}: "${text}", which its account could not read`,

@@ -46,6 +46,8 @@ export interface RefRoom extends Common {
   name: string;
   /** Its previous name; empty if none. */
   formerName: string;
+  /** All earlier names, each with the ID of the line that announced its replacement. */
+  readonly earlierNames: Map<string, number>;
   /** Without `#`; empty: none. */
   displayName: string;
   entry: 'open' | 'invited';

@@ -90,6 +90,7 @@ function change(
     const before = room.name;
     if (before === to) return done('renamed', to, '', null);
     if (before.toLowerCase() !== to.toLowerCase()) room.formerName = before;
+    room.earlierNames.set(before, next);
     room.name = to;
     room.displayName = '';
     return announce('renamed', `renamed ${before} to ${to}`);

@@ -286,6 +286,7 @@ export function newRoom(
     ...rights,
     ...it,
     formerName: '',
+    earlierNames: new Map(),
     displayName: '',
     memberships: new Map(),
     voided: new Map(),
