@@ -91,9 +91,11 @@ function uploadToMattermost(attempt: Attempt, bytes: number): Promise<string> {
 
 async function postFilesToThread(attempt: Attempt): Promise<string> {
   const uploaded = bodyOf(await uploadToMattermost(attempt, 100)) as { file_infos: { id: string }[] };
+  // The bot cannot reply to the prepared thread, which is older than its membership.
+  const root = bodyOf(await postJson(attempt, '/api/v4/posts', { message: longText(2) })) as { id: string };
   return postJson(attempt, '/api/v4/posts', {
     message: longText(1),
-    root_id: `p${String(attempt.thread).padStart(25, '0')}`,
+    root_id: root.id,
     file_ids: uploaded.file_infos.map(({ id }) => id),
   });
 }
