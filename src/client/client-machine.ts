@@ -281,7 +281,7 @@ export class ClientMachine {
       case 'logged-out':
         return this.#session.shown.loggedOut();
       case 'replaced':
-        return this.#applyAction({ kind: 'replaced' });
+        return this.#applyAction({ kind: text === 'forgotten' ? 'expired' : 'replaced' });
       case 'place':
         // The node reports the position of a login in its queue of password checks. The reply is still to
         // come, so keep waiting.

@@ -98,6 +98,9 @@ export class FakeCluster {
   #line(connection: FakeConnection, line: string): void {
     const hello = /^hello\|([\w-]{22,64})\|(\d+)$/.exec(line);
     if (hello !== null) return this.#hello(connection, hello[1] ?? '', Number(hello[2]));
+    // Like a node from before devices existed.
+    if (/^hello\|.*\|device$/.test(line)) return void (connection.output += '!hello|invalid|No devices\n');
+    if (line.startsWith('credit|')) return;
     const [, digits, command = ''] = /^#(\d+)\|(.*)$/.exec(line) ?? [];
     if (digits === undefined)
       throw new Error(`A client sent a line that is neither hello nor numbered: ${line}`);

@@ -345,6 +345,8 @@ export const loggedOutNotice = (because: LogoutReason, app = ''): string =>
 export const clientLoggedOutNotice = (because: LogoutReason): string => `!logged-out|${because}\n`;
 
 export const REPLACED_NOTICE = '!replaced|\n';
+/** The cluster has forgotten the client, and every command that ran on this connection is answered. */
+export const FORGOTTEN_NOTICE = '!replaced|forgotten\n';
 export const SHUTDOWN_NOTICE = '!shutdown|\n';
 /**
  * The current addresses of the nodes, for clients with outdated ones:

@@ -109,6 +109,8 @@ export class ConnectionView {
    * `current`: the connection belongs to a client. `replaced`: that client has moved to another connection.
    */
   readonly client: 'none' | 'current' | 'replaced';
+  /** Whether `client` is `replaced` because the cluster has forgotten the client. */
+  readonly isForgotten: boolean;
   /** For a device, the ID up to which it has received all messages and events. Null for other connections. */
   readonly receivedUpTo: MessageId | null;
   readonly #state: ChatState;
@@ -123,6 +125,7 @@ export class ConnectionView {
     this.receivedUpTo = client?.receivedUpTo ?? null;
     this.app = (client ?? connection).app;
     this.client = clientStatusOf(connection.clientStatus);
+    this.isForgotten = connection.clientStatus.kind === 'forgotten';
   }
 
   /** The account that it is logged in as. */

@@ -111,6 +111,8 @@ export class Connection {
   /** The result of the connection's last password check. A newly hashed password counts as right. */
   lastPassword: 'none' | 'right' | 'wrong' = 'none';
   loggedOutBecause: LoggedOutBecause = null;
+  /** Whether the cluster has forgotten its client. It closes once its requests are answered. */
+  isForgotten = false;
   /**
    * The name of the app password (a separate password for one program) of the current login, as of the last
    * check. Empty for other logins.

@@ -16,6 +16,7 @@
 import type { AccountIndex, ConversationIndex, MessageId } from '../../chat/ids.ts';
 import {
   CHANGED_NOTICE,
+  FORGOTTEN_NOTICE,
   REPLACED_NOTICE,
   activityMarksNotice,
   clientLoggedOutNotice,
@@ -54,8 +55,11 @@ const MESSAGES_PER_BATCH = 64;
 const TURN_MS = 5;
 const CONNECTIONS_PER_TURN = 256;
 
-/** `behind`: a later check writes more lines. `replaced`: the client has moved to another connection. */
-type Status = 'current' | 'behind' | 'replaced';
+/**
+ * `behind`: a later check writes more lines. `replaced`: the client has moved to another connection.
+ * `forgotten`: the cluster has evicted it.
+ */
+type Status = 'current' | 'behind' | 'replaced' | 'forgotten';
 
 /**
  * Pushes in-flight messages to each connection, and notifies a connection that was logged out or replaced. It
@@ -120,8 +124,9 @@ export class Pushes {
       this.#stale.delete(connection);
       this.#budget.spend(() => {
         if (this.#closing.has(connection)) this.#service.flow.advance(connection);
-        if (this.#check(connection) !== 'replaced') return;
-        this.#service.writes.write(connection, REPLACED_NOTICE);
+        const status = this.#check(connection);
+        if (status !== 'replaced' && status !== 'forgotten') return;
+        this.#service.writes.write(connection, status === 'replaced' ? REPLACED_NOTICE : FORGOTTEN_NOTICE);
         replaced.push(connection);
       });
     }
@@ -165,7 +170,7 @@ export class Pushes {
   /** Checks one connection at once. */
   checkNow(connection: Connection): Status {
     const status = this.#check(connection);
-    if (status === 'replaced') this.markStale(connection);
+    if (status === 'replaced' || status === 'forgotten') this.markStale(connection);
     return status;
   }
 
@@ -188,6 +193,9 @@ export class Pushes {
     if (outbox.isAbandoned || connection.isMidReply || this.#incarnation === 'none') return 'current';
     const view = this.#service.context.views.connection(this.#service.context.node, connection.number);
     if (view === undefined) return 'current';
+    connection.isForgotten = view.isForgotten;
+    // Answer its requests first, because the client cannot learn their outcome on another connection.
+    if (view.isForgotten) return connection.queue.front === undefined ? 'forgotten' : 'current';
     if (view.client === 'replaced') return 'replaced';
     this.#sendLogoutNotice(connection, view);
     this.#push(connection, view);

@@ -210,6 +210,7 @@ export class RequestFlow {
       queue.shift();
       if (connection.blockingRequest === pending) connection.blockingRequest = null;
       this.#writeReply(connection, pending);
+      if (connection.isForgotten) this.#service.pushes.markStale(connection);
     }
     return outcome;
   }

@@ -192,6 +192,19 @@ describe('exactly-once requests', () => {
     expect(client.send('#2|2')).toEqual(['#2|ok|Showing all accounts: ann,bob']);
   });
 
+  it('answers the requests of an evicted client before it closes the connection', () => {
+    const chat = new PipeHarness({}, { clientsPerAccount: 1 });
+    const older = connectClient(chat, 'ann');
+    const newer = chat.n2.connect();
+    newer.send(`hello|new-${CLIENT_ID}|1`);
+    newer.sendRaw('#1|0|ann123\n');
+    chat.n2.log.run();
+    // Its node submits this before it has applied the eviction.
+    older.sendRaw('#2|3|ann|hi\n');
+    expect(older.send()).toEqual([expect.stringMatching(/^#2\|expired\|/), '!replaced|forgotten']);
+    expect(older.isClosed).toBe(true);
+  });
+
   it('moves the login and unacknowledged messages to a new connection, and closes the old one', () => {
     const chat = new PipeHarness();
     const older = connectClient(chat, 'ann');
