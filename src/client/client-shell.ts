@@ -96,6 +96,7 @@ export class ClientShell {
   #connection: { readonly attempt: number; readonly connection: Connection } | null = null;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #lastRequestId = 0;
+  #hasReadSinceBye = false;
   #closing: Promise<CloseOutcome> | null = null;
   /** The error of a failed save, which has stopped the client for good. */
   #failure: ClientError | null = null;
@@ -175,6 +176,7 @@ export class ClientShell {
 
   /** Marks a message as handled by the user. */
   markRead(id: number): void {
+    this.#hasReadSinceBye = true;
     this.#handle({ kind: 'read', id });
   }
 
@@ -223,10 +225,17 @@ export class ClientShell {
   async #close(waitMs: number): Promise<CloseOutcome> {
     const timeout = AbortSignal.timeout(waitMs);
     await this.#allAnswered(timeout);
-    if (this.#machine.isConnected && this.unanswered === 0 && !timeout.aborted) {
+    const sayBye = async (): Promise<void> => {
+      if (this.unanswered > 0 || timeout.aborted) return;
+      this.#hasReadSinceBye = false;
       // Sending `bye` also acknowledges the messages that were read. It does not matter if it fails.
       this.#request('bye').catch(() => undefined);
       await this.#allAnswered(timeout);
+    };
+    if (this.#machine.isConnected) {
+      await sayBye();
+      // A device's backlog can arrive between `bye` and its reply.
+      if (this.#hasReadSinceBye) await sayBye();
     }
     const outcome = this.unanswered === 0 ? 'all-answered' : 'some-unanswered';
     this.#handle({ kind: 'close' });
