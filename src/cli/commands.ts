@@ -145,7 +145,7 @@ export function buildProgram(
     );
   program
     .command('replay')
-    .description('write a page that shows the last election step by step')
+    .description('write a page that shows the last election step by step; exits with 3 if a node is faulty')
     .argument('[file]', 'where to write the page; - for standard output', 'replay.html')
     .option(
       '--from <files...>',

@@ -25,8 +25,11 @@ export class CliError extends Error {
 /** A temporary failure. The same command may succeed later. */
 export class NotYetError extends CliError {}
 
-/** Exit codes: 1 if a retry may help, 2 if the user has to change something first. */
-export const EXIT = { ok: 0, failed: 1, unusable: 2 } as const;
+/**
+ * Exit codes: 1 if a retry may help, 2 if the user has to change something first, and 3 if `conclave replay`
+ * finds that a node did not do what its Raft core should.
+ */
+export const EXIT = { ok: 0, failed: 1, unusable: 2, mismatch: 3 } as const;
 
 export interface Explanation {
   readonly sentence: string;

@@ -34,9 +34,9 @@ describe('conclave replay', () => {
       code: 0,
       stderr: expect.stringContaining(`No recording of ${old}: it is down.`),
     });
-    // The backreferences require that all checkpoints matched and all steps passed ("N of N").
+    // The backreference requires that all steps passed ("N of N").
     expect(readPage('replay.html')).toMatch(
-      /has 2 of 3 votes[^]*at (\d+) of \1 checkpoints[^]*>(\d+) of \2 steps passed/,
+      /has 2 of 3 votes[^]*had the same effects[^]*>(\d+) of \1 steps passed/,
     );
     const links = await conclave('replay', '--link');
     expect(links).toMatchObject({ code: 0, stderr: expect.stringContaining(`No link for ${old}`) });

@@ -9,6 +9,7 @@ import type { ReplayedRecording, Step } from './replay-recording.ts';
  * effects and the core's state before and after.
  */
 export interface CheckResult {
+  /** The steps that follow the rules, without those of unverified recordings. */
   readonly legal: ReadonlySet<Step>;
   /**
    * The violations. A stretch (a node's consecutive steps) has at most one, because its later steps are not
@@ -25,7 +26,7 @@ export function checkSteps(replays: readonly ReplayedRecording[]): CheckResult {
   const checker = new TraceChecker('partial');
   const legal = new Set<Step>();
   const illegal: CheckResult['illegal'][number][] = [];
-  for (const { node, server, stretches } of replays)
+  for (const { node, server, verdict, stretches } of replays)
     for (const { start, steps } of stretches) {
       // Declared outside the loop, so that the `catch` knows which step was rejected.
       let step: Step | null = null;
@@ -34,7 +35,7 @@ export function checkSteps(replays: readonly ReplayedRecording[]): CheckResult {
         for (step of steps) {
           const traced = tracer.step(server, step);
           if (traced !== null) checker.checkStep(traced);
-          legal.add(step);
+          if (verdict !== 'unverified') legal.add(step);
         }
       } catch (error) {
         if (!(error instanceof TraceRejected)) throw error;

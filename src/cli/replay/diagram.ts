@@ -11,6 +11,7 @@ import type { RoleName } from '../../raft/core/effect.ts';
 import type { Message } from '../../raft/core/messages.ts';
 import { nodeOf } from '../../raft/driver/node-core.ts';
 import {
+  describeDivergence,
   describeStep,
   explain,
   arrowLabel,
@@ -19,7 +20,8 @@ import {
   type StepExplanation,
 } from './explain.ts';
 import type { CheckResult } from './check-steps.ts';
-import type { ReplayedRecording, Step, Stretch } from './replay-recording.ts';
+import { foldRounds, type ExplainedStep } from './fold-rounds.ts';
+import type { Divergence, ReplayedRecording, Step, Stretch } from './replay-recording.ts';
 import { buildTimeLine, type TimeLine } from './time-line.ts';
 
 /** The content of the replay page. */
@@ -41,10 +43,13 @@ interface Lane {
 export interface Row extends StepExplanation {
   readonly lane: number;
   readonly atMs: number;
-  readonly role: RoleName;
+  /** The node's role after the step. It is unknown from a divergence on. */
+  readonly role: RoleName | 'unknown';
+  /** How many later steps that changed nothing were folded into this row. */
+  readonly repeats: number;
   /** Term, role, vote and commit index after the step, and whether it changed each. */
   readonly facts: readonly (readonly [text: string, isNew: boolean])[];
-  readonly verdict: 'legal' | 'illegal' | 'not judged';
+  readonly verdict: 'legal' | 'illegal' | 'mismatch' | 'unverified';
 }
 
 /**
@@ -57,12 +62,9 @@ interface Arrow {
   readonly sent: number | null;
   readonly arrived: number | null;
   readonly kind: string;
+  /** Whether it grants a vote or pre-vote. Undefined for other messages. */
+  readonly granted: boolean | undefined;
   readonly text: string;
-}
-
-interface ExplainedStep {
-  readonly step: Step;
-  readonly explained: StepExplanation;
 }
 
 /** A long election shows only its first and last rows. */
@@ -71,25 +73,29 @@ const LAST_ROWS = 40;
 const STEPS_BEFORE_FAILURE = 12;
 
 /**
- * Selects what to show: the last steps of a node that failed or broke a rule, or else the last election. Null
- * if there is neither.
+ * Selects what to show: the last steps of a node that differs from its core, failed or broke a rule, or else
+ * the last election. Null if there is none of these.
  */
 export function buildDiagram(
   replays: readonly ReplayedRecording[],
   checkResult: CheckResult,
 ): Diagram | null {
   const stretches = replays.flatMap((replayed) => replayed.stretches);
-  for (const { node, failure, stretches: ownStretches } of replays) {
+  // The earliest mismatch may have caused the later ones.
+  const [mismatch] = replays
+    .flatMap((replayed) =>
+      replayed.verdict === 'mismatch' ? replayed.divergences.map((at) => ({ replayed, at })) : [],
+    )
+    .toSorted((a, b) => a.at.atMs - b.at.atMs);
+  if (mismatch !== undefined) return untilDivergence(mismatch.replayed, mismatch.at, stretches, checkResult);
+  for (const { node, verdict, failure, stretches: ownStretches } of replays) {
     if (failure === null) continue;
-    const steps = ownStretches.at(-1)?.steps ?? [];
-    const last = steps.at(-1);
-    const { input, error } = failure;
-    // The input that threw produced no step, so make one up for the last row.
-    const fatalSteps =
-      input === null || last === undefined ? [] : [{ ...last, input, effects: [], before: last.after }];
-    return lastSteps(`${node} stopped: ${error}.`, [...steps, ...fatalSteps], stretches, {
+    const { step, error } = failure;
+    const steps = [...(ownStretches.at(-1)?.steps ?? []), ...(step === null ? [] : [step])];
+    const fatal = step === null || verdict === 'unverified' ? [] : [{ node, step, why: error }];
+    return lastSteps(`${node} stopped: ${error}.`, steps, stretches, {
       ...checkResult,
-      illegal: [...checkResult.illegal, ...fatalSteps.map((step) => ({ node, step, why: error }))],
+      illegal: [...checkResult.illegal, ...fatal],
     });
   }
   for (const { node, step } of checkResult.illegal) {
@@ -105,26 +111,50 @@ export function buildDiagram(
   return lastElection(stretches, checkResult);
 }
 
-/** Builds the diagram of one node's last steps before it failed or broke a rule. */
+/**
+ * Builds the diagram of a node's last steps before it differed from its core. The last row has no arrows and
+ * no state, because the node's own are not known.
+ */
+function untilDivergence(
+  { node, stretches: ownStretches }: ReplayedRecording,
+  divergence: Divergence,
+  stretches: readonly Stretch[],
+  checkResult: CheckResult,
+): Diagram {
+  const title = `Mismatch: ${node} did not do what a correct Raft core does.`;
+  const diagram = lastSteps(title, ownStretches.at(-1)?.steps ?? [], stretches, checkResult, divergence.atMs);
+  const lanes: readonly Lane[] = diagram.lanes.some(({ id }) => id === node)
+    ? diagram.lanes
+    : [...diagram.lanes, { id: node, role: 'unrecorded' }];
+  const row: Row = {
+    ...describeDivergence(node, divergence),
+    lane: lanes.findIndex(({ id }) => id === node),
+    atMs: 0,
+    role: 'unknown',
+    repeats: 0,
+    facts: [],
+    verdict: 'mismatch',
+  };
+  return { ...diagram, lanes, rows: [...diagram.rows, row] };
+}
+
+/** Builds the diagram of one node's last steps. Times are measured from `endMs`. */
 function lastSteps(
   title: string,
   steps: readonly Step[],
   stretches: readonly Stretch[],
   checkResult: CheckResult,
+  endMs = steps.at(-1)?.atMs ?? 0,
 ): Diagram {
   const shown = steps
     .filter(({ input, effects }) => input.kind !== 'tick' || effects.length > 0)
     .slice(-STEPS_BEFORE_FAILURE);
-  const explainedSteps = shown.map((step) => ({
-    step,
-    explained: describeStep(step.node, step.input, step.effects),
-  }));
+  const explainedSteps = shown.map((step) => ({ step, explained: describeStep(step) }));
   const ids = nodesIn(stretches, shown);
   const lanes = ids.map((id): Lane => ({
     id,
     role: id === shown[0]?.node ? shown[0].before.role : 'unrecorded',
   }));
-  const endMs = shown.at(-1)?.atMs ?? 0;
   const arrows = shown.flatMap(({ node, input, effects }, row) => [
     ...(input.kind === 'receive' ? [arrowOf(ids, nodeOf(input.from), node, input.message, null, row)] : []),
     ...effects.flatMap((effect) =>
@@ -213,21 +243,18 @@ function lastElection(allStretches: readonly Stretch[], checkResult: CheckResult
   const beginIndex = orderedSteps.indexOf(lastContacts.find(({ node }) => node === winner) ?? baseStep);
 
   // Explain each step from there on, and drop those that have no explanation.
-  const preVoteRows = new Set<string>();
-  let explainedSteps = orderedSteps.slice(beginIndex).flatMap((step, i): ExplainedStep[] => {
+  const allExplained = orderedSteps.slice(beginIndex).flatMap((step, i): ExplainedStep[] => {
     const explained = step.after.term > term ? null : explain(step, noopIndex);
     // Skip pre-votes after the campaign has begun, which have no effect, and all steps after the first
     // commit.
     const isIrrelevant =
       (explained?.phase === 'pre-vote' && beginIndex + i > campaignIndex) || step.before.commit >= noopIndex;
     if (explained === null || isIrrelevant) return [];
-    // Fold a repeated pre-vote that has the same outcome, and changes no role.
-    if (preVoteRows.has(explained.what) && step.before.role === step.after.role) return [];
-    if (explained.phase === 'pre-vote') preVoteRows.add(explained.what);
     return [
       { step, explained: beginIndex + i < electedIndex ? explained : { ...explained, phase: 'leading' } },
     ];
   });
+  let explainedSteps = foldRounds(allExplained);
   // The first row is then the old leader's last message.
   if (baseStep === lastContact)
     explainedSteps.unshift({ step: baseStep, explained: explainSilence(baseStep, oldLeader) });
@@ -332,14 +359,15 @@ const buildRows = (
   timeOf: (step: Step) => number,
   { legal, illegal }: CheckResult,
 ): readonly Row[] =>
-  explainedSteps.map(({ step, explained }) => {
+  explainedSteps.map(({ step, explained, repeats = 0 }) => {
     const { before, after } = step;
-    const otherVerdict = illegal.some((violation) => violation.step === step) ? 'illegal' : 'not judged';
+    const otherVerdict = illegal.some((violation) => violation.step === step) ? 'illegal' : 'unverified';
     return {
       ...explained,
       lane: ids.indexOf(step.node),
       atMs: timeOf(step),
       role: after.role,
+      repeats,
       facts: [
         [`term ${after.term}`, after.term !== before.term],
         [after.role, after.role !== before.role],
@@ -364,6 +392,7 @@ function arrowOf(
     sent,
     arrived,
     kind: message.kind,
+    granted: 'granted' in message ? message.granted : undefined,
     text: arrowLabel(message),
   };
 }

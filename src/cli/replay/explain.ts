@@ -10,9 +10,10 @@ import type { NodeId } from '../../raft/core/ids.ts';
 import type { Input } from '../../raft/core/input.ts';
 import type { Message } from '../../raft/core/messages.ts';
 import { nodeOf } from '../../raft/driver/node-core.ts';
-import type { Step } from './replay-recording.ts';
+import { refusalsOf } from './refusals.ts';
+import type { Divergence, Step } from './replay-recording.ts';
 
-export type Phase = 'silence' | 'pre-vote' | 'vote' | 'leading' | 'last-steps';
+export type Phase = 'silence' | 'pre-vote' | 'vote' | 'leading' | 'last-steps' | 'divergence';
 
 /** The explanation of a step, for readers who do not know the Raft paper. */
 export interface StepExplanation {
@@ -63,7 +64,7 @@ export function explain(step: Step, noopIndex: number): StepExplanation | null {
   const explained =
     (change === undefined ? null : explainRoleChange(step, change)) ??
     (input.kind === 'persisted' ? explainPersist(step, noopIndex) : null) ??
-    (input.kind === 'receive' ? explainReceive(step, nodeLabel(input.from), input.message) : null);
+    (input.kind === 'receive' ? explainReceive(step, input.from, input.message) : null);
   return (
     explained ??
     (before.commit < noopIndex && after.commit >= noopIndex ? explainCommit(step, noopIndex) : null)
@@ -140,6 +141,17 @@ function explainPersist(step: Step, noopIndex: number): StepExplanation | null {
       `${node} sends its vote to ${nodeLabel(after.vote)}`,
       'The vote is on disk now.',
     );
+  // An answer to a pre-vote waits until the node's term is on disk, and is then decided again.
+  for (const effect of step.effects) {
+    if (effect.kind !== 'send' || effect.message.kind !== 'pre-vote-response') continue;
+    if (!effect.message.granted && after.leader !== null && after.leader !== effect.to)
+      return explanation(
+        'pre-vote',
+        'D §4.2.3',
+        `${node} would not vote for ${nodeLabel(effect.to)}`,
+        `Its answer waited for the disk, and it now knows that ${nodeLabel(after.leader)} leads.`,
+      );
+  }
   if (
     (sentMessage(step, 'append-entries-accepted')?.matchIndex ?? 0) < noopIndex ||
     before.durable >= noopIndex
@@ -175,51 +187,30 @@ function explainCommit({ node, before, after }: Step, noopIndex: number): StepEx
 /**
  * Explains a received pre-vote, vote request, or first message from the new leader. Null for other messages.
  */
-function explainReceive(step: Step, from: string, message: Message): StepExplanation | null {
+function explainReceive(step: Step, sender: NodeId, message: Message): StepExplanation | null {
   const { node, before, after } = step;
+  const from = nodeLabel(sender);
   const upToDate = `the log of ${from} is at least as up-to-date as its own`;
-  const outdated = `Its own log is more up-to-date than that of ${from}.`;
+  const refusal = explainRefusal(step);
+  if (refusal !== null) return refusal;
   if (message.kind === 'pre-vote') {
-    const answer = sentMessage(step, 'pre-vote-response');
-    if (answer === undefined) return null;
     const yieldText =
       before.role === 'pre-candidate' && after.role === 'follower' ? ` It lets ${from} go first.` : '';
-    if (answer.granted)
-      return explanation(
-        'pre-vote',
-        'D §9.6',
-        `${node} would vote for ${from}`,
-        `It hears no leader either, and ${upToDate}.${yieldText}`,
-      );
-    const refusal = `${node} would not vote for ${from}`;
-    if (message.nextTerm <= before.term)
-      return explanation('pre-vote', '§5.1', refusal, `It is already in term ${before.term}.`);
-    const logLead = step.lastTerm - message.lastLogTerm || before.log - message.lastLogIndex;
-    if (logLead > 0) return explanation('pre-vote', '§5.4.1', refusal, outdated);
     return explanation(
       'pre-vote',
-      'D §4.2.3',
-      `${refusal} yet`,
-      `It heard ${nodeLabel(before.leader)} recently, so it still expects that leader's next message.`,
+      'D §9.6',
+      `${node} would vote for ${from}`,
+      `It hears no leader either, and ${upToDate}.${yieldText}`,
     );
   }
   if (message.kind === 'request-vote') {
-    const isGranted = nodeLabel(after.vote) === from && after.term === message.term;
-    if (isGranted && before.vote === after.vote && before.term === after.term) return null;
-    if (isGranted)
-      return explanation(
-        'vote',
-        '§5.4.1',
-        `${node} votes for ${from}`,
-        `It has not voted in term ${after.term}, and ${upToDate}. The vote goes to disk first.`,
-      );
-    const refuse = (why: string): StepExplanation =>
-      explanation('vote', '§5.2', `${node} does not vote for ${from}`, why);
-    if (after.term > message.term) return refuse(`It is already in term ${after.term}.`);
-    if (after.leader !== null)
-      return refuse(`As far as it knows, ${nodeLabel(after.leader)} leads term ${after.term}.`);
-    if (after.vote === null) return refuse(outdated);
-    return refuse(`It has voted for ${nodeLabel(after.vote)} in term ${after.term}.`);
+    if (before.vote === after.vote && before.term === after.term) return null;
+    return explanation(
+      'vote',
+      '§5.4.1',
+      `${node} votes for ${from}`,
+      `It has not voted in term ${after.term}, and ${upToDate}. The vote goes to disk first.`,
+    );
   }
   if (after.leader === null || roleChangeOf(step)?.reason !== 'leader-found') return null;
   const what =
@@ -232,32 +223,70 @@ function explainReceive(step: Step, from: string, message: Message): StepExplana
   );
 }
 
-/** Describes any step by its raw input and effects. */
-export function describeStep(node: string, input: Input, effects: readonly Effect[]): StepExplanation {
-  const formatFields = (value: object): string =>
-    Object.entries(value)
-      .filter(([name]) => name !== 'kind')
-      .map(
-        ([name, field]) =>
-          `${name} ${Array.isArray(field) ? field.length : JSON.stringify(field, withoutBytes)}`,
-      )
-      .join(', ');
-  const effectTexts = effects.map((effect) =>
-    effect.kind === 'send' ? `send ${effect.message.kind} to ${nodeLabel(effect.to)}` : effect.kind,
-  );
-  const [what, details] =
-    input.kind === 'receive'
-      ? [`${node} receives ${input.message.kind} from ${nodeLabel(input.from)}`, formatFields(input.message)]
-      : [`${node}: ${input.kind}`, formatFields(input)];
-  return explanation(
-    'last-steps',
-    '',
-    what,
-    [details, effectTexts.join(', ')].filter((part) => part !== '').join(' → '),
-  );
+/** Explains why a step refuses a vote or pre-vote. Null for any other step. */
+function explainRefusal(step: Step): StepExplanation | null {
+  const { node, input } = step;
+  if (input.kind !== 'receive') return null;
+  const { from, message } = input;
+  if (message.kind !== 'pre-vote' && message.kind !== 'request-vote') return null;
+  const refusals = refusalsOf(step, from, message);
+  const [first] = refusals;
+  if (first === undefined) return null;
+  const why = refusals.map((refusal) => refusal.why).join(' ');
+  if (message.kind === 'request-vote')
+    return explanation('vote', first.section, `${node} does not vote for ${nodeLabel(from)}`, why);
+  // Only loyalty to a leader ends by itself.
+  const yet = refusals.length === 1 && step.hasLiveLeader ? ' yet' : '';
+  return explanation('pre-vote', first.section, `${node} would not vote for ${nodeLabel(from)}${yet}`, why);
 }
 
-const withoutBytes = (_name: string, value: unknown): unknown => (value instanceof Uint8Array ? '…' : value);
+/** Describes any step by its raw input and effects. */
+export function describeStep(step: Step): StepExplanation {
+  const [what, details] = describeInput(step.node, step.input);
+  const parts = [details, describeEffects(step.effects)].filter((part) => part !== '');
+  const refusal = explainRefusal(step);
+  const why = refusal === null ? '' : `. ${refusal.why}`;
+  return explanation('last-steps', refusal?.section ?? '', what, parts.join(' → ') + why);
+}
+
+/** Describes the point at which a node differs from the replayed core, and what that core does there. */
+export function describeDivergence(node: string, { why, step }: Divergence): StepExplanation {
+  if (step === null) return explanation('divergence', '', `${node} differs from the core`, `Here ${why}.`);
+  const [what, details] = describeInput(node, step.input);
+  const correct =
+    step.effects === null ? '' : ` A correct core does this: ${describeEffects(step.effects) || 'nothing'}.`;
+  return explanation('divergence', '', what, `${details && `Input: ${details}. `}Here ${why}.${correct}`);
+}
+
+const describeInput = (node: string, input: Input): readonly [what: string, details: string] =>
+  input.kind === 'receive'
+    ? [`${node} receives ${input.message.kind} from ${nodeLabel(input.from)}`, formatFields(input.message)]
+    : [`${node} handles ${input.kind}`, formatFields(input)];
+
+const describeEffects = (effects: readonly Effect[]): string =>
+  effects
+    .map((effect) =>
+      effect.kind === 'send'
+        ? `send ${effect.message.kind} to ${nodeLabel(effect.to)} (${formatFields(effect.message)})`
+        : `${effect.kind} (${formatFields(effect)})`,
+    )
+    .join('; ');
+
+/** The fields that hold a server ID, and those that say nothing or that a recording lacks. */
+const SERVER_FIELDS = new Set(['to', 'from', 'leader', 'votedFor']);
+const HIDDEN_FIELDS = new Set(['kind', 'standing', 'clusterTimeMs']);
+
+/** Lists an object's fields, without empty ones and payloads. A list is shown by its length. */
+function formatFields(value: object): string {
+  const format = ([name, field]: [string, unknown]): string | [] => {
+    if (HIDDEN_FIELDS.has(name) || field === null || field instanceof Uint8Array) return [];
+    if (Array.isArray(field)) return `${name} ${field.length}`;
+    if (typeof field === 'object') return `${name} {${formatFields(field)}}`;
+    if (typeof field !== 'string') return `${name} ${JSON.stringify(field)}`;
+    return `${name} ${SERVER_FIELDS.has(name) ? nodeOf(field as NodeId) : field}`;
+  };
+  return Object.entries(value).flatMap(format).join(', ');
+}
 
 /** Returns the label of a message's arrow. */
 export function arrowLabel(message: Message): string {

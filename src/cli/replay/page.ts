@@ -17,6 +17,14 @@ const PHASES: Readonly<Record<Phase, readonly [heading: string, remark: string]>
   vote: ['Vote', 'each node has one vote in a term'],
   leading: ['The new leader takes over', ''],
   'last-steps': ['The last steps', 'input → effects'],
+  divergence: ['The node differs here', 'what it did from here on is not known'],
+};
+
+const VERDICTS: Readonly<Record<Row['verdict'], string>> = {
+  legal: '<b class="good">✓ legal</b>',
+  illegal: '<b class="bad">illegal</b>',
+  mismatch: '<b class="bad">✕ mismatch</b>',
+  unverified: '<b class="warn">unverified</b>',
 };
 
 const PAPER = 'https://raft.github.io/raft.pdf';
@@ -30,7 +38,11 @@ const paragraphs = (texts: readonly string[], attributes = ''): string =>
 /** Renders the replay as one self-contained HTML file. */
 export function renderPage(
   { title, lanes, rows, arrows }: Diagram,
-  { notes, violations }: { readonly notes: readonly string[]; readonly violations: readonly string[] },
+  {
+    notes,
+    violations,
+    unverified,
+  }: Readonly<Record<'notes' | 'violations' | 'unverified', readonly string[]>>,
   recordings: readonly Recording[],
 ): string {
   const drawing = { lanes, arrows, rows: rows.map(({ lane, role }) => ({ lane, role })) };
@@ -41,9 +53,9 @@ export function renderPage(
 <meta name="referrer" content="no-referrer">
 <title>${escaped(title)}</title>
 <style>${STYLE}</style>
-<header><h1>${escaped(title)}</h1>${paragraphs(violations, ' class="bad"')}
+<header><h1>${escaped(title)}</h1>${paragraphs(violations, ' class="banner bad"')}${paragraphs(unverified, ' class="banner warn"')}
 <p>One node, the leader, writes the log that all nodes copy. An entry is <i>committed</i> once a majority has stored it. Without a leader, the nodes elect one for the next <i>term</i>, a numbered period of office.</p>
-<p>Time runs downward. Each line is a node, and each arrow a message. The thick blue line is the leader, and a dashed orange one wants to lead.</p></header>
+<p>Time runs downward. Each line is a node, and each arrow a message. The thick blue line is the leader, and a dashed amber one wants to lead.</p></header>
 <main style="--lanes:${lanes.length}"><div class="names"><time></time><div class="lanes">${lanes.map(({ id }) => `<b>${escaped(id)}</b>`).join('')}</div></div>
 ${rows.map((row, index) => renderRow(row, lanes[row.lane]?.id ?? '', rows[index - 1])).join('\n')}<svg aria-hidden="true"></svg></main>
 <footer>${paragraphs(notes)}</footer>
@@ -54,7 +66,7 @@ ${recordingsElement(recordings)}</html>
 }
 
 function renderRow(
-  { phase, section, facts, atMs, what: title, why, verdict }: Row,
+  { phase, section, facts, atMs, what: title, why, verdict, repeats }: Row,
   node: string,
   previousRow: Row | undefined,
 ): string {
@@ -65,23 +77,48 @@ function renderRow(
     ? `<a href="${DISSERTATION}">dissertation ${section.slice(2)}</a>`
     : section && `<a href="${PAPER}">paper ${section}</a>`;
   const state = facts.map(([text, isNew]) => `<span${isNew ? ' class="new"' : ''}>${escaped(text)}</span>`);
-  const verdictHtml = verdict === 'legal' ? '<b class="good">✓ legal</b>' : `<b class="bad">${verdict}</b>`;
+  const folded =
+    repeats === 0 ? '' : ` <i>This happens ${repeats + 1} times, and changes no term or vote.</i>`;
   return `${heading}<article><time>${atMs < 0 ? '−' : '+'}${Math.abs(atMs).toFixed(0)} ms</time><div class="lanes"></div><div>
-<h3>${escaped(title)}</h3><p>${escaped(why)}</p><p class="facts"><span>${escaped(node)}:</span>${state.join('')}${citation}${verdictHtml}</p></div></article>`;
+<h3>${escaped(title)}</h3><p>${escaped(why)}${folded}</p><p class="facts"><span>${escaped(node)}:</span>${state.join('')}${citation}${VERDICTS[verdict]}</p></div></article>`;
 }
 
+/**
+ * The light and dark colours of `src/web/shared/theme.css`. They are repeated here, because the package does
+ * not contain that file. A test keeps them equal.
+ */
+const COLOURS = {
+  page: ['#f6f5f2', '#14161b'],
+  surface: ['#ffffff', '#1b1e25'],
+  line: ['#dcd9d1', '#323743'],
+  text: ['#1d1f24', '#eceef3'],
+  'text-soft': ['#5c5f68', '#a5abb9'],
+  accent: ['#2f5bd8', '#8aa9ff'],
+  good: ['#1d7a46', '#74d39b'],
+  warn: ['#8a5300', '#f0bd66'],
+  'warn-soft': ['#fcefd6', '#40300f'],
+  bad: ['#b3261e', '#ff9d94'],
+  'bad-soft': ['#fbe4e1', '#4a211e'],
+};
+
+const colourVariables = (scheme: 0 | 1): string =>
+  Object.entries(COLOURS)
+    .map(([name, values]) => `--${name}:${values[scheme]}`)
+    .join(';');
+
 const STYLE = `
-:root{color-scheme:light dark;--page:#f6f5f2;--card:#fff;--line:#dcd9d1;--text:#1d1f24;--soft:#5c5f68;--good:#1d7a46;--warn:#b86e00;--bad:#b3261e;--accent:#2f5bd8}
-@media(prefers-color-scheme:dark){:root{--page:#14161b;--card:#1b1e25;--line:#323743;--text:#eceef3;--soft:#a5abb9;--good:#74d39b;--warn:#f0bd66;--bad:#ff9d94;--accent:#8aa9ff}}
+:root{color-scheme:light dark;${colourVariables(0)}}
+@media(prefers-color-scheme:dark){:root{${colourVariables(1)}}}
 *{box-sizing:border-box}body{margin:0;background:var(--page);color:var(--text);font:15px/1.4 system-ui,'Segoe UI',sans-serif}
-header,footer{max-width:72rem;margin:auto;padding:1.1rem 1.5rem .5rem}h1{font-size:1.6rem;margin:0;letter-spacing:-.02em}header p,footer p{margin:.2rem 0;color:var(--soft)}footer{font-size:.85rem;padding-bottom:2rem}
+header,footer{max-width:72rem;margin:auto;padding:1.1rem 1.5rem .5rem}h1{font-size:1.6rem;margin:0;letter-spacing:-.02em}header p,footer p{margin:.2rem 0;color:var(--text-soft)}footer{font-size:.85rem;padding-bottom:2rem}
 main{--lane:min(8.5rem,45vw/var(--lanes));position:relative;max-width:72rem;margin:auto;padding:0 1.5rem}
 .names,article{display:grid;grid-template-columns:4.2rem calc(var(--lanes)*var(--lane)) minmax(16rem,1fr);column-gap:1rem}
 .names{position:sticky;top:0;background:var(--page);z-index:2;padding:.4rem 0}.names .lanes{display:grid;grid-template-columns:repeat(var(--lanes),1fr);text-align:center}
-article{padding:.4rem 0}time{white-space:nowrap;color:var(--soft);text-align:right;font-variant-numeric:tabular-nums;font-size:.85rem;padding-top:.1rem}
-h2{font-size:.8rem;text-transform:uppercase;letter-spacing:.06em;color:var(--accent);margin:.9rem 0 .1rem calc(6.2rem + var(--lanes)*var(--lane))}h2 small{text-transform:none;letter-spacing:0;color:var(--soft);font-weight:400;margin-left:.6rem}
-h3{font-size:1rem;margin:0}article p{margin:.05rem 0;color:var(--soft);font-size:.87rem}
-.facts{font-size:.76rem!important;display:flex;flex-wrap:wrap;gap:.15rem .8rem}.facts .new{color:var(--text);font-weight:650}.facts a{color:var(--accent)}.good{color:var(--good)}.bad{color:var(--bad)!important}
+article{padding:.4rem 0}time{white-space:nowrap;color:var(--text-soft);text-align:right;font-variant-numeric:tabular-nums;font-size:.85rem;padding-top:.1rem}
+h2{font-size:.8rem;text-transform:uppercase;letter-spacing:.06em;color:var(--accent);margin:.9rem 0 .1rem calc(6.2rem + var(--lanes)*var(--lane))}h2 small{text-transform:none;letter-spacing:0;color:var(--text-soft);font-weight:400;margin-left:.6rem}
+h3{font-size:1rem;margin:0}article p{margin:.05rem 0;color:var(--text-soft);font-size:.87rem}
+.facts{font-size:.76rem!important;display:flex;flex-wrap:wrap;gap:.15rem .8rem}.facts .new{color:var(--text);font-weight:650}.facts a{color:var(--accent)}.good{color:var(--good)}.bad{color:var(--bad)!important}.warn{color:var(--warn)!important}
+.banner{margin:.6rem 0;padding:.6rem .9rem;border-left:4px solid;border-radius:.5rem;overflow-wrap:anywhere}.banner.bad{background:var(--bad-soft)}.banner.warn{background:var(--warn-soft)}
 svg{position:absolute;inset:0;width:100%;height:100%;pointer-events:none;overflow:visible}svg text{font:600 11.5px system-ui,sans-serif;text-anchor:middle;paint-order:stroke;stroke:var(--page);stroke-width:4px;stroke-linejoin:round}
 `;
 
@@ -89,14 +126,16 @@ svg{position:absolute;inset:0;width:100%;height:100%;pointer-events:none;overflo
  * The page's script. It reads the diagram's data from the JSON element with the ID `story`. `draw` measures
  * the rows (`ys`), and then draws three things:
  * 1. each node's lane, in segments whose style shows its role (`LINES`: colour, width, dashes);
- * 2. an arrow for each message, with a head made of two `barb` points, and one label per broadcast;
+ * 2. an arrow for each message, with a head made of two `barb` points, and one label per broadcast, in
+ *    the colours of the cluster page's diagram;
  * 3. a circle for each step.
  * A node without a recording has no steps, so its role is inferred from the leader's messages that it sent.
  */
 const SCRIPT = `
 const story = JSON.parse(document.getElementById('story').textContent);
 const svg = document.querySelector('svg');
-const LINES = { leader: ['--accent', 9, ''], follower: ['--soft', 2, ''], candidate: ['--warn', 5, '5 4'], 'pre-candidate': ['--warn', 5, '5 4'] };
+const LINES = { leader: ['--accent', 9, ''], follower: ['--text-soft', 2, ''], candidate: ['--warn', 5, '5 4'], 'pre-candidate': ['--warn', 5, '5 4'] };
+const ARROWS = { 'pre-vote': '--warn', 'request-vote': '--warn', heartbeat: '--text-soft', 'heartbeat-response': '--text-soft' };
 const UNKNOWN = ['--line', 2, '2 7'];
 function add(name, attributes, text = '') {
   const element = document.createElementNS(svg.namespaceURI, name);
@@ -130,9 +169,10 @@ function draw() {
     }
   });
   const labelled = new Set();
-  for (const { from, to, sent, arrived, kind, text } of story.arrows) {
+  for (const { from, to, sent, arrived, kind, granted, text } of story.arrows) {
     const side = Math.sign(to - from);
-    const stroke = kind.startsWith('pre-vote') ? '--warn' : kind.startsWith('request-vote') ? '--good' : '--accent';
+    const answer = granted ? '--good' : '--bad';
+    const stroke = granted === undefined ? (ARROWS[kind] ?? '--accent') : answer;
     const y2 = arrived === null ? ys[sent] + 30 : ys[arrived];
     const y1 = sent === null ? y2 - 14 : ys[sent];
     const [x1, x2] = [x(from) + side * 6, x(to) - side * 9];
@@ -144,8 +184,8 @@ function draw() {
     if (!labelled.has(label)) add('text', { x: x1 + (x2 - x1) * 0.42, y: y1 + (y2 - y1) * 0.42 - 7, fill: colour(stroke) }, text);
     labelled.add(label);
   }
-  story.rows.forEach(({ lane }, at) =>
-    add('circle', { cx: x(lane), cy: ys[at], r: 6.5, fill: colour('--card'), stroke: colour('--text'), 'stroke-width': 2.2 }));
+  story.rows.forEach(({ lane, role }, at) =>
+    add('circle', { cx: x(lane), cy: ys[at], r: 6.5, fill: colour(role === 'unknown' ? '--bad' : '--surface'), stroke: colour('--text'), 'stroke-width': 2.2 }));
 }
 addEventListener('resize', draw);
 draw();

@@ -7,10 +7,13 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { RECORDING_FORMAT, type Recording } from '../../raft/driver/flight-recorder.ts';
-import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
+import { nodeOf } from '../../raft/driver/node-core.ts';
+import type { Credentials } from '../../secrets/cluster-keys.ts';
+import type { ClusterOptions } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
-import { requestHttp, failureReason, type NodeAnswer } from '../api/query-node.ts';
+import { requestHttp, failureReason } from '../api/query-node.ts';
 import { CliError } from '../output.ts';
+import { findNodes, missingReason, type FoundNode } from './find-nodes.ts';
 
 const TIMEOUT_MS = 10_000;
 const MAX_BYTES = 2 ** 28;
@@ -28,14 +31,17 @@ export interface Recordings {
  */
 const RecordingShape = z.object({
   format: z.literal(RECORDING_FORMAT),
+  release: z.string().optional(),
   server: z.string().regex(/^\P{C}+$/u),
   clockMs: z.number(),
   error: z.string().nullable(),
+  isErrorOutsideCore: z.boolean().optional(),
   segments: z.array(
     z.object({
       number: z.number(),
       start: z.string(),
       end: z.string(),
+      checksums: z.array(z.number()).optional(),
       tape: z.object({ numbers: z.array(z.number()), words: z.array(z.unknown()) }),
     }),
   ),
@@ -57,35 +63,52 @@ function parseRecording(json: unknown): Recording | string {
  */
 export async function fetchRecordings(options: ClusterOptions): Promise<Recordings> {
   const credentials = operatorCredentials(options);
-  const { answers, members } = await queryCluster(options, credentials);
-  const fetchFrom = async ({ node, kind }: NodeAnswer): Promise<Recording | string> => {
-    const address = members.find(({ id }) => id === node)?.http;
-    if (address === undefined) return kind === 'down' ? 'it is down' : 'it is not a member';
-    try {
-      // Try even if the status request timed out, because after a failover the node may only be busy.
-      const reply = await requestHttp(address, '/recording', {
-        timeoutMs: TIMEOUT_MS,
-        credentials,
-        maxBytes: MAX_BYTES,
-      });
-      if (reply.status === 404) return 'its release does not record';
-      if (reply.status === 200) return parseRecording(reply.exactJson());
-      const { message } = (reply.json() ?? {}) as { readonly message?: unknown };
-      return typeof message === 'string'
-        ? message.replace(/\.$/, '')
-        : `it answered with status ${reply.status}`;
-    } catch (error) {
-      return kind === 'down' ? 'it is down' : failureReason(error);
-    }
+  const recordings: Recording[] = [];
+  /** Fetches the recordings that are still missing, and returns the reasons for those that remain so. */
+  const fetchFrom = async (nodes: readonly FoundNode[]): Promise<string[]> => {
+    const wanted = nodes.filter(({ id }) => !recordings.some(({ server }) => nodeOf(server) === id));
+    const results = await Promise.all(wanted.map((node) => fetchRecording(node, credentials)));
+    recordings.push(...results.filter((result) => typeof result !== 'string'));
+    return results.flatMap((result, index) =>
+      typeof result === 'string' ? `No recording of ${wanted[index]?.id}: ${result}.` : [],
+    );
   };
-  // Each result is a recording, or a string with the reason why there is none.
-  const results = await Promise.all(answers.map(fetchFrom));
+  const { nodes, hasMembers } = await findNodes(options, credentials);
+  const missing = await fetchFrom(nodes);
+  if (hasMembers || recordings.length === 0) return { recordings, missing };
+  // A slow node has answered after all, so it may now list members that are not configured.
+  const retry = await findNodes(options, credentials);
+  if (retry.hasMembers) return { recordings, missing: await fetchFrom(retry.nodes) };
   return {
-    recordings: results.filter((result) => typeof result !== 'string'),
-    missing: results.flatMap((result, index) =>
-      typeof result === 'string' ? `No recording of ${answers[index]?.node}: ${result}.` : [],
-    ),
+    recordings,
+    missing: [...missing, 'No node listed the members in time, so others may be missing.'],
   };
+}
+
+/** Returns a node's recording, or the reason why there is none. */
+async function fetchRecording(
+  node: FoundNode,
+  credentials: readonly Credentials[],
+): Promise<Recording | string> {
+  if ('why' in node) return node.why;
+  try {
+    const reply = await requestHttp(node.http, '/recording', {
+      timeoutMs: TIMEOUT_MS,
+      credentials,
+      maxBytes: MAX_BYTES,
+    });
+    if (reply.status === 404) return 'its release does not record';
+    if (reply.status === 200) {
+      const json = reply.exactJson();
+      return json === null ? 'it is not a member' : parseRecording(json);
+    }
+    const { message } = (reply.json() ?? {}) as { readonly message?: unknown };
+    return typeof message === 'string'
+      ? message.replace(/\.$/, '')
+      : `it answered with status ${reply.status}`;
+  } catch (error) {
+    return missingReason(`it ${failureReason(error)}`);
+  }
 }
 
 const EMBEDDED_RECORDINGS = /<script type="text\/plain" id="recordings">([\w+/=]*)<\/script>/;

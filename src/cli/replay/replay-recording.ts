@@ -1,7 +1,8 @@
 /*
  * Replays one node's recording, which holds the recent inputs of its Raft core. The core is deterministic, so
  * running it again on those inputs reproduces each step. A recording consists of segments, each with the
- * core's state at its start, a tape of inputs, and the state at its end.
+ * core's state at its start, a tape of inputs, and the state at its end. The checksums of the
+ * effects prove that the node did the same as the core that runs here.
  */
 
 import type { NodeId } from '../../base/ordered-log.ts';
@@ -12,11 +13,15 @@ import {
   type CoreStart,
   type CoreStep,
 } from '../../raft/checker/observed-state.ts';
-import { RaftInvariantError } from '../../raft/core/errors.ts';
+import { jsonReviver } from '../../raft/core/copy.ts';
+import type { Effect } from '../../raft/core/effect.ts';
 import type { Input } from '../../raft/core/input.ts';
 import type { Raft } from '../../raft/core/raft.ts';
 import { restoreCore } from '../../raft/core/restore-core.ts';
-import type { Recording, Segment } from '../../raft/driver/flight-recorder.ts';
+import type { RaftState, StateCopy } from '../../raft/core/state.ts';
+import { hasLiveLeader } from '../../raft/core/stickiness.ts';
+import { EffectsChecksum } from '../../raft/driver/effects-checksum.ts';
+import { CORE_RELEASE, type Recording, type Segment } from '../../raft/driver/flight-recorder.ts';
 import { nodeOf } from '../../raft/driver/node-core.ts';
 import { TapeReader, readRecordedMembership } from '../../raft/driver/tape.ts';
 
@@ -31,6 +36,8 @@ export interface Step extends CoreStep {
   readonly before: ObservedState;
   /** The term of the log's last entry after the step. */
   readonly lastTerm: number;
+  /** For a request for a vote or pre-vote, whether the node still had a live leader. Otherwise false. */
+  readonly hasLiveLeader: boolean;
 }
 
 /** A node's consecutive steps, without a gap in the recording. */
@@ -40,62 +47,84 @@ export interface Stretch {
   readonly steps: Step[];
 }
 
+/** The first point in a segment at which the node and the replayed core differ. */
+export interface Divergence {
+  /** The time on the node's wall clock. */
+  readonly atMs: number;
+  /** What differs, as the end of a sentence. */
+  readonly why: string;
+  /** The input, and the replayed core's effects (null if it threw). Null if no single step is to blame. */
+  readonly step: { readonly input: Input; readonly effects: readonly Effect[] | null } | null;
+}
+
 /** The result of replaying a recording. */
 export interface ReplayedRecording {
   readonly node: NodeId;
   readonly server: NodeId;
+  readonly release: string | undefined;
   /**
-   * The steps of the segments that reached their recorded end state. Other segments do not show what really
-   * happened.
+   * - `verified`: every checksum and state matches, whatever the release.
+   * - `mismatch`: the node differs from the core of its own release.
+   * - `unverified`: there are no checksums, or the node differs from the core of another release.
    */
+  readonly verdict: 'verified' | 'mismatch' | 'unverified';
+  /** The steps that the node is not known to have taken differently. They end at a `mismatch`. */
   readonly stretches: readonly Stretch[];
-  readonly segments: number;
-  /** An error message for each segment that was not reproduced. */
-  readonly disagreements: readonly string[];
-  /**
-   * The error that stopped the node, and the input that made the core throw it again in the replay. Null if
-   * the node did not fail.
-   */
-  readonly failure: { readonly error: string; readonly input: Input | null } | null;
+  readonly divergences: readonly Divergence[];
+  /** The error that stopped the node, or null. `step` is set if the core threw it again in the replay. */
+  readonly failure: { readonly error: string; readonly step: Step | null } | null;
 }
 
 /** Runs the real Raft core on the recorded inputs, segment by segment. */
 export function replayRecording(recording: Recording): ReplayedRecording {
-  const { server, segments, error } = recording;
+  const { server, release, segments, error, isErrorOutsideCore = false } = recording;
   const node = nodeOf(server);
+  const hasChecksums = release !== undefined && segments.every(({ checksums }) => checksums !== undefined);
+  const mustMatch = hasChecksums && release === CORE_RELEASE;
   const stretches: Stretch[] = [];
-  const disagreements: string[] = [];
+  const divergences: Divergence[] = [];
   let player: Player | null = null;
   for (const [index, segment] of segments.entries()) {
     try {
       // A segment that starts in the previous one's end state runs on the same core, and extends its stretch.
-      const continues: boolean = player !== null && segments[index - 1]?.end === segment.start;
-      if (player === null || !continues) player = new Player(recording, segment);
-      const steps = player.play(segment);
-      if (continues) stretches.at(-1)?.steps.push(...steps);
-      else stretches.push({ node, start: player.start, steps });
+      if (player === null || segments[index - 1]?.end !== segment.start) {
+        player = new Player(recording, segment);
+        stretches.push(player.stretch);
+      }
+      const divergence = player.play(
+        segment,
+        segment === segments.at(-1) && !isErrorOutsideCore ? error : null,
+      );
+      if (divergence === null) continue;
+      divergences.push(divergence);
     } catch (thrown) {
-      player = null;
-      disagreements.push(`segment ${segment.number}: ${(thrown as Error).message}`);
+      const why = `segment ${segment.number} of its recording is damaged (${(thrown as Error).message})`;
+      divergences.push({ atMs: stretches.at(-1)?.steps.at(-1)?.atMs ?? NaN, why, step: null });
     }
+    player = null;
+    if (mustMatch) break;
   }
-  const failure = error === null ? null : { error, input: player?.fatalInput ?? null };
-  return { node, server, stretches, segments: segments.length, disagreements, failure };
+  const otherVerdict = mustMatch ? 'mismatch' : 'unverified';
+  const verdict = hasChecksums && divergences.length === 0 ? 'verified' : otherVerdict;
+  const failure = error === null ? null : { error, step: player?.fatalStep ?? null };
+  const reproduced = stretches.filter(({ steps }) => steps.length > 0);
+  return { node, server, release, verdict, stretches: reproduced, divergences, failure };
 }
 
 /** Restores a core from a segment's start state, and plays consecutive segments on it. */
 class Player {
-  readonly start: CoreStart;
-  fatalInput: Input | null = null;
-  readonly #recording: Recording;
+  readonly stretch: Stretch;
+  /** The step in which the core threw the error that stopped the node. It has no effects. */
+  fatalStep: Step | null = null;
+  readonly #clockMs: number;
   readonly #core: Raft;
   /** The tape being played. It is set only during a step. */
   #tape: TapeReader | null = null;
 
-  constructor(recording: Recording, { start }: Segment) {
+  constructor({ server, clockMs }: Recording, { start }: Segment) {
     // The tape also holds the random numbers and measurements that the core requested during each step.
     const nextRecordedNumber = (): number => this.#tape?.number() ?? 0;
-    this.#recording = recording;
+    this.#clockMs = clockMs;
     this.#core = restoreCore(start, {
       random: { below: nextRecordedNumber },
       measured: nextRecordedNumber,
@@ -103,42 +132,86 @@ class Player {
       seal: (term, index, proposal) => ({ ...proposal, term, index, bytes: proposal.payload }),
       readMembership: readRecordedMembership,
     });
-    this.start = captureCoreStart(this.#core, 'running');
+    this.stretch = { node: nodeOf(server), start: captureCoreStart(this.#core, 'running'), steps: [] };
   }
 
-  /** Throws if the core does not do what was recorded. */
-  play({ tape: recorded, end }: Segment): Step[] {
-    const { server, clockMs, error } = this.#recording;
+  /**
+   * Adds the segment's steps to the stretch, up to the divergence that it returns. `lastError` is what the
+   * node's core threw at the last input. Throws if the tape cannot be decoded.
+   */
+  play({ tape: recorded, checksums, end }: Segment, lastError: string | null): Divergence | null {
     const tape = new TapeReader(recorded);
+    const checksum = new EffectsChecksum(this.#core.log.lastIndex);
     const steps: Step[] = [];
-    let before = observedStateOf(this.#core);
-    while (!tape.isAtEnd) {
-      const input = tape.input();
-      this.#tape = tape;
-      try {
-        const effects = this.#core.step(input);
-        const after = observedStateOf(this.#core);
-        const { lastTerm } = this.#core.log;
-        steps.push({
-          node: nodeOf(server),
-          atMs: clockMs + tape.atMs,
-          input,
-          effects,
-          before,
-          after,
-          lastTerm,
-        });
-        before = after;
-      } catch (thrown) {
-        // The only expected error is the one that stopped the node, at the last input of the tape.
-        if (!(thrown instanceof RaftInvariantError && thrown.message === error && tape.isAtEnd)) throw thrown;
-        this.fatalInput = input;
-      } finally {
-        this.#tape = null;
+    let divergence: Divergence | null = null;
+    while (!tape.isAtEnd && divergence === null) {
+      const { step, error } = this.#step(tape, steps.at(-1)?.after ?? observedStateOf(this.#core));
+      const { atMs, input, effects } = step;
+      let why = errorDifference(tape.isAtEnd ? lastError : null, error);
+      if (why === null && error === null) {
+        if (checksums !== undefined && checksums[steps.length] !== checksum.addStep(effects))
+          why = 'its effects have another checksum';
+        else if (tape.hasUnreadNumbers) why = 'it used more random numbers or sizes than the core';
       }
+      if (why !== null) divergence = { atMs, why, step: { input, effects: error === null ? effects : null } };
+      else if (error === null) steps.push(step);
+      else this.fatalStep = step;
     }
-    // `copy` serializes the core's state.
-    if (this.#core.copy() !== end) throw new Error('the core did not reach the recorded state');
-    return steps;
+    // Keep only steps that are known to precede the divergence. A different end state may have any cause.
+    if (divergence === null) {
+      const why =
+        (checksums?.length ?? 0) > steps.length
+          ? 'it has checksums for more steps than its tape holds'
+          : stateDifference(end, this.#core.copy());
+      if (why !== null) return { atMs: this.#clockMs + tape.atMs, why, step: null };
+    } else if (checksums === undefined) return divergence;
+    for (const step of steps) this.stretch.steps.push(step);
+    return divergence;
   }
+
+  /** Runs the tape's next input. `error` is the message of what the core threw. */
+  #step(tape: TapeReader, before: ObservedState): { readonly step: Step; readonly error: string | null } {
+    const input = tape.input();
+    const hasLiveLeader = this.#hasLiveLeader(input);
+    let effects: readonly Effect[] = [];
+    let error: string | null = null;
+    this.#tape = tape;
+    try {
+      effects = this.#core.step(input);
+    } catch (thrown) {
+      error = (thrown as Error).message;
+    }
+    this.#tape = null;
+    const after = error === null ? observedStateOf(this.#core) : before;
+    const { node } = this.stretch;
+    const { lastTerm } = this.#core.log;
+    const atMs = this.#clockMs + tape.atMs;
+    return { step: { node, atMs, input, effects, before, after, lastTerm, hasLiveLeader }, error };
+  }
+
+  /** Applies the core's own rule to a copy of its private state. */
+  #hasLiveLeader(input: Input): boolean {
+    if (input.kind !== 'receive' || !['pre-vote', 'request-vote'].includes(input.message.kind)) return false;
+    const { role, suspectedLeader, settings } = JSON.parse(this.#core.copy(), jsonReviver) as StateCopy;
+    return hasLiveLeader({ role, suspectedLeader, options: settings } as RaftState, input.from);
+  }
+}
+
+/** Compares what the node's core and the replayed one threw in a step. Null if they agree. */
+function errorDifference(recorded: string | null, replayed: string | null): string | null {
+  if (recorded === replayed) return null;
+  const node = recorded === null ? 'it went on' : `it stopped with "${recorded}"`;
+  return `${node}, but the core ${replayed === null ? 'goes on' : `stops with "${replayed}"`}`;
+}
+
+/** Compares two results of `Raft.copy`, and names the parts that differ. Null if they are equal. */
+function stateDifference(recorded: string, replayed: string): string | null {
+  if (recorded === replayed) return null;
+  const [node = {}, core = {}] = [recorded, replayed].map(
+    (copy) => JSON.parse(copy) as Record<string, unknown>,
+  );
+  const parts = Object.keys({ ...node, ...core }).filter(
+    (key) => JSON.stringify(node[key]) !== JSON.stringify(core[key]),
+  );
+  return `its state differs from the core's at the end of a segment (${parts.join(', ')})`;
 }

@@ -1,23 +1,28 @@
 /*
  * `conclave replay` shows a cluster's last election. Each node keeps a recording of the recent inputs of its
- * Raft core. This fetches the recordings, runs the core on them again, checks each step against Raft's rules,
- * and renders an HTML page.
+ * Raft core. This fetches the recordings, runs the core on them again, compares its effects with the nodes',
+ * checks each step against Raft's rules, and renders an HTML page.
  */
 
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
-import { noNodeReason } from '../api/admin-request.ts';
+import { CORE_RELEASE } from '../../raft/driver/flight-recorder.ts';
+import type { ClusterOptions } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
 import { requestHttp, failureReason } from '../api/query-node.ts';
 import { CliError, EXIT, printError, printLines } from '../output.ts';
 import { checkSteps } from './check-steps.ts';
+import { describeDivergence } from './explain.ts';
+import { findNodes } from './find-nodes.ts';
 import { renderPage } from './page.ts';
 import { fetchRecordings, parseRecordings, type Recordings } from './recordings.ts';
-import { replayRecording } from './replay-recording.ts';
+import { replayRecording, type Divergence, type ReplayedRecording } from './replay-recording.ts';
 import { buildDiagram } from './diagram.ts';
 
-const TIMEOUT_MS = 5_000;
+const TIMEOUT_MS = 10_000;
+
+/** The worst first. A mismatch outranks a broken rule, because a faulty node can make others break one. */
+const EXIT_CODES = { mismatch: EXIT.mismatch, illegal: EXIT.failed, unverified: EXIT.ok, verified: EXIT.ok };
 
 export interface ReplayOptions extends ClusterOptions {
   /** Files to replay instead of the running cluster. */
@@ -29,9 +34,11 @@ export interface ReplayOptions extends ClusterOptions {
 export interface Replay {
   readonly page: string;
   readonly title: string;
-  /** Warnings about nodes without a recording, and about recordings that the core did not reproduce. */
+  /** The worst result of any node, in the order of `EXIT_CODES`. */
+  readonly verdict: keyof typeof EXIT_CODES;
+  /** Warnings about nodes without a recording, and about unverified recordings. */
   readonly warnings: readonly string[];
-  /** Steps that break a rule of Raft. */
+  /** Nodes that differ from the core of their release, and steps that break a rule of Raft. */
   readonly violations: readonly string[];
 }
 
@@ -49,14 +56,15 @@ export async function replayCommand(file: string, options: ReplayOptions): Promi
       path,
     ),
   );
-  const { page, title, warnings, violations } = replay(
+  const { page, title, verdict, warnings, violations } = replay(
     fromFiles === undefined ? await fetchRecordings(options) : { recordings: fromFiles, missing: [] },
   );
   if (file === '-') await new Promise((resolve) => process.stdout.write(page, resolve));
   else withFileErrors('write', file, () => writeFileSync(file, page));
   for (const line of [...warnings, ...violations]) printError(printable(line));
-  if (file !== '-') printLines(printable(`${title} Open ${file} in a browser.`));
-  return violations.length === 0 ? EXIT.ok : EXIT.failed;
+  const remark = verdict === 'unverified' ? ' The replay is unverified.' : '';
+  if (file !== '-') printLines(printable(`${title}${remark} Open ${file} in a browser.`));
+  return EXIT_CODES[verdict];
 }
 
 /**
@@ -65,8 +73,9 @@ export async function replayCommand(file: string, options: ReplayOptions): Promi
  */
 async function printLinks(options: ClusterOptions): Promise<number> {
   const credentials = operatorCredentials(options);
-  const { answers, members } = await queryCluster(options, credentials);
-  if (members.length === 0) throw new CliError(`${noNodeReason(answers)}.`);
+  const { nodes, whyNoMembers } = await findNodes(options, credentials);
+  const targets = nodes.flatMap((node) => ('http' in node ? [node] : []));
+  if (targets.length === 0) throw new CliError(`${whyNoMembers}.`);
   const body = { token: randomBytes(16).toString('hex') };
   const register = async (http: string): Promise<{ readonly link: string } | { readonly why: string }> => {
     try {
@@ -83,7 +92,7 @@ async function printLinks(options: ClusterOptions): Promise<number> {
       return { why: `${http} ${failureReason(error)}` };
     }
   };
-  const results = await Promise.all(members.map(async ({ id, http }) => ({ id, ...(await register(http)) })));
+  const results = await Promise.all(targets.map(async ({ id, http }) => ({ id, ...(await register(http)) })));
   for (const result of results)
     if ('link' in result) printLines(printable(`${result.id}  ${result.link}`));
     else printError(printable(`No link for ${result.id}: ${result.why}.`));
@@ -95,45 +104,67 @@ export const replayPage = async (options: ClusterOptions): Promise<string> =>
   replay(await fetchRecordings(options)).page;
 
 /**
- * Replays the recordings, and builds the page. Throws `CliError` if they hold neither an election nor a
- * failure.
+ * Replays the recordings, and builds the page. Throws `CliError` if they hold neither an election nor
+ * anything else to report.
  */
 export function replay({ recordings, missing }: Recordings): Replay {
   const replays = recordings.map(replayRecording);
   const checkResult = checkSteps(replays);
-  const warnings = [
-    ...missing,
-    ...replays.flatMap(({ node, disagreements }) =>
-      disagreements.length === 0
-        ? []
-        : `Left out ${disagreements.length} segments of ${node} (${disagreements[0]}). If ${node} runs another release, use its conclave command; otherwise report a bug.`,
-    ),
-  ];
-  const violations = checkResult.illegal.map(
+  const mismatches = replays.flatMap(mismatchText);
+  const unverified = replays.flatMap(unverifiedText);
+  const illegal = checkResult.illegal.map(
     ({ node, why }) => `${node} broke a rule of Raft: ${why}. Please report a bug.`,
   );
-  const diagram = buildDiagram(replays, checkResult);
-  if (diagram === null)
-    throw new CliError(printable(['no election is recorded.', ...warnings, ...violations].join(' ')));
-  const steps = replays
-    .flatMap(({ stretches }) => stretches)
-    .reduce((sum, { steps }) => sum + steps.length, 0);
-  // A segment is a part of a recording that ends in a checkpoint. A disagreement is one that was not
-  // reproduced.
-  const segments = replays.reduce((sum, { segments }) => sum + segments, 0);
-  const reproduced = segments - replays.flatMap(({ disagreements }) => disagreements).length;
+  const findings = { mismatch: mismatches, illegal, unverified };
+  const verdict =
+    (['mismatch', 'illegal', 'unverified'] as const).find((name) => findings[name].length > 0) ?? 'verified';
+  const drawn = buildDiagram(replays, checkResult);
+  if (drawn === null && verdict === 'verified')
+    throw new CliError(printable(['no election is recorded.', ...missing].join(' ')));
+  const diagram = drawn ?? { title: 'No election can be shown.', lanes: [], rows: [], arrows: [], notes: [] };
+  const steps = replays.reduce((sum, replayed) => sum + stepCount(replayed), 0);
+  const passed = `${checkResult.legal.size} of ${steps} steps passed the rules of the Raft paper for elections, replication, reads, snapshots and membership.`;
   const notes = [
-    `The Raft core ran again on ${steps} recorded inputs of ${replays.map(({ node }) => node).join(', ')}. It reached the recorded state at ${reproduced} of ${segments} checkpoints.`,
-    `${checkResult.legal.size} of ${steps} steps passed the rules of the Raft paper for elections, replication, reads, snapshots and membership.`,
+    ...replays.flatMap(matchText),
+    ...(replays.every((replayed) => replayed.verdict === 'verified') ? [passed] : []),
     ...diagram.notes,
-    ...warnings,
+    ...missing,
   ];
-  return {
-    page: renderPage(diagram, { notes, violations }, recordings),
-    title: diagram.title,
-    warnings,
-    violations,
-  };
+  const violations = [...mismatches, ...illegal];
+  const page = renderPage(diagram, { notes, violations, unverified }, recordings);
+  return { page, title: diagram.title, verdict, warnings: [...missing, ...unverified], violations };
+}
+
+const stepCount = ({ stretches }: ReplayedRecording): number =>
+  stretches.reduce((sum, { steps }) => sum + steps.length, 0);
+
+/** The footnote on how many of a node's steps the core has reproduced. */
+function matchText(replayed: ReplayedRecording): string | [] {
+  const { node, release, verdict, failure } = replayed;
+  if (verdict === 'unverified') return [];
+  const steps = `${verdict === 'verified' ? 'all' : 'the first'} ${stepCount(replayed)} recorded steps`;
+  const outside =
+    verdict === 'verified' && failure?.step === null ? ' Its error came from outside the core.' : '';
+  return `${node} (release ${release}) had the same effects as the replayed Raft core in ${steps}.${outside}`;
+}
+
+function divergenceText(node: string, divergence: Divergence): string {
+  const { what, why } = describeDivergence(node, divergence);
+  const time = (new Date(divergence.atMs).toJSON() as string | null) ?? 'an unknown time';
+  return `At ${time}, ${what}. ${why}`;
+}
+
+function mismatchText({ node, release, verdict, divergences: [first] }: ReplayedRecording): string | [] {
+  if (verdict !== 'mismatch' || first === undefined) return [];
+  return `${node} does not match the Raft core of its own release, ${release}. ${divergenceText(node, first)} Its later steps are not shown. Please report a bug, and attach the page.`;
+}
+
+function unverifiedText({ node, release, verdict, divergences }: ReplayedRecording): string | [] {
+  if (verdict !== 'unverified') return [];
+  const leftOut = divergences.length === 0 ? '' : ' Steps that this core does not reproduce are left out.';
+  return release === undefined || release === CORE_RELEASE || divergences.length === 0
+    ? `${node} is unverified, because its recording has no checksums. The page shows what the core of this command does with its inputs, and the node may have done something else.${leftOut}`
+    : `${node} is unverified, because it runs release ${release}, and differs from this command's core (${CORE_RELEASE}).${leftOut} Use the conclave command of ${release}.`;
 }
 
 /** Replaces control characters, because a recording from a bug report may hold any text. */

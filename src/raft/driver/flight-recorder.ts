@@ -4,15 +4,22 @@
  *
  * A *step* is the core's handling of one input. Inputs are encoded on a *tape* of limited size. A tape and
  * the core's state before and after it form a *segment*, and the retained segments form a *recording*.
+ * A segment also holds a checksum of each step's effects, by which a replay detects a faulty node.
  */
 
+import packageJson from '../../../package.json' with { type: 'json' };
+import type { Effect } from '../core/effect.ts';
 import type { NodeId, Term } from '../core/ids.ts';
 import type { Input } from '../core/input.ts';
 import type { ReadMembership } from '../core/membership.ts';
-import { Tape, type TapeContents } from './tape.ts';
+import { EffectsChecksum } from './effects-checksum.ts';
+import { MAX_INPUTS, Tape, type TapeContents } from './tape.ts';
 
 /** Changes when an earlier release could no longer read a recording. */
 export const RECORDING_FORMAT = 1;
+
+/** The release of this Raft core. The build copies it into `conclave` and `conclave-raft`. */
+export const CORE_RELEASE: string = packageJson.version;
 
 /**
  * One part of a recording. It holds the core's state at its start (as JSON), the encoded inputs (the `tape`),
@@ -24,6 +31,11 @@ export interface Segment {
   readonly start: string;
   readonly tape: TapeContents;
   readonly end: string;
+  /**
+   * The `EffectsChecksum` after each step. A step that threw has none. Missing in recordings of 0.6.1 and
+   * earlier.
+   */
+  readonly checksums?: readonly number[];
 }
 
 /**
@@ -32,11 +44,15 @@ export interface Segment {
  */
 export interface Recording {
   readonly format: number;
+  /** The node's `CORE_RELEASE`. Missing in recordings of 0.6.1 and earlier. */
+  readonly release?: string;
   readonly server: NodeId;
   /** Added to a time on a tape, this gives the node's wall clock. */
   readonly clockMs: number;
   /** The invariant error with which the node stopped; null if it was running. */
   readonly error: string | null;
+  /** Set if the driver or the storage threw `error`, so that a replay of the core cannot throw it again. */
+  readonly isErrorOutsideCore?: boolean;
   /** The oldest first. */
   readonly segments: readonly Segment[];
 }
@@ -52,6 +68,7 @@ const SEGMENTS_AFTER_TERM_CHANGE = 2;
 /** What the recorder needs of the core. `copy` returns its whole state as JSON. */
 interface Core {
   readonly term: Term;
+  readonly log: { readonly lastIndex: number };
   copy(): string;
 }
 
@@ -60,6 +77,10 @@ interface OpenSegment {
   readonly number: number;
   readonly start: string;
   readonly tape: Tape;
+  readonly checksum: EffectsChecksum;
+  /** The checksum after each of the `steps` finished steps. */
+  readonly checksums: Int32Array;
+  steps: number;
   end: string | null;
 }
 
@@ -70,8 +91,9 @@ export class FlightRecorder {
   #core: Core | null = null;
   readonly #segments: OpenSegment[] = [];
   #aroundTermChange: OpenSegment[] = [];
-  /** The tape of the running step. Calls into the core between steps are not recorded. */
-  #stepTape: Tape | null = null;
+  /** The segment of the running step. Calls into the core between steps are not recorded. */
+  #stepSegment: OpenSegment | null = null;
+  #coreError: string | null = null;
   #term = 0;
   #segmentsSinceTermChange = SEGMENTS_AFTER_TERM_CHANGE;
   /** The start time of this turn (one pass over the queued inputs), and whether the tape has recorded it. */
@@ -99,12 +121,13 @@ export class FlightRecorder {
   readonly recordInput = (input: Input): void => {
     if (this.#core === null) return;
     const last = this.#segments.at(-1);
-    const { tape } = last === undefined || last.tape.isFull ? this.#beginSegment(this.#core, last) : last;
+    const segment = last === undefined || last.tape.isFull ? this.#beginSegment(this.#core, last) : last;
+    const { tape } = segment;
     if (this.#core.term !== this.#term) this.#termChanged(this.#core.term);
     if (!this.#isTimeRecorded) tape.time(this.#turnMs);
     this.#isTimeRecorded = true;
     tape.input(input);
-    this.#stepTape = tape;
+    this.#stepSegment = segment;
   };
 
   /**
@@ -112,12 +135,23 @@ export class FlightRecorder {
    * size.
    */
   readonly recordValue = (value: number): number => {
-    this.#stepTape?.number(value);
+    this.#stepSegment?.tape.number(value);
     return value;
   };
 
-  endStep(): void {
-    this.#stepTape = null;
+  /** Records the checksum of the effects at the end of a step. */
+  endStep(effects: readonly Effect[]): void {
+    const segment = this.#stepSegment;
+    if (segment === null) return;
+    segment.checksums[segment.steps] = segment.checksum.addStep(effects);
+    segment.steps += 1;
+    this.#stepSegment = null;
+  }
+
+  /** Ends a step in which the core threw. */
+  failStep(error: string): void {
+    this.#coreError = error;
+    this.#stepSegment = null;
   }
 
   /** The next step begins a new segment. Tests use this to replay from any state. */
@@ -128,18 +162,35 @@ export class FlightRecorder {
   /** Returns the kept segments. For `clockMs` and `error`, see `Recording`. */
   recording(clockMs: number, error: string | null = null): Recording {
     const segments = [...new Set([...this.#aroundTermChange, ...this.#segments])].map(
-      ({ number, start, tape, end }) => ({
+      ({ number, start, tape, end, checksums, steps }) => ({
         number,
         start,
         tape: tape.recorded(this.#readMembership),
         end: end ?? this.#core?.copy() ?? start,
+        checksums: [...checksums.subarray(0, steps)],
       }),
     );
-    return { format: RECORDING_FORMAT, server: this.#server, clockMs, error, segments };
+    return {
+      format: RECORDING_FORMAT,
+      release: CORE_RELEASE,
+      server: this.#server,
+      clockMs,
+      error: error ?? this.#coreError,
+      isErrorOutsideCore: error !== null && this.#coreError === null,
+      segments,
+    };
   }
 
   #beginSegment(core: Core, last: OpenSegment | undefined): OpenSegment {
-    const segment = { number: (last?.number ?? 0) + 1, start: core.copy(), tape: new Tape(), end: null };
+    const segment = {
+      number: (last?.number ?? 0) + 1,
+      start: core.copy(),
+      tape: new Tape(),
+      checksum: new EffectsChecksum(core.log.lastIndex),
+      checksums: new Int32Array(MAX_INPUTS),
+      steps: 0,
+      end: null,
+    };
     if (last !== undefined) last.end = segment.start;
     this.#isTimeRecorded = false;
     this.#segments.push(segment);

@@ -82,8 +82,7 @@ export class NodeCore extends Raft {
       !this.#leaders.accepts(coreInput.from, coreInput.message, this.#termView)
     )
       return [];
-    const effects = super.step(coreInput);
-    this.recorder.endStep();
+    const effects = this.#recordedStep(coreInput);
     this.#leaders.observe(this.#termView);
     if (effects.length === 0) return effects;
     return effects
@@ -135,6 +134,18 @@ export class NodeCore extends Raft {
     return super.guests.map(withName);
   }
 
+  /** Runs a step of the core, and records its outcome. The core itself reports the input to the recorder. */
+  #recordedStep(input: Input): readonly Effect[] {
+    try {
+      const effects = super.step(input);
+      this.recorder.endStep(effects);
+      return effects;
+    } catch (error) {
+      this.recorder.failStep((error as Error).message);
+      throw error;
+    }
+  }
+
   /** Replaces the node names in an input with server IDs. */
   #withServerIds(input: Input): Input {
     switch (input.kind) {
@@ -180,8 +191,7 @@ export class NodeCore extends Raft {
    */
   #cancelIfStale(effect: Effect): boolean {
     if (effect.kind !== 'send-snapshot' || this.#usesSameFolder(effect.to)) return false;
-    super.step({ kind: 'snapshot-not-sent', to: effect.to });
-    this.recorder.endStep();
+    this.#recordedStep({ kind: 'snapshot-not-sent', to: effect.to });
     return true;
   }
 

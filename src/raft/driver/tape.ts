@@ -25,7 +25,7 @@ export interface TapeContents {
 type Fields = { readonly [Kind in Message['kind']]: readonly (keyof Extract<Message, { kind: Kind }>)[] };
 
 /** The recorded fields of each message kind. Entries are recorded separately. */
-const FIELDS: Fields = {
+export const MESSAGE_FIELDS: Fields = {
   'request-vote': ['term', 'lastLogIndex', 'lastLogTerm', 'reason'],
   'request-vote-response': ['term', 'granted'],
   'pre-vote': ['term', 'nextTerm', 'lastLogIndex', 'lastLogTerm'],
@@ -43,6 +43,8 @@ const FIELDS: Fields = {
 /** The word that precedes a timestamp. */
 const TIME = 'time';
 const INITIAL_LENGTH = 16_384;
+/** No tape holds more inputs, because each takes at least one number. */
+export const MAX_INPUTS = INITIAL_LENGTH;
 /**
  * The free slots at which a tape counts as full. They are usually enough for one step, and a tape grows if
  * they are not.
@@ -143,7 +145,7 @@ export class Tape {
 
   #addMessage(message: Message): void {
     this.#addWord(message.kind);
-    for (const field of FIELDS[message.kind]) {
+    for (const field of MESSAGE_FIELDS[message.kind]) {
       const value: unknown = message[field as keyof Message];
       if (typeof value === 'number') this.number(value);
       else this.#addWord(value);
@@ -194,6 +196,11 @@ export class TapeReader {
     return this.#position >= this.#recorded.numbers.length;
   }
 
+  /** Whether the last step has left recorded numbers unread. */
+  get hasUnreadNumbers(): boolean {
+    return (this.#recorded.numbers[this.#position] ?? -1) >= 0;
+  }
+
   /** Decodes the next input. Commands come back with empty payloads. */
   input(): Input {
     let word = this.#nextValue();
@@ -221,7 +228,7 @@ export class TapeReader {
         return { kind: 'propose', proposals, awaited } as Input;
       }
       default: {
-        if (typeof word !== 'object') throw new Error('the core asked for fewer numbers than were recorded');
+        if (typeof word !== 'object') throw new Error('the recording holds an unknown input');
         const input = word as Input;
         if (input.kind === 'change-members') return { ...input, payload: this.#readMembers() };
         return 'meta' in input ? { ...input, meta: { ...input.meta, members: this.#readMembers() } } : input;
@@ -231,7 +238,7 @@ export class TapeReader {
 
   #readMessage(): Message {
     const kind = this.#nextValue() as Message['kind'];
-    const fields = Object.fromEntries(FIELDS[kind].map((field) => [field, this.#nextValue()]));
+    const fields = Object.fromEntries(MESSAGE_FIELDS[kind].map((field) => [field, this.#nextValue()]));
     if (kind !== 'append-entries') return { kind, ...fields } as unknown as Message;
     const entries = Array.from({ length: this.number() }, (_, position) => {
       const kind = this.#nextValue();

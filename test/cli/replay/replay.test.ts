@@ -7,12 +7,14 @@
 
 import { readFileSync, readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import packageJson from '../../../package.json' with { type: 'json' };
 import { replay } from '../../../src/cli/replay/replay.ts';
 import { parseRecordings } from '../../../src/cli/replay/recordings.ts';
 import { replayRecording } from '../../../src/cli/replay/replay-recording.ts';
 import { logIndex } from '../../../src/raft/core/ids.ts';
 import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
-import type { Recording } from '../../../src/raft/driver/flight-recorder.ts';
+import type { Recording, Segment } from '../../../src/raft/driver/flight-recorder.ts';
+import { nodeOf, type NodeCore } from '../../../src/raft/driver/node-core.ts';
 import { encodeFrame } from '../../../src/raft/driver/frames.ts';
 import {
   TEST_SETTINGS,
@@ -27,7 +29,41 @@ const replayOf = (nodes: readonly TestNode[]) => replay({ recordings: nodes.map(
 /** The headings of the timeline's rows. */
 const rowsOf = (page: string): readonly string[] =>
   [...page.matchAll(/<h3>(.*?)<\/h3>/g)].map(([, row]) => row!);
-const NO_PROBLEMS = { warnings: [], violations: [] };
+const NO_PROBLEMS = { verdict: 'verified', warnings: [], violations: [] };
+const replayAll = (...recordings: readonly Recording[]) => replay({ recordings, missing: [] });
+
+const withSegments = (recording: Recording, change: (segment: Segment) => object): Recording => ({
+  ...recording,
+  segments: recording.segments.map((segment) => ({ ...segment, ...change(segment) })),
+});
+/** Changes the checksums from this step on, as if the node had done something else there. */
+const differingAt = (step: number, recording: Recording): Recording =>
+  withSegments(recording, ({ checksums }) => ({
+    checksums: checksums!.map((sum, index) => (index < step ? sum : sum + 1)),
+  }));
+/** Removes what releases up to 0.6.1 do not record. */
+const older = ({ format, server, clockMs, error, segments }: Recording): Recording => ({
+  format,
+  server,
+  clockMs,
+  error,
+  segments: segments.map(({ number, start, tape, end }) => ({ number, start, tape, end })),
+});
+
+/** Makes the leader's core throw, and returns the recording that the node saves. */
+function crashedLeader(): { readonly leader: TestNode; readonly recording: Recording } {
+  const cluster = startMemoryCluster(3);
+  const leader = cluster.leader!;
+  const other = cluster.nodes.find((node) => node !== leader)!;
+  const message = {
+    kind: 'append-entries-accepted',
+    term: leader.node.core!.term,
+    matchIndex: logIndex(99),
+  } as const;
+  cluster.receive(leader, other.id, encodeFrame({ kind: 'raft', message }));
+  expect(() => cluster.settle()).toThrow(RaftInvariantError);
+  return { leader, recording: parseRecordings(leader.recording ?? '', 'file')[0]! };
+}
 
 /** Kills the leader, and waits until another is elected. */
 function failOver(cluster: MemoryCluster): {
@@ -132,14 +168,17 @@ describe('replay', () => {
     one.leader!.node.transfer(first!.id);
     other.leader!.node.transfer(second!.id);
     for (const cluster of [one, other]) cluster.runTicks(5);
-    const { violations, title } = replayOf([first!, other.get(second!.id)]);
+    const recordings = [first!, other.get(second!.id)].map(recordingOf);
+    const { violations, title, verdict } = replayAll(...recordings);
+    expect([verdict, replayAll(...recordings.map(older)).verdict]).toEqual(['illegal', 'illegal']);
+    expect(replayAll(...recordings, differingAt(0, recordingOf(old))).verdict).toBe('mismatch');
     expect(violations).toEqual([expect.stringContaining('Election Safety')]);
     expect(title).toBe(`${second!.id} broke a rule of Raft.`);
   });
 
-  it('skips a segment that the core does not reproduce, and warns', () => {
+  it('skips a segment of an older recording that the core does not reproduce, and warns', () => {
     const { next, others } = failOver(startMemoryCluster(3));
-    const recording = recordingOf(next);
+    const recording = older(recordingOf(next));
     const segments = recording.segments.map((segment) => ({
       ...segment,
       start: segment.start.replace('"heartbeatTicks":2', '"heartbeatTicks":3'),
@@ -148,32 +187,147 @@ describe('replay', () => {
       recordings: [{ ...recording, segments }, recordingOf(others[0]!)],
       missing: [],
     });
-    expect(warnings).toEqual([expect.stringContaining(`Left out 1 segments of ${next.id}`)]);
+    expect(warnings).toEqual([expect.stringMatching(`^${next.id} is unverified.* are left out`)]);
     expect(rowsOf(page).filter((row) => row.startsWith(next.id))).toEqual([]);
   });
 
+  it('folds the rounds of a long time without a majority', () => {
+    const cluster = startMemoryCluster(5);
+    const [old, ...followers] = [cluster.leader!, ...cluster.nodes.filter((node) => node !== cluster.leader)];
+    for (const node of [old, followers[0]!, followers[1]!]) cluster.kill(node);
+    cluster.runTicks(600);
+    cluster.start(followers[0]!);
+    expect(cluster.runTicks(200, () => cluster.leader !== undefined)).toBe(true);
+    const { page } = replayOf(cluster.running);
+    expect(rowsOf(page).length).toBeLessThan(25);
+    expect(page).toMatch(/This happens \d\d times, and changes no term or vote/);
+    expect(page).not.toContain('are not shown');
+  });
+
+  it("uses the cluster page's colours", () => {
+    const theme = readFileSync(new URL('../../../src/web/shared/theme.css', import.meta.url), 'utf8');
+    const { page } = replayOf(startMemoryCluster(1).nodes);
+    const [light = [], dark = []] = [...page.matchAll(/:root\{(.*?)\}/g)].map(([, rule]) => [
+      ...rule!.matchAll(/(--[\w-]+):(#\w+)/g),
+    ]);
+    for (const [index, [, name, value]] of light.entries())
+      expect(theme).toContain(`${name}: var(--light, ${value}) var(--dark, ${dark[index]![2]});`);
+    const used = [...page.matchAll(/(?:var\(|')(--(?!lane)[\w-]+)/g)].map(([, name]) => name);
+    expect(new Set(used)).toEqual(new Set(light.map(([, name]) => name)));
+  });
+
   it('shows the input that crashed a node', () => {
-    const cluster = startMemoryCluster(3);
-    const leader = cluster.leader!;
-    const other = cluster.nodes.find((node) => node !== leader)!;
-    const message = {
-      kind: 'append-entries-accepted',
-      term: leader.node.core!.term,
-      matchIndex: logIndex(99),
-    } as const;
-    cluster.receive(leader, other.id, encodeFrame({ kind: 'raft', message }));
-    expect(() => cluster.settle()).toThrow(RaftInvariantError);
-    const { title, page, ...rest } = replay({
-      recordings: parseRecordings(leader.recording ?? '', 'file'),
-      missing: [],
-    });
+    const { leader, recording } = crashedLeader();
+    const { title, page, ...rest } = replayAll(recording);
     expect(rest).toEqual(NO_PROBLEMS);
     expect(title).toMatch(new RegExp(`^${leader.id} stopped: .* has entry 99`));
     expect(page).toMatch(/receives append-entries-accepted[^\n]*matchIndex 99[^\n]*>illegal<[^\n]*<svg/);
   });
 });
 
+describe('the verdict of a replay', () => {
+  const failover = () => {
+    const { next, others } = failOver(startMemoryCluster(3));
+    return [recordingOf(next), recordingOf(others[0]!)] as const;
+  };
+
+  it('is a mismatch from the first checksum that differs, and keeps only the steps before it', () => {
+    const [recording] = failover();
+    const changed = differingAt(20, recording);
+    // The second segment would match on its own.
+    const replayed = replayRecording({ ...changed, segments: [...changed.segments, ...recording.segments] });
+    const { steps } = replayRecording(recording).stretches[0]!;
+    expect(replayed.verdict).toBe('mismatch');
+    expect(replayed.stretches.flatMap((stretch) => stretch.steps)).toEqual(steps.slice(0, 20));
+    expect(replayed.divergences).toMatchObject([{ step: { input: steps[20]!.input } }]);
+  });
+
+  it.each<[string, (segment: Segment) => object, string]>([
+    ['the first step', ({ checksums }) => ({ checksums: checksums!.with(0, 1) }), 'another checksum'],
+    ['the end state', ({ end }) => ({ end: end.replace('"term":3', '"term":4') }), 'of a segment (term)'],
+    ['the number of steps', ({ checksums }) => ({ checksums: [...checksums!, 0] }), 'for more steps'],
+    [
+      'the numbers on the tape',
+      ({ tape }) => ({ tape: { ...tape, numbers: [...tape.numbers, 7] } }),
+      'more random',
+    ],
+    ['the start state', () => ({ start: '{}' }), 'is damaged'],
+  ])('is a mismatch with a page if %s differs', (_, change, why) => {
+    const { verdict, violations, page } = replayAll(withSegments(failover()[0], change));
+    expect({ verdict, violations }).toEqual({
+      verdict: 'mismatch',
+      violations: [expect.stringContaining(why)],
+    });
+    expect(page).toContain('✕ mismatch');
+  });
+
+  it('is a mismatch if only the node or only the core throws', () => {
+    expect(replayAll({ ...failover()[0], error: 'boom' })).toMatchObject({
+      verdict: 'mismatch',
+      violations: [expect.stringContaining('it stopped with "boom", but the core goes on')],
+    });
+    expect(replayAll({ ...crashedLeader().recording, error: null })).toMatchObject({
+      verdict: 'mismatch',
+      violations: [expect.stringMatching(/it went on, but the core stops with .*has entry 99/)],
+    });
+  });
+
+  it('is verified for a recording that is fetched after the core threw', () => {
+    expect(replayOf([crashedLeader().leader])).toMatchObject(NO_PROBLEMS);
+  });
+
+  it('is verified for a node whose error came from outside the core', () => {
+    const { recorder } = startMemoryCluster(1).at(0).node.core as NodeCore;
+    const { page, ...rest } = replayAll(
+      ...parseRecordings(JSON.stringify(recorder.recording(0, 'boom')), 'file'),
+    );
+    expect(rest).toEqual({ ...NO_PROBLEMS, title: 'n1 stopped: boom.' });
+    expect(page).toContain('Its error came from outside the core.');
+  });
+
+  it('is verified for another release whose checksums all match', () => {
+    expect(replayAll({ ...failover()[0], release: '0.0.1' })).toMatchObject(NO_PROBLEMS);
+  });
+
+  it('is unverified, with a page, if nothing of another release is reproduced', () => {
+    expect(replayAll({ ...differingAt(0, failover()[0]), release: '0.0.1' })).toMatchObject({
+      verdict: 'unverified',
+      title: 'No election can be shown.',
+      warnings: [expect.stringContaining('Use the conclave command of 0.0.1')],
+    });
+  });
+
+  it("is unverified if one node is, and marks only the other nodes' steps as legal", () => {
+    const [winner, voter] = failover();
+    const { verdict, page } = replayAll(winner, older(voter));
+    expect(verdict).toBe('unverified');
+    expect(page).not.toContain('passed');
+    const marks = [...page.matchAll(/"facts"><span>(n\d):.*>([^<]+)<\/b>/g)].map(
+      ([, id, mark]) => `${id} ${mark}`,
+    );
+    expect(new Set(marks)).toEqual(
+      new Set([`${nodeOf(winner.server)} ✓ legal`, `${nodeOf(voter.server)} unverified`]),
+    );
+  });
+
+  it('is a mismatch if one node is, and another is unverified', () => {
+    const [winner, voter] = failover();
+    expect(replayAll(older(voter), differingAt(20, winner))).toMatchObject({
+      verdict: 'mismatch',
+      warnings: [expect.stringContaining('is unverified')],
+    });
+  });
+});
+
 describe('recording', () => {
+  it('has the release and a checksum for each step, in format 1', () => {
+    const recording = recordingOf(startMemoryCluster(1).at(0));
+    expect(recording).toMatchObject({ format: 1, release: packageJson.version });
+    expect(recording.segments[0]!.checksums).toHaveLength(
+      replayRecording(recording).stretches[0]!.steps.length,
+    );
+  });
+
   it('contains neither commands nor addresses', () => {
     const cluster = startMemoryCluster(3);
     submit(cluster, 3, () => 'secret');
@@ -197,15 +351,15 @@ describe('recording', () => {
   });
 });
 
-/*
- * Replay pages saved from real clusters. If one fails after a deliberate change of the core, record it again
- * (see docs/raft.md).
- */
+/* Replay pages saved from real clusters of a release that recorded no checksums. */
 const FOLDER = new URL('recordings/', import.meta.url);
 
-it.each(readdirSync(FOLDER))('replays %s without differences or violations', (name) => {
+it.each(readdirSync(FOLDER))('replays the older page %s as unverified, without differences', (name) => {
   const recordings = parseRecordings(readFileSync(new URL(name, FOLDER), 'utf8'), name);
-  expect(replay({ recordings, missing: [] })).toMatchObject(NO_PROBLEMS);
+  const { page, ...rest } = replayAll(...recordings);
+  expect(rest).toMatchObject({ verdict: 'unverified', violations: [] });
+  expect(recordings.flatMap((recording) => replayRecording(recording).divergences)).toEqual([]);
+  expect(page).not.toMatch(/passed|✓/);
 });
 
 describe('the pre-vote on a replay page', () => {

@@ -8,6 +8,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { checkSteps } from '../../../src/cli/replay/check-steps.ts';
+import { refusalsOf } from '../../../src/cli/replay/refusals.ts';
 import { replayRecording } from '../../../src/cli/replay/replay-recording.ts';
 import { buildDiagram } from '../../../src/cli/replay/diagram.ts';
 import type { Recording } from '../../../src/raft/driver/flight-recorder.ts';
@@ -41,7 +42,18 @@ it('replays and accepts recordings of random schedules, whole or one segment at 
     for (const recordingSet of [recordings, singleSegments]) {
       const replays = recordingSet.map(replayRecording);
       const judgement = checkSteps(replays);
-      expect(replays.flatMap(({ disagreements }) => disagreements)).toEqual([]);
+      expect(replays.flatMap(({ divergences }) => divergences)).toEqual([]);
+      expect(replays.filter(({ verdict }) => verdict !== 'verified')).toEqual([]);
+      // The page's reasons for a refusal must agree with the answers that the core sent at once.
+      for (const step of judgement.legal) {
+        const { input, effects } = step;
+        if (input.kind !== 'receive') continue;
+        const { from, message } = input;
+        if (message.kind !== 'pre-vote' && message.kind !== 'request-vote') continue;
+        for (const effect of effects)
+          if (effect.kind === 'send' && 'granted' in effect.message)
+            expect(refusalsOf(step, from, message).length === 0).toBe(effect.message.granted);
+      }
       expect(judgement.illegal.map(({ why }) => why)).toEqual([]);
       for (const { input } of judgement.legal) seen.add(input.kind);
       if (recordingSet === recordings && buildDiagram(replays, judgement) !== null) seen.add('diagram');

@@ -1,0 +1,125 @@
+/*
+ * Plants bugs in the Raft core of an in-memory cluster, and replays its recordings with the correct command.
+ */
+
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { build, type Plugin } from 'esbuild';
+import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import { replayCommand } from '../../../src/cli/replay/replay.ts';
+import type { Recording } from '../../../src/raft/driver/flight-recorder.ts';
+import { plant, plantedByUs, type Mutant } from '../../mutants/mutant.ts';
+import { MUTANTS } from '../../mutants/planted/index.ts';
+import { PROJECT } from '../../mutants/project-copies.ts';
+import { recordEventfulRun } from './eventful-run.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'conclave-replay-'));
+
+afterEach(() => vi.restoreAllMocks());
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const listed = (name: string): Mutant => MUTANTS.find((mutant) => mutant.name === name)!;
+const bug = (name: string, file: string, find: string, replace: string): Mutant => ({
+  name,
+  origin: plantedByUs,
+  breaks: name,
+  file: `src/raft/core/${file}`,
+  find,
+  replace,
+});
+
+const EARLY_VOTE = bug(
+  'a vote before the disk has it',
+  'gate.ts',
+  'return message.granted ? durability.voteTicket : durability.termTicket;',
+  'return message.granted ? 0 : durability.termTicket;',
+);
+const BUGS = [
+  EARLY_VOTE,
+  bug(
+    'a commit with one of three',
+    'commit.ts',
+    'reachedByMajority(durableIndexes)',
+    'Math.max(...durableIndexes)',
+  ),
+  bug('a wrong field in a message', 'election.ts', 'lastLogIndex: state.log.lastIndex', 'lastLogIndex: 1000'),
+  listed('vote-greater-or-equal'),
+  listed('term-and-vote-torn'),
+  listed('accept-before-durable'),
+];
+
+async function recordWith(mutant: Mutant): Promise<readonly Recording[]> {
+  const planter: Plugin = {
+    name: 'planter',
+    setup: (builder) =>
+      builder.onLoad({ filter: /\.ts$/ }, ({ path }) =>
+        path === join(PROJECT, mutant.file)
+          ? { contents: plant(mutant, readFileSync(path, 'utf8')), loader: 'ts' }
+          : undefined,
+      ),
+  };
+  const outfile = join(mkdtempSync(join(folder, 'bug-')), 'run.mjs');
+  const entryPoints = [join(import.meta.dirname, 'eventful-run.ts')];
+  await build({ entryPoints, outfile, bundle: true, platform: 'node', format: 'esm', plugins: [planter] });
+  const faulty = (await import(outfile)) as { recordEventfulRun: typeof recordEventfulRun };
+  return faulty.recordEventfulRun().map((json) => JSON.parse(json) as Recording);
+}
+
+/** Runs `conclave replay --from` on recordings, and then on the page that this wrote. */
+async function replayFrom(recordings: readonly object[]) {
+  let output = '';
+  for (const stream of [process.stdout, process.stderr])
+    vi.spyOn(stream, 'write').mockImplementation((text) => Boolean((output += String(text))));
+  const [input, file] = [join(folder, 'recordings.json'), join(folder, 'replay.html')];
+  writeFileSync(input, JSON.stringify(recordings));
+  const code = await replayCommand(file, { from: [input] });
+  const page = readFileSync(file, 'utf8');
+  expect(await replayCommand(file, { from: [file] })).toBe(code);
+  return { code, output, page };
+}
+
+describe('conclave replay --from', () => {
+  it('exits with 0 and reports passed steps for correct nodes', async () => {
+    const { code, page } = await replayFrom(recordEventfulRun().map((json) => JSON.parse(json) as object));
+    expect(code).toBe(0);
+    expect(page).toMatch(/>(\d+) of \1 steps passed/);
+  });
+
+  it.each(BUGS)('exits with 3 for a node with a planted bug ($name)', async (mutant) => {
+    const { code, output, page } = await replayFrom(await recordWith(mutant));
+    expect(code).toBe(3);
+    expect(output).toMatch(/n\d does not match the Raft core of its own release.*A correct core does this/);
+    expect(page).toMatch(/<h1>Mismatch: n\d [^\n]*class="banner bad">n\d does not match/);
+    expect(output + page).not.toContain('passed');
+  });
+
+  it('ends the page with the first step that differs, and what a correct core does there', async () => {
+    const { page } = await replayFrom(await recordWith(EARLY_VOTE));
+    const rows = page.match(/<article>[^]*?<\/article>/g)!;
+    expect(rows.at(-1)).toMatch(
+      /receives request-vote from (n\d)<\/h3><p>Input: term 2,.*does this: persist \(ticket \d+, hardState \{term 2, votedFor \1\}.*✕ mismatch/,
+    );
+    expect(rows.at(-1)).not.toContain('send request-vote-response');
+    expect(rows.slice(0, -1)).toEqual(rows.slice(0, -1).map(() => expect.stringContaining('✓ legal')));
+    expect(rows.length).toBeGreaterThan(1);
+  });
+
+  it.each<[string, (recording: Recording) => object]>([
+    ['another release', (recording) => ({ ...recording, release: '0.0.1' })],
+    [
+      'a release without checksums',
+      (recording) => ({
+        ...recording,
+        release: undefined,
+        segments: recording.segments.map((segment) => ({ ...segment, checksums: undefined })),
+      }),
+    ],
+  ])('exits with 0 and reports faulty nodes of %s as unverified', async (_, change) => {
+    const { code, output, page } = await replayFrom((await recordWith(EARLY_VOTE)).map(change));
+    expect(code).toBe(0);
+    expect(output).toContain('The replay is unverified.');
+    expect(page).toMatch(/class="banner warn">n\d is unverified/);
+    expect(output + page).not.toContain('passed');
+  });
+});
