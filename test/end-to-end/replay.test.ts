@@ -51,6 +51,55 @@ describe('conclave replay', () => {
   });
 
   it.runIf(IS_DEEP)(
+    'verifies nodes under load, after a snapshot installation and after a removal',
+    async () => {
+      cluster = await RealCluster.launch({ storage: { trailingBytes: 0 } });
+      const expectVerified = async (): Promise<void> => {
+        expect(await conclave('replay')).toMatchObject({ code: 0 });
+        expect(readPage('replay.html')).toMatch(/>(\d+) of \1 steps passed/);
+      };
+      const old = await cluster.leader();
+      await cluster.kill(old);
+      await cluster.leader();
+      await Promise.all([conclave('bench', '--seconds', '2'), expectVerified()]);
+      for (const id of cluster.others(old)) {
+        await conclave('snapshot', id);
+        await until(
+          `${id} has a snapshot`,
+          async () => ((await cluster.status(id))?.snapshot ?? null) !== null,
+        );
+      }
+      cluster.start(old);
+      await cluster.untilLogged(old, 'loaded a snapshot');
+      await cluster.untilVoting(old);
+      await expectVerified();
+      expect(await conclave('members', 'remove', await cluster.follower())).toMatchObject({ code: 0 });
+      await expectVerified();
+    },
+  );
+
+  it.runIf(IS_DEEP)(
+    'marks the nodes of 0.6.0 as unverified, whose command reads new recordings',
+    async () => {
+      cluster = await RealCluster.prepare({ nodes: 1 });
+      const old = unpackProgram('0.6.0', join(cluster.folder, 'old'));
+      cluster.start('n1', old);
+      await cluster.untilReady();
+      const result = await conclave('replay');
+      expect(result).toMatchObject({ code: 0, stderr: expect.stringContaining('n1 is unverified') });
+      expect(result.stdout + result.stderr + readPage('replay.html')).not.toMatch(/passed|✓/);
+      await cluster.kill('n1');
+      cluster.start('n1');
+      await cluster.untilReady();
+      const oldCommand = new Command(['replay'], cluster.folder, old);
+      expect({ ...(await oldCommand.ended), stderr: oldCommand.stderr }).toMatchObject({
+        code: 0,
+        stderr: '',
+      });
+    },
+  );
+
+  it.runIf(IS_DEEP)(
     'works while nodes run a release that does not record, even if one of them wins',
     async () => {
       cluster = await RealCluster.prepare();

@@ -11,6 +11,7 @@ import packageJson from '../../../package.json' with { type: 'json' };
 import { replay } from '../../../src/cli/replay/replay.ts';
 import { parseRecordings } from '../../../src/cli/replay/recordings.ts';
 import { replayRecording } from '../../../src/cli/replay/replay-recording.ts';
+import { isOnlyOnDisk } from '../../../src/raft/core/entry.ts';
 import { logIndex } from '../../../src/raft/core/ids.ts';
 import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
 import type { Recording, Segment } from '../../../src/raft/driver/flight-recorder.ts';
@@ -158,6 +159,25 @@ describe('replay', () => {
     const { page, ...rest } = replayOf(cluster.nodes);
     expect(rest).toMatchObject(NO_PROBLEMS);
     expect(page).toMatch(/>(\d+) of \1 steps passed/);
+  });
+
+  it('verifies a leader that sends evicted entries from before the segment', () => {
+    const cluster = startMemoryCluster(3, {
+      settings: { ...TEST_SETTINGS, keptLogBytes: 2_000, reusesMemory: true },
+    });
+    const { old, next } = failOver(cluster);
+    submit(cluster, 50, () => 'x'.repeat(500));
+    const core = next.node.core as NodeCore;
+    expect(isOnlyOnDisk(core.log.entryAt(logIndex(20)))).toBe(true);
+    core.recorder.endSegment();
+    cluster.start(old);
+    expect(cluster.runTicks(50, () => cluster.isInSync)).toBe(true);
+    // On its own, the last segment knows only the terms of the entries that it sends, including the no-op.
+    const recording = recordingOf(next);
+    expect(replayRecording({ ...recording, segments: recording.segments.slice(-1) }).verdict).toBe(
+      'verified',
+    );
+    expect(replayOf(cluster.nodes)).toMatchObject(NO_PROBLEMS);
   });
 
   it('reports two leaders in one term as a violation', () => {
