@@ -108,7 +108,7 @@ describe('conclave replay', () => {
       await cluster.untilReady();
       expect(await conclave('replay')).toMatchObject({
         code: 2,
-        stderr: expect.stringMatching(/no election is recorded.*No recording of n1/),
+        stderr: expect.stringMatching(/there is no recording to replay.*No recording of n1/),
       });
       await cluster.kill('n1', 'SIGTERM');
       cluster.start('n1');

@@ -6,6 +6,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { joinWithAnd } from '../../base/join-with-and.ts';
 import { CORE_RELEASE } from '../../raft/driver/flight-recorder.ts';
 import type { ClusterOptions } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
@@ -111,7 +112,7 @@ export function replay({ recordings, missing }: Recordings): Replay {
   const replays = recordings.map(replayRecording);
   const checkResult = checkSteps(replays);
   const mismatches = replays.flatMap(mismatchText);
-  const unverified = replays.flatMap(unverifiedText);
+  const unverified = unverifiedTexts(replays);
   const illegal = checkResult.illegal.map(
     ({ node, why }) => `${node} broke a rule of Raft: ${why}. Please report a bug.`,
   );
@@ -119,8 +120,10 @@ export function replay({ recordings, missing }: Recordings): Replay {
   const verdict =
     (['mismatch', 'illegal', 'unverified'] as const).find((name) => findings[name].length > 0) ?? 'verified';
   const drawn = buildDiagram(replays, checkResult);
-  if (drawn === null && verdict === 'verified')
-    throw new CliError(printable(['no election is recorded.', ...missing].join(' ')));
+  if (drawn === null && verdict === 'verified') {
+    const problem = recordings.length === 0 ? 'there is no recording to replay.' : 'no election is recorded.';
+    throw new CliError(printable([problem, ...missing].join(' ')));
+  }
   const diagram = drawn ?? { title: 'No election can be shown.', lanes: [], rows: [], arrows: [], notes: [] };
   const steps = replays.reduce((sum, replayed) => sum + stepCount(replayed), 0);
   const passed = `${checkResult.legal.size} of ${steps} steps passed the rules of the Raft paper for elections, replication, reads, snapshots and membership.`;
@@ -159,12 +162,22 @@ function mismatchText({ node, release, verdict, divergences: [first] }: Replayed
   return `${node} does not match the Raft core of its own release, ${release}. ${divergenceText(node, first)} Its later steps are not shown. Please report a bug, and attach the page.`;
 }
 
-function unverifiedText({ node, release, verdict, divergences }: ReplayedRecording): string | [] {
-  if (verdict !== 'unverified') return [];
-  const leftOut = divergences.length === 0 ? '' : ' Steps that this core does not reproduce are left out.';
-  return release === undefined || release === CORE_RELEASE || divergences.length === 0
-    ? `${node} is unverified, because its recording has no checksums. The page shows what the core of this command does with its inputs, and the node may have done something else.${leftOut}`
-    : `${node} is unverified, because it runs release ${release}, and differs from this command's core (${CORE_RELEASE}).${leftOut} Use the conclave command of ${release}.`;
+/** Returns one warning for all nodes that are unverified for the same reason. */
+function unverifiedTexts(replays: readonly ReplayedRecording[]): readonly string[] {
+  const nodesByReason = new Map<string, readonly string[]>();
+  for (const { node, release, verdict, divergences } of replays) {
+    if (verdict !== 'unverified') continue;
+    const leftOut = divergences.length === 0 ? '' : ' Steps that this core does not reproduce are left out.';
+    const reason =
+      release === undefined || release === CORE_RELEASE || divergences.length === 0
+        ? `the recording has no checksums. The page shows what this command's core does with the inputs, and a node may have done something else.${leftOut}`
+        : `release ${release} differs from this command's core (${CORE_RELEASE}).${leftOut} Use the conclave command of ${release}.`;
+    nodesByReason.set(reason, [...(nodesByReason.get(reason) ?? []), node]);
+  }
+  return [...nodesByReason].map(
+    ([reason, nodes]) =>
+      `${joinWithAnd(nodes)} ${nodes.length === 1 ? 'is' : 'are'} unverified, because ${reason}`,
+  );
 }
 
 /** Replaces control characters, because a recording from a bug report may hold any text. */

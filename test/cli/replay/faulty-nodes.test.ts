@@ -119,7 +119,7 @@ describe('conclave replay --from', () => {
     const { code, output, page } = await replayFrom((await recordWith(EARLY_VOTE)).map(change));
     expect(code).toBe(0);
     expect(output).toContain('The replay is unverified.');
-    expect(page).toMatch(/class="banner warn">n\d is unverified/);
+    expect(page).toMatch(/class="banner warn">n\d[^<]* (is|are) unverified/);
     expect(output + page).not.toContain('passed');
   });
 });

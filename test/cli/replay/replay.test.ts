@@ -377,7 +377,11 @@ const FOLDER = new URL('recordings/', import.meta.url);
 it.each(readdirSync(FOLDER))('replays the older page %s as unverified, without differences', (name) => {
   const recordings = parseRecordings(readFileSync(new URL(name, FOLDER), 'utf8'), name);
   const { page, ...rest } = replayAll(...recordings);
-  expect(rest).toMatchObject({ verdict: 'unverified', violations: [] });
+  expect(rest).toMatchObject({
+    verdict: 'unverified',
+    warnings: [expect.stringMatching(/ and n\d are unverified/)],
+    violations: [],
+  });
   expect(recordings.flatMap((recording) => replayRecording(recording).divergences)).toEqual([]);
   expect(page).not.toMatch(/passed|✓/);
 });
