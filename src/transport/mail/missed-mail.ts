@@ -5,6 +5,7 @@
 
 import { randomUUID } from 'node:crypto';
 import type { Pause } from '../../base/cold-store.ts';
+import { workDone } from '../../base/work.ts';
 import type { AccountIndex, MessageId } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
@@ -41,6 +42,8 @@ const MAX_CONCURRENT = 2;
 const MAX_QUEUED = 10;
 /** The most steps in one call of `poll`. Checking an account usually takes one step. */
 const STEPS_PER_TURN = 50;
+/** `poll` also stops after this much counted work, because one step can read a long history. */
+const UNITS_PER_TURN = 8_192;
 const CONVERSATIONS_PER_STEP = 10;
 /** The interval between scans of the absent users. */
 const SCAN_INTERVAL_MS = 60_000;
@@ -80,6 +83,7 @@ export class MissedMail {
   #accountsToCheck: readonly AccountIndex[] = [];
   /** The check of the current account, if it takes more than one step. */
   #currentCheck: Generator<Pause, void> | null = null;
+  #isResumeScheduled = false;
   #nextScanAtMs = 0;
   #polledAtMs = Number.POSITIVE_INFINITY;
 
@@ -122,7 +126,12 @@ export class MissedMail {
       }
     }
     let checkedCount = 0;
+    const endsAt = workDone() + UNITS_PER_TURN;
     for (let step = 0; step < STEPS_PER_TURN; step += 1) {
+      if (workDone() >= endsAt) {
+        this.#resumeInNextTurn();
+        break;
+      }
       if (this.#currentCheck === null) {
         const account = this.#accountsToCheck[checkedCount];
         if (account === undefined) break;
@@ -139,6 +148,16 @@ export class MissedMail {
       }
     }
     this.#accountsToCheck = this.#accountsToCheck.slice(checkedCount);
+  }
+
+  #resumeInNextTurn(): void {
+    if (this.#isResumeScheduled) return;
+    this.#isResumeScheduled = true;
+    setImmediate(() => {
+      this.#isResumeScheduled = false;
+      // The scan may have ended or been reset meanwhile.
+      if (this.#currentCheck !== null || this.#accountsToCheck.length > 0) this.poll();
+    });
   }
 
   /** Checks one account for missed messages, and queues its reminder if that is due. */

@@ -14,6 +14,7 @@
 
 import { setImmediate } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { workDone } from '../../../src/base/work.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { MissedMail, type MissedParts } from '../../../src/transport/mail/missed-mail.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
@@ -35,7 +36,10 @@ beforeEach(() => {
 });
 
 /** Starts the reminders at noon. Returns a function that lets minutes pass. */
-function startReminders(send: MissedParts['send']): (minutes: number) => Promise<void> {
+function startReminders(
+  send: MissedParts['send'],
+  onPoll = (_units: number): void => undefined,
+): (minutes: number) => Promise<void> {
   let nowMs = NOON_MS;
   const missed = new MissedMail({
     views: chat.cluster.machine,
@@ -49,6 +53,12 @@ function startReminders(send: MissedParts['send']): (minutes: number) => Promise
     nowMs: () => nowMs,
     wallTimeMs: () => nowMs,
   });
+  const poll = missed.poll.bind(missed);
+  missed.poll = () => {
+    const before = workDone();
+    poll();
+    onPoll(workDone() - before);
+  };
   return async (minutes) => {
     for (let left = minutes; left > 0; left -= 1) {
       nowMs += MINUTE_MS;
@@ -90,5 +100,26 @@ describe('MissedMail with quiet hours', () => {
     expect(texts).toEqual([]);
     await advanceMinutes(61);
     expect(texts).toEqual([expect.stringMatching(/mentioned once in #open\n- bob wrote to you once/)]);
+  });
+});
+
+describe('MissedMail with a long history', () => {
+  it('yields to the event loop while it indexes mentions, and continues by itself', async () => {
+    const bob = chat.createUser('bob');
+    bob.send('create|#open');
+    chat.connect().send('0|ann123|secret', 'join|#open', 'bye');
+    for (let count = 0; count < 120; count += 1) bob.send(`3|#open|@ann ${'x'.repeat(4_000)}`);
+    const polls: number[] = [];
+    const advanceMinutes = startReminders(
+      async () => 'taken',
+      (units) => polls.push(units),
+    );
+    await advanceMinutes(1);
+    for (let count = 0; count < polls.length;) {
+      count = polls.length;
+      await setImmediate();
+    }
+    expect(polls.reduce((sum, units) => sum + units)).toBeGreaterThan(150_000);
+    expect(Math.max(...polls)).toBeLessThan(30_000);
   });
 });
