@@ -277,7 +277,9 @@ export class HookPoster {
     if (bytes > maxBytes) throw new HookError('file-too-large', UploadRefusal.tooLarge(maxBytes).message);
     // A cluster to which no client has connected has no key for tickets yet.
     if (views()?.uploadKey === null)
-      this.#source.nodeCommands.submit({ kind: 'sign-uploads', key: service.makeKey() }, () => undefined);
+      await new Promise((done) => {
+        this.#source.nodeCommands.submit({ kind: 'sign-uploads', key: service.makeKey() }, done);
+      });
     const answer = await new Promise<UploadTicketAnswer>((done) =>
       service.issueUploadTicket(sender.bot.index, bytes, done),
     );

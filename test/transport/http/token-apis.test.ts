@@ -30,9 +30,17 @@ interface Stub {
   /** The webhook after the node has caught up; null if it cannot. */
   readonly current?: Partial<HookView> | null;
   readonly upload?: 'unavailable' | null;
+  /** Replaces the node's files and its submission of commands. */
+  readonly overrides?: object;
 }
 
-function createNode({ answer = ['done', POSTED], hook = {}, current = hook, upload = null }: Stub = {}) {
+function createNode({
+  answer = ['done', POSTED],
+  hook = {},
+  current = hook,
+  upload = null,
+  overrides,
+}: Stub = {}) {
   const commands: unknown[] = [];
   const app = buildHttpApp({
     address: { host: '127.0.0.1', port: 0 },
@@ -54,6 +62,7 @@ function createNode({ answer = ['done', POSTED], hook = {}, current = hook, uplo
         },
       },
       files: { views: () => null, store: { replicateUnsent: async () => upload, discardBody() {} } } as never,
+      ...overrides,
     },
   });
   app.addHook('onRequest', async ({ socket }) => void Object.assign(socket, { setTimeout() {} }));
@@ -194,4 +203,22 @@ describe("the body of Mattermost's post", () => {
     const reply = await createNode().mattermost(payload);
     expect([reply.statusCode, reply.headers['content-type']]).toEqual([400, 'application/json']);
   });
+});
+
+it('the first upload of a new cluster waits until the key for tickets is stored', async () => {
+  let uploadKey: string | null = null;
+  const submit = (_: unknown, done: (outcome: TaskOutcome) => void) =>
+    setImmediate(() => {
+      uploadKey = 'a key';
+      done('done');
+    });
+  const service = {
+    makeKey: () => 'a key',
+    issueUploadTicket: (_bot: number, _bytes: number, done: (answer: object) => void) =>
+      done(uploadKey === null ? { why: 'there is no key' } : { ticket: `${FILE}.1.1.signature` }),
+  };
+  const files = { views: () => ({ uploadKey, limits: { file: 100 } }), service };
+  const node = createNode({ hook: RICH, overrides: { files, nodeCommands: { submit } } });
+  const reply = await node.post('/api/files.getUploadURLExternal', { filename: 'a.txt', length: 1 });
+  expect(reply.json()).toMatchObject({ ok: true, upload_url: expect.stringContaining('signature') });
 });
