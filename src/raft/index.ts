@@ -10,15 +10,13 @@ export type { RunningReplica } from './library/start-replica.ts';
 export { bootstrapCluster as foundCluster, recoverReplica } from './library/new-cluster.ts';
 export type { RecoverOptions, RecoveredReplica } from './library/new-cluster.ts';
 export type { ReplicaCounters } from './library/monitor.ts';
-export { AdminError, PromisedLog, ProposalError } from './library/promises.ts';
-export type {
-  AdminErrorCode,
-  After,
-  MemberOptions,
-  ProposalErrorCode,
-  ReplicaAdmin,
-  WaitOptions,
-} from './library/promises.ts';
+export type { MemberStatus, ReplicaStatus } from './library/replica-status.ts';
+export { PromisedLog, ProposalError } from './library/promises.ts';
+export type { After, ProposalErrorCode, WaitOptions } from './library/promises.ts';
+export { AdminError } from './library/administration.ts';
+export type { AdminErrorCode, MemberOptions, ReplicaAdmin } from './library/administration.ts';
+export { WaitError } from './library/conditions.ts';
+export type { WaitErrorCode } from './library/conditions.ts';
 export { ReplicaOptionsError, replicaSettings } from './library/replica-options.ts';
 export type {
   ReplicaMachine,

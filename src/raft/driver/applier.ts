@@ -338,13 +338,18 @@ export class ApplyTurn<Result> {
     for (const { id } of this.#readsReady.splice(0)) this.#parts.listener.readFailed(id, 'leadership-lost');
   }
 
+  /** Applies the rest of a partly applied entry, however long that takes. */
+  finishEntry(): void {
+    if (this.#parts.applier.isMidEntry) this.applyCommitted(false);
+  }
+
   /** Applies as many committed entries as fit into one turn. */
-  applyCommitted(): void {
+  applyCommitted(maySplit = this.#parts.settings.splitsEntries === true): void {
     const { core, applier, backlog, observer, listener, schedule, memory, settings, nowMs } = this.#parts;
     const from = logIndex(applier.appliedIndex + 1);
     const entries = backlog.next(APPLY_BYTES_PER_TURN);
     if (entries.length === 0) return;
-    const time = settings.splitsEntries === true ? this.#time : null;
+    const time = maySplit ? this.#time : null;
     const beganMs = settings.snapshots.everyApplyMs === undefined ? null : nowMs();
     // A turn that finishes a partly applied entry starts no other. Otherwise a busy node would never be
     // between entries, where snapshots are taken.

@@ -171,6 +171,19 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return this.#replica === null ? null : this.#recordingOf(this.#replica, null);
   }
 
+  /** Whether an entry is partly applied (see `splitsEntries`). The state then belongs to no log index. */
+  get isMidEntry(): boolean {
+    return this.#replica?.isMidEntry === true;
+  }
+
+  /**
+   * Applies the rest of a partly applied entry now, unless it has to wait for the disk. Call it between
+   * turns. It throws as `turn` does.
+   */
+  finishEntry(): void {
+    if (this.#replica?.snapshots.isLoading === false) this.#replica.applying.finishEntry();
+  }
+
   /** Whether a snapshot is being taken or loaded. */
   get isSnapshotOpen(): boolean {
     return this.#replica?.snapshots.isBusy === true;

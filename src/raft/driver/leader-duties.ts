@@ -117,7 +117,7 @@ export class LeaderDuties<Result> {
   roleChanged(reason: RoleChangeReason): void {
     if (reason === 'removed') this.#policy?.committed();
     this.#policy?.end(this.#parts.core.leader);
-    this.#failPendingRaise('the leader changed; check the status and try again');
+    this.#failPendingRaise('the leader changed; check the status and try again', { inDoubt: true });
     this.#policy = null;
     this.#lagging = [];
     this.#intake = null;
@@ -475,8 +475,8 @@ export class LeaderDuties<Result> {
     this.#pendingRaise = null;
   }
 
-  #failPendingRaise(why: string): void {
-    this.#pendingRaise?.done({ kind: 'refused', why });
+  #failPendingRaise(why: string, doubt: { readonly inDoubt?: true } = {}): void {
+    this.#pendingRaise?.done({ kind: 'refused', why, ...doubt });
     this.#pendingRaise = null;
   }
 }

@@ -51,7 +51,8 @@ export type AdminRequest =
 /** The outcome of an operator's request. `what` and `why` are messages for the operator. */
 export type AdminAnswer =
   | { readonly kind: 'done'; readonly what: string }
-  | { readonly kind: 'refused'; readonly why: string }
+  /** With `inDoubt`, the request's entry is in a log and may still be committed. */
+  | { readonly kind: 'refused'; readonly why: string; readonly inDoubt?: true }
   | { readonly kind: 'not-leader'; readonly leader: NodeId | null };
 
 export type AdminDone = (answer: AdminAnswer) => void;
@@ -183,6 +184,7 @@ export class MembershipPolicy {
     this.#uncommitted?.done({
       kind: 'refused',
       why: 'the leader changed before the change was committed, so its outcome is unknown; check the status and try again',
+      inDoubt: true,
     });
     for (const { done } of this.#queue) done({ kind: 'not-leader', leader });
     this.#uncommitted = null;

@@ -150,6 +150,11 @@ export class Replica<Result> {
     this.#markDurableEnd();
   }
 
+  /** Whether a turn has ended between two commands of an entry. */
+  get isMidEntry(): boolean {
+    return this.#parts.applier.isMidEntry;
+  }
+
   /** Called when all writes up to this sequence number are durable. */
   persisted(seq: WriteSeq): void {
     this.#inbox.push({ kind: 'persisted', ticket: seq });

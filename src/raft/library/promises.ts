@@ -1,21 +1,11 @@
 /*
- * Turns the callback interfaces of a node into the promises that `startReplica` returns. `PromisedLog` does
- * that for commands and reads, which fail with `ProposalError`. `PromisedAdmin` does it for membership
- * changes and other administrative requests, which fail with `AdminError`.
+ * `PromisedLog` turns a node's callbacks for commands and reads into the promises that `startReplica`
+ * returns. They fail with `ProposalError`.
  */
 
 import { isUint8Array } from 'node:util/types';
 import { isAbortSignal, describeValue, whenAborted, type AbortSignalLike } from '../../base/arguments.ts';
-import {
-  nodeId,
-  type LogListener,
-  type NodeId,
-  type OrderedLog,
-  type ReadId,
-  type SubmissionId,
-} from '../../base/ordered-log.ts';
-import type { AdminAnswer, AdminDone, AdminRequest, NewMember } from '../driver/membership-policy.ts';
-import { MAX_NAME_CHARACTERS, classifyNodeName } from '../driver/node-name.ts';
+import type { LogListener, OrderedLog, ReadId, SubmissionId } from '../../base/ordered-log.ts';
 
 /**
  * `NOT_DONE`: the command was not applied and never will be. `IN_DOUBT`: it may have been applied, or may
@@ -52,13 +42,18 @@ const afterRealTime: After = (ms, callback) => {
 export interface WaitOptions {
   /**
    * Aborts the wait: `AbortSignal.timeout(2_000)`, or the signal of an `AbortController`. The promise then
-   * rejects with a `ProposalError`. Its code shows whether the command may have been applied, and its `cause`
-   * is the signal's reason.
+   * rejects with an error whose `cause` is the signal's reason. A request that was sent is not undone.
    */
   readonly signal?: AbortSignalLike | undefined;
 }
 
-const HAS_STOPPED = 'The replica has stopped.';
+/** The error message for an invalid `signal`, or null. */
+export const signalProblem = (signal: unknown): string | null =>
+  signal === undefined || isAbortSignal(signal)
+    ? null
+    : `signal must be an AbortSignal, not ${describeValue(signal)}.`;
+
+export const HAS_STOPPED = 'The replica has stopped.';
 const WAS_REMOVED = 'This replica was removed from its cluster. Use another replica.';
 
 /** A promise that waits for its result. */
@@ -254,11 +249,8 @@ export class PromisedLog<Result> implements LogListener<Result> {
 
   /** Returns the error with which to refuse a new request, or null if it may proceed. */
   #refusalFor(signal: AbortSignalLike | undefined): ProposalError | null {
-    if (signal !== undefined && !isAbortSignal(signal))
-      return new ProposalError(
-        'BAD_ARGUMENT',
-        `signal must be an AbortSignal, not ${describeValue(signal)}.`,
-      );
+    const problem = signalProblem(signal);
+    if (problem !== null) return new ProposalError('BAD_ARGUMENT', problem);
     if (this.#refusalReason !== null) return new ProposalError('NOT_DONE', this.#refusalReason);
     if (signal?.aborted !== true) return null;
     return new ProposalError('NOT_DONE', 'Nothing was done, because the signal was already aborted.', {
@@ -299,158 +291,4 @@ function invalidCommandError(command: unknown, maxBytes: number): ProposalError 
     'BAD_ARGUMENT',
     `A command must be a Uint8Array, not ${describeValue(command)}${advice}.`,
   );
-}
-
-/**
- * - `NOT_LEADER`: only the leader can do this. Retry on the replica that `leader` names.
- * - `REFUSED`: it is not possible now, and the message gives the reason. If leadership has just changed, it
- *   may have been done.
- * - `STOPPED`: the replica has stopped, and the outcome is unknown.
- */
-export type AdminErrorCode = 'NOT_LEADER' | 'REFUSED' | 'STOPPED';
-
-/** An administrative request failed. */
-export class AdminError extends Error {
-  override readonly name = 'AdminError';
-  /** Stable from release to release. */
-  readonly code: AdminErrorCode;
-  /** The current leader, if the code is `NOT_LEADER` and a leader is known. */
-  readonly leader: string | null;
-
-  constructor(code: AdminErrorCode, message: string, leader: string | null = null) {
-    super(message);
-    this.code = code;
-    this.leader = leader;
-  }
-}
-
-export interface MemberOptions {
-  /**
-   * With `false`, the node copies everything and serves commands and reads, but never votes or leads. Add it
-   * again to make it a voter.
-   */
-  readonly voter?: boolean;
-}
-
-/**
- * The administrative operations of a replica. All except `takeSnapshot` must be called on the leader. All
- * reject with `AdminError`.
- */
-export interface ReplicaAdmin {
-  /**
-   * Adds a node to the cluster. It starts as a learner, and becomes a voter once it has caught up. Start it
-   * afterwards, with the option `joining`.
-   * @param id its name, 1 to 255 Latin-1 characters.
-   * @param address its peer address, `host:port`. Required over TCP.
-   */
-  addMember(id: string, address?: string, options?: MemberOptions): Promise<void>;
-  /** Adds the node `id` like `addMember`, and removes `old` once the new node is a voter. */
-  replaceMember(old: string, id: string, address?: string): Promise<void>;
-  /** Removes a node permanently. Stop it afterwards. */
-  removeMember(id: string): Promise<void>;
-  /** Starts a leadership transfer to `to`, by default to the most up-to-date voter. */
-  transferLeadership(to?: string): Promise<void>;
-  /** Stores a snapshot of this replica's state now; resolves when it is on the disk. */
-  takeSnapshot(): Promise<void>;
-}
-
-/** A promise-based wrapper around a node's administrative requests. */
-export class PromisedAdmin implements ReplicaAdmin {
-  readonly #administer: (request: AdminRequest, done: AdminDone) => void;
-  readonly #isValidAddress: (id: string, address: string) => boolean;
-  readonly #pendingRejects = new Set<(error: AdminError) => void>();
-  #ended = false;
-
-  /** `isValidAddress`: whether an address is valid for a new node. By default, all are. */
-  constructor(
-    administer: (request: AdminRequest, done: AdminDone) => void,
-    isValidAddress: (id: string, address: string) => boolean = () => true,
-  ) {
-    this.#administer = administer;
-    this.#isValidAddress = isValidAddress;
-  }
-
-  addMember(id: string, address = '', { voter = true }: MemberOptions = {}): Promise<void> {
-    return this.#request(() => {
-      if (typeof voter !== 'boolean')
-        throw new AdminError('REFUSED', `voter must be true or false, not ${describeValue(voter)}.`);
-      return { kind: 'add-member', member: this.#newMember(id, address), ...(voter ? {} : { voter }) };
-    });
-  }
-
-  replaceMember(old: string, id: string, address = ''): Promise<void> {
-    return this.#request(() => ({
-      kind: 'replace-member',
-      old: checkedNodeId(old),
-      member: this.#newMember(id, address),
-    }));
-  }
-
-  removeMember(id: string): Promise<void> {
-    return this.#request(() => ({ kind: 'remove-member', id: checkedNodeId(id) }));
-  }
-
-  transferLeadership(to?: string): Promise<void> {
-    return this.#request(() => ({ kind: 'transfer', to: to === undefined ? null : checkedNodeId(to) }));
-  }
-
-  takeSnapshot(): Promise<void> {
-    return this.#request(() => ({ kind: 'take-snapshot' }));
-  }
-
-  /** Call this when the replica has stopped. Rejects all pending and future requests. */
-  end(): void {
-    this.#ended = true;
-    for (const reject of this.#pendingRejects) reject(stoppedError());
-    this.#pendingRejects.clear();
-  }
-
-  #newMember(id: string, peer: string): NewMember {
-    const name = checkedNodeId(id);
-    if (typeof peer !== 'string' || (peer !== '' && !this.#isValidAddress(name, peer)))
-      throw new AdminError('REFUSED', `An address must be host:port, not ${describeValue(peer)}.`);
-    return { id: name, peer, client: '', http: '', folderId: null };
-  }
-
-  #request(buildRequest: () => AdminRequest): Promise<void> {
-    return new Promise((resolve, reject) => {
-      if (this.#ended) throw stoppedError();
-      const request = buildRequest();
-      this.#pendingRejects.add(reject);
-      this.#administer(request, (answer) => {
-        this.#pendingRejects.delete(reject);
-        const error = toAdminError(answer);
-        if (error === null) resolve();
-        else reject(error);
-      });
-    });
-  }
-}
-
-const stoppedError = (): AdminError =>
-  new AdminError('STOPPED', 'The replica has stopped. The outcome of pending requests is unknown.');
-
-function toAdminError(answer: AdminAnswer): AdminError | null {
-  switch (answer.kind) {
-    case 'done':
-      return null;
-    case 'refused':
-      return new AdminError('REFUSED', `Refused: ${answer.why}.`);
-    case 'not-leader': {
-      const { leader } = answer;
-      const advice = leader === null ? 'no leader is known; try again' : `the leader is ${leader}`;
-      return new AdminError('NOT_LEADER', `Only the leader can do this: ${advice}.`, leader);
-    }
-    default:
-      return answer satisfies never;
-  }
-}
-
-function checkedNodeId(id: unknown): NodeId {
-  if (typeof id !== 'string' || classifyNodeName(id) === 'invalid')
-    throw new AdminError(
-      'REFUSED',
-      `The name of a node must have 1 to ${MAX_NAME_CHARACTERS} characters, not ${describeValue(id)}.`,
-    );
-  return nodeId(id);
 }

@@ -157,6 +157,7 @@ export function settingsFromOptions<Result>(options: ReplicaOptions<Result>): Ra
     ...defaults,
     electionTicks,
     heartbeatTicks,
+    splitsEntries: true,
     silenceTicks: scaled(silenceTicks),
     stopPhaseTicks: scaled(stopPhaseTicks),
     snapshots: {
@@ -205,7 +206,7 @@ export const SEGMENT_BYTES = 16 * 1024 * 1024;
 
 /**
  * Returns the settings that `startReplica` uses, for ticks of 10 ms. Use them as a basis for your own
- * `ClusterNode`.
+ * `ClusterNode`. `startReplica` also sets `splitsEntries`, which there needs a fast `stateHash`.
  * @param snapshotEveryBytes bytes of log after which a snapshot is taken, unless a quarter of the last
  *   snapshot's size is more.
  */
@@ -243,7 +244,7 @@ export type OptionalMethod = 'genesis' | 'incarnationChanged' | 'stateHash' | 'b
 
 /**
  * The state machine that `startReplica` needs. Only `apply`, `takeSnapshot` and `beginRestore` are required.
- * Without `stateHash`, replicas cannot be compared. Each read of the replica's status (`snapshot()`) calls
+ * Without `stateHash`, replicas cannot be compared. Each call of the replica's `status()` calls
  * `stateHash`, so maintain the hash incrementally instead of recomputing it.
  */
 export interface ReplicaMachine<Result>
@@ -340,6 +341,8 @@ export interface ReplicaNetwork extends PeerNetwork {
   readonly maxCommandBytes?: number;
   /** Whether this address is valid for a new node of this name. By default, all addresses are. */
   readonly takesAddress?: (id: string, address: string) => boolean;
+  /** The address at which it reaches this node, if that is not the one in the cluster's log. */
+  readonly addressOf?: (id: string) => string | undefined;
   /** Closes the network's connections. If present, the replica calls it once, when it stops or fails. */
   readonly [Symbol.asyncDispose]?: () => PromiseLike<void>;
 }
@@ -365,6 +368,10 @@ export class DeferredNetwork implements PeerNetwork {
 
   takesAddress(id: string, address: string): boolean {
     return this.#network?.takesAddress?.(id, address) ?? true;
+  }
+
+  addressOf(id: string): string | undefined {
+    return this.#network?.addressOf?.(id);
   }
 
   get maxCommandBytes(): number {

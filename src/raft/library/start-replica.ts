@@ -15,8 +15,10 @@ import {
 } from '../runtime/raft-folder.ts';
 import { Ticker, Turns } from '../runtime/ticks-and-turns.ts';
 import type { OpenedFolder } from '../storage/open-folder.ts';
+import { PromisedAdmin, type ReplicaAdmin } from './administration.ts';
+import { Conditions } from './conditions.ts';
 import { Monitor, type ReplicaCounters } from './monitor.ts';
-import { PromisedAdmin, PromisedLog, type After, type ReplicaAdmin, type WaitOptions } from './promises.ts';
+import { PromisedLog, type After, type WaitOptions } from './promises.ts';
 import {
   DEFAULT_TICK_MS,
   DeferredNetwork,
@@ -26,6 +28,7 @@ import {
   withDefaultMethods,
   type ReplicaOptions,
 } from './replica-options.ts';
+import { lazyStatus, type ReplicaStatus } from './replica-status.ts';
 
 /*
  * `startReplica`, the entry point of the Raft library. It opens the data folder, and connects a `ClusterNode`
@@ -83,7 +86,20 @@ export interface RunningReplica<Result> extends ReplicaAdmin {
   readonly pressure: number;
   /** Resolves as soon as `pressure` is at most one half, or the replica has stopped. */
   drained(): Promise<void>;
-  /** Returns this replica's current status. This is unrelated to Raft snapshots. */
+  /** Returns this replica's role, leader, indexes and members. */
+  status(): ReplicaStatus;
+  /**
+   * Resolves with the first status for which `condition` returns true: `waitFor(({ leader }) => leader ===
+   * 'n2', { signal })`. The condition is checked at once and after each change, so it must be fast and
+   * synchronous. It may also read the state machine. Rejects with `WaitError`, or with what the condition
+   * throws.
+   */
+  waitFor(condition: (status: ReplicaStatus) => boolean, options?: WaitOptions): Promise<ReplicaStatus>;
+  /**
+   * Returns the status under older names. It takes no snapshot. If the machine has a `stateHash`, this first
+   * applies the rest of a partly applied entry, which can block.
+   * @deprecated Use `status()`.
+   */
   snapshot(): NodeSnapshot;
   /** Returns its counters since it started, for metrics. */
   counters(): ReplicaCounters;
@@ -204,7 +220,12 @@ function buildNodeParts<Result>(
     clusterId,
     store,
     snapshots,
-    machine: withDefaultMethods(options.machine, () => monitor.warn('async-apply', ASYNC_APPLY_WARNING)),
+    machine: {
+      ...withDefaultMethods(options.machine, () => monitor.warn('async-apply', ASYNC_APPLY_WARNING)),
+      // With `splitsEntries`, the node would hash before each batch, and a machine's hash may be slow. The
+      // replica adds it to a status instead.
+      stateHash: () => '',
+    },
     genesis: options.genesis ?? new Uint8Array(),
     network,
     observer: monitor.observe,
@@ -235,20 +256,29 @@ async function runReplica<Result>(
   const stopped = new Promise<void>((resolve) => {
     onStopped = resolve;
   });
-  const turns = platform.turns(() => {
-    if (failure.hasFailed) return;
+  let state: 'idle' | 'working' | 'ended' = 'idle';
+  /** Runs a piece of the node's work, unless one is running. An error stops the replica. */
+  const work = (task: () => void): void => {
+    if (state !== 'idle' || failure.hasFailed) return;
+    state = 'working';
     try {
-      node.turn();
-      requests.setLeftOut(node.isLeftOut);
-      drain.check();
-      if (node.stopped) onStopped();
-      maintainFolder();
-      // The turn may have changed when the next tick is due, and `look` resets the timer for it.
-      ticker?.look();
+      task();
     } catch (error) {
       failure.record(asError(error));
     }
-  });
+    if (state === 'working') state = 'idle';
+  };
+  const turn = (): void => {
+    node.turn();
+    requests.setLeftOut(node.isLeftOut);
+    drain.check();
+    conditions.check();
+    if (node.stopped) onStopped();
+    maintainFolder();
+    // The turn may have changed when the next tick is due, and `look` resets the timer for it.
+    ticker?.look();
+  };
+  const turns = platform.turns(() => work(turn));
   const network = new DeferredNetwork();
   const monitor = new Monitor(options);
   for (const problem of options.nodes.map(nodeNameProblem))
@@ -267,6 +297,16 @@ async function runReplica<Result>(
     (id, address) => network.takesAddress(id, address),
   );
   const drain = new Drain(() => node.pressure);
+  const machineHash = (): string => options.machine.stateHash?.() ?? '';
+  const status = (): ReplicaStatus =>
+    lazyStatus(node, { machineHash, addressOf: (id) => network.addressOf(id) });
+  const conditions = new Conditions(status);
+  const snapshot = (): NodeSnapshot => {
+    // A `NodeSnapshot` cannot express that there is no hash for `appliedIndex`.
+    if (options.machine.stateHash !== undefined) work(() => node.finishEntry());
+    const own = node.snapshot();
+    return { ...own, stateHash: machineHash() + own.stateHash };
+  };
   let maintainedAtMs = 0;
   const maintainFolder = (): void => {
     if (platform.nowMs() - maintainedAtMs < MAINTENANCE_INTERVAL_MS) return;
@@ -284,11 +324,13 @@ async function runReplica<Result>(
   ticker = platform.ticker(options.tickMs ?? DEFAULT_TICK_MS, tick, () => node.nextTickMs);
   // Stops all activity, and settles pending promises, which would otherwise wait forever.
   const shutDown = (): void => {
+    state = 'ended';
     ticker?.stop();
     turns.stop();
     requests.end();
     admin.end();
     drain.end();
+    conditions.end();
     monitor.end();
     onStopped();
     // `close` reports these errors to the caller that kills or stops the replica.
@@ -317,11 +359,13 @@ async function runReplica<Result>(
     },
     drained: () => drain.wait(),
     addMember: (id, address, options) => admin.addMember(id, address, options),
-    replaceMember: (old, id, address) => admin.replaceMember(old, id, address),
-    removeMember: (id) => admin.removeMember(id),
-    transferLeadership: (to) => admin.transferLeadership(to),
-    takeSnapshot: () => admin.takeSnapshot(),
-    snapshot: () => node.snapshot(),
+    replaceMember: (old, id, address, options) => admin.replaceMember(old, id, address, options),
+    removeMember: (id, options) => admin.removeMember(id, options),
+    transferLeadership: (to, options) => admin.transferLeadership(to, options),
+    takeSnapshot: (options) => admin.takeSnapshot(options),
+    status: () => ({ ...status() }),
+    waitFor: (condition, options) => conditions.waitFor(condition, options),
+    snapshot,
     counters: () => monitor.counters,
     stop,
     kill,

@@ -113,6 +113,7 @@ export function tcpNetwork(
     return {
       maxCommandBytes: MAX_COMMAND_BYTES,
       takesAddress: (id, address) => configured.has(id) || parseAddress(address) !== undefined,
+      addressOf: (id) => configured.get(id),
       send: (to, frames) => links.send(to, frames),
       // An address given to `tcpNetwork` overrides the one in the cluster's log.
       setPeers: (peers) =>

@@ -175,7 +175,7 @@ describe('MembershipPolicy', () => {
     policy.appended();
     policy.end(n2);
     expect(answers).toMatchObject([
-      { kind: 'refused', why: expect.stringContaining('its outcome is unknown') },
+      { kind: 'refused', why: expect.stringContaining('its outcome is unknown'), inDoubt: true },
       { kind: 'not-leader', leader: n2 },
     ]);
   });

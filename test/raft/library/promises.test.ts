@@ -7,7 +7,8 @@
 
 import { describe, expect, it } from 'vitest';
 import { readId, submissionId, type OrderedLog, type SubmitAnswer } from '../../../src/base/ordered-log.ts';
-import { PromisedAdmin, PromisedLog, ProposalError } from '../../../src/raft/library/promises.ts';
+import { PromisedAdmin } from '../../../src/raft/library/administration.ts';
+import { PromisedLog, ProposalError } from '../../../src/raft/library/promises.ts';
 
 /** A stub log that never reports results itself; the tests do that by calling `PromisedLog`. */
 class StubLog implements OrderedLog {

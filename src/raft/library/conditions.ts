@@ -1,0 +1,93 @@
+/* `Conditions` implements a replica's `waitFor`. */
+
+import { describeValue, whenAborted } from '../../base/arguments.ts';
+import { HAS_STOPPED, signalProblem, type WaitOptions } from './promises.ts';
+import type { ReplicaStatus } from './replica-status.ts';
+
+/**
+ * - `ABORTED`: the signal was aborted before the condition held. `cause` is the signal's reason.
+ * - `STOPPED`: the replica stopped or failed before the condition held.
+ * - `BAD_ARGUMENT`: the condition or the signal is invalid.
+ */
+export type WaitErrorCode = 'ABORTED' | 'STOPPED' | 'BAD_ARGUMENT';
+
+/** `waitFor` ended before its condition held. */
+export class WaitError extends Error {
+  override readonly name = 'WaitError';
+  /** Stable from release to release. */
+  readonly code: WaitErrorCode;
+
+  constructor(code: WaitErrorCode, message: string, options?: { readonly cause?: unknown }) {
+    super(message, options);
+    this.code = code;
+  }
+}
+
+interface Waiter {
+  readonly condition: (status: ReplicaStatus) => boolean;
+  readonly resolve: (status: ReplicaStatus) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** The pending calls of `waitFor`. */
+export class Conditions {
+  readonly #status: () => ReplicaStatus;
+  /** Each waiter, with the function that removes its listener from its signal. */
+  readonly #waiters = new Map<Waiter, () => void>();
+  #hasEnded = false;
+
+  /** `status` may compute its fields when they are read. */
+  constructor(status: () => ReplicaStatus) {
+    this.#status = status;
+  }
+
+  waitFor(condition: Waiter['condition'], { signal }: WaitOptions = {}): Promise<ReplicaStatus> {
+    return new Promise((resolve, reject) => {
+      const problem =
+        typeof condition === 'function'
+          ? signalProblem(signal)
+          : `The condition must be a function, not ${describeValue(condition)}.`;
+      if (problem !== null) throw new WaitError('BAD_ARGUMENT', problem);
+      const waiter = { condition, resolve, reject };
+      const abort = (): void => {
+        const message = 'The signal was aborted before the condition held.';
+        this.#take(waiter).reject(new WaitError('ABORTED', message, { cause: signal?.reason }));
+      };
+      this.#waiters.set(waiter, whenAborted(signal, abort));
+      if (this.#hasEnded) this.end();
+      else if (signal?.aborted === true) abort();
+      else this.#checkOne(waiter, this.#status());
+    });
+  }
+
+  /** Resolves the waiters whose condition holds. */
+  check(): void {
+    if (this.#waiters.size === 0) return;
+    const status = this.#status();
+    for (const waiter of this.#waiters.keys()) this.#checkOne(waiter, status);
+  }
+
+  /** Call this when the replica has stopped. Rejects all pending and future calls. */
+  end(): void {
+    this.#hasEnded = true;
+    for (const waiter of this.#waiters.keys())
+      this.#take(waiter).reject(new WaitError('STOPPED', HAS_STOPPED));
+  }
+
+  /** An error of the condition rejects its own promise, and does not stop the replica. */
+  #checkOne(waiter: Waiter, status: ReplicaStatus): void {
+    try {
+      const holds: unknown = waiter.condition(status);
+      if (holds instanceof Promise) throw new WaitError('BAD_ARGUMENT', 'The condition must not be async.');
+      if (holds) this.#take(waiter).resolve({ ...status });
+    } catch (error) {
+      this.#take(waiter).reject(error);
+    }
+  }
+
+  #take(waiter: Waiter): Waiter {
+    this.#waiters.get(waiter)?.();
+    this.#waiters.delete(waiter);
+    return waiter;
+  }
+}

@@ -1,0 +1,131 @@
+/* `ReplicaStatus`, the result of a replica's `status()`, and how it is built from the node's own status. */
+
+import type { RoleName } from '../core/effect.ts';
+import type { ClusterNode } from '../driver/cluster-node.ts';
+import type { ClusterMember } from '../driver/members-payload.ts';
+import type { NodeSnapshot } from '../driver/node-status.ts';
+
+/** A replica's view of itself and its cluster, at one moment. */
+export interface ReplicaStatus {
+  /** This replica's name. */
+  readonly id: string;
+  /** The random ID of the cluster. Null until the replica has bootstrapped or joined one. */
+  readonly clusterId: string | null;
+  readonly role: RoleName;
+  readonly term: number;
+  /** The candidate that it voted for in this term. */
+  readonly votedFor: string | null;
+  /** The leader of this term, or null if it knows none. */
+  readonly leader: string | null;
+  /** On a leader, the target of the leadership transfer in progress. Otherwise null. */
+  readonly transferTarget: string | null;
+  /** Whether it has applied the log since it started, and can send commands to a leader. */
+  readonly ready: boolean;
+  /** The highest index that it knows to be committed. */
+  readonly commitIndex: number;
+  /** The highest index that the state machine has applied completely. */
+  readonly appliedIndex: number;
+  /** The first index of its log. Earlier entries are only in the snapshot. */
+  readonly firstIndex: number;
+  readonly lastIndex: number;
+  /** The highest index that is synced to its disk. */
+  readonly durableIndex: number;
+  /**
+   * A hash of the replicated state at `appliedIndex`, which includes the machine's `stateHash`. It is null
+   * while the next entry, a batch of commands, is partly applied.
+   */
+  readonly stateHash: string | null;
+  /** The newest snapshot on its disk. */
+  readonly lastSnapshot: { readonly index: number; readonly bytes: number } | null;
+  /** The latest membership in its log, which may not be committed yet. */
+  readonly members: readonly MemberStatus[];
+  readonly membershipCommitted: boolean;
+  /** Whether the cluster has removed it. */
+  readonly removed: boolean;
+  /** What it waits for, if a first start is stuck or a majority has lost its data. Otherwise null. */
+  readonly waitingFor: string | null;
+  /** One message for each problem: lost or damaged data, or two processes with one name. */
+  readonly problems: readonly string[];
+}
+
+/** A member of the cluster, as one replica sees it. */
+export interface MemberStatus {
+  readonly id: string;
+  /** A learner receives the log, but does not vote. */
+  readonly role: 'voter' | 'learner';
+  /** `host:port`, or null if the network has no addresses. */
+  readonly address: string | null;
+  /** Whether this replica has a connection to it. True for the replica itself. */
+  readonly connected: boolean;
+  /** True for a learner that becomes a voter once it has caught up. */
+  readonly awaitsPromotion: boolean;
+  /** The member that is removed once this one votes. */
+  readonly replaces: string | null;
+  /** The highest index known to be on its disk. Null unless this replica leads. */
+  readonly matchIndex: number | null;
+  /** True for a learner that is too slow to be promoted. Only a leader knows this. */
+  readonly lagging: boolean;
+  readonly diskFull: boolean;
+}
+
+/** The parts of a status that the node does not know. */
+interface StatusSources {
+  readonly machineHash: () => string;
+  readonly addressOf: (id: string) => string | undefined;
+}
+
+/** Builds the status. `machineHash` is called only when `stateHash` is read, because it may be slow. */
+export function lazyStatus<Result>(node: ClusterNode<Result>, sources: StatusSources): ReplicaStatus {
+  const own = node.snapshot();
+  const { clusterId, role, term, votedFor, leader, membershipCommitted, removed, waitingFor } = own;
+  const { commitIndex, appliedIndex, firstIndex, lastIndex, durableIndex } = own;
+  return {
+    id: own.node,
+    clusterId,
+    role,
+    term,
+    votedFor,
+    leader,
+    transferTarget: node.core?.transferTarget ?? null,
+    ready: own.incarnation !== null,
+    commitIndex,
+    appliedIndex,
+    firstIndex,
+    lastIndex,
+    durableIndex,
+    get stateHash() {
+      return node.isMidEntry ? null : sources.machineHash() + own.stateHash;
+    },
+    lastSnapshot: own.snapshot,
+    members: own.members.map((member) => memberStatus(own, member, sources.addressOf(member.id))),
+    membershipCommitted,
+    removed,
+    waitingFor,
+    problems: problemsOf(own),
+  };
+}
+
+function memberStatus(own: NodeSnapshot, member: ClusterMember, address = member.peer): MemberStatus {
+  const { id, role, promote, replaces } = member;
+  const isSelf = id === own.node;
+  const peer = own.peers.find((it) => it.id === id);
+  return {
+    id,
+    role,
+    address: address === '' ? null : address,
+    connected: isSelf || peer?.connected === true,
+    awaitsPromotion: promote,
+    replaces,
+    matchIndex: isSelf && own.role === 'leader' ? own.durableIndex : (peer?.matchIndex ?? null),
+    lagging: own.lagging.includes(id),
+    diskFull: own.shortOfRoom.includes(id),
+  };
+}
+
+const problemsOf = ({ doubt, twins, damagedSnapshotAt, unreadableLogAt }: NodeSnapshot): readonly string[] =>
+  [
+    doubt,
+    damagedSnapshotAt === null ? null : `the snapshot at index ${damagedSnapshotAt} is damaged`,
+    unreadableLogAt === null ? null : `a log entry up to index ${unreadableLogAt} could not be read`,
+    ...twins,
+  ].filter((problem) => problem !== null);

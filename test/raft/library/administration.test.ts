@@ -1,0 +1,187 @@
+/* `status`, `waitFor`, and the outcomes of administrative requests, on a simulated cluster. */
+
+import { getEventListeners } from 'node:events';
+import { describe, expect, it } from 'vitest';
+import { WaitError } from '../../../src/raft/index.ts';
+import { TestCluster } from '../../../src/raft/testing/index.ts';
+import { ListMachine } from '../testing/list-machine.ts';
+
+async function start() {
+  const cluster = await TestCluster.start({ machine: () => new ListMachine() });
+  const [follower, other] = cluster.running.filter((id) => id !== cluster.leader) as [string, string];
+  return { cluster, leader: cluster.replica(cluster.leader!), follower, other };
+}
+
+describe('status', () => {
+  it('reports the same state as the deprecated snapshot', async () => {
+    const { cluster, leader } = await start();
+    await cluster.until(leader.propose(Uint8Array.of(7)));
+    await cluster.until(leader.takeSnapshot());
+    const { node, term, appliedIndex, stateHash, snapshot } = leader.snapshot();
+    expect(stateHash).toMatch(/^7[0-9a-f]{8}$/);
+    expect(leader.status()).toMatchObject({
+      id: node,
+      role: 'leader',
+      leader: node,
+      ready: true,
+      term,
+      appliedIndex,
+      stateHash,
+      lastSnapshot: snapshot,
+      problems: [],
+    });
+  });
+
+  it('lists each member with its connection and progress', async () => {
+    const { cluster, leader, follower, other } = await start();
+    await cluster.crash(follower);
+    await cluster.until(leader.propose(Uint8Array.of(7)));
+    const { members, lastIndex, id } = leader.status();
+    const memberOf = (name: string) => members.find((member) => member.id === name);
+    expect(memberOf(id)).toMatchObject({ role: 'voter', address: null, connected: true });
+    expect(memberOf(other)).toMatchObject({ connected: true, matchIndex: lastIndex });
+    expect(memberOf(follower)).toMatchObject({ connected: false, matchIndex: lastIndex - 1 });
+    expect(
+      cluster
+        .replica(other)
+        .status()
+        .members.map((it) => it.matchIndex),
+    ).toEqual([null, null, null]);
+  });
+
+  it('is plain data that later commands do not change', async () => {
+    const { cluster, leader } = await start();
+    const statuses = [leader.status(), await leader.waitFor(() => true)];
+    const before = JSON.stringify(statuses);
+    await cluster.until(leader.propose(Uint8Array.of(7)));
+    expect(JSON.stringify(statuses)).toBe(before);
+  });
+});
+
+describe('waitFor', () => {
+  it('resolves when a transfer has finished', async () => {
+    const { cluster, leader, follower } = await start();
+    await cluster.until(leader.transferLeadership(follower));
+    expect(leader.status().transferTarget).toBe(follower);
+    const status = await cluster.until(leader.waitFor((it) => it.leader === follower));
+    expect(status).toMatchObject({ role: 'follower', transferTarget: null });
+  });
+
+  it('notices that a transfer to a dead node was abandoned', async () => {
+    const { cluster, leader, follower } = await start();
+    await cluster.crash(follower);
+    await cluster.until(leader.transferLeadership(follower));
+    const ended = leader.waitFor((it) => it.transferTarget === null);
+    expect(await cluster.until(ended)).toMatchObject({ role: 'leader' });
+  });
+
+  it('resolves on any replica when a learner is promoted', async () => {
+    const { cluster, leader, follower } = await start();
+    await cluster.until(leader.addMember('n4'));
+    expect(leader.status().members.at(-1)).toMatchObject({ role: 'learner', awaitsPromotion: true });
+    const promoted = cluster
+      .replica(follower)
+      .waitFor((it) => it.membershipCommitted && it.members.some((m) => m.id === 'n4' && m.role === 'voter'));
+    await expect(cluster.until(promoted, 2_000)).rejects.toThrow('Still waiting');
+    await cluster.restart('n4');
+    expect((await cluster.until(promoted)).members).toHaveLength(4);
+  });
+
+  it('can wait for the state machine, without hashing it', async () => {
+    const { cluster, leader, follower } = await start();
+    const machine = cluster.machine(follower);
+    let hashes = 0;
+    machine.stateHash = () => String((hashes += 1));
+    const applied = cluster.replica(follower).waitFor(() => machine.items.length === 3);
+    for (const byte of [1, 2, 3]) await cluster.until(leader.propose(Uint8Array.of(byte)));
+    await cluster.until(applied);
+    expect(hashes).toBe(1);
+  });
+
+  it('rejects with ABORTED and the reason when its signal is aborted', async () => {
+    const { cluster, leader } = await start();
+    for (const signal of [cluster.clock.timeout(100), AbortSignal.abort('too late')]) {
+      const error: unknown = await cluster.until(leader.waitFor(() => false, { signal }).catch((it) => it));
+      expect(error).toBeInstanceOf(WaitError);
+      expect(error).toMatchObject({ code: 'ABORTED', cause: signal.reason });
+    }
+  });
+
+  it('rejects with STOPPED when the replica stops, and afterwards', async () => {
+    const { leader } = await start();
+    const waiting = leader.waitFor(() => false).catch((it) => it);
+    await leader.kill();
+    expect(await waiting).toMatchObject({ code: 'STOPPED' });
+    await expect(leader.waitFor(() => true)).rejects.toMatchObject({ code: 'STOPPED' });
+  });
+
+  it('rejects with the error of its condition, and the replica continues', async () => {
+    const { cluster, leader } = await start();
+    const { lastIndex } = leader.status();
+    const waiting = leader.waitFor((it) => it.lastIndex > lastIndex && JSON.parse('{')).catch((it) => it);
+    expect(await cluster.until(leader.propose(Uint8Array.of(1)))).toBe(1);
+    expect(await waiting).toBeInstanceOf(SyntaxError);
+  });
+
+  it.each([
+    ['a condition that is no function', 'leader', {}],
+    ['an async condition', async () => false, {}],
+    ['an invalid signal', () => true, { signal: 500 }],
+  ])('rejects %s with BAD_ARGUMENT', async (_, condition, options) => {
+    const { leader } = await start();
+    await expect(leader.waitFor(condition as never, options as never)).rejects.toMatchObject({
+      code: 'BAD_ARGUMENT',
+    });
+  });
+
+  it('leaves no listener on a shared signal, nor does an administrative request', async () => {
+    const { cluster, leader } = await start();
+    const { signal } = new AbortController();
+    await leader.waitFor(() => true, { signal });
+    await cluster.until(leader.takeSnapshot({ signal }));
+    expect(getEventListeners(signal, 'abort')).toEqual([]);
+  });
+});
+
+describe('AdminError.inDoubt', () => {
+  it('is false for a refusal, and on a follower', async () => {
+    const { cluster, leader, follower } = await start();
+    await expect(cluster.until(leader.addMember(follower))).rejects.toMatchObject({
+      code: 'REFUSED',
+      inDoubt: false,
+    });
+    await expect(cluster.until(cluster.replica(follower).addMember('n4'))).rejects.toMatchObject({
+      code: 'NOT_LEADER',
+      inDoubt: false,
+    });
+  });
+
+  it('is true if the leader is cut off with the change in its log, and false for a queued one', async () => {
+    const { cluster, leader } = await start();
+    cluster.network.isolate(leader.status().id);
+    const errors = ['n4', 'n5'].map((id) => leader.addMember(id).catch((it) => it));
+    expect(await cluster.until(Promise.all(errors))).toMatchObject([
+      { code: 'REFUSED', inDoubt: true },
+      { code: 'NOT_LEADER', inDoubt: false },
+    ]);
+  });
+
+  it('is true for a request that a stop interrupts, and false for a later one', async () => {
+    const { leader } = await start();
+    const pending = leader.addMember('n4').catch((it) => it);
+    await leader.kill();
+    expect(await pending).toMatchObject({ code: 'STOPPED', inDoubt: true });
+    await expect(leader.addMember('n4')).rejects.toMatchObject({ code: 'STOPPED', inDoubt: false });
+  });
+
+  it('is true if the signal is aborted after the call, and false if before', async () => {
+    const { cluster, leader } = await start();
+    const controller = new AbortController();
+    const pending = leader.addMember('n4', '', controller).catch((it) => it);
+    controller.abort('enough');
+    expect(await pending).toMatchObject({ code: 'REFUSED', inDoubt: true, cause: 'enough' });
+    await expect(leader.addMember('n5', '', controller)).rejects.toMatchObject({ inDoubt: false });
+    await cluster.advance(1_000);
+    expect(leader.status().members.map(({ id }) => id)).toEqual(['n1', 'n2', 'n3', 'n4']);
+  });
+});

@@ -1,0 +1,102 @@
+/* A replica on a real folder applies one batch of slow commands. A *turn* is one pass of the event loop. */
+
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { startReplica, type CommittedCommand } from '../../../src/raft/index.ts';
+import { temporaryFolder } from '../storage/temporary-folder.ts';
+import { ListMachine } from '../testing/list-machine.ts';
+
+const COMMANDS = 200;
+const COMMAND_MS = 2;
+
+/** Each command advances the process's clock, so that the test does not depend on the machine's speed. */
+class SlowMachine extends ListMachine {
+  hashes = 0;
+  spentMs = 0;
+  onApply = (): void => undefined;
+
+  override apply(command: CommittedCommand): number {
+    this.spentMs += COMMAND_MS;
+    this.onApply();
+    return super.apply(command);
+  }
+
+  override stateHash(): string {
+    this.hashes += 1;
+    return `${this.items.length}:`;
+  }
+}
+
+async function startBurst() {
+  const machine = new SlowMachine();
+  const realNow = performance.now.bind(performance);
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => realNow() + machine.spentMs);
+  const replica = await startReplica({
+    id: 'n1',
+    nodes: ['n1'],
+    folder: join(temporaryFolder(), 'n1'),
+    machine,
+    network: () => ({ send: () => undefined, setPeers: () => undefined }),
+    electionTimeoutMs: 600,
+  });
+  onTestFinished(async () => {
+    await replica.kill();
+    clock.mockRestore();
+  });
+  const before = await replica.waitFor(({ ready }) => ready);
+  const results = Array.from({ length: COMMANDS }, () => replica.propose(Uint8Array.of(1)));
+  return { machine, replica, before, first: results[0]!, all: Promise.all(results) };
+}
+
+describe('a burst of commands', () => {
+  it('yields to the event loop after a few of them, and applies each once and in order', async () => {
+    const { machine, all } = await startBurst();
+    let [inTurn, longest] = [0, 0];
+    machine.onApply = () => {
+      if (inTurn === 0) queueMicrotask(() => (inTurn = 0));
+      longest = Math.max(longest, (inTurn += 1));
+    };
+    expect(await all).toEqual(Array.from({ length: COMMANDS }, (_, at) => at + 1));
+    expect(longest).toBeLessThanOrEqual(5);
+  });
+
+  it('does not call stateHash, which may be slow', async () => {
+    const { machine, all } = await startBurst();
+    machine.hashes = 0;
+    await all;
+    expect(machine.hashes).toBe(0);
+  });
+
+  it('has no hash in the status while its entry is partly applied', async () => {
+    const { replica, before, first, all } = await startBurst();
+    await first;
+    expect(replica.status()).toMatchObject({ appliedIndex: before.appliedIndex, stateHash: null });
+    await all;
+    expect(replica.status().stateHash).toMatch(/^200:/);
+  });
+
+  it('is finished by the deprecated snapshot(), whose hash always belongs to its index', async () => {
+    const { replica, before, first, all } = await startBurst();
+    await first;
+    const { appliedIndex, stateHash } = replica.snapshot();
+    expect(appliedIndex).toBe(before.appliedIndex + 1);
+    expect(await all).toHaveLength(COMMANDS);
+    expect(replica.status()).toMatchObject({ appliedIndex, stateHash });
+  });
+
+  it('is applied once if the state machine calls snapshot()', async () => {
+    const { machine, replica, all } = await startBurst();
+    machine.onApply = () => void replica.snapshot();
+    await all;
+    expect(machine.items).toHaveLength(COMMANDS);
+  });
+
+  it('stops the replica if a command throws within snapshot()', async () => {
+    const { machine, replica, first, all } = await startBurst();
+    await first;
+    machine.onApply = () => JSON.parse('{');
+    replica.snapshot();
+    await expect(all).rejects.toMatchObject({ code: 'IN_DOUBT' });
+    expect(await replica.failed).toBeInstanceOf(SyntaxError);
+  });
+});
