@@ -2,10 +2,15 @@ import { setImmediate } from 'node:timers/promises';
 import { DiskError } from '../../disk/disk.ts';
 import { seededRandom, type Random } from '../core/random.ts';
 import { classifyNodeName } from '../driver/node-name.ts';
-import type { ReplicaMachine, ReplicaOptions } from '../library/replica-options.ts';
+import {
+  assertReplicaMachine,
+  type ReplicaMachine,
+  type ReplicaOptions,
+} from '../library/replica-options.ts';
 import { startOn, type Platform, type RunningReplica } from '../library/start-replica.ts';
 import { openFolder } from '../storage/open-folder.ts';
 import { SimDisk } from './sim-disk.ts';
+import { SnapshotCheck } from './snapshot-check.ts';
 import { TestClock } from './test-clock.ts';
 import { TestNetwork } from './test-network.ts';
 
@@ -20,12 +25,17 @@ export type TestReplicaOptions = Omit<
 >;
 
 export interface TestClusterOptions<Machine> extends TestReplicaOptions {
-  /** Creates an empty state machine. Called at each start of a node. */
+  /** Creates an empty state machine. Called at each start of a node, and to compare two snapshots. */
   readonly machine: (id: string) => Machine;
   /** Default: `n1`, `n2` and `n3`. */
   readonly nodes?: readonly string[];
   /** The same seed and the same calls give the same run. Default: 1. */
   readonly seed?: number;
+  /**
+   * Whether each snapshot is taken a second time, with commands applied between its pieces. A difference
+   * fails the test. Default: true.
+   */
+  readonly checkSnapshots?: boolean;
 }
 
 type ResultOf<Machine extends ReplicaMachine<unknown>> = ReturnType<Machine['apply']>;
@@ -33,12 +43,13 @@ type ResultOf<Machine extends ReplicaMachine<unknown>> = ReturnType<Machine['app
 interface RunningNode<Machine extends ReplicaMachine<unknown>> {
   readonly replica: RunningReplica<ResultOf<Machine>>;
   readonly machine: Machine;
+  readonly check: SnapshotCheck<ResultOf<Machine>>;
 }
 
 /**
  * Real replicas on a simulated network, disks and clock. Nothing happens except within `advance`, `until` and
  * `settle`, so wrap each promise of a replica: `await cluster.until(replica.propose(command))`. These three
- * throw if a replica fails for any reason but its disk.
+ * throw if a replica fails for any reason but its disk, or if a snapshot reads live state.
  */
 export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   readonly clock = new TestClock();
@@ -82,10 +93,10 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
 
   /** The running leader with the highest term, or null if there is none. */
   get leader(): string | null {
-    const states = this.running.map((id) => this.replica(id).snapshot());
-    return (
-      states.filter(({ role }) => role === 'leader').toSorted((a, b) => b.term - a.term)[0]?.node ?? null
-    );
+    const leaders = this.running
+      .map((id) => this.replica(id).status())
+      .filter(({ role }) => role === 'leader');
+    return leaders.toSorted((a, b) => b.term - a.term)[0]?.id ?? null;
   }
 
   /** Returns a node's replica. Throws if the node is not running. */
@@ -111,6 +122,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   /** Cuts the node's power, if it runs. Each sector that was not synced is kept or lost at random. */
   async crash(id: string): Promise<void> {
     const process = this.#running.get(id);
+    process?.check.conclude();
     if (this.#running.delete(id)) this.#downReasons.set(id, 'it was crashed');
     this.disk(id).crash(() => this.random.below(2) === 0);
     await process?.replica.kill();
@@ -129,6 +141,12 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   async restart(id: string, options: TestReplicaOptions = {}): Promise<void> {
     await this.crash(id);
     const machine = this.#options.machine(id);
+    assertReplicaMachine(machine);
+    const check = new SnapshotCheck({
+      machine: machine as ReplicaMachine<ResultOf<Machine>>,
+      newMachine: () => this.#options.machine(id),
+      onFault: (message, cause) => (this.#failure ??= new Error(`${id}: ${message}`, { cause })),
+    });
     const joining = !this.#initialNodes.includes(id);
     const replica = await startOn(this.#platformOf(this.disk(id)), {
       joining,
@@ -137,10 +155,13 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
       id,
       nodes: joining ? [id] : this.#initialNodes,
       folder: id,
-      machine: machine as ReplicaMachine<ResultOf<Machine>>,
+      machine:
+        this.#options.checkSnapshots === false
+          ? (machine as ReplicaMachine<ResultOf<Machine>>)
+          : check.machine,
       network: (listener) => this.network.attach(id, listener),
     });
-    this.#running.set(id, { replica, machine });
+    this.#running.set(id, { replica, machine, check });
     this.#downReasons.delete(id);
     void replica.failed.then((error) => {
       if (this.#running.get(id)?.replica !== replica) return;
@@ -173,9 +194,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     for (;;) {
       // Let pending promise callbacks run.
       await setImmediate();
-      const failure = this.#failure;
-      this.#failure = null;
-      if (failure !== null) throw failure;
+      this.#throwFailure();
       if (typeof awaited === 'function' ? awaited() : isSettled)
         return typeof awaited === 'function' ? undefined : awaited;
       if (this.clock.nowMs >= endMs)
@@ -190,24 +209,31 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
    * their `stateHash` then differs. State machines without that method are not compared.
    */
   async settle(withinMs?: number): Promise<void> {
-    let hashes: readonly string[] = [];
+    let hashes: readonly (string | null)[] = [];
     await this.until(() => {
       const { leader } = this;
       if (leader === null) return false;
-      const { members, lastIndex, term } = this.replica(leader).snapshot();
+      const { members, lastIndex, term } = this.replica(leader).status();
       const running = members.filter(({ id }) => this.#running.has(id));
-      const states = running.map(({ id }) => this.replica(id).snapshot());
+      const states = running.map(({ id }) => this.replica(id).status());
       hashes = states.map(({ stateHash }) => stateHash);
-      // No learner may await promotion. Each node must also be able to propose commands, which needs an
-      // incarnation (its process's registration in the log), unless its name cannot have one.
+      // No learner may await promotion. Each node must be ready, unless its name prevents that.
       return (
-        running.every(({ promote }) => !promote) &&
+        running.every(({ awaitsPromotion }) => !awaitsPromotion) &&
         states.every((state) => state.term === term && state.appliedIndex === lastIndex) &&
-        states.every((state) => state.incarnation !== null || classifyNodeName(state.node) !== 'valid')
+        states.every((state) => state.ready || classifyNodeName(state.id) !== 'valid')
       );
     }, withinMs);
+    for (const { check } of this.#running.values()) check.conclude();
+    this.#throwFailure();
     if (new Set(hashes).size > 1)
       throw new Error(`The replicas applied the same log, and their states differ: ${hashes.join(', ')}.`);
+  }
+
+  #throwFailure(): void {
+    const failure = this.#failure;
+    this.#failure = null;
+    if (failure !== null) throw failure;
   }
 
   #process(id: string): RunningNode<Machine> {
@@ -220,12 +246,12 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   }
 
   #describeNodes(): string {
-    const states = this.running.map((id) => this.replica(id).snapshot());
+    const states = this.running.map((id) => this.replica(id).status());
     const down = [...this.#downReasons.keys()].map((id) => `${id}: down.`);
     return states
       .map(
-        ({ node, role, term, appliedIndex, lastIndex, waitingFor }) =>
-          `${node}: ${role} in term ${term}, applied ${appliedIndex} of ${lastIndex}${waitingFor === null ? '' : `, waits for ${waitingFor}`}.`,
+        ({ id, role, term, appliedIndex, lastIndex, waitingFor }) =>
+          `${id}: ${role} in term ${term}, applied ${appliedIndex} of ${lastIndex}${waitingFor === null ? '' : `, waits for ${waitingFor}`}.`,
       )
       .concat(down)
       .join(' ');

@@ -45,9 +45,10 @@ export class TestNetwork {
     this.reaches = (from, to) => ids.includes(from) === ids.includes(to);
   }
 
-  /** Ends partitions, loss and duplication. */
-  heal(): void {
+  /** Ends partitions. Also sets `loss` and `duplication` to 0, unless `onlyPartitions` is true. */
+  heal(options?: { readonly onlyPartitions?: boolean }): void {
     this.reaches = () => true;
+    if (options?.onlyPartitions === true) return;
     this.loss = 0;
     this.duplication = 0;
   }

@@ -72,6 +72,16 @@ describe('TestCluster', () => {
     await expect(cluster.until(() => false, 100)).rejects.toThrow(/after 100 simulated ms. n1: /);
   });
 
+  it('heals everything, or only partitions', async () => {
+    const { network } = await TestCluster.start({ machine });
+    Object.assign(network, { loss: 0.1, duplication: 0.2 });
+    network.isolate('n1');
+    network.heal({ onlyPartitions: true });
+    expect([network.reaches('n1', 'n2'), network.loss, network.duplication]).toEqual([true, 0.1, 0.2]);
+    network.heal();
+    expect([network.loss, network.duplication]).toEqual([0, 0]);
+  });
+
   it('simulates stalled, full and failing disks', async () => {
     const cluster = await TestCluster.start({ machine, nodes: ['n1'] });
     const replica = cluster.replica('n1');
