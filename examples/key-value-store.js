@@ -1,62 +1,57 @@
-// A replicated key-value store, and a test of it under faults. Run it: node key-value-store.js
+// Tests the store in key-value/ under simulated crashes, partitions and a lost disk.
+// Run it, with an optional seed: node key-value-store.js 7
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
-import { bodyOf } from 'conclave/raft';
 import { TestCluster } from 'conclave/raft/testing';
+import { Client } from './key-value/client.js';
+import { Store, encode } from './key-value/store.js';
 
-const encode = (value) => new TextEncoder().encode(JSON.stringify(value));
-const decode = (bytes) => JSON.parse(new TextDecoder().decode(bytes));
+const ROUNDS = 20;
+const CLIENTS = 3;
+const INCREMENTS = 3;
 
-/** The `machine` for `startReplica`. */
-class Store {
-  values = new Map();
+const seed = Number(process.argv[2] ?? 1);
+const cluster = await TestCluster.start({ machine: () => new Store(), seed, snapshotEveryBytes: 1_000 });
+Object.assign(cluster.network, { loss: 0.05, duplication: 0.05, jitterMs: 5 });
+const anyNode = () => cluster.running[cluster.random.below(cluster.running.length)];
 
-  /** Sets a key, or deletes it if there is no value. Returns the value that it had. */
-  apply(command) {
-    const { key, value } = decode(bodyOf(command));
-    const before = this.values.get(key);
-    if (value === undefined) this.values.delete(key);
-    else this.values.set(key, value);
-    return before;
+let doubts = 0;
+async function send(command) {
+  try {
+    return await cluster.replica(anyNode()).propose(encode(command), { signal: cluster.clock.timeout(300) });
+  } catch (error) {
+    if (error.code === 'IN_DOUBT') doubts += 1;
+    throw error;
   }
+}
+const clients = Array.from({ length: CLIENTS }, () => new Client(send));
 
-  /** `settle` compares this between replicas. A large store would update its hash in `apply`. */
-  stateHash() {
-    return createHash('sha256')
-      .update(encode([...this.values]))
-      .digest('hex');
-  }
-
-  /** One piece for each key, from a copy: commands are applied while the pieces are written. */
-  *takeSnapshot() {
-    for (const entry of Array.from(this.values)) yield encode(entry);
-  }
-
-  beginRestore() {
-    const values = new Map();
-    return { add: (piece) => values.set(...decode(piece)), finish: () => (this.values = values) };
+/** Adds to a counter. A retry that was applied twice would make the sum too large. */
+async function increment(client, key) {
+  for (let count = 0, expected = null; count < INCREMENTS;) {
+    const { ok, previous } = await client.compareAndSet(key, expected, (expected ?? 0) + 1);
+    expected = ok ? (expected ?? 0) + 1 : previous;
+    if (ok) count += 1;
   }
 }
 
-const cluster = await TestCluster.start({ machine: () => new Store(), snapshotEveryBytes: 1_000 });
-const set = (id, key, value) => cluster.until(cluster.replica(id).propose(encode({ key, value })));
-async function get(id, key) {
-  await cluster.until(cluster.replica(id).read());
-  return cluster.machine(id).values.get(key);
-}
-
-cluster.network.loss = 0.1;
-for (let round = 0; round < 20; round += 1) {
-  const victim = cluster.leader ?? 'n1';
-  const [writer, reader] = cluster.running.filter((id) => id !== victim);
+for (let round = 0; round < ROUNDS; round += 1) {
+  const key = `counter ${round}`;
+  const writes = Promise.all(clients.map((client) => increment(client, key)));
+  await cluster.advance(cluster.random.below(50));
+  const victim = cluster.leader ?? anyNode();
+  if (round % 2 === 0) cluster.network.isolate(victim);
+  await cluster.advance(cluster.random.below(50));
   await cluster.crash(victim);
-  await set(writer, `key ${round}`, round);
-  assert.equal(await get(reader, `key ${round}`), round);
+  await cluster.until(writes);
+  cluster.network.heal({ onlyPartitions: true });
   await cluster.restart(victim);
+  await cluster.until(cluster.replica(victim).read());
+  assert.equal(cluster.machine(victim).get(key), CLIENTS * INCREMENTS);
   await cluster.settle();
 }
 
 await cluster.wipe('n2');
 await cluster.restart('n2');
 await cluster.settle();
-console.log(`After 20 crashes and a lost disk, n2 has ${cluster.machine('n2').values.size} keys.`);
+console.log(`${doubts} commands were in doubt and retried, and none was applied twice.`);
+console.log(`After ${ROUNDS} crashes and a lost disk, n2 has ${cluster.machine('n2').size} keys.`);

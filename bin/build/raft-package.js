@@ -35,6 +35,7 @@ const examples = Array.from(page.matchAll(/\]\(\.\.\/(examples\/.+?)\)/g), ([, n
 const readme = page
   .replaceAll(/ ?<!-- chat -->.*?<!-- \/chat -->/g, '')
   .replaceAll('](../examples/', '](examples/')
+  .replaceAll('node_modules/conclave/', 'node_modules/conclave-raft/')
   // The other pages are not in this package.
   .replaceAll(/\[([^\]]+)\]\(\w+\.md[^)]*\)/g, '$1');
 

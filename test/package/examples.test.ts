@@ -1,7 +1,7 @@
 /* Runs the example program of docs/embedding.md, unchanged except for addresses. */
 
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -20,6 +20,7 @@ beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'conclave-examples-'));
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(repository, join(folder, 'node_modules/conclave'));
+  cpSync(join(repository, 'examples'), join(folder, 'examples'), { recursive: true });
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
 });
 
@@ -42,5 +43,26 @@ describe('examples', () => {
     const counter = run(join(folder, 'counter.js'));
     expect(await counter.ended).toEqual({ code: 0, signal: null });
     expect(counter.stdout).toBe('5\n');
+  });
+
+  it('the key-value store applies each retried command once under simulated faults', async () => {
+    const test = run(join(folder, 'examples/key-value-store.js'));
+    expect(await test.ended).toEqual({ code: 0, signal: null });
+    expect(test.stdout).toMatch(/^[1-9]\d* commands were in doubt.*\n.*n2 has 20 keys/);
+  });
+
+  it('the fault test of the key-value store fails if the store does not deduplicate', async () => {
+    cpSync(join(folder, 'examples'), join(folder, 'faulty'), { recursive: true });
+    const store = join(folder, 'faulty/key-value/store.js');
+    writeFileSync(store, readFileSync(store, 'utf8').replace('if (client === undefined) return', 'return'));
+    const test = run(join(folder, 'faulty/key-value-store.js'));
+    expect(await test.ended).toEqual({ code: 1, signal: null });
+    expect(test.stderr).toMatch(/AssertionError.*\d+ !== 9/s);
+  });
+
+  it('three processes of the key-value store count correctly while the leader is killed', async () => {
+    const demo = run(join(folder, 'examples/key-value/three-processes.js'));
+    expect(await demo.ended).toEqual({ code: 0, signal: null });
+    expect(demo.stdout).toMatch(/Killing n\d.*100 increments were acknowledged, and the counter is 100/s);
   });
 });

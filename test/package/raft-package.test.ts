@@ -61,6 +61,10 @@ describe.runIf(IS_DEEP)('conclave-raft, installed in an empty folder', () => {
 
   it('runs the key-value store example', () => {
     expect(run(process.execPath, join(installed, 'examples/key-value-store.js'))).toContain('n2 has 20 keys');
+    const demo = /^ {4}node (\S+three-processes.js)$/m.exec(
+      readFileSync(join(installed, 'README.md'), 'utf8'),
+    );
+    expect(run(process.execPath, demo![1]!)).toContain('the counter is 100');
   });
 
   it("has types that compile the README's TypeScript examples", () => {
