@@ -52,7 +52,7 @@ async function request(id, path, command) {
 }
 
 let done = 0;
-let killing = null;
+let killing = Promise.resolve();
 
 /** Returns a client that prefers one node, and tries the next after each failure. */
 const clientAt = (first) =>
