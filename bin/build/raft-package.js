@@ -65,11 +65,14 @@ const files = new Map([
   ['package.json', JSON.stringify(manifest, null, 2)],
 ]);
 
+const forThisPackage = (text) =>
+  text.replaceAll('conclave/raft', 'conclave-raft').replaceAll('docs/embedding.md', 'README.md');
+
 const folder = mkdtempSync(join(tmpdir(), 'conclave-raft-'));
 try {
   for (const [name, content] of files) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
-    writeFileSync(join(folder, name), content.toString().replaceAll('conclave/raft', 'conclave-raft'));
+    writeFileSync(join(folder, name), forThisPackage(content.toString()));
   }
   const destination = resolve(process.argv[2] ?? '.');
   execFileSync('npm', ['pack', '--loglevel=warn', '--pack-destination', destination], {

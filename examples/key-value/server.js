@@ -38,7 +38,8 @@ async function handle(request) {
     const result = await replica.propose(await buffer(request), { signal });
     return [result.error === undefined ? 200 : 400, result];
   }
-  const key = new URL(request.url, 'http://localhost').searchParams.get('key');
+  if (request.method !== 'GET') return [405, { error: 'Use GET or POST.' }];
+  const key = new URLSearchParams(request.url.split('?')[1]).get('key');
   if (key === null) return [200, replica.status()];
   await replica.read({ signal });
   return [200, { value: store.get(key) }];

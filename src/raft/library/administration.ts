@@ -7,7 +7,8 @@ import { describeValue, whenAborted } from '../../base/arguments.ts';
 import { nodeId, type NodeId } from '../../base/ordered-log.ts';
 import type { AdminAnswer, AdminDone, AdminRequest, NewMember } from '../driver/membership-policy.ts';
 import { MAX_NAME_CHARACTERS, classifyNodeName } from '../driver/node-name.ts';
-import { signalProblem, type WaitOptions } from './promises.ts';
+import { HAS_STOPPED, signalProblem, type WaitOptions } from './promises.ts';
+import type { ReplicaNetwork } from './replica-options.ts';
 
 /**
  * - `NOT_LEADER`: only the leader can do this. Retry on the replica that `leader` names.
@@ -61,7 +62,7 @@ export interface ReplicaAdmin {
    * Adds a node to the cluster. Resolves when it is a learner. It becomes a voter once it has caught up.
    * Start it afterwards, with the option `joining`.
    * @param id its name, 1 to 255 Latin-1 characters.
-   * @param address its peer address, `host:port`. Required over TCP.
+   * @param address its peer address, `host:port`. Required over TCP, unless every node's `tcpNetwork` has it.
    */
   addMember(id: string, address?: string, options?: MemberOptions): Promise<void>;
   /** Adds the node `id` like `addMember`, and removes `old` once the new node is a voter. */
@@ -77,21 +78,19 @@ export interface ReplicaAdmin {
   takeSnapshot(options?: WaitOptions): Promise<void>;
 }
 
+type NetworkRules = Pick<ReplicaNetwork, 'takesAddress' | 'nameProblem'>;
+
 /** A promise-based wrapper around a node's administrative requests. */
 export class PromisedAdmin implements ReplicaAdmin {
   readonly #administer: (request: AdminRequest, done: AdminDone) => void;
-  readonly #isValidAddress: (id: string, address: string) => boolean;
+  readonly #network: NetworkRules;
   /** The function that settles each pending request. Null stands for success. */
   readonly #pending = new Set<(error: AdminError | null) => void>();
   #ended = false;
 
-  /** `isValidAddress`: whether an address is valid for a new node. By default, all are. */
-  constructor(
-    administer: (request: AdminRequest, done: AdminDone) => void,
-    isValidAddress: (id: string, address: string) => boolean = () => true,
-  ) {
+  constructor(administer: (request: AdminRequest, done: AdminDone) => void, network: NetworkRules = {}) {
     this.#administer = administer;
-    this.#isValidAddress = isValidAddress;
+    this.#network = network;
   }
 
   addMember(id: string, address = '', options: MemberOptions = {}): Promise<void> {
@@ -134,7 +133,9 @@ export class PromisedAdmin implements ReplicaAdmin {
 
   #newMember(id: string, peer: string): NewMember {
     const name = checkedNodeId(id);
-    if (typeof peer !== 'string' || (peer !== '' && !this.#isValidAddress(name, peer)))
+    const problem = this.#network.nameProblem?.(name) ?? null;
+    if (problem !== null) throw new AdminError('REFUSED', problem);
+    if (typeof peer !== 'string' || (peer !== '' && this.#network.takesAddress?.(name, peer) === false))
       throw new AdminError('REFUSED', `An address must be host:port, not ${describeValue(peer)}.`);
     return { id: name, peer, client: '', http: '', folderId: null };
   }
@@ -160,15 +161,14 @@ export class PromisedAdmin implements ReplicaAdmin {
   }
 }
 
-const stoppedError = (inDoubt: boolean): AdminError =>
-  new AdminError('STOPPED', 'The replica has stopped. The outcome of pending requests is unknown.', null, {
-    inDoubt,
-  });
+const outcomeOf = (inDoubt: boolean): string =>
+  inDoubt ? 'The outcome of pending requests is unknown.' : 'Nothing was done.';
 
-function abortedError(cause: unknown, inDoubt: boolean): AdminError {
-  const outcome = inDoubt ? 'The request may still take effect.' : 'Nothing was done.';
-  return new AdminError('REFUSED', `The signal was aborted. ${outcome}`, null, { inDoubt, cause });
-}
+const stoppedError = (inDoubt: boolean): AdminError =>
+  new AdminError('STOPPED', `${HAS_STOPPED} ${outcomeOf(inDoubt)}`, null, { inDoubt });
+
+const abortedError = (cause: unknown, inDoubt: boolean): AdminError =>
+  new AdminError('REFUSED', `The signal was aborted. ${outcomeOf(inDoubt)}`, null, { inDoubt, cause });
 
 function toAdminError(answer: AdminAnswer): AdminError | null {
   switch (answer.kind) {

@@ -341,6 +341,8 @@ export interface ReplicaNetwork extends PeerNetwork {
   readonly maxCommandBytes?: number;
   /** Whether this address is valid for a new node of this name. By default, all addresses are. */
   readonly takesAddress?: (id: string, address: string) => boolean;
+  /** Why it cannot connect to a node of this name, or null if it can. By default, all names are valid. */
+  readonly nameProblem?: (id: string) => string | null;
   /** The address at which it reaches this node, if that is not the one in the cluster's log. */
   readonly addressOf?: (id: string) => string | undefined;
   /** Closes the network's connections. If present, the replica calls it once, when it stops or fails. */
@@ -368,6 +370,10 @@ export class DeferredNetwork implements PeerNetwork {
 
   takesAddress(id: string, address: string): boolean {
     return this.#network?.takesAddress?.(id, address) ?? true;
+  }
+
+  nameProblem(id: string): string | null {
+    return this.#network?.nameProblem?.(id) ?? null;
   }
 
   addressOf(id: string): string | undefined {

@@ -292,10 +292,7 @@ async function runReplica<Result>(
   releaseRecoveredLog(folder);
   // The node's constructor has set `log`. The fallback only satisfies the type checker.
   const requests = log ?? new PromisedLog<Result>(node);
-  const admin = new PromisedAdmin(
-    (request, done) => node.administer(request, done),
-    (id, address) => network.takesAddress(id, address),
-  );
+  const admin = new PromisedAdmin((request, done) => node.administer(request, done), network);
   const drain = new Drain(() => node.pressure);
   const machineHash = (): string => options.machine.stateHash?.() ?? '';
   const status = (): ReplicaStatus =>

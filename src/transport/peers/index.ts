@@ -113,6 +113,7 @@ export function tcpNetwork(
     return {
       maxCommandBytes: MAX_COMMAND_BYTES,
       takesAddress: (id, address) => configured.has(id) || parseAddress(address) !== undefined,
+      nameProblem,
       addressOf: (id) => configured.get(id),
       send: (to, frames) => links.send(to, frames),
       // An address given to `tcpNetwork` overrides the one in the cluster's log.
@@ -139,16 +140,19 @@ function readCredentials({ secrets = [], plain = 'refused' }: TcpNetworkOptions)
 const isSecret = (secret: unknown): boolean =>
   typeof secret === 'string' && secret.length >= MIN_SECRET_CHARACTERS;
 
+const nameProblem = (name: string): string | null =>
+  isPeerName(name)
+    ? null
+    : `Over TCP the name of a node must have 1 to 64 visible ASCII characters, not ${describeValue(name)}.`;
+
 function readAddresses(addresses: unknown): Readonly<Record<string, string>> {
   if (typeof addresses !== 'object' || addresses === null || Array.isArray(addresses))
     throw new ReplicaOptionsError(
       `tcpNetwork takes the addresses of the nodes by their names, { n1: '10.0.0.1:7001', … }, not ${describeValue(addresses)}.`,
     );
   for (const [name, address] of Object.entries(addresses)) {
-    if (!isPeerName(name))
-      throw new ReplicaOptionsError(
-        `Over TCP the name of a node must have 1 to 64 visible ASCII characters, not ${describeValue(name)}.`,
-      );
+    const problem = nameProblem(name);
+    if (problem !== null) throw new ReplicaOptionsError(problem);
     readAddress(name, address);
   }
   return addresses as Readonly<Record<string, string>>;

@@ -134,6 +134,23 @@ describe('tcpNetwork', () => {
     expect(replica.snapshot().members).toHaveLength(1);
   });
 
+  it('refuses to add a member whose name it cannot carry', async () => {
+    const replica = await start('n1', ['n1']);
+    await within('n1 commits a command', replica.propose(Uint8Array.of(1)));
+    for (const name of ['a b', 'x'.repeat(65)])
+      await expect(replica.addMember(name, addresses['n3'])).rejects.toThrow('1 to 64 visible ASCII');
+    expect(replica.status().members).toHaveLength(1);
+  });
+
+  it('shows the address of an initial member and of an added one in the status', async () => {
+    const replica = await start('n1', ['n1']);
+    await within('n1 commits a command', replica.propose(Uint8Array.of(1)));
+    const [port] = await findFreePorts(1);
+    await replica.addMember('n9', `127.0.0.1:${port}`);
+    const shown = replica.status().members.map(({ address }) => address);
+    expect(shown).toEqual([addresses['n1'], `127.0.0.1:${port}`]);
+  });
+
   it('rejects an oversized command without blocking later ones', async () => {
     const [replica] = await Promise.all(['n1', 'n2'].map((id) => start(id, ['n1', 'n2'])));
     const command = new Uint8Array(128 * 1024 * 1024);
