@@ -7,6 +7,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join, posix, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { parseSync } from 'oxc-parser';
 import { bundle } from './bundle.js';
 import { declare } from './declare.js';
 
@@ -53,9 +54,17 @@ function reachable(types) {
   return found;
 }
 
+/** Drops the doc comments of a script, because the declarations repeat them. */
+function withoutDocComments(name, text) {
+  const comments = parseSync(name, text).comments.filter(({ start }) => text.startsWith('/**', start));
+  const parts = comments.map(({ start }, at) => text.slice(comments[at - 1]?.end ?? 0, start).trimEnd());
+  return parts.join('') + text.slice(comments.at(-1)?.end ?? 0);
+}
+
 const { outputs } = await bundle(root, entries, []);
 // The library contains no other package.
 outputs.delete('dist/LICENSES.txt');
+for (const [name, script] of outputs) outputs.set(name, withoutDocComments(name, script.toString()));
 const files = new Map([
   ...reachable(declare(root, entries)),
   ...outputs,
