@@ -120,13 +120,20 @@ class Player {
   readonly #core: Raft;
   /** The tape being played. It is set only during a step. */
   #tape: TapeReader | null = null;
+  /** The checksum of the segment being played. */
+  #checksum: EffectsChecksum | null = null;
 
   constructor({ server, clockMs }: Recording, { start }: Segment) {
     // The tape also holds the random numbers and measurements that the core requested during each step.
     const nextRecordedNumber = (): number => this.#tape?.number() ?? 0;
     this.#clockMs = clockMs;
     this.#core = restoreCore(start, {
-      random: { below: nextRecordedNumber },
+      random: {
+        below: (bound) => {
+          this.#checksum?.addRandomRange(bound);
+          return nextRecordedNumber();
+        },
+      },
       measured: nextRecordedNumber,
       // `seal` turns a proposal into a log entry. A replay writes nothing, so it needs no encoding.
       seal: (term, index, proposal) => ({ ...proposal, term, index, bytes: proposal.payload }),
@@ -142,6 +149,7 @@ class Player {
   play({ tape: recorded, checksums, end }: Segment, lastError: string | null): Divergence | null {
     const tape = new TapeReader(recorded);
     const checksum = new EffectsChecksum(this.#core.log.lastIndex);
+    this.#checksum = checksum;
     const steps: Step[] = [];
     let divergence: Divergence | null = null;
     while (!tape.isAtEnd && divergence === null) {

@@ -33,6 +33,11 @@ export class EffectsChecksum {
     return this.#sum;
   }
 
+  /** Adds the range of a random draw. A replay takes the draw from the tape, so no effect shows its range. */
+  addRandomRange(bound: number): void {
+    this.#add(bound);
+  }
+
   #addEffect(effect: Effect): void {
     this.#add(effect.kind);
     switch (effect.kind) {

@@ -139,6 +139,12 @@ export class FlightRecorder {
     return value;
   };
 
+  /** Records and returns a random number that is below `bound`. */
+  recordDraw(bound: number, value: number): number {
+    this.#stepSegment?.checksum.addRandomRange(bound);
+    return this.recordValue(value);
+  }
+
   /** Records the checksum of the effects at the end of a step. */
   endStep(effects: readonly Effect[]): void {
     const segment = this.#stepSegment;

@@ -61,7 +61,7 @@ export class NodeCore extends Raft {
     super({
       ...options,
       id: self,
-      random: { below: (bound) => recorder.recordValue(options.random.below(bound)) },
+      random: { below: (bound) => recorder.recordDraw(bound, options.random.below(bound)) },
       seal: leaders.wrapSeal(self, options.seal),
       readMembership,
       // The core passes the sizes that it reads and its inputs to these hooks, so that a run can be replayed.

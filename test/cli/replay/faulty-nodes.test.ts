@@ -44,6 +44,12 @@ const BUGS = [
     'Math.max(...durableIndexes)',
   ),
   bug('a wrong field in a message', 'election.ts', 'lastLogIndex: state.log.lastIndex', 'lastLogIndex: 1000'),
+  bug(
+    'a narrow range of election timeouts',
+    'election-timer.ts',
+    'random.below(electionTicks)',
+    'random.below(2)',
+  ),
   listed('vote-greater-or-equal'),
   listed('term-and-vote-torn'),
   listed('accept-before-durable'),
