@@ -303,6 +303,8 @@ export class ApplyTurn<Result> {
   readonly #time: TurnTime;
   readonly #copies = new CommandCopies();
   #readsReady: ReadyRead[] = [];
+  /** The entry within which the last turn ended. The log may have evicted it since. */
+  #partlyApplied: Entry | null = null;
 
   constructor({ ownSession, runner, time }: Replica<Result>, parts: ReplicaParts<Result>) {
     this.#parts = parts;
@@ -340,22 +342,28 @@ export class ApplyTurn<Result> {
 
   /** Applies the rest of a partly applied entry, however long that takes. */
   finishEntry(): void {
-    if (this.#parts.applier.isMidEntry) this.applyCommitted(false);
+    const entry = this.#partlyApplied;
+    if (entry !== null && this.#parts.applier.isMidEntry) this.#applyEntries([entry], null);
   }
 
   /** Applies as many committed entries as fit into one turn. */
-  applyCommitted(maySplit = this.#parts.settings.splitsEntries === true): void {
-    const { core, applier, backlog, observer, listener, schedule, memory, settings, nowMs } = this.#parts;
-    const from = logIndex(applier.appliedIndex + 1);
+  applyCommitted(): void {
+    const { backlog, settings } = this.#parts;
     const entries = backlog.next(APPLY_BYTES_PER_TURN);
-    if (entries.length === 0) return;
-    const time = maySplit ? this.#time : null;
+    if (entries.length > 0) this.#applyEntries(entries, settings.splitsEntries === true ? this.#time : null);
+  }
+
+  #applyEntries(entries: readonly Entry[], time: Budget | null): void {
+    const { core, applier, observer, listener, schedule, memory, settings, nowMs } = this.#parts;
+    const from = logIndex(applier.appliedIndex + 1);
     const beganMs = settings.snapshots.everyApplyMs === undefined ? null : nowMs();
     // A turn that finishes a partly applied entry starts no other. Otherwise a busy node would never be
     // between entries, where snapshots are taken.
     const resumesEntry = applier.isMidEntry;
     for (const entry of entries) {
-      applier.apply(memory === null ? entry : this.#copies.copy(entry), this.#ownSession, time);
+      const stable = memory === null ? entry : this.#copies.copy(entry);
+      applier.apply(stable, this.#ownSession, time);
+      this.#partlyApplied = applier.isMidEntry ? stable : null;
       if (resumesEntry || applier.isMidEntry || !this.#time.hasTimeLeft) break;
     }
     if (beganMs !== null) applier.msSinceSnapshot += nowMs() - beganMs;

@@ -176,12 +176,9 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return this.#replica?.isMidEntry === true;
   }
 
-  /**
-   * Applies the rest of a partly applied entry now, unless it has to wait for the disk. Call it between
-   * turns. It throws as `turn` does.
-   */
+  /** Applies the rest of a partly applied entry now. Call it between turns. It throws as `turn` does. */
   finishEntry(): void {
-    if (this.#replica?.snapshots.isLoading === false) this.#replica.applying.finishEntry();
+    this.#replica?.applying.finishEntry();
   }
 
   /** Whether a snapshot is being taken or loaded. */

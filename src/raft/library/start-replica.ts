@@ -256,29 +256,31 @@ async function runReplica<Result>(
   const stopped = new Promise<void>((resolve) => {
     onStopped = resolve;
   });
-  let state: 'idle' | 'working' | 'ended' = 'idle';
+  let isWorking = false;
   /** Runs a piece of the node's work, unless one is running. An error stops the replica. */
   const work = (task: () => void): void => {
-    if (state !== 'idle' || failure.hasFailed) return;
-    state = 'working';
+    if (isWorking || failure.hasFailed) return;
+    isWorking = true;
     try {
       task();
     } catch (error) {
       failure.record(asError(error));
     }
-    if (state === 'working') state = 'idle';
+    isWorking = false;
   };
   const turn = (): void => {
     node.turn();
     requests.setLeftOut(node.isLeftOut);
     drain.check();
-    conditions.check();
     if (node.stopped) onStopped();
     maintainFolder();
     // The turn may have changed when the next tick is due, and `look` resets the timer for it.
     ticker?.look();
   };
-  const turns = platform.turns(() => work(turn));
+  const turns = platform.turns(() => {
+    work(turn);
+    conditions.check();
+  });
   const network = new DeferredNetwork();
   const monitor = new Monitor(options);
   for (const problem of options.nodes.map(nodeNameProblem))
@@ -321,7 +323,6 @@ async function runReplica<Result>(
   ticker = platform.ticker(options.tickMs ?? DEFAULT_TICK_MS, tick, () => node.nextTickMs);
   // Stops all activity, and settles pending promises, which would otherwise wait forever.
   const shutDown = (): void => {
-    state = 'ended';
     ticker?.stop();
     turns.stop();
     requests.end();

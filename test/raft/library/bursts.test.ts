@@ -84,6 +84,15 @@ describe('a burst of commands', () => {
     expect(replica.status()).toMatchObject({ appliedIndex, stateHash });
   });
 
+  it('is finished by snapshot() after a kill, too', async () => {
+    const { replica, before, first, all } = await startBurst();
+    all.catch(() => undefined);
+    await first;
+    await replica.kill();
+    const { appliedIndex, stateHash } = replica.snapshot();
+    expect([appliedIndex, stateHash.slice(0, 4)]).toEqual([before.appliedIndex + 1, '200:']);
+  });
+
   it('is applied once if the state machine calls snapshot()', async () => {
     const { machine, replica, all } = await startBurst();
     machine.onApply = () => void replica.snapshot();
