@@ -52,7 +52,7 @@ async function request(id, path, command) {
 }
 
 let done = 0;
-let killing = Promise.resolve();
+let hasEnded = false;
 
 /** Returns a client that prefers one node, and tries the next after each failure. */
 const clientAt = (first) =>
@@ -61,11 +61,21 @@ const clientAt = (first) =>
     return request(NODES[(first + attempt) % NODES.length], '/', command);
   });
 
+/** Resolves with the leader's name, once a node knows it. */
+async function findLeader() {
+  for (let attempt = 0; attempt < 600; attempt += 1) {
+    const status = await request(NODES[attempt % NODES.length], '/').catch(() => null);
+    if (status?.ready === true && status.leader !== null) return status.leader;
+    await sleep(200);
+  }
+  throw new Error('The nodes elected no leader.');
+}
+
 async function killLeader() {
-  const { leader } = await request('n1', '/');
-  console.log(`Killing ${leader ?? 'n1'} at ${done}.`);
-  await kill(leader ?? 'n1');
-  start(leader ?? 'n1');
+  const leader = await findLeader();
+  console.log(`Killing ${leader} at ${done}.`);
+  await kill(leader);
+  if (!hasEnded) start(leader);
 }
 
 async function increment(client) {
@@ -75,19 +85,20 @@ async function increment(client) {
     if (!ok) continue;
     count += 1;
     done += 1;
-    if (done === INCREMENTS) killing = killLeader();
+    if (done === INCREMENTS) await killLeader();
   }
 }
 
 try {
   for (const id of NODES) start(id);
+  await findLeader();
   await Promise.all(Array.from({ length: CLIENTS }, (_, at) => increment(clientAt(at))));
-  await killing;
   // An increment that was applied twice, or lost, would show here.
   const { previous } = await clientAt(0).set('counter', null);
   assert.equal(previous, CLIENTS * INCREMENTS);
   console.log(`${done} increments were acknowledged, and the counter is ${previous}.`);
 } finally {
+  hasEnded = true;
   await Promise.all(NODES.map(kill));
   rmSync(folder, { recursive: true });
 }
