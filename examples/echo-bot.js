@@ -1,12 +1,12 @@
 // A bot that echoes every message. It survives a crash of any node, and its own.
-// Create the account echo as docs/client.md describes, and set CONCLAVE_PASSWORD.
+// Create the account echo as docs/reference/client-library.md describes, and set CONCLAVE_PASSWORD.
 // Run it beside a cluster: node examples/echo-bot.js [HOST:PORT ...]
 import { createClient } from 'conclave/client';
 
 const password = process.env.CONCLAVE_PASSWORD;
 if (!password) {
   console.error(
-    'Set the environment variable CONCLAVE_PASSWORD. See "An account for a bot" in docs/client.md.',
+    'Set the environment variable CONCLAVE_PASSWORD. See "An account for a bot" in docs/reference/client-library.md.',
   );
   process.exit(2);
 }

@@ -1,5 +1,5 @@
 // A bot that sends each message that starts with a trigger word to a URL, as Slack's outgoing webhooks do,
-// and posts the answer. docs/client.md describes its account and its settings.
+// and posts the answer. docs/reference/client-library.md describes its account and its settings.
 // Run it beside a cluster: node examples/outgoing-webhook.js [HOST:PORT ...]
 import { createClient } from 'conclave/client';
 
@@ -9,7 +9,7 @@ const MAX_ANSWER_CHARACTERS = 2_000;
 const ENTITIES = { '&': '&amp;', '<': '&lt;', '>': '&gt;' };
 
 function fail(problem) {
-  console.error(`${problem} See "Outgoing webhooks" in docs/client.md.`);
+  console.error(`${problem} See "Outgoing webhooks" in docs/reference/client-library.md.`);
   process.exit(2);
 }
 

@@ -1,6 +1,6 @@
 /*
  * `npm run pack:raft [FOLDER]`: packs the Raft library without the chat, as `conclave-raft`. Its README is
- * docs/embedding.md.
+ * docs/reference/raft-library.md.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -31,14 +31,17 @@ const manifest = {
   exports,
 };
 
-const page = read('docs/embedding.md');
-const examples = Array.from(page.matchAll(/\]\(\.\.\/(examples\/.+?)\)/g), ([, name]) => [name, read(name)]);
+const page = read('docs/reference/raft-library.md');
+const examples = Array.from(page.matchAll(/\]\(\.\.\/\.\.\/(examples\/.+?)\)/g), ([, name]) => [
+  name,
+  read(name),
+]);
 const readme = page
   .replaceAll(/ ?<!-- chat -->.*?<!-- \/chat -->/g, '')
-  .replaceAll('](../examples/', '](examples/')
+  .replaceAll('](../../examples/', '](examples/')
   .replaceAll('node_modules/conclave/', 'node_modules/conclave-raft/')
   // The other pages are not in this package.
-  .replaceAll(/\[([^\]]+)\]\(\w+\.md[^)]*\)/g, '$1');
+  .replaceAll(/\[([^\]]+)\]\([\w./-]+\.md[^)]*\)/g, '$1');
 
 /** The declarations that the entries refer to, directly or not. */
 function reachable(types) {
@@ -75,7 +78,7 @@ const files = new Map([
 ]);
 
 const forThisPackage = (text) =>
-  text.replaceAll('conclave/raft', 'conclave-raft').replaceAll('docs/embedding.md', 'README.md');
+  text.replaceAll('conclave/raft', 'conclave-raft').replaceAll('docs/reference/raft-library.md', 'README.md');
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-raft-'));
 try {

@@ -73,8 +73,8 @@ export interface AccountClient {
   /** Sends a raw command, as `command` does. */
   send(line: string): Promise<ClientReply>;
   /**
-   * Sends a raw line of the pipe protocol (docs/protocol.md, part 1), such as `3|wayne|hello`. Resolves with
-   * the reply, even if it is a refusal (see `ClientReply.code`).
+   * Sends a raw line of the pipe protocol (docs/reference/protocol.md, part 1), such as `3|wayne|hello`.
+   * Resolves with the reply, even if it is a refusal (see `ClientReply.code`).
    */
   command(line: string, options?: CommandOptions): Promise<ClientReply>;
   /**

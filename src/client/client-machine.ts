@@ -14,10 +14,10 @@ import { LineDecoder, shouldFailOver, parseServerLine, type ServerLine } from '.
 import type { SavedState } from './saved-state.ts';
 
 /**
- * The client side of the protocol's exactly-once delivery (docs/protocol.md, part 2), as a state machine
- * without I/O that turns inputs into effects. `ClientShell` runs it. It keeps one connection, and fails over
- * when its node dies. It then resends unanswered commands in order under the same numbers, so every command
- * takes effect once and every message is shown once.
+ * The client side of the protocol's exactly-once delivery (docs/reference/protocol.md, part 2), as a state
+ * machine without I/O that turns inputs into effects. `ClientShell` runs it. It keeps one connection, and
+ * fails over when its node dies. It then resends unanswered commands in order under the same numbers, so
+ * every command takes effect once and every message is shown once.
  *
  * This class manages the connection (the "link"), which goes from `connecting` through `greeting` (the
  * `hello` handshake) to `ready`. It is `waiting` during a backoff, and `resting` while no connection is

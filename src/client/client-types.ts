@@ -1,9 +1,10 @@
 /*
  * The options, inputs, effects and events of `ClientMachine`, the client's state machine.
  *
- * The client speaks the "pipe protocol" of docs/protocol.md, whose fields are separated by `|`. "Part 1"
- * means its basic commands, as in `3|wayne|hello`. A message is "shown" when it is passed to the user of the
- * client, and "acknowledged" when the client reports that to the cluster, which then stops delivering it.
+ * The client speaks the "pipe protocol" of docs/reference/protocol.md, whose fields are separated by `|`.
+ * "Part 1" means its basic commands, as in `3|wayne|hello`. A message is "shown" when it is passed to the
+ * user of the client, and "acknowledged" when the client reports that to the cluster, which then stops
+ * delivering it.
  */
 
 import type { SavedState } from './saved-state.ts';

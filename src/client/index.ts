@@ -1,4 +1,7 @@
-/** A client of a Conclave cluster, for programs in Node. Imports nothing beyond Node. See docs/client.md. */
+/**
+ * A client of a Conclave cluster, for programs in Node. Imports nothing beyond Node. See
+ * docs/reference/client-library.md.
+ */
 export { createClient } from './create-client.ts';
 export type { ChatClientOptions, ClientOptions } from './create-client.ts';
 export type {

@@ -2,10 +2,10 @@
  * The client's queue of unanswered commands (`Outbox`), and the checks that decide whether and when a command
  * may be sent.
  *
- * Commands are lines of the pipe protocol (docs/protocol.md), such as `3|wayne|hello`. A command is first
- * *waiting*, then gets a *number* when it is sent, and is *in flight* until it is answered or the connection
- * is lost. The client sends two kinds of line by itself: `6|id` acknowledges received messages, and `hello`
- * confirms received replies, so that the cluster can discard its copies.
+ * Commands are lines of the pipe protocol (docs/reference/protocol.md), such as `3|wayne|hello`. A command is
+ * first *waiting*, then gets a *number* when it is sent, and is *in flight* until it is answered or the
+ * connection is lost. The client sends two kinds of line by itself: `6|id` acknowledges received messages,
+ * and `hello` confirms received replies, so that the cluster can discard its copies.
  */
 
 import type { Acknowledgement } from './shown-messages.ts';

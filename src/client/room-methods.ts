@@ -1,6 +1,6 @@
 /*
  * The client library's methods for rooms and conversations: the public interface, its options, and the
- * implementation, which builds protocol lines (docs/protocol.md) and parses the replies.
+ * implementation, which builds protocol lines (docs/reference/protocol.md) and parses the replies.
  *
  * A "line" of a conversation is a message or an event. "The rules" are the cluster's versioned chat logic,
  * which an operator upgrades.

@@ -2,8 +2,8 @@ import { decodeDeviceText } from '../chat/text/visible-text.ts';
 
 /*
  * The types and parsers of the cluster's replies about rooms and conversations. Each reply line has the form
- * `name|key=value;key=value|text` (docs/protocol.md, "Fields for programs"). "The rules" are the cluster's
- * versioned chat logic, so older clusters omit some fields.
+ * `name|key=value;key=value|text` (docs/reference/protocol.md, "Fields for programs"). "The rules" are the
+ * cluster's versioned chat logic, so older clusters omit some fields.
  */
 
 /** A room, as the account sees it. */

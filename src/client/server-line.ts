@@ -1,7 +1,7 @@
 /*
- * Parses the lines that a node sends to a client: replies, pushed messages and notices. docs/protocol.md
- * describes them. Its part 2 adds numbered commands, and its part 3 adds devices, which are clients that
- * receive all conversations of an account.
+ * Parses the lines that a node sends to a client: replies, pushed messages and notices.
+ * docs/reference/protocol.md describes them. Its part 2 adds numbered commands, and its part 3 adds devices,
+ * which are clients that receive all conversations of an account.
  *
  * "Line" has two meanings here. A `ServerLine` is a line of text on the connection. A `ConversationLine` is
  * one item of a conversation's history, a message or an event. The file ends with `verdictOf`, which decides

@@ -11,7 +11,7 @@
  *    from `pipeOptions` (`node/settings/settings.ts`) in the pipe service, and elsewhere from `inForce`
  *    (`node/settings/settings-file.ts`). `timings`, `storage` and `PEER_LIMITS` need a restart.
  * 3. Run `node bin/conclave.js schema > cluster.schema.json`, format that file, and mention the setting in
- *    docs/running.md.
+ *    docs/guides/operations.md.
  *
  * The abuse limits are shared through the Raft log (see `shared-settings.ts`). A value that affects the
  * outcome of commands, such as `historyDays`, belongs in the replicated chat state instead.

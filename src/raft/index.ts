@@ -1,7 +1,7 @@
 /**
  * Raft for Node: a replicated state machine over a log on disk. Imports nothing beyond Node. Begin with
  * `startReplica`; build on `ClusterNode` for versions and limits of your own, or on `Raft` for the bare
- * algorithm. See docs/embedding.md.
+ * algorithm. See docs/reference/raft-library.md.
  *
  * An export with `as` keeps the name under which it was released.
  */

@@ -40,9 +40,9 @@ export class FakeConnection {
 }
 
 /**
- * A small model of the guarantees in docs/protocol.md. It remembers replies from each client's floor (its
- * lowest unanswered number) upwards, keeps logins across connections, and keeps pushes in flight until they
- * are acknowledged. All nodes share one state.
+ * A small model of the guarantees in docs/reference/protocol.md. It remembers replies from each client's
+ * floor (its lowest unanswered number) upwards, keeps logins across connections, and keeps pushes in flight
+ * until they are acknowledged. All nodes share one state.
  */
 export class FakeCluster {
   readonly clients = new Map<string, FakeClient>();

@@ -1,4 +1,4 @@
-/* Runs nginx in front of a node, with the configuration blocks from docs/web.md. */
+/* Runs nginx in front of a node, with the configuration blocks from docs/guides/web-chat.md. */
 
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { until, within } from '../support/until.ts';
 const hasNginx = spawnSync('nginx', ['-v']).status === 0;
 if (IS_DEEP && !hasNginx) console.warn('No nginx: its tests are left out.');
 
-const manual = readFileSync(new URL('../../docs/web.md', import.meta.url), 'utf8');
+const manual = readFileSync(new URL('../../docs/guides/web-chat.md', import.meta.url), 'utf8');
 const [locationBlock = '', httpBlock = ''] = Array.from(
   manual.matchAll(/```nginx\n(.*?)```/gs),
   ([, block = '']) => block,

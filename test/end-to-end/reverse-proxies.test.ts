@@ -21,7 +21,7 @@ import { adminSourceWith } from '../transport/http/admin/stub-admin-source.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 const [locationBlock = '', httpBlock = ''] = Array.from(
-  read('docs/web.md').matchAll(/```nginx\n(.*?)```/gs),
+  read('docs/guides/web-chat.md').matchAll(/```nginx\n(.*?)```/gs),
   ([, settings = '']) => settings,
 );
 

@@ -1,6 +1,6 @@
 /*
- * Runs the bots in examples/ and in docs/client.md, unchanged except for addresses. They share a cluster from
- * `conclave init` whose sign-up is closed, and get their accounts as the page describes.
+ * Runs the bots in examples/ and in docs/reference/client-library.md, unchanged except for addresses. They
+ * share a cluster from `conclave init` whose sign-up is closed, and get their accounts as the page describes.
  */
 
 import { execFileSync } from 'node:child_process';
@@ -19,7 +19,7 @@ import { ReservedPorts } from '../support/reserved-ports.ts';
 import { until, within } from '../support/until.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
-const PAGE = readFileSync(join(repository, 'docs/client.md'), 'utf8');
+const PAGE = readFileSync(join(repository, 'docs/reference/client-library.md'), 'utf8');
 const PASSWORD = 'a permanent password';
 
 const ports = new ReservedPorts();
@@ -136,14 +136,14 @@ describe('the echo bots', () => {
     expect([(await bot.ended).code, bot.stderr]).toEqual([2, expect.stringContaining('CONCLAVE_PASSWORD')]);
   });
 
-  it('echo.mjs in docs/client.md replies', async () => {
+  it('echo.mjs in docs/reference/client-library.md replies', async () => {
     run(programOf('echo'));
     await ann.send('echo', 'three');
     expect(await nextFrom('echo')).toMatchObject({ text: 'You said: three' });
   });
 });
 
-describe('the room bots in docs/client.md', () => {
+describe('the room bots in docs/reference/client-library.md', () => {
   it('the greeter creates its room, greets a user, and rejects a bad room name', async () => {
     await createAccount('greeter');
     run(programOf('greeter'));
@@ -305,7 +305,7 @@ describe('outgoing-webhook.js', () => {
   });
 });
 
-describe('the shell script in docs/client.md', () => {
+describe('the shell script in docs/reference/client-library.md', () => {
   const [, format = ''] = /printf '(0\|ci123.*?)' /.exec(PAGE) ?? [];
   const script = format.replace('%s', PASSWORD).replaceAll('\\n', '\n');
 

@@ -1,12 +1,12 @@
 /* Checks the links and a few conventions of the Markdown documentation. */
 
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const pages = ['.', 'docs', 'docs/decisions', 'deploy'].flatMap((folder) =>
+const pages = ['.', 'docs', 'docs/guides', 'docs/reference', 'docs/decisions', 'deploy'].flatMap((folder) =>
   readdirSync(join(ROOT, folder))
     .filter((name) => name.endsWith('.md'))
     .map((name) => join(ROOT, folder, name)),
@@ -52,26 +52,15 @@ it('no page runs npx conclave without --no, which could download an unrelated pa
   expect(unsafe.map((page) => relative(ROOT, page))).toEqual([]);
 });
 
-it('docs/operating.md keeps the anchors of the former single-page manual', () => {
-  const anchors = anchorsOf(join(ROOT, 'docs/operating.md'));
-  expect(anchors).toEqual(
-    expect.arrayContaining([
-      'if-something-happens',
-      'a-cluster-on-three-machines',
-      'configuration',
-      'tls-for-people',
-      'replacing-a-machine',
-      'backup-and-restore',
-      'if-most-nodes-lost-their-data',
-      'a-full-disk',
-      'over-http',
-    ]),
-  );
-  expect(anchors).toHaveLength(40);
+it('each page of the manual is named after its title', () => {
+  const misnamed = pages
+    .filter((page) => /^docs\/(?!decisions)/.test(relative(ROOT, page)))
+    .filter((page) => anchorsOf(page)[0] !== basename(page, '.md'));
+  expect(misnamed.map((page) => relative(ROOT, page))).toEqual([]);
 });
 
-it('each problem in docs/trouble.md ends with how to tell that it is over', () => {
-  const [, ...sections] = readFileSync(join(ROOT, 'docs/trouble.md'), 'utf8').split(/^## /m);
+it('each problem in docs/guides/troubleshooting.md ends with how to tell that it is over', () => {
+  const [, ...sections] = readFileSync(join(ROOT, 'docs/guides/troubleshooting.md'), 'utf8').split(/^## /m);
   const withoutEnding = sections
     .filter((section) => !section.trimEnd().split('\n').at(-1)?.startsWith('**It is over** when'))
     .map((section) => section.split('\n')[0]);

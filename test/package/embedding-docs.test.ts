@@ -7,13 +7,16 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const page = readFileSync(join(ROOT, 'docs/embedding.md'), 'utf8');
+const page = readFileSync(join(ROOT, 'docs/reference/raft-library.md'), 'utf8');
 const codeBlocks = (language: string): readonly string[] =>
   [...page.matchAll(/^```(\w+)\n(.*?)^```$/gms)].flatMap(([, blockLanguage, text]) =>
     blockLanguage === language ? [text!] : [],
   );
 
-/** A project folder as docs/embedding.md describes it, with this clone linked in as the installed package. */
+/**
+ * A project folder as docs/reference/raft-library.md describes it, with this clone linked in as the installed
+ * package.
+ */
 let folder: string;
 
 beforeAll(() => {
@@ -26,7 +29,7 @@ beforeAll(() => {
 
 afterAll(() => rmSync(folder, { recursive: true }));
 
-it('the TypeScript examples in docs/embedding.md compile with the documented tsconfig', () => {
+it('the TypeScript examples in docs/reference/raft-library.md compile with the documented tsconfig', () => {
   const [tsconfig] = codeBlocks('json');
   writeFileSync(join(folder, 'tsconfig.json'), tsconfig!);
   const programs = codeBlocks('ts');

@@ -1,4 +1,4 @@
-/* Runs the example program of docs/embedding.md, unchanged except for addresses. */
+/* Runs the example program of docs/reference/raft-library.md, unchanged except for addresses. */
 
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -32,8 +32,8 @@ const run = (program: string, ...args: readonly string[]): Command =>
   (running = new Command(args, folder, program));
 
 describe('examples', () => {
-  it('the counter in docs/embedding.md runs on a single-node cluster', async () => {
-    const page = readFileSync(join(repository, 'docs/embedding.md'), 'utf8');
+  it('the counter in docs/reference/raft-library.md runs on a single-node cluster', async () => {
+    const page = readFileSync(join(repository, 'docs/reference/raft-library.md'), 'utf8');
     const [, program = ''] = /```js\n(.*?)```/s.exec(page) ?? [];
     const [port] = await findFreePorts(1);
     writeFileSync(

@@ -1,6 +1,6 @@
 /*
- * The linter enforces the layers of docs/design.md with patterns of paths. A pattern that no longer matches a
- * folder fails silently, so these tests lint a forbidden import in each layer.
+ * The linter enforces the layers of docs/architecture.md with patterns of paths. A pattern that no longer
+ * matches a folder fails silently, so these tests lint a forbidden import in each layer.
  */
 
 import { spawnSync } from 'node:child_process';
@@ -132,7 +132,7 @@ describe('layer rules of the linter', () => {
 });
 
 describe('the rules of the linter around the message store', () => {
-  /** The views that read the store directly. docs/design.md gives the reason for each. */
+  /** The views that read the store directly. docs/architecture.md gives the reason for each. */
   const EXEMPT_VIEWS = [
     'message-reader',
     'visibility',

@@ -23,7 +23,7 @@ import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
-const embeddingDocs = readFileSync(join(repository, 'docs/embedding.md'), 'utf8');
+const embeddingDocs = readFileSync(join(repository, 'docs/reference/raft-library.md'), 'utf8');
 
 /** Provides only the folder, the configuration and the ports. The installed package starts the processes. */
 let cluster: RealCluster;
@@ -39,7 +39,8 @@ const clientAddresses = (): readonly string[] =>
 const write = (name: string, text: string): void => writeFileSync(join(cluster.folder, name), text);
 
 /**
- * Does what a new user does in an empty folder: runs the commands of docs/embedding.md, then `conclave up`.
+ * Does what a new user does in an empty folder: runs the commands of docs/reference/raft-library.md, then
+ * `conclave up`.
  */
 beforeAll(async () => {
   cluster = await RealCluster.prepare({ nodes: 1 });
@@ -89,7 +90,7 @@ describe('npm package, installed in an empty folder', () => {
     ]);
     expect(readFileSync(inPackage('dist/LICENSES.txt'), 'utf8')).toContain('fastify');
     expect(existsSync(inPackage('data'))).toBe(false);
-    for (const name of ['deploy/conclave@.service', 'monitoring/alerts.yml', 'docs/monitoring.md'])
+    for (const name of ['deploy/conclave@.service', 'monitoring/alerts.yml', 'docs/guides/monitoring.md'])
       expect(existsSync(inPackage(name)), name).toBe(true);
   });
 
@@ -134,12 +135,14 @@ describe('npm package, installed in an empty folder', () => {
     expect(node('talk.js', ...clientAddresses())).toBe('ann says hello\n');
   });
 
-  it.runIf(IS_DEEP)('works in a strict TypeScript program with the options of docs/embedding.md', () => {
-    const [, options = ''] = /```json\n([^`]*)```/.exec(embeddingDocs) ?? [];
-    write('tsconfig.json', options);
-    write(
-      'list.ts',
-      `import { createClient } from 'conclave/client';
+  it.runIf(IS_DEEP)(
+    'works in a strict TypeScript program with the options of docs/reference/raft-library.md',
+    () => {
+      const [, options = ''] = /```json\n([^`]*)```/.exec(embeddingDocs) ?? [];
+      write('tsconfig.json', options);
+      write(
+        'list.ts',
+        `import { createClient } from 'conclave/client';
        import type { ChatClient } from 'conclave/client';
        import { tcpNetwork } from 'conclave/raft/tcp';
        const client: ChatClient = createClient({ nodes: process.argv.slice(2) });
@@ -147,17 +150,18 @@ describe('npm package, installed in an empty folder', () => {
        const names: readonly string[] = await client.listAccounts('b.*');
        console.log(names.join(), typeof tcpNetwork);
        await client.close();`,
-    );
-    cpSync(join(repository, 'examples/replicated-counter.ts'), join(cluster.folder, 'counter.ts'));
-    mkdirSync(join(cluster.folder, 'node_modules/@types'));
-    symlinkSync(
-      join(repository, 'node_modules/@types/node'),
-      join(cluster.folder, 'node_modules/@types/node'),
-    );
-    expect(node(join(repository, 'node_modules/typescript/bin/tsc'))).toBe('');
-    expect(node('list.js', ...clientAddresses())).toBe('ben function\n');
-    expect(node('counter.js', 'counter-data')).toContain('55, 55, 55');
-  });
+      );
+      cpSync(join(repository, 'examples/replicated-counter.ts'), join(cluster.folder, 'counter.ts'));
+      mkdirSync(join(cluster.folder, 'node_modules/@types'));
+      symlinkSync(
+        join(repository, 'node_modules/@types/node'),
+        join(cluster.folder, 'node_modules/@types/node'),
+      );
+      expect(node(join(repository, 'node_modules/typescript/bin/tsc'))).toBe('');
+      expect(node('list.js', ...clientAddresses())).toBe('ben function\n');
+      expect(node('counter.js', 'counter-data')).toContain('55, 55, 55');
+    },
+  );
 
   it('can be loaded with require()', () => {
     expect(node('--no-warnings', '-p', "typeof require('conclave/raft').startReplica")).toBe('function\n');

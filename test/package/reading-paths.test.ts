@@ -4,7 +4,10 @@ import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/** A numbered step of a reading path in docs/design.md. It captures a source file and a name in that file. */
+/**
+ * A numbered step of a reading path in docs/architecture.md. It captures a source file and a name in that
+ * file.
+ */
 const STEP = /^\d+\. `([\w/.-]+\.tsx?)` `(#?\w+)`:/gm;
 
 /** Whether the source declares the name, rather than only using it. */
@@ -13,8 +16,8 @@ const declares = (source: string, name: string): boolean =>
     source,
   );
 
-it('every file and function in the reading paths of docs/design.md exists', () => {
-  const steps = [...readFileSync(join(ROOT, 'docs/design.md'), 'utf8').matchAll(STEP)];
+it('every file and function in the reading paths of docs/architecture.md exists', () => {
+  const steps = [...readFileSync(join(ROOT, 'docs/architecture.md'), 'utf8').matchAll(STEP)];
   expect(steps.length).toBeGreaterThan(25);
   const wrong = steps
     .filter(([, file = '', name = '']) => !declares(readFileSync(join(ROOT, 'src', file), 'utf8'), name))

@@ -26,7 +26,7 @@ function compileProgram(name: string): string {
   symlinkSync(ROOT, join(folder, 'node_modules/conclave'));
   symlinkSync(join(ROOT, 'node_modules/@types'), join(folder, 'node_modules/@types'));
   const [, tsconfig = ''] =
-    /```json\n([^`]*)```/.exec(readFileSync(join(ROOT, 'docs/embedding.md'), 'utf8')) ?? [];
+    /```json\n([^`]*)```/.exec(readFileSync(join(ROOT, 'docs/reference/raft-library.md'), 'utf8')) ?? [];
   writeFileSync(join(folder, 'tsconfig.json'), tsconfig);
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   copyFileSync(fileURLToPath(new URL(`programs/${name}.ts`, import.meta.url)), join(folder, `${name}.ts`));

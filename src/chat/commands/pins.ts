@@ -7,8 +7,8 @@
  *    builds lines as the reader takes them.
  * 3. A view reads messages through a `MessageReader`. If its work grows with the chat, it is a generator
  *    whose loops begin with `while (reader.turn.isOver()) yield;`. The state may change at each `yield`.
- * 4. List it in `index.ts`, in the order of `help`, and in docs/protocol.md. `transport/pipe/answers.ts`
- *    handles ReadIndex and fair scheduling.
+ * 4. List it in `index.ts`, in the order of `help`, and in docs/reference/protocol.md.
+ *    `transport/pipe/answers.ts` handles ReadIndex and fair scheduling.
  */
 import { counted, linesFor, defineQuery } from '../views/query.ts';
 

@@ -16,7 +16,8 @@
  *    `views/format-lines.ts`.
  * 6. Test its rule in `test/chat`, and add values to `test/chat/all-commands.ts`. If it affects delivery,
  *    access or logins, add it to `test/simulation/oracle`.
- * 7. At its release, add it to docs/protocol.md and its bytes to `test/chat/commands/released-commands.ts`.
+ * 7. At its release, add it to docs/reference/protocol.md and its bytes to
+ *    `test/chat/commands/released-commands.ts`.
  */
 import { defineCommand, isRefusal, refuse } from '../rules/command.ts';
 import { doneInRoom, latestLineMs, roomLine, roomOfMember, refusePosting } from '../rules/rooms.ts';

@@ -1,7 +1,7 @@
 /*
  * Formats everything that a node sends in the pipe protocol, the `|`-separated line protocol of
- * docs/protocol.md. In this order: replies to requests, pushed messages, long replies in chunks, and notices,
- * which begin with `!`.
+ * docs/reference/protocol.md. In this order: replies to requests, pushed messages, long replies in chunks,
+ * and notices, which begin with `!`.
  *
  * A connection is used by a person who types, or by a "client", a program that has sent `hello`. A "device"
  * is a client that receives the history ("lines") of all its account's conversations. A request may begin
@@ -81,11 +81,10 @@ export type ShortResult = Exclude<ChatResult, { readonly kind: 'collected' }>;
 type CustomTextKind = 'sent' | 'done' | 'refused';
 
 /**
- * The code and text for each kind of result. The texts are released (part 1 of docs/protocol.md) and never
- * change. They may have placeholders for the fields of their result.
- * In the replies to clients, a "number" is a request's sequence number, and the "floor" the lowest one whose
- * reply the client may still lack. `nothing-kept` is an empty mailbox, and `ordered` a successful operator
- * command.
+ * The code and text for each kind of result. The texts are released (part 1 of docs/reference/protocol.md)
+ * and never change. They may have placeholders for the fields of their result. In the replies to clients, a
+ * "number" is a request's sequence number, and the "floor" the lowest one whose reply the client may still
+ * lack. `nothing-kept` is an empty mailbox, and `ordered` a successful operator command.
  */
 const REPLIES: Readonly<Record<Exclude<ShortResult['kind'], CustomTextKind>, readonly [ReplyCode, string]>> =
   {

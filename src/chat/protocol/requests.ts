@@ -1,8 +1,8 @@
 /*
- * Parses a line of the pipe protocol (docs/protocol.md), such as `#7|3|ann|hello`, into a request. A line has
- * an optional tag (`#7`), which the reply repeats, a command word (`3`, which sends a message), and
- * arguments. Commands and queries declare their own parsers; only the requests about the connection itself
- * are parsed here.
+ * Parses a line of the pipe protocol (docs/reference/protocol.md), such as `#7|3|ann|hello`, into a request.
+ * A line has an optional tag (`#7`), which the reply repeats, a command word (`3`, which sends a message),
+ * and arguments. Commands and queries declare their own parsers; only the requests about the connection
+ * itself are parsed here.
  *
  * The end of the file builds the reply to `help`. It depends on the version of the rules, which is the
  * feature level that the cluster runs.
@@ -24,7 +24,7 @@ import type { Reply } from './replies.ts';
 /** A query (a read-only request) about conversations. */
 export type ConversationQuery = Exclude<ParsedQuery, { readonly kind: 'list' }>;
 
-/** The request in one line of the pipe protocol (docs/protocol.md). */
+/** The request in one line of the pipe protocol (docs/reference/protocol.md). */
 export type Request =
   | ParsedCommand
   | Extract<ParsedQuery, { readonly kind: 'list' }>

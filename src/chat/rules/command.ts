@@ -248,7 +248,8 @@ export interface Decision<Action extends string = string> {
 type ResultOf<Action extends string> = Exclude<ChatResult, Done> | Done<Action>;
 
 /**
- * A client's number for a command, which makes the command take effect exactly once (docs/protocol.md, part
+ * A client's number for a command, which makes the command take effect exactly once
+ * (docs/reference/protocol.md, part
  * 2).
  */
 export interface ClientRequest {

@@ -125,7 +125,7 @@ export const Account = record(
   },
 );
 
-/** A connection's relation to the client that it named in `hello` (docs/protocol.md, part 2). */
+/** A connection's relation to the client that it named in `hello` (docs/reference/protocol.md, part 2). */
 export type ConnectionStatus = ValueOf<typeof clientStatus>;
 const clientStatus = oneOf('clientStatus', {
   none: {},

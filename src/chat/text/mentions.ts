@@ -5,7 +5,7 @@ import { webAddressAt } from './links.ts';
 
 /*
  * The tokenizer for `@name` mentions, which nodes and all clients share. Only a message's prose counts, not
- * code or URLs. docs/protocol.md has the same rule as one pattern.
+ * code or URLs. docs/reference/protocol.md has the same rule as one pattern.
  */
 
 const URL_START = /https?:\/\/|www\./gi;

@@ -1,6 +1,6 @@
 /*
  * The texts of the server's replies that clients parse, each with its only parser. Refusals are in
- * `refusals.ts`. docs/protocol.md quotes these texts, so they never change.
+ * `refusals.ts`. docs/reference/protocol.md quotes these texts, so they never change.
  */
 
 /** An account's ID is its name followed by `123`. */

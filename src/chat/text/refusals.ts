@@ -10,10 +10,10 @@
 import { withoutBrackets } from './read-replies.ts';
 
 /**
- * The machine-readable codes of replies. They are documented in docs/protocol.md and stable, because clients
- * depend on them. `unavailable` and `busy` guarantee that nothing was done, and `unknown` means that the
- * command may still take effect. `taken` is for a name in use, and `below-floor` for a request number that
- * the client has declared finished.
+ * The machine-readable codes of replies. They are documented in docs/reference/protocol.md and stable,
+ * because clients depend on them. `unavailable` and `busy` guarantee that nothing was done, and `unknown`
+ * means that the command may still take effect. `taken` is for a name in use, and `below-floor` for a request
+ * number that the client has declared finished.
  */
 export type ReplyCode =
   | 'ok'

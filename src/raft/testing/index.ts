@@ -1,5 +1,6 @@
 /**
- * A cluster of real replicas in one process, on a simulated network, disks and clock. See docs/embedding.md.
+ * A cluster of real replicas in one process, on a simulated network, disks and clock. See
+ * docs/reference/raft-library.md.
  */
 export { TestCluster } from './test-cluster.ts';
 export type { TestClusterOptions, TestReplicaOptions } from './test-cluster.ts';

@@ -1,6 +1,6 @@
 /**
  * The network between replicas of `conclave/raft`, over TCP. Imports nothing beyond Node. See
- * docs/embedding.md.
+ * docs/reference/raft-library.md.
  */
 import { describeValue } from '../../base/arguments.ts';
 import { parseAddress } from '../../config/address.ts';

@@ -18,7 +18,7 @@ import { SLASH_WORDS, helpFor } from '../../../src/client/terminal/slash-command
 import { readTypedLine } from '../../../src/client/terminal/typed-line.ts';
 import { hasRow } from '../../../src/web/chat/model/history.ts';
 
-const PROTOCOL_DOC = readFileSync(new URL('../../../docs/protocol.md', import.meta.url), 'utf8');
+const PROTOCOL_DOC = readFileSync(new URL('../../../docs/reference/protocol.md', import.meta.url), 'utf8');
 
 /** Example values for the upper-case placeholders in a command's usage. Any other placeholder becomes 17. */
 const EXAMPLES: Readonly<Record<string, string>> = {
@@ -44,13 +44,13 @@ describe('command declarations', () => {
   });
 
   it.each(PROTOCOL_REQUESTS.filter(({ sinceVersion }) => sinceVersion <= NEWEST))(
-    '$kind is documented in docs/protocol.md',
+    '$kind is documented in docs/reference/protocol.md',
     ({ protocol }) => {
       const pattern = new RegExp(`\`${commandWordOf(protocol.syntax)}(?:\\||\`)`);
       // Compare a boolean, so that a failure does not print the whole page.
       expect(
         pattern.test(PROTOCOL_DOC.replaceAll('\\|', '|')),
-        `docs/protocol.md says what ${protocol.syntax} does`,
+        `docs/reference/protocol.md says what ${protocol.syntax} does`,
       ).toBe(true);
     },
   );

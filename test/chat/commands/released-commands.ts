@@ -2,8 +2,8 @@
  * Golden bytes of the commands that releases have stored, in hexadecimal: the code, a space, then
  * the fields. Add a row for each new command. Never change an existing row.
  *
- * The kinds are stored words, which docs/glossary.md translates; only their bytes matter here. An encoded
- * command also has a format byte (01) before its code, and the connection number after it.
+ * The kinds are stored words, which docs/reference/glossary.md translates; only their bytes matter here. An
+ * encoded command also has a format byte (01) before its code, and the connection number after it.
  */
 
 import type { CommandBody } from '../../../src/chat/commands/index.ts';

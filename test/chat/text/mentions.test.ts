@@ -123,8 +123,8 @@ function replacedIn(text: string): readonly string[] {
 describe('mention tokenizer', () => {
   const runs = { numRuns: 3_000 };
 
-  it('agrees with the pattern in docs/protocol.md', () => {
-    const page = readFileSync(new URL('../../../docs/protocol.md', import.meta.url), 'utf8');
+  it('agrees with the pattern in docs/reference/protocol.md', () => {
+    const page = readFileSync(new URL('../../../docs/reference/protocol.md', import.meta.url), 'utf8');
     const [, source = '', flags] = /A text mentions `ann` if it matches `\/(.+?)\/([a-z]+)`/.exec(page) ?? [];
     const documented = new RegExp(source, flags);
     fc.assert(

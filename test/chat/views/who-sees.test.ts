@@ -43,7 +43,9 @@ const read = (conversation: string, id: number): CommandBody => ({
 /** A message as displayed: its kind and its text. */
 type Shown = readonly [kind: string, text: string];
 
-/** A model of an always-connected device, which applies pushed lines as docs/protocol.md describes. */
+/**
+ * A model of an always-connected device, which applies pushed lines as docs/reference/protocol.md describes.
+ */
 class Device {
   readonly account: AccountIndex;
   /** Keyed by conversation, then by message ID. */

@@ -22,7 +22,10 @@ const line = (overrides: Partial<ConversationLine>): ConversationLine => ({
   ...overrides,
 });
 
-/** A successful reply to `command`, with these lines in the protocol's format (see docs/protocol.md). */
+/**
+ * A successful reply to `command`, with these lines in the protocol's format (see
+ * docs/reference/protocol.md).
+ */
 const reply = (command: string, ...lines: readonly string[]): ClientReply => ({
   ticket: 1,
   number: 1,

@@ -15,13 +15,13 @@ export interface Step {
 
 const BLOCK_LINE = /^ {7}(.+)$/gm;
 const COMMAND = /^ {7}(.+)$|`((?:conclave|systemctl|mv|rm|cp|scp) [^`]+)`/gm;
-/** A reference such as `[a replacement](running.md#replacing-a-machine) (steps 1 and 2)`. */
-const REFERENCE = /\]\((\w+\.md#[\w-]+)\)[^.]*\(steps (\d) (?:to|and) (\d)\)/;
+/** A reference such as `[a replacement](operations.md#replacing-a-machine) (steps 1 and 2)`. */
+const REFERENCE = /\]\(([\w-]+\.md#[\w-]+)\)[^.]*\(steps (\d) (?:to|and) (\d)\)/;
 
-/** Returns the text of a section, given as in a link: `trouble.md#a-node-is-down`. */
+/** Returns the text of a section, given as in a link: `troubleshooting.md#a-node-is-down`. */
 export function sectionOf(link: string): string {
   const [page, anchor] = link.split('#');
-  const section = readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8')
+  const section = readFileSync(new URL(`../../../docs/guides/${page}`, import.meta.url), 'utf8')
     .split(/^#+ /m)
     .find((text) => text.split('\n')[0]?.toLowerCase().replaceAll(' ', '-') === anchor);
   if (section === undefined) throw new Error(`the manual has no section ${link}`);

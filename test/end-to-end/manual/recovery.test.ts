@@ -15,8 +15,8 @@ import { Site, type Machine } from './fake-machines.ts';
 import { sectionOf, stepsOf, type Step } from './manual-steps.ts';
 
 const IDS = ['n1', 'n2', 'n3'] as const;
-const RECOVERY = 'trouble.md#most-nodes-have-lost-their-data';
-const RESTORE = 'running.md#restoring-a-backup';
+const RECOVERY = 'troubleshooting.md#most-nodes-have-lost-their-data';
+const RESTORE = 'operations.md#restoring-a-backup';
 /**
  * The configuration files set this abuse limit to 7, and `conclave settings` then overrides it with
  * `OVERRIDE`.

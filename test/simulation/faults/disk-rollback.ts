@@ -25,9 +25,9 @@ const OTHERS_WRITE_MS = 10;
 
 /**
  * Schedules a rollback of a node's disk to an earlier state. A node cannot detect that from its own files,
- * and Raft cannot survive it in general (see docs/raft.md). So it happens only if no term, vote or membership
- * is lost, and a majority without this node has the lost entries. The node must then keep following, or, if
- * its leader notices the loss, stop once and be readmitted.
+ * and Raft cannot survive it in general (see docs/raft-internals.md). So it happens only if no term, vote or
+ * membership is lost, and a majority without this node has the lost entries. The node must then keep
+ * following, or, if its leader notices the loss, stop once and be readmitted.
  */
 export function scheduleDiskRollback(world: World, fault: GoesBack, isOver: () => boolean): void {
   const host = world.host(fault.node);

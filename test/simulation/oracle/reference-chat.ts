@@ -54,9 +54,9 @@ const AUTOMATIC_COMMANDS: ReadonlySet<string> = new Set(['logout', 'delivered', 
 
 /**
  * The reference model of the chat: who is sent which messages, in what order, and who may read them. It
- * implements docs/protocol.md as simply as possible, and shares only the command and result types with the
- * real state machine. For everything else, it takes the result of a real machine that applied the same
- * command.
+ * implements docs/reference/protocol.md as simply as possible, and shares only the command and result types
+ * with the real state machine. For everything else, it takes the result of a real machine that applied the
+ * same command.
  */
 export class ReferenceChat {
   readonly state: ReferenceState;

@@ -21,8 +21,8 @@ export function firstTextOf(body: ChatCommand['body']): string | undefined {
 }
 
 /**
- * The reply to a command according to docs/protocol.md, without tags and extra fields. Handles only plain
- * texts, as the simulator sends no others.
+ * The reply to a command according to docs/reference/protocol.md, without tags and extra fields. Handles only
+ * plain texts, as the simulator sends no others.
  */
 export function referenceReply({ body }: ChatCommand, result: ChatResult): ReferenceReply | null {
   const one = (code: string, line: string): ReferenceReply => ({ code, lines: [line] });

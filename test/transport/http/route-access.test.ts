@@ -31,7 +31,7 @@ import { ProviderClient } from '../../../src/transport/sso/provider.ts';
 import { statusWith } from './stub-status.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
 
-const HTTP_DOCS = readFileSync(new URL('../../../docs/http.md', import.meta.url), 'utf8');
+const HTTP_DOCS = readFileSync(new URL('../../../docs/reference/http-api.md', import.meta.url), 'utf8');
 const ACCESS_BY_DOCS_LABEL: Readonly<Record<string, Admits>> = {
   anywhere: 'anyone',
   'own machine': 'own-machine',
@@ -39,8 +39,8 @@ const ACCESS_BY_DOCS_LABEL: Readonly<Record<string, Admits>> = {
 };
 
 /**
- * Parses the access level of each route from the table in docs/http.md. A row lists `GET /people/NAME`, and a
- * bare path inherits the method before it.
+ * Parses the access level of each route from the table in docs/reference/http-api.md. A row lists `GET
+ * /people/NAME`, and a bare path inherits the method before it.
  */
 function documentedRoutes(): Readonly<Record<string, Admits | undefined>> {
   const rows = HTTP_DOCS.split('\n').filter((line) => line.startsWith('| `'));
@@ -169,7 +169,7 @@ async function accessLevelsFor(app: FastifyInstance, caller: Caller): Promise<Re
   return new Set([...admittedByLevel].filter(([, answers]) => answers.has(true)).map(([admits]) => admits));
 }
 
-it('docs/http.md lists every route with its access level', () => {
+it('docs/reference/http-api.md lists every route with its access level', () => {
   const served = Object.fromEntries(routes.map(({ method, url, admits }) => [`${method} ${url}`, admits]));
   expect(normalizeParams(documentedRoutes())).toEqual(normalizeParams(served));
 });

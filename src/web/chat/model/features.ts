@@ -1,7 +1,7 @@
 /*
  * Which features the cluster supports. The server's chat logic (its rules) has a version number, which
  * `state.rules` holds. All nodes run the same version, and the page offers only the features of that version.
- * See "What came with which version" in docs/protocol.md.
+ * See "What came with which version" in docs/reference/protocol.md.
  */
 
 import type { ChatState } from './chat-state.ts';

@@ -1,6 +1,6 @@
 /*
  * The classes that load data from the cluster into the page's state: `ListLoader`, `HistoryLoader` and
- * `ProfileLoader`. They send requests in the pipe protocol (docs/protocol.md).
+ * `ProfileLoader`. They send requests in the pipe protocol (docs/reference/protocol.md).
  * A line is a message or an event in a conversation's history. A conversation holds its newest lines in
  * `pages`, and `older` says whether more exist before them. After a jump to an old line, it also holds an
  * excerpt, which is the range around that line.
