@@ -230,7 +230,7 @@ export function buildProgram(
     .option(...CONFIG_OPTION)
     .option('--in-flight <n>', 'number of messages in flight', wholeNumber, 64)
     .option('--connections <n>', 'number of connections', wholeNumber, 16)
-    .option('--seconds <n>', 'duration', wholeNumber, 5)
+    .option('--seconds <n>', 'how long to measure, in seconds', wholeNumber, 5)
     .option('--spread', 'connect to all nodes, not only to the leader')
     .option('--online', 'keep recipients online, and also measure delivery latency')
     .option('--json', 'print the results as JSON')
@@ -336,7 +336,7 @@ function addMachineCommands(program: Command, finish: Finish): void {
     .option(...CONFIG_OPTION)
     .description("restart this machine's node as soon as the cluster can spare it")
     .argument('[id]', 'the node (default: the one on this machine)')
-    .option('--wait <seconds>', 'give up after this time', wholeNumber, 120)
+    .option('--wait <seconds>', 'give up after this many seconds', wholeNumber, 120)
     .action(async (id: string | undefined, options: RestartOptions) =>
       finish((await import('./setup/restart.ts')).restartCommand(id, options)),
     );

@@ -1,6 +1,7 @@
 /*
- * The schema of `cluster.config.json`. Its descriptions are published in `cluster.schema.json`. The "pipe
- * protocol" is the chat's line protocol, whose fields are separated by `|`.
+ * The schema of `cluster.config.json`. Its descriptions are published in `cluster.schema.json` and in
+ * docs/reference/settings.md. The "pipe protocol" is the chat's line protocol, whose fields are separated by
+ * `|`.
  */
 
 import { z } from 'zod';
@@ -20,18 +21,20 @@ const optionalPath = (description: string) =>
 
 /** The secret that authenticates a cluster's nodes and operators. */
 export const SecretFileSchema = optionalPath(
-  'Path of the cluster secret, which conclave init creates. The file must be the same on every machine. The secret encrypts traffic between nodes and authenticates operators. A relative path starts from this file.',
+  'Path of the cluster secret, which conclave init creates. The file must be the same on every machine. The secret encrypts traffic between nodes and authenticates operators. A relative path starts from the configuration file. New contents apply immediately, and a new path after a restart.',
 );
 
 /** The certificate that a node presents to clients. */
 export const TlsSchema = z
   .strictObject({
     certFile: optionalPath(
-      'Path of the certificate chain (PEM) for clientTls, https and ircTls. It is reloaded when it changes. A relative path starts from this file.',
+      'Path of the certificate chain (PEM) for clientTls, https and ircTls. It is reloaded when it changes. A relative path starts from the configuration file.',
     ),
     keyFile: optionalPath("Path of the certificate's private key (PEM)."),
   })
-  .describe("This machine's TLS certificate for clients.");
+  .describe(
+    "This machine's TLS certificate for clients. Set both keys or neither. Turning TLS on needs a restart.",
+  );
 
 /** A node's TLS addresses. Clients are sent to them, so the certificate should cover their hosts. */
 const TlsEndpoints = {
@@ -52,7 +55,7 @@ export const OpenAccountsSchema = z
   .enum(OPEN_ACCOUNTS, oneOf(OPEN_ACCOUNTS))
   .default('loopback')
   .describe(
-    'Where accounts can be created without a password. loopback: only on nodes whose client address is a loopback address. The cluster stores this at its first start; after that, use conclave settings.',
+    'Where accounts can be created without a password. loopback: only on nodes whose client address is a loopback address. everywhere: on all nodes. nowhere: on none. The cluster stores this at its first start; after that, use conclave settings.',
   );
 
 const nodeIdError = 'must be 1 to 16 of the characters a-z, 0-9 and -';
@@ -117,14 +120,14 @@ export const StorageSchema = z
         'Bytes of log to keep after a snapshot. A node that is no further behind than this catches up without a snapshot.',
     }).default(16_777_216),
   })
-  .describe('How a node stores its log.');
+  .describe('How a node stores its log. A change needs a restart.');
 
 /**
  * The configuration file, `cluster.config.json`. Constraints between keys are checked in `check-cluster.ts`.
  */
 export const ClusterFileSchema = z
   .strictObject({
-    $schema: z.string().optional().describe('Where editors find the JSON Schema of this file.'),
+    $schema: z.string().optional().describe('Where editors find the JSON Schema of the configuration file.'),
     dataDir: z
       .string({ error: dataDirError })
       .min(1, { error: dataDirError })
@@ -133,14 +136,14 @@ export const ClusterFileSchema = z
       })
       .default('./data')
       .describe(
-        'The folder for all data. Each node uses a subfolder named after its id. A relative path starts from this file. A leading ~ or $HOME means the home folder.',
+        'The folder for all data. Each node uses a subfolder named after its id. A relative path starts from the configuration file. A leading ~ or $HOME means the home folder. A change needs a restart.',
       ),
     nodes: z
       .array(NodeSchema, { error: nodesError })
       .min(1, { error: nodesError })
       .max(7, { error: nodesError })
       .describe(
-        'The initial nodes: 1 to 7, preferably an odd number. A cluster of 3 or 4 tolerates one failure, and a cluster of 5 tolerates two. After the first start, the log defines membership (conclave members), and this list only locates the cluster.',
+        "The initial nodes: 1 to 7, preferably an odd number. A cluster of 3 or 4 tolerates one failure, and a cluster of 5 tolerates two. After the first start, the log defines membership (conclave members), and this list only locates the cluster. A change to a node's own addresses needs its restart.",
       ),
     openAccounts: OpenAccountsSchema,
     timings: TimingsSchema.prefault({}),

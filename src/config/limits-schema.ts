@@ -10,8 +10,7 @@
  * 2. Apply the default where you read it, and don't cache the value, because the file is reloaded. Read it
  *    from `pipeOptions` (`node/settings/settings.ts`) in the pipe service, and elsewhere from `inForce`
  *    (`node/settings/settings-file.ts`). `timings`, `storage` and `PEER_LIMITS` need a restart.
- * 3. Run `node bin/conclave.js schema > cluster.schema.json`, format that file, and mention the setting in
- *    docs/guides/operations.md.
+ * 3. Run `node bin/conclave.js schema > cluster.schema.json`, format that file, and run `npm run reference`.
  *
  * The abuse limits are shared through the Raft log (see `shared-settings.ts`). A value that affects the
  * outcome of commands, such as `historyDays`, belongs in the replicated chat state instead.
@@ -117,7 +116,7 @@ const stateLimits = {
     min: 1,
     max: 70,
     description:
-      "Memory limit of the chat, as a percentage of the founding node's heap. Above it, nothing new is stored. A node holds the chat twice while it installs a snapshot. Applies only to new clusters; change it later with conclave limits memoryMB=….",
+      "Memory limit of the chat, as a percentage of the first node's heap. Above it, nothing new is stored. A node holds the chat twice while it installs a snapshot. Applies only to new clusters; change it later with conclave limits memoryMB=….",
   }).default(35),
 };
 
@@ -166,7 +165,7 @@ const nodeLimits = {
     min: 1,
     max: 1_000_000,
     description:
-      "Maximum number of pipe connections from one address to one node. While this has its default value, the node's own machine is exempt.",
+      "Maximum number of pipe connections from one address to one node. Further ones are refused. While this has its default value, the node's own machine is exempt.",
   }).default(CONNECTIONS_PER_ADDRESS),
   pipelinedPerConnection: wholeNumber({
     min: 1,
@@ -189,28 +188,32 @@ const nodeLimits = {
   uncommittedBytes: wholeNumber({
     min: 64 * KIB,
     max: 1_024 * MIB,
-    description: 'Bytes of uncommitted commands on the leader. Above this, it rejects new commands.',
+    description:
+      'Bytes of uncommitted commands on the leader. Above this, it rejects new commands. A change needs a restart.',
   }).default(64 * MIB),
   appendBytes: wholeNumber({
     min: KIB,
     max: 16 * MIB,
     description:
-      'Bytes of log entries in one message from the leader to a follower. A larger entry is sent alone. A follower processes each message without interruption.',
+      'Bytes of log entries in one message from the leader to a follower. A larger entry is sent alone. A follower processes each message without interruption. A change needs a restart.',
   }).default(256 * KIB),
   inflightBytes: wholeNumber({
     min: 64 * KIB,
     max: 256 * MIB,
-    description: 'Bytes of log entries sent to one follower and not yet acknowledged.',
+    description:
+      'Bytes of log entries sent to one follower and not yet acknowledged. A change needs a restart.',
   }).default(8 * MIB),
   peerFrameBytes: wholeNumber({
     min: MIB,
     max: 1_024 * MIB,
-    description: 'Maximum size of a frame between nodes in bytes. A larger frame closes the connection.',
+    description:
+      'Maximum size of a frame between nodes in bytes. A larger frame closes the connection. Must leave room for appendBytes and for lineBytes. A change needs a restart.',
   }).default(64 * MIB),
   peerQueueBytes: wholeNumber({
     min: MIB,
     max: 1_024 * MIB,
-    description: 'Bytes queued for another node. Anything more is dropped and resent later.',
+    description:
+      'Bytes queued for another node. Anything more is dropped and resent later. A change needs a restart.',
   }).default(64 * MIB),
 };
 
@@ -235,7 +238,7 @@ export const TimingsSchema = z
     heartbeatMs: wholeNumber({
       min: 1,
       max: 10_000,
-      description: "Interval between the leader's heartbeats in milliseconds.",
+      description: "Interval between the leader's heartbeats in milliseconds. Must be at least one tick.",
     }).default(50),
     electionTimeoutMs: wholeNumber({
       min: 3,
@@ -252,7 +255,7 @@ export const TimingsSchema = z
       min: 500,
       max: 60 * MINUTE_MS,
       description:
-        "Milliseconds of silence after which the leader ends a node's client sessions, so that its users no longer appear online.",
+        "Milliseconds of silence after which the leader ends a node's client sessions, so that its users no longer appear online. Must be at least two election timeouts.",
     }).default(3_000),
     // The "original client" is the first client of the pipe protocol, which ends no command with a newline.
     unframedAfterMs: wholeNumber({
@@ -267,7 +270,7 @@ export const TimingsSchema = z
       description: 'Milliseconds that a delivery confirmation can wait to be batched with a command.',
     }).default(50),
   })
-  .describe('Timings in milliseconds. Use the same values on all nodes.');
+  .describe('Timings in milliseconds. Use the same values on all nodes. A change needs a restart.');
 
 const proxyError = 'must be an IP address or a network, such as "10.0.0.5" or "10.0.0.0/24"';
 
@@ -336,13 +339,14 @@ export const AbuseLimitsSchema = z
     accountsPerHour: wholeNumber({
       min: 0,
       max: 10_000_000,
-      description: 'Accounts that one address may create through one node within an hour.',
+      description:
+        'Accounts that one address may create through one node within an hour. Further sign-ups are refused.',
     }).default(1_000),
     wrongPasswords: wholeNumber({
       min: 1,
       max: 1_000_000,
       description:
-        'Wrong passwords allowed for one account from one address before delays start, divided among the nodes. Each further failure doubles the delay, up to a minute.',
+        'Wrong passwords allowed for one account from one address before delays start, divided among the nodes. The delay starts at a second, and each further failure doubles it, up to a minute.',
     }).default(5),
   })
   .describe(

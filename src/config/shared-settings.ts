@@ -9,13 +9,13 @@
  */
 
 import { parse } from 'jsonc-parser';
-import { z } from 'zod';
+import type { z } from 'zod';
 import { shellQuote } from '../base/shell-quote.ts';
 import { MAX_SHARED_CHARACTERS } from '../chat/state/settings-and-hooks.ts';
 import { longestFrame, nearestKey } from './check-cluster.ts';
 import type { ClusterConfig } from './cluster-config.ts';
 import { ClusterFileSchema, NODE_ID_PATTERN, NodeSchema, OpenAccountsSchema } from './cluster-schema.ts';
-import { LimitsSchema, AbuseLimitsSchema } from './limits-schema.ts';
+import { LimitsSchema, AbuseLimitsSchema, wholeNumber } from './limits-schema.ts';
 
 /** Values by their key in the file, such as `strangers.httpProxies`. A missing setting has its default. */
 export type SharedValues = Readonly<Record<string, unknown>>;
@@ -36,11 +36,18 @@ const PUBLIC_URL = 'publicUrl';
 const inGroup = <Value>(group: string, values: Readonly<Record<string, Value>>): [string, Value][] =>
   Object.entries(values).map(([key, value]) => [`${group}.${key}`, value]);
 
-const SCHEMAS: ReadonlyMap<string, z.ZodType> = new Map<string, z.ZodType>([
+const InvitationsPerUserSchema = wholeNumber({
+  min: 0,
+  max: 100,
+  description: 'Unused invitations to sign up that each user may have. With 0, users cannot create any.',
+}).default(0);
+
+/** The shared settings by name. */
+export const SHARED_SCHEMAS: ReadonlyMap<string, z.ZodType> = new Map<string, z.ZodType>([
   [PUBLIC_URL, NodeSchema.shape.publicUrl],
   ['openAccounts', OpenAccountsSchema],
   // Only the replicated chat logic reads this setting, so it has no key in the file.
-  ['invitationsPerUser', z.number().int().min(0).max(100).default(0)],
+  ['invitationsPerUser', InvitationsPerUserSchema],
   ...inGroup<z.ZodType>('strangers', AbuseLimitsSchema.shape),
   ...inGroup<z.ZodType>('limits', ClientLimitsSchema.shape),
 ]);
@@ -53,7 +60,7 @@ export function nodeInSettingName(name: string): string | null {
 }
 
 const schemaOf = (name: string): z.ZodType | undefined =>
-  SCHEMAS.get(nodeInSettingName(name) === null ? name : PUBLIC_URL);
+  SHARED_SCHEMAS.get(nodeInSettingName(name) === null ? name : PUBLIC_URL);
 
 export const isShared = (name: string): boolean => schemaOf(name) !== undefined;
 
@@ -73,7 +80,7 @@ export function valueOfText(name: string, text: string): unknown {
 
 /** All settings with their values, including defaults. */
 export const withDefaults = (values: SharedValues): SharedValues => ({
-  ...Object.fromEntries([...SCHEMAS.keys()].map((name) => [name, defaultOf(name)])),
+  ...Object.fromEntries([...SHARED_SCHEMAS.keys()].map((name) => [name, defaultOf(name)])),
   ...values,
 });
 
@@ -241,11 +248,11 @@ export function settingError(name: string, value: unknown): string | null {
  */
 function unknownSetting(name: string): string {
   const [group = '', key = group] = name.split('.');
-  if (Object.hasOwn(LimitsSchema.shape, key) && group !== 'strangers' && !SCHEMAS.has(`limits.${key}`))
+  if (Object.hasOwn(LimitsSchema.shape, key) && group !== 'strangers' && !SHARED_SCHEMAS.has(`limits.${key}`))
     return `${name} is not a shared setting. Change the chat's limits with npx --no conclave limits, and a node's in its file.`;
   if (!['limits', 'strangers'].includes(group) && Object.hasOwn(ClusterFileSchema.shape, group))
     return `${name} is not a shared setting. Change it in the configuration file of each node.`;
-  const names = [...SCHEMAS.keys()];
+  const names = [...SHARED_SCHEMAS.keys()];
   const lastSegment = (setting: string): string => setting.split('.').at(-1) ?? '';
   const near = nearestKey(lastSegment(name).slice(0, 100), names.map(lastSegment));
   const suggestions = names.filter((setting) => lastSegment(setting) === near);

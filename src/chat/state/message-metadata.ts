@@ -214,7 +214,7 @@ export interface FileLimits {
 
 const GIGABYTE = 2 ** 30;
 /** These limits hold until an operator changes them. */
-const DEFAULT_LIMITS: FileLimits = { file: 25 * 2 ** 20, inAll: 10 * GIGABYTE, ofSender: GIGABYTE };
+export const DEFAULT_LIMITS: FileLimits = { file: 25 * 2 ** 20, inAll: 10 * GIGABYTE, ofSender: GIGABYTE };
 
 /** The maximum number of files that one command removes. */
 const MAX_EVICTIONS = 64;

@@ -139,11 +139,14 @@ function addOptions(
   parameters: DeclaredOperatorCommand['parameters'],
   argumentNames: readonly string[],
 ): void {
-  for (const [option, { type, description }] of Object.entries(parameters ?? {})) {
+  for (const [option, { type, description, max, defaultValue }] of Object.entries(parameters ?? {})) {
     // A secret is read from a file, as in `--token-file <file>`.
     const valueName = type === 'number' ? '<n>' : '<text>';
     const suffix = type === 'secret' ? '-file <file>' : ` ${valueName}`;
-    if (!argumentNames.includes(option)) command.option(`--${option}${suffix}`, description);
+    // The node applies the default, so Commander only gets it as text.
+    const range = type === 'number' ? `, from 1 to ${max}` : '';
+    const note = defaultValue ? ` (default: ${defaultValue as string | number})` : '';
+    if (!argumentNames.includes(option)) command.option(`--${option}${suffix}`, description + range + note);
   }
 }
 

@@ -159,28 +159,38 @@ class AdminRequests {
   }
 }
 
-const optionalCount = (min: number, max: number) => {
+const optionalCount = (min: number, max: number, description: string) => {
   const error = `must be a whole number from ${min} to ${max}`;
-  return z.number({ error }).int(error).min(min, error).max(max, error).optional();
+  return z.number({ error }).int(error).min(min, error).max(max, error).describe(description).optional();
 };
 
-/** The limits that operators can change, and their ranges. */
-const LimitsBody = z.strictObject({
-  rooms: optionalCount(0, 100_000),
-  roomMembers: optionalCount(1, 10_000),
-  roomsOfAccount: optionalCount(0, 10_000),
-  blocked: optionalCount(0, 10_000),
-  historyLines: optionalCount(1, 50_000_000),
-  historyDays: optionalCount(1, 36_500),
-  /** In megabytes: the limits for one file, for all files, and for one sender's files. */
-  fileMB: optionalCount(0, 100_000),
-  filesMB: optionalCount(0, 100_000_000),
-  filesOfSenderMB: optionalCount(0, 100_000_000),
-  /** This limit and those below it apply to the whole chat. */
-  memoryMB: optionalCount(1, 1_000_000),
-  storedMessages: optionalCount(1, 50_000_000),
-  accounts: optionalCount(1, 10_000_000),
-  mailboxMessages: optionalCount(1, 1_000_000),
+/** The limits that operators can change. docs/reference/settings.md has their ranges and descriptions. */
+export const LimitsBody = z.strictObject({
+  rooms: optionalCount(0, 100_000, 'Rooms in the chat. More are refused.'),
+  roomMembers: optionalCount(1, 10_000, 'Members of one room. More are refused.'),
+  roomsOfAccount: optionalCount(0, 10_000, 'Rooms that one account is in. More are refused.'),
+  blocked: optionalCount(0, 10_000, 'Users that one account blocks. More are refused.'),
+  historyLines: optionalCount(1, 50_000_000, 'Messages in one conversation. The oldest are deleted.'),
+  historyDays: optionalCount(1, 36_500, 'Age of a message in days. Older ones are deleted.'),
+  fileMB: optionalCount(0, 100_000, 'Size of one file in MiB. A larger upload is refused.'),
+  filesMB: optionalCount(0, 100_000_000, 'Size of all files in MiB. The oldest are deleted.'),
+  filesOfSenderMB: optionalCount(
+    0,
+    100_000_000,
+    "Size of one account's files in MiB. Its oldest are deleted.",
+  ),
+  memoryMB: optionalCount(
+    1,
+    1_000_000,
+    "The chat's memory on each node in MiB. Old history is deleted first, and then new data is refused.",
+  ),
+  storedMessages: optionalCount(
+    1,
+    50_000_000,
+    'All stored messages. The oldest history is deleted once it exceeds half of this. At the limit, new messages are refused.',
+  ),
+  accounts: optionalCount(1, 10_000_000, 'Accounts in the chat. More are refused.'),
+  mailboxMessages: optionalCount(1, 1_000_000, 'Undelivered messages to one account. More are refused.'),
 });
 
 const LimitsRequest = LimitsBody.extend({ dryRun: z.boolean().optional() });
@@ -194,7 +204,7 @@ const FILE_LIMIT_NAMES: readonly (readonly [string, keyof FileLimits])[] = [
 ];
 
 /** Returns the file limits under their public names, in megabytes. */
-const shownFileLimits = (limits: FileLimits | null): Readonly<Record<string, number>> =>
+export const shownFileLimits = (limits: FileLimits | null): Readonly<Record<string, number>> =>
   limits === null
     ? {}
     : Object.fromEntries(FILE_LIMIT_NAMES.map(([name, limit]) => [name, limits[limit] / MEGABYTE]));

@@ -1,0 +1,94 @@
+/* Generates docs/reference/commands.md from the declarations that `conclave help` prints. */
+
+import { Help, type Argument, type Command, type Option } from 'commander';
+import { OPERATOR_COMMANDS } from '../../src/chat/operator/index.ts';
+import { buildProgram } from '../../src/cli/commands.ts';
+import { code, list, prose, sentence } from './markdown.ts';
+
+/** An option that so many commands declare alike is described once, at the top. */
+const COMMON_FROM = 10;
+
+/** Commander's own `help` command and `--help` option are in neither `commands` nor `options`. */
+const subcommands = (parent: Command): readonly Command[] =>
+  new Help().visibleCommands(parent).filter((command) => parent.commands.includes(command));
+const visibleOptions = (command: Command): readonly Option[] =>
+  command.options.filter(({ hidden }) => !hidden);
+
+const descendants = (parent: Command): readonly Command[] =>
+  subcommands(parent).flatMap((command) => [command, ...descendants(command)]);
+
+const fullName = (command: Command): string =>
+  command.parent === null ? command.name() : `${fullName(command.parent)} ${command.name()}`;
+
+function placeholder(argument: Argument): string {
+  const name = argument.name() + (argument.variadic ? '...' : '');
+  return argument.required ? `<${name}>` : `[${name}]`;
+}
+
+/** The list item for an argument or an option. */
+function item(term: string, { description, defaultValue }: Argument | Option, notes: string[] = []): string {
+  if (defaultValue !== undefined && defaultValue !== '') notes.push(`default: ${code(String(defaultValue))}`);
+  return `${code(term)}: ${prose(description)}${notes.map((note) => ` (${note})`).join('')}`;
+}
+
+const optionItem = (option: Option): string =>
+  item(
+    option.flags,
+    option,
+    typeof option.presetArg === 'string' ? [`without a value: ${code(option.presetArg)}`] : [],
+  );
+
+function section(command: Command, commonItems: readonly string[]): readonly string[] {
+  const heading = `${command.parent?.parent === null ? '##' : '###'} ${fullName(command)}`;
+  const options = visibleOptions(command);
+  const common = options.filter((option) => commonItems.includes(optionItem(option)));
+  const usage = [
+    fullName(command),
+    ...(options.some(({ mandatory }) => !mandatory) ? ['[options]'] : []),
+    ...options.filter(({ mandatory }) => mandatory).map(({ flags }) => flags),
+    ...command.registeredArguments.map(placeholder),
+    ...(subcommands(command).length > 0 ? ['[command]'] : []),
+  ];
+  return [
+    heading,
+    sentence(command.description()),
+    `    ${usage.join(' ')}`,
+    list([
+      ...command.registeredArguments
+        .filter(({ description }) => description !== '')
+        .map((argument) => item(placeholder(argument), argument)),
+      ...options.filter((option) => !common.includes(option)).map(optionItem),
+      ...(common.length > 0
+        ? [`Common options: ${common.map(({ long = '' }) => code(long)).join(', ')}`]
+        : []),
+    ]),
+  ];
+}
+
+/** Links to the commands, in the groups of `conclave help`. */
+function contents(program: Command): string {
+  const commands = subcommands(program);
+  const link = (command: Command): string => `[${command.name()}](#conclave-${command.name()})`;
+  const inGroup = (group: string) => commands.filter((command) => command.helpGroup() === group);
+  const groups = new Set(commands.map((command) => command.helpGroup()));
+  return list([...groups].map((group) => `**${group}** ${inGroup(group).map(link).join(', ')}`));
+}
+
+export function commandsPage(
+  program = buildProgram(async () => undefined, Object.values(OPERATOR_COMMANDS)),
+): readonly string[] {
+  const commands = descendants(program);
+  const items = commands.flatMap(visibleOptions).map(optionItem);
+  const commonItems = [...new Set(items)].filter(
+    (text) => items.filter((other) => other === text).length >= COMMON_FROM,
+  );
+  return [
+    '# Commands',
+    '`conclave help COMMAND` and `--help` print the same in a terminal. In a clone, write `npx --no conclave`.',
+    contents(program),
+    'A command exits with 0 on success, and with 1 on failure. It exits with 2 if something must change first, such as its arguments or the configuration.',
+    '## Common options',
+    list(commonItems),
+    ...commands.flatMap((command) => section(command, commonItems)),
+  ];
+}

@@ -1,0 +1,49 @@
+/* Checks that the generated pages of docs/reference are current, and what their generators include. */
+
+import { readFileSync } from 'node:fs';
+import { Command, Option } from 'commander';
+import { describe, expect, it } from 'vitest';
+import { commandsPage } from './commands-page.ts';
+import { prose } from './markdown.ts';
+import { PAGES, generatePage, pagePath, type PageName } from './pages.ts';
+import { settingItem } from './settings-page.ts';
+
+describe('generated reference', () => {
+  it.each(Object.keys(PAGES) as PageName[])('docs/reference/%s matches the declarations', async (name) => {
+    const advice = `docs/reference/${name} is stale. To update it, run: npm run reference`;
+    expect(readFileSync(pagePath(name), 'utf8'), advice).toBe(await generatePage(name));
+  });
+
+  it('lists arguments, options and defaults, but no hidden command or option', () => {
+    const program = new Command('conclave');
+    program.command('old', { hidden: true });
+    program
+      .command('logs')
+      .command('show')
+      .description('show a log')
+      .argument('[file]', 'the log', 'node.log')
+      .option('--lines <n>', 'how many lines', '20')
+      .addOption(new Option('--older').hideHelp());
+    const page = commandsPage(program).join('\n');
+    expect(page).toContain(
+      [
+        '### conclave logs show',
+        'Show a log.',
+        '    conclave logs show [options] [file]',
+        '- `[file]`: the log (default: `node.log`)',
+        '- `--lines <n>`: how many lines (default: `20`)',
+      ].join('\n'),
+    );
+    expect(page).not.toContain('old');
+  });
+
+  it('refuses a setting without a description', () => {
+    expect(() => settingItem('colour', { type: 'string' })).toThrow('colour has no description');
+  });
+
+  it('escapes Markdown in help texts, and marks options and URLs as code', () => {
+    expect(prose('~ or *a*, with --yes at https://example.com.')).toBe(
+      '\\~ or \\*a\\*, with `--yes` at `https://example.com`.',
+    );
+  });
+});

@@ -1,0 +1,140 @@
+/* Generates docs/reference/settings.md from the schemas that validate settings and limits. */
+
+import { z } from 'zod';
+import { DEFAULT_CONVERSATION_LIMITS } from '../../src/chat/state/conversation.ts';
+import { DEFAULT_LIMITS } from '../../src/chat/state/message-metadata.ts';
+import { clusterJsonSchema } from '../../src/config/cluster-schema.ts';
+import { LimitsSchema } from '../../src/config/limits-schema.ts';
+import { SHARED_SCHEMAS } from '../../src/config/shared-settings.ts';
+import { LimitsBody, shownFileLimits } from '../../src/transport/http/admin/admin-routes.ts';
+import { code, count, list, prose } from './markdown.ts';
+
+/** The parts of JSON Schema that the settings use. */
+export interface JsonSchema {
+  readonly type?: string;
+  readonly description?: string;
+  readonly default?: unknown;
+  readonly minimum?: number;
+  readonly maximum?: number;
+  readonly enum?: readonly string[];
+  readonly anyOf?: readonly JsonSchema[];
+  readonly items?: JsonSchema;
+  readonly properties?: Readonly<Record<string, JsonSchema>>;
+  readonly required?: readonly string[];
+}
+
+const jsonSchema = (schema: z.ZodType): JsonSchema => z.toJSONSchema(schema, { io: 'input' }) as JsonSchema;
+
+function typeText({ type, minimum = 0, maximum = 0, enum: words, anyOf, items }: JsonSchema): string {
+  if (words !== undefined) return `one of ${words.map(code).join(', ')}`;
+  if (anyOf !== undefined) return anyOf.map(typeText).join(' or ');
+  if (type === 'integer') return `whole number from ${count(minimum)} to ${count(maximum)}`;
+  if (type === 'array') return `list of ${items?.type}s`;
+  if (type === 'string' || type === 'null') return type;
+  throw new Error(`settings-page.ts cannot describe the type ${type}. Add it to typeText.`);
+}
+
+function defaultText(value: unknown): string {
+  if (typeof value === 'number') return count(value);
+  if (typeof value === 'string') return code(value);
+  return value === undefined || value === null || JSON.stringify(value) === '[]'
+    ? 'none'
+    : code(JSON.stringify(value));
+}
+
+/** The list item for one setting. */
+export function settingItem(
+  name: string,
+  schema: JsonSchema,
+  note = `default: ${defaultText(schema.default)}`,
+): string {
+  if (!schema.description) throw new Error(`${name} has no description. Add one to its declaration.`);
+  return `**${code(name)}** (${typeText(schema)}; ${note}). ${prose(schema.description)}`;
+}
+
+/** A sentence of the file's descriptions that the introduction of "Shared settings" replaces. */
+const STORED_NOTE = / The cluster stores this at its first start;.*$/;
+
+function sharedSettings(): readonly string[] {
+  const items = [...SHARED_SCHEMAS].map(([name, declared]) => {
+    const schema = jsonSchema(declared);
+    return settingItem(name, { ...schema, description: schema.description?.replace(STORED_NOTE, '') ?? '' });
+  });
+  return [
+    '## Shared settings',
+    'The cluster stores these for all nodes. [`conclave settings NAME=VALUE`](commands.md#conclave-settings) changes one immediately, and `NAME=` resets it. Separate the items of a list with commas, and write numbers with digits only. A name such as `n2.publicUrl` sets the URL of one node.',
+    list(items),
+  ];
+}
+
+function chatLimits(): readonly string[] {
+  // A new cluster takes its limits from the file, where that has a key for them.
+  const defaults: Readonly<Record<string, number>> = {
+    ...DEFAULT_CONVERSATION_LIMITS,
+    ...shownFileLimits(DEFAULT_LIMITS),
+    ...LimitsSchema.parse({}),
+  };
+  const items = Object.entries(jsonSchema(LimitsBody).properties ?? {}).map(([name, schema]) =>
+    name === 'memoryMB'
+      ? settingItem(name, schema, 'default: set by `limits.stateHeapPercent`')
+      : settingItem(name, { ...schema, default: defaults[name] }),
+  );
+  return [
+    '## Limits of the chat',
+    'The cluster stores these too. [`conclave limits NAME=VALUE`](commands.md#conclave-limits) changes one immediately. [Some messages outlast a limit](../guides/operations.md#messages-that-outlast-a-limit).',
+    list(items),
+  ];
+}
+
+/** The items for the keys of an object. Those that are shared settings only refer to that section. */
+function keyItems(
+  prefix: string,
+  keys: JsonSchema['properties'] = {},
+  required: readonly string[] = [],
+): string {
+  const isShared = (key: string): boolean => SHARED_SCHEMAS.has(prefix + key);
+  const shared = Object.keys(keys)
+    .filter(isShared)
+    .map((key) => code(prefix + key));
+  return list([
+    ...Object.entries(keys)
+      .filter(([key]) => !isShared(key))
+      .map(([key, schema]) =>
+        settingItem(prefix + key, schema, required.includes(key) ? 'required' : undefined),
+      ),
+    ...(shared.length > 0
+      ? [
+          `Initial values of [shared settings](#shared-settings), which only a new or restored cluster uses: ${shared.join(', ')}.`,
+        ]
+      : []),
+  ]);
+}
+
+function configurationFile(): readonly string[] {
+  const { properties = {}, required = [] } = clusterJsonSchema() as JsonSchema;
+  const membersOf = (schema: JsonSchema): JsonSchema => schema.items ?? schema;
+  const keys = Object.entries(properties);
+  const groups = keys.filter(([, schema]) => membersOf(schema).properties !== undefined);
+  return [
+    '## The configuration file',
+    'Each machine has a `cluster.config.json`. Nodes reload it while they run, and a change applies immediately unless its description says otherwise. `log.level` stands for `"log": { "level": "info" }`. Editors can check the file against [its schema](../../cluster.schema.json).',
+    keyItems('', Object.fromEntries(keys.filter((entry) => !groups.includes(entry))), required),
+    ...groups.flatMap(([group, schema]) => [
+      `### ${group}`,
+      (required.includes(group) ? 'Required. ' : '') + prose(schema.description ?? ''),
+      keyItems(
+        `${group}${schema.items ? '[]' : ''}.`,
+        membersOf(schema).properties,
+        membersOf(schema).required,
+      ),
+    ]),
+  ];
+}
+
+export const settingsPage = (): readonly string[] => [
+  '# Settings',
+  'Conclave has [shared settings](#shared-settings), [limits of the chat](#limits-of-the-chat), and [a configuration file](#the-configuration-file). [Operations](../guides/operations.md#changing-a-setting) shows how to change them.',
+  ...sharedSettings(),
+  ...chatLimits(),
+  ...configurationFile(),
+];
