@@ -1,92 +1,144 @@
-/* Runs nginx in front of a node, with the configuration blocks from docs/guides/web-chat.md. */
+/* Runs nginx in front of a node, with the HTTPS example from docs/guides/reverse-proxy.md. */
 
 import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { get } from 'node:http';
+import { get, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
+import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { text } from 'node:stream/consumers';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { formatAddress } from '../../src/config/address.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
+import { Command } from '../support/command.ts';
+import { documentedNginxConfig } from '../support/documented-nginx.ts';
 import { RealCluster } from '../support/real-cluster.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import { until, within } from '../support/until.ts';
 
 const hasNginx = spawnSync('nginx', ['-v']).status === 0;
 if (IS_DEEP && !hasNginx) console.warn('No nginx: its tests are left out.');
 
-const manual = readFileSync(new URL('../../docs/guides/web-chat.md', import.meta.url), 'utf8');
-const [locationBlock = '', httpBlock = ''] = Array.from(
-  manual.matchAll(/```nginx\n(.*?)```/gs),
-  ([, block = '']) => block,
-);
+/** The example's host name. It is only sent in headers; every connection goes to 127.0.0.1. */
+const HOST = 'chat.example.com';
+const PUBLIC_URL = `https://${HOST}`;
+/** Verifies nginx's certificate, which names `localhost`. */
+const TLS = {
+  ca: readFileSync(new URL('../support/certificates/authority.pem', import.meta.url)),
+  servername: 'localhost',
+};
+/** The default of the limit `fileMB`. */
+const MAX_FILE_BYTES = 25 * 2 ** 20;
 
-let folder = '';
-let port = 0;
-let cluster: RealCluster | undefined;
-const cleanups: (() => unknown)[] = [];
+describe.runIf(IS_DEEP && hasNginx)("the manual's nginx example", () => {
+  const cleanups: (() => unknown)[] = [];
+  let httpPort = 0;
+  let httpsPort = 0;
+  let cluster: RealCluster;
 
-beforeAll(async () => {
-  if (!IS_DEEP || !hasNginx) return;
-  cluster = await RealCluster.launch({ nodes: 1 });
-  [port = 0] = await cluster.ports.take(1);
-  folder = mkdtempSync(join(tmpdir(), 'conclave-nginx-'));
-  const http = formatAddress(cluster.node('n1').http);
-  // Points the first upstream server at the test's node, and removes the others.
-  const [, ...others] = httpBlock.match(/server \S+;/g) ?? [];
-  const upstream = others
-    .reduce((text, line) => text.replace(line, ''), httpBlock)
-    .replace(/server \S+;/, `server ${http};`);
-  const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
-    (kind) => `${kind}_temp_path ${folder}/${kind};`,
-  );
-  const server = `server { listen 127.0.0.1:${port}; ${locationBlock} }`;
-  writeFileSync(
-    join(folder, 'nginx.conf'),
-    `pid ${folder}/pid; error_log stderr; daemon off; events {}\nhttp { access_log off; ${paths.join(' ')}\n${upstream}\n${server} }\n`,
-  );
-  const nginx = spawn('nginx', ['-p', folder, '-c', join(folder, 'nginx.conf')], { stdio: 'ignore' });
-  const ended = new Promise((resolve) => nginx.on('exit', resolve));
-  cleanups.push(async () => {
-    nginx.kill('SIGTERM');
-    await ended;
-  });
-  await until('nginx answers', () => isServing(port));
-});
-
-afterAll(async () => {
-  for (const close of cleanups) await close();
-  await cluster?.remove();
-  if (folder !== '') rmSync(folder, { recursive: true, force: true });
-});
-
-const isServing = (nginxPort: number): Promise<true | undefined> =>
-  new Promise((resolve) => {
-    get({ host: '127.0.0.1', port: nginxPort, path: '/', agent: false }, (reply) => {
-      reply.resume();
-      resolve(reply.statusCode === 200 ? true : undefined);
-    }).on('error', () => resolve(undefined));
+  beforeAll(async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'conclave-nginx-'));
+    cleanups.push(() => rmSync(folder, { recursive: true, force: true }));
+    cluster = await RealCluster.launch({ nodes: 1, publicUrl: PUBLIC_URL });
+    cleanups.push(() => cluster.remove());
+    await cluster.untilNewestRules();
+    [httpPort = 0, httpsPort = 0] = await cluster.ports.take(2);
+    const config = documentedNginxConfig(folder, {
+      http: `127.0.0.1:${httpPort}`,
+      https: `127.0.0.1:${httpsPort}`,
+      node: formatAddress(cluster.node('n1').http),
+    });
+    writeFileSync(join(folder, 'nginx.conf'), config);
+    const nginx = spawn('nginx', ['-p', folder, '-c', join(folder, 'nginx.conf')], {
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
+    const errors = text(nginx.stderr);
+    const ended = once(nginx, 'exit');
+    cleanups.push(() => {
+      nginx.kill('SIGTERM');
+      return ended;
+    });
+    await until('nginx answers', async () => {
+      if (nginx.exitCode !== null) throw new Error(`nginx ended: ${await errors}`);
+      return send('/healthz').catch(() => undefined);
+    });
   });
 
-/** Opens a WebSocket through nginx. Returns the first message, or the text of the connection error. */
-async function firstMessage(path: string, protocol: string | undefined, origin: string): Promise<string> {
-  const socket = new WebSocket(`ws://127.0.0.1:${port}${path}`, protocol, { origin });
-  socket.on('open', () => socket.send('CAP LS 302'));
-  const message = new Promise<string>((resolve) => {
-    socket.on('message', (data) => resolve((data as Buffer).toString()));
-    socket.on('error', (error) => resolve(error.message));
+  afterAll(async () => {
+    for (const close of cleanups.toReversed()) await close();
   });
-  const received = await within('the node answers', message);
-  socket.terminate();
-  return received;
-}
 
-it.skipIf(!IS_DEEP || !hasNginx)(
-  "the manual's nginx configuration passes chat and IRC WebSockets, except cross-origin ones",
-  async () => {
-    const ownOrigin = 'http://127.0.0.1';
-    expect(await firstMessage('/irc', 'text.ircv3.net', ownOrigin)).toMatch(/ CAP \* LS /);
-    expect(await firstMessage('/pipe', undefined, ownOrigin)).toMatch(/Conclave|Welcome|chat/i);
+  /** Sends a request over TLS: a POST if it has a body, otherwise a GET. */
+  async function send(path: string, headers: OutgoingHttpHeaders = {}, body?: Buffer) {
+    const sent = request({
+      ...TLS,
+      host: '127.0.0.1',
+      port: httpsPort,
+      agent: false,
+      method: body === undefined ? 'GET' : 'POST',
+      path,
+      headers: { host: HOST, ...headers },
+    });
+    const [reply] = (await once(sent.end(body), 'response')) as [IncomingMessage];
+    return { status: reply.statusCode, body: await text(reply) };
+  }
+
+  /** Opens a WebSocket over TLS. Returns the first message, or the text of the connection error. */
+  async function firstMessage(path: string, protocol: string | undefined, origin: string): Promise<string> {
+    const socket = new WebSocket(`wss://127.0.0.1:${httpsPort}${path}`, protocol, {
+      ...TLS,
+      origin,
+      headers: { host: HOST },
+    });
+    socket.on('open', () => socket.send('CAP LS 302'));
+    const message = new Promise<string>((resolve) => {
+      socket.on('message', (data) => resolve((data as Buffer).toString()));
+      socket.on('error', (error) => resolve(error.message));
+    });
+    const received = await within('the node answers', message);
+    socket.terminate();
+    return received;
+  }
+
+  it('redirects HTTP to HTTPS, and keeps the path', async () => {
+    const sent = get({
+      host: '127.0.0.1',
+      port: httpPort,
+      agent: false,
+      path: '/nodes?a=1',
+      headers: { host: HOST },
+    });
+    const [reply] = (await once(sent, 'response')) as [IncomingMessage];
+    reply.resume();
+    expect([reply.statusCode, reply.headers.location]).toEqual([301, `${PUBLIC_URL}/nodes?a=1`]);
+  });
+
+  it('serves the chat page over TLS, and only under the public URL', async () => {
+    expect(await send('/')).toEqual({ status: 200, body: expect.stringMatching(/<!doctype html>/i) });
+    expect(await send('/', { host: 'elsewhere.example' })).toMatchObject({ status: 421 });
+  });
+
+  it('passes chat and IRC WebSockets, except cross-origin ones', async () => {
+    expect(await firstMessage('/irc', 'text.ircv3.net', PUBLIC_URL)).toMatch(/ CAP \* LS /);
+    expect(await firstMessage('/pipe', undefined, PUBLIC_URL)).toMatch(/Conclave|Welcome|chat/i);
     expect(await firstMessage('/irc', 'text.ircv3.net', 'http://elsewhere.example')).toContain('403');
-  },
-);
+  });
+
+  it('passes a form with a file of the maximum size to a webhook', async () => {
+    const ann = await cluster.connect('n1');
+    await ann.ask('1|ann|a long password');
+    expect(await ann.ask('create|#ops')).toContain('#ops');
+    const { stdout, stderr } = await Command.run(['webhooks', 'create', 'ops', 'backup'], cluster.folder);
+    expect(stdout + stderr).toContain(`${PUBLIC_URL}/hooks/`);
+    const form = new FormData();
+    form.set('file', new Blob([Buffer.alloc(MAX_FILE_BYTES, 'x')]), 'backup.log');
+    const encoded = new Response(form);
+    const reply = await send(
+      /\/hooks\/[\w-]+/.exec(stdout)?.[0] ?? '',
+      { 'content-type': encoded.headers.get('content-type') ?? '' },
+      Buffer.from(await encoded.arrayBuffer()),
+    );
+    expect(reply).toEqual({ status: 200, body: 'ok' });
+  });
+});

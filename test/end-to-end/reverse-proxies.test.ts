@@ -13,6 +13,7 @@ import type { FileViews } from '../../src/chat/views/file-views.ts';
 import type { FileStore } from '../../src/uploads/file-store.ts';
 import { signUploadTicket } from '../../src/transport/http/file-routes.ts';
 import { startHttpServer, type HttpServer } from '../../src/transport/http/http-server.ts';
+import { documentedNginxConfig } from '../support/documented-nginx.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
 import { until } from '../support/until.ts';
@@ -20,10 +21,6 @@ import { statusWith } from '../transport/http/stub-status.ts';
 import { adminSourceWith } from '../transport/http/admin/stub-admin-source.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
-const [locationBlock = '', httpBlock = ''] = Array.from(
-  read('docs/guides/web-chat.md').matchAll(/```nginx\n(.*?)```/gs),
-  ([, settings = '']) => settings,
-);
 
 /** The longest that a node searches its peers for a file, and waits for a majority to store an upload. */
 const LOOKUP_DELAY_MS = 20_000;
@@ -33,7 +30,7 @@ const UPLOAD = Buffer.alloc(25 * 2 ** 20, 'x');
 
 interface Proxy {
   readonly name: string;
-  /** Returns the documented configuration, with test addresses and without certificates. */
+  /** Returns the documented configuration, with test addresses and without TLS. */
   readonly config: (port: number, node: number, folder: string) => string;
   readonly args: (file: string, folder: string) => readonly string[];
   /** The argument that prints the proxy's version. It shows whether the proxy is installed. */
@@ -43,16 +40,12 @@ interface Proxy {
 const PROXIES: readonly Proxy[] = [
   {
     name: 'nginx',
-    config: (port, node, folder) => {
-      const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
-        (kind) => `${kind}_temp_path ${folder}/${kind};`,
-      );
-      const nodes = httpBlock
-        .replace('192.0.2.11:8001', `127.0.0.1:${node}`)
-        .replaceAll(/ +server 192.*\n/g, '');
-      const server = `server { listen 127.0.0.1:${port}; ${locationBlock} }`;
-      return `pid ${folder}/pid; error_log stderr; daemon off; events {}\nhttp { access_log off; ${paths.join(' ')}\n${nodes}\n${server} }\n`;
-    },
+    config: (port, node, folder) =>
+      documentedNginxConfig(folder, {
+        http: `unix:${folder}/redirect`,
+        https: `127.0.0.1:${port}`,
+        node: `127.0.0.1:${node}`,
+      }).replace(' ssl;', ';'),
     args: (file, folder) => ['-p', folder, '-c', file],
     version: '-v',
   },

@@ -1,0 +1,44 @@
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+
+const certificateFile = (name: string): string =>
+  fileURLToPath(new URL(`certificates/${name}`, import.meta.url));
+
+export interface NginxAddresses {
+  /** Replaces port 80. */
+  readonly http: string;
+  /** Replaces port 443. */
+  readonly https: string;
+  /** The `http` address of the only node. */
+  readonly node: string;
+}
+
+/**
+ * Returns an `nginx.conf` around the example in docs/guides/reverse-proxy.md. Only the example's addresses
+ * and certificate are replaced; the test certificate names `localhost`. nginx writes only to `folder`.
+ */
+export function documentedNginxConfig(folder: string, { http, https, node }: NginxAddresses): string {
+  const manual = readFileSync(new URL('../../docs/guides/reverse-proxy.md', import.meta.url), 'utf8');
+  let example = /```nginx\n(.*?)```/s.exec(manual)?.[1] ?? '';
+  const replacements: readonly (readonly [RegExp, string])[] = [
+    [/(?: +server 192\.\S+;\n)+/, `server ${node};\n`],
+    [/listen 80\b/, `listen ${http}`],
+    [/listen 443\b/, `listen ${https}`],
+    [/\S+\/fullchain\.pem/, certificateFile('first.pem')],
+    [/\S+\/privkey\.pem/, certificateFile('first.key.pem')],
+  ];
+  for (const [pattern, text] of replacements) {
+    if (!pattern.test(example)) throw new Error(`The nginx example has no match for ${pattern}.`);
+    example = example.replace(pattern, () => text);
+  }
+  return [
+    `pid ${folder}/pid; error_log stderr; daemon off; events {}`,
+    'http {',
+    'access_log off;',
+    ...['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
+      (kind) => `${kind}_temp_path ${folder}/${kind};`,
+    ),
+    example,
+    '}',
+  ].join('\n');
+}
