@@ -15,7 +15,7 @@ x-node: &node
       condition: service_completed_successfully
 
 services:
-  # Makes the secret by which nodes and operators know each other, once.
+  # Creates the cluster's secret at the first start.
   secret:
     build:
       context: .

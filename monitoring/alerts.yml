@@ -80,8 +80,8 @@ groups:
           description: 'Free up space, or move the data folder to a larger disk. A node with a full disk stores no new messages, and resumes automatically.'
 
       - alert: ConclaveNoBackup
-        # The node that gave the last backup may be down: its word counts for two more days. A node that is
-        # new does not know of earlier backups.
+        # The node that served the last backup may be down, so its last value counts for two more days. A new
+        # node has no record of earlier backups.
         expr: >-
           time() - max by (job) (conclave_backup_known_since_timestamp_seconds) > 2 * 86400
           unless time() - max by (job) (max_over_time(conclave_backup_last_timestamp_seconds[2d])) <= 2 * 86400

@@ -14,9 +14,8 @@ alerting:
 
 scrape_configs:
   - job_name: conclave
-    # Any node tells where all of them are, so a machine that is replaced needs no change here. Name one
-    # address that outlives every machine: the "publicUrl" of the nodes, which leads to those that run. If it
-    # does not answer, Prometheus goes on with the last list.
+    # Every node lists all nodes, so replacing a machine needs no change here. Use the address of your proxy,
+    # which outlives the machines. While it does not respond, Prometheus keeps the last list.
     http_sd_configs:
       - url: https://chat.example.com/metrics/targets
     # Without such an address, name the "http" address of each node instead, and correct the list when you
