@@ -35,7 +35,7 @@ import { formatSavedState, parseSavedState, type SavedState } from './saved-stat
 /** Options of `createClient`. */
 export interface ChatClientOptions extends Omit<ClientOptions, 'nodes'> {
   /**
-   * The nodes' client addresses, such as `127.0.0.1:6666`, or `tls://chat.example.com:6697` for TLS. List all
+   * The nodes' client addresses, such as `127.0.0.1:6666`, or `tls://chat.example.com:6696` for TLS. List all
    * of them, so that the client can fail over.
    */
   readonly nodes: readonly (string | ClientNode)[];

@@ -1,6 +1,6 @@
 /*
- * Checks the examples in our README against a real cluster. Also replays the two sessions in the README of
- * the predecessor, the chat server whose protocol Conclave stays compatible with.
+ * Checks the examples in our README and protocol page against a real cluster. Also replays the two sessions
+ * in the README of the predecessor, the chat server whose protocol Conclave stays compatible with.
  *
  * Protocol: `1|NAME` creates an account and logs in, `2|PATTERN` lists accounts, `3|TO|TEXT` sends a message,
  * `4|ID` reads the mailbox, `5|ID` deletes an account. An account's ID is its name plus 123.
@@ -182,17 +182,18 @@ describe('a script piped into nc', () => {
 
 const repository = new URL('../../', import.meta.url).pathname;
 const readme = readFileSync(new URL('README.md', `file://${repository}`), 'utf8');
+const protocol = readFileSync(`${repository}docs/reference/protocol.md`, 'utf8');
 
-/** Returns the lines of the code block that follows an HTML comment in the README. */
-function blockAfter(marker: string): readonly string[] {
-  const block = new RegExp(`<!-- ${marker} -->\\n\\n?\`\`\`text\\n([\\s\\S]*?)\\n\`\`\``).exec(readme)?.[1];
-  if (block === undefined) throw new Error(`the README has no block marked ${marker}`);
+/** Returns the lines of the code block that follows an HTML comment in a page. */
+function blockAfter(page: string, marker: string): readonly string[] {
+  const block = new RegExp(`<!-- ${marker} -->\\n\\n?\`\`\`text\\n([\\s\\S]*?)\\n\`\`\``).exec(page)?.[1];
+  if (block === undefined) throw new Error(`the page has no block marked ${marker}`);
   return block.split('\n');
 }
 
-/** Sends the inputs of a README example, and compares the replies, ignoring trailing spaces. */
-async function replayReadmeSession(marker: string, node: string): Promise<void> {
-  const [, greeting, ...rest] = blockAfter(marker);
+/** Sends the inputs of an example, and compares the replies, ignoring trailing spaces. */
+async function replaySession(page: string, marker: string, node: string): Promise<void> {
+  const [, greeting, ...rest] = blockAfter(page, marker);
   const client = await LineClient.connect(cluster.node(node).client);
   expect(greeting).toMatch(/^To get started/);
   for (const line of rest) {
@@ -203,11 +204,11 @@ async function replayReadmeSession(marker: string, node: string): Promise<void> 
 }
 
 describe('README', () => {
-  it('shows sessions on two nodes and a piped chat that match the real replies', async () => {
-    await replayReadmeSession('conversation: 6666', 'n1');
-    await replayReadmeSession('conversation: 6667', 'n2');
+  it('shows a session, continued in the protocol page, that matches the real replies', async () => {
+    await replaySession(readme, 'conversation: 6666', 'n1');
+    await replaySession(protocol, 'conversation: 6667', 'n2');
 
-    const [line = '', ...replies] = blockAfter('piped');
+    const [line = '', ...replies] = blockAfter(protocol, 'piped');
     const input = /printf '(.*)' \|/.exec(line)?.[1]?.replaceAll('\\n', '\n');
     const chat = await Command.run(['chat', '--config', cluster.config.file], cluster.folder, input);
     expect(chat.stdout.trimEnd().split('\n')).toEqual(replies);
@@ -227,7 +228,7 @@ describe('README', () => {
       },
       (_style, text) => text,
     ).replaceAll(repository.replace(/\/$/, ''), '/home/ann/conclave');
-    expect(blockAfter('shape: up')).toEqual(printed.split('\n'));
+    expect(blockAfter(readme, 'shape: up')).toEqual(printed.split('\n'));
   });
 
   it('mentions only files and npm scripts that exist', () => {

@@ -10,6 +10,7 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import type { FastifyInstance } from 'fastify';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { NEWEST } from '../../../src/chat/newest-version.ts';
 import { requestHttp } from '../../../src/cli/api/query-node.ts';
 import type { FileStore } from '../../../src/uploads/file-store.ts';
 import {
@@ -18,7 +19,9 @@ import {
   operatorFinder,
   credentialsFor,
 } from '../../../src/secrets/cluster-keys.ts';
+import { NewMemberBody } from '../../../src/transport/http/admin/admin-bodies.ts';
 import type { Admits, Route } from '../../../src/transport/http/admin/admin-guard.ts';
+import { LimitsBody } from '../../../src/transport/http/admin/admin-routes.ts';
 import {
   buildHttpApp,
   routesOf,
@@ -31,33 +34,47 @@ import { ProviderClient } from '../../../src/transport/sso/provider.ts';
 import { statusWith } from './stub-status.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
 
-const HTTP_DOCS = readFileSync(new URL('../../../docs/reference/http-api.md', import.meta.url), 'utf8');
-const ACCESS_BY_DOCS_LABEL: Readonly<Record<string, Admits>> = {
-  anywhere: 'anyone',
-  'own machine': 'own-machine',
-  operators: 'operators',
+const referencePage = (name: string): string =>
+  readFileSync(new URL(`../../../docs/reference/${name}`, import.meta.url), 'utf8');
+const ACCESS_BY_HEADING: Readonly<Record<string, Admits>> = {
+  'Routes for anyone': 'anyone',
+  "Routes for the node's own machine": 'own-machine',
+  'Routes for operators': 'operators',
 };
 
 /**
- * Parses the access level of each route from the table in docs/reference/http-api.md. A row lists `GET
- * /people/NAME`, and a bare path inherits the method before it.
+ * The routes that docs/reference/http-api.md lists, with the access level of their section and their JSON
+ * body. An item starts with `GET /people/NAME`, and a bare path inherits the method before it.
  */
-function documentedRoutes(): Readonly<Record<string, Admits | undefined>> {
-  const rows = HTTP_DOCS.split('\n').filter((line) => line.startsWith('| `'));
-  return Object.fromEntries(
-    rows.flatMap((row) => {
-      const [, requests = '', , accessLabel = ''] = row.split('|').map((cell) => cell.trim());
+const listedRoutes = referencePage('http-api.md')
+  .split(/^## (?=Routes )/m)
+  .slice(1)
+  .flatMap((section) => {
+    const [heading = '', ...items] = section.split(/\n- (?=`[A-Z]+ )/);
+    const admits = ACCESS_BY_HEADING[heading.split('\n')[0] ?? ''];
+    return items.flatMap((item) => {
+      const [requests = ''] = item.split('`: ');
+      const body = /```json\n(.*?)```/s.exec(item)?.[1];
       let method = '';
       return Array.from(
         requests.matchAll(/`(?:([A-Z]+) )?([/*][^`?]*)/g),
         ([, explicitMethod, path = '']) => {
           method = explicitMethod ?? method;
-          return [`${method} ${path}`, ACCESS_BY_DOCS_LABEL[accessLabel]];
+          return { method, path, admits, body };
         },
       );
-    }),
-  );
-}
+    });
+  });
+
+/** The access level of each route in http-api.md and in the generated operator-routes.md. */
+const documentedRoutes = (): Readonly<Record<string, Admits | undefined>> =>
+  Object.fromEntries([
+    ...listedRoutes.map(({ method, path, admits }) => [`${method} ${path}`, admits]),
+    ...Array.from(referencePage('operator-routes.md').matchAll(/^## (.*)/gm), ([, route]) => [
+      route,
+      'operators',
+    ]),
+  ]);
 
 /**
  * Normalizes path parameters, so that `/people/:name` (code) and `/people/NAME` (docs) both become
@@ -169,9 +186,49 @@ async function accessLevelsFor(app: FastifyInstance, caller: Caller): Promise<Re
   return new Set([...admittedByLevel].filter(([, answers]) => answers.has(true)).map(([admits]) => admits));
 }
 
-it('docs/reference/http-api.md lists every route with its access level', () => {
+it('docs/reference lists every route with its access level', () => {
   const served = Object.fromEntries(routes.map(({ method, url, admits }) => [`${method} ${url}`, admits]));
   expect(normalizeParams(documentedRoutes())).toEqual(normalizeParams(served));
+});
+
+describe('the request bodies in docs/reference/http-api.md', () => {
+  const withBody = listedRoutes.filter(({ body }) => body !== undefined);
+  const secret = newSecret();
+  const credentials = credentialsFor([secretReaderKey(secret, 'root', 'oslo')], 'refused');
+  let server: HttpServer;
+
+  beforeAll(async () => {
+    // Routes look at the body only once the chat has views and shared settings.
+    const views = { rules: NEWEST, writtenBy: () => [].values() } as never;
+    server = await startHttpServer({
+      ...options,
+      admin: adminSourceWith({
+        sharedSettings: () => ({ stored: {}, nodes: [] }),
+        people: { ...options.admin.people, views: () => views },
+      }),
+      findOperator: operatorFinder({ secrets: [secret], plainPeers: 'refused', operators: [] }),
+      operatorKeySource: 'folder',
+    });
+  });
+
+  afterAll(() => server.close());
+
+  it.each(withBody)('$path accepts the body that is shown, and refuses an unknown key', async (route) => {
+    const statusFor = async (body: object): Promise<number> => {
+      const address = `127.0.0.1:${server.address.port}`;
+      const request = { method: 'POST', body, timeoutMs: 10_000, credentials } as const;
+      return (await requestHttp(address, route.path.replace('/ID/', '/n3/'), request)).status;
+    };
+    expect(await statusFor({ unknown: 1 })).toBe(400);
+    expect(await statusFor(JSON.parse(route.body ?? ''))).not.toBe(400);
+  });
+
+  it('include every key of a new member and every limit', () => {
+    const keysShown = (path: string): readonly string[] =>
+      Object.keys(JSON.parse(withBody.find((route) => route.path === path)?.body ?? '{}'));
+    expect(keysShown('/members')).toEqual(Object.keys(NewMemberBody.shape));
+    expect(keysShown('/limits')).toEqual([...Object.keys(LimitsBody.shape), 'dryRun']);
+  });
 });
 
 it('throws when a route is added without an access level', () => {

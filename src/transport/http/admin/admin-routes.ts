@@ -5,7 +5,7 @@
  * raises its version of them.
  * To add a route, follow `GET /limits`:
  * 1. Declare who may use it with `admits`, or the node won't start.
- * 2. Add its row to docs/reference/http-api.md, which a test compares with the routes.
+ * 2. Add it to docs/reference/http-api.md, which a test compares with the routes.
  * 3. Add what it needs from the node to `AdminSource`, which `node/start-node.ts` implements.
  * 4. Validate a body with zod. Respond to a change with `send`, and to a read with an object.
  */
