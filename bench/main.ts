@@ -23,6 +23,7 @@ import { importReport } from './moving/import-report.ts';
 import { runImport, type ImportOptions } from './moving/run-import.ts';
 import { pausesReport } from './pauses/pauses-report.ts';
 import { runPauses } from './pauses/run-pauses.ts';
+import { addPeersCommand } from './peers/command.ts';
 import { addReleaseCommands } from './releases/commands.ts';
 import { releaseIn } from './releases/release.ts';
 import { loadPicture } from './report/load-picture.ts';
@@ -365,6 +366,7 @@ export async function main(argv: readonly string[]): Promise<void> {
         printResult(turnsReport(samples, names, circumstances()), samples, json);
       },
     );
+  addPeersCommand(program, say, printResult);
   addReleaseCommands(program, say);
   await program.parseAsync([...argv]);
 }

@@ -84,32 +84,36 @@ async function oneRound(
   return samples;
 }
 
-/** Checks that the cluster stores all acknowledged messages, plus at most the unanswered ones. */
+/**
+ * Checks that a system stores all acknowledged messages, plus at most the unanswered ones. The relay is not
+ * checked, because it overwrites its log.
+ */
 export class MessageTally {
-  readonly #cluster: ClusterSystem;
+  readonly #system: System;
   #acknowledged = 0;
   #unanswered = 0;
 
-  constructor(cluster: ClusterSystem) {
-    this.#cluster = cluster;
+  constructor(system: System) {
+    this.#system = system;
   }
 
   add(system: System, { acknowledgedInAll, unanswered }: Measurement): void {
-    if (system !== this.#cluster) return;
+    if (system !== this.#system) return;
     this.#acknowledged += acknowledgedInAll;
     this.#unanswered += unanswered;
   }
 
   async check(): Promise<void> {
-    const stored = await this.#cluster.stored();
+    const stored = await this.#system.stored();
+    if (stored === null) return;
     if (stored < this.#acknowledged || stored > this.#acknowledged + this.#unanswered)
       throw new Error(
-        `${this.#acknowledged} messages were acknowledged and ${this.#unanswered} not answered, but ${stored} are stored`,
+        `${this.#system.name}: ${this.#acknowledged} messages were acknowledged and ${this.#unanswered} not answered, but ${stored} are stored`,
       );
   }
 }
 
-function progressLine(round: number, name: string, level: Level, it: Measurement): string {
+export function progressLine(round: number, name: string, level: Level, it: Measurement): string {
   const { p50, p99, p999 } = it.acknowledged;
   const times = [p50, p99, p999].map((ms) => ms.toFixed(2)).join(' / ');
   const troubles =

@@ -20,6 +20,8 @@ export interface ClusterStart {
   readonly peers?: 'plain' | 'encrypted';
   /** The file `bin/conclave.js` of another release. */
   readonly program?: string;
+  /** Cancels the start. */
+  readonly signal?: AbortSignal;
 }
 
 /** A cluster of real nodes, each a process of its own, started as an operator would. */
@@ -42,6 +44,7 @@ export class ClusterSystem implements System {
     storage = {},
     peers = 'plain',
     program,
+    signal,
   }: ClusterStart = {}): Promise<ClusterSystem> {
     const folder = await makeBenchFolder(nodes, storage, peers);
     const logLines: string[] = [];
@@ -59,7 +62,8 @@ export class ClusterSystem implements System {
     );
     cluster.startAll();
     try {
-      await cluster.untilReady(AbortSignal.timeout(START_WITHIN_MS));
+      const timeout = AbortSignal.timeout(START_WITHIN_MS);
+      await cluster.untilReady(signal === undefined ? timeout : AbortSignal.any([signal, timeout]));
     } catch (error) {
       await system.stop();
       throw new Error(`the cluster did not come up:\n${logLines.join('\n')}`, { cause: error });

@@ -41,7 +41,7 @@ export class RelaySystem implements System {
     this.#port = port;
   }
 
-  static async start(content: RelayContent = 'lines'): Promise<RelaySystem> {
+  static async start(content: RelayContent = 'lines', signal?: AbortSignal): Promise<RelaySystem> {
     const folder = mkdtempSync(join(tmpdir(), 'conclave-relay-'));
     const [leader = 0, ...followers] = await findFreePorts(3);
     const start = (name: string, args: readonly (string | number)[]): ChildProcess => {
@@ -55,14 +55,24 @@ export class RelaySystem implements System {
       });
     };
     const children = followers.map((port, index) => start(`f${index}`, ['follower', port]));
-    for (const port of followers) await untilOpen(port);
-    children.unshift(start('leader', ['leader', leader, ...followers]));
-    await untilOpen(leader);
-    return new RelaySystem(content, folder, children, leader);
+    const relay = new RelaySystem(content, folder, children, leader);
+    try {
+      for (const port of followers) (await untilOpen(port, signal)).destroy();
+      children.unshift(start('leader', ['leader', leader, ...followers]));
+      (await untilOpen(leader, signal)).destroy();
+      return relay;
+    } catch (error) {
+      await relay.stop();
+      throw error;
+    }
   }
 
   get pids(): readonly number[] {
-    return this.#children.map(({ pid }) => pid ?? 0);
+    return this.#running.map(({ pid }) => pid ?? 0);
+  }
+
+  get #running(): readonly ChildProcess[] {
+    return this.#children.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null);
   }
 
   load(): Promise<LoadSource> {
@@ -74,17 +84,14 @@ export class RelaySystem implements System {
   }
 
   async stop(): Promise<void> {
-    for (const child of this.#children) {
-      if (child.exitCode !== null || child.signalCode !== null) continue;
-      const ended = once(child, 'exit');
-      child.kill('SIGKILL');
-      await ended;
-    }
+    const ended = this.#running.map((child) => once(child, 'exit'));
+    for (const child of this.#running) child.kill('SIGKILL');
+    await Promise.all(ended);
     rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 });
   }
 
   async #open(index: number): Promise<SenderConnection> {
-    const socket = await untilOpen(this.#port, 'keep');
+    const socket = await untilOpen(this.#port);
     let serial = 0;
     const nextLine = (): string => {
       serial += 1;
@@ -97,17 +104,16 @@ export class RelaySystem implements System {
 
 const PADDING = 'the quick brown fox jumps over the lazy dog and '.repeat(3).slice(0, LINE_LENGTH);
 
-function untilOpen(port: number, then: 'keep' | 'close' = 'close'): Promise<Socket> {
+function untilOpen(port: number, signal?: AbortSignal): Promise<Socket> {
   const untilMs = performance.now() + START_WITHIN_MS;
   const attempt = async (): Promise<Socket> => {
     const socket = connect({ port, host: '127.0.0.1', noDelay: true });
     try {
       await once(socket, 'connect');
-      if (then === 'close') socket.destroy();
       return socket;
     } catch (error) {
       if (performance.now() > untilMs) throw error;
-      await sleep(20);
+      await sleep(20, undefined, { signal });
       return attempt();
     }
   };

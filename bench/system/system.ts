@@ -1,13 +1,13 @@
 import type { SenderConnection } from '../../src/cli/local/chat-load.ts';
 
-/** A system to benchmark, either a cluster or the relay. */
+/** A system to benchmark, such as a cluster or the relay. */
 export interface System {
   readonly name: string;
   /** The server processes, for measuring their resource use. */
   readonly pids: readonly number[];
   /** Prepares a load, and returns the source of its connections. */
   load(kind: LoadKind): Promise<LoadSource>;
-  /** The number of messages stored on each node, or null if the system does not count them. */
+  /** The number of messages stored, or null if the system does not count them. */
   stored(): Promise<number | null>;
   stop(): Promise<void>;
 }
