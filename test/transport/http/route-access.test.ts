@@ -214,7 +214,7 @@ describe('the request bodies in docs/reference/http-api.md', () => {
   afterAll(() => server.close());
 
   it.each(withBody)('$path accepts the body that is shown, and refuses an unknown key', async (route) => {
-    const statusFor = async (body: object): Promise<number> => {
+    const statusFor = async (body: Record<string, unknown>): Promise<number> => {
       const address = `127.0.0.1:${server.address.port}`;
       const request = { method: 'POST', body, timeoutMs: 10_000, credentials } as const;
       return (await requestHttp(address, route.path.replace('/ID/', '/n3/'), request)).status;
