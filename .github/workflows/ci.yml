@@ -1,0 +1,51 @@
+# Calls the same scripts as .ci/run, with one job for each version of Node.
+# This workflow passes actionlint, but has not run on GitHub.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    name: Node ${{ matrix.node }}, ${{ matrix.tests }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { node: 20, tests: deep }
+          - { node: 24, tests: subset }
+          - { node: 26, tests: subset }
+    # The tests use Debian's packages. Those of the Debian package also need namespaces and control groups.
+    container:
+      image: buildpack-deps:bookworm
+      options: --init --privileged
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: ${{ matrix.node }}
+      - run: .ci/check
+      - name: Install the programs that tests need
+        run: |
+          mkdir "$RUNNER_TEMP/tools"
+          .ci/install-tools "$RUNNER_TEMP/tools"
+          echo "$RUNNER_TEMP/tools" >> "$GITHUB_PATH"
+      - name: Run the tests
+        id: tests
+        run: .ci/test ${{ matrix.tests }} "$RUNNER_TEMP/${{ matrix.tests }}.json"
+      - name: List failed and skipped tests
+        if: ${{ !cancelled() && steps.tests.conclusion != 'skipped' }}
+        run: node .ci/summary.js "$RUNNER_TEMP/${{ matrix.tests }}.json"
