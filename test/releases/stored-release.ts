@@ -6,7 +6,17 @@ import { unpackFolder } from './folder-archive.ts';
 import type { Contents } from './release-contents.ts';
 
 /** The releases whose program and data are stored in this folder, oldest first. */
-export const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.4.1', '0.5.0', '0.5.1', '0.6.0'] as const;
+export const RELEASES = [
+  '0.1.0',
+  '0.2.0',
+  '0.3.0',
+  '0.4.0',
+  '0.4.1',
+  '0.5.0',
+  '0.5.1',
+  '0.6.0',
+  '0.6.1',
+] as const;
 
 /** The entry point of a release, relative to the folder that it was unpacked into. */
 export const PROGRAM = 'bin/conclave.js';
