@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
+import { startAndListen } from '../releases/start-and-listen.ts';
 import { BIN, Command } from '../support/command.ts';
 import { ClusterUnderLoad } from '../support/cluster-under-load.ts';
 import type { LineClient } from '../support/line-client.ts';
@@ -41,7 +42,9 @@ beforeAll(async () => {
     storage: { segmentBytes: 65_536, snapshotBytes: 131_072, trailingBytes: 65_536 },
   });
   ({ cluster } = load);
-  nextProgram = await buildNextProgram(join(cluster.folder, 'next'));
+  await load.whilePaused(async () => {
+    nextProgram = await buildNextProgram(join(cluster.folder, 'next'));
+  });
   const setup = await cluster.connect('n1');
   await setup.ask(`1|${NEW_NAME}`);
   await setup.ask('bye');
@@ -69,6 +72,16 @@ function expectStatus(text: string): Promise<void> {
   return load.whilePaused(() => expectCommandResult(['status'], 0, text));
 }
 
+/** Pauses the load, because a refused command changes nothing. */
+function expectRefusal(args: readonly string[], code: number, text: string): Promise<void> {
+  return load.whilePaused(() => expectCommandResult(args, code, text));
+}
+
+/** Pauses the load while the program loads. The node then rejoins and catches up under load. */
+function start(id: string, program: string | undefined): Promise<void> {
+  return load.whilePaused(() => startAndListen(cluster, id, program));
+}
+
 /**
  * Restarts a node cleanly with the given program. Then checks that it still applies the old rules, and that
  * all states match.
@@ -76,7 +89,7 @@ function expectStatus(text: string): Promise<void> {
 async function restartWith(id: string, program: string | undefined): Promise<void> {
   expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
   await load.untilProgress();
-  cluster.start(id, program);
+  await start(id, program);
   await cluster.untilNodeReady(id);
   await load.untilProgress();
   const probe = await RulesProbe.at(id);
@@ -86,14 +99,14 @@ async function restartWith(id: string, program: string | undefined): Promise<voi
 
 /** Starts a stopped node with the next release, and checks that all states match. */
 async function startWithNextProgram(id: string): Promise<void> {
-  cluster.start(id, nextProgram);
+  await start(id, nextProgram);
   await cluster.untilNodeReady(id);
   await load.expectEqualStates();
 }
 
 /** Starts a stopped node with the current release, and checks that it exits as too old. */
 async function expectTooOld(id: string): Promise<void> {
-  cluster.start(id, CURRENT_PROGRAM);
+  await start(id, CURRENT_PROGRAM);
   await cluster.untilEnded(id);
   expect(cluster.process(id).failure?.sentence).toBe(TOO_OLD);
   await load.untilProgress();
@@ -172,13 +185,13 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
 
   it('refuses to activate the new version until all nodes support it, and reports progress', async () => {
     await makeLeader('n3');
-    await expectCommandResult(
+    await expectRefusal(
       ['upgrade'],
       1,
       `n1 runs a newer program, which reads version ${NEXT}; the leader, n3, reads only up to version ${CURRENT}: upgrade n3 first`,
     );
     await makeLeader('n1');
-    await expectCommandResult(
+    await expectRefusal(
       ['upgrade'],
       1,
       `n2 and n3 run programs that do not read version ${NEXT}: upgrade there first`,
@@ -190,11 +203,8 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
     await restartWith('n2', nextProgram);
     await cluster.kill('n3', 'SIGTERM');
     await cluster.leader();
-    await expectCommandResult(
-      ['upgrade'],
-      1,
-      'n3 cannot be reached, so the versions supported there are unknown',
-    );
+    await load.untilProgress();
+    await expectRefusal(['upgrade'], 1, 'n3 cannot be reached, so the versions supported there are unknown');
     await startWithNextProgram('n3');
     const versions = { writes: CURRENT, behaviour: CURRENT, highestReadable: NEXT };
     expect(await allVersions()).toEqual([versions, versions, versions]);
@@ -219,11 +229,13 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
 
   it('replays old entries under the old rules after a restart', async () => {
     await cluster.kill('n1');
+    await load.untilProgress();
     await startWithNextProgram('n1');
   });
 
   it('refuses to start or join with the old release, explains why, and damages no data', async () => {
     await cluster.kill('n2', 'SIGTERM');
+    await load.untilProgress();
     await expectTooOld('n2');
     await startWithNextProgram('n2');
 
@@ -234,7 +246,7 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
     await cluster.untilVoting('n3');
 
     const at = formatAddress(cluster.node('n1').http);
-    await expectCommandResult(
+    await expectRefusal(
       ['node', 'n4', '--join', at],
       2,
       `n4 cannot join: the cluster uses data format ${NEXT}, but this version supports versions 1 to ${CURRENT}. Install the version that the other nodes run.`,
