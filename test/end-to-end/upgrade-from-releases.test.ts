@@ -7,7 +7,6 @@
 
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import packageJson from '../../package.json' with { type: 'json' };
 import { createCommandClient, type CommandClient } from '../../src/client/create-client.ts';
 import type { PushedMessage } from '../../src/client/server-line.ts';
 import { requestHttp } from '../../src/cli/api/query-node.ts';
@@ -22,6 +21,8 @@ import { NumberedSender, PlainSender, untilNextAcknowledged } from '../support/s
 import { until } from '../support/until.ts';
 import { Dialogue } from '../releases/dialogue.ts';
 import { expectStoredData } from '../releases/expect-stored-data.ts';
+import { GIF } from '../releases/recording/version-6.ts';
+import { startAndListen } from '../releases/start-and-listen.ts';
 import { contentsOf, RELEASES, unpackData, unpackProgram } from '../releases/stored-release.ts';
 
 const LISTENER = 'listener';
@@ -34,13 +35,11 @@ const MOVED_PEERS = new URL('../releases/moved-peers.js', import.meta.url).href;
 /** The name and code of the webhook in #hall, in the data of releases that have webhooks. */
 const [HOOK_NAME, HOOK_CODE] = ['kettle', 'code-of-the-stored-data'];
 
-/** The stored releases, except the current version. */
-const OLDER_RELEASES = RELEASES.filter((version) => version !== packageJson.version);
-
-describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version) => {
+describe.runIf(IS_DEEP).each(RELEASES)('upgrade from release %s', (version) => {
   const contents = contentsOf(version);
   const received: PushedMessage[] = [];
   const hasWebhook = contents.talk?.asked.some(({ command }) => command === 'hooks|#hall') === true;
+  const hasAdministrators = contents.version7 !== undefined;
   let cluster: RealCluster;
   let listener: CommandClient;
   let numberedSender: NumberedSender;
@@ -74,10 +73,13 @@ describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version
     await cluster?.remove();
   });
 
-  /** Stops a node cleanly, and restarts it with the current version. */
+  /** Stops a node cleanly, and restarts it with the current version. It leaves and rejoins under load. */
   async function upgrade(id: string): Promise<void> {
     expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
-    cluster.start(id);
+    await untilNextAcknowledged([numberedSender, plainSender]);
+    for (const sender of [numberedSender, plainSender]) sender.pause();
+    await startAndListen(cluster, id);
+    for (const sender of [numberedSender, plainSender]) sender.resume();
     await cluster.untilNodeReady(id);
     await untilNextAcknowledged([numberedSender, plainSender]);
   }
@@ -130,7 +132,9 @@ describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version
     expect(await client.ask('password|old|new')).toContain(
       supportsPasswordChange ? 'Please create or login your account first' : '"password" is no command',
     );
-    expect(await client.ask('administration')).toContain('"administration" is no command');
+    expect(await client.ask('administration')).toContain(
+      hasAdministrators ? 'Please create or login your account first' : '"administration" is no command',
+    );
     await activateNewestVersion();
     for (const sender of senders) sender.stop();
     await Promise.all(running);
@@ -144,6 +148,17 @@ describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version
 
   it('keeps all stored data', async () => {
     await expectStoredData(contents, async () => new Dialogue(await cluster.connect('n2')));
+  });
+
+  it.runIf(hasAdministrators)('serves the stored files of webhooks and of pinned messages', async () => {
+    const replies = contents.version7?.flatMap(({ reply }) => reply).join('\n') ?? '';
+    const paths = new Set(replies.match(/\/files\/[0-9a-f]{32}\/[\w.]+/g));
+    // Each of the scenario's two rounds has two files of each kind.
+    expect(paths.size).toBe(8);
+    for (const path of paths) {
+      const response = await fetch(`http://${formatAddress(cluster.node('n2').http)}${path}`);
+      expect(Buffer.from(await response.arrayBuffer()), path).toEqual(GIF);
+    }
   });
 
   it('supports rooms and history afterwards', async () => {

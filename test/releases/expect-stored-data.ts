@@ -7,7 +7,7 @@ import type { Dialogue } from './dialogue.ts';
  * works only once.
  */
 export async function expectStoredData(
-  { accounts, program, forgotten, talk: conversations, operated, version6 }: Contents,
+  { accounts, program, forgotten, talk: conversations, operated, version6, version7 }: Contents,
   connect: () => Dialogue | Promise<Dialogue>,
 ): Promise<void> {
   await expectClientResumes(program, await connect());
@@ -15,6 +15,7 @@ export async function expectStoredData(
   expect(expired).toMatch(/^#hello\|expired\|/);
   if (conversations !== undefined) await expectConversations(conversations, connect);
   if (version6 !== undefined) await expectReplies(version6, await connect());
+  if (version7 !== undefined) await expectReplies(version7, await connect());
   if (operated !== undefined) {
     const { command, reply } = operated.refused;
     expect(await (await connect()).askTagged(`#q|${command}`)).toEqual(reply);
@@ -43,9 +44,22 @@ async function expectConversations(
 }
 
 async function expectReplies(asked: StoredConversations['asked'], person: Dialogue): Promise<void> {
-  for (const { command, reply } of asked)
-    expect(withoutNewFields(await person.askTagged(`#q|${command}`), reply)).toEqual(reply);
+  for (const { command, reply } of asked) {
+    const stored = reply.map(withoutChangingParts);
+    const lines = (await person.askTagged(`#q|${command}`)).map(withoutChangingParts);
+    expect(withoutNewFields(lines, stored), command).toEqual(stored);
+  }
 }
+
+/**
+ * Strips the node's address from a file's URL, whether a room's member is online, and the expiry from an
+ * invitation. An invitation does not age while its cluster is down.
+ */
+const withoutChangingParts = (line: string): string =>
+  line
+    .replaceAll(/http:\/\/[^/]+(?=\/files\/)/g, '')
+    .replace(/(?<=\|left=\d+;until=)[^;|]+/, '')
+    .replace(/(?<=\|role=\w+;online=)\w+/, '');
 
 /**
  * Strips the fields that the stored lines lack. The protocol lets later releases append fields to a line,

@@ -9,6 +9,7 @@ import { replicatedStateHash } from '../../src/raft/driver/node-status.ts';
 import { SnapshotLoader } from '../../src/raft/driver/snapshot-state.ts';
 import { TurnTime } from '../../src/raft/driver/turn-time.ts';
 import { openRaftFolder, type RaftFolder } from '../../src/raft/runtime/raft-folder.ts';
+import { piecesOf } from '../chat/snapshot/snapshot-helpers.ts';
 
 /** The state that the current code computes from one node's data folder, without starting a node. */
 export interface OpenedState {
@@ -20,6 +21,8 @@ export interface OpenedState {
   readonly folder: Pick<RaftFolder, 'doubt' | 'clusterId' | 'members'>;
   /** The last entry that the snapshot covers, or 0 without a snapshot. */
   readonly snapshotIndex: number;
+  /** The chat's state at `snapshotIndex`, as the pieces of a snapshot. */
+  readonly snapshot: readonly Uint8Array[];
 }
 
 export async function openState(
@@ -45,12 +48,13 @@ export async function openState(
       hashes.set(applier.appliedIndex, replicatedStateHash(machine.stateHash(), applier.sessions));
     if (await loadSnapshot(folder, machine, applier)) recordHash();
     const snapshotIndex = applier.appliedIndex;
+    const snapshot = piecesOf(machine);
     for (const entry of folder.recovered.entries) {
       if (entry.index <= snapshotIndex) continue;
       applier.apply(isOnlyOnDisk(entry) ? await readAgain(folder, entry) : entry, IGNORE_EVENTS);
       recordHash();
     }
-    return { machine, lastIndex: applier.appliedIndex, hashes, folder, snapshotIndex };
+    return { machine, lastIndex: applier.appliedIndex, hashes, folder, snapshotIndex, snapshot };
   } finally {
     await folder.close();
   }

@@ -22,6 +22,8 @@ export interface Contents {
   };
   /** Commands of one connection with their replies. Absent before version 6 of the rules. */
   readonly version6?: StoredConversations['asked'];
+  /** The same kind of list for version 7. Its replies hold the URLs of files. */
+  readonly version7?: StoredConversations['asked'];
   /** State hashes, each with the index of the last applied entry. */
   readonly hashes: readonly (readonly [index: number, hash: string])[];
 }

@@ -14,12 +14,38 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseSavedState } from '../../src/client/saved-state.ts';
 import { loadJoined } from '../../src/config/load-config.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
+import { piecesOf } from '../chat/snapshot/snapshot-helpers.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import { expectStoredData } from './expect-stored-data.ts';
 import { OpenedChat } from './opened-chat.ts';
 import { openState, type OpenedState } from './opened-state.ts';
 import { contentsOf, RELEASES, unpackData } from './stored-release.ts';
+import { countVersion7Items } from './version-7-items.ts';
 
-describe.each(RELEASES)('data stored by release %s', (version) => {
+/** `npm test` opens only the oldest and the newest release. */
+const OPENED_RELEASES = RELEASES.filter((_, at) => IS_DEEP || at === 0 || at === RELEASES.length - 1);
+
+/** What the scenario has stored after its first round, which the snapshots hold, or after both. */
+const version7ItemsAfter = (rounds: number): ReturnType<typeof countVersion7Items> => ({
+  administrators: 1 + rounds,
+  bansByAdministrators: rounds,
+  liftedBans: rounds,
+  auditEntriesOfAdministrators: 10 * rounds,
+  newOwners: 2 * rounds,
+  deletionsByDate: rounds,
+  isSsoRequired: true,
+  changesOfRequiredSso: 2 * rounds,
+  invitationsAfterLiftedBans: rounds,
+  invitationsOfRemovedUsers: rounds,
+  furtherRoomsOfWebhooks: rounds,
+  filesOfWebhooksInThreads: 2 * rounds,
+  pinnedFiles: 2 * rounds,
+  // Two of these files are from the scenario of version 6.
+  spentUploads: 6 * rounds,
+  floodTrimmedTo: expect.any(Number),
+});
+
+describe.each(OPENED_RELEASES)('data stored by release %s', (version) => {
   const contents = contentsOf(version);
   const ids = contents.nodes.map(({ id }) => id);
   const states: OpenedState[] = [];
@@ -60,6 +86,20 @@ describe.each(RELEASES)('data stored by release %s', (version) => {
     await expectStoredData(contents, () => chat.connect());
   });
 
+  it.runIf(contents.version7 !== undefined)(
+    'keeps what version 7 of the rules stores, from a snapshot and from the log',
+    () => {
+      const inSnapshot = countVersion7Items(states[0]!.snapshot);
+      expect(inSnapshot).toEqual(version7ItemsAfter(1));
+      expect(inSnapshot.floodTrimmedTo).toBeGreaterThan(0);
+      for (const { machine } of states) {
+        const atEnd = countVersion7Items(piecesOf(machine));
+        expect(atEnd).toEqual(version7ItemsAfter(2));
+        expect(atEnd.floodTrimmedTo).toBeGreaterThan(inSnapshot.floodTrimmedTo);
+      }
+    },
+  );
+
   it('has readable member lists on the nodes that joined', () => {
     const joined = ids.flatMap((id) => loadJoined(dataDir, nodeId(id))?.nodes.map((node) => node.id) ?? []);
     // n1 bootstrapped the cluster. n2 stored the list n1, n2, and n3 stored all three.
@@ -68,11 +108,12 @@ describe.each(RELEASES)('data stored by release %s', (version) => {
 
   it('lets a saved chat client resend its unanswered message', async () => {
     const { state, to, owes: expectedLine } = contents.chat;
-    const { clientId, unanswered } = parseSavedState(state)!;
+    const { clientId, unanswered, device } = parseSavedState(state)!;
     const chat = new OpenedChat(states[0]!.machine, ids);
     const connection = chat.connect();
     for (const { number, line } of unanswered) {
-      expect(await connection.askTagged(`#hello|hello|${clientId}|${number}`)).toEqual(['#hello|ok|Hello']);
+      const hello = `#hello|hello|${clientId}|${number}${device === true ? '|device' : ''}`;
+      expect(await connection.askTagged(hello)).toEqual(['#hello|ok|Hello']);
       expect((await connection.askTagged(`#${number}|${line}`)).at(-1)).toMatch(/^#\d+\|ok\|/);
     }
     expect((await chat.connect().ask(`4|${to}123`)).at(-1)).toBe(expectedLine);

@@ -83,9 +83,10 @@ export class OldCluster {
   async operatorCommand(
     path: string,
     body: Readonly<Record<string, unknown>>,
+    method: 'POST' | 'DELETE' = 'POST',
   ): Promise<Readonly<Record<string, unknown>> | null> {
     const options = {
-      method: 'POST',
+      method,
       body,
       timeoutMs: TIMEOUT_MS,
       credentials: this.#credentials(),
@@ -97,8 +98,12 @@ export class OldCluster {
     return answer;
   }
 
+  urlOf(id: string): string {
+    return `http://${this.#node(id).http}`;
+  }
+
   async takeSnapshot(id: string): Promise<void> {
-    const response = await fetch(`http://${this.#node(id).http}/snapshot`, { method: 'POST' });
+    const response = await fetch(`${this.urlOf(id)}/snapshot`, { method: 'POST' });
     if (!response.ok) throw new Error(`no snapshot: ${await response.text()}`);
   }
 

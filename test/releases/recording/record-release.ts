@@ -83,7 +83,8 @@ async function recordData(program: string, folder: string): Promise<Contents> {
     const watching = cluster.watch(scenarioDone.signal);
     const scenario = await runScenario({
       connect: (node) => cluster.connect(node),
-      operatorCommand: (path, body) => cluster.operatorCommand(path, body),
+      operatorCommand: (path, body, method) => cluster.operatorCommand(path, body, method),
+      urlOf: (node) => cluster.urlOf(node),
       // The last node takes no snapshot, so it keeps its log from the first entry on.
       takeSnapshots: async () => {
         for (const { id } of cluster.nodes.slice(0, -1)) await cluster.takeSnapshot(id);

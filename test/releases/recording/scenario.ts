@@ -8,6 +8,7 @@ import type { Dialogue } from '../dialogue.ts';
 import { recordOperatorCommands } from './operator-commands.ts';
 import { ConversationScenario } from './conversations.ts';
 import { Version6Scenario } from './version-6.ts';
+import { Version7Scenario } from './version-7.ts';
 
 /** One password in two Unicode normalization forms, which a release may or may not treat as equal. */
 const COMPOSED = 'Crème brûlée'.normalize('NFC');
@@ -52,13 +53,16 @@ async function expectOk(dialogue: Dialogue, command: string): Promise<void> {
 export interface ScenarioCluster {
   connect(node: string): Promise<Dialogue>;
   /**
-   * Posts an operator command over HTTP. Resolves with the response, or null if the release has no such
+   * Sends an operator command over HTTP. Resolves with the response, or null if the release has no such
    * route.
    */
   operatorCommand(
     path: string,
     body: Readonly<Record<string, unknown>>,
+    method?: 'DELETE',
   ): Promise<Readonly<Record<string, unknown>> | null>;
+  /** Returns the base URL of a node's HTTP server. */
+  urlOf(node: string): string;
   /** Makes some of the nodes take a snapshot now. */
   takeSnapshots(): Promise<void>;
 }
@@ -93,9 +97,11 @@ export async function runScenario(
   await program.begin(ann);
   const conversations = await ConversationScenario.begin(cluster);
   const operated = await recordOperatorCommands(cluster);
+  const version7 = await Version7Scenario.begin(cluster);
   const version6 = await Version6Scenario.begin(cluster);
   await cluster.takeSnapshots();
   await version6?.afterSnapshot();
+  await version7?.afterSnapshot();
   await conversations?.afterSnapshot();
   await write(['after the snapshot', ...TEXTS]);
   await program.afterSnapshot(ann);
@@ -108,6 +114,7 @@ export async function runScenario(
     forgotten,
     ...(operated === undefined ? {} : { operated }),
     ...(version6 === null ? {} : { version6: await version6.recordReplies() }),
+    ...(version7 === null ? {} : { version7: await version7.recordReplies() }),
     ...(conversations === null ? {} : { talk: await conversations.finalState() }),
   };
 }

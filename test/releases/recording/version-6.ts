@@ -5,7 +5,7 @@ import type { ScenarioCluster } from './scenario.ts';
 import { expectOk } from './conversations.ts';
 
 /** A GIF of one pixel. */
-const GIF = Buffer.from('R0lGODlhAQABAIAAAAAAAP///yH5BAEAAAAALAAAAAABAAEAAAIBRAA7', 'base64');
+export const GIF = Buffer.from('R0lGODlhAQABAIAAAAAAAP///yH5BAEAAAAALAAAAAABAAEAAAIBRAA7', 'base64');
 /**
  * The rooms of an account that gets deleted. It leaves one every 100 ms while `roomsOfAccount` is 5, so the
  * snapshots catch it midway.
@@ -159,14 +159,14 @@ export class Version6Scenario {
 }
 
 /** Sends a message, and returns its ID. */
-async function sendForId(dialogue: Dialogue, command: string): Promise<string> {
+export async function sendForId(dialogue: Dialogue, command: string): Promise<string> {
   const reply = (await dialogue.ask(command)).join('\n');
   const [, id] = /^id=(\d+)/.exec(reply) ?? [];
   if (id === undefined) throw new Error(`${command}: ${reply}`);
   return id;
 }
 
-async function upload(dialogue: Dialogue): Promise<string> {
+export async function upload(dialogue: Dialogue): Promise<string> {
   const [url = ''] = /http:[^\s"]+/.exec((await dialogue.ask(`upload|${GIF.length}`)).join('\n')) ?? [];
   const response = await fetch(url, { method: 'POST', body: GIF });
   if (!response.ok) throw new Error(`upload: ${await response.text()}`);
