@@ -12,6 +12,7 @@ import { refusalsOf } from '../../../src/cli/replay/refusals.ts';
 import { replayRecording } from '../../../src/cli/replay/replay-recording.ts';
 import { buildDiagram } from '../../../src/cli/replay/diagram.ts';
 import type { Recording } from '../../../src/raft/driver/flight-recorder.ts';
+import { assertCovering } from '../../support/assert-covering.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { EVENT_KINDS, RandomSchedule } from '../core/support/random-schedule.ts';
 import { n1, n2, n3, n4, n5 } from '../core/support/server.ts';
@@ -59,7 +60,9 @@ it('replays and accepts recordings of random schedules, whole or one segment at 
       if (recordingSet === recordings && buildDiagram(replays, judgement) !== null) seen.add('diagram');
     }
   };
-  fc.assert(fc.property(choices, check), { numRuns: Math.max(randomRuns(120), 15), endOnFailure: true });
   // The schedules were not trivial: some took a snapshot, and some could be drawn as a diagram.
-  expect([...seen]).toEqual(expect.arrayContaining(['snapshot-taken', 'diagram']));
+  assertCovering(fc.property(choices, check), randomRuns(120), () => ({
+    snapshot: seen.has('snapshot-taken'),
+    diagram: seen.has('diagram'),
+  }));
 });

@@ -12,10 +12,14 @@ import { describe, expect, it } from 'vitest';
 import { EVENT_KINDS, RandomSchedule } from './support/random-schedule.ts';
 import { voters } from './support/memberships.ts';
 import { FIVE, n1, n2, n3, n4, n5 } from './support/server.ts';
+import { assertCovering } from '../../support/assert-covering.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 
-/** With fewer than 40 runs, it can happen that no snapshot is ever installed. */
-const RUNS = Math.max(randomRuns(80), 40);
+const RUNS = randomRuns(80);
+
+/** Returns for each kind of event whether it has happened. */
+const happened = (counts: Readonly<Record<string, number>>) =>
+  Object.fromEntries(Object.entries(counts).map(([kind, count]) => [kind, count > 0]));
 
 const choices = fc.array(fc.noBias(fc.nat(EVENT_KINDS * 1000)), {
   minLength: 300,
@@ -39,9 +43,8 @@ describe('random schedules with compaction, membership changes and lost disks', 
       seen.installed += safety.snapshotsInstalled;
       seen.changed += safety.membershipsCommitted;
     };
-    fc.assert(fc.property(choices, check), { numRuns: RUNS, endOnFailure: true });
     // An idle schedule is trivially safe, so check that each kind of event happened.
-    expect(Object.entries(seen).filter(([, count]) => count === 0)).toEqual([]);
+    assertCovering(fc.property(choices, check), RUNS, () => happened(seen));
   });
 
   it('stay safe when five voters shrink to one and regrow, and removed members are re-added', () => {
@@ -54,8 +57,7 @@ describe('random schedules with compaction, membership changes and lost disks', 
       if (sizes.includes(1) && Math.max(...sizes.slice(sizes.indexOf(1))) >= 3) seen.regrown += 1;
       seen.readded += readded;
     };
-    fc.assert(fc.property(choices, check), { numRuns: RUNS, endOnFailure: true });
-    expect(Math.min(seen.regrown, seen.readded)).toBeGreaterThan(0);
+    assertCovering(fc.property(choices, check), RUNS, () => happened(seen));
   });
 
   it('allow the only remaining voter to elect itself when it suspects its old leader', () => {
@@ -79,7 +81,6 @@ describe('random schedules with compaction, membership changes and lost disks', 
       schedule.safety.check();
       seen.commits += schedule.safety.committedCount;
     };
-    fc.assert(fc.property(choices, check), { numRuns: Math.max(RUNS, 200) });
-    expect(seen.commits).toBeGreaterThan(0);
+    assertCovering(fc.property(choices, check), randomRuns(200), () => happened(seen));
   });
 });

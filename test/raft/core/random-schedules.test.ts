@@ -4,9 +4,10 @@
  */
 
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, it } from 'vitest';
 import { EVENT_KINDS, RandomSchedule, BASIC_EVENT_KINDS } from './support/random-schedule.ts';
 import { FIVE, THREE } from './support/server.ts';
+import { assertCovering } from '../../support/assert-covering.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 
 const RUNS = randomRuns(60);
@@ -32,8 +33,10 @@ describe('random schedules with lost, duplicated and reordered messages, crashes
       commits += schedule.safety.committedCount;
       schedule.heal();
     };
-    fc.assert(fc.property(choices, check), { numRuns: RUNS });
     // An idle schedule is trivially safe, so check that elections and commits happened.
-    expect([elections > RUNS, commits > RUNS]).toEqual([true, true]);
+    assertCovering(fc.property(choices, check), RUNS, (runs) => ({
+      elections: elections > runs,
+      commits: commits > runs,
+    }));
   });
 });
