@@ -4,6 +4,17 @@ import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer } from 'vitest/node';
 import type { TestSpecification } from 'vitest/node';
+import { SLOW_FILES } from './test/support/slow-files.ts';
+import { IS_DEEP } from './test/support/test-depth.ts';
+
+// Node parses these certificates at every start, and the tests start hundreds of processes. Only the test
+// that downloads Node.js needs them.
+process.env['REGISTRY_CA_CERTS'] ??= process.env['NODE_EXTRA_CA_CERTS'] ?? '';
+delete process.env['NODE_EXTRA_CA_CERTS'];
+
+/** Whether the command line has a filter or an option, as in `npm test -- test/web`. */
+const hasArguments = process.argv.slice(2).some((word) => word !== 'run' && !word.startsWith('--reporter='));
+const leftOut = IS_DEEP || hasArguments ? [] : SLOW_FILES;
 
 /**
  * Test files that use mocks. A mock must be set before its module loads, so these files cannot share loaded
@@ -62,10 +73,15 @@ export default defineConfig({
     projects: [
       {
         extends: true,
-        test: { name: 'shared', isolate: false, include: ['test/**/*.test.ts'], exclude: filesWithMocks },
+        test: {
+          name: 'shared',
+          isolate: false,
+          include: ['test/**/*.test.ts'],
+          exclude: [...filesWithMocks, ...leftOut],
+        },
       },
       { extends: true, test: { name: 'mocking', include: filesWithMocks } },
-      ...(process.env['TEST_DEPTH'] === 'deep' ? [HISTORY_FILE_PROJECT] : []),
+      ...(IS_DEEP ? [HISTORY_FILE_PROJECT] : []),
     ],
     coverage: {
       provider: 'v8',

@@ -107,10 +107,10 @@ describe.runIf(IS_DEEP)('documented proxy configurations', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it.concurrent.each(PROXIES)(
+  it.concurrent.for(PROXIES)(
     'pass a slow download and a slow upload of maximum size through $name',
-    async (proxy) => {
-      if (!isInstalled(proxy)) return console.warn(`No ${proxy.name}: its test is left out.`);
+    async (proxy, { skip }) => {
+      skip(!isInstalled(proxy), `${proxy.name} is not installed`);
       const [port = 0] = await ports.take(1);
       const proxyFolder = join(folder, proxy.name);
       mkdirSync(proxyFolder);

@@ -11,20 +11,26 @@ export const BIN = fileURLToPath(new URL('../../bin/conclave.js', import.meta.ur
  * command.
  */
 const IN_PROCESS_COMMANDS: ReadonlySet<string> = new Set([
+  'audit',
   'backup',
   'doctor',
   'init',
+  'invitations',
   'keys',
   'limits',
   'members',
+  'messages',
   'people',
   'rooms',
   'schema',
   'secret',
+  'settings',
   'snapshot',
+  'sso',
   'status',
   'transfer',
   'users',
+  'webhooks',
 ]);
 
 export interface CommandEnd {

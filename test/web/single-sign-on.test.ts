@@ -148,7 +148,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
     const chat = await Command.run(['chat'], cluster.folder, typed);
     expect(chat.stdout).toContain('user : ann is now logged in');
     expect(chat.stdout).toContain('an app password only logs in');
-    if (!hasIrssi) return;
+    if (!hasIrssi) return console.warn('No irssi or no tmux: the login with IRC is left out.');
     const folder = mkdtempSync(join(cluster.folder, 'irssi-'));
     const tmux = (...words: readonly string[]) => spawnSync('tmux', ['-S', join(folder, 'tmux'), ...words]);
     const { port = 0 } = cluster.node('n2').irc ?? {};

@@ -42,7 +42,12 @@ async function build(shared: string): Promise<void> {
     if (!/^(\.git|node_modules|test|data|coverage|.*\.deb)$/.test(name))
       cpSync(join(repository, name), join(clone, name), { recursive: true });
   symlinkSync(join(repository, 'node_modules'), join(clone, 'node_modules'));
-  const env = { ...process.env, DPKG_DEB_COMPRESSOR_TYPE: 'none', npm_config_prefer_offline: 'true' };
+  const env = {
+    ...process.env,
+    NODE_EXTRA_CA_CERTS: process.env['REGISTRY_CA_CERTS'] ?? '',
+    DPKG_DEB_COMPRESSOR_TYPE: 'none',
+    npm_config_prefer_offline: 'true',
+  };
   const script = `npm run pack:deb
     mv conclave_*.deb "$0/current.deb"
     dpkg-deb --raw-extract "$0/current.deb" next

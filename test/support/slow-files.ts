@@ -1,0 +1,36 @@
+/**
+ * The test files that a plain `npm test` leaves out. The deep run includes them, and so does any run with
+ * arguments, such as the subset that CI runs on newer versions of Node.
+ */
+export const SLOW_FILES: readonly string[] = [
+  // These repeat, with real processes, what the tests of chat, cli, client and transport check in one
+  // process.
+  ...[
+    'abuse-limits',
+    'administration-commands',
+    'config-typos',
+    'delete-messages',
+    'file-uploads',
+    'limits',
+    'monitoring',
+    'people-command',
+    'replay',
+    'tls',
+    'token-apis',
+    'upload-tickets',
+    'webhooks-and-push',
+  ].map((name) => `test/end-to-end/${name}.test.ts`),
+  'test/package/bot-examples.test.ts',
+  // Each starts another browser and cluster. chat-page.test.ts stays, and covers a failover in the browser.
+  ...[
+    'cluster/cluster-page',
+    'files',
+    'groups-and-rooms',
+    'message-text',
+    'slash-commands',
+    'webhooks-and-push',
+  ].map((name) => `test/web/${name}.test.ts`),
+  // These repeat the chat's commands in chats that take long to build.
+  'test/chat/caches/real-heap.test.ts',
+  'test/chat/fairness/fairness.test.ts',
+];
