@@ -9,7 +9,7 @@
  *    lazily, so that others start quickly.
  * 2. Use `queryCluster` for the nodes' status and `runRequest` for a route. Print with `printLines`, return
  *    an `EXIT` code, and throw a `CliError` with the fix.
- * 3. Build its text in a pure function such as `renderStatus`, and document it in docs/guides/operations.md.
+ * 3. Build its text in a pure function such as `renderStatus`, and run `npm run reference`.
  */
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
