@@ -85,9 +85,13 @@ export class NodeCore extends Raft {
     const effects = this.#recordedStep(coreInput);
     this.#leaders.observe(this.#termView);
     if (effects.length === 0) return effects;
-    return effects
-      .filter((effect) => !this.#cancelIfStale(effect))
-      .flatMap((effect) => this.#withNames(effect));
+    // V8 does not optimize `flatMap`, and this runs several times for each message.
+    const named: Effect[] = [];
+    for (const effect of effects) {
+      const withNames = this.#cancelIfStale(effect) ? null : this.#withNames(effect);
+      if (withNames !== null) named.push(withNames);
+    }
+    return named;
   }
 
   override get id(): NodeId {
@@ -202,27 +206,27 @@ export class NodeCore extends Raft {
   }
 
   /**
-   * Replaces the server IDs in an effect with node names. Drops a message to a folder that is no longer
-   * connected.
+   * Replaces the server IDs in an effect with node names. Returns null for a message to a folder that is no
+   * longer connected.
    */
-  #withNames(effect: Effect): readonly Effect[] {
+  #withNames(effect: Effect): Effect | null {
     switch (effect.kind) {
       case 'send':
-        return this.#usesSameFolder(effect.to) ? [{ ...effect, to: nodeOf(effect.to) }] : [];
+        return this.#usesSameFolder(effect.to) ? { ...effect, to: nodeOf(effect.to) } : null;
       case 'send-snapshot':
-        return [{ ...effect, to: nodeOf(effect.to) }];
+        return { ...effect, to: nodeOf(effect.to) };
       case 'role-changed':
       case 'proposal-refused':
-        return [{ ...effect, leader: nodeOrNull(effect.leader) }];
+        return { ...effect, leader: nodeOrNull(effect.leader) };
       case 'membership-changed':
-        return [{ ...effect, membership: this.membership }];
+        return { ...effect, membership: this.membership };
       case 'persist':
       case 'commit':
       case 'read-ready':
       case 'read-failed':
       case 'change-refused':
       case 'install-snapshot':
-        return [effect];
+        return effect;
       default:
         return effect satisfies never;
     }
