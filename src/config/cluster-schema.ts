@@ -111,7 +111,7 @@ export const StorageSchema = z
       min: 65_536,
       max: 17_179_869_184,
       description:
-        'Bytes of log after which a node takes a snapshot and truncates its log. The threshold is at least a quarter of the last snapshot, plus up to 50% jitter, and doubles while the node catches up. Lower values speed up starts; higher values reduce disk writes.',
+        'Bytes of log after which a node takes a snapshot and truncates its log. The threshold is at least a quarter of the last snapshot, plus up to 50% jitter, and doubles while the node catches up or is under heavy load. Lower values speed up starts; higher values reduce disk writes.',
     }).default(134_217_728),
     trailingBytes: wholeNumber({
       min: 0,

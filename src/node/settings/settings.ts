@@ -42,9 +42,10 @@ export function raftSettings({ timings, limits, storage }: ClusterConfig): RaftS
     splitsEntries: true,
     snapshots: {
       everyLogBytes: storage.snapshotBytes,
-      // For a large state, wait for a quarter of its size in new log, but at most for 3 s of applying.
+      // For a large state, wait for a quarter of its size in new log, or for 3 s of applying.
       logPerSnapshotByte: 1 / 4,
       everyApplyMs: 3_000,
+      heavyLoadShare: 1 / 20,
       jitter: 1 / 2,
       trailingBytes: storage.trailingBytes,
       chunkBytes: MAX_CHUNK_BYTES,

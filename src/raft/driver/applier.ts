@@ -356,7 +356,8 @@ export class ApplyTurn<Result> {
   #applyEntries(entries: readonly Entry[], time: Budget | null): void {
     const { core, applier, observer, listener, schedule, memory, settings, nowMs } = this.#parts;
     const from = logIndex(applier.appliedIndex + 1);
-    const beganMs = settings.snapshots.everyApplyMs === undefined ? null : nowMs();
+    const { everyApplyMs, heavyLoadShare } = settings.snapshots;
+    const beganMs = everyApplyMs === undefined && heavyLoadShare === undefined ? null : nowMs();
     // A turn that finishes a partly applied entry starts no other. Otherwise a busy node would never be
     // between entries, where snapshots are taken.
     const resumesEntry = applier.isMidEntry;

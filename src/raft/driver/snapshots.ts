@@ -23,8 +23,12 @@ import { SnapshotOutbox, SnapshotReceiver } from './snapshot-transfer.ts';
 
 /** A replica that has more committed entries than this still to apply is catching up. */
 const CATCHING_UP_ENTRIES = 64;
-/** While it catches up, the log size that triggers a snapshot is multiplied by this factor. */
-const CATCH_UP_FACTOR = 2;
+/** Multiplies the log size that triggers a snapshot, while a replica catches up or is under heavy load. */
+const BUSY_BYTES_FACTOR = 2;
+/** Multiplies the time of applying that triggers a snapshot, under heavy load. */
+const BUSY_TIME_FACTOR = 4;
+/** The period over which the load is measured. */
+const LOAD_PERIOD_MS = 500;
 /** The resolution of the random `jitter`. */
 const JITTER_STEPS = 1_024;
 /** The largest overhead of an entry in the log on disk. */
@@ -59,6 +63,9 @@ export class Snapshots<Result> {
   /** The fraction by which the next snapshot's thresholds are raised. See `SnapshotSettings.jitter`. */
   #jitter: number;
   #lastTookMs = 0;
+  /** The clock and the applier's `msSinceSnapshot` when the current `LOAD_PERIOD_MS` began. */
+  #loadPeriod = { beganMs: -Infinity, appliedMs: 0 };
+  #isUnderHeavyLoad = false;
 
   constructor(replica: Replica<Result>, parts: ReplicaParts<Result>) {
     this.#replica = replica;
@@ -177,6 +184,18 @@ export class Snapshots<Result> {
     this.#receiver.tick(this.#parts.settings.snapshots.stallTicks);
     if (this.#ticksUntilRetry !== null) this.#ticksUntilRetry = Math.max(0, this.#ticksUntilRetry - 1);
     this.#startupGraceTicks = Math.max(0, this.#startupGraceTicks - 1);
+    this.#measureLoad();
+  }
+
+  #measureLoad(): void {
+    const { applier, settings, nowMs } = this.#parts;
+    const { heavyLoadShare } = settings.snapshots;
+    if (heavyLoadShare === undefined) return;
+    const { beganMs, appliedMs } = this.#loadPeriod;
+    const endedMs = nowMs();
+    if (endedMs - beganMs < LOAD_PERIOD_MS) return;
+    this.#isUnderHeavyLoad = applier.msSinceSnapshot - appliedMs > heavyLoadShare * (endedMs - beganMs);
+    this.#loadPeriod = { beganMs: endedMs, appliedMs: applier.msSinceSnapshot };
   }
 
   /**
@@ -262,7 +281,7 @@ export class Snapshots<Result> {
     // A leader may be far behind with applying. A snapshot can replace the unreadable entry only once that is
     // applied.
     if (this.#hasUncoveredLogDamage && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)) return true;
-    const factor = this.#isCatchingUp ? CATCH_UP_FACTOR : 1;
+    const factor = this.#isCatchingUp || this.#isUnderHeavyLoad ? BUSY_BYTES_FACTOR : 1;
     if (applier.bytesSinceSnapshot >= this.#logBytesThreshold * factor) return true;
     return (
       this.#isApplyTimeReached && !this.#isCatchingUp && !this.#isStarting && this.#startupGraceTicks === 0
@@ -307,7 +326,8 @@ export class Snapshots<Result> {
   get #isApplyTimeReached(): boolean {
     const { applier, settings } = this.#parts;
     const { everyApplyMs = Infinity } = settings.snapshots;
-    return applier.msSinceSnapshot >= (1 + this.#jitter) * Math.max(everyApplyMs, this.#lastTookMs);
+    const factor = this.#isUnderHeavyLoad && !this.#isStarting ? BUSY_TIME_FACTOR : 1;
+    return applier.msSinceSnapshot >= factor * (1 + this.#jitter) * Math.max(everyApplyMs, this.#lastTookMs);
   }
 
   #drawJitter(): number {
@@ -403,6 +423,12 @@ export interface SnapshotSettings {
    * same entries. Small entries and costly commands reach this long before `everyLogBytes`. Default: never.
    */
   readonly everyApplyMs?: number;
+  /**
+   * While applying takes more than this share of the time, a snapshot waits for twice the log and four times
+   * the applying. It would slow the clients down, and a later one covers more. A crash under such load
+   * lengthens the next start accordingly. Default: a snapshot never waits.
+   */
+  readonly heavyLoadShare?: number;
   /**
    * Raises the thresholds of each snapshot by a random fraction up to this value. Otherwise nodes with the
    * same log would write their snapshots at the same time, and every majority would be busy.

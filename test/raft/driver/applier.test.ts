@@ -54,6 +54,54 @@ function beginEntry(cluster: MemoryCluster, slow: TestNode): void {
 const appliedBy = ({ machine }: TestNode): readonly string[] =>
   machine.bodies.map((body) => Buffer.from(body).toString());
 
+describe('snapshots under heavy load', () => {
+  const EVERY_COMMANDS = 200;
+  const byTime = { ...settings.snapshots, everyApplyMs: EVERY_COMMANDS * COMMAND_MS, heavyLoadShare: 1 / 20 };
+
+  /** Applies commands, with a pause after each. Returns how many of them each snapshot covers. */
+  function load(cluster: MemoryCluster, leader: TestNode, count: number, pauseMs: number): readonly number[] {
+    const { appliedIndex } = leader.node.snapshot();
+    for (let applied = 1; applied <= count; applied += 1) {
+      cluster.submit(leader, 'x');
+      cluster.runTicks(1);
+      cluster.advanceClock(pauseMs);
+    }
+    return snapshotIndexes(leader).map((index) => index - appliedIndex);
+  }
+
+  const snapshotIndexes = ({ events }: TestNode): readonly number[] =>
+    events.flatMap((event) => (event.kind === 'snapshot-taken' ? event.index : []));
+
+  it('waits for four times the applying, and no longer', () => {
+    const { cluster, leader } = startSlowCluster({ snapshots: byTime });
+    expect(load(cluster, leader, 5 * EVERY_COMMANDS, 0)).toEqual([4 * EVERY_COMMANDS]);
+  });
+
+  it('does not wait under a light load', () => {
+    const { cluster, leader } = startSlowCluster({ snapshots: byTime });
+    expect(load(cluster, leader, EVERY_COMMANDS + 10, 30 * COMMAND_MS)).toEqual([EVERY_COMMANDS]);
+  });
+
+  it('takes the postponed snapshot when the load ends', () => {
+    const { cluster, leader } = startSlowCluster({ snapshots: byTime });
+    expect(load(cluster, leader, 2 * EVERY_COMMANDS, 0)).toEqual([]);
+    for (let period = 1; period <= 2; period += 1) {
+      cluster.advanceClock(500);
+      cluster.runTicks(2);
+    }
+    expect(snapshotIndexes(leader)).toHaveLength(1);
+  });
+
+  it('waits for twice the log, and no longer', () => {
+    const firstSnapshotAt = (overrides: object): number => {
+      const snapshots = { ...settings.snapshots, everyLogBytes: 30_000, ...overrides };
+      const { cluster, leader } = startSlowCluster({ snapshots });
+      return load(cluster, leader, 1_000, 0)[0]!;
+    };
+    expect(firstSnapshotAt({ heavyLoadShare: 1 / 20 }) / firstSnapshotAt({})).toBeCloseTo(2, 1);
+  });
+});
+
 describe('snapshots with a slow state machine', () => {
   const snapshots = { ...settings.snapshots, everyApplyMs: 100 * COMMAND_MS };
 
