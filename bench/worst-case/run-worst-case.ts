@@ -43,13 +43,16 @@ export async function runWorstCase(say: (line: string) => void): Promise<readonl
 
 /**
  * Repeats the step, rotating through the actors, until one attempt stays within the limit. Returns the
- * longest turn of each attempt.
+ * longest turn of each attempt. Every actor makes at least one, because a later step may be repeated by any of
+ * them, and needs what this step creates, such as a webhook.
  */
 async function timeAttempts(walk: Walk, notes: PauseNotes, title: string, step: Step): Promise<number[]> {
   const turnsMs: number[] = [];
   const attemptsPerActor = UNREPEATABLE.has(title) ? 1 : ATTEMPTS_PER_ACTOR;
   const attempts = SINGLE_ATTEMPT.has(title) ? 1 : ACTORS.length * attemptsPerActor;
-  while (turnsMs.length < attempts && Math.min(...turnsMs) > LONGEST_TURN_MS) {
+  const needsAnother = (): boolean =>
+    turnsMs.length < ACTORS.length || Math.min(...turnsMs) > LONGEST_TURN_MS;
+  while (turnsMs.length < attempts && needsAnother()) {
     await walk.prepare(step, turnsMs.length);
     const notedBefore = notes.read().length;
     await walk.attempt(step, turnsMs.length);

@@ -15,7 +15,6 @@ export const UNREPEATABLE: ReadonlySet<string> = new Set([
   'DELETE /webhooks/:room/:name',
   'delete the last member',
   'confirming an email address',
-  'asking for a password link',
   'subscribing browsers',
   'delete',
   'a webhook with the most rooms',
@@ -27,4 +26,8 @@ export const UNREPEATABLE: ReadonlySet<string> = new Set([
 ]);
 
 /** The titles of the steps whose first attempt leaves nothing to do for any account. */
-export const SINGLE_ATTEMPT: ReadonlySet<string> = new Set(['POST /messages/delete']);
+export const SINGLE_ATTEMPT: ReadonlySet<string> = new Set([
+  'POST /messages/delete',
+  // This uses up the requests that are allowed from the benchmark's address.
+  'asking for a password link',
+]);
