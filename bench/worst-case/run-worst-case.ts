@@ -43,8 +43,8 @@ export async function runWorstCase(say: (line: string) => void): Promise<readonl
 
 /**
  * Repeats the step, rotating through the actors, until one attempt stays within the limit. Returns the
- * longest turn of each attempt. Every actor makes at least one, because a later step may be repeated by any of
- * them, and needs what this step creates, such as a webhook.
+ * longest turn of each attempt. Every actor makes at least one, because a later step may be repeated by any
+ * of them, and needs what this step creates, such as a webhook.
  */
 async function timeAttempts(walk: Walk, notes: PauseNotes, title: string, step: Step): Promise<number[]> {
   const turnsMs: number[] = [];
