@@ -16,6 +16,7 @@ export const RELEASES = [
   '0.5.1',
   '0.6.0',
   '0.6.1',
+  '0.7.0',
 ] as const;
 
 /** The entry point of a release, relative to the folder that it was unpacked into. */
