@@ -64,8 +64,9 @@ export default defineConfig({
     expect: { poll: { timeout: 120_000 } },
     // Many tests mostly wait for other processes. More workers would each load all modules again.
     maxWorkers: availableParallelism() + 1,
-    // A worker's test files share its memory, and some of it is never freed.
-    execArgv: ['--max-old-space-size=6144'],
+    // A worker's test files share its memory, and some of it is never freed. Simulations and properties
+    // allocate many short-lived objects, so a larger young generation saves collections.
+    execArgv: ['--max-old-space-size=6144', '--max-semi-space-size=64'],
     sequence: { sequencer: LongFilesFirst },
     globalSetup: 'test/support/build-bundle.ts',
     setupFiles: 'test/support/processor-time.ts',

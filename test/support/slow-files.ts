@@ -8,11 +8,17 @@ export const SLOW_FILES: readonly string[] = [
   ...[
     'abuse-limits',
     'administration-commands',
+    'backup',
     'config-typos',
+    'damaged-log',
     'delete-messages',
     'file-uploads',
+    'impostor-node',
     'limits',
+    'lost-data-folder',
+    'membership-changes',
     'monitoring',
+    'no-majority',
     'people-command',
     'replay',
     'tls',
@@ -20,7 +26,14 @@ export const SLOW_FILES: readonly string[] = [
     'upload-tickets',
     'webhooks-and-push',
   ].map((name) => `test/end-to-end/${name}.test.ts`),
+  // These build packages, or run whole programs against the libraries.
   'test/package/bot-examples.test.ts',
+  'test/package/examples.test.ts',
+  'test/package/npm-package.test.ts',
+  'test/releases/older-programs.test.ts',
+  // These run more simulated clusters. random-runs.test.ts, regressions.test.ts and replay.test.ts stay.
+  'test/simulation/scenarios.test.ts',
+  'test/cli/replay/faulty-nodes.test.ts',
   // Each starts another browser and cluster. chat-page.test.ts stays, and covers a failover in the browser.
   ...[
     'cluster/cluster-page',
