@@ -49,8 +49,12 @@ const HISTORY_FILE_PROJECT = {
 class LongFilesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
-    const rank = ({ moduleId }: TestSpecification): number =>
-      LONGEST.test(moduleId) ? 0 : LONG.test(moduleId) ? 1 : 2;
+    const rank = ({ moduleId, project }: TestSpecification): number => {
+      // A worker exits when the next file belongs to another project, and its successor loads and compiles
+      // all modules again. So each project runs in one piece.
+      if (project.name !== 'shared') return 0;
+      return LONGEST.test(moduleId) ? 1 : LONG.test(moduleId) ? 2 : 3;
+    };
     return sorted.toSorted((a, b) => rank(a) - rank(b));
   }
 }
