@@ -132,9 +132,10 @@ describe('log damage that a crash cannot cause', () => {
     'reports the offset if the log ends before its durable mark, and is repaired by peers',
     async () => {
       const logStart = await killVictim();
-      const { path, end, batches } = await readLogFile(cluster.dataDir(VICTIM));
-      const { start } = batches.at(-1) ?? { start: 0 };
-      const half = start + Math.floor((end - start) / 2);
+      const { path, end, markedEnd, batches } = await readLogFile(cluster.dataDir(VICTIM));
+      // The damage starts in the last marked batch. Damage after the mark would look like a torn tail.
+      const { start } = batches.findLast((batch) => batch.start < markedEnd) ?? { start: 0 };
+      const half = start + Math.floor((markedEnd - start) / 2);
       // Not zeros: the second half of a small record may be zeros already, and then nothing would be damaged.
       overwrite(path, half, new Uint8Array(end - half).fill(0xee));
       cluster.start(VICTIM);

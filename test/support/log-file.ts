@@ -12,6 +12,8 @@ export interface LogFile {
   readonly path: string;
   /** The offset at which the last record ends. */
   readonly end: number;
+  /** The offset up to which the durable mark reaches. A killed node may not have marked its last batch. */
+  readonly markedEnd: number;
   readonly batches: readonly FoundBatch[];
   /** The bytes of a valid batch that could be appended next. */
   readonly nextBatch: Uint8Array;
@@ -22,7 +24,7 @@ export async function readLogFile(folder: string): Promise<LogFile> {
   try {
     const identity = readIdentity(disk);
     if (identity === null) throw new Error(`${folder} has no identity`);
-    const { current, end, highestBatch, log } = recoverLog({
+    const { current, end, highestBatch, log, unmarked } = recoverLog({
       disk,
       folderIds: [identity.folderId, ...identity.pastFolderIds],
       snapshot: scanSnapshots(disk).newest?.meta ?? null,
@@ -34,7 +36,13 @@ export async function readLogFile(folder: string): Promise<LogFile> {
     readSegment(readFileSync(path), current.identity, 0, (batch) => batches.push(batch));
     const stamp = { identity: current.identity, batch: highestBatch + 1, previousBatch: end.batch };
     const { chunks } = encodeBatch([encodeBody({ kind: 'entry', entry })], stamp);
-    return { path, end: current.position, batches, nextBatch: Buffer.concat(chunks) };
+    return {
+      path,
+      end: current.position,
+      markedEnd: unmarked.from,
+      batches,
+      nextBatch: Buffer.concat(chunks),
+    };
   } finally {
     await disk.close();
   }
