@@ -1,6 +1,6 @@
 /*
  * The operators' HTTP API. `addAdminRoutes` adds all of it. This file implements the routes for cluster
- * membership, limits and backups, and the neighboring `…-routes.ts` files implement the rest.
+ * membership and limits, and the neighboring `…-routes.ts` files implement the rest.
  * "Chat rules" are the versioned code that decides commands. A cluster gains features when `conclave upgrade`
  * raises its version of them.
  * To add a route, follow `GET /limits`:
@@ -11,21 +11,21 @@
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
-import { Readable } from 'node:stream';
-import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { AdminAnswer, AdminRequest } from '../../../raft/driver/membership-policy.ts';
 import type { AdminSource } from './admin-source.ts';
 import { NewMemberBody, NodeName, EmptyBody, TransferBody, explainBody, badRequest } from './admin-bodies.ts';
 import { NO_MAJORITY, OUTCOME_UNKNOWN, refusalOf, send, type AdminReply } from './admin-replies.ts';
 import { ADMIN_TIMEOUT_MS, withCallbackTimeout, withKeepAlive } from '../timeouts.ts';
 import { admits } from './admin-guard.ts';
-import { limitsAuditEntry, type AuditNote } from './audit-notes.ts';
+import { limitsAuditEntry } from './audit-notes.ts';
+import { addBackupRoute } from './backup-routes.ts';
 import { addImportRoutes } from './import-routes.ts';
 import { addMessageRoutes } from './message-routes.ts';
-import { PeopleRequests, addPeopleRoutes, backupAuditEntry } from './people-routes.ts';
+import { addPeopleRoutes } from './people-routes.ts';
 import { addSettingsRoute } from './settings-routes.ts';
 import { addReplayRoutes } from './replay-routes.ts';
-import type { SnapshotFile } from '../../../raft/storage/stores.ts';
+import { writeAuditEntry } from './write-audit-entry.ts';
 import {
   CHAT_LIMITS,
   limitChat,
@@ -359,66 +359,3 @@ async function applyChanges(source: AdminSource, changes: readonly Change[]): Pr
 /** Lists every chat limit, with null for those that stay unchanged. */
 const chatChanges = (values: Readonly<Record<string, number>>): ChatLimitChanges =>
   Object.fromEntries(CHAT_LIMITS.map((name) => [name, values[name] ?? null])) as unknown as ChatLimitChanges;
-
-const CHUNK_BYTES = 256 * 1_024;
-/** How long the client may stop reading a backup, for example because of a slow disk. */
-const BACKUP_IDLE_TIMEOUT_MS = 120_000;
-/** A pause after each chunk, so that chat traffic has priority. It limits a backup to 16 MB/s. */
-const PAUSE_MS = 16;
-
-/**
- * `GET /backup` streams a snapshot of the whole chat. It contains every message, so only operators may fetch
- * it. `openBackup` returns either the open file or a string that says why there is none.
- */
-function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
-  // A HEAD request would cause the whole snapshot to be written.
-  app.get('/backup', { ...admits('operators'), exposeHeadRoute: false }, async (request, reply) => {
-    source.logRequest(request.operator, 'GET /backup');
-    const file = await withKeepAlive(reply, async () => {
-      const opened = await source.openBackup();
-      if (typeof opened === 'object') await writeAuditEntry(source, backupAuditEntry(request.operator));
-      return opened;
-    });
-    if (typeof file !== 'object') return send(reply, { code: 'refused', message: file });
-    request.raw.socket.setTimeout(BACKUP_IDLE_TIMEOUT_MS);
-    reply.header('content-type', 'application/octet-stream').header('content-length', file.stored.bytes);
-    return reply.send(Readable.from(chunksOf(file), { objectMode: false }));
-  });
-}
-
-/**
- * Records an action in the audit log. Ignores failures, because a backup is needed most when the cluster
- * cannot write. The node logs the action in any case.
- */
-async function writeAuditEntry(
-  { people, ...source }: AdminSource,
-  { operator, command }: AuditNote,
-): Promise<void> {
-  if (people.views() === null) return;
-  await new PeopleRequests(people, source).submit(operator, command);
-}
-
-/**
- * Streams a snapshot file at a limited rate, then closes it. A damaged file ends the response early, so that
- * the client notices.
- */
-async function* chunksOf(file: SnapshotFile): AsyncGenerator<Uint8Array> {
-  const { bytes } = file.stored;
-  try {
-    for (let offset = 0; offset < bytes; offset += CHUNK_BYTES) {
-      yield await readChunk(file, offset, Math.min(CHUNK_BYTES, bytes - offset));
-      await sleep(PAUSE_MS);
-    }
-  } finally {
-    file.close();
-  }
-}
-
-function readChunk(file: SnapshotFile, offset: number, bytes: number): Promise<Uint8Array> {
-  return new Promise((resolve, reject) => {
-    file.read(offset, bytes, (error, chunk) => {
-      if (chunk === null) reject(error ?? new Error('nothing was read'));
-      else resolve(chunk);
-    });
-  });
-}
