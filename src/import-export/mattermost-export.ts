@@ -1,4 +1,5 @@
 import { visibleText } from '../chat/text/visible-text.ts';
+import { asNumber } from '../chat/text/webhook-fields.ts';
 import {
   ArchiveError,
   ArchiveNotes,
@@ -285,7 +286,7 @@ class DirectoryBuilder {
     const conclaveProps = fieldsOf(record['conclave']);
     // `conclave export` writes a group conversation as a channel with the property `talk`.
     const isGroup = conclaveProps['talk'] === true;
-    const isArchived = Number(record['deleted_at'] ?? record['delete_at'] ?? 0) > 0;
+    const isArchived = asNumber(record['deleted_at'] ?? record['delete_at'] ?? 0) > 0;
     // A channel's name is part of a URL. If the display name has no Latin letters, Mattermost generates 26
     // random characters instead, and the display name makes the better room name.
     const usesTitle = title !== '' && (this.isConclaveExport || /^[a-z0-9]{26}$/.test(channelName));
@@ -357,7 +358,7 @@ class DirectoryBuilder {
 
 /** Classifies a user as deactivated (`left`), a guest, external, or a regular member (`here`). */
 function categoryOf(user: Fields, teams: readonly Fields[]): ArchivePerson['category'] {
-  if (Number(user['delete_at'] ?? 0) > 0) return 'left';
+  if (asNumber(user['delete_at'] ?? 0) > 0) return 'left';
   const isTeamGuest = teams.length > 0 && teams.every((team) => hasRole(team, 'team_guest'));
   if (isTeamGuest || hasRole(user, 'system_guest')) return 'guest';
   // A user of another server in a shared channel is called name:server.

@@ -1,6 +1,7 @@
 import { normalizeEmoji } from '../chat/text/letters.ts';
 import { replaceMentions } from '../chat/text/mentions.ts';
 import { slackText } from '../chat/text/slack-text.ts';
+import { asNumber } from '../chat/text/webhook-fields.ts';
 import {
   MAX_CHARACTERS,
   addMessage,
@@ -80,7 +81,7 @@ const MAY_HAVE_CODE = /`|~~~|^(?: {4}|\t)/m;
 const convertAttachedText = (text: string): string =>
   MAY_HAVE_CODE.test(text) ? text : slackText({ text }, MAX_CHARACTERS);
 
-const timeOf = (post: Fields): number => Math.floor(Number(post['create_at'])) || 0;
+const timeOf = (post: Fields): number => Math.floor(asNumber(post['create_at'])) || 0;
 
 /** An earlier time was probably written in seconds. */
 const MIN_TIME_MS = Date.UTC(1990, 0);
@@ -148,7 +149,7 @@ export class PostReader {
       this.#notes.addMalformed(where, 'has a time before 1990: create_at must be in milliseconds');
       return -1;
     }
-    if (textOf(post['type']).startsWith('system_') || Number(post['delete_at'] ?? 0) > 0) return -1;
+    if (textOf(post['type']).startsWith('system_') || asNumber(post['delete_at'] ?? 0) > 0) return -1;
     const lines = this.#linesOf(post, team, atMs, replyTo !== -1);
     if (lines.length === 0) this.#notes.addMalformed(where, 'is empty');
     return addMessage(this.#sink, room, lines, replyTo);
@@ -166,7 +167,7 @@ export class PostReader {
       (isAutomated ? textOf(props['override_username']) || textOf(props['webhook_display_name']) : '') ||
       (person?.name ?? textOf(post['user']));
     const isNotice = isAutomated || this.#conclaveProps(post)['kind'] === 'notice';
-    const userKind = Number(post['edit_at'] ?? 0) > 0 ? 'edited' : 'text';
+    const userKind = asNumber(post['edit_at'] ?? 0) > 0 ? 'edited' : 'text';
     const kind = isNotice ? 'notice' : userKind;
     const files = listOf(post['attachments']).flatMap((it) => this.#fileAt(textOf(fieldsOf(it)['path'])));
     const texts = [...splitText(this.#textOf(post, props, team))].filter((text) => text.trim() !== '');

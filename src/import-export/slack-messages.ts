@@ -1,6 +1,7 @@
 import { breakAfterFences } from '../chat/text/slack-fences.ts';
 import { BOLD, STRIKETHROUGH } from '../chat/text/slack-marks.ts';
 import { isObject, referenceIn, asText, slackText, unescaped } from '../chat/text/slack-text.ts';
+import { asNumber } from '../chat/text/webhook-fields.ts';
 import {
   ArchiveNotes,
   MAX_CHARACTERS,
@@ -346,7 +347,7 @@ const isLinkPreview = (attachment: Fields): boolean =>
 const fileIn = (file: Fields, id: string): Pick<ArchiveFile, 'id' | 'name' | 'bytes'> => ({
   id,
   name: textOf(file['name']) || textOf(file['title']) || 'file',
-  bytes: Number(file['size']) || 0,
+  bytes: asNumber(file['size']) || 0,
 });
 
 function botName(message: Fields, person: ArchivePerson | undefined): string {

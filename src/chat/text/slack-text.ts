@@ -10,6 +10,7 @@ import { HERE } from './mentions.ts';
 import { breakAfterFencesExceptLanguages } from './slack-fences.ts';
 import { BOLD } from './slack-marks.ts';
 import {
+  asNumber,
   colorMark,
   headlineOf,
   isObject,
@@ -24,7 +25,7 @@ export { isObject };
  * The maximum number of JSON objects and keys ("parts") read from one body, even if they contain no text.
  * Slack allows a few hundred.
  */
-const MAX_PARTS = 2_000;
+export const MAX_PARTS = 2_000;
 /** The maximum number of fields read from one block, which is more than any Slack block has. */
 const MAX_KEYS = 50;
 /** The maximum nesting depth, which is deeper than any Slack block. */
@@ -398,7 +399,7 @@ function containsAllWords(haystack: readonly string[], needles: readonly string[
 /** Matches what Slack adds when it generates a text from blocks: list numbers and the names of controls. */
 const GENERATED = /^ {0,24}\w{1,4}\. |\bbutton\b|\bwith interactive elements\b/gm;
 
-const toCount = (value: unknown): number => Math.max(0, Math.floor(Number(value)) || 0);
+const toCount = (value: unknown): number => Math.max(0, Math.floor(asNumber(value)) || 0);
 
 /* Slack's inline markup: `<https://…|words>`, `<!channel>`, `&lt;`. */
 
@@ -512,7 +513,7 @@ function elementText(element: Fields): string {
     case 'color':
       return asText(element['value']);
     case 'date':
-      return asText(element['fallback']) || dateOf(Number(element['timestamp']));
+      return asText(element['fallback']) || dateOf(asNumber(element['timestamp']));
     default:
       return asText(text);
   }

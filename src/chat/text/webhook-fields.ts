@@ -5,6 +5,9 @@ export type Fields = Readonly<Record<string, unknown>>;
 
 export const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
 
+/** Like `Number`, which throws for a JSON object whose `toString` is no function. An object gives NaN. */
+export const asNumber = (value: unknown): number => (isObject(value) ? NaN : Number(value));
+
 /** Slack's fields that hold no text. */
 const SETTING =
   /^(?:channel|username|icon_\w+|as_user|parse|link_names|mrkdwn\w*|unfurl_\w+|thread_ts|reply_broadcast|response_type|replace_original|delete_original|type|ts|color)$/;
