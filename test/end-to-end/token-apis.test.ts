@@ -168,7 +168,9 @@ describe("Slack's client", () => {
     await expect(slack(SINGLE).files.completeUploadExternal({ files })).rejects.toMatchObject({
       data: { error: 'file_not_found' },
     });
-    for (const node of ['n3', 'n1']) await slack(CODE, node).files.completeUploadExternal({ files });
+    await expect(slack().files.completeUploadExternal({ files })).rejects.toThrow('channel_not_found');
+    for (const node of ['n3', 'n1'])
+      await slack(CODE, node).files.completeUploadExternal({ files, channel_id: 'ops' });
     expect(await lastLine('#ops')).toMatch(new RegExp(`/files/${id}/a.txt$`));
     await expect(slack(SINGLE).files.completeUploadExternal({ files })).rejects.toThrow('file_not_found');
   });

@@ -5,11 +5,14 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { FILE_ID } from '../../chat/commands/file.ts';
 import { MAX_FILES } from '../../chat/commands/files.ts';
+import { isObject } from '../../chat/text/webhook-fields.ts';
 import { admits } from './admin/admin-guard.ts';
 import { isForm } from './file-routes.ts';
 import { chunksOf, readText, readWithFiles, validated } from './webhook-bodies.ts';
+import { channelsIn } from './webhook-channels.ts';
 import { HookError, onHookError } from './webhook-errors.ts';
 import { decode } from './webhook-forms.ts';
+import { withApiKeys } from './webhook-keys.ts';
 import { bearerToken, type HookPoster, type Sender } from './webhook-poster.ts';
 import { messageText, parseLenientJson } from './webhook-text.ts';
 
@@ -59,7 +62,10 @@ const POST = z.object(
     props: z.object({ attachments: z.unknown().optional() }).nullish(),
     // The length is checked first, so that a long list is not validated.
     file_ids: z
-      .custom((list) => Object(list).length <= MAX_FILES, `must list ${MAX_FILES} files at most`)
+      .custom(
+        (list) => Array.isArray(list) && list.length <= MAX_FILES,
+        `must list ${MAX_FILES} files at most`,
+      )
       .pipe(z.array(z.string().regex(FILE_ID, 'must be the ID of an upload')))
       .nullish(),
   },
@@ -67,8 +73,7 @@ const POST = z.object(
 );
 const FILE_NAME = z.object({ filename: z.string({ error: 'name the file in the query, or send a form' }) });
 
-async function describeBot(poster: HookPoster, sender: Sender): Promise<object> {
-  await poster.checkActive(sender);
+async function describeBot(_poster: HookPoster, sender: Sender): Promise<object> {
   const { index, name } = sender.bot;
   const profile = { first_name: '', last_name: '', nickname: '', email: '' };
   return {
@@ -83,13 +88,18 @@ async function describeBot(poster: HookPoster, sender: Sender): Promise<object> 
 
 async function createPost(poster: HookPoster, sender: Sender): Promise<object> {
   const json = decode(await readText(sender.request), sender.request.headers['content-type'] ?? '');
-  const body = validated(POST, parseLenientJson(json));
-  const message = messageText(body.message, { attachments: body.props?.attachments }, poster.isAccount);
+  const parsed = parseLenientJson(json);
+  const args = isObject(parsed) ? withApiKeys(parsed) : null;
+  const body = validated(POST, args);
+
+  const props = withApiKeys({ attachments: body.props?.attachments });
+  const message = messageText(body.message, props, poster.isAccount);
   const fileIds = body.file_ids ?? [];
   const rootId = Number(/^p(\d{25})$/.exec(body.root_id)?.[1] ?? 0);
   const posted = await poster.post(sender, {
     text: message,
     channel: body.channel_id,
+    namedChannels: channelsIn(args ?? {}),
     thread: body.root_id === '' ? undefined : { id: rootId, isBroadcast: false, isRequired: true },
     files: await poster.findUploads(sender, fileIds),
   });

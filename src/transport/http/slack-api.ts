@@ -10,15 +10,11 @@ import { isObject, type Fields } from '../../chat/text/webhook-fields.ts';
 import { admits } from './admin/admin-guard.ts';
 import { isForm } from './file-routes.ts';
 import { badForm, readText, validated } from './webhook-bodies.ts';
+import { channelsIn } from './webhook-channels.ts';
 import { HookError, onHookError } from './webhook-errors.ts';
 import { decode, formFields, multipartForm, MAX_FIELDS } from './webhook-forms.ts';
-import {
-  bearerToken,
-  directMessageError,
-  type HookPoster,
-  type Sender,
-  type Thread,
-} from './webhook-poster.ts';
+import { withApiKeys } from './webhook-keys.ts';
+import { bearerToken, type HookPoster, type Sender, type Thread } from './webhook-poster.ts';
 import { messageText, parseLenientJson } from './webhook-text.ts';
 
 type Method = (poster: HookPoster, sender: Sender, args: Fields) => Promise<object>;
@@ -56,7 +52,7 @@ export function addSlackRoute(routes: FastifyInstance, poster: HookPoster): void
       const bearer = token === '' ? null : await poster.authorize(request, token);
       const args = { ...Object(request.query), ...(await argumentsIn(request)) } as Fields;
       const sender = bearer ?? (await poster.authorize(request, validated(TOKEN, args).token));
-      return { ok: true, ...(await method(poster, sender, args)) };
+      return { ok: true, ...(await method(poster, sender, withApiKeys(args))) };
     },
   });
 }
@@ -99,7 +95,7 @@ const FILE = z.object({ id: z.string().regex(FILE_ID, 'must be the file_id of an
 const COMPLETION = z.object({
   // The length is checked first, so that a long list is not validated.
   files: LIST.pipe(
-    z.custom((list) => Object(list).length <= MAX_FILES, `must list 1 to ${MAX_FILES} files`),
+    z.custom((list) => Array.isArray(list) && list.length <= MAX_FILES, `must list 1 to ${MAX_FILES} files`),
   ).pipe(z.array(FILE).min(1)),
   channel_id: TEXT,
   channels: TEXT.refine((names) => !names.includes(','), 'must be one room; upload the file for each room'),
@@ -108,12 +104,6 @@ const COMPLETION = z.object({
 });
 
 const slackId = (prefix: string, index: number): string => `${prefix}${String(index).padStart(10, '0')}`;
-
-/** Slack sends a message with a user's ID as its `channel` to that user alone. */
-function checkedChannel(channel: string): string {
-  if (/^[UWD]\d[\dA-Z]{7,10}$/.test(channel)) throw directMessageError();
-  return channel;
-}
 
 /** Reads `thread_ts`. The `ts` of a post is its time in seconds, a period, and its ID. */
 export function threadOfTs({ thread_ts: ts, reply_broadcast: broadcast }: Fields): Thread | undefined {
@@ -124,7 +114,6 @@ export function threadOfTs({ thread_ts: ts, reply_broadcast: broadcast }: Fields
 }
 
 async function testAuth(poster: HookPoster, sender: Sender): Promise<object> {
-  await poster.checkActive(sender);
   const { index, name } = sender.bot;
   const team = { url: `${poster.siteFor(sender)}/`, team: 'Conclave', team_id: slackId('T', 1) };
   return { ...team, user: name, user_id: slackId('U', index), bot_id: slackId('B', index) };
@@ -134,7 +123,8 @@ async function postMessage(poster: HookPoster, sender: Sender, args: Fields): Pr
   const { channel, markdown_text: markdown, ...message } = validated(MESSAGE, args);
   const text = messageText(markdown, message, poster.isAccount);
   const thread = threadOfTs(args);
-  const posted = await poster.post(sender, { text, channel: checkedChannel(channel), thread });
+  const namedChannels = channelsIn(args);
+  const posted = await poster.post(sender, { text, channel, namedChannels, thread });
   const ts = `${Math.floor(posted.wallTimeMs / 1_000)}.${String(posted.id).padStart(6, '0')}`;
   const { index, name } = sender.bot;
   const author = { user: slackId('U', index), bot_id: slackId('B', index), username: hookOf(name) };
@@ -169,7 +159,10 @@ async function completeUpload(poster: HookPoster, sender: Sender, args: Fields):
   const titles = described.flatMap(({ name, title }) => (sanitizeFileName(title) === name ? [] : title));
   await poster.post(sender, {
     text: messageText(titles.join('\n'), { text, blocks }, poster.isAccount),
-    channel: checkedChannel(id || channels),
+    channel: id || channels,
+    namedChannels: channelsIn(args),
+    // On Slack, an upload without a channel stays private.
+    needsChannel: true,
     thread: threadOfTs(args),
     files: uploads,
   });

@@ -8,15 +8,25 @@ import { isUtf8 } from 'node:buffer';
 import { Busboy } from '@fastify/busboy';
 import { decodeText } from '../../config/config-error.ts';
 import { isCredential, type Fields } from '../../chat/text/webhook-fields.ts';
+import { channelsInForm, isChannelField } from './webhook-channels.ts';
+import { hookKey } from './webhook-keys.ts';
 
 export type Form = ReadonlyArray<readonly [name: string, value: string]>;
 
 /** Why a body is not posted. */
-export type BodyFault = 'file' | 'bad-form' | 'direct-message';
+export type BodyFault = 'file' | 'bad-form';
+
+export interface TextBody {
+  readonly kind: 'text';
+  readonly text: string;
+  /** Slack's fields that are no text, such as `channel`. */
+  readonly settings?: Fields | undefined;
+  /** Every channel that the body names. Only the one in `settings` chooses the room. */
+  readonly channels?: readonly string[];
+}
 
 export type Body =
-  /** `settings` has Slack's fields that are no text, such as `channel`. */
-  | { readonly kind: 'text'; readonly text: string; readonly settings?: Fields | undefined }
+  | TextBody
   | { readonly kind: 'form'; readonly form: Form }
   | { readonly kind: 'refused'; readonly why: BodyFault };
 
@@ -72,7 +82,7 @@ export function formFields(text: string, contentType: string): Form {
   return text.split(SEPARATOR, MAX_FIELDS + 1).map((field) => {
     const [, name = '', value = ''] = FIELD.exec(field) ?? [];
     // A sender that leaves spaces in a text means its plus signs literally.
-    const hasLiteralPlus = name !== 'payload' && value.includes(' ');
+    const hasLiteralPlus = hookKey(name) !== 'payload' && value.includes(' ');
     return [
       percentDecoded(name, contentType),
       percentDecoded(hasLiteralPlus ? value.replaceAll('+', '%2B') : value, contentType),
@@ -91,9 +101,10 @@ function urlEncodedForm(text: string, contentType: string): Body | null {
   const isEncoded = !/\s|&(?![^&=]{1,64}=|$)/.test(text.trim());
   // Detects a log line that contains a URL. In `level=error url=https://example.com/?a=1&text=b`, the fields
   // belong to the URL.
-  const isLogLine = /^(?!text=|payload=)[^\s&]*\s[^&?]*\?[^\s&?]+&/.test(text);
+  const isLogLine = /^(?!text=|payload=)[^\s&]*\s[^&?]*\?[^\s&?]+&/i.test(text);
   const provesForm = ([name]: Form[number]): boolean =>
-    (!isLogLine && (name === 'payload' || (name === 'text' && !/^text\/plain/i.test(contentType)))) ||
+    (!isLogLine &&
+      (hookKey(name) === 'payload' || (hookKey(name) === 'text' && !/^text\/plain/i.test(contentType)))) ||
     (isEncoded && isCredential(name));
   if (!form.some(provesForm)) return null;
   return form.length > MAX_FIELDS ? { kind: 'refused', why: 'bad-form' } : { kind: 'form', form };
@@ -106,29 +117,25 @@ function urlEncodedForm(text: string, contentType: string): Body | null {
  */
 const JOINED_FIELD = /\?\w[^\s"]*|&([\w.%[\]-]{1,64})=([^\s&]*)(?=&|\s*$)/g;
 
-/**
- * Returns plain text without any credential that was appended as a field. Refuses it if an appended `channel`
- * names a user.
- */
+/** Returns plain text without any credential that was appended as a field. Reads an appended `channel`. */
 function plainText(body: string): Body {
   // A body that begins and ends like JSON has no appended field.
   if (/^\s*[{[]/.test(body) && /[}\]]\s*$/.test(body)) return { kind: 'text', text: body };
-  let isForUser = false;
-  let settings: Fields | undefined;
+
+  const appended: Form[number][] = [];
   // The extra `&` lets a field at the very start match too. It is sliced off below.
   const text = `&${body}`.replace(JOINED_FIELD, (field, name = '', value = '') => {
-    if (name === 'channel') settings = { channel: percentDecoded(value, '') };
-    isForUser ||= isUser(settings?.['channel']);
+    if (isChannelField(name)) appended.push([hookKey(name), percentDecoded(value, '')]);
     return isCredential(name) ? '' : field;
   });
-  return isForUser
-    ? { kind: 'refused', why: 'direct-message' }
-    : { kind: 'text', text: text.slice(1), settings };
-}
 
-/** Whether the value of the field `channel` names a user, as in `@ann`. */
-export const isUser = (channel: unknown): boolean =>
-  typeof channel === 'string' && channel.trimStart().startsWith('@');
+  return {
+    kind: 'text',
+    text: text.slice(1),
+    settings: Object.fromEntries(appended),
+    channels: channelsInForm(appended),
+  };
+}
 
 const SPACE = 0x20;
 const PERCENT = 0x25;

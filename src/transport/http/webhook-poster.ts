@@ -3,6 +3,7 @@
  * only credential. The cluster stores its hash, the `key`. Failures are thrown as `HookError`.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { FastifyRequest } from 'fastify';
 import type { ConversationIndex, MessageId } from '../../chat/ids.ts';
 import type { StoredFile } from '../../chat/state/message-metadata.ts';
@@ -28,8 +29,8 @@ import type { ClientAddresses } from './http-gate.ts';
 import { KeyedRateLimiter } from './http-limits.ts';
 import { CATCH_UP_TIMEOUT_MS, withCallbackTimeout } from './timeouts.ts';
 import type { FileReceiver } from './webhook-bodies.ts';
+import { isMention, looksLikePerson } from './webhook-channels.ts';
 import { HookError, refusalError } from './webhook-errors.ts';
-import { isUser } from './webhook-forms.ts';
 
 /** What the routes need of the node. */
 export interface HookSource {
@@ -58,6 +59,10 @@ export interface Post {
   readonly text: string;
   /** A room's name, or an ID from a response. Empty for the first room. */
   readonly channel: string;
+  /** Every channel that the request names anywhere. The post is refused if one of them is a person. */
+  readonly namedChannels: readonly string[];
+  /** Whether an empty `channel` is refused if the webhook has several rooms. */
+  readonly needsChannel?: true;
   /** Whether an unknown `channel` means the first room even if the webhook has several. */
   readonly isLenient?: true;
   readonly thread?: Thread | undefined;
@@ -90,13 +95,15 @@ export interface Posted {
  * posted.
  */
 const POST_TIMEOUT_MS = 6_000;
+/** How often a node catches up for all addresses that are over their limit of unknown codes. */
+const SHARED_CATCH_UP_MS = 100;
 /** A room's ID in both APIs: `C`, and its index with leading zeros. */
 const ROOM_ID = /^c(0\d{9,24})$/i;
 
 const unreachable = (): HookError =>
   new HookError('unavailable', 'Nothing was posted: the node could not reach the others.');
 
-export const directMessageError = (): HookError =>
+const directMessageError = (): HookError =>
   new HookError(
     'no-room',
     'Nothing was posted: a webhook cannot send a direct message. To post to its room, remove "channel".',
@@ -105,11 +112,13 @@ export const directMessageError = (): HookError =>
 export class HookPoster {
   readonly #source: HookSource;
   readonly #addresses: ClientAddresses;
-  /** Per address, 20 wrong codes at once and then one per second. */
+  /** Per address, the unknown codes that get a catch-up of their own: 20 at once, and then one per second. */
   readonly #wrongCodes = new KeyedRateLimiter(20, 1);
   /** Per webhook, twice the chat's own limit. The chat refuses excess posts, but parsing them takes time. */
   readonly #requests = new KeyedRateLimiter(2 * MAX_BURST, 2);
   readonly #catchUps = new WeakMap<FastifyRequest, Promise<boolean>>();
+  /** The next shared catch-up, until it starts. */
+  #nextSharedCatchUp: Promise<boolean> | null = null;
 
   constructor(source: HookSource, addresses: ClientAddresses) {
     this.#source = source;
@@ -118,26 +127,54 @@ export class HookPoster {
 
   readonly isAccount = (name: string): boolean => this.#source.views()?.hasAccount(name) === true;
 
-  /** Checks the code and the rate limits. Call it before the body is read, unless the code is in the body. */
+  /**
+   * Checks the code, its rate limit, and that the webhook is on. Call it before the body is read, unless the
+   * code is in the body.
+   */
   async authorize(request: FastifyRequest, code: string): Promise<Sender> {
     if (code === '') throw new HookError('no-token', 'Send the code of a webhook as the bearer token.');
-    const address = rateLimitKey(this.#addresses.of(request.raw));
-    const nowMs = performance.now();
-    if (this.#wrongCodes.isLimited(address, nowMs))
-      throw new HookError('rate-limited', 'Too many wrong codes have come from this address.');
     const key = hookKeyOf(code);
-    const hook = await this.#lookUp(request, () => this.#source.views()?.hook(key) ?? undefined);
-    if (hook === undefined) {
-      this.#wrongCodes.consume(address, nowMs);
-      throw new HookError('unknown-code', 'No webhook has this code.');
-    }
+    const hook = await this.#findHook(request, key);
+    if (hook === undefined) throw new HookError('unknown-code', 'No webhook has this code.');
+
+    const nowMs = performance.now();
     if (this.#requests.isLimited(key, nowMs)) throw refusalError(refused('hook-busy', '', MAX_BURST));
     this.#requests.consume(key, nowMs);
-    return { ...hook, key, request };
+
+    // This precedes every lookup, whose outcome would tell a banned bot which rooms and messages exist.
+    const sender = { ...hook, key, request };
+    await this.#checkActive(sender);
+    return sender;
   }
 
-  /** Refuses a request of a banned bot. A post does not need this, because the chat checks it. */
-  async checkActive(sender: Sender): Promise<void> {
+  /**
+   * Finds the webhook of a code. Only an unknown code is limited by its address, because one address may
+   * carry many senders, and a forgotten script must not block the others.
+   */
+  async #findHook(request: FastifyRequest, key: string): Promise<HookView | undefined> {
+    const find = (): HookView | undefined => this.#source.views()?.hook(key) ?? undefined;
+    const known = find();
+    if (known !== undefined) return known;
+
+    // The code may be new, so the node catches up before it refuses. That is the work to limit.
+    const address = rateLimitKey(this.#addresses.of(request.raw));
+    const nowMs = performance.now();
+    if (this.#wrongCodes.isLimited(address, nowMs)) this.#catchUps.set(request, this.#sharedCatchUp());
+    else this.#wrongCodes.consume(address, nowMs);
+    return this.#lookUp(request, find);
+  }
+
+  /** A catch-up that starts after this call, and serves all requests that have arrived by then. */
+  #sharedCatchUp(): Promise<boolean> {
+    this.#nextSharedCatchUp ??= sleep(SHARED_CATCH_UP_MS).then(() => {
+      this.#nextSharedCatchUp = null;
+      return this.#source.isCurrentWithin(CATCH_UP_TIMEOUT_MS);
+    });
+    return this.#nextSharedCatchUp;
+  }
+
+  /** Refuses a request of a banned bot. */
+  async #checkActive(sender: Sender): Promise<void> {
     const ban = (): string | null => this.#current(sender).ban;
     if (await this.#lookUp(sender.request, () => (ban() === null ? true : undefined))) return;
     throw refusalError(refused('banned', ban() ?? ''));
@@ -167,6 +204,7 @@ export class HookPoster {
     const content = this.#contentOf(sender, post);
     if (content.text === '' && content.parts === undefined)
       throw new HookError('no-text', 'There is no text in it. Send {"text": "…"}, or the text alone.');
+    await this.#checkNotForPerson(sender, post);
     const room = await this.#roomOf(sender, post);
     const { hasRichPosts } = this.#current(sender);
     const thread = hasRichPosts ? await this.#threadOf(sender, room, post) : undefined;
@@ -188,16 +226,47 @@ export class HookPoster {
     return { room, id: result?.id ?? 0, wallTimeMs: result?.wallTimeMs ?? 0, isReply: thread !== undefined };
   }
 
-  async #roomOf(sender: Sender, { channel, isLenient }: Post): Promise<ConversationIndex> {
-    const name = channel.trim();
-    if (isUser(name)) throw directMessageError();
-    if (name === '') return this.#current(sender).firstRoom;
+  /** Refuses a post for a person, unless one of the webhook's own rooms has that name. */
+  async #checkNotForPerson(sender: Sender, { namedChannels }: Post): Promise<void> {
+    const names = [...new Set(namedChannels.map((channel) => channel.trim()))];
+    if (names.some(isMention)) throw directMessageError();
+
+    for (const name of names.filter(looksLikePerson)) {
+      const room = await this.#lookUp(sender.request, () => this.#findRoom(sender, name));
+      if (room === undefined) throw directMessageError();
+    }
+  }
+
+  #findRoom(sender: Sender, name: string): ConversationIndex | undefined {
     const index = Number(ROOM_ID.exec(name)?.[1] ?? 0);
-    const find = () => this.#current(sender).findRoom(name.startsWith('#') ? name : `#${name}`, index);
+    return this.#current(sender).findRoom(name.startsWith('#') ? name : `#${name}`, index);
+  }
+
+  /** The room for a post that names none. */
+  async #defaultRoom(sender: Sender, { needsChannel }: Post): Promise<ConversationIndex> {
+    // A second room may have been added a moment ago.
+    if (needsChannel && !this.#current(sender).hasSeveralRooms) await this.#catchUp(sender.request);
+
+    const { firstRoom, hasSeveralRooms } = this.#current(sender);
+    if (needsChannel && hasSeveralRooms)
+      throw new HookError(
+        'no-room',
+        'Nothing was posted: this webhook has several rooms. Send the name of one as "channel_id".',
+      );
+    return firstRoom;
+  }
+
+  async #roomOf(sender: Sender, post: Post): Promise<ConversationIndex> {
+    const { channel, isLenient } = post;
+    const name = channel.trim();
+    if (name === '') return this.#defaultRoom(sender, post);
+
+    const find = () => this.#findRoom(sender, name);
     // The room may have been added a moment ago.
     const isCurrent = find() !== undefined || (await this.#catchUp(sender.request));
     const room = find();
     if (room !== undefined) return room;
+
     const { firstRoom, hasSeveralRooms } = this.#current(sender);
     // Many senders name any room, and never retry. Their post must not fail during an election.
     if (isLenient && !hasSeveralRooms) return firstRoom;
@@ -272,7 +341,7 @@ export class HookPoster {
   /** Issues a ticket for `POST /files`. */
   async uploadTicket(sender: Sender, bytes: number): Promise<string> {
     const { views, service } = await this.#filesOf(sender);
-    await this.checkActive(sender);
+    await this.#checkActive(sender);
     const maxBytes = views()?.limits.file ?? 0;
     if (bytes > maxBytes) throw new HookError('file-too-large', UploadRefusal.tooLarge(maxBytes).message);
     // A cluster to which no client has connected has no key for tickets yet.

@@ -4,7 +4,7 @@
  */
 
 import { normalizeAllMentions } from '../../chat/text/all-mentions.ts';
-import { asText, webhookText } from '../../chat/text/slack-text.ts';
+import { asText, MAX_PARTS, webhookText } from '../../chat/text/slack-text.ts';
 import {
   isCredential,
   isObject,
@@ -12,7 +12,9 @@ import {
   withoutTerminalCodes,
   type Fields,
 } from '../../chat/text/webhook-fields.ts';
-import { hexDigit, isUser, type Body, type Form } from './webhook-forms.ts';
+import { channelsIn, channelsInForm, isChannelField } from './webhook-channels.ts';
+import { hexDigit, type Body, type Form, type TextBody } from './webhook-forms.ts';
+import { hookKey, withHookKeys } from './webhook-keys.ts';
 
 /** The longest text, in bytes of UTF-8. */
 const MAX_BYTES = 8_000;
@@ -29,10 +31,10 @@ const HEX = '0123456789abcdef';
 const LOOKS_LIKE_JSON = /^\s*(?:\{|\[\s*\{)/;
 /** A field with a string value in malformed JSON. */
 const JSON_FIELD = /["']([\w-]{1,64})["'] {0,9}: {0,9}["']([^"']*)["'],?/g;
+/** A field whose quotes a shell has removed or escaped, as in `{channel:@ann}`. */
+const MANGLED_FIELD = /[{,][\s"'\\]{0,20}(\w{1,20})[\s"'\\]{0,9}:[\s"'\\]{0,9}([^\s"'\\,}]{1,64})/g;
 
 type TextOrRefusal = Exclude<Body, { readonly kind: 'form' }>;
-
-const DIRECT_MESSAGE_REFUSAL: TextOrRefusal = { kind: 'refused', why: 'direct-message' };
 
 /**
  * Returns the text to post for a body that holds JSON, a form or plain text. It may be empty.
@@ -40,10 +42,19 @@ const DIRECT_MESSAGE_REFUSAL: TextOrRefusal = { kind: 'refused', why: 'direct-me
  */
 export function postedText(body: Body, type: string, isAccount: (name: string) => boolean): TextOrRefusal {
   if (body.kind === 'refused') return body;
-  const found = body.kind === 'form' ? textInForm(body.form) : textIn(body.text, type);
-  if (found.kind === 'refused') return found;
-  const outer = body.kind === 'form' ? Object.fromEntries(body.form) : body.settings;
-  return { kind: 'text', text: cleaned(found.text, isAccount), settings: { ...outer, ...found.settings } };
+
+  // A form's fields, or those appended to a text, may surround a JSON message with settings of its own.
+  const form: Form = body.kind === 'form' ? body.form.map(([name, value]) => [hookKey(name), value]) : [];
+  const outer =
+    body.kind === 'form' ? { settings: Object.fromEntries(form), channels: channelsInForm(form) } : body;
+  const inner = body.kind === 'form' ? textInForm(form) : textIn(body.text, type);
+
+  return {
+    kind: 'text',
+    text: cleaned(inner.text, isAccount),
+    settings: { ...outer.settings, ...inner.settings },
+    channels: [...(outer.channels ?? []), ...(inner.channels ?? [])],
+  };
 }
 
 /** The text to post for a request to an API: Markdown, and then a message in Slack's format. */
@@ -67,51 +78,61 @@ function cleaned(text: string, isAccount: (name: string) => boolean): string {
  * If the form has Slack's field `payload`, reads that like a whole body. Otherwise each field that may be
  * posted becomes a line.
  */
-function textInForm(form: Form): TextOrRefusal {
-  if (form.some(([name, value]) => name === 'channel' && isUser(value))) return DIRECT_MESSAGE_REFUSAL;
+function textInForm(form: Form): TextBody {
   const payload = form.find(([name]) => name === 'payload');
   if (payload !== undefined) return textIn(payload[1]);
+
   const text = form.flatMap(([name, value]) => (mayPost(name) ? value : [])).join('\n');
   const isSlack = form.some(([name]) => name === 'text') && !LOOKS_LIKE_JSON.test(text);
   return isSlack ? textInMessages([{ text }]) : textIn(text);
 }
 
 /** Extracts the text from a body that is JSON or plain text. */
-function textIn(text: string, type = ''): TextOrRefusal {
+function textIn(text: string, type = ''): TextBody {
   const isJson = /^application\/(?:[\w.-]+\+)?json/i.test(type);
   if (!isJson && !LOOKS_LIKE_JSON.test(text)) return { kind: 'text', text };
+
   const message = parseLenientJson(text);
   if (message === undefined) return textInMalformedJson(text);
   if (!isObject(message)) return { kind: 'text', text: asText(message) };
   return textInMessages(Array.isArray(message) ? message : [message]);
 }
 
-/** Renders Slack-style messages as text. Refuses them if one is addressed to a user. */
-const textInMessages = (messages: readonly unknown[]): TextOrRefusal =>
-  messages.some((message) => isObject(message) && isUser(message['channel']))
-    ? DIRECT_MESSAGE_REFUSAL
-    : { kind: 'text', text: webhookText(messages, MAX_BYTES), settings: settingsOf(messages[0]) };
+/** Renders Slack-style messages as text. The first one has the settings. */
+function textInMessages(list: readonly unknown[]): TextBody {
+  // Later messages would not be rendered.
+  const messages = list.slice(0, MAX_PARTS).filter(isObject).map(withHookKeys);
+  return {
+    kind: 'text',
+    text: webhookText(messages, MAX_BYTES),
+    settings: settingsOf(messages[0] ?? {}),
+    channels: messages.flatMap(channelsIn),
+  };
+}
 
-function settingsOf(message: unknown): Fields {
+function settingsOf(message: Fields): Fields {
   const names = ['channel', 'thread_ts', 'reply_broadcast'];
-  return isObject(message)
-    ? Object.fromEntries(names.flatMap((it) => (it in message ? [[it, message[it]]] : [])))
-    : {};
+  return Object.fromEntries(names.flatMap((it) => (it in message ? [[it, message[it]]] : [])));
 }
 
 /**
  * Removes credentials from a text that looks like JSON but does not parse. The rest stays unchanged, because
  * plain text may begin with a brace, too.
  */
-function textInMalformedJson(json: string): TextOrRefusal {
-  let isForUser = false;
-  let settings: Fields | undefined;
+function textInMalformedJson(json: string): TextBody {
+  const fields: Form[number][] = [];
   const text = json.replace(JSON_FIELD, (field, name: string, value: string) => {
-    if (name === 'channel') settings = { channel: value };
-    isForUser ||= isUser(settings?.['channel']);
+    if (isChannelField(name)) fields.push([hookKey(name), value]);
     return isCredential(name) ? '' : field;
   });
-  return isForUser ? DIRECT_MESSAGE_REFUSAL : { kind: 'text', text, settings };
+
+  const mangled = Array.from(json.matchAll(MANGLED_FIELD), ([, name = '', value]) => [name, value] as const);
+  return {
+    kind: 'text',
+    text,
+    settings: Object.fromEntries(fields),
+    channels: channelsInForm([...fields, ...mangled]),
+  };
 }
 
 /**

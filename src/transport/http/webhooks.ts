@@ -11,13 +11,12 @@ import { addSlackRoute, threadOfTs } from './slack-api.ts';
 import { badForm, readWithFiles } from './webhook-bodies.ts';
 import { HookError, onHookError } from './webhook-errors.ts';
 import type { BodyFault } from './webhook-forms.ts';
-import { HookPoster, directMessageError, type HookSource } from './webhook-poster.ts';
+import { HookPoster, type HookSource } from './webhook-poster.ts';
 import { postedText } from './webhook-text.ts';
 
 const HOOK_PATH = '/hooks/:code';
 
 const BODY_ERRORS: Readonly<Record<BodyFault, () => HookError>> = {
-  'direct-message': directMessageError,
   'bad-form': badForm,
   file: () =>
     new HookError(
@@ -60,10 +59,11 @@ function addHookRoute(routes: FastifyInstance, poster: HookPoster): void {
     );
     const posted = postedText(body, request.headers['content-type'] ?? '', poster.isAccount);
     if (posted.kind === 'refused') throw BODY_ERRORS[posted.why]();
-    const { text, settings = {} } = posted;
+    const { text, settings = {}, channels = [] } = posted;
     await poster.post(sender, {
       text,
       channel: typeof settings['channel'] === 'string' ? settings['channel'] : '',
+      namedChannels: channels,
       isLenient: true,
       thread: threadOfTs(settings),
       files: uploads,

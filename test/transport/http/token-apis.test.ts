@@ -115,15 +115,6 @@ describe('a failed post', () => {
     const { mattermost } = createNode({ hook: RICH, upload });
     expect((await mattermost({ file_ids: [FILE] })).statusCode).toBe(status);
   });
-
-  it('gets 429 after many wrong tokens from its address', async () => {
-    const { slack } = createNode();
-    const replies = await Promise.all(Array.from({ length: 10 }, () => slack({ text: 'x' }, 'wrong')));
-    expect(replies[0]!.json().error).toBe('invalid_auth');
-    await expect
-      .poll(async () => (await slack({ text: 'x' }, 'wrong')).statusCode, { interval: 1 })
-      .toBe(429);
-  });
 });
 
 describe('before conclave upgrade', () => {

@@ -110,7 +110,7 @@ describe('POST /hooks/CODE', () => {
     ]);
   });
 
-  it('answers the same 404 to all wrong codes, and throttles the address after 20', async () => {
+  it('answers the same 404 to all wrong codes, and accepts a valid one afterwards', async () => {
     const { post, texts } = createNode();
     const codes = ['short', 'another-code-of-that-kind', ...Array.from({ length: 18 }, (_, i) => `code${i}`)];
     const replies = await Promise.all(codes.map((code) => post('x', FORM, code)));
@@ -118,8 +118,7 @@ describe('POST /hooks/CODE', () => {
       new Set(['404 No webhook has this code.']),
     );
     const next = await post('x', FORM);
-    expect([next.statusCode, next.headers['retry-after']]).toEqual([503, '1']);
-    expect(texts).toEqual([]);
+    expect([next.statusCode, texts]).toEqual([200, ['x']]);
   });
 
   it.each([

@@ -1,0 +1,250 @@
+/* Who sees a webhook's post, on all routes, with a stub in place of the chat. */
+
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { conversationIndex, messageId } from '../../../src/chat/ids.ts';
+import type { HookView } from '../../../src/chat/views/hook-view.ts';
+import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
+import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
+import { adminSourceWith } from './admin/stub-admin-source.ts';
+import { STUB_HOOK } from './stub-hook.ts';
+import { statusWith } from './stub-status.ts';
+
+const CODE = 'a-code-that-nobody-guesses';
+const FILE = { id: 'f'.repeat(32), name: 'a.csv', type: 'text/csv', bytes: 1 };
+const FIRST_ROOM = STUB_HOOK.firstRoom;
+const OTHER_ROOM = conversationIndex(9);
+
+const ONE_ROOM: HookView = { ...STUB_HOOK, hasRichPosts: true };
+const TWO_ROOMS: HookView = {
+  ...ONE_ROOM,
+  hasSeveralRooms: true,
+  findRoom: (name) => (['#dev', '#deployment'].includes(name.toLowerCase()) ? OTHER_ROOM : undefined),
+};
+
+/** `current` is the webhook after the node has caught up. */
+function createNode(hook: HookView | null, current = hook) {
+  const posts: { roomIndex: number; text: string }[] = [];
+  let catchUps = 0;
+  const app = buildHttpApp({
+    address: { host: '127.0.0.1', port: 0 },
+    source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
+    admin: adminSourceWith(),
+    hooks: {
+      views: () => ({ hook: (key) => (key === hookKeyOf(CODE) ? hook : null), hasAccount: () => false }),
+      async isCurrentWithin() {
+        catchUps += 1;
+        hook = current;
+        return true;
+      },
+      nodeCommands: {
+        submit(command, done) {
+          posts.push(command as never);
+          done('done');
+        },
+      },
+      files: { views: () => ({ sentBy: () => FILE, limits: { file: 0 }, uploadKey: 'a' }) } as never,
+    },
+  });
+  app.addHook('onRequest', async ({ socket }) => void Object.assign(socket, { setTimeout() {} }));
+  const post = (url: string, payload: string | object, token = CODE) =>
+    app.inject({ method: 'POST', url, payload, headers: { authorization: `Bearer ${token}` } });
+  return { post, posts, catchUps: () => catchUps };
+}
+
+const HOOK = `/hooks/${CODE}`;
+const MESSAGE = '/api/chat.postMessage';
+const UPLOAD = '/api/files.completeUploadExternal';
+const MATTERMOST = '/api/v4/posts';
+const files = [{ id: FILE.id }];
+
+const multipart = (fields: Record<string, string>): string =>
+  Object.entries(fields)
+    .map(([name, value]) => `--b\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n${value}\r\n`)
+    .join('') + '--b--\r\n';
+
+type Request = readonly [url: string, body: string | object];
+
+/** Requests in which `channel` chooses the room. */
+function requestsFor(channel: string): readonly Request[] {
+  const encoded = encodeURIComponent(channel);
+  return [
+    [HOOK, { channel, text: 'hi' }],
+    [HOOK, { Channel: channel, Text: 'hi' }],
+    [HOOK, [{ CHANNEL: channel, text: 'hi' }]],
+    [HOOK, `Text=hi&Channel=${encoded}`],
+    [HOOK, `Payload=${encodeURIComponent(JSON.stringify({ Channel: channel, text: 'hi' }))}`],
+    [HOOK, `disk full&Channel=${encoded}`],
+    [HOOK, multipart({ Channel: channel, TEXT: 'hi' })],
+    [HOOK, `{"Channel": "${channel}", "text": "a "quoted" word"}`],
+    [MESSAGE, { channel, text: 'hi' }],
+    [MESSAGE, { Channel: channel, Text: 'hi' }],
+    [`${MESSAGE}?Channel=${encoded}`, 'text=hi'],
+    [UPLOAD, { channel_id: channel, files }],
+    [UPLOAD, { Channels: channel, Files: files }],
+    [MATTERMOST, { channel_id: channel, message: 'hi' }],
+    [MATTERMOST, { Channel_Id: channel, Message: 'hi' }],
+  ];
+}
+
+/** Requests that name `channel` in a place that does not choose the room. */
+const oddRequestsFor = (channel: string): readonly Request[] => [
+  [HOOK, [{ text: 'a' }, { text: 'b', channel }]],
+  [HOOK, { channel: '', Channel: channel, text: 'hi' }],
+  [HOOK, { channel: [channel], text: 'hi' }],
+  [HOOK, `channel=${encodeURIComponent(channel)}&payload={"text":"hi","channel":"dev"}`],
+  [HOOK, multipart({ channels: channel, initial_comment: 'hi' })],
+  [HOOK, `{channel:${channel},text:hi}`],
+  [HOOK, String.raw`{\"channel\": \"${channel}\", \"text\": \"hi\"}`],
+  [MESSAGE, { channel_id: channel, text: 'hi' }],
+  [UPLOAD, { channel, files }],
+  [MATTERMOST, { channel, message: 'hi' }],
+];
+
+describe("a webhook's message for one person", () => {
+  it.each([
+    '@ben',
+    'U04ANN0X1YZ',
+    'UB3NQ7K2M',
+    'USLACKBOT',
+    'WAB12CD34',
+    'DCX4T1R9Q',
+    ' U04ANN0X1YZ ',
+    '<@U04ANN0X1YZ>',
+    'UB3NQ7K2M, WAB12CD34',
+    `${'a1'.repeat(13)}__${'b2'.repeat(13)}`,
+  ])('is refused on every route and in every spelling of the key: %j', async (channel) => {
+    for (const hook of [STUB_HOOK, ONE_ROOM, TWO_ROOMS]) {
+      const { post, posts } = createNode(hook);
+      for (const [url, body] of [...requestsFor(channel), ...oddRequestsFor(channel)]) {
+        if (url === UPLOAD && (!hook.hasRichPosts || channel.includes(','))) continue;
+        expect((await post(url, body)).body, JSON.stringify([url, body])).toContain('direct message');
+      }
+      expect(posts).toEqual([]);
+    }
+  });
+});
+
+describe("the channel of a webhook's post", () => {
+  it.each([
+    ['dev', TWO_ROOMS, OTHER_ROOM],
+    ['DEPLOYMENT', TWO_ROOMS, OTHER_ROOM],
+    ['C04DEV0X1YZ', ONE_ROOM, FIRST_ROOM],
+    ['G04DEV0X1YZ', ONE_ROOM, FIRST_ROOM],
+    ['deployment', ONE_ROOM, FIRST_ROOM],
+    ['#DEPLOYMENT', ONE_ROOM, FIRST_ROOM],
+    ['a1'.repeat(13), ONE_ROOM, FIRST_ROOM],
+  ])('finds a room on every route and in every spelling of the key: %s', async (channel, hook, room) => {
+    const { post, posts } = createNode(hook);
+    const requests = requestsFor(channel);
+    for (const [url, body] of requests) await post(url, body);
+    expect(posts.map(({ roomIndex }) => roomIndex)).toEqual(requests.map(() => room));
+  });
+
+  it("finds a room that was just added, although its name looks like a user's ID", async () => {
+    const { post, posts } = createNode(ONE_ROOM, TWO_ROOMS);
+    await post(HOOK, { channel: 'DEPLOYMENT', text: 'hi' });
+    expect(posts).toMatchObject([{ roomIndex: OTHER_ROOM }]);
+  });
+});
+
+describe("the keys of a webhook's body", () => {
+  it.each([
+    [{ Channel: 'ops', Username: 'ci', Text: 'hi' }, 'hi'],
+    [{ Text: 'other', text: 'hi' }, 'hi'],
+    [{ Attachments: [{ Title: 'down', Fields: [{ Title: 'Host', Value: 'db1' }] }] }, 'down\nHost: db1'],
+    [{ Type: 'Alarm', Host: 'db1' }, 'Type: Alarm\nHost: db1'],
+  ])("are read in any case if they are Slack's, and otherwise shown as sent: %j", async (body, text) => {
+    const { post, posts } = createNode(ONE_ROOM);
+    await post(HOOK, body);
+    expect(posts).toMatchObject([{ text }]);
+  });
+});
+
+describe('files.completeUploadExternal without a channel', () => {
+  it.each([{}, { channel_id: ' ' }, { channels: '' }, { thread_ts: '1700000000.000017' }])(
+    'is refused for a code with several rooms, even if the node has not seen the second yet: %j',
+    async (args) => {
+      for (const { post, posts } of [createNode(TWO_ROOMS), createNode(ONE_ROOM, TWO_ROOMS)]) {
+        const reply = await post(UPLOAD, { files, ...args });
+        expect([reply.json().error, posts]).toEqual(['channel_not_found', []]);
+        expect(reply.body).toContain('channel_id');
+      }
+    },
+  );
+
+  it('posts to the room of a code with one room', async () => {
+    const { post, posts } = createNode(ONE_ROOM);
+    await post(UPLOAD, { files });
+    expect(posts).toMatchObject([{ roomIndex: FIRST_ROOM }]);
+  });
+});
+
+describe('a webhook that is off', () => {
+  it('gives the same response whether or not a room or a message exists', async () => {
+    const findMessage: HookView['findMessage'] = (_, id) =>
+      id === 1 ? { id: messageId(1), wallTimeMs: 0 } : undefined;
+    const { post, posts } = createNode({ ...TWO_ROOMS, findMessage, ban: 'off' });
+    const rootId = (id: number): string => `p${String(id).padStart(25, '0')}`;
+    const replies = [
+      await post(MATTERMOST, { channel_id: 'dev', root_id: rootId(1), message: 'x' }),
+      await post(MATTERMOST, { channel_id: 'dev', root_id: rootId(2), message: 'x' }),
+      await post(MATTERMOST, { channel_id: 'other', message: 'x' }),
+      await post(HOOK, { channel: 'DEPLOYMENT', text: 'x' }),
+      await post(HOOK, { channel: 'DEPARTMENT', text: 'x' }),
+    ];
+    expect([replies.map((it) => it.statusCode), posts]).toEqual([[403, 403, 403, 403, 403], []]);
+  });
+
+  it('posts as soon as another node has turned it on', async () => {
+    const { post } = createNode({ ...ONE_ROOM, ban: 'off' }, ONE_ROOM);
+    expect((await post(HOOK, 'hi')).body).toBe('ok');
+  });
+});
+
+describe('an address that has sent many unknown codes', () => {
+  async function afterUnknownCodes(node: ReturnType<typeof createNode>) {
+    // The limit must not refill while the requests run.
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+    onTestFinished(() => clock.mockRestore());
+    await Promise.all(Array.from({ length: 30 }, () => node.post('/hooks/retired', 'x')));
+    return node;
+  }
+
+  it('can still use a valid code, and still gets the final refusal for an unknown one', async () => {
+    const { post } = await afterUnknownCodes(createNode(ONE_ROOM));
+    const replies = await Promise.all([
+      post(HOOK, 'x'),
+      post(MESSAGE, { text: 'x' }),
+      post(MATTERMOST, { message: 'x' }),
+      post('/hooks/retired', 'x'),
+      post(MESSAGE, { text: 'x' }, 'retired'),
+      post(MATTERMOST, { message: 'x' }, 'retired'),
+    ]);
+    expect(replies.map((it) => it.statusCode)).toEqual([200, 200, 201, 404, 200, 401]);
+    expect([replies[1].json().ok, replies[4].json().error]).toEqual([true, 'invalid_auth']);
+  });
+
+  it('shares the checks of its unknown codes with the leader', async () => {
+    const { post, catchUps } = await afterUnknownCodes(createNode(ONE_ROOM));
+    const before = catchUps();
+    await Promise.all(Array.from({ length: 50 }, () => post('/hooks/retired', 'x')));
+    expect(catchUps() - before).toBeGreaterThan(0);
+    expect(catchUps() - before).toBeLessThan(10);
+  });
+});
+
+describe("a webhook's JSON with values of the wrong type", () => {
+  /** An object that throws when JavaScript converts it to a number or a string. */
+  const UNCONVERTIBLE = { valueOf: 1, toString: 1 };
+  const richText = (part: object) => ({ blocks: [{ type: 'rich_text', elements: [part] }] });
+
+  it.each<Request>([
+    [HOOK, richText({ type: 'rich_text_list', indent: UNCONVERTIBLE })],
+    [MESSAGE, richText({ type: 'rich_text_list', offset: [UNCONVERTIBLE] })],
+    [HOOK, richText({ elements: [{ type: 'date', timestamp: UNCONVERTIBLE }] })],
+    [MATTERMOST, { file_ids: { length: UNCONVERTIBLE } }],
+    ['/api/files.getUploadURLExternal', { filename: 'a', length: UNCONVERTIBLE }],
+  ])('causes no server error in case %#', async (url, body) => {
+    expect((await createNode(ONE_ROOM).post(url, body)).statusCode).toBeLessThan(500);
+  });
+});
