@@ -128,7 +128,7 @@ export class NodeFiles implements FileService {
         code: 'unavailable',
       });
     void this.store.uploadRefusal(account, bytes).then((why) => {
-      const id = randomBytes(16).toString('hex');
+      const id = this.store.newFileId(account);
       const untilMs = Date.now() + SENDABLE_FOR_MS;
       const permit = { id, account, untilMs, clusterMs: this.#context?.views.files()?.ticketClusterMs };
       done(why === null ? { ticket: signUploadTicket(key, permit) } : { why, code: 'full' });

@@ -103,7 +103,7 @@ export class Arrival {
   }
 }
 
-/** Client uploads in progress, by file ID. */
+/** Client uploads in progress, by file ID. `account` is the one whose limits apply to the upload. */
 export type Arrivals = Map<string, { readonly arrival: Arrival; readonly account: number }>;
 
 /**

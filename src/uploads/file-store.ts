@@ -9,7 +9,8 @@ import type { Readable } from 'node:stream';
 import { unlessStopped } from '../base/unless-stopped.ts';
 import { Arrival, FileWaiters, admitUpload, type Arrivals } from './arrivals.ts';
 import { DeletedFiles } from './deleted-files.ts';
-import { UnsentUploads } from './unsent-uploads.ts';
+import { TOO_MANY_UNSENT, UnsentUploads } from './unsent-uploads.ts';
+import { Uploaders } from './uploaders.ts';
 import { Throttle } from './throttle.ts';
 import { FileCopier, type FileStoreOptions } from './file-copier.ts';
 import {
@@ -30,11 +31,12 @@ import {
 import type { HeldFile, IncomingFile } from './file-folder.ts';
 import { Scrubber } from './scrubber.ts';
 
-const TOO_MANY_UNSENT = 'too many files were uploaded but never sent: send them, or try again tomorrow';
 const TOO_MANY_UPLOADS = 'too many uploads are in progress: try again in a moment';
 const ALREADY_SENT = 'this file was already sent';
 const UPLOAD_TICKET_TOO_OLD = 'the ticket is too old: request a new one';
 const UPLOAD_TICKET_SPENT = 'the ticket was already used, or is too old: request a new one';
+const UPLOAD_TICKET_REVOKED =
+  "the ticket's account was deleted, or its webhook has a new code: request a new one";
 const TICK_MS = 250;
 /** How often files that never got a message are removed. */
 const SWEEP_EVERY_MS = 3_600_000;
@@ -66,7 +68,8 @@ export class FileStore {
   readonly #arrivals: Arrivals = new Map();
   /** Callbacks that wait for a file to reach a majority, by file ID. */
   readonly #replicationWaiters = new Map<string, ((outcome: 'safe' | 'failed') => void)[]>();
-  readonly #unsent = new UnsentUploads();
+  readonly #uploaders = new Uploaders(() => this.#options.referencedFiles());
+  readonly #unsent = new UnsentUploads(this.#uploaders.ownerOf);
   readonly #throttle = new Throttle(BYTES_PER_SECOND);
   readonly #waiters = new FileWaiters();
   /** The operations in progress, which `close` waits for. */
@@ -136,6 +139,11 @@ export class FileStore {
     await Promise.allSettled(this.#operations);
   }
 
+  /** Returns the file ID for a new upload ticket of the account. */
+  newFileId(account: number): string {
+    return this.#uploaders.newFileId(account);
+  }
+
   /**
    * Stores a client's upload. Resolves once a majority has it on disk.
    * @throws {UploadError | FileFolderError} after removing the partial file.
@@ -151,12 +159,13 @@ export class FileStore {
         earlierAttempt.arrival,
         new UploadError('broken-off', 'the upload was restarted'),
       );
-    if (!this.#unsent.hasRoom(account)) throw new UploadError('too-many', TOO_MANY_UNSENT);
+    if (!this.#unsent.accepts(account, 0)) throw new UploadError('too-many', TOO_MANY_UNSENT);
+    const owner = this.#uploaders.ownerOf(account);
     const busyError = new UploadError('too-many', TOO_MANY_UPLOADS);
-    if (!admitUpload(this.#arrivals, account, (...other) => this.#abortUpload(...other, busyError)))
+    if (!admitUpload(this.#arrivals, owner, (...other) => this.#abortUpload(...other, busyError)))
       throw busyError;
     const arrival = new Arrival(this.#options.folder.pathOf(id));
-    this.#arrivals.set(id, { arrival, account });
+    this.#arrivals.set(id, { arrival, account: owner });
     // While it arrives, the upload counts against the account's limit under the key `arrival`.
     this.#unsent.add(arrival, account, 0);
     try {
@@ -182,11 +191,12 @@ export class FileStore {
     return this.#options.referencedFiles()?.isSpent(id, account, clusterMs) === true;
   }
 
-  /** Refuses an upload ticket whose file was sent, even if it was deleted since. */
+  /** Refuses an upload ticket that was revoked, or whose file was sent, even if it was deleted since. */
   #assertUnused(incoming: IncomingUpload): void {
     const { id, issuedAtMs } = incoming;
     if (this.#findReferenced(id) !== null || this.wasDeleted(id))
       throw new UploadError('sent-already', ALREADY_SENT);
+    if (this.#uploaders.isRevoked(incoming)) throw new UploadError('revoked', UPLOAD_TICKET_REVOKED);
     if (this.#isSpent(incoming)) throw new UploadError('sent-already', UPLOAD_TICKET_SPENT);
     if (!this.#deleted.isCompleteSince(issuedAtMs))
       throw new UploadError('sent-already', UPLOAD_TICKET_TOO_OLD);
@@ -236,7 +246,7 @@ export class FileStore {
 
   /** Returns the reason why this account cannot upload a file of this size now, or null if it can. */
   async uploadRefusal(account: number, bytes: number): Promise<string | null> {
-    if (!this.#unsent.hasRoom(account)) return TOO_MANY_UNSENT;
+    if (!this.#unsent.accepts(account, bytes)) return TOO_MANY_UNSENT;
     try {
       await this.#options.folder.checkFreeSpace(bytes);
       return null;
@@ -372,6 +382,7 @@ export class FileStore {
     this.#tickedAtMs = nowMs;
     this.#keeper.setMembers(this.#options.members());
     this.#readLogChanges();
+    this.#reviewUploaders();
     const isCurrent = this.#options.isCurrent();
     this.#keeper.tick(nowMs, isCurrent);
     if (isCurrent && nowMs - this.#sweptAtMs >= SWEEP_EVERY_MS) {
@@ -384,6 +395,31 @@ export class FileStore {
       this.#inBackground(this.#rescanIfReplaced());
     }
     if (isCurrent && nowMs - this.#scrubbedAtMs >= SCRUB_EVERY_MS) this.#inBackground(this.#scrub(nowMs));
+  }
+
+  /** Removes the unsent uploads of deleted accounts, and counts the others against their present owners. */
+  #reviewUploaders(): void {
+    for (const account of this.#unsent.accounts) {
+      if (this.#uploaders.isDeleted(account)) this.#inBackground(this.#removeUnsent(account));
+      else this.#unsent.updateOwner(account);
+    }
+  }
+
+  /**
+   * Removes the uploads of a deleted account. A node that has applied the deletion has applied all of the
+   * account's messages too, so a file that none of them refers to will never be sent.
+   */
+  async #removeUnsent(account: number): Promise<void> {
+    const ids = this.#unsent.idsOf(account);
+    for (const id of ids) this.#unsent.forget(id);
+
+    for (const id of ids) {
+      const upload = await this.#options.folder.readMetadata(id);
+      if (this.#state === 'closed') return;
+      // An import's uploads have no cluster time. It may still send them, in the name of any account.
+      if (upload?.clusterMs !== undefined && this.#findReferenced(id) === null)
+        this.#keeper.removeReferenced(id);
+    }
   }
 
   async #scrub(nowMs: number): Promise<void> {
@@ -489,7 +525,8 @@ export class FileStore {
           throw new UploadError('too-large', 'the file is larger than its upload allows');
         await file.write(piece.value);
         this.#unsent.add(arrival, account, file.bytes);
-        if (!this.#unsent.hasRoom(account, arrival)) throw new UploadError('too-many', TOO_MANY_UNSENT);
+        if (!this.#unsent.accepts(account, file.bytes, arrival))
+          throw new UploadError('too-many', TOO_MANY_UNSENT);
         arrival.wakeReaders();
         await this.#throttle.pace(byteLength, folder.writeQueue.takeBusyMs());
       }

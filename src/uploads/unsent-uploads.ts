@@ -8,23 +8,59 @@ const MAX_TOTAL_BYTES = 2 ** 30;
 const MIN_BYTES_PER_FILE = 8_192;
 /** An account may use this share of the remaining space, so a few accounts cannot take all of it. */
 const ACCOUNT_SHARE = 1 / 3;
+/** Further space, for accounts that have used little when the rest is taken. */
+const RESERVE_BYTES = 2 ** 29;
+/** The first account gets 16 MiB of the reserve, and the hundredth still gets over 600 KiB. */
+const RESERVE_SHARE = 1 / 32;
+
+/** The reason for a refusal by these limits. */
+export const TOO_MANY_UNSENT =
+  'too many files were uploaded but never sent: send them, or try again tomorrow';
 
 interface CountedUpload {
   readonly account: number;
   readonly bytes: number;
 }
 
+/** The uploads of one account. */
+interface Uploader {
+  /** The account that they count against. */
+  owner: number;
+  bytes: number;
+  readonly keys: Set<unknown>;
+}
+
 /**
  * Counts uploads that no message refers to yet. Without a limit, one account could fill the disk with them.
+ * An account's uploads count against its *owner*. That is the creator of a user's webhook for its bot, and
+ * otherwise the account itself.
  */
 export class UnsentUploads {
+  readonly #ownerOf: (account: number) => number;
   /**
    * Finished uploads are keyed by file ID, and unfinished ones by the object that tracks their transfer
    * (`Arrival`).
    */
   readonly #uploads = new Map<unknown, CountedUpload>();
-  readonly #bytesByAccount = new Map<number, number>();
+  readonly #uploaders = new Map<number, Uploader>();
+  readonly #bytesByOwner = new Map<number, number>();
   #totalBytes = 0;
+  /** The total, with each upload as `cappedSize` counts it. */
+  #cappedBytes = 0;
+
+  constructor(ownerOf: (account: number) => number = (account) => account) {
+    this.#ownerOf = ownerOf;
+  }
+
+  /** The accounts that have unsent uploads. */
+  get accounts(): Iterable<number> {
+    return this.#uploaders.keys();
+  }
+
+  /** The IDs of the account's finished uploads. */
+  idsOf(account: number): readonly string[] {
+    return [...(this.#uploaders.get(account)?.keys ?? [])].filter((key) => typeof key === 'string');
+  }
 
   /**
    * Counts an upload, or updates its size. @param key the file's ID, or its `Arrival`. @param bytes received
@@ -34,7 +70,7 @@ export class UnsentUploads {
     this.forget(key);
     const upload = { account, bytes: Math.max(bytes, MIN_BYTES_PER_FILE) };
     this.#uploads.set(key, upload);
-    this.#adjustTotals(upload, 1);
+    this.#adjustTotals(key, upload, 1);
   }
 
   /** Stops counting an upload that was sent or removed. */
@@ -42,23 +78,77 @@ export class UnsentUploads {
     const upload = this.#uploads.get(key);
     if (upload === undefined) return;
     this.#uploads.delete(key);
-    this.#adjustTotals(upload, -1);
+    this.#adjustTotals(key, upload, -1);
   }
 
-  /** Whether the account may store another upload. @param key an upload in progress, which is not counted. */
+  /**
+   * Moves the account's uploads to its present owner. A node that is catching up counts a bot's uploads
+   * before it knows the webhook, and a new code can give a webhook another creator.
+   */
+  updateOwner(account: number): void {
+    const uploader = this.#uploaders.get(account);
+    const owner = this.#ownerOf(account);
+    if (uploader === undefined || uploader.owner === owner) return;
+
+    this.#charge(uploader.owner, -uploader.bytes);
+    this.#charge(owner, uploader.bytes);
+    uploader.owner = owner;
+  }
+
+  /**
+   * Whether the account may store an upload of this size, in the regular space or in the reserve.
+   * @param key the upload, if it is in progress.
+   */
+  accepts(account: number, bytes: number, key?: unknown): boolean {
+    if (this.hasRoom(account, key)) return true;
+
+    // `hasRoom` ignores the size of the upload, so enough accounts can take all of the regular space. In the
+    // reserve the size counts, so each account leaves most of it to the next.
+    const countedBytes = this.#uploads.get(key)?.bytes ?? 0;
+    const wantedBytes = this.#usedBy(account) - countedBytes + Math.max(bytes, MIN_BYTES_PER_FILE);
+    const freeBytes = MAX_TOTAL_BYTES + RESERVE_BYTES - (this.#cappedBytes - cappedSize(countedBytes));
+    return wantedBytes <= freeBytes * RESERVE_SHARE;
+  }
+
+  /**
+   * Whether the regular space has room for another upload of the account, of any size.
+   * @param key an upload in progress, which is not counted.
+   */
   hasRoom(account: number, key?: unknown): boolean {
     const excludedBytes = this.#uploads.get(key)?.bytes ?? 0;
-    const accountBytes = (this.#bytesByAccount.get(account) ?? 0) - excludedBytes;
-    return (
-      accountBytes <
-      Math.min(MAX_BYTES_PER_ACCOUNT, (MAX_TOTAL_BYTES - (this.#totalBytes - excludedBytes)) * ACCOUNT_SHARE)
-    );
+    const freeBytes = MAX_TOTAL_BYTES - (this.#totalBytes - excludedBytes);
+    return this.#usedBy(account) - excludedBytes < Math.min(MAX_BYTES_PER_ACCOUNT, freeBytes * ACCOUNT_SHARE);
   }
 
-  #adjustTotals({ account, bytes }: CountedUpload, sign: 1 | -1): void {
+  /** The bytes that count against the account's owner. */
+  #usedBy(account: number): number {
+    this.updateOwner(account);
+    return this.#bytesByOwner.get(this.#ownerOf(account)) ?? 0;
+  }
+
+  #adjustTotals(key: unknown, { account, bytes }: CountedUpload, sign: 1 | -1): void {
+    const uploader = this.#uploaders.get(account) ?? {
+      owner: this.#ownerOf(account),
+      bytes: 0,
+      keys: new Set(),
+    };
+    if (sign === 1) uploader.keys.add(key);
+    else uploader.keys.delete(key);
+    if (uploader.keys.size === 0) this.#uploaders.delete(account);
+    else this.#uploaders.set(account, uploader);
+
+    uploader.bytes += sign * bytes;
+    this.#charge(uploader.owner, sign * bytes);
     this.#totalBytes += sign * bytes;
-    const accountBytes = (this.#bytesByAccount.get(account) ?? 0) + sign * bytes;
-    if (accountBytes === 0) this.#bytesByAccount.delete(account);
-    else this.#bytesByAccount.set(account, accountBytes);
+    this.#cappedBytes += sign * cappedSize(bytes);
+  }
+
+  #charge(owner: number, bytes: number): void {
+    const ownerBytes = (this.#bytesByOwner.get(owner) ?? 0) + bytes;
+    if (ownerBytes === 0) this.#bytesByOwner.delete(owner);
+    else this.#bytesByOwner.set(owner, ownerBytes);
   }
 }
+
+/** The size of an upload for the reserve. Operators can allow files that would take all of it. */
+const cappedSize = (bytes: number): number => Math.min(bytes, MAX_BYTES_PER_ACCOUNT);

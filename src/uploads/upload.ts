@@ -75,9 +75,10 @@ function parseObject(json: string): Readonly<Record<string, unknown>> {
 
 /**
  * `broken-off`: the transfer was interrupted. `not-spread`: the file did not reach a majority of the nodes.
- * `sent-already`: a message has or had a file with this ID.
+ * `sent-already`: a message has or had a file with this ID. `revoked`: the ticket's account was deleted, or
+ * its webhook has a new code.
  */
-export type UploadFault = 'too-large' | 'broken-off' | 'sent-already' | 'not-spread' | 'too-many';
+export type UploadFault = 'too-large' | 'broken-off' | 'sent-already' | 'not-spread' | 'too-many' | 'revoked';
 
 /** An upload was refused or interrupted. */
 export class UploadError extends Error {
@@ -119,6 +120,23 @@ export function rethrowAsFolderError(cause: unknown): never {
 /** A file that a message in the log refers to. */
 export type ReferencedFile = Pick<Upload, 'id' | 'name' | 'type' | 'bytes' | 'checksum'>;
 
+/** The secrets that bind a file's ID to a webhook's code. */
+export interface WebhookKeys {
+  /** The cluster's key for upload tickets. */
+  readonly uploadKey: string;
+  readonly codeDigest: string;
+}
+
+/** An account that uploads, according to the applied log. */
+export interface Uploader {
+  /** False for an account that this node has yet to learn of. A deleted account never returns. */
+  readonly isDeleted: boolean;
+  /** The user who created its webhook; null unless it is the bot of a user's webhook. */
+  readonly creator: number | null;
+  /** Null unless it is a webhook's bot. */
+  readonly webhook: WebhookKeys | null;
+}
+
 /** The files that messages refer to, according to the applied log. */
 export interface ReferencedFiles {
   find(id: string): ReferencedFile | null;
@@ -127,6 +145,10 @@ export interface ReferencedFiles {
   sentMs(id: string): number;
   /** Whether the chat's rules refuse this upload ticket, because its file was sent or may have been. */
   isSpent(id: string, account: number, clusterMs: number): boolean;
+  /** The cluster time of the applied log. Undefined while the rules do not check upload tickets. */
+  readonly ticketClusterMs?: number | undefined;
+  /** Without it, every account counts as an ordinary user. */
+  uploader?(account: number): Uploader;
   /**
    * Returns the IDs that were added and removed since the last call. `everything` means that the caller must
    * reread `all`.

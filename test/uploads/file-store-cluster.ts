@@ -2,7 +2,13 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FileFolder } from '../../src/uploads/file-folder.ts';
-import type { FilePeers, ReferencedFile, ReferencedFiles, Upload } from '../../src/uploads/upload.ts';
+import type {
+  FilePeers,
+  ReferencedFile,
+  ReferencedFiles,
+  Upload,
+  Uploader,
+} from '../../src/uploads/upload.ts';
 import { inspectBytes } from '../../src/uploads/file-look.ts';
 import { FileStore } from '../../src/uploads/file-store.ts';
 import { nodeId, type NodeId } from '../../src/base/ordered-log.ts';
@@ -23,6 +29,14 @@ export class FileStoreCluster {
   readonly warnings: string[] = [];
   /** The replicated state's answer about an upload ticket. */
   isSpent: ReferencedFiles['isSpent'] = () => false;
+  /** The replicated state's answer about an account, on each node. */
+  uploader: (account: number, node: string) => Uploader = () => ({
+    isDeleted: false,
+    creator: null,
+    webhook: null,
+  });
+  /** The cluster time of the replicated state. */
+  clusterMs = 0;
   readonly #folder = mkdtempSync(join(tmpdir(), 'conclave-stores-'));
   readonly #nodes: readonly Node[];
   readonly #referenced = new Map<string, ReferencedFile>();
@@ -135,6 +149,8 @@ export class FileStoreCluster {
         all: () => this.#referenced.values(),
         sentMs: (id) => this.#sentMs.get(id) ?? 0,
         isSpent: (...ticket) => this.isSpent(...ticket),
+        ticketClusterMs: this.clusterMs,
+        uploader: (account) => this.uploader(account, self),
         takeChanges: () => {
           const node = this.#node(self);
           const { news } = node;

@@ -52,3 +52,31 @@ it('an incoming file counts with its latest size, but does not block itself', ()
   unsent.add('arrives', 1, 10 * MEGABYTE);
   expect(unsent.hasRoom(1)).toBe(true);
 });
+
+it("the uploads of a user's bots count against that user", () => {
+  const unsent = new UnsentUploads((account) => (account > 100 ? 1 : account));
+  const bots = Array.from({ length: 41 }, (_, at) => 101 + at);
+  expect(bots.map((bot) => fill(unsent, bot)).reduce((sum, megabytes) => sum + megabytes)).toBe(250);
+  expect([unsent.accepts(1, 0), unsent.accepts(200, 0)]).toEqual([false, false]);
+  expect(unsent.accepts(2, 25 * MEGABYTE)).toBe(true);
+});
+
+it("a bot's uploads move to its creator once that is known", () => {
+  const creators = new Map<number, number>();
+  const unsent = new UnsentUploads((account) => creators.get(account) ?? account);
+  fill(unsent, 101);
+  creators.set(101, 1);
+  unsent.updateOwner(101);
+  expect(unsent.hasRoom(1)).toBe(false);
+
+  for (const id of unsent.idsOf(101)) unsent.forget(id);
+  expect([fill(unsent, 1), [...unsent.accounts]]).toEqual([250, [1]]);
+});
+
+it.each([25, 5_000])('a hundred accounts with files of up to %i MB leave space for a new one', (maxMB) => {
+  const unsent = new UnsentUploads();
+  for (let account = 1; account <= 100; account++)
+    for (let bytes = maxMB * MEGABYTE, file = 0; bytes >= 1; bytes /= 2)
+      while (unsent.accepts(account, bytes)) unsent.add(`${account} ${file++}`, account, bytes);
+  expect([unsent.accepts(101, MEGABYTE / 4), unsent.accepts(101, 25 * MEGABYTE)]).toEqual([true, false]);
+});

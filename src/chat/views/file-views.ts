@@ -9,6 +9,7 @@ import {
   type StoredFile,
 } from '../state/message-metadata.ts';
 import { VERSION_WITH_SPENT_UPLOADS } from '../state/spent-uploads.ts';
+import { creatorOf } from './hook-view.ts';
 
 /**
  * Read-only access to the metadata of files. Their bytes are on the node's disk. Anyone who knows a file's ID
@@ -40,6 +41,26 @@ export class FileViews {
     const { spentUploads, atMs } = this.#state;
     const sender = accountIndex(account);
     return spentUploads.has(sender, id) || spentUploads.isTooOld(sender, clusterMs, atMs);
+  }
+
+  /** What the limits on uploads need to know of an account. */
+  uploader(account: number): {
+    readonly isDeleted: boolean;
+    readonly creator: AccountIndex | null;
+    readonly webhook: { readonly uploadKey: string; readonly codeDigest: string } | null;
+  } {
+    const { accounts, hooks, nextAccount } = this.#state;
+    const index = account as AccountIndex;
+    const hook = hooks.get(index);
+    if (hook === undefined) {
+      // Accounts are numbered from 1, and no number is used twice.
+      const isDeleted = index > 0 && index < nextAccount && accounts.get(index) === undefined;
+      return { isDeleted, creator: null, webhook: null };
+    }
+
+    const { uploadKey } = this;
+    const webhook = uploadKey === null ? null : { uploadKey, codeDigest: hook.key };
+    return { isDeleted: false, creator: creatorOf(hook), webhook };
   }
 
   /** The file of a message, if this account has sent it within the last day. */

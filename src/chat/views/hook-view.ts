@@ -1,4 +1,4 @@
-import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
+import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import { VERSION_WITH_RICH_POSTS } from '../newest-version.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { isText } from '../state/messages/message-codec.ts';
@@ -8,6 +8,8 @@ import { MessageReader } from './message-reader.ts';
 /** What a node looks up for the holder of a webhook's code. It has no texts, because a code cannot read. */
 export interface HookView {
   readonly bot: { readonly index: Hook['account']; readonly name: string };
+  /** The user who created the webhook or its present code; null if an operator of the cluster did. */
+  readonly creator: AccountIndex | null;
   /** The reason for which the bot is banned; null if it may post. */
   readonly ban: string | null;
   /** Whether the cluster's rules accept a post with a room, a thread or files. */
@@ -20,8 +22,11 @@ export interface HookView {
   findMessage(room: ConversationIndex, id: number): { id: MessageId; wallTimeMs: number } | undefined;
 }
 
+export const creatorOf = ({ maker }: Hook): AccountIndex | null => (maker === 0 ? null : maker);
+
 export const hookView = (state: ChatState, hook: Hook): HookView => ({
   bot: { index: hook.account, name: state.accounts.get(hook.account)?.name ?? '' },
+  creator: creatorOf(hook),
   ban: state.people.personOf(hook.account).ban,
   hasRichPosts: state.rules >= VERSION_WITH_RICH_POSTS,
   firstRoom: hook.room,

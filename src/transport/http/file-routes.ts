@@ -94,6 +94,7 @@ const STATUS_BY_FAULT: Readonly<Record<UploadFault | FileFolderFault, number>> =
   'sent-already': 409,
   'not-spread': 503,
   'too-many': 503,
+  revoked: 403,
   full: 507,
   damaged: 400,
   taken: 409,

@@ -4,6 +4,7 @@ import type { HookView } from '../../../src/chat/views/hook-view.ts';
 /** A webhook with one room, in a cluster whose webhooks post only text. */
 export const STUB_HOOK: HookView = {
   bot: { index: accountIndex(7), name: 'build-bot' },
+  creator: null,
   ban: null,
   hasRichPosts: false,
   firstRoom: conversationIndex(3),
