@@ -12,12 +12,14 @@ import { MAX_BURST } from '../../chat/state/settings-and-hooks.ts';
 import { fileUrlPath } from '../../chat/text/file-address.ts';
 import type { HookView } from '../../chat/views/hook-view.ts';
 import type { IntegrationViews } from '../../chat/views/integration-views.ts';
+import { TOO_MANY_UNSENT } from '../../uploads/unsent-uploads.ts';
 import type { Upload } from '../../uploads/upload.ts';
 import { partsOf, ticketOf, type FileService, type UploadTicketAnswer } from '../pipe/files.ts';
 import { rateLimitKey } from '../pipe/rate-limits.ts';
 import { hookKeyOf } from '../pipe/secret-hashes.ts';
-import type { ExternalCommand, NodeCommands, TaskDone } from '../pipe/submissions.ts';
+import type { NodeCommands, TaskDone } from '../pipe/submissions.ts';
 import { isThroughProxy } from './admin/admin-guard.ts';
+import { CreatorLimits, type PostSize } from './creator-limits.ts';
 import {
   IDLE_TIMEOUT_MS,
   UploadRefusal,
@@ -116,6 +118,7 @@ export class HookPoster {
   readonly #wrongCodes = new KeyedRateLimiter(20, 1);
   /** Per webhook, twice the chat's own limit. The chat refuses excess posts, but parsing them takes time. */
   readonly #requests = new KeyedRateLimiter(2 * MAX_BURST, 2);
+  readonly #creators = new CreatorLimits(() => this.#source.files?.views()?.limits.ofSender ?? 0);
   readonly #catchUps = new WeakMap<FastifyRequest, Promise<boolean>>();
   /** The next shared catch-up, until it starts. */
   #nextSharedCatchUp: Promise<boolean> | null = null;
@@ -214,11 +217,13 @@ export class HookPoster {
       ...content,
       ...(hasRichPosts && { roomIndex: room, thread }),
     } as const;
+    const refund = this.#creators.charge(sender, sizeOf(content));
     const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
       POST_TIMEOUT_MS,
       ['in-doubt'],
       (callback) => this.#source.nodeCommands.submit(command, (...answer) => callback(answer)),
     );
+    if (outcome === 'refused' || (result !== undefined && result.kind !== 'done')) refund();
     if (outcome === 'refused') throw unreachable();
     if (outcome === 'in-doubt')
       throw new HookError('unavailable', 'It is not known whether this was posted.');
@@ -344,6 +349,7 @@ export class HookPoster {
     await this.#checkActive(sender);
     const maxBytes = views()?.limits.file ?? 0;
     if (bytes > maxBytes) throw new HookError('file-too-large', UploadRefusal.tooLarge(maxBytes).message);
+    this.#creators.checkUpload(sender, bytes);
     // A cluster to which no client has connected has no key for tickets yet.
     if (views()?.uploadKey === null)
       await new Promise((done) => {
@@ -352,7 +358,12 @@ export class HookPoster {
     const answer = await new Promise<UploadTicketAnswer>((done) =>
       service.issueUploadTicket(sender.bot.index, bytes, done),
     );
-    if ('why' in answer) throw new HookError('unavailable', `Nothing was uploaded: ${answer.why}.`);
+    if ('why' in answer) {
+      const fault = answer.why === TOO_MANY_UNSENT ? 'rate-limited' : 'unavailable';
+      throw new HookError(fault, `Nothing was uploaded: ${answer.why}.`);
+    }
+    // The ticket is for the present code, and the sender's may have been replaced during the request.
+    if (this.#source.views()?.hook(sender.key) === null) throw refusalError(refused('no-hook', ''));
     return answer.ticket;
   }
 
@@ -379,6 +390,8 @@ export class HookPoster {
       if (hasFiles && files !== undefined) discardBody(request, files.store, maxBytes);
       if (!(error instanceof UploadRefusal)) throw error;
       if (error.status === 413) throw new HookError('file-too-large', error.message);
+      if (error.code === 'too-many') throw new HookError('rate-limited', error.message);
+      if (error.code === 'revoked') throw new HookError('unknown-code', error.message);
       throw new HookError(error.status === 400 ? 'invalid' : 'unavailable', error.message);
     }
   }
@@ -391,7 +404,16 @@ export class HookPoster {
   }
 }
 
-type PostContent = Pick<Extract<ExternalCommand, { readonly kind: 'post' }>, 'text' | 'parts' | 'ticket'>;
+interface PostContent {
+  readonly text: string;
+  readonly parts?: ReturnType<typeof partsOf>;
+  readonly ticket?: ReturnType<typeof ticketOf>;
+}
+
+const sizeOf = ({ text, parts = [] }: PostContent): PostSize => ({
+  textBytes: parts.reduce((sum, part) => sum + Buffer.byteLength(part.text), Buffer.byteLength(text)),
+  fileBytes: parts.reduce((sum, { file }) => sum + file.bytes, 0),
+});
 
 /** The token in the `Authorization` header. Mattermost's clients also send `BEARER` and `Token`. */
 export const bearerToken = ({ headers }: FastifyRequest): string =>

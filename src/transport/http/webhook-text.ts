@@ -17,7 +17,7 @@ import { hexDigit, type Body, type Form, type TextBody } from './webhook-forms.t
 import { hookKey, withHookKeys } from './webhook-keys.ts';
 
 /** The longest text, in bytes of UTF-8. */
-const MAX_BYTES = 8_000;
+export const MAX_TEXT_BYTES = 8_000;
 const ELLIPSIS = '…';
 
 const SPACE = 0x20;
@@ -62,7 +62,7 @@ export const messageText = (
   markdown: string,
   message: Fields,
   isAccount: (name: string) => boolean,
-): string => cleaned(`${markdown}\n${webhookText([message], MAX_BYTES)}`, isAccount);
+): string => cleaned(`${markdown}\n${webhookText([message], MAX_TEXT_BYTES)}`, isAccount);
 
 /** Removes terminal codes, converts mentions, and applies the limit. */
 function cleaned(text: string, isAccount: (name: string) => boolean): string {
@@ -70,7 +70,7 @@ function cleaned(text: string, isAccount: (name: string) => boolean): string {
   // byte, and CRLF shrinks to one.
   const beginning = withoutTerminalCodes(text)
     .trim()
-    .slice(0, 2 * MAX_BYTES + 2);
+    .slice(0, 2 * MAX_TEXT_BYTES + 2);
   return truncate(normalizeAllMentions(beginning.replaceAll(/\r\n?/g, '\n'), isAccount));
 }
 
@@ -104,7 +104,7 @@ function textInMessages(list: readonly unknown[]): TextBody {
   const messages = list.slice(0, MAX_PARTS).filter(isObject).map(withHookKeys);
   return {
     kind: 'text',
-    text: webhookText(messages, MAX_BYTES),
+    text: webhookText(messages, MAX_TEXT_BYTES),
     settings: settingsOf(messages[0] ?? {}),
     channels: messages.flatMap(channelsIn),
   };
@@ -180,11 +180,11 @@ function beginsEscape(bytes: Buffer, at: number): boolean {
   return true;
 }
 
-/** Truncates a text to `MAX_BYTES`, with an ellipsis at the end. */
+/** Truncates a text to `MAX_TEXT_BYTES`, with an ellipsis at the end. */
 function truncate(text: string): string {
   const bytes = Buffer.from(text);
-  if (bytes.length <= MAX_BYTES) return text;
-  let end = MAX_BYTES - Buffer.byteLength(ELLIPSIS);
+  if (bytes.length <= MAX_TEXT_BYTES) return text;
+  let end = MAX_TEXT_BYTES - Buffer.byteLength(ELLIPSIS);
   // Don't cut inside a UTF-8 character, whose continuation bytes are `10xxxxxx`.
   while (((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1;
   return `${bytes.toString('utf8', 0, end)}${ELLIPSIS}`;

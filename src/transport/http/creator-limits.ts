@@ -1,0 +1,130 @@
+/*
+ * Limits what all webhooks of one user can post through this node. The chat's shares of history and files are
+ * per account, and each webhook is an account, so a user with many webhooks could displace everybody's data.
+ * Usage is kept by creator, so deleting a webhook resets nothing. Operators' webhooks are exempt.
+ */
+
+import { BoundedCache } from '../../base/caches.ts';
+import type { AccountIndex } from '../../chat/ids.ts';
+import { MAX_BURST } from '../../chat/state/settings-and-hooks.ts';
+import type { HookView } from '../../chat/views/hook-view.ts';
+import { TokenBucket, type RateLimit } from '../pipe/rate-limits.ts';
+import { HookError } from './webhook-errors.ts';
+import { MAX_TEXT_BYTES } from './webhook-text.ts';
+
+/*
+ * A webhook can post `MAX_BURST` messages at once, and then one a second. A creator gets at least twice that,
+ * so one busy webhook keeps its rate, and does not silence the others.
+ */
+const POSTS: RateLimit = { atOnce: 4 * MAX_BURST, perSecond: 2 };
+const TEXT_BYTES: RateLimit = { atOnce: 2 * MAX_BURST * MAX_TEXT_BYTES, perSecond: 2 * MAX_TEXT_BYTES };
+
+/** In this period, a creator's webhooks can add as many bytes of files as one account can keep. */
+const FILE_PERIOD_MS = 24 * 3_600_000;
+/** The most bots of one creator that can post files in one period. It bounds the list of them. */
+const MAX_BOTS = 1_000;
+/** It fits about 5,000 creators. The least recently active one is dropped. */
+const MAX_CACHE_BYTES = 4 * 2 ** 20;
+
+type Webhook = Pick<HookView, 'bot' | 'creator'>;
+
+/** The size of a post. */
+export interface PostSize {
+  readonly textBytes: number;
+  readonly fileBytes: number;
+}
+
+/** What one creator's webhooks have posted. */
+interface Usage {
+  readonly posts: TokenBucket;
+  readonly textBytes: TokenBucket;
+  /** The bytes of files in the present period, also of deleted bots. Null before the first file. */
+  files: { readonly untilMs: number; readonly bytesByBot: Map<AccountIndex, number> } | null;
+}
+
+export class CreatorLimits {
+  readonly #fileQuota: () => number;
+  readonly #nowMs: () => number;
+  readonly #usage = new BoundedCache<AccountIndex, Usage>(
+    "limits of webhooks' creators",
+    MAX_CACHE_BYTES,
+    ({ files }) => 800 + 80 * (files?.bytesByBot.size ?? 0),
+  );
+
+  /** @param fileQuota returns `filesOfSenderMB`, in bytes. */
+  constructor(fileQuota: () => number, nowMs: () => number = () => performance.now()) {
+    this.#fileQuota = fileQuota;
+    this.#nowMs = nowMs;
+  }
+
+  /**
+   * Refuses an upload that could not be posted now, and would only take space.
+   * @param bytes 0 if the size is unknown. @throws {HookError}
+   */
+  checkUpload({ bot, creator }: Webhook, bytes: number): void {
+    if (creator !== null) this.#check(this.#usageOf(creator), bot.index, Math.max(bytes, 1));
+  }
+
+  /**
+   * Counts a post before it is submitted, so that concurrent posts cannot pass the limits together. Returns a
+   * function that takes it back, for a post that the chat refuses. @throws {HookError}
+   */
+  charge({ bot, creator }: Webhook, { textBytes, fileBytes }: PostSize): () => void {
+    if (creator === null) return () => undefined;
+    const usage = this.#usageOf(creator);
+    this.#check(usage, bot.index, fileBytes);
+
+    if (fileBytes > 0) usage.files ??= { untilMs: this.#nowMs() + FILE_PERIOD_MS, bytesByBot: new Map() };
+    const bytesByBot = usage.files?.bytesByBot;
+    // The addresses of files can make a post longer than its text. One webhook still keeps its rate.
+    const countedTextBytes = Math.min(textBytes, TEXT_BYTES.perSecond);
+    const count = (sign: 1 | -1): void => {
+      usage.posts.take(sign);
+      usage.textBytes.take(sign * countedTextBytes);
+      const botBytes = (bytesByBot?.get(bot.index) ?? 0) + sign * fileBytes;
+      if (botBytes > 0) bytesByBot?.set(bot.index, botBytes);
+      else bytesByBot?.delete(bot.index);
+    };
+
+    count(1);
+    this.#usage.set(creator, usage);
+    return () => count(-1);
+  }
+
+  #usageOf(creator: AccountIndex): Usage {
+    const nowMs = this.#nowMs();
+    const usage = this.#usage.get(creator) ?? {
+      posts: new TokenBucket(POSTS, nowMs),
+      textBytes: new TokenBucket(TEXT_BYTES, nowMs),
+      files: null,
+    };
+    if (usage.files !== null && nowMs >= usage.files.untilMs) usage.files = null;
+    return usage;
+  }
+
+  #check(usage: Usage, bot: AccountIndex, fileBytes: number): void {
+    const nowMs = this.#nowMs();
+    if (usage.posts.isEmpty(nowMs) || usage.textBytes.isEmpty(nowMs))
+      throw new HookError(
+        'rate-limited',
+        "Nothing was posted: this webhook and its creator's others are posting too fast. Wait a moment.",
+      );
+
+    if (fileBytes > 0 && !this.#hasSpaceForFiles(usage, bot, fileBytes))
+      throw new HookError(
+        'rate-limited',
+        "Nothing was posted: this webhook and its creator's others have reached their daily limit for files. Wait up to a day, or ask an operator to create the webhook.",
+      );
+  }
+
+  #hasSpaceForFiles({ files }: Usage, bot: AccountIndex, fileBytes: number): boolean {
+    const quota = this.#fileQuota();
+    // Above the quota, a bot displaces only its own files. So no bot counts for more, and one alone always
+    // has space.
+    const counted = (bytes: number): number => Math.min(Math.max(bytes, quota / MAX_BOTS), quota);
+
+    let total = counted((files?.bytesByBot.get(bot) ?? 0) + fileBytes);
+    for (const [other, bytes] of files?.bytesByBot ?? []) if (other !== bot) total += counted(bytes);
+    return total <= quota;
+  }
+}

@@ -1,0 +1,101 @@
+/* What the webhooks of one user can do together, on a real node with small limits. */
+
+import { readdirSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { formatAddress } from '../../src/config/address.ts';
+import { Command } from '../support/command.ts';
+import type { LineClient } from '../support/line-client.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+
+let cluster: RealCluster;
+let tags = 0;
+
+const site = (): string => `http://${formatAddress(cluster.node('n1').http)}`;
+const codeOf = (hook: string): string => `the-code-of-the-webhook-${hook}`;
+
+async function conclave(...args: readonly string[]): Promise<void> {
+  expect(await Command.run(args, cluster.folder)).toMatchObject({ code: 0 });
+}
+
+/** Sends a line, and expects it to succeed. */
+async function request(user: LineClient, line: string): Promise<void> {
+  const tag = `#t${++tags}|`;
+  let reply = await user.ask(`${tag}${line}`);
+  while (!reply.startsWith(tag) || reply.startsWith(`${tag}+|`)) reply = await user.nextLine();
+  expect(reply).toContain(`${tag}ok`);
+}
+
+/** Signs up a user who owns a room of the same name, with these webhooks. */
+async function creatorOf(name: string, ...hooks: readonly string[]): Promise<LineClient> {
+  const user = await cluster.connect('n1');
+  await user.ask(`1|${name}`);
+  await until('the cluster supports rooms', async () => (await user.ask(`create|#${name}`)).includes('#'));
+  for (const hook of hooks) await request(user, `hook|#${name}|${hook}|${codeOf(hook)}`);
+  return user;
+}
+
+const call = (hook: string, path: string, body: BodyInit): Promise<Response> =>
+  fetch(`${site()}${path}`, { method: 'POST', body, headers: { authorization: `Bearer ${codeOf(hook)}` } });
+
+async function postFile(hook: string): Promise<number> {
+  const form = new FormData();
+  form.append('file', new Blob([new Uint8Array(600_000)]), 'a.bin');
+  return (await call(hook, `/hooks/${codeOf(hook)}`, form)).status;
+}
+
+async function uploadUrl(hook: string): Promise<string> {
+  const response = await call(hook, '/api/files.getUploadURLExternal', 'filename=a.txt&length=1');
+  return ((await response.json()) as { upload_url: string }).upload_url;
+}
+
+const upload = (url: string): Promise<Response> => fetch(url, { method: 'POST', body: 'x' });
+
+beforeAll(async () => {
+  cluster = await RealCluster.launch({ nodes: 1, timings: { commandTimeoutMs: 60_000 } });
+  await creatorOf('ann');
+  await conclave('limits', 'fileMB=1', 'filesMB=10', 'filesOfSenderMB=1');
+});
+
+afterAll(() => cluster?.remove());
+
+describe("the files of one user's webhooks", () => {
+  it('share a quota, which a new webhook does not reset', async () => {
+    const eve = await creatorOf('eve', 'e1');
+    expect([await postFile('e1'), await postFile('e1'), await postFile('e1')]).toEqual([200, 200, 200]);
+
+    await request(eve, 'unhook|#eve|e1');
+    await request(eve, `hook|#eve|e2|${codeOf('e2')}`);
+    expect(await postFile('e2')).toBe(503);
+    expect((await call('e2', '/api/v4/files?filename=a.txt', 'x')).status).toBe(429);
+    expect((await call('e2', '/api/files.getUploadURLExternal', 'filename=a&length=1')).status).toBe(429);
+    expect((await call('e2', `/hooks/${codeOf('e2')}`, 'text still works')).status).toBe(200);
+  });
+
+  it('are removed with their webhook if they are unsent', async () => {
+    const bob = await creatorOf('bob', 'b1');
+    const { id } = (await (await upload(await uploadUrl('b1'))).json()) as { id: string };
+    const isStored = (): boolean =>
+      readdirSync(cluster.folder, { recursive: true }).some((path) => path.includes(id));
+    expect(isStored()).toBe(true);
+
+    await request(bob, 'unhook|#bob|b1');
+    await until('the upload is removed', () => !isStored());
+  });
+});
+
+describe("a webhook's upload ticket", () => {
+  it('is refused once the code is replaced, the webhook is deleted, or webhooks are off', async () => {
+    const cat = await creatorOf('cat', 'c1', 'c2', 'c3');
+    const urls = [await uploadUrl('c1'), await uploadUrl('c2'), await uploadUrl('c3')];
+
+    await request(cat, `hook|#cat|c1|${codeOf('c1-new')}`);
+    await request(cat, 'unhook|#cat|c2');
+    urls.push(await uploadUrl('c1-new'));
+    const statuses = (): Promise<number[]> => Promise.all(urls.map(async (it) => (await upload(it)).status));
+    expect(await statuses()).toEqual([403, 403, 200, 200]);
+
+    await conclave('webhooks', 'off');
+    expect(await statuses()).toEqual([403, 403, 403, 403]);
+  });
+});

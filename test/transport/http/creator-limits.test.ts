@@ -1,0 +1,124 @@
+/* The limits that all webhooks of one user share on a node. */
+
+import { describe, expect, it } from 'vitest';
+import { accountIndex } from '../../../src/chat/ids.ts';
+import { refused, type ChatResult } from '../../../src/chat/state/result.ts';
+import type { HookView } from '../../../src/chat/views/hook-view.ts';
+import { CreatorLimits, type PostSize } from '../../../src/transport/http/creator-limits.ts';
+import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
+import { HookError } from '../../../src/transport/http/webhook-errors.ts';
+import { adminSourceWith } from './admin/stub-admin-source.ts';
+import { STUB_HOOK } from './stub-hook.ts';
+import { statusWith } from './stub-status.ts';
+
+const QUOTA = 2 ** 20;
+const DAY_MS = 24 * 3_600_000;
+const SHORT = { textBytes: 10, fileBytes: 0 };
+const LONG = { textBytes: 8_000, fileBytes: 0 };
+const FILE = { textBytes: 10, fileBytes: QUOTA / 4 };
+
+const hookOf = (creator: number | null, bot: number): HookView => ({
+  ...STUB_HOOK,
+  bot: { index: accountIndex(bot), name: `${bot}-bot` },
+  creator: creator === null ? null : accountIndex(creator),
+});
+
+function createLimits() {
+  const clock = { nowMs: 0 };
+  const limits = new CreatorLimits(
+    () => QUOTA,
+    () => clock.nowMs,
+  );
+  let bots = 100;
+
+  function isAccepted(hook: HookView, size: PostSize): boolean {
+    try {
+      limits.charge(hook, size);
+      return true;
+    } catch (error) {
+      if (error instanceof HookError) return false;
+      throw error;
+    }
+  }
+
+  /** Posts once through each of 500 new webhooks. Returns how many posts were accepted. */
+  const flood = (creator: number | null, size: PostSize): number =>
+    Array.from({ length: 500 }).filter(() => isAccepted(hookOf(creator, ++bots), size)).length;
+  return { clock, limits, isAccepted, flood };
+}
+
+describe('CreatorLimits', () => {
+  it.each([
+    ['posts', SHORT, 240, 1_000, 2],
+    ['bytes of text', LONG, 120, 1_000, 2],
+    ['bytes of files', FILE, 4, DAY_MS, 4],
+  ])("limits the %s of a user's webhooks together", (_, size, atOnce, laterMs, later) => {
+    const { clock, flood } = createLimits();
+    expect([flood(1, size), flood(1, size)]).toEqual([atOnce, 0]);
+    expect([flood(2, size), flood(null, size)]).toEqual([atOnce, 500]);
+
+    clock.nowMs += laterMs;
+    expect(flood(1, size)).toBe(later);
+  });
+
+  it('never refuses a single webhook at its own full rate, with the longest texts and files', () => {
+    const { clock, isAccepted } = createLimits();
+    for (let post = 0; post < 1_000; post++) {
+      if (post >= 60) clock.nowMs += 1_000;
+      expect(isAccepted(hookOf(1, 7), { textBytes: 20_000, fileBytes: QUOTA })).toBe(true);
+    }
+  });
+
+  it('does not count a post that was taken back', () => {
+    const { limits, flood } = createLimits();
+    for (let post = 0; post < 500; post++) limits.charge(hookOf(1, 7), { ...LONG, fileBytes: QUOTA })();
+    expect([flood(1, FILE), flood(1, SHORT)]).toEqual([4, 236]);
+  });
+});
+
+describe("a post over the limit of the webhook's creator", () => {
+  /** A node on which every code belongs to a webhook of the same user. */
+  function createNode(result?: ChatResult) {
+    const app = buildHttpApp({
+      address: { host: '127.0.0.1', port: 0 },
+      source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
+      admin: adminSourceWith(),
+      hooks: {
+        views: () => ({ hook: () => hookOf(1, 7), hasAccount: () => false }),
+        isCurrentWithin: async () => true,
+        nodeCommands: { submit: (_, done) => done('done', result) },
+      },
+    });
+    const text = 'x'.repeat(8_000);
+    let codes = 0;
+    return (path: string) => {
+      const code = `the-code-of-webhook-${++codes}`;
+      return app.inject({
+        method: 'POST',
+        url: path.replace('CODE', code),
+        payload: { text, message: text },
+        headers: { authorization: `Bearer ${code}` },
+      });
+    };
+  }
+
+  it('is refused in the form of each API', async () => {
+    const post = createNode();
+    const replies = [];
+    for (const path of ['/hooks/CODE', '/api/chat.postMessage', '/api/v4/posts']) {
+      let reply = await post(path);
+      for (let posts = 0; reply.statusCode < 300 && posts < 1_000; posts++) reply = await post(path);
+      replies.push([reply.statusCode, reply.headers['retry-after'], reply.body]);
+    }
+    expect(replies).toEqual([
+      [503, '1', expect.stringContaining("its creator's others are posting too fast")],
+      [429, '1', expect.stringContaining('"error":"ratelimited"')],
+      [429, '1', expect.stringContaining('api.context.rate_limited.app_error')],
+    ]);
+  });
+
+  it('is not caused by posts that the chat refused', async () => {
+    const post = createNode(refused('banned', 'spam'));
+    for (let posts = 0; posts < 200; posts++) expect((await post('/hooks/CODE')).statusCode).toBe(403);
+  });
+});
