@@ -84,8 +84,8 @@ export interface PeopleSource {
   page?(): string | null;
   /** The chat page URLs of all nodes. */
   pages?(): readonly string[];
-  /** Sends an email. Returns `off` if the cluster has no mail server. */
-  mail?(to: string, subject: string, text: string): 'sent' | 'off';
+  /** Sends an email. Returns `off` if the cluster has no mail server, and `too-many` if its queue is full. */
+  mail?(to: string, subject: string, text: string): 'sent' | 'off' | 'too-many';
   /** Returns the name of the operator key that has the same name as this account, if there is one. */
   operatorKeyOf?(account: string): string | undefined;
   /** Submits an operator command to the cluster, in the name of `operator`. Calls back once. */
