@@ -71,7 +71,9 @@ export const invite = defineOperatorCommand('invite', {
     note: optionalText('a note for the list of invitations'),
     ...(NEWEST >= VERSION_WITH_LOGINS && {
       to: {
-        ...optionalText('email addresses to send it to; each can create one account'),
+        ...optionalText(
+          'email addresses to send it to; all get the same code, with one use for each address',
+        ),
         type: 'addresses' as const,
       },
     }),
@@ -93,7 +95,5 @@ export const invite = defineOperatorCommand('invite', {
   },
 });
 
-/**
- * How many accounts an invitation can create. Each of the email addresses in `to` can create at least one.
- */
+/** How many accounts an invitation can create: at least as many as `to` has email addresses. */
 const maxAccounts = (uses: number, to = ''): number => Math.max(uses, addressesIn(to).length);

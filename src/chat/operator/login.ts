@@ -93,10 +93,10 @@ export const login = defineOperatorCommand('login', {
     login: issuer === 'off' ? ('off' as const) : ('on' as const),
     issuer: issuer === 'off' || issuer === 'on' ? '' : issuer.replace(END_SLASHES, ''),
   }),
-  formatReply: ({ pages }, { issuer, name }) =>
+  formatReply: ({ pages, provider }, { issuer }) =>
     issuer === 'off'
       ? 'Single sign-on is off. People who are signed in stay signed in.'
-      : `People can sign in with ${providerName({ issuer, name }) || 'their company'} now.` +
+      : `People can sign in with ${provider || 'the provider'} now.` +
         (pages.length === 0
           ? ''
           : ` At the provider, allow exactly ${pages.length === 1 ? 'this redirect URL' : 'these redirect URLs'}:\n${pages.map((page) => `  ${page}/login/done`).join('\n')}`) +

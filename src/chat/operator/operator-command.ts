@@ -164,6 +164,8 @@ interface OperatorCommandSpec<F extends Codecs, Path extends string, Params exte
       readonly webhooks: readonly { readonly room: string; readonly name: string }[];
       /** The rooms that a banned or deleted user owned, with their present owners. */
       readonly ownedRooms: OwnedRooms;
+      /** The stored name of the single sign-on provider. Undefined while single sign-on is off. */
+      readonly provider: string | undefined;
       /** The cluster's version of the rules. */
       readonly rules: number;
     },

@@ -134,14 +134,16 @@ export function asciiAddress(text: string): string {
     : `${user}@${new URL(url).hostname}`;
 }
 
+/** Removes the display name from `"Lee, Ann" <ann@example.com>`. It may have separators, or an `@`. */
+export const withoutQuotedNames = (text: string): string => text.replaceAll(/"[^"]{0,200}" ?</g, ' <');
+
 /**
  * The words with an `@` in a list that was typed or pasted, such as
  * `"Lee, Ann" <ann@example.com>; bob@example.com`. It drops quoted display names, splits at separators and
  * brackets, and strips single quotes or a final period.
  */
 export const addressCandidatesIn = (text: string): readonly string[] =>
-  text
-    .replaceAll(/"[^"]{0,200}" ?</g, ' ')
+  withoutQuotedNames(text)
     .split(/[\s,;:<>"()[\]]+/)
     .filter((it) => it.includes('@'))
     .map((it) => asciiAddress(it.replace(/^'(.*)'$|^(.*)\.$/, '$1$2')));

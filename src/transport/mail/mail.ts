@@ -262,10 +262,9 @@ export class AccountMail {
   }
 
   /** Queues an email, and retries it after temporary failures. */
-  send(email: Email, retryAfterMs: readonly number[] = RETRY_AFTER_MS): 'sent' | 'off' {
+  send(email: Email, retryAfterMs: readonly number[] = RETRY_AFTER_MS): Sent {
     if (this.#parts.server() === null) return 'off';
-    this.#queue({ email, retryAfterMs });
-    return 'sent';
+    return this.#queue({ email, retryAfterMs }) ? 'sent' : 'too-many';
   }
 
   /** Queues an email. Returns false if the queue is full. */

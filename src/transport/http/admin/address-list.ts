@@ -1,22 +1,20 @@
 import { z } from 'zod';
-import { addressCandidatesIn, isMailAddress } from '../../../chat/state/login-and-mail.ts';
-import { quoteInput } from '../../../chat/text/visible-text.ts';
+import { readRecipients } from '../../mail/recipients/recipient-list.ts';
 
-/**
- * The schema of a typed or pasted list of email addresses. One invalid address fails the whole list, so that
- * nobody is silently left out.
- */
+/** The node parses a list in one turn of its event loop, so a long one would delay the chat. */
+const MAX_LENGTH = 100_000;
+
+/** Holds the longest list, even if JSON escapes each character as `\uXXXX`, and the other parameters. */
+export const ADDRESS_LIST_BODY_BYTES = 7 * MAX_LENGTH;
+
+/** The schema of a list of email addresses. Its output has only the addresses, separated by commas. */
 export const ADDRESS_LIST = z
   .string({ error: 'must be a string' })
-  .max(4_000, { error: 'must be at most 4,000 characters long', abort: true })
-  .superRefine((text, context) => {
-    const candidates = addressCandidatesIn(text);
-    // The first invalid address, or the whole text if it holds no address. Empty if the list is valid.
-    const invalid =
-      candidates.length === 0 ? text.trim() : (candidates.find((word) => !isMailAddress(word)) ?? '');
-    if (invalid !== '')
-      context.addIssue({
-        code: 'custom',
-        message: `must list email addresses, and "${quoteInput(invalid)}" is not one`,
-      });
+  .max(MAX_LENGTH, { error: 'must be at most 100,000 characters long' })
+  .transform((text, context) => {
+    const list = readRecipients(text);
+    if (list.kind === 'valid') return list.addresses.join();
+
+    context.addIssue({ code: 'custom', message: list.problem });
+    return z.NEVER;
   });

@@ -27,7 +27,7 @@ import { HOOK_CODE } from '../../../chat/state/settings-and-hooks.ts';
 import { hookKeyOf, invitationKeyOf } from '../../pipe/secret-hashes.ts';
 import { addressesIn } from '../../../chat/state/login-and-mail.ts';
 import { ExportPages, exportPage, streamPage, toApiUser, type ExportPage } from './person-export.ts';
-import { ADDRESS_LIST } from './address-list.ts';
+import { ADDRESS_LIST, ADDRESS_LIST_BODY_BYTES } from './address-list.ts';
 import type { ChatResult } from '../../../chat/state/result.ts';
 import { shownAuditEntry } from '../../../chat/views/audit-entries.ts';
 import { hashPassword } from '../../pipe/passwords/password-hasher.ts';
@@ -191,8 +191,10 @@ function addOperatorCommandRoute(
   source: PeopleSource,
 ): void {
   const schema = Object.keys(parameters).length === 0 ? EmptyBody : bodySchema(parameters);
+  const takesList = Object.values(parameters).some(({ type }) => type === 'addresses');
   app.route({
     ...admits('operators'),
+    ...(takesList && { bodyLimit: ADDRESS_LIST_BODY_BYTES }),
     method,
     url: path,
     handler: (request, reply) => {
@@ -229,6 +231,7 @@ function addOperatorCommandRoute(
             pages,
             webhooks,
             ownedRooms,
+            provider: views?.provider?.name,
             rules: views?.rules ?? 0,
           };
           const operatorKey = isDeparture ? source.operatorKeyOf?.(subject) : undefined;
@@ -414,12 +417,20 @@ export class PeopleRequests {
   emailInvitation({ to = '' }: { readonly to?: string }, invitation: string): string {
     const addresses = addressesIn(to);
     if (addresses.length === 0) return '';
-    const sent = addresses.map(
+
+    const outcomes = addresses.map(
       (address) => this.#source.mail?.(address, 'An invitation to the chat', invitation) ?? 'off',
     );
-    return sent.includes('off')
-      ? '\nIt was not emailed, because no mail server is configured. Set one with npx --no conclave email setup.'
-      : `\nIt is on its way to ${addresses.join(', ')}. If it does not arrive, send it yourself.`;
+    if (outcomes.includes('off'))
+      return '\nIt was not emailed, because no mail server is configured. Set one with npx --no conclave email setup.';
+
+    const queued = addresses.filter((_, i) => outcomes[i] === 'sent').join(', ');
+    const dropped = addresses.filter((_, i) => outcomes[i] !== 'sent').join(', ');
+    return (
+      (queued && `\nIt is on its way to ${queued}. If it does not arrive, send it yourself.`) +
+      (dropped &&
+        `\nIt was not emailed to ${dropped}, because too many emails are waiting. Send it yourself.`)
+    );
   }
 
   /** Submits an operator command, and returns its result or an error reply. */

@@ -1,0 +1,102 @@
+/*
+ * Reads one entry of a list of recipients, such as `Ann Lee <ann@example.com>` or a cell of a table. An entry
+ * stands for one person, so it must have exactly one address.
+ */
+
+import { addressCandidatesIn, isMailAddress } from '../../../chat/state/login-and-mail.ts';
+
+export type Entry =
+  | { readonly kind: 'address'; readonly address: string }
+  /** `text` is the part of the list that has no valid address, or several. */
+  | { readonly kind: 'none' | 'several'; readonly text: string };
+
+/** An entry with the number of the line on which it starts. */
+export type NumberedEntry = Entry & { readonly line: number };
+
+/** The words with an `@`, valid or not, without duplicates. */
+export const candidatesIn = (text: string): readonly string[] => [
+  ...new Map(addressCandidatesIn(text).map((word) => [word.toLowerCase(), word])).values(),
+];
+
+/** Reads an entry that may have a name or other text beside its address. */
+export function readEntry(text: string): Entry {
+  const candidates = candidatesIn(text);
+  const [address] = candidates;
+  if (address === undefined) return { kind: 'none', text };
+
+  const invalid = candidates.find((word) => !isMailAddress(word));
+  if (invalid !== undefined) return { kind: 'none', text: invalid };
+  if (candidates.length > 1) return { kind: 'several', text };
+
+  return isBrokenUp(text) ? { kind: 'none', text } : { kind: 'address', address };
+}
+
+/** Reads a cell of the email column. Names are rare there, so a word before the address is more suspect. */
+export function readCell(text: string): Entry {
+  const entry = readEntry(text);
+  if (entry.kind !== 'address') return entry;
+
+  const { words, at } = fieldOfAddress(text);
+  return at <= 0 || namesOwnerOf(entry.address, words[0] ?? '') ? entry : { kind: 'none', text };
+}
+
+/** The longest valid part before the `@`. */
+const MAX_USER_LENGTH = 64;
+
+/** Whether a word of the text occurs before the address's `@`, as `Ann` does in `ann.lee@example.com`. */
+export function namesOwnerOf(address: string, text: string): boolean {
+  const [user = ''] = address.slice(0, MAX_USER_LENGTH).toLowerCase().split('@');
+  return (text.toLowerCase().match(/\p{L}{2,}/gu) ?? []).some((word) => user.includes(word));
+}
+
+/** Whether a text without an `@` was probably meant as an address, such as `ben.example.com`. */
+export const resemblesAddress = (text: string): boolean => /[\w-]{2}\.[a-z]{2}|[([]at[)\]]/.test(text);
+
+/** What ends a name or a field, so that the text beyond it cannot be a part of the address. */
+const BOUNDARY = /[\t,;:<>"()[\]]/;
+/** The last word of a name that may end in a period. */
+const ABBREVIATION = /^(?:(?:\p{Lu}\.)+|(?:Jr|Sr|Inc|Ltd|Co|Corp|Ph\.?D)\.)$/u;
+
+const wordsOf = (text = ''): readonly string[] => text.match(/\S+/g) ?? [];
+
+/** The words of the field that holds the address, with the address's position among them. */
+function fieldOfAddress(text: string): { readonly words: readonly string[]; readonly at: number } {
+  const words = wordsOf(text.split(BOUNDARY).findLast((field) => field.includes('@')));
+  return { words, at: words.findIndex((word) => word.includes('@')) };
+}
+
+/** Matches in `ann@example,com`. */
+const COMMA_FOR_PERIOD = /@[\w-]+,[a-z]{2,6}(?![\w@.+-])/;
+
+/**
+ * Whether a stray space or comma has cut the address in two. What remains of `ann. lee@example.com` is valid,
+ * but belongs to somebody else.
+ */
+function isBrokenUp(text: string): boolean {
+  if (COMMA_FOR_PERIOD.test(text)) return true;
+
+  const { words, at } = fieldOfAddress(text);
+  const address = words[at] ?? '';
+  return lostItsStart(address, words.slice(0, at)) || lostItsEnd(address, words[at + 1] ?? '');
+}
+
+function lostItsStart(address: string, before: readonly string[]): boolean {
+  const last = before.at(-1);
+  if (last === undefined) return false;
+  if (/^[._+-]/.test(address)) return true;
+
+  // A list's bullet or number, as in `1. ann@example.com`, has no letter.
+  if (!/\p{L}/u.test(last)) return false;
+  if (/[._+-]$/.test(last)) return before.length === 1 || !ABBREVIATION.test(last);
+
+  // The words are a name if the address repeats them, or if only they have capitals.
+  if (namesOwnerOf(address, `${before[0]} ${last}`)) return false;
+  return /^\p{Ll}/u.test(last) || (before.length === 1 && /^\p{Lu}/u.test(address));
+}
+
+function lostItsEnd(address: string, next: string): boolean {
+  if (next === '' || next.includes('@')) return false;
+
+  const hasWholeDomain = address.includes('.', address.indexOf('@')) && !address.endsWith('.');
+  return hasWholeDomain ? /^(?:\.[\w-]|[a-z]$|[a-z\d-]+\.[a-z]{2})/.test(next) : /^[.a-z\d-]/.test(next);
+}

@@ -1,0 +1,122 @@
+/*
+ * Reads a list of recipients that has no header row. Each line is either a row about one person, such as
+ * `Ann,ann@example.com,Sales`, or a series of entries, such as `Lee, Ann <ann@example.com>; bob@example.com`.
+ */
+
+import { withoutQuotedNames } from '../../../chat/state/login-and-mail.ts';
+import {
+  candidatesIn,
+  namesOwnerOf,
+  readEntry,
+  resemblesAddress,
+  type Entry,
+  type NumberedEntry,
+} from './entry.ts';
+import { rowsOf, type Row } from './rows.ts';
+
+export function readLines(text: string, delimiters: readonly string[]): readonly NumberedEntry[] {
+  const rows = rowsOf(text, delimiters);
+
+  // Alone, `ann@example.com;Sales` may be two recipients. Lines with equally many cells are a table.
+  const canBeRow = ({ text }: Row): boolean => candidatesIn(text).length <= 1 && !/> ?; /.test(text);
+  const rowsByWidth = new Map<number, number>();
+  for (const { cells } of rows.filter(canBeRow))
+    rowsByWidth.set(cells.length, (rowsByWidth.get(cells.length) ?? 0) + 1);
+
+  return rows.flatMap((row) => {
+    const isInTable = canBeRow(row) && (rowsByWidth.get(row.cells.length) ?? 0) > 1;
+    const entries = isInTable || isAboutOnePerson(row) ? [readEntry(row.text)] : readLine(row.text);
+    return entries.map((entry) => ({ ...entry, line: row.line }));
+  });
+}
+
+/** Whether a line that is not part of a table is a row all the same. */
+function isAboutOnePerson({ text, cells }: Row): boolean {
+  const [address, ...others] = candidatesIn(text);
+  if (address === undefined) return !/; /.test(text);
+  if (others.length > 0 || text.includes('<')) return false;
+
+  const details = cells.filter((cell) => !cell.includes('@'));
+  if (details.some(resemblesAddress)) return false;
+  if (text.includes('\t') || namesOwnerOf(address, details.join(' '))) return true;
+
+  // A name usually comes before its address. Semicolons usually separate recipients.
+  return !text.includes(';') && cells[0]?.includes('@') === false;
+}
+
+/** Reads a series of entries. */
+export function readLine(line: string): readonly Entry[] {
+  // A separator within a name's quotes or a comment's parentheses separates nothing.
+  const text = withoutQuotedNames(line).replaceAll(/\([^()@]{0,200}\)/g, '()');
+  const parts = text.split(';').filter(hasContent);
+
+  // A row with names and several addresses is one entry, because only a header could choose among them.
+  const cells = text.split(/[,;\t]/).filter(hasContent);
+  const isWideRow = !/<|; /.test(text) && cells.some((cell) => !cell.includes('@'));
+  if (isWideRow && candidatesIn(text).length > 1 && !cells.some(isMistyped))
+    return [{ kind: 'several', text: line }];
+
+  return parts.flatMap((part) => splitAtCommas(part, parts.length > 1)).flatMap(readNeighbors);
+}
+
+const hasContent = (text: string): boolean => /[^\s"'(),.]/.test(text);
+
+const isMistyped = (field: string): boolean => !field.includes('@') && resemblesAddress(field);
+
+/** Splits at commas and tabs, but keeps `Lee, Ann <ann@example.com>` together. */
+function splitAtCommas(text: string, isBetweenSemicolons: boolean): readonly string[] {
+  const fields = text.split(/[,\t]/).filter(hasContent);
+  const addressCount = fields.filter((field) => field.includes('@')).length;
+  if (addressCount === 0) return [text];
+
+  const entries: string[] = [];
+  let waiting: string[] = [];
+  for (const field of fields) {
+    if (!field.includes('@')) {
+      waiting.push(field);
+      continue;
+    }
+
+    // The fields since the last address are either the start of this name, or entries without an address.
+    const [address = ''] = candidatesIn(field);
+    const hasName = /^[^<@]*\p{L}[^<@]*</u.test(field.slice(0, MAX_NAME_LENGTH));
+    const isStartOfName = (other: string): boolean => {
+      if (resemblesAddress(other)) return false;
+      if (addressCount === 1 && (hasName || isBetweenSemicolons)) return true;
+      return namesOwnerOf(address, other) || (hasName && !/\S\s+\S/.test(other));
+    };
+    for (const other of waiting) if (!isStartOfName(other)) entries.push(other);
+    entries.push(field);
+    waiting = [];
+  }
+  return [...entries, ...waiting];
+}
+
+const MAX_NAME_LENGTH = 200;
+
+/** The words that join addresses in a sentence. */
+const CONJUNCTION = /(?<=^|\s)(?:and|und|et|y|&)\s/g;
+
+/** Reads entries that only spaces separate, such as `ann@example.com Bob <bob@example.com>`. */
+function readNeighbors(text: string): readonly Entry[] {
+  const joined = text.replaceAll(CONJUNCTION, ' ');
+  if (candidatesIn(joined).length <= 1) return [readEntry(text.includes('@') ? joined : text)];
+
+  // Each entry ends with its address. Only a name in front of brackets is certain to be no entry itself.
+  const entries: Entry[] = [];
+  let words: string[] = [];
+  for (const word of joined.split(/\s+|(?<=>)/).filter(hasContent)) {
+    words.push(word);
+    if (!word.includes('@')) continue;
+
+    const name = words.slice(0, -1).join(' ');
+    const entry = readEntry(words.join(' '));
+    const isName =
+      name === '' ||
+      name.endsWith(':') ||
+      (!resemblesAddress(name) && (/^[<([]/.test(word) || namesOwnerOf(word, name)));
+    entries.push(isName ? entry : { kind: 'none', text: words.join(' ') });
+    words = [];
+  }
+  return words.length === 0 ? entries : [...entries, { kind: 'none', text: words.join(' ') }];
+}

@@ -1,0 +1,104 @@
+/* Reads a list of recipients that has a header row. The header chooses the column with the addresses. */
+
+import { candidatesIn, readCell, readEntry, type Entry, type NumberedEntry } from './entry.ts';
+import { EMAIL_HEADINGS, headingOf } from './headings.ts';
+import { readLine } from './lines.ts';
+import { rowsOf, type Row } from './rows.ts';
+
+/** How many lines are searched for the header. Those above it are the table's title. */
+const MAX_HEADER_LINE = 30;
+
+interface Header {
+  readonly row: Row;
+  /** How many of its headings are known. */
+  readonly known: number;
+}
+
+/**
+ * Returns the entries, or null if the text has no header.
+ * @param delimiters those that may separate the cells.
+ */
+export function readTable(text: string, delimiters: readonly string[]): readonly NumberedEntry[] | null {
+  // Under the right delimiter, the most headings are recognized.
+  const top = text.split('\n', MAX_HEADER_LINE).join('\n');
+  const [best] = delimiters
+    .map((delimiter) => ({ delimiter, known: findHeader(rowsOf(top, [delimiter]))?.known ?? 0 }))
+    .sort((a, b) => b.known - a.known);
+  if (best === undefined || best.known === 0) return null;
+
+  const rows = rowsOf(text, [best.delimiter]);
+  const header = findHeader(rows)?.row;
+  if (header === undefined) return null;
+
+  // Files that were joined repeat the header.
+  const body = rows.filter(({ line, text }) => line > header.line && text !== header.text);
+  const columns = emailColumns(header, body);
+  return body.flatMap((row) => readRow(row, header, columns).map((entry) => ({ ...entry, line: row.line })));
+}
+
+/** Finds the row with the most known headings above the first address. A title may have one too. */
+function findHeader(rows: readonly Row[]): Header | null {
+  let best: Header | null = null;
+  for (const row of rows) {
+    if (row.line > MAX_HEADER_LINE || row.text.includes('@')) break;
+
+    const known = row.cells.filter((cell) => headingOf(cell) !== 'unknown').length;
+    if (known > (best?.known ?? 0)) best = { row, known };
+  }
+  return best;
+}
+
+/** The most columns that can be chosen. Outlook has three for each contact. */
+const MAX_EMAIL_COLUMNS = 10;
+
+/** The indexes of the columns with people's own addresses. Empty if the header does not tell. */
+function emailColumns(header: Row, body: readonly Row[]): readonly number[] {
+  const headings = header.cells.map(headingOf);
+  const withAddresses = new Set(
+    body
+      .filter((row) => !isShifted(row, header))
+      .flatMap(({ cells }) => cells.flatMap((cell, column) => (cell.includes('@') ? [column] : []))),
+  );
+
+  for (const wanted of EMAIL_HEADINGS) {
+    // A column "Address" may also hold streets.
+    const columns = [...headings.keys()].filter(
+      (column) => headings[column] === wanted && (wanted !== 'address' || withAddresses.has(column)),
+    );
+    if (columns.length > 0) return columns.slice(0, MAX_EMAIL_COLUMNS);
+  }
+
+  return withAddresses.size === 1 ? [...withAddresses] : [];
+}
+
+/** Whether a row reaches beyond the header, as when `Lee, Ann` lacks its quotes. */
+const isShifted = (row: Row, header: Row): boolean => row.cells.length > header.cells.length;
+
+function readRow(row: Row, header: Row, columns: readonly number[]): readonly Entry[] {
+  const { cells, text } = row;
+  const withoutAddress: Entry = { kind: 'none', text: cells.filter((cell) => cell !== '').join(', ') };
+
+  // Addresses may have been added below the table, or several typed on one line of a single column.
+  const isOneColumn = header.cells.length === 1;
+  if (cells.length === 1 && !isOneColumn) return readLine(text);
+  if (isOneColumn && candidatesIn(text).length > 1) return readLine(text);
+
+  // The header does not apply to a shifted row, which must therefore have only one address. If its own cell
+  // may be an empty one, that address may be another person's.
+  if (isShifted(row, header)) {
+    const [column = 0] = columns;
+    if (cells[column]?.includes('@') === true) return [readEntry(text)];
+
+    const possibleCells = cells.slice(column, column + cells.length - header.cells.length + 1);
+    return [possibleCells.includes('') ? withoutAddress : readEntry(cells.join(' '))];
+  }
+
+  // Several columns hold addresses, and any of them could be a manager's.
+  if (columns.length === 0) return [text.includes('@') ? { kind: 'several', text } : withoutAddress];
+
+  // Outlook's "E-mail 2 Address" is the same person's, and counts only if the first one is empty.
+  const filled = columns.filter((column) => (cells[column] ?? '') !== '');
+  const chosen = filled.filter((column, i) => i === 0 || !/\d/.test(header.cells[column] ?? ''));
+  const cell = chosen.map((column) => cells[column]).join(', ');
+  return [cell.includes('@') ? readCell(cell) : withoutAddress];
+}

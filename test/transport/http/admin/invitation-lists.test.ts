@@ -1,0 +1,182 @@
+/* Lists of recipients in `POST /invitations`, as people type, paste and save them. */
+
+import Fastify from 'fastify';
+import { describe, expect, it } from 'vitest';
+import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
+import { addPeopleRoutes } from '../../../../src/transport/http/admin/people-routes.ts';
+import { Chat, n1 } from '../../../chat/harness.ts';
+
+/** Posts a list. The node's queue has room for `queueSpace` emails. */
+async function invite(to: string, queueSpace = Infinity) {
+  const chat = new Chat({}, new ChatMachine());
+  chat.machine.behaviourChanged(7);
+  const sent: string[] = [];
+  const app = Fastify({ bodyLimit: 16 * 1_024 });
+  addPeopleRoutes(
+    app,
+    {
+      views: () => chat.machine.people(),
+      conversations: () => chat.machine.conversations(),
+      operate: (operator, command, done) =>
+        done('done', chat.do({ node: n1, number: 0 }, { kind: 'operate', operator, command })),
+      mail(address) {
+        if (sent.length >= queueSpace) return 'too-many';
+        sent.push(address);
+        return 'sent';
+      },
+    },
+    { logRequest: () => undefined },
+  );
+  app.decorateRequest('operator', 'root');
+
+  const { code, message } = (
+    await app.inject({ method: 'POST', url: '/invitations', payload: { to } })
+  ).json();
+  return { code, message, sent, uses: chat.machine.people()?.invitations.map(({ uses }) => uses) };
+}
+
+/** In the lists below, `ann@` is short for `ann@example.com`. */
+const expand = (text: string): string => text.replaceAll(/@(?![\w@])/g, '@example.com');
+
+describe('a list without a header', () => {
+  it.each([
+    'ann@ bob@',
+    'ann@, bob@,',
+    'ann@;bob@;',
+    'ann@ and bob@.',
+    'To: ann@, bob@',
+    'ann@\rbob@\r\rann@',
+    '\ufeffann@\r\n,,\r\nbob@',
+    '"ann@","bob@"',
+    '"ann@, bob@"',
+    'Lee, Ann <ann@>; Ray, Bob <bob@>',
+    'Lee, Ann <ann@>, Ray, Bob <bob@>',
+    'van der Lee, Ann <ann@>; Ray, Bob, Dr. <bob@>;',
+    'Lee, Ann <ann@>\nRay, Bob <bob@>',
+    'Lee, Ann <ann@>;\nRay, Bob <bob@>; ann@',
+    '"Lee; Ann (ann@old.example)" <ann@>, bob@ (Ray, Bob)',
+    "'ann@' <ann@>; mailto:bob@.",
+    'Ann Lee <ann@> Bob Ray <bob@>',
+    'ann@ (Ann) bob@ (Bob)',
+    'Ann Lee (ann@); Bob Ray [mailto:bob@]',
+    'Ann Lee ann@\nRobert Ray Jr. bob@',
+    'ann lee ann@\nbob@ Bob Ray',
+    '1. Ann - ann@\n2. Bob: bob@',
+    'Ann, ann@; Bob, bob@',
+    'Ann ann@, Bob bob@',
+    'Lee,ann@,www.example.com\nRay,bob@,www.example.com',
+    'ann@;Lee;Sales\nbob@;Ray;',
+    'Lee; ann@\nRay; bob@',
+    'Lee,A.,ann@\nRay,bob@',
+    'Lee\tann@\tSales\nRay\tbob@',
+    '"Lee, Ann",ann@,"two\nlines"\n"Ray, ""Bob""",bob@,',
+    '"Ann,ann@\n"Bob",bob@',
+    'sep=|\nLee|ann@\nRay|bob@',
+  ])('invites both people in %j', async (list) => {
+    const sent = ['ann@example.com', 'bob@example.com'];
+    expect(await invite(expand(list))).toMatchObject({ code: 'done', sent, uses: [2] });
+  });
+
+  it.each(['Ann;ann@', 'Lee,ann@,Sales', 'ann@,Ann Lee', 'van der Lee, A. <ann@>'])(
+    'reads %j as one person',
+    async (list) => expect((await invite(expand(list))).sent).toEqual(['ann@example.com']),
+  );
+
+  it('creates an invitation without emails if it is blank', async () => {
+    expect(await invite(' ')).toMatchObject({ code: 'done', sent: [], uses: [1] });
+  });
+});
+
+describe('a list with a header', () => {
+  it.each([
+    'Email\nann@\nbob@',
+    'Email\nann@, bob@',
+    'Name,Email,Manager\nAnn,ann@,boss@\nBob,bob@,',
+    'Manager Email;Name;E-Mail-Adresse\nboss@;Lee, Ann;ann@\nboss@;Bob;bob@',
+    'Name\tPersonal email\tWork email\nAnn\ta@home.example\tann@\nBob\t\tbob@',
+    'Name,Address,Manager\nAnn,ann@,boss@\nBob,bob@,boss@',
+    'Name,Address,Reach at\nAnn,1 High St,ann@\nBob,2 High St,bob@',
+    'Email,Manager\nann@,boss@\nbob@,boss@',
+    'Display name,User principal name,Proxy addresses\nAnn,ann@,SMTP:a@\nBob,bob@,SMTP:b@',
+    '#TYPE Mailbox\n"Name","PrimarySmtpAddress"\n"Ann","ann@"\n"Bob","bob@"',
+    'Nombre;Direcci\ufffdn de correo electr\ufffdnico;Jefe\nAnn;ann@;boss@\nBob;bob@;boss@',
+    'Email addresses,,\nAs of May,,\n,,\nName,Email,Manager\nAnn,ann@,boss@\n,,\nBob,bob@,boss@',
+    'sep=;\r\nName;Email\r\nAnn;ann@\r\nBob;bob@\r\n',
+    '\ufffd\ufffdEmail\tManager\nann@\tboss@\nbob@\tboss@',
+    'Name,Email\nAnn,ann@\n\ufeffName,Email\nBob,Bob Ray <bob@>',
+    'Name,Email\nLee, Ann,ann@\nbob@',
+    'Name,Email\nAnn,ann@,\nBob,Bob Ray bob@',
+    'Name, Email\n"Ann, ann@\nBob "B" Ray, "bob@"',
+    '"First Name","Notes","E-mail Address","E-mail Type","E-mail Display Name","E-mail 2 Address"\r\n' +
+      '"Ann","Ask\r\nboss@","ann@","SMTP","Ann (ann@)","a@home.example"\r\n"Bob",,,,,"bob@"',
+  ])('invites both people, and nobody else, in %j', async (list) => {
+    const sent = ['ann@example.com', 'bob@example.com'];
+    expect(await invite(expand(list))).toMatchObject({ code: 'done', sent, uses: [2] });
+  });
+
+  it('may be longer than the body of other requests', async () => {
+    const rows = Array.from({ length: 500 }, (_, n) => `Person ${n},p${n}@example.com,Sales,+1 555 0100`);
+    const { sent, uses } = await invite(['Name,Email,Department,Phone', ...rows].join('\r\n'));
+    expect([sent.length, uses]).toEqual([500, [500]]);
+  });
+});
+
+describe('an entry without exactly one address', () => {
+  it.each([
+    ['Ann,ann@\nBen,ben.example.com', 'line 2: "Ben,ben.example.com" is not one'],
+    ['Ben,no email\nAnn,ann@', 'line 1: "Ben,no email" is not one'],
+    ['Sales Team\nann@', 'line 1: "Sales Team" is not one'],
+    ['Lee, Ann <ann@>; Sales Team', '"Sales Team" is not one'],
+    ['Sales Team; Lee, Ann <ann@>', '"Sales Team" is not one'],
+    ['Ann <ann@>; Sales\nBob <bob@>; Support', 'line 2: "Support" is not one'],
+    ['Ann <ann@>, Sales Team, Bob <bob@>', '"Sales Team" is not one'],
+    ['ann@;Sales Team', '"Sales Team" is not one'],
+    ['ann@, ben.example.com, cy@', '"ben.example.com" is not one'],
+    ['ann@ ben.example.com cy@', '"ben.example.com cy@'],
+    ['ann@ ben.example.com', 'ben.example.com" is not one'],
+    ['ben.example.com ann@', '"ben.example.com ann@'],
+    ['ben.example.com,ann@', '"ben.example.com" is not one'],
+    ['ann. lee@', '"ann. lee@example.com" is not one'],
+    ['bob@ ann. lee@', '"ann. lee@example.com" is not one'],
+    ['Ann <ann lee@>', 'is not one'],
+    ['Ann,ann .lee@\nBob,bob@', 'line 1'],
+    ['ann@example. com', '"ann@example. com" is not one'],
+    ['ann@exam ple.com, bob@', '"ann@exam ple.com" is not one'],
+    ['Ann,ann@example,com\nBob,bob@', 'line 1'],
+    ['Ann,ann@,boss@\nBob,bob@,boss@', 'line 2: "Bob,bob@example.com,boss@example.com" has several'],
+    ['Name,Email,Manager\nAnn,ann@,boss@\nBen,,boss@', 'line 3: "Ben, boss@example.com" is not one'],
+    ['Name,Email,Manager\nRay, Ben,,boss@', 'line 2'],
+    ['Name,Manager,Email,Title\nLee, Ann,boss@,ann@,', 'has several'],
+    ['Name,Email\nAnn,Ann lee@', '"Ann lee@example.com" is not one'],
+    ['Name,Email\nAnn,ann,lee@', 'line 2'],
+    ['Email\nann,lee@', 'line 2'],
+    ['Name,Email\nAnn,"ann@; lee@"', 'has several'],
+    ['Name,Email,Notes\nAnn,ann@,"two\nlines"\nBen,,', 'line 4: "Ben" is not one'],
+    ['Name,Home,Boss\nAnn,ann@,\nBen,,boss@', 'the heading "Email"'],
+    ['Name,Email', 'at least one email address'],
+  ])('in %j is named, and nothing is sent', async (list, named) => {
+    const message = expect.stringContaining(named);
+    expect(await invite(expand(list))).toEqual({ code: 'bad-request', message, sent: [], uses: [] });
+  });
+
+  it('is named together with all others', async () => {
+    const { message } = await invite(expand('Name,Email\nAnn,\nBob,bob@\nCy,cy@@x\nDan,dan'));
+    expect(message.match(/line \d/g)).toEqual(['line 2', 'line 4', 'line 5']);
+  });
+});
+
+describe('the limits of a list', () => {
+  it.each([
+    ['100,000 characters', 'a'.repeat(100_001)],
+    ['10,000 lines', 'a@b.de\n'.repeat(10_001)],
+    ['1,000 addresses', Array.from({ length: 1_001 }, (_, n) => `p${n}@b.example`).join()],
+  ])('include %s', async (limit, list) => {
+    expect(await invite(list)).toMatchObject({ message: expect.stringContaining(limit), sent: [], uses: [] });
+  });
+
+  it("include the node's queue, and the reply names whom it did not take", async () => {
+    const { message } = await invite(expand('ann@, bob@'), 1);
+    expect(message).toContain('on its way to ann@example.com.');
+    expect(message).toContain('not emailed to bob@example.com,');
+  });
+});
