@@ -299,11 +299,11 @@ export class PeopleViews {
   }
 
   /**
-   * The accounts that required single sign-on does not cover, without bots and banned accounts. Finds none
-   * unless it is required. Yields about every millisecond.
+   * The accounts that required single sign-on does not cover, without banned accounts and the bots of
+   * webhooks. Finds none unless it is required. Yields about every millisecond.
    */
   *unlinkedAccounts(): Generator<undefined, UnlinkedAccounts> {
-    const { accounts, people } = this.#state;
+    const { accounts, people, hooks } = this.#state;
     const names: string[] = [];
     let count = 0;
     const turn = new Turn();
@@ -312,8 +312,10 @@ export class PeopleViews {
       while (turn.isOver()) yield;
       const account = accounts.get(accountIndex(index));
       if (account === undefined) continue;
-      const { ssoIdentity, isBot, ban } = people.personOf(account.index);
-      if (ssoIdentity !== '' || isBot || ban !== null) continue;
+
+      // `isBot` proves nothing, because any user can set it and keep a password.
+      const { ssoIdentity, ban } = people.personOf(account.index);
+      if (ssoIdentity !== '' || hooks.has(account.index) || ban !== null) continue;
       count += 1;
       if (count <= MAX_NAMED) names.push(account.name);
     }

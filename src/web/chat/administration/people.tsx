@@ -93,7 +93,7 @@ function PersonRow({ person, isWebhook, ...tab }: PersonRowProps): JSX.Element |
       />
       {!isAdministrator && isWebhook === false && (
         <span class="actions">
-          {!isDeactivated && !isBot && (
+          {!isDeactivated && (
             <button
               type="button"
               onClick={() => run(`password-link|${name}`, () => say('passwordLinkSent', { name: shown }))}

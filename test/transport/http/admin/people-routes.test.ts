@@ -138,6 +138,15 @@ describe('the reply to a deletion', () => {
   });
 });
 
+describe('the reply to turning single sign-on on again', () => {
+  it('has the stored name of the provider', async () => {
+    const { request } = startNode(7);
+    await request('POST', '/login', { issuer: 'https://login.example.com', client: 'chat', name: 'Acme' });
+    await request('POST', '/login', { issuer: 'off' });
+    expect((await request('POST', '/login', { issuer: 'on' })).message).toContain('sign in with Acme now.');
+  });
+});
+
 describe('GET /login/unlinked', () => {
   async function startNodeWithSso() {
     const node = startNode(7);
@@ -156,6 +165,14 @@ describe('GET /login/unlinked', () => {
     expect(await request('GET', '/login/unlinked')).toEqual({ count: 0, names: [] });
     await request('POST', '/login/required', { required: 'on' });
     expect(await request('GET', '/login/unlinked')).toEqual({ count: 1, names: ['ann'] });
+  });
+
+  it('lists a user who has marked the own account as a bot', async () => {
+    const { chat, request, eve } = await startNodeWithSso();
+    chat.do(eve, { kind: 'profile', part: 'bot', words: 'yes' });
+    expect(chat.machine.people()?.byName('eve')?.isBot).toBe(true);
+    await request('POST', '/login/required', { required: 'on' });
+    expect(await request('GET', '/login/unlinked')).toEqual({ count: 2, names: ['ann', 'eve'] });
   });
 
   it('counts all accounts, and names 20', async () => {
