@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
 import type { CertificateFiles } from '../config/cluster-config.ts';
-import { ConfigError } from '../config/config-error.ts';
+import { ConfigError, decodeText } from '../config/config-error.ts';
 import { WatchedFiles } from '../disk/durable-files.ts';
 
 const HOUR_MS = 3_600_000;
@@ -125,6 +125,7 @@ const missingChainMessage = (certFile: string, { name }: MissingIssuer): string 
   `the certificate ${certFile} lacks that of its issuer, ${JSON.stringify(name)}, so some clients will reject it. Use the file with the full chain (fullchain.pem with certbot), or append the certificate of your own authority`;
 
 interface LoadedCertificate {
+  readonly certificate: X509Certificate;
   readonly context: SecureContext;
   readonly expiresAt: Date;
   readonly covers: (host: string) => boolean;
@@ -132,11 +133,16 @@ interface LoadedCertificate {
   readonly missing: MissingIssuer | null;
 }
 
-/** @throws {ConfigError} if a node could not start with these files. */
-export const checkCertificate = (files: CertificateFiles): void =>
-  void load(files, readOrThrow(files.certFile), readOrThrow(files.keyFile));
+/** Returns the certificate. @throws {ConfigError} if a node could not start with these files. */
+export const checkCertificate = (files: CertificateFiles): X509Certificate =>
+  load(files, readOrThrow(files.certFile), readOrThrow(files.keyFile)).certificate;
 
-function load({ certFile, keyFile }: CertificateFiles, cert: Buffer, key: Buffer): LoadedCertificate {
+function load(
+  { certFile, keyFile }: CertificateFiles,
+  certBytes: Buffer,
+  keyBytes: Buffer,
+): LoadedCertificate {
+  const [cert, key] = [decodeText(certBytes), decodeText(keyBytes)];
   const certificate = parse(certFile, 'is not a PEM certificate', () => new X509Certificate(cert));
   const privateKey = parse(keyFile, 'is not an unencrypted PEM private key', () => createPrivateKey(key));
   if (!certificate.checkPrivateKey(privateKey))
@@ -145,10 +151,11 @@ function load({ certFile, keyFile }: CertificateFiles, cert: Buffer, key: Buffer
   const covers = (host: string): boolean =>
     (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
   return {
+    certificate,
     context,
     covers,
     expiresAt: new Date(certificate.validTo),
-    missing: missingIssuer(cert.toString('latin1')),
+    missing: missingIssuer(cert),
   };
 }
 

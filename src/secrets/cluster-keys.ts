@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import { channel } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
 import { TLSSocket, connect, createSecureContext, type SecureContextOptions } from 'node:tls';
+import { decodeText } from '../config/config-error.ts';
 
 /** The contents of `cluster.secret.json`, which authenticate a cluster's nodes and operators. */
 export interface ClusterKeys {
@@ -147,7 +148,7 @@ const SECRET_PATTERN = /^[A-Za-z0-9_-]{43}$/;
 /** Returns the secret in the file, or null if the file is unreadable or invalid. */
 export function readFolderKey(file: string): string | null {
   try {
-    const text = readFileSync(file, 'latin1').trim();
+    const text = decodeText(readFileSync(file)).trim();
     return SECRET_PATTERN.test(text) ? text : null;
   } catch {
     return null;

@@ -24,7 +24,7 @@ import {
   type SharedKey,
   type Credentials,
 } from '../../secrets/cluster-keys.ts';
-import { ConfigError } from '../../config/config-error.ts';
+import { ConfigError, decodeText } from '../../config/config-error.ts';
 import { permissionWarning, readSecretFile } from '../../secrets/secret-file.ts';
 import { configToRun, type StartOptions } from '../node/preflight.ts';
 
@@ -49,7 +49,7 @@ export function keyFromEnvironment(): OperatorKeyFile | null {
   if (file === '') return null;
   let parsed: unknown;
   try {
-    parsed = JSON.parse(readFileSync(file, 'utf8'));
+    parsed = JSON.parse(decodeText(readFileSync(file)));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     const why = code === undefined ? 'is not valid JSON' : `cannot be read (${code})`;
