@@ -4,8 +4,7 @@
  * addresses, such as `peer` or `https`.
  */
 
-import { X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
@@ -89,14 +88,13 @@ export class OwnCertificate {
   constructor(files: CertificateFiles) {
     this.#file = files.certFile;
     try {
-      checkCertificate(files);
+      this.#certificate = checkCertificate(files);
     } catch (cause) {
       const { message } = cause as Error;
       throw new CliError(`the nodes serve TLS, so this machine needs its own certificate first. ${message}`, {
         cause,
       });
     }
-    this.#certificate = new X509Certificate(readFileSync(files.certFile));
     if (Date.parse(this.#certificate.validTo) < Date.now())
       throw new CliError(`the certificate ${this.#file} has expired. Renew it.`);
   }
