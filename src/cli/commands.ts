@@ -60,6 +60,9 @@ const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
   'About:': ['version'],
 };
 
+/** Whether `conclave help` lists this command. */
+export const isListedCommand = (word: string): boolean => Object.values(HELP_GROUPS).flat().includes(word);
+
 /**
  * Declares all commands and their options. Each command loads its code only when it is run.
  * @param finish awaits a running command, and records its exit code.

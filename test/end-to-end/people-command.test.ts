@@ -95,7 +95,7 @@ describe('conclave people', () => {
     await peopleOutput('delete', 'eve');
     expect(await eve.ask('0|eve123|secret')).toContain('is not recognized');
     const journal = await peopleOutput('journal');
-    for (const action of ['ban', 'unban', 'log-out', 'delete'])
+    for (const action of ['ban', 'unban', 'users logout', 'delete'])
       expect(journal).toMatch(new RegExp(`this machine +${action} +eve`));
     const { code, stderr } = await people('ban', 'nobody');
     expect([code, stderr]).toEqual([1, 'conclave: Nothing was done: there is no account nobody.\n']);

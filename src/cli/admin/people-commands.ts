@@ -9,6 +9,7 @@ import { type Command, Argument } from 'commander';
 import type { DeclaredOperatorCommand } from '../../chat/operator/operator-command.ts';
 import type { ClusterOptions } from '../api/query-cluster.ts';
 import type { CommandArguments } from './people.ts';
+import { suggestSpellings } from './spellings.ts';
 
 /** Awaits the command that was run, and records its exit code. */
 export type Finish = (command: Promise<number>) => Promise<void>;
@@ -48,6 +49,7 @@ export function addPeople(
   const groups = new Map(
     Object.entries(NOUNS).map(([noun, help]) => [noun, program.command(noun).description(help)]),
   );
+  const nouns = [...groups.values()];
   const peopleHelp = `the older spelling of ${Object.keys(NOUNS).join(', ')}`;
   groups.set('people', program.command('people', { hidden: true }).description(peopleHelp));
   const add = (spelling: string, description: string): Command => {
@@ -81,6 +83,8 @@ export function addPeople(
       addOperatorCommand(add(`people ${releasedVerb}`, help), declaration, placeholders, finish);
   }
   addWebhookSwitches(add, finish);
+
+  for (const command of [program, ...groups.values()]) suggestSpellings(command, nouns, operatorCommands);
 }
 
 /** Adds a subcommand, such as `users list`. */
@@ -146,8 +150,25 @@ function addOptions(
     // The node applies the default, so Commander only gets it as text.
     const range = type === 'number' ? `, from 1 to ${max}` : '';
     const note = defaultValue ? ` (default: ${defaultValue as string | number})` : '';
-    if (!argumentNames.includes(option)) command.option(`--${option}${suffix}`, description + range + note);
+    if (argumentNames.includes(option)) continue;
+
+    if (type === 'addresses') addListOptions(command, option, description);
+    else command.option(`--${option}${suffix}`, description + range + note);
   }
+}
+
+/** Adds the options for a list of email addresses, such as `--to` and `--to-file`. Both can be repeated. */
+function addListOptions(command: Command, option: string, description: string): void {
+  const collect = (value: string, earlier: readonly string[] = []): readonly string[] => [...earlier, value];
+  command.option(`--${option} <text>`, `${description}; can be repeated`, collect);
+
+  // `people` keeps its released options.
+  if (command.parent?.name() !== 'people')
+    command.option(
+      `--${option}-file <file>`,
+      'a file with such addresses, such as a CSV file from Excel or Outlook; can be repeated',
+      collect,
+    );
 }
 
 /**

@@ -5,7 +5,6 @@
  * - `sendOperatorCommand` and `readAsOperator`, which call the nodes' admin API, for other commands too.
  */
 
-import { readFileSync } from 'node:fs';
 import { CliError, EXIT, alignTable, printError, jsonLine, printLines } from '../output.ts';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
@@ -15,10 +14,11 @@ import type { RoomListing, WebhookSummary } from '../../chat/views/people-views.
 import type { AuditEntry } from '../../chat/state/people.ts';
 import type { ExportPage, toApiUser } from '../../transport/http/admin/person-export.ts';
 import { RESTORED, WEBHOOKS_OFF, botOf } from '../../chat/state/settings-and-hooks.ts';
-import type { DeclaredOperatorCommand } from '../../chat/operator/operator-command.ts';
+import type { DeclaredOperatorCommand, Parameter } from '../../chat/operator/operator-command.ts';
 import type { AdminReply } from '../../transport/http/admin/admin-replies.ts';
 import type { Credentials } from '../../secrets/cluster-keys.ts';
 import { requestHttp } from '../api/query-node.ts';
+import { auditedCommand } from './spellings.ts';
 
 /** Returns the HTTP path of an account. */
 const accountPath = (name: string): string => `/people/${encodeURIComponent(name)}`;
@@ -108,10 +108,12 @@ export async function showJournal(options: ListOptions): Promise<number> {
     print(journal.map((entry) => jsonLine(entry)));
     return EXIT.ok;
   }
-  const rows = journal.map(({ atMs, by: operator, what: action, subject, note, administrator }) => [
+
+  const declarations = Object.values((await import('../../chat/operator/index.ts')).OPERATOR_COMMANDS);
+  const rows = journal.map(({ atMs, by: operator, what, subject, note, administrator }) => [
     new Date(atMs).toISOString().slice(0, 19).replace('T', ' '),
     visibleText(operator) + (administrator === undefined ? '' : ' (administrator)'),
-    action,
+    auditedCommand({ what, subject, administrator }, declarations),
     visibleText(subject),
     visibleText(note),
   ]);
@@ -241,8 +243,8 @@ export async function setWebhooksEnabled(state: 'on' | 'off', options: ClusterOp
   return EXIT.ok;
 }
 
-/** The values of a command's arguments and options, by name. */
-export type CommandArguments = Readonly<Record<string, string | undefined>>;
+/** The values of a command's arguments and options, by name. An option that can be repeated has a list. */
+export type CommandArguments = Readonly<Record<string, string | readonly string[] | undefined>>;
 
 /**
  * Sends an operator command to the cluster, and prints the result.
@@ -253,43 +255,47 @@ export async function runOperatorCommand(
   values: CommandArguments,
   options: ClusterOptions,
 ): Promise<number> {
-  if (declaration.kind === 'export') return printUserData(values['name'] ?? '', options);
+  if (declaration.kind === 'export') return printUserData(String(values['name']), options);
   if (declaration.kind === 'registration' && values['registration'] === undefined)
     return showRegistration(options);
-  const request = buildRequest(declaration, values);
+  const request = await buildRequest(declaration, values);
   return declaration.kind === 'clear'
     ? clearMailbox(request, values, options)
     : printReply(await sendOperatorCommand(options, request));
-}
-
-/** Reads an external service's secret from a file. */
-function readSecret(file: string): string {
-  try {
-    return readFileSync(file, 'utf8').trim();
-  } catch (error) {
-    throw new CliError(`${file} cannot be read: ${(error as Error).message}`);
-  }
 }
 
 /**
  * Builds the HTTP request for an operator command. The values from the command line fill the path's
  * parameters and the body.
  */
-function buildRequest(
+async function buildRequest(
   { method, path, parameters = {} }: DeclaredOperatorCommand,
   values: CommandArguments,
-): AdminRequest {
-  const body = Object.entries(parameters).map(([name, { type }]) => {
-    const value = values[type === 'secret' ? `${name}File` : name];
-    if (value === undefined) return [name, value];
-    if (type === 'secret') return [name, readSecret(value)];
-    return [name, type === 'number' ? Number(value) : value];
-  });
+): Promise<AdminRequest> {
+  const body: Record<string, unknown> = {};
+  for (const [name, { type }] of Object.entries(parameters)) body[name] = await bodyValue(name, type, values);
+
   return {
     method,
-    path: path.replaceAll(/:(\w+)/g, (_, part: string) => encodeURIComponent(values[part] ?? '')),
-    ...(body.length > 0 && { body: Object.fromEntries(body) as Record<string, unknown> }),
+    path: path.replaceAll(/:(\w+)/g, (_, part: string) => encodeURIComponent(String(values[part] ?? ''))),
+    ...(Object.keys(body).length > 0 && { body }),
   };
+}
+
+/** Returns a parameter's value for the body; undefined if the command line omits it. */
+async function bodyValue(
+  name: string,
+  type: Parameter<unknown>['type'],
+  values: CommandArguments,
+): Promise<unknown> {
+  const { [name]: value, [`${name}File`]: file } = values;
+  if (value === undefined && file === undefined) return undefined;
+  if (type === 'number') return Number(value);
+  if (type !== 'secret' && type !== 'addresses') return value;
+
+  const { readAddresses, readSecret } = await import('./input-files.ts');
+  if (type === 'secret') return readSecret(String(file));
+  return readAddresses(`--${name}`, [value ?? []].flat(), [file ?? []].flat());
 }
 
 /**
@@ -309,7 +315,8 @@ async function clearMailbox(
     removed += count;
     if (count === 0) break;
   }
-  process.stdout.write(`Deleted ${removed} unread messages ${mail === 'sent' ? 'from' : 'for'} ${name}.\n`);
+  const direction = mail === 'sent' ? 'from' : 'for';
+  process.stdout.write(`Deleted ${removed} unread messages ${direction} ${String(name)}.\n`);
   return EXIT.ok;
 }
 

@@ -3,6 +3,7 @@
  * `12|at=TIME;role=operator;by=ann;action=ban;subject=eve|note`.
  */
 
+import { auditActionOf } from '../../../chat/text/audit-actions.ts';
 import { fieldReader } from '../../../client/rooms.ts';
 import { texts } from './en.ts';
 import { say } from './say.ts';
@@ -32,16 +33,9 @@ export function readAuditEntry(line: string): AuditEntry {
   const name = decodeURIComponent(field('by'));
   const operator = name === UNNAMED_OPERATOR ? say('anOperator') : say('namedOperator', { name });
   const by = isByAdministrator ? say('namedAdministrator', { name }) : operator;
-  const action = actionOf(field('action'), subject, isByAdministrator);
+  const action = auditActionOf(field('action'), subject, isByAdministrator);
   // A setting such as `off` can have its own sentence. A newer node may record an unknown action.
   const key = [`audit:${action}:${subject}`, `audit:${action}`].find(isAuditKey) ?? 'audit:other';
   const sentence = say(key, { by, subject, note, action });
   return { number, time: field('at'), sentence, note: action === 'ban' || action === 'invite' ? note : '' };
-}
-
-/** Separates the actions that the log stores under one name. An import's subject is a count or a room. */
-function actionOf(stored: string, subject: string, isByAdministrator: boolean): string {
-  if (stored === 'reset' && isByAdministrator) return 'password-link';
-  const isAboutImport = ['add', 'delete', 'revoke'].includes(stored) && /[ #]/.test(subject);
-  return isAboutImport ? `${stored}-imported` : stored;
 }

@@ -1,0 +1,75 @@
+/* Reads the secrets and the lists of recipients that operator commands take, however a person saved them. */
+
+import { isUtf8 } from 'node:buffer';
+import { createReadStream } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
+import { REPLACEMENT_CHARACTER, decodeText } from '../../config/config-error.ts';
+import { decode } from '../../transport/http/webhook-forms.ts';
+import {
+  readRecipients,
+  withoutDuplicates,
+  type RecipientList,
+} from '../../transport/mail/recipients/recipient-list.ts';
+import { CliError } from '../output.ts';
+
+const MAX_FILE_MB = 4;
+
+/** Reads a file or a pipe, such as /dev/stdin. */
+async function readBytes(file: string): Promise<Buffer> {
+  const maxBytes = MAX_FILE_MB * 2 ** 20;
+  // `end` is inclusive, so one more byte is read if there is one.
+  const bytes = await buffer(createReadStream(file, { end: maxBytes })).catch((error: Error) => {
+    throw new CliError(`${file} cannot be read: ${error.message}`);
+  });
+
+  if (bytes.length > maxBytes) throw new CliError(`${file} is larger than ${MAX_FILE_MB} MB.`);
+  return bytes;
+}
+
+/** Reads an external service's secret. No code page is guessed, because nobody would see a wrong guess. */
+export async function readSecret(file: string): Promise<string> {
+  const bytes = await readBytes(file);
+  const text = decodeText(bytes);
+
+  const isGarbled = text.includes('\0') || (text.includes(REPLACEMENT_CHARACTER) && !isUtf8(bytes));
+  if (isGarbled) throw new CliError(`${file} is neither UTF-8 nor UTF-16. Save it as UTF-8.`);
+  return text.trim();
+}
+
+/** The first bytes of .xlsx, .ods and .numbers files, and of .xls and .msg files, in hexadecimal. */
+const OFFICE_SIGNATURES = new Set(['504b0304', 'd0cf11e0']);
+
+async function readListFile(file: string): Promise<RecipientList> {
+  const bytes = await readBytes(file);
+  const text = decode(bytes, '');
+
+  if (OFFICE_SIGNATURES.has(bytes.toString('hex', 0, 4)) || text.includes('\0'))
+    return {
+      kind: 'invalid',
+      problem: 'is not a text file in UTF-8, UTF-16 or Windows-1252. Save it as CSV',
+    };
+  return text.trim() === '' ? { kind: 'invalid', problem: 'is empty' } : readRecipients(text);
+}
+
+/**
+ * Returns the addresses in all lists, separated by commas. Nodes of every release read that form correctly.
+ * @param option the option that gave the `texts`.
+ * @throws {CliError} with the problems of all lists.
+ */
+export async function readAddresses(
+  option: string,
+  texts: readonly string[],
+  files: readonly string[],
+): Promise<string> {
+  const lists = texts.map((text): [string, RecipientList] => [option, readRecipients(text)]);
+  for (const file of files) lists.push([file, await readListFile(file)]);
+
+  const problems = lists.flatMap(([name, list]) =>
+    list.kind === 'valid' ? [] : [`${name} ${list.problem}.`],
+  );
+  if (problems.length > 0) throw new CliError(problems.join('\n'));
+
+  const all = withoutDuplicates(lists.flatMap(([, list]) => (list.kind === 'valid' ? list.addresses : [])));
+  if (all.kind === 'invalid') throw new CliError(`an invitation ${all.problem}.`);
+  return all.addresses.join();
+}

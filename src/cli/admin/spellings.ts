@@ -1,0 +1,106 @@
+/*
+ * Translates the stored kinds of operator commands, which are also the verbs of `conclave people`, into
+ * today's commands. The audit log shows those, and a mistyped command suggests them.
+ */
+
+import type { Command } from 'commander';
+import type { DeclaredOperatorCommand } from '../../chat/operator/operator-command.ts';
+import { auditActionOf } from '../../chat/text/audit-actions.ts';
+import { rewriteCommands } from '../output.ts';
+
+/** The noun and verb of a command, such as `users create`. Empty if it declares no usage. */
+const spellingOf = ({ usage }: DeclaredOperatorCommand): string => usage.replace(/ [<[].*/, '');
+
+/** The commands behind the audit log's actions that no usage declares. */
+const UNDECLARED_SPELLINGS: ReadonlyMap<string, string> = new Map([
+  ['delete-messages', 'messages delete'],
+  ['add-imported', 'import'],
+  ['revoke-imported', 'import'],
+  ['delete-imported', 'import --undo'],
+]);
+
+interface AuditedAction {
+  /** The stored kind. A newer node may record an unknown one. */
+  readonly what: string;
+  readonly subject: string;
+  readonly administrator?: unknown;
+}
+
+/** Returns the command that an audit entry records. */
+export function auditedCommand(
+  { what, subject, administrator }: AuditedAction,
+  declarations: readonly DeclaredOperatorCommand[],
+): string {
+  const action = auditActionOf(what, subject, administrator !== undefined);
+  const declaration = declarations.find(({ kind, usage }) => kind === action && usage !== '');
+  if (declaration === undefined) return UNDECLARED_SPELLINGS.get(action) ?? action;
+
+  // A word that is still in use, such as `ban`, stays. The newer verbs need their nouns: three are `create`.
+  const [noun, verb] = spellingOf(declaration).split(' ');
+  if (action === noun || action === verb) return action;
+
+  const isSwitch = declaration.switches !== undefined && (subject === 'on' || subject === 'off');
+  return `${noun} ${isSwitch ? subject : verb}`;
+}
+
+/** The listings of `conclave people` that have other names today. */
+const OLDER_LISTINGS: ReadonlyMap<string, string> = new Map([
+  ['invitations', 'invitations list'],
+  ['hooks', 'webhooks list'],
+  ['journal', 'audit list'],
+]);
+
+/** The verbs that several nouns share, each with the words that people try instead. */
+const SYNONYMS: Readonly<Record<string, readonly string[]>> = {
+  create: ['add', 'new'],
+  delete: ['remove', 'rm', 'del', 'revoke'],
+  list: ['ls'],
+  setup: ['set', 'configure'],
+  on: ['enable'],
+  off: ['disable'],
+};
+
+/**
+ * Adds the right spelling to the error about an unknown command. Commander suggests only similar words, and
+ * only those of the same noun.
+ * @param nouns the commands whose verbs can be suggested.
+ */
+export function suggestSpellings(
+  command: Command,
+  nouns: readonly Command[],
+  declarations: readonly DeclaredOperatorCommand[],
+): void {
+  command.configureOutput({
+    outputError(text, write) {
+      const isUnknown = text.startsWith('error: unknown command');
+      const [word = ''] = command.args;
+      const spellings = isUnknown ? spellingsFor(command.name(), word, nouns, declarations) : [];
+      if (spellings.length === 0) return write(text);
+
+      const suggestions = spellings.map((spelling) => `npx --no conclave ${spelling}`).join(', or ');
+      return write(`${text.split('\n', 1)[0]}\n${rewriteCommands(`(Did you mean ${suggestions}?)`)}\n`);
+    },
+  });
+}
+
+function spellingsFor(
+  typedNoun: string,
+  word: string,
+  nouns: readonly Command[],
+  declarations: readonly DeclaredOperatorCommand[],
+): readonly string[] {
+  const verb = Object.keys(SYNONYMS).find((shared) => SYNONYMS[shared]?.includes(word)) ?? word;
+  const withVerb = nouns
+    .filter(({ commands }) => commands.some((command) => command.name() === verb))
+    .map((noun) => `${noun.name()} ${verb}`);
+  const renamed = declarations.filter(({ kind }) => kind === word).map(spellingOf);
+  const all = [...new Set([...withVerb, ...renamed, OLDER_LISTINGS.get(word) ?? ''])].filter(Boolean);
+
+  const ownNoun = typedNoun === 'people' ? 'users' : typedNoun;
+  const ofOwnNoun = all.filter((spelling) => spelling.startsWith(`${ownNoun} `));
+  if (ofOwnNoun.length > 0) return ofOwnNoun;
+
+  // Somebody who types `rooms add` does not want `users create`.
+  const isAboutOwnNoun = Object.hasOwn(SYNONYMS, verb) && nouns.some((noun) => noun.name() === ownNoun);
+  return isAboutOwnNoun ? [] : all;
+}

@@ -1,0 +1,118 @@
+/* The lists and secrets that commands read from files. A mock replaces the cluster, and records requests. */
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import { keyFromEnvironment } from '../../../src/cli/api/credentials.ts';
+import { run } from '../../../src/cli/main.ts';
+import { readFolderKey } from '../../../src/secrets/cluster-keys.ts';
+import { ENCODINGS } from '../../support/encodings.ts';
+
+const bodies = vi.hoisted((): unknown[] => []);
+
+vi.mock('../../../src/cli/api/query-cluster.ts', () => ({
+  queryCluster: async () => ({ answers: [], members: [] }),
+}));
+vi.mock('../../../src/cli/api/credentials.ts', async (importOriginal) => ({
+  ...(await importOriginal<object>()),
+  operatorCredentials: () => [],
+}));
+vi.mock('../../../src/cli/api/admin-request.ts', () => ({
+  pickNodeAddress: () => 'n1',
+  async sendAdminRequest(_http: string, { body }: { body: unknown }) {
+    bodies.push(body);
+    return { code: 'done', message: 'Done.' };
+  },
+}));
+
+const folder = mkdtempSync(join(tmpdir(), 'conclave-input-'));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => {
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+});
+
+function save(contents: Buffer | string, name = 'input'): string {
+  writeFileSync(join(folder, name), contents, { mode: 0o600 });
+  return join(folder, name);
+}
+
+async function conclave(...words: readonly string[]) {
+  bodies.length = 0;
+  let errors = '';
+  vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  vi.spyOn(process.stderr, 'write').mockImplementation((text) => Boolean((errors += String(text))));
+  return { exitCode: await run(['node', 'conclave', ...words]), errors, bodies };
+}
+
+const invite = (...options: readonly string[]) => conclave('invitations', 'create', ...options);
+
+describe('conclave invitations create', () => {
+  const LIST = 'Name;E-Mail;Chefin\r\nJörg;jo@müller.example;boss@example.com\r\nAnn;ann@example.com;\r\n';
+
+  it.each([...ENCODINGS, ['Windows-1252', (text: string) => Buffer.from(text, 'latin1')] as const])(
+    'sends the node only the addresses of a file in %s',
+    async (_, encode) => {
+      expect(await invite('--to-file', save(encode(LIST)))).toMatchObject({
+        exitCode: 0,
+        bodies: [{ to: 'jo@xn--mller-kva.example,ann@example.com' }],
+      });
+    },
+  );
+
+  it('collects repeated options, and reads each list with its own header', async () => {
+    const files = [save('Email,Boss\nc@x.de,z@x.de', 'one'), save('Boss;Email\nz@x.de;a@x.de', 'two')];
+    const options = ['--to', 'a@x.de', '--to', 'b@x.de', ...files.flatMap((file) => ['--to-file', file])];
+    expect((await invite(...options)).bodies).toEqual([{ to: 'a@x.de,b@x.de,c@x.de' }]);
+  });
+
+  it('collects --to in the older spelling too', async () => {
+    expect((await conclave('people', 'invite', '--to', 'a@x.de', '--to', 'b@x.de')).bodies).toEqual([
+      { to: 'a@x.de,b@x.de' },
+    ]);
+  });
+
+  it('names the faulty entries of all lists, and sends nothing', async () => {
+    const file = save('Name,Email\nAnn,ann@x.de\nBen,ben.x.de');
+    const { exitCode, errors, bodies } = await invite('--to', 'Bob <b@x.de>; Sales', '--to-file', file);
+    expect([exitCode, bodies]).toEqual([2, []]);
+    expect(errors).toMatch(/--to must .*\n {2}line 1: "Sales"[^]*input must .*\n {2}line 3: "Ben, ben.x.de"/);
+  });
+
+  it.each([
+    ['is empty', '\r\n'],
+    ['Save it as CSV', 'PK\x03\x04 ann@example.com'],
+    ['is larger than 4 MB', ' '.repeat(4 * 2 ** 20 + 1)],
+  ])('refuses a file with "%s"', async (reason, contents) => {
+    const errors = expect.stringContaining(reason);
+    expect(await invite('--to-file', save(contents))).toEqual({ exitCode: 2, errors, bodies: [] });
+  });
+});
+
+describe('a file with a secret', () => {
+  const KEY = 'k'.repeat(43);
+
+  it.each(ENCODINGS)('is read in %s', async (_, encode) => {
+    const file = save(encode('pä ß€"\r\n'));
+    expect((await conclave('email', 'setup', 'smtp://mail', '--password-file', file)).bodies).toMatchObject([
+      { password: 'pä ß€"' },
+    ]);
+    expect((await conclave('sso', 'setup', 'https://login', '--secret-file', file)).bodies).toMatchObject([
+      { secret: 'pä ß€"' },
+    ]);
+
+    expect(readFolderKey(save(encode(`${KEY}\r\n`)))).toBe(KEY);
+    vi.stubEnv('CONCLAVE_KEY', save(encode(JSON.stringify({ identity: 'ann', key: KEY }))));
+    expect(keyFromEnvironment()?.key).toBe(KEY);
+  });
+
+  it('is refused if its letters would be lost', async () => {
+    const file = save(Buffer.from('pässword', 'latin1'));
+    expect(await conclave('email', 'setup', 'smtp://mail', '--password-file', file)).toEqual({
+      exitCode: 2,
+      errors: expect.stringContaining('Save it as UTF-8'),
+      bodies: [],
+    });
+  });
+});
