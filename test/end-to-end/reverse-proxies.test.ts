@@ -135,6 +135,9 @@ describe.runIf(IS_DEEP)('documented proxy configurations', () => {
           () => false,
         );
       });
+      for (const path of ['/status', '/%73tatus?a', '/metrics/targets', '/settings', '/limits'])
+        expect((await fetch(site + path)).status, path).toBe(403);
+
       const uploadTicket = signUploadTicket('a key', {
         id: 'b'.repeat(32),
         account: 1,
