@@ -34,6 +34,12 @@ const JITTER_STEPS = 1_024;
 /** The largest overhead of an entry in the log on disk. */
 const ENTRY_OVERHEAD_BYTES = recordBytes(1);
 
+/** A request for a snapshot, which only one that covers `index` completes. */
+interface SnapshotRequest {
+  readonly index: number;
+  readonly done: AdminDone;
+}
+
 /**
  * Coordinates a replica's snapshots. Takes them, sends them to followers, receives them from the leader, and
  * loads them (§7).
@@ -45,7 +51,7 @@ export class Snapshots<Result> {
   readonly #receiver: SnapshotReceiver;
   readonly #outbox: SnapshotOutbox;
   readonly #loader: SnapshotLoader<Result>;
-  #operatorRequests: AdminDone[] = [];
+  #operatorRequests: SnapshotRequest[] = [];
   /** A stored snapshot that turned out to be damaged. It no longer matters once there is a newer one. */
   #damaged: StoredSnapshot | null = null;
   /** Some entry up to this index cannot be read back from the log on disk. */
@@ -152,15 +158,25 @@ export class Snapshots<Result> {
     schedule();
   }
 
-  /** Takes a snapshot now, at an operator's request. */
+  /**
+   * Takes a snapshot of everything applied so far, at an operator's request. If a snapshot of an earlier
+   * state is being written, another one follows it.
+   */
   requestSnapshot(done: AdminDone, dropLogUpTo = 0): void {
-    if (this.#loader.isBusy || this.#receiver.isBusy)
+    if (this.#loader.isBusy || this.#receiver.isBusy) {
       done({ kind: 'refused', why: 'this node is installing a snapshot from the leader; try again later' });
-    else
-      this.#operatorRequests.push((answer) => {
+      return;
+    }
+
+    // Some commands of a partly applied entry have been answered, so that entry counts too.
+    const { appliedIndex, isMidEntry } = this.#parts.applier;
+    this.#operatorRequests.push({
+      index: isMidEntry ? appliedIndex + 1 : appliedIndex,
+      done: (answer) => {
         if (answer.kind === 'done') this.#dropLog(dropLogUpTo);
         done(answer);
-      });
+      },
+    });
   }
 
   /** Drops the log up to this index, as far as the newest snapshot covers it and no transfer needs it. */
@@ -271,8 +287,9 @@ export class Snapshots<Result> {
     if (this.#taker.isBusy || this.#receiver.isBusy || this.#loader.isBusy || applier.isMidEntry)
       return false;
     const isDamaged = this.damagedAt !== null;
-    if (applier.appliedIndex <= (snapshots.newest?.meta.index ?? 0) && !isDamaged) {
-      this.#completeRequests('there is nothing new since the last snapshot');
+    const newestIndex = snapshots.newest?.meta.index ?? 0;
+    if (applier.appliedIndex <= newestIndex && !isDamaged) {
+      this.#completeRequests(newestIndex, 'there is nothing new since the last snapshot');
       return false;
     }
     if (this.#operatorRequests.length > 0) return true;
@@ -359,7 +376,7 @@ export class Snapshots<Result> {
       unreadable <= meta.index ? unreadable : 0,
     );
     this.#replica.enqueue({ kind: 'snapshot-taken', meta, dropUpTo: logIndex(dropUpTo) });
-    this.#completeRequests(`took a snapshot of ${bytes} bytes, up to entry ${meta.index}`);
+    this.#completeRequests(meta.index, `took a snapshot of ${bytes} bytes, up to entry ${meta.index}`);
   }
 
   /** Deletes from disk the part of the log that the core has dropped. */
@@ -369,7 +386,7 @@ export class Snapshots<Result> {
 
   #onNotTaken(why: string): void {
     this.#parts.observer({ kind: 'snapshot-failed', why });
-    for (const done of this.#operatorRequests.splice(0))
+    for (const { done } of this.#operatorRequests.splice(0))
       done({ kind: 'refused', why: `no snapshot was taken: ${why}` });
   }
 
@@ -379,8 +396,12 @@ export class Snapshots<Result> {
     this.#onNotTaken('the leader is sending a newer one');
   }
 
-  #completeRequests(what: string): void {
-    for (const done of this.#operatorRequests.splice(0)) done({ kind: 'done', what });
+  /** Completes the requests that a snapshot up to `coveredIndex` satisfies. The others keep waiting. */
+  #completeRequests(coveredIndex: number, what: string): void {
+    for (const request of this.#operatorRequests.splice(0)) {
+      if (request.index <= coveredIndex) request.done({ kind: 'done', what });
+      else this.#operatorRequests.push(request);
+    }
   }
 }
 

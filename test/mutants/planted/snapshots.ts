@@ -132,6 +132,24 @@ export const snapshotBugs: readonly Mutant[] = [
     replace: '    const dropUpTo = Math.max(\n      this.#parts.applier.appliedIndex,',
   },
   {
+    name: 'request-answered-by-running-snapshot',
+    origin: shippedBy('Conclave', '0.7.0'),
+    breaks:
+      'A snapshot that was already running completes a request, so a backup lacks acknowledged commands.',
+    file: 'src/raft/driver/snapshots.ts',
+    find: 'if (request.index <= coveredIndex) request.done(',
+    replace: 'if (coveredIndex >= 0) request.done(',
+  },
+  {
+    name: 'request-ignores-half-an-entry',
+    origin: plantedByUs,
+    breaks: 'A requested snapshot lacks the answered commands of an entry that was partly applied.',
+    file: 'src/raft/driver/snapshots.ts',
+    find: 'index: isMidEntry ? appliedIndex + 1 : appliedIndex,',
+    replace: 'index: appliedIndex,',
+    heldBy: 'test/raft/driver/requested-snapshots.test.ts',
+  },
+  {
     name: 'trailing-log-forgotten',
     origin: shippedBy('openraft', '#1706; braft #528'),
     breaks:

@@ -1,6 +1,7 @@
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { handOver } from '../world/hand-over.ts';
 import type { NodeHost } from '../world/node-host.ts';
+import { requestSnapshot } from '../world/request-snapshot.ts';
 import { MS } from '../world/settings.ts';
 import type { World } from '../world/world.ts';
 import { withCompatibleDamage, isAlone, mayDestroy, mayLoseBatch } from './budget.ts';
@@ -85,7 +86,7 @@ export class FaultRunner {
         addSpareNodes(this.#world, fault);
         return;
       case 'take-snapshot':
-        this.#host(fault.node).act(({ node }) => node.administer({ kind: 'take-snapshot' }, () => undefined));
+        this.#host(fault.node).act(requestSnapshot);
         return;
       case 'release':
         this.#world.operator.install(this.#host(fault.node), fault.to, fault.downMs);
@@ -168,9 +169,7 @@ export class FaultRunner {
       case 'purge-log': {
         const host = this.#host(fault.node);
         const drop = (dropLogUpTo: number): void =>
-          host.later(fault.afterMs * MS, ({ node }) =>
-            node.administer({ kind: 'take-snapshot', dropLogUpTo }, () => undefined),
-          );
+          host.later(fault.afterMs * MS, (process) => requestSnapshot(process, dropLogUpTo));
         host.act(({ store }) => store.endSegment?.(drop));
         return;
       }
@@ -351,8 +350,7 @@ export class FaultRunner {
     };
     const wait = (leftMs: number): void => {
       if (leftMs > 0 && !others.some(hasBegun)) return this.#later(1, () => wait(leftMs - 1));
-      for (const host of others)
-        host.act(({ node }) => node.administer({ kind: 'take-snapshot' }, () => undefined));
+      for (const host of others) host.act(requestSnapshot);
       this.#later(SNAPSHOT_MS, () => mesh.isolate(leader.id, -1));
     };
     mesh.isolate(leader.id, 1);

@@ -1,0 +1,82 @@
+/*
+ * A requested snapshot covers everything that the node had applied at the request.
+ *
+ * The test cluster runs in memory. `node.snapshot()` is a node's status report, not a Raft snapshot.
+ */
+
+import { describe, expect, it } from 'vitest';
+import { startMemoryCluster, TEST_SETTINGS, type TestNode } from './support/memory-cluster.ts';
+
+/** Requests a snapshot. The returned list gets the index of the newest snapshot once the request is done. */
+function request({ node }: TestNode): readonly (number | undefined)[] {
+  const covered: (number | undefined)[] = [];
+  node.administer({ kind: 'take-snapshot' }, ({ kind }) => {
+    if (kind === 'done') covered.push(node.snapshot().snapshot?.index);
+  });
+  return covered;
+}
+
+describe('a requested snapshot', () => {
+  it('is not the running one, if commands were applied since that began', () => {
+    const cluster = startMemoryCluster(1);
+    const member = cluster.at(0);
+    cluster.autoCompleteDisks = false;
+    const first = request(member);
+    cluster.settle();
+    const frozenAt = member.node.snapshot().appliedIndex;
+
+    cluster.submit(member, 'acknowledged while the snapshot is written');
+    while (cluster.turn(member));
+    cluster.completeDisk(member);
+    while (cluster.turn(member));
+    const { appliedIndex } = member.node.snapshot();
+    expect([appliedIndex, first]).toEqual([frozenAt + 1, []]);
+
+    const second = request(member);
+    while (cluster.turn(member));
+    cluster.autoCompleteDisks = true;
+    cluster.settle();
+    expect([first, second]).toEqual([[frozenAt], [appliedIndex]]);
+  });
+
+  it('is the running one, if nothing was applied since that began', () => {
+    const cluster = startMemoryCluster(1);
+    const member = cluster.at(0);
+    cluster.autoCompleteDisks = false;
+    request(member);
+    cluster.settle();
+
+    const second = request(member);
+    cluster.settle();
+    cluster.autoCompleteDisks = true;
+    cluster.settle();
+    expect(second).toEqual([member.node.snapshot().appliedIndex]);
+    expect(member.events.filter(({ kind }) => kind === 'snapshot-taken')).toHaveLength(1);
+  });
+
+  it('covers an entry that was partly applied at the request', () => {
+    const cluster = startMemoryCluster(1, { settings: { ...TEST_SETTINGS, splitsEntries: true } });
+    const member = cluster.at(0);
+    const apply = member.machine.apply.bind(member.machine);
+    member.machine.apply = (command) => {
+      cluster.advanceClock(3);
+      return apply(command);
+    };
+    cluster.autoCompleteDisks = false;
+    const first = request(member);
+    cluster.settle();
+
+    for (let n = 0; n < 60; n += 1) cluster.submit(member, `command ${n}`);
+    while (cluster.turn(member));
+    cluster.completeDisk(member);
+    while (!member.node.isMidEntry && cluster.turn(member));
+    expect([member.node.isMidEntry, first]).toEqual([true, []]);
+    const partlyApplied = member.node.snapshot().appliedIndex + 1;
+
+    const second = request(member);
+    while (cluster.turn(member));
+    cluster.autoCompleteDisks = true;
+    cluster.settle();
+    expect(second[0]).toBeGreaterThanOrEqual(partlyApplied);
+  });
+});

@@ -1,0 +1,20 @@
+import { BrokenInvariant } from '../invariants/invariant.ts';
+import type { NodeProcess } from './node-process.ts';
+
+/**
+ * Requests a snapshot, and checks that success means a stored snapshot with every command that the node had
+ * applied at the request.
+ */
+export function requestSnapshot({ node }: NodeProcess, dropLogUpTo = 0): void {
+  const status = node.snapshot();
+  const required = status.appliedIndex + (node.isMidEntry ? 1 : 0);
+
+  node.administer({ kind: 'take-snapshot', dropLogUpTo }, ({ kind }) => {
+    const covered = node.snapshot().snapshot?.index ?? 0;
+    if (kind === 'done' && covered < required)
+      throw new BrokenInvariant(
+        'A Requested Snapshot Covers What Was Applied',
+        `${status.node} had applied entry ${required} at the request, and answered with a snapshot at ${covered}`,
+      );
+  });
+}
