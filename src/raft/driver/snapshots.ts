@@ -29,6 +29,12 @@ const BUSY_BYTES_FACTOR = 2;
 const BUSY_TIME_FACTOR = 4;
 /** The period over which the load is measured. */
 const LOAD_PERIOD_MS = 500;
+/**
+ * After a heavy load, a postponed snapshot waits for the random `jitter` times this long, or times
+ * `SPREAD_SNAPSHOTS` durations of the last snapshot if that is longer.
+ */
+const SPREAD_MS = 10_000;
+const SPREAD_SNAPSHOTS = 10;
 /** The resolution of the random `jitter`. */
 const JITTER_STEPS = 1_024;
 /** The largest overhead of an entry in the log on disk. */
@@ -71,7 +77,8 @@ export class Snapshots<Result> {
   #lastTookMs = 0;
   /** The clock and the applier's `msSinceSnapshot` when the current `LOAD_PERIOD_MS` began. */
   #loadPeriod = { beganMs: -Infinity, appliedMs: 0 };
-  #isUnderHeavyLoad = false;
+  /** Until when a heavy load postpones snapshots. Infinite while it lasts, and null once that time is over. */
+  #postponedUntilMs: number | null = null;
 
   constructor(replica: Replica<Result>, parts: ReplicaParts<Result>) {
     this.#replica = replica;
@@ -207,11 +214,30 @@ export class Snapshots<Result> {
     const { applier, settings, nowMs } = this.#parts;
     const { heavyLoadShare } = settings.snapshots;
     if (heavyLoadShare === undefined) return;
+
     const { beganMs, appliedMs } = this.#loadPeriod;
     const endedMs = nowMs();
-    if (endedMs - beganMs < LOAD_PERIOD_MS) return;
-    this.#isUnderHeavyLoad = applier.msSinceSnapshot - appliedMs > heavyLoadShare * (endedMs - beganMs);
-    this.#loadPeriod = { beganMs: endedMs, appliedMs: applier.msSinceSnapshot };
+    if (endedMs - beganMs >= LOAD_PERIOD_MS) {
+      const isHeavy = applier.msSinceSnapshot - appliedMs > heavyLoadShare * (endedMs - beganMs);
+      if (isHeavy) this.#postponedUntilMs = Infinity;
+      else if (this.#postponedUntilMs === Infinity) this.#postponedUntilMs = endedMs + this.#drawDelayMs();
+      this.#loadPeriod = { beganMs: endedMs, appliedMs: applier.msSinceSnapshot };
+    }
+
+    if (this.#postponedUntilMs !== null && endedMs >= this.#postponedUntilMs) this.#postponedUntilMs = null;
+  }
+
+  /**
+   * Draws how long a snapshot still waits after a heavy load. All nodes have passed their thresholds by then,
+   * and the load ends for all at once, so only a delay in time keeps them apart.
+   */
+  #drawDelayMs(): number {
+    return this.#drawJitter() * Math.max(SPREAD_MS, SPREAD_SNAPSHOTS * this.#lastTookMs);
+  }
+
+  /** True under heavy load, and for a random time after it. */
+  get #isPostponed(): boolean {
+    return this.#postponedUntilMs !== null;
   }
 
   /**
@@ -224,7 +250,9 @@ export class Snapshots<Result> {
   turn(): LoadedSnapshot | null {
     const { core, settings } = this.#parts;
     if ((this.#unreadableLogAt ?? 0) > core.commitIndex) throw unreadableEntriesError(core.commitIndex);
-    if (this.#isStarting && this.#isApplyTimeReached) this.#startupGraceTicks = settings.snapshots.stallTicks;
+    // The jitter keeps apart the nodes that start together.
+    if (this.#isStarting && this.#isApplyTimeReached)
+      this.#startupGraceTicks = Math.ceil((1 + this.#jitter) * settings.snapshots.stallTicks);
     if (this.#isDue) {
       this.#ticksUntilRetry = null;
       this.#jitter = this.#drawJitter();
@@ -298,7 +326,7 @@ export class Snapshots<Result> {
     // A leader may be far behind with applying. A snapshot can replace the unreadable entry only once that is
     // applied.
     if (this.#hasUncoveredLogDamage && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)) return true;
-    const factor = this.#isCatchingUp || this.#isUnderHeavyLoad ? BUSY_BYTES_FACTOR : 1;
+    const factor = this.#isCatchingUp || this.#isPostponed ? BUSY_BYTES_FACTOR : 1;
     if (applier.bytesSinceSnapshot >= this.#logBytesThreshold * factor) return true;
     return (
       this.#isApplyTimeReached && !this.#isCatchingUp && !this.#isStarting && this.#startupGraceTicks === 0
@@ -343,7 +371,7 @@ export class Snapshots<Result> {
   get #isApplyTimeReached(): boolean {
     const { applier, settings } = this.#parts;
     const { everyApplyMs = Infinity } = settings.snapshots;
-    const factor = this.#isUnderHeavyLoad && !this.#isStarting ? BUSY_TIME_FACTOR : 1;
+    const factor = this.#isPostponed && !this.#isStarting ? BUSY_TIME_FACTOR : 1;
     return applier.msSinceSnapshot >= factor * (1 + this.#jitter) * Math.max(everyApplyMs, this.#lastTookMs);
   }
 
@@ -452,7 +480,8 @@ export interface SnapshotSettings {
   readonly heavyLoadShare?: number;
   /**
    * Raises the thresholds of each snapshot by a random fraction up to this value. Otherwise nodes with the
-   * same log would write their snapshots at the same time, and every majority would be busy.
+   * same log would write their snapshots at the same time, and every majority would be busy. It also
+   * scales the random delay of a snapshot that a heavy load has postponed.
    */
   readonly jitter: number;
   /**

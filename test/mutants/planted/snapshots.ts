@@ -150,6 +150,15 @@ export const snapshotBugs: readonly Mutant[] = [
     heldBy: 'test/raft/driver/requested-snapshots.test.ts',
   },
   {
+    name: 'postponed-snapshots-start-together',
+    origin: shippedBy('Conclave', '0.7.0'),
+    breaks: 'The end of a heavy load starts the postponed snapshots of all nodes at once.',
+    file: 'src/raft/driver/snapshots.ts',
+    find: 'endedMs + this.#drawDelayMs()',
+    replace: 'endedMs',
+    heldBy: 'test/raft/driver/snapshot-jitter.test.ts',
+  },
+  {
     name: 'trailing-log-forgotten',
     origin: shippedBy('openraft', '#1706; braft #528'),
     breaks:

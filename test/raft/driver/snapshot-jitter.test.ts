@@ -53,3 +53,37 @@ describe('snapshot jitter', () => {
     }
   });
 });
+
+describe('snapshots that a heavy load has postponed', () => {
+  it('start at different times after the load has ended', () => {
+    const snapshots = {
+      ...TEST_SETTINGS.snapshots,
+      everyLogBytes: 30_000,
+      jitter: 1 / 2,
+      heavyLoadShare: 1 / 20,
+    };
+    const cluster = startMemoryCluster(3, { settings: { ...TEST_SETTINGS, snapshots } });
+    for (const { machine } of cluster.nodes) {
+      const apply = machine.apply.bind(machine);
+      machine.apply = (command) => {
+        cluster.advanceClock(3);
+        return apply(command);
+      };
+    }
+    const countWithSnapshot = (): number =>
+      cluster.nodes.filter(({ events }) => events.some(({ kind }) => kind === 'snapshot-taken')).length;
+
+    for (let n = 0; n < 500; n += 1) {
+      cluster.submit(cluster.leader!, 'x');
+      cluster.runTicks(1);
+    }
+
+    const counts = new Set([countWithSnapshot()]);
+    for (let tick = 0; tick < 700; tick += 1) {
+      cluster.advanceClock(10);
+      cluster.runTicks(1);
+      counts.add(countWithSnapshot());
+    }
+    expect([...counts]).toEqual([0, 1, 2, 3]);
+  });
+});
