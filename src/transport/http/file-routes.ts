@@ -146,7 +146,9 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
         return refuse(reply, 412, 'changed', 'This is not the file of which you have a part: begin again.');
       if (status === 304) return reply.code(304).send();
       request.raw.socket.setTimeout(IDLE_TIMEOUT_MS);
-      if ((await source.store.find(id, FETCH_TIMEOUT_MS)) === null)
+      // A backup asks each node in turn, and so need not wait for this one to fetch the file.
+      const { wait } = request.query as Readonly<Record<string, unknown>>;
+      if ((await source.store.find(id, wait === '0' ? 0 : FETCH_TIMEOUT_MS)) === null)
         return refuse(
           reply.header('retry-after', '5'),
           503,
