@@ -12,7 +12,9 @@ import type { AdminSource } from '../transport/http/admin/admin-source.ts';
 import type { SiteNode } from '../transport/http/http-gate.ts';
 import type { Replication } from './replication.ts';
 import { httpAddressOf } from './members.ts';
-import type { OpenedBackup } from './backups/open-backup.ts';
+import type { RaftFolder } from '../raft/runtime/raft-folder.ts';
+import type { BackupNotes } from './backups/backup-notes.ts';
+import { openBackup } from './backups/open-backup.ts';
 import type { NodeFiles } from './node-files.ts';
 import type { SettingsFile } from './settings/settings-file.ts';
 import { validateMemoryLimit } from './settings/settings.ts';
@@ -39,7 +41,7 @@ export interface NodeParts {
 }
 
 /** Implements what the admin routes need from the node. */
-export function adminSource(parts: NodeParts, openBackup: () => Promise<OpenedBackup>): AdminSource {
+export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: BackupNotes): AdminSource {
   const { config, self, logger, replication, files, site, nodesOfSite } = parts;
   const { node, service } = replication;
   return {
@@ -65,8 +67,9 @@ export function adminSource(parts: NodeParts, openBackup: () => Promise<OpenedBa
     ...settingsSource(parts.settings, replication, parts.release),
     checkExternalServices: (mailTo) => replication.ssoAndMail.check(mailTo),
     signInProblems: () => replication.ssoAndMail.logins.recentProblems(),
-    async openBackup() {
-      const backup = await openBackup();
+    recordBackup: () => backupNotes.add(),
+    async openBackup(onRead) {
+      const backup = await openBackup(replication, folder, onRead);
       return backup.kind === 'opened' ? backup.file : `Nothing was saved: ${backup.why}.`;
     },
     people: {

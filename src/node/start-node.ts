@@ -32,7 +32,6 @@ import { PeerLinks } from '../transport/peers/peer-links.ts';
 import { PLAIN } from '../secrets/cluster-keys.ts';
 import { Alarms, PeerLog, logRecovered } from './monitoring/operator-log.ts';
 import { BackupNotes } from './backups/backup-notes.ts';
-import { openBackup } from './backups/open-backup.ts';
 import { FolderKey, openNodeKeys, warnIfOpen } from './node-keys.ts';
 import { Halt, Replication } from './replication.ts';
 import {
@@ -319,7 +318,7 @@ async function openServices(
     extraHosts: self.https === undefined ? [] : await listenHosts(self.https),
     source: statusProvider,
     admin: {
-      ...adminSource(parts, () => openBackup(replication, folder, backupNotes)),
+      ...adminSource(parts, folder, backupNotes),
       recentLog: () => recentLog,
     },
     metrics: new NodeMetrics({

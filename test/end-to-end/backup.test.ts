@@ -113,8 +113,6 @@ describe('conclave backup when a node fails', () => {
           const role = node === 'n3' ? 'leader' : 'follower';
           return reply.end(JSON.stringify(statusWith({ node, role, diskFull: node === 'n1', members })));
         }
-        // Like an older release, which has no route for files.
-        if (request.url === '/files') return reply.writeHead(404).end();
         asked.push(node);
         if (node === servingNode) return reply.end(bytes);
         if (node === dyingNode) return reply.write(bytes.subarray(0, 10), () => reply.destroy());
@@ -175,7 +173,7 @@ it('conclave backup reports an unwritable file instead of blaming a node', async
   expect(saved.stderr).toMatch(/nothing was saved: \S*taken cannot be written \(EISDIR\)\.\n$/);
 });
 
-it('conclave backup rejects a damaged backup, and does not overwrite it', async () => {
+it('conclave backup rejects a damaged backup, and replaces it with a new one', async () => {
   const bytes = readFileSync(join(cluster.folder, BACKUP));
   const offset = bytes.length >> 1;
   bytes[offset] = (bytes[offset] ?? 0) ^ 1;
@@ -185,9 +183,8 @@ it('conclave backup rejects a damaged backup, and does not overwrite it', async 
   expect(verified.stderr).toMatch(
     /rotten is not a backup, or is damaged: it.* does not match its checksum\./,
   );
-  const overwriting = await conclave(cluster, 'backup', 'rotten');
-  expect(overwriting).toMatchObject({ code: 2, stdout: '' });
-  expect(readFileSync(join(cluster.folder, 'rotten'))).toEqual(bytes);
+  expect(await conclave(cluster, 'backup', 'rotten')).toMatchObject({ code: 0, stderr: '' });
+  expect(await Command.run(['backup', '--verify', 'rotten'], cluster.folder)).toMatchObject({ code: 0 });
 });
 
 it('conclave recover and restore refuse to run on a working cluster', async () => {

@@ -9,6 +9,7 @@ export const SLOW_FILES: readonly string[] = [
     'abuse-limits',
     'administration-commands',
     'backup',
+    'backup-files',
     'config-typos',
     'damaged-log',
     'delete-messages',

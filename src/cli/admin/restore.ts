@@ -16,6 +16,7 @@ import {
   type FolderChat,
   type FolderEnd,
 } from '../../node/backups/saved-chat.ts';
+import { backupFilesFolder, checkBackupFiles, checkFiles } from '../../node/backups/backup-files.ts';
 import { restoreFiles } from '../../node/backups/restore-files.ts';
 import { suspendedWarning } from '../../chat/state/settings-and-hooks.ts';
 import type { ChatMachine } from '../../chat/chat-machine.ts';
@@ -42,7 +43,7 @@ import {
 import { queryFromSeeds, type NodeAddress } from '../api/query-cluster.ts';
 import { readerCredentials } from '../api/credentials.ts';
 import { isThisMachine, configToStart, type StartOptions } from '../node/preflight.ts';
-import { backupFilesFolder, describeFiles } from './backup.ts';
+import { describeRestoredFiles } from './describe-files.ts';
 import { adoptTree, syncFolder } from '../../disk/durable-files.ts';
 import { filesFolder } from '../../node/node-files.ts';
 import { parseAddress, type Address } from '../../config/address.ts';
@@ -76,6 +77,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   }
   const chat = await readBackup(file);
   const summary = describeChat(chat);
+  const checked = await checkBackupFiles(chat, resolve(file));
   // A restored copy must not contact external services until an operator allows it.
   chat.machine.suspendIntegrations();
   const settings = mergeSharedSettings(chat.machine, config, options);
@@ -84,11 +86,12 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   for (const { path } of localFolders) renameToOld(path);
   await createClusterFrom(chat, config, bootstrapNode);
   const savedFilesFolder = backupFilesFolder(resolve(file));
-  const files = await restoreFiles(chat, savedFilesFolder, nodeDataDir(config, bootstrapNode), 'copied');
+  const files = await restoreFiles(checked, savedFilesFolder, nodeDataDir(config, bootstrapNode), 'copied');
   printLines(
     `A new cluster is ready to start. It has ${summary}.`,
-    ...describeFiles(files),
+    ...describeRestoredFiles(files),
     ...(suspension === null ? [] : [`It ${suspension}.`]),
+    ...(externalServices?.undecided.login === true ? [PASSWORDS_WARNING] : []),
     ...settings,
     ...ACCESS_RIGHTS_REMINDER,
     nextSteps(config, bootstrapNode),
@@ -102,7 +105,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
     printError(
       `warning: the old cluster is still running (${joinWithAnd(running.map(({ node }) => node))}). Stop all its nodes and move their data folders away before you start the new one.`,
     );
-  return EXIT.ok;
+  return files.problem === null ? EXIT.ok : EXIT.failed;
 }
 
 /**
@@ -166,6 +169,10 @@ export function describeReplaced(
 const locationArguments = (config: ClusterConfig, { data }: StartOptions): string =>
   configArgument(config, process.cwd()) +
   (data === undefined ? '' : ` --data ${shellPath(config.dataDir, process.cwd())}`);
+
+/** Printed if a restore has turned single sign-on off, which lifts the requirement to use it. */
+const PASSWORDS_WARNING =
+  'While single sign-on is off, linked accounts can log in with their passwords, despite "sso require on". To end that, run npx --no conclave sso on';
 
 /**
  * The reminder that is printed after a restore. It omits operator keys and node settings, which are in
@@ -238,15 +245,16 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   await createClusterFrom(chat, config, node);
   // Link the uploaded files from the renamed folder into the new one, which gets the old one's owner.
   const old = renamed.find((entry) => entry.path === path)?.newPath ?? path;
-  const files = await restoreFiles(chat, filesFolder(old), path, 'linked');
+  const checked = await checkFiles(chat, filesFolder(old));
+  const files = await restoreFiles(checked, filesFolder(old), path, 'linked');
   if (old !== path) adoptTree(path, old);
   printLines(
     '',
     `A new cluster is ready to start with the data of ${node}. The old data is in ${renamed.map(({ newPath }) => shellPath(newPath, folder)).join(', ')}.`,
-    ...describeFiles(files),
+    ...describeRestoredFiles(files),
     nextSteps(config, node),
   );
-  return EXIT.ok;
+  return files.problem === null ? EXIT.ok : EXIT.failed;
 }
 
 /** A data folder, with the term and index at which its log ends. */

@@ -5,7 +5,7 @@
  * pre-shared key, in which both ends prove that they have the key before a request is sent.
  */
 
-import { Agent, request, type RequestOptions } from 'node:http';
+import { Agent, request, type IncomingHttpHeaders, type RequestOptions } from 'node:http';
 import { connect } from 'node:net';
 import { pipeline, type Writable } from 'node:stream';
 import { dialAddress, formatAddress, type Address } from '../../config/address.ts';
@@ -143,7 +143,7 @@ interface HttpRequest {
    * that transfer. It is called when the reply arrives, because `pipeline` throws from Node 24 on if its
    * destination has already failed.
    */
-  readonly openDestination?: () => Writable;
+  readonly openDestination?: (headers: IncomingHttpHeaders) => Writable;
   /**
    * The credentials to try, in order; none by default. The next is tried only if the node fails to
    * authenticate with the current one.
@@ -190,7 +190,7 @@ export interface HttpReply {
 /** The key that last worked for each address. It is tried first. */
 const lastWorkingKey = new Map<string, string>();
 
-/** The size limit for a response that is buffered in memory. The largest one is the list of all files. */
+/** The size limit for a response that is buffered in memory. */
 const MAX_BYTES = 64 * 2 ** 20;
 
 /** A request's timeout is measured in this many timer ticks; see `sendOnce`. */
@@ -267,7 +267,7 @@ function sendOnce(
       if (requestOptions.openDestination !== undefined && reply.statusCode === 200) {
         clearInterval(timer);
         reply.setTimeout(timeoutMs, () => reply.destroy(new Error('timed out')));
-        pipeline(reply, requestOptions.openDestination(), (error) =>
+        pipeline(reply, requestOptions.openDestination(reply.headers), (error) =>
           error ? fail(error) : resolve(createReply(200, '')),
         );
         return;

@@ -6,7 +6,7 @@ import { writeMattermost } from '../../import-export/mattermost-writer.ts';
 import { countWithNoun, truncatedList } from '../../import-export/report.ts';
 import { readBackup } from '../../node/backups/saved-chat.ts';
 import { THIS_RELEASE } from '../../node/release.ts';
-import { backupFilesFolder } from '../admin/backup.ts';
+import { backupFilesFolder } from '../../node/backups/backup-files.ts';
 import { CliError, EXIT, printError, printLines, shellPath } from '../output.ts';
 
 /**

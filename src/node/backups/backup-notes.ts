@@ -10,8 +10,8 @@ const FILE = 'backups.json';
 const Notes = z.object({ since: z.iso.datetime(), lastAt: z.iso.datetime().nullable() });
 
 /**
- * Records in the data folder when the node last served a backup, so that `conclave doctor` can warn about a
- * missing one.
+ * Records in the data folder when a backup from this node was last completed, so that `conclave doctor` can
+ * warn about a missing one.
  */
 export class BackupNotes {
   readonly #folder: string;

@@ -2,7 +2,6 @@ import type { AdminAnswer } from '../../raft/driver/membership-policy.ts';
 import type { RaftFolder } from '../../raft/runtime/raft-folder.ts';
 import type { SnapshotFile } from '../../raft/storage/stores.ts';
 import type { Replication } from '../replication.ts';
-import type { BackupNotes } from './backup-notes.ts';
 
 /** `why` is a message for the operator, without a final full stop. */
 export type OpenedBackup =
@@ -16,13 +15,13 @@ export type OpenedBackup =
 const CATCH_UP_TIMEOUT_MS = 5_000;
 
 /**
- * Takes a snapshot with everything acknowledged before the call, and opens it for download as a backup. The
- * backup is recorded in `notes` once it has been read to the end.
+ * Takes a snapshot with everything acknowledged before the call, and opens it for download as a backup.
+ * `onRead` is called once it has been read to the end.
  */
 export async function openBackup(
   replication: Replication,
   { snapshots }: RaftFolder,
-  notes: BackupNotes,
+  onRead: () => void,
 ): Promise<OpenedBackup> {
   if (!(await replication.isCurrentWithin(CATCH_UP_TIMEOUT_MS)))
     return {
@@ -35,7 +34,7 @@ export async function openBackup(
   if (answer.kind === 'refused') return { kind: 'refused', why: answer.why };
   const { newest } = snapshots;
   if (newest === null) return { kind: 'refused', why: 'the cluster has no data yet' };
-  return { kind: 'opened', file: withReadCallback(snapshots.open(newest), () => notes.add()) };
+  return { kind: 'opened', file: withReadCallback(snapshots.open(newest), onRead) };
 }
 
 /** Wraps a snapshot file so that `onRead` is called when its last byte has been read. */

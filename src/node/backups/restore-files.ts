@@ -1,61 +1,53 @@
 /* Copies a chat's uploaded files between backups and data folders. */
 
-import { copyFile, link, mkdir, rm, stat } from 'node:fs/promises';
+import { copyFile, link, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { adoptTree, publishFile, syncFolder } from '../../disk/durable-files.ts';
 import { filesFolder } from '../node-files.ts';
-import type { SavedChat } from './saved-chat.ts';
+import type { ReferencedFile } from '../../uploads/upload.ts';
+import type { CheckedFiles } from './backup-files.ts';
 
-/** The result of copying a chat's files. */
-export interface RestoredFiles {
-  /** The number of files that were copied or linked. */
-  readonly copied: number;
-  /** The names of the files that were not copied. */
-  readonly missing: readonly string[];
-  /** The system error for the first file that existed but could not be copied; null if there was none. */
+/** The result of copying a chat's files. `intact` has only those that were copied. */
+export interface RestoredFiles extends CheckedFiles {
+  /** The intact files that could not be copied. */
+  readonly notCopied: readonly ReferencedFile[];
+  /** The system error for the first of them; null if there is none. */
   readonly problem: string | null;
 }
 
 /**
- * Copies the attached files of a saved chat into a node's data folder. The originals stay in place.
- * @param sourceFolder a folder that has each file under its ID.
+ * Copies the intact files of a saved chat into a node's data folder. The originals stay in place.
+ * @param sourceFolder the folder in which they were checked.
  * @param method `linked` uses hard links, which share the disk space and the owner.
  */
 export async function restoreFiles(
-  { machine }: SavedChat,
+  checked: CheckedFiles,
   sourceFolder: string,
   nodeFolder: string,
   method: 'linked' | 'copied',
 ): Promise<RestoredFiles> {
-  const files = [...(machine.files()?.all() ?? [])];
+  if (checked.intact.length === 0) return { ...checked, notCopied: [], problem: null };
   const targetFolder = filesFolder(nodeFolder);
-  if (files.length > 0) await mkdir(targetFolder, { recursive: true, mode: 0o700 });
-  const missing: string[] = [];
+  await mkdir(targetFolder, { recursive: true, mode: 0o700 });
+
+  const intact: ReferencedFile[] = [];
+  const notCopied: ReferencedFile[] = [];
   let problem: string | null = null;
   const copy = method === 'linked' ? linkOrCopy : copyDurably;
-  for (const { id, name, bytes } of files) {
-    const source = join(sourceFolder, id);
+  for (const file of checked.intact) {
     try {
-      if ((await sizeOf(source)) === bytes) await copy(source, join(targetFolder, id));
-      else missing.push(name);
+      await copy(join(sourceFolder, file.id), join(targetFolder, file.id));
+      intact.push(file);
     } catch (error) {
-      missing.push(name);
+      notCopied.push(file);
       problem ??= (error as Error).message;
     }
   }
-  if (files.length > 0) syncFolder(targetFolder);
-  // Give the copies the owner of the node's folder.
-  if (files.length > 0 && method === 'copied') adoptTree(targetFolder, nodeFolder);
-  return { copied: files.length - missing.length, missing, problem };
-}
 
-/** The size of a file in bytes; null if it does not exist. */
-export async function sizeOf(file: string): Promise<number | null> {
-  try {
-    return (await stat(file)).size;
-  } catch {
-    return null;
-  }
+  syncFolder(targetFolder);
+  // Give the copies the owner of the node's folder.
+  if (method === 'copied') adoptTree(targetFolder, nodeFolder);
+  return { ...checked, intact, notCopied, problem };
 }
 
 /**

@@ -2,6 +2,7 @@
  * Loads a chat from a backup or a data folder without running a node, and bootstraps a new cluster from it.
  */
 
+import { stat } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import type { NodeId } from '../../base/ordered-log.ts';
 import { ChatMachine } from '../../chat/chat-machine.ts';
@@ -11,7 +12,7 @@ import type { Applier } from '../../raft/driver/applier.ts';
 import { decodeMembers, type ClusterMember } from '../../raft/driver/members-payload.ts';
 import { bootstrapFromState, replay, type SavedState } from '../../raft/runtime/raft-folder.ts';
 import { lastEntryPosition, readFolder } from '../../raft/storage/open-folder.ts';
-import { readSnapshotFile } from '../../raft/storage/snapshot-file.ts';
+import { readSnapshotFile, resemblesSnapshot } from '../../raft/storage/snapshot-file.ts';
 import { memberAddresses } from '../members.ts';
 import { THIS_RELEASE } from '../release.ts';
 
@@ -90,6 +91,14 @@ export async function verifyBackup(file: string): Promise<Verification> {
   return typeof stored === 'string'
     ? { kind: 'damaged', why: stored }
     : { kind: 'intact', bytes: stored.bytes };
+}
+
+/** Whether an existing file is a backup, even a damaged one. */
+export async function resemblesBackup(file: string): Promise<boolean> {
+  const path = resolve(file);
+  const found = await stat(path);
+  if (!found.isFile()) return false;
+  return withDisk(dirname(path), async (disk) => resemblesSnapshot(disk, basename(path), found.size));
 }
 
 /**

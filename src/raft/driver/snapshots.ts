@@ -77,7 +77,7 @@ export class Snapshots<Result> {
   #lastTookMs = 0;
   /** The clock and the applier's `msSinceSnapshot` when the current `LOAD_PERIOD_MS` began. */
   #loadPeriod = { beganMs: -Infinity, appliedMs: 0 };
-  /** Until when a heavy load postpones snapshots. Infinite while it lasts, and null once that time is over. */
+  /** Until when a heavy load postpones snapshots. Infinite while it lasts; null if none does. */
   #postponedUntilMs: number | null = null;
 
   constructor(replica: Replica<Result>, parts: ReplicaParts<Result>) {

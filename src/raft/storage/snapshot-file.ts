@@ -438,6 +438,19 @@ export function readSnapshotFile(disk: DiskReader, name: string): StoredSnapshot
 }
 
 /**
+ * Whether a file of this size is a snapshot or the remains of one: it begins like one, as far as it goes, or
+ * it ends with a trailer that states its size.
+ */
+export function resemblesSnapshot(disk: DiskReader, name: string, fileBytes: number): boolean {
+  const start = disk.readRange(name, 0, new Uint8Array(MAGIC.byteLength));
+  if (start.every((byte, at) => byte === MAGIC[at])) return true;
+  if (fileBytes < TRAILER_BYTES) return false;
+
+  const trailer = viewOf(disk.readRange(name, fileBytes - TRAILER_BYTES, new Uint8Array(TRAILER_BYTES)));
+  return trailer.getUint32(0, true) === TRAILER_MARKER && trailer.getBigUint64(8, true) === BigInt(fileBytes);
+}
+
+/**
  * Returns a file's size, the CRC-32 of all but its last 4 bytes, and those bytes (`last`). Reads in blocks,
  * because a snapshot may be large.
  */

@@ -365,6 +365,7 @@ export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
   get('/replay', REFUSED),
   post('/replay/links', { token: 'a'.repeat(32) }),
   get('/backup', DONE, 1),
+  post('/backup/confirm', {}),
   get('/checks', /^\d/),
   ...['/login', '/login/done', '/mail/confirm', '/mail/end'].map((path) =>
     get(`${path}?ticket=${'a'.repeat(8_000)}`, /^\d/),

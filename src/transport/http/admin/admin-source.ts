@@ -50,8 +50,13 @@ export interface AdminSource {
    * full stop, or null.
    */
   checkMemory(bytes: number): Promise<string | null>;
-  /** Opens a snapshot of the whole state for a backup. Returns an error message if none is available now. */
-  openBackup(): Promise<SnapshotFile | string>;
+  /**
+   * Opens a snapshot of the whole state for a backup. Returns an error message if none is available now.
+   * `onRead` is called once the snapshot has been read to its end.
+   */
+  openBackup(onRead: () => void): Promise<SnapshotFile | string>;
+  /** Records that a backup was completed now, for `conclave doctor` and the alert. */
+  recordBackup(): void;
   /**
    * Tests single sign-on and email, and returns one sentence per problem. Sends a test email to `mailTo`
    * unless it is empty.

@@ -20,20 +20,37 @@ const PAUSE_MS = 16;
 /**
  * `GET /backup` streams a snapshot of the whole chat. It contains every message, so only operators may fetch
  * it. `openBackup` returns either the open file or a string that says why there is none.
+ *
+ * The download counts as a backup once it has been read to its end. A client that has more to store asks with
+ * `?confirm=later`, and sends `POST /backup/confirm` when it is done. The header `conclave-confirm` tells it
+ * that this node waits for that, because nodes before 0.7.1 do not.
  */
 export function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
   // A HEAD request would cause the whole snapshot to be written.
   app.get('/backup', { ...admits('operators'), exposeHeadRoute: false }, async (request, reply) => {
     source.logRequest(request.operator, 'GET /backup');
+    const confirmsLater = (request.query as Readonly<Record<string, unknown>>)['confirm'] === 'later';
+    const onRead = (): void => {
+      if (!confirmsLater) source.recordBackup();
+    };
+
     const file = await withKeepAlive(reply, async () => {
-      const opened = await source.openBackup();
+      const opened = await source.openBackup(onRead);
       if (typeof opened === 'object') await writeAuditEntry(source, backupAuditEntry(request.operator));
       return opened;
     });
     if (typeof file !== 'object') return send(reply, { code: 'refused', message: file });
+
     request.raw.socket.setTimeout(BACKUP_IDLE_TIMEOUT_MS);
+    if (confirmsLater) reply.header('conclave-confirm', 'later');
     reply.header('content-type', 'application/octet-stream').header('content-length', file.stored.bytes);
     return reply.send(Readable.from(chunksOf(file), { objectMode: false }));
+  });
+
+  app.post('/backup/confirm', admits('operators'), (request, reply) => {
+    source.logRequest(request.operator, 'POST /backup/confirm');
+    source.recordBackup();
+    send(reply, { code: 'done', message: 'The backup was recorded.' });
   });
 }
 

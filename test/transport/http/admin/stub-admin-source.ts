@@ -7,6 +7,7 @@ const REFUSING: Partial<AdminSource> = {
   fileLimits: () => null,
   chatLimits: () => null,
   openBackup: async () => 'Nothing to save.',
+  recordBackup: () => undefined,
   people: {
     views: () => null,
     conversations: () => null,

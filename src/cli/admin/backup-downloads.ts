@@ -1,0 +1,254 @@
+/* The requests of `conclave backup`: for a snapshot, for its uploaded files, and the final confirmation. */
+
+import { createWriteStream } from 'node:fs';
+import type { IncomingHttpHeaders } from 'node:http';
+import type { Writable } from 'node:stream';
+import { joinWithAnd } from '../../base/join-with-and.ts';
+import { fileUrlPath } from '../../chat/text/file-address.ts';
+import { visibleText } from '../../chat/text/visible-text.ts';
+import { checkFile, filesOf } from '../../node/backups/backup-files.ts';
+import { readBackup, verifyBackup } from '../../node/backups/saved-chat.ts';
+import { decodeMembers } from '../../raft/driver/members-payload.ts';
+import type { Credentials } from '../../secrets/cluster-keys.ts';
+import type { NodeStatus } from '../../status/node-status.ts';
+import type { ReferencedFile } from '../../uploads/upload.ts';
+import { RequestError, requestHttp, type HttpReply } from '../api/query-node.ts';
+import { CliError } from '../output.ts';
+
+/** The cluster, as it was found when the command began. */
+export interface BackupNodes {
+  /** The addresses of the nodes that can provide a snapshot, best first. */
+  readonly sources: readonly string[];
+  /** The addresses of all nodes, beginning with `sources`. */
+  readonly all: readonly string[];
+  /** The status of each node that responded. */
+  readonly statuses: readonly NodeStatus[];
+  readonly credentials: readonly Credentials[];
+}
+
+/** A snapshot that was downloaded and verified. */
+export interface SavedSnapshot {
+  readonly bytes: number;
+  /** The index of its last entry. */
+  readonly index: number;
+  readonly clusterId: string;
+  /** The names of all members. Any of them may have a file's only copy. */
+  readonly members: readonly string[];
+  readonly files: readonly ReferencedFile[];
+  /** False if its node has already counted the download as a backup, as nodes before 0.7.1 do. */
+  readonly needsConfirmation: boolean;
+}
+
+/** What a node's response to the request for a file shows. */
+type FileAnswer =
+  | { readonly kind: 'saved' }
+  /** The file was deleted from the chat after the snapshot. */
+  | { readonly kind: 'deleted' }
+  /** This node has no intact copy. */
+  | { readonly kind: 'lacking'; readonly node: string }
+  /** The node may have it. `why` follows its address in a sentence. */
+  | { readonly kind: 'unknown'; readonly why: string };
+
+/**
+ * The timeout for a snapshot's first byte and for each later pause. It is long, because the node first writes
+ * the snapshot.
+ */
+const SNAPSHOT_TIMEOUT_MS = 120_000;
+const FILE_TIMEOUT_MS = 60_000;
+const CONFIRM_TIMEOUT_MS = 10_000;
+/**
+ * A node before 0.7.1 may answer with a snapshot that it had begun earlier. Its next one begins after the
+ * first request, so a second request is enough.
+ */
+const SNAPSHOT_REQUESTS = 2;
+
+/** Downloads the parts of one backup. A failed write to the local disk throws the system's error. */
+export class BackupDownloads {
+  readonly #nodes: BackupNodes;
+  readonly #warn: (sentence: string) => void;
+  /** All addresses, beginning with the one that delivered last. A dead node so costs only one timeout. */
+  #addresses: readonly string[];
+
+  constructor(nodes: BackupNodes, warn: (sentence: string) => void) {
+    this.#nodes = nodes;
+    this.#warn = warn;
+    this.#addresses = nodes.all;
+  }
+
+  /**
+   * Saves a snapshot with everything that was acknowledged before the command began.
+   * @throws {CliError} if no node provides one.
+   */
+  async saveSnapshot(path: string): Promise<SavedSnapshot> {
+    const failures: string[] = [];
+    for (const address of this.#nodes.sources) {
+      const snapshotOrReason = await this.#snapshotFrom(address, path).catch(reasonOf);
+      if (typeof snapshotOrReason === 'string') {
+        failures.push(`${address} ${snapshotOrReason.replace(/\.$/, '')}.`);
+        continue;
+      }
+
+      for (const failure of failures) this.#warn(failure);
+      this.#prefer(address);
+      return snapshotOrReason;
+    }
+    throw new CliError(`nothing was saved. ${failures.join(' ')}`);
+  }
+
+  /** Returns the snapshot, or the end of a sentence that says why this node provided none. */
+  async #snapshotFrom(address: string, path: string): Promise<SavedSnapshot | string> {
+    for (let request = 1; request <= SNAPSHOT_REQUESTS; request += 1) {
+      const { reply, headers } = await this.#download(
+        address,
+        '/backup?confirm=later',
+        path,
+        SNAPSHOT_TIMEOUT_MS,
+      );
+      if (reply.status !== 200) return `refused the backup: ${refusalMessage(reply.json())}`;
+      const verified = await verifyBackup(path);
+      if (verified.kind === 'damaged') return `sent a damaged backup: ${verified.why}`;
+
+      // Whatever was acknowledged had been committed. Indexes of another cluster say nothing about this one.
+      const chat = await readBackup(path);
+      const { clusterId, members } = decodeMembers(chat.applier.lastApplied.members);
+      if (this.#nodes.statuses.some((node) => node.clusterId === clusterId && node.commitIndex > chat.index))
+        continue;
+
+      return {
+        bytes: verified.bytes,
+        index: chat.index,
+        clusterId,
+        members: members.map(({ id }) => id),
+        files: filesOf(chat),
+        needsConfirmation: headers['conclave-confirm'] === 'later',
+      };
+    }
+    return 'sent a backup that lacks recent messages';
+  }
+
+  /**
+   * Saves a file from any node that has it intact. It is `lost` if it has been deleted meanwhile, or if every
+   * member is known to lack it.
+   * @throws {CliError} if a node that gave no answer may have it.
+   */
+  async saveFile(snapshot: SavedSnapshot, file: ReferencedFile, path: string): Promise<'saved' | 'lost'> {
+    const mayHaveIt = new Set(snapshot.members);
+    const failures: string[] = [];
+    for (const address of this.#addresses) {
+      const answer = await this.#fileFrom(address, snapshot, file, path).catch(
+        (error: unknown): FileAnswer => ({ kind: 'unknown', why: reasonOf(error) }),
+      );
+      switch (answer.kind) {
+        case 'saved':
+          this.#prefer(address);
+          return 'saved';
+        case 'deleted':
+          return 'lost';
+        case 'lacking':
+          mayHaveIt.delete(answer.node);
+          break;
+        case 'unknown':
+          failures.push(`${address} ${answer.why}.`);
+          break;
+        default:
+          answer satisfies never;
+      }
+    }
+
+    if (mayHaveIt.size === 0) return 'lost';
+    throw new CliError(
+      [
+        `nothing was saved: no node sent the file ${visibleText(file.name)}, but ${joinWithAnd([...mayHaveIt])} may have it.`,
+        ...failures,
+        'Try again when all nodes respond. If a node is permanently lost, replace or remove it first.',
+      ].join(' '),
+    );
+  }
+
+  async #fileFrom(
+    address: string,
+    snapshot: SavedSnapshot,
+    file: ReferencedFile,
+    path: string,
+  ): Promise<FileAnswer> {
+    // The other nodes are asked in turn, so this one need not wait for a copy from them.
+    const ask = async (): Promise<HttpReply> =>
+      (await this.#download(address, `${fileUrlPath(file)}?wait=0`, path, FILE_TIMEOUT_MS)).reply;
+    const isSaved = async ({ status }: HttpReply): Promise<boolean> =>
+      status === 200 && (await checkFile(path, file)) === 'intact';
+    if (await isSaved(await ask())) return { kind: 'saved' };
+
+    // A node that has not reached the snapshot, or belongs to another cluster, does not know the file.
+    const { credentials } = this.#nodes;
+    const statusReply = await requestHttp(address, '/status', { timeoutMs: FILE_TIMEOUT_MS, credentials });
+    const { node = '', clusterId, appliedIndex = 0 } = (statusReply.json() ?? {}) as Partial<NodeStatus>;
+    if (clusterId !== snapshot.clusterId || appliedIndex < snapshot.index)
+      return { kind: 'unknown', why: 'has not caught up with the cluster' };
+
+    // It may have caught up only after the first request, so only the answer to a second one is evidence.
+    const reply = await ask();
+    if (await isSaved(reply)) return { kind: 'saved' };
+    if (reply.status === 200) return { kind: 'lacking', node };
+    const { code } = (reply.json() ?? {}) as { code?: unknown };
+    if (code === 'unavailable') return { kind: 'lacking', node };
+    if (code === 'not-found') return { kind: 'deleted' };
+    return { kind: 'unknown', why: `answers with status ${reply.status}` };
+  }
+
+  /** Tells a node that the backup is complete. Only warns on failure, because the backup is unaffected. */
+  async confirm({ needsConfirmation }: SavedSnapshot): Promise<void> {
+    if (!needsConfirmation) return;
+
+    const { credentials } = this.#nodes;
+    const request = { method: 'POST', body: {}, timeoutMs: CONFIRM_TIMEOUT_MS, credentials } as const;
+    for (const address of this.#addresses) {
+      const reply = await requestHttp(address, '/backup/confirm', request).catch(reasonOf);
+      if (typeof reply !== 'string' && reply.status === 200) return;
+    }
+    this.#warn(
+      'the backup is complete, but no node has recorded it, so monitoring may report a missing backup.',
+    );
+  }
+
+  #prefer(address: string): void {
+    this.#addresses = [address, ...this.#addresses.filter((other) => other !== address)];
+  }
+
+  /** Sends a request. If its status is 200, stores the body durably at `path`, and returns the headers. */
+  async #download(
+    address: string,
+    route: string,
+    path: string,
+    timeoutMs: number,
+  ): Promise<{ readonly reply: HttpReply; readonly headers: IncomingHttpHeaders }> {
+    let headers: IncomingHttpHeaders = {};
+    const streamErrors: NodeJS.ErrnoException[] = [];
+    const openDestination = (received: IncomingHttpHeaders): Writable => {
+      headers = received;
+      return createWriteStream(path, { mode: 0o600, flush: true }).on('error', (error) =>
+        streamErrors.push(error),
+      );
+    };
+
+    try {
+      const { credentials } = this.#nodes;
+      const reply = await requestHttp(address, route, { timeoutMs, credentials, openDestination });
+      return { reply, headers };
+    } catch (error) {
+      // A broken connection also destroys the stream, but only a failed write names such a system call.
+      throw streamErrors.find(({ syscall }) => /^(open|writev?|fsync|close)$/.test(syscall ?? '')) ?? error;
+    }
+  }
+}
+
+/** Returns why a request failed, worded to follow the node's address. Throws any other error. */
+function reasonOf(error: unknown): string {
+  if (error instanceof RequestError) return error.message;
+  throw error;
+}
+
+/** Returns the reason in a node's error response, without the prefix that the caller adds itself. */
+function refusalMessage(answer: unknown): string {
+  const { message } = (answer ?? {}) as { message?: unknown };
+  return typeof message === 'string' ? message.replace(/^Nothing was saved: /, '') : 'it gave no reason';
+}

@@ -1,0 +1,160 @@
+import { randomBytes } from 'node:crypto';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+  statSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { adoptPath, publishFile, replaceFile, syncFolder } from '../../disk/durable-files.ts';
+import {
+  backupFilesFolder,
+  checkFile,
+  encodeLostFiles,
+  lostFilesNote,
+  readLostFiles,
+} from '../../node/backups/backup-files.ts';
+import { linkOrCopy } from '../../node/backups/restore-files.ts';
+import type { ReferencedFile } from '../../uploads/upload.ts';
+
+/** Matches what a draft appends to a name. Releases before 0.7.1 appended only `.part`. */
+const DRAFT_SUFFIX = /^(\.[0-9a-f]{8})?\.part$/;
+
+/**
+ * A backup that is being written. Its snapshot and its new files have temporary names, so an older backup of
+ * the same name stays whole until `publish`. All methods but `discard` throw the system's errors.
+ */
+export class BackupDraft {
+  /** The backup's final path. */
+  readonly path: string;
+  /** The files that the backup has. */
+  readonly saved: ReferencedFile[] = [];
+  /** The files that no node has. */
+  readonly lost: ReferencedFile[] = [];
+  readonly #folder: string;
+  /** Unique, so that two overlapping commands never publish each other's unfinished files. */
+  readonly #suffix = `.${randomBytes(4).toString('hex')}.part`;
+  /** The IDs of the saved files that have a temporary name. */
+  readonly #added = new Set<string>();
+  /** The `.files` folders of the other backups in the same folder. */
+  #otherFolders: readonly string[] = [];
+
+  constructor(path: string) {
+    this.path = path;
+    this.#folder = backupFilesFolder(path);
+  }
+
+  /** Where the snapshot belongs until the backup is published. */
+  get snapshotPath(): string {
+    return `${this.path}${this.#suffix}`;
+  }
+
+  /** Frees the space of interrupted backups, and checks that the disk is writable. */
+  begin(): void {
+    const parent = dirname(this.path);
+    const ownName = basename(this.path);
+    const neighbors = readdirSync(parent);
+    for (const name of neighbors)
+      if (name.startsWith(ownName) && DRAFT_SUFFIX.test(name.slice(ownName.length)))
+        unlinkSync(join(parent, name));
+    this.#removeFiles((name) => name.endsWith('.part'));
+
+    this.#otherFolders = neighbors
+      .filter((name) => name.endsWith('.files') && name !== basename(this.#folder))
+      .map((name) => join(parent, name));
+
+    // Only the owner may read the file, because it holds everything that people wrote.
+    writeFileSync(this.snapshotPath, '', { mode: 0o600 });
+  }
+
+  /**
+   * Adds a file. An intact copy in this or another backup is reused, so that it is not stored twice.
+   * @param download stores the intact file durably at a path, unless no node has it.
+   */
+  async addFile(file: ReferencedFile, download: (path: string) => Promise<'saved' | 'lost'>): Promise<void> {
+    if ((await checkFile(join(this.#folder, file.id), file)) === 'intact') {
+      this.saved.push(file);
+      return;
+    }
+
+    mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
+    const path = this.#draftPathOf(file.id);
+    if (!(await this.#reuse(file, path))) {
+      if ((await download(path)) === 'lost') {
+        this.lost.push(file);
+        return;
+      }
+      adoptPath(path);
+    }
+
+    this.#added.add(file.id);
+    this.saved.push(file);
+  }
+
+  /** Links or copies the file from another backup. Returns whether one had it intact. */
+  async #reuse(file: ReferencedFile, path: string): Promise<boolean> {
+    for (const other of this.#otherFolders) {
+      const source = join(other, file.id);
+      if (!existsSync(source)) continue;
+
+      // If this disk is the problem, the download fails too and reports it.
+      await linkOrCopy(source, path).catch(() => undefined);
+      if ((await checkFile(path, file)) === 'intact') return true;
+      // Writing to a link would change the other backup.
+      rmSync(path, { force: true });
+    }
+    return false;
+  }
+
+  /**
+   * Replaces the older backup. Until the last step, the rename of the snapshot, it only adds to the older
+   * backup's note and files. So a crash at any point leaves one of the two backups complete.
+   */
+  publish(): void {
+    if (this.lost.length > 0)
+      replaceFile(lostFilesNote(this.path), encodeLostFiles([...readLostFiles(this.path), ...this.lost]));
+
+    for (const id of this.#added) renameSync(this.#draftPathOf(id), join(this.#folder, id));
+    if (this.#added.size > 0) syncFolder(this.#folder);
+    // Throws if a file has been removed since it was checked, for example by an overlapping command.
+    for (const { id } of this.saved) statSync(join(this.#folder, id));
+
+    publishFile(this.snapshotPath, this.path);
+  }
+
+  /** After `publish`, removes what only the older backup needed from the files and the note. */
+  removeOlderFiles(): void {
+    const savedIds = new Set(this.saved.map(({ id }) => id));
+    this.#removeFiles((name) => !savedIds.has(name));
+
+    const note = lostFilesNote(this.path);
+    if (this.lost.length > 0) replaceFile(note, encodeLostFiles(this.lost));
+    else rmSync(note, { force: true });
+  }
+
+  /** Removes the temporary files, and the folder if they were all that it had. */
+  discard(): void {
+    try {
+      rmSync(this.snapshotPath, { force: true });
+      this.#removeFiles((name) => name.includes(this.#suffix));
+      rmdirSync(this.#folder);
+    } catch {
+      // The folder is absent or has older files. If the disk has failed, the next backup cleans up.
+    }
+  }
+
+  #draftPathOf(id: string): string {
+    return join(this.#folder, `${id}${this.#suffix}`);
+  }
+
+  #removeFiles(isUnwanted: (name: string) => boolean): void {
+    if (!existsSync(this.#folder)) return;
+    for (const name of readdirSync(this.#folder))
+      if (isUnwanted(name)) rmSync(join(this.#folder, name), { force: true });
+  }
+}

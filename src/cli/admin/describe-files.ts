@@ -1,0 +1,41 @@
+/* The sentences in which `backup`, `restore` and `recover` report on uploaded files. */
+
+import { visibleText } from '../../chat/text/visible-text.ts';
+import type { CheckedFiles } from '../../node/backups/backup-files.ts';
+import type { RestoredFiles } from '../../node/backups/restore-files.ts';
+import { filesText } from '../../status/file-copies.ts';
+import type { ReferencedFile } from '../../uploads/upload.ts';
+
+/** The most names in one sentence. A backup without its folder can lack many thousands of files. */
+const MAX_NAMES = 200;
+
+/** Returns a sentence that names the files; none if there are no files. */
+function nameFiles(label: string, files: readonly ReferencedFile[]): readonly string[] {
+  if (files.length === 0) return [];
+  // File names are user input.
+  const names = files.slice(0, MAX_NAMES).map(({ name }) => visibleText(name));
+  const others = files.length > MAX_NAMES ? ` and ${files.length - MAX_NAMES} more` : '';
+  return [`${label}: ${names.join(', ')}${others}.`];
+}
+
+export const describeLost = (lost: readonly ReferencedFile[]): readonly string[] =>
+  nameFiles('Missing files that no node had when the backup was made', lost);
+
+/** Names the files that should be intact, and are not. */
+export const describeFaults = ({ missing, damaged, unreadable }: CheckedFiles): readonly string[] => [
+  ...nameFiles('Missing files', missing),
+  ...nameFiles('Damaged files', damaged),
+  ...nameFiles('Unreadable files', unreadable),
+];
+
+/** Counts the restored files, and names all others. */
+export function describeRestoredFiles(files: RestoredFiles): readonly string[] {
+  const included = files.intact.length === 0 ? [] : [`It includes ${filesText(files.intact.length)}.`];
+  const leftOut = [
+    ...describeFaults(files),
+    ...describeLost(files.lost),
+    ...nameFiles(`Files that could not be copied (${files.problem})`, files.notCopied),
+  ];
+  if (leftOut.length === 0) return included;
+  return [...included, ...leftOut, 'These files were left out. Their messages are intact.'];
+}

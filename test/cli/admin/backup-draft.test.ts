@@ -1,0 +1,101 @@
+/* Tests how a new backup replaces an older one on disk. Snapshots are plain texts here. */
+
+import { createHash } from 'node:crypto';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { BackupDraft } from '../../../src/cli/admin/backup-draft.ts';
+import { readLostFiles } from '../../../src/node/backups/backup-files.ts';
+
+let folder: string;
+let downloaded: string[];
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'conclave-backup-'));
+  downloaded = [];
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+/** Writes a draft. Each file has its ID as its content, and no node has those that begin with `lost`. */
+async function writeDraft(name: string, snapshot: string, ids: readonly string[]): Promise<BackupDraft> {
+  const draft = new BackupDraft(join(folder, name));
+  draft.begin();
+  writeFileSync(draft.snapshotPath, snapshot);
+  for (const id of ids) {
+    const checksum = createHash('sha256').update(id).digest('hex');
+    await draft.addFile({ id, name: id, type: 'text/plain', bytes: id.length, checksum }, async (path) => {
+      if (id.startsWith('lost')) return 'lost';
+      downloaded.push(id);
+      writeFileSync(path, id);
+      return 'saved';
+    });
+  }
+  return draft;
+}
+
+async function backUp(name: string, snapshot: string, ids: readonly string[]): Promise<void> {
+  const draft = await writeDraft(name, snapshot, ids);
+  draft.publish();
+  draft.removeOlderFiles();
+}
+
+/** The content of every file below the folder, by its path. */
+function contents(): Record<string, string> {
+  const paths = readdirSync(folder, { recursive: true, encoding: 'utf8' });
+  const files = paths.filter((path) => statSync(join(folder, path)).isFile());
+  return Object.fromEntries(files.map((path) => [path, readFileSync(join(folder, path), 'utf8')]));
+}
+
+const lostIds = (name: string): readonly string[] => readLostFiles(join(folder, name)).map(({ id }) => id);
+
+describe('BackupDraft', () => {
+  it('leaves the older backup unchanged if it is discarded', async () => {
+    await backUp('mon', 'old', ['one', 'two', 'lost1']);
+    const before = contents();
+    (await writeDraft('mon', 'new', ['two', 'three', 'lost2'])).discard();
+    expect(contents()).toEqual(before);
+  });
+
+  it('leaves nothing behind if it is discarded and there is no older backup', async () => {
+    (await writeDraft('mon', 'new', ['one'])).discard();
+    expect(readdirSync(folder)).toEqual([]);
+  });
+
+  it("keeps the older backup's files and note until the new snapshot is in place", async () => {
+    await backUp('mon', 'old', ['one', 'lost1']);
+    const draft = await writeDraft('mon', 'new', ['two', 'lost2']);
+    draft.publish();
+    expect(contents()).toMatchObject({ mon: 'new', 'mon.files/one': 'one', 'mon.files/two': 'two' });
+    expect(lostIds('mon')).toEqual(['lost1', 'lost2']);
+
+    draft.removeOlderFiles();
+    expect(readdirSync(join(folder, 'mon.files'))).toEqual(['two']);
+    expect(lostIds('mon')).toEqual(['lost2']);
+  });
+
+  it('shares intact files with other backups, and downloads damaged ones again', async () => {
+    await backUp('mon', 'old', ['one', 'two']);
+    writeFileSync(join(folder, 'mon.files/two'), 'twx');
+    downloaded = [];
+
+    await backUp('tue', 'new', ['one', 'two']);
+    expect(downloaded).toEqual(['two']);
+    expect(statSync(join(folder, 'tue.files/one')).nlink).toBe(2);
+    expect(contents()).toMatchObject({ 'mon.files/two': 'twx', 'tue.files/two': 'two' });
+  });
+
+  it('replaces a damaged file of the older backup', async () => {
+    await backUp('mon', 'old', ['one']);
+    writeFileSync(join(folder, 'mon.files/one'), 'onx');
+    await backUp('mon', 'new', ['one']);
+    expect(contents()).toEqual({ mon: 'new', 'mon.files/one': 'one' });
+  });
+
+  it('removes what an interrupted or overlapping backup wrote, which then cannot be published', async () => {
+    const overtaken = await writeDraft('mon', 'first', ['one']);
+    await backUp('mon', 'second', ['two']);
+    expect(() => overtaken.publish()).toThrow('ENOENT');
+    expect(contents()).toEqual({ mon: 'second', 'mon.files/two': 'two' });
+  });
+});

@@ -1,0 +1,220 @@
+/*
+ * Tests what exit code 0 of `conclave backup` promises, on real nodes with uploaded files. The tests share
+ * one cluster, and run in order.
+ *
+ * Protocol: `upload|BYTES` returns an upload ticket, `file|ROOM|ID|CAPTION` posts the uploaded file, and
+ * `delete|ID` deletes a message.
+ */
+
+import { randomBytes } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { BackupDownloads } from '../../src/cli/admin/backup-downloads.ts';
+import { operatorCredentials } from '../../src/cli/api/credentials.ts';
+import { requestHttp } from '../../src/cli/api/query-node.ts';
+import { formatAddress } from '../../src/config/address.ts';
+import { PLAIN } from '../../src/secrets/cluster-keys.ts';
+import { Command } from '../support/command.ts';
+import type { LineClient } from '../support/line-client.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+
+const FILE_BYTES = 1_000;
+/** The longest name, once it is encoded in a URL. */
+const LONG_NAME = `${'🐱'.repeat(96)}.bin`;
+
+let cluster: RealCluster;
+let ann: LineClient;
+/** The ID of each posted file, by its name. */
+const ids: Record<string, string> = {};
+
+const conclave = (...args: string[]) =>
+  Command.run([...args, '--config', cluster.config.file], cluster.folder);
+const verify = (backup: string) => Command.run(['backup', '--verify', backup], cluster.folder);
+const at = (...names: string[]): string => join(cluster.folder, ...names);
+const addressOf = (node: string): string => formatAddress(cluster.node(node).http);
+const credentials = () => operatorCredentials({ config: cluster.config.file });
+const copyOn = (node: string, name: string): string => join(cluster.dataDir(node), 'files', ids[name]!);
+const damage = (path: string): void => writeFileSync(path, randomBytes(FILE_BYTES));
+
+/** The time of the last backup that each node has recorded. */
+const backupTimes = (): Promise<readonly unknown[]> =>
+  Promise.all(
+    cluster.ids.map((id) => until(`${id} responds`, () => cluster.status(id)).then((it) => it.backupAt)),
+  );
+
+/** Posts a file, and waits until all nodes have it. */
+async function post(name: string): Promise<void> {
+  const ticket = await until(
+    'the node issues an upload ticket',
+    async () => /ticket=([\w.-]+)/.exec(await ann.ask(`upload|${FILE_BYTES}`))?.[1],
+  );
+  const url = `http://${addressOf('n1')}/files?name=${encodeURIComponent(name)}&ticket=${ticket}`;
+  const response = await fetch(url, { method: 'POST', body: randomBytes(FILE_BYTES) });
+  ids[name] = ((await response.json()) as { id: string }).id;
+  expect(await ann.ask(`file|#hall|${ids[name]}|`)).toBe('[sent to #hall]');
+  await until('all nodes have the file', () => cluster.ids.every((node) => existsSync(copyOn(node, name))));
+}
+
+beforeAll(async () => {
+  cluster = await RealCluster.launch();
+  await cluster.untilNewestRules();
+  ann = await cluster.connect('n1');
+  await ann.ask('1|ann');
+  await ann.ask('0|ann123');
+  await ann.ask('create|#hall');
+  for (const name of ['a.bin', 'b.bin', LONG_NAME]) await post(name);
+});
+afterAll(() => cluster?.remove());
+
+describe('the time of the last backup', () => {
+  it('is unchanged by a backup that cannot store its files', async () => {
+    // The folder of the files cannot be created, which shows only after the snapshot has been downloaded.
+    symlinkSync(at('nowhere', 'files'), at('blocked.files'));
+    const saved = await conclave('backup', 'blocked');
+    expect(saved).toMatchObject({ code: 2, stdout: '' });
+    expect(saved.stderr).toMatch(/nothing was saved: \S*blocked cannot be written/);
+    expect(readdirSync(cluster.folder).filter((name) => name.startsWith('blocked'))).toEqual([
+      'blocked.files',
+    ]);
+    expect(await backupTimes()).toEqual([null, null, null]);
+  });
+
+  it('is set by a complete backup, and by a plain GET /backup', async () => {
+    expect(await conclave('backup', 'mon', '--ask', addressOf('n1'))).toMatchObject({ code: 0, stderr: '' });
+    await requestHttp(addressOf('n2'), '/backup', { timeoutMs: 60_000, credentials: credentials() });
+    expect(await backupTimes()).toEqual([expect.any(String), expect.any(String), null]);
+  });
+});
+
+describe('a backup with a damaged and a missing file', () => {
+  beforeAll(() => {
+    damage(at('mon.files', ids['a.bin']!));
+    rmSync(at('mon.files', ids['b.bin']!));
+  });
+
+  it('fails --verify, which names both', async () => {
+    const verified = await verify('mon');
+    expect(verified).toMatchObject({ code: 2, stdout: '' });
+    expect(verified.stderr).toContain('Missing files: b.bin.\nDamaged files: a.bin.\n');
+  });
+
+  it('is restored without them, and restore names both', async () => {
+    const restored = await conclave('restore', 'mon', '--data', 'restored');
+    expect(restored.code).toBe(0);
+    expect(restored.stdout).toContain('It includes 1 file.\nMissing files: b.bin.\nDamaged files: a.bin.\n');
+    expect(readdirSync(at('restored', 'n1', 'files'))).toEqual([ids[LONG_NAME]]);
+  });
+
+  it.each(['tue', 'mon'])('does not pass its damage on to the next backup (%s)', async (name) => {
+    expect(await conclave('backup', name)).toMatchObject({ code: 0, stderr: '' });
+    expect(await verify(name)).toMatchObject({ code: 0, stderr: '' });
+  });
+});
+
+describe('an existing file of the same name', () => {
+  it.each([
+    ['its end is cut off', (bytes: Buffer) => bytes.subarray(0, -100)],
+    ['only its first bytes remain', (bytes: Buffer) => bytes.subarray(0, 5)],
+    ['its start is overwritten', (bytes: Buffer) => bytes.fill(0, 0, 64)],
+  ])('is replaced if it is a backup and %s', async (_how, spoil) => {
+    writeFileSync(at('mon'), spoil(readFileSync(at('mon'))));
+    expect(await conclave('backup', 'mon')).toMatchObject({ code: 0, stderr: '' });
+    expect(await verify('mon')).toMatchObject({ code: 0 });
+  });
+
+  it.each(['hi', 'a letter that is longer than the header of a snapshot'])(
+    'is kept if it is %j',
+    async (text) => {
+      writeFileSync(at('letter'), text);
+      expect((await conclave('backup', 'letter')).stderr).toContain('already exists and is not a backup');
+      expect(readFileSync(at('letter'), 'utf8')).toBe(text);
+    },
+  );
+});
+
+it('a file that is deleted after the snapshot does not fail the backup', async () => {
+  await post('brief.bin');
+  const all = cluster.ids.map(addressOf);
+  const nodes = { sources: all, all, statuses: [], credentials: credentials() };
+  const downloads = new BackupDownloads(nodes, () => undefined);
+  const snapshot = await downloads.saveSnapshot(at('snapshot'));
+
+  const line = (await ann.askAll('history|#hall')).find((text) => text.includes('brief.bin')) ?? '';
+  await ann.ask(`delete|${/^\[(\d+)/.exec(line)?.[1]}`);
+  const file = snapshot.files.find(({ name }) => name === 'brief.bin')!;
+  expect(await downloads.saveFile(snapshot, file, at('brief'))).toBe('lost');
+});
+
+it('a node of an earlier release is asked again if it sends a snapshot that was already running', async () => {
+  const stale = readFileSync(at('mon'));
+  const statuses = [await until('n1 responds', () => cluster.status('n1'))];
+  expect(await conclave('backup', 'mon')).toMatchObject({ code: 0 });
+  const fresh = readFileSync(at('mon'));
+
+  const snapshots = [stale, fresh];
+  const server = createServer((_request, response) => response.end(snapshots.shift() ?? stale));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  try {
+    const all = [`127.0.0.1:${(server.address() as AddressInfo).port}`];
+    const downloads = new BackupDownloads(
+      { sources: all, all, statuses, credentials: PLAIN },
+      () => undefined,
+    );
+    expect(await downloads.saveSnapshot(at('snapshot'))).toMatchObject({ needsConfirmation: false });
+    expect(readFileSync(at('snapshot'))).toEqual(fresh);
+    await expect(downloads.saveSnapshot(at('snapshot'))).rejects.toThrow('lacks recent messages');
+  } finally {
+    server.close();
+  }
+});
+
+describe('a file that nodes lack', () => {
+  it('is taken from another node if the first has a damaged copy', async () => {
+    await post('c.bin');
+    damage(copyOn('n1', 'c.bin'));
+    expect(await conclave('backup', 'mon', '--ask', addressOf('n1'))).toMatchObject({ code: 0, stderr: '' });
+    expect(readFileSync(at('mon.files', ids['c.bin']!))).toEqual(readFileSync(copyOn('n2', 'c.bin')));
+  });
+
+  it('fails the backup, and keeps the older one, while an unreachable node may have it', async () => {
+    await post('d.bin');
+    // Running nodes could still be receiving a second copy.
+    await cluster.killAll();
+    for (const node of ['n1', 'n2']) rmSync(copyOn(node, 'd.bin'));
+    for (const node of ['n1', 'n2']) cluster.start(node);
+    for (const node of ['n1', 'n2']) await cluster.untilNodeReady(node);
+    const before = readFileSync(at('mon'));
+
+    const saved = await conclave('backup', 'mon');
+    expect(saved).toMatchObject({ code: 2, stdout: '' });
+    expect(saved.stderr).toContain('no node sent the file d.bin, but n3 may have it');
+    expect(readFileSync(at('mon'))).toEqual(before);
+    expect(await verify('mon')).toMatchObject({ code: 0, stderr: '' });
+  });
+
+  it('is noted beside the backup if no node has it, and only then passes --verify', async () => {
+    rmSync(copyOn('n3', 'd.bin'));
+    cluster.start('n3');
+    await cluster.untilNodeReady('n3');
+    await cluster.hashesAtOneIndex();
+
+    const warning = expect.stringContaining('no node had when the backup was made: d.bin.');
+    expect(await conclave('backup', 'mon')).toMatchObject({ code: 0, stderr: warning });
+    expect(await verify('mon')).toMatchObject({ code: 0, stderr: warning });
+    rmSync(at('mon.missing.json'));
+    expect(await verify('mon')).toMatchObject({ code: 2, stderr: expect.stringContaining('files: d.bin.') });
+  });
+});
+
+it('conclave restore says that linked accounts can use passwords while single sign-on is off', async () => {
+  writeFileSync(at('sso-secret'), 'a secret');
+  await conclave('sso', 'setup', 'https://127.0.0.1:1', '--client', 'chat', '--secret-file', 'sso-secret');
+  expect(await conclave('sso', 'require', 'on')).toMatchObject({ code: 0 });
+  await conclave('backup', 'mon');
+  const { stdout } = await conclave('restore', 'mon', '--data', 'with-sso');
+  expect(stdout).toContain('linked accounts can log in with their passwords, despite "sso require on"');
+});
