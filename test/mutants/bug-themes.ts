@@ -18,7 +18,11 @@ const BUGS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
     'own-snapshot-removed-first',
     'uncovered-segments-dropped',
   ],
-  quiet: ['cluster-time-dropped-with-the-log', 'restored-connections-not-looked-at'],
+  quiet: [
+    'request-answered-by-running-snapshot',
+    'cluster-time-dropped-with-the-log',
+    'restored-connections-not-looked-at',
+  ],
   'members come and go': [
     'config-not-rolled-back',
     'restart-forgets-uncommitted-config',
