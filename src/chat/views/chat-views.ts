@@ -135,6 +135,11 @@ export class ConnectionView {
     return account === undefined ? null : { index: account.index, name: account.name };
   }
 
+  /** The account whose mailbox the client read with the command of this number, if its result is stored. */
+  mailboxReadBy(commandNumber: number): AccountIndex | undefined {
+    return currentClient(this.#state, this.#connection)?.held.get(commandNumber)?.account;
+  }
+
   /**
    * Returns at most `max` messages in flight above this ordinal, in order. When a client reads its mailbox,
    * those messages are stored with that command's result instead, and are not included.

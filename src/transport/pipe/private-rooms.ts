@@ -1,12 +1,16 @@
-import { messageId } from '../../chat/ids.ts';
+import { accountIndex, messageId } from '../../chat/ids.ts';
 import type { ShortResult } from '../../chat/protocol/replies.ts';
 import type { Request } from '../../chat/protocol/requests.ts';
 import { refused, type Refusal } from '../../chat/state/result.ts';
+import { VERSION_WITH_METADATA } from '../../chat/versions.ts';
 import type { Connection } from './connection.ts';
 import type { PipeContext } from './pipe-context.ts';
 
 /** Refusals for people outside a room. Their subject is the room's current name. */
 const OUTSIDER_REFUSALS: ReadonlySet<Refusal> = new Set(['not-a-member', 'not-invited', 'banned-from']);
+
+/** The indexes of accounts start at 1. */
+const NO_ACCOUNT = accountIndex(0);
 
 /**
  * Rewrites a refusal so that it reveals no private room or hidden message. The replicated state machine's own
@@ -21,8 +25,12 @@ export function hidePrivateRooms(
 ): ShortResult {
   const conversations = views.conversations();
   if (result.kind !== 'refused' || conversations === null) return result;
-  // The account may be undefined, because a client can fetch a stored result after it was logged out.
-  const account = views.connection(node, connection.number)?.account?.index;
+
+  // A client can fetch a stored result after it was logged out. Newer rules have stored a refusal that hides
+  // what the user could not see. For older rules, such a client counts as an outsider of every room.
+  const loggedOut = views.rulesVersion < VERSION_WITH_METADATA ? NO_ACCOUNT : undefined;
+  const account = views.connection(node, connection.number)?.account?.index ?? loggedOut;
+
   if (OUTSIDER_REFUSALS.has(result.why)) {
     if (account !== undefined && conversations.room(account, result.subject) !== null) return result;
     const room = roomIn(request);

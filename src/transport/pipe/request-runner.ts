@@ -51,6 +51,7 @@ import {
 } from './request-traits.ts';
 import { awaitsLookAlike, comparesNames, guard, withRoomAddress } from './request-guard.ts';
 import { hidePrivateRooms } from './private-rooms.ts';
+import { mayShowMail } from './repeated-mail.ts';
 import { ConfusableNames } from './confusable-names.ts';
 import {
   EARLIER_COMMAND_TIMED_OUT,
@@ -379,7 +380,9 @@ export class RequestRunner {
   #answerWith(pending: PendingRequest, result: ChatResult): void {
     const { connection } = pending;
     if (result.kind === 'not-recognized') this.#service.passwords.reportUnknownId(connection, result.id);
-    if (result.kind === 'collected') {
+    if (result.kind === 'collected' && !mayShowMail(this.#service.context, pending, result)) {
+      this.#settle(connection, pending, replyTo(pending.request, { kind: 'login-first' }));
+    } else if (result.kind === 'collected') {
       const { id, messages } = result;
       pending.carries = messages.ids;
       const reply = textOf(pending.tag, collectedLines(id, this.#withFileUrls(messages, connection)));

@@ -209,10 +209,17 @@ export function decodeText(bytes: BytesInPlace): string {
 export class StoredMail implements Mail {
   readonly ids: readonly MessageId[];
   readonly #encoded: readonly (BytesInPlace | undefined)[];
+  #hasEdits: boolean | undefined;
 
   constructor(store: MessageStore, ids: Iterable<MessageId>) {
     this.ids = [...ids];
     this.#encoded = this.ids.map((id) => store.bytesToKeep(id));
+  }
+
+  /** Whether any of the messages has been edited. It is computed once, because retries share this object. */
+  get hasEdits(): boolean {
+    this.#hasEdits ??= this.#encoded.some((it) => it !== undefined && decodeLineHead(it)?.kind === 'edited');
+    return this.#hasEdits;
   }
 
   *[Symbol.iterator](): Iterator<Message> {
