@@ -26,9 +26,9 @@ interface Notice {
   readonly body: Buffer;
 }
 
-/** The service's HTTP response to a notification. With `silence`, it never responds. */
+/** The response to a notification. With `silence` there is none, and `reset` ends the connection. */
 export type PushAnswering =
-  { readonly status: number; readonly headers?: Readonly<Record<string, string>> } | 'silence';
+  { readonly status: number; readonly headers?: Readonly<Record<string, string>> } | 'silence' | 'reset';
 
 /** A Web Push service on loopback that records every notification. */
 export class PushService {
@@ -44,7 +44,8 @@ export class PushService {
       request.on('end', () => {
         this.notices.push({ headers: request.headers, body: Buffer.concat(pieces) });
         const answer = this.answers.shift() ?? { status: 201 };
-        if (answer !== 'silence') reply.writeHead(answer.status, answer.headers).end();
+        if (answer === 'reset') request.socket.destroy();
+        else if (answer !== 'silence') reply.writeHead(answer.status, answer.headers).end();
       });
     },
   );

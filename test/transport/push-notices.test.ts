@@ -227,7 +227,20 @@ describe('PushNotices delivery', () => {
     expect(await advance(700_000)).toHaveLength(1);
     await sendLine('ann', '3|bob|2');
     await sendLine('ann', '3|bob|3');
-    expect(warnings).toEqual(['no way']);
+    expect(warnings).toEqual([
+      'it was given up, because https://push.example does not accept it within ten minutes',
+      'no way',
+    ]);
+    await advance(600_000);
+    expect(warnings.slice(2)).toEqual(['no']);
+  });
+
+  it('notifies only once of a message whose command is repeated', async () => {
+    logOut('bob');
+    await sendLine('ann', '3|bob|hi');
+    notices.onMessage(messageId(chat.views.last));
+    await advance(100);
+    expect(await advance(100)).toHaveLength(1);
   });
 
   it('sends nothing once an operator has turned push off', async () => {

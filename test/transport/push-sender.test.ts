@@ -78,7 +78,7 @@ describe('PushSender', () => {
     expect(service.notices).toHaveLength(1);
   });
 
-  it('sends nothing to a service until its Retry-After has passed', async () => {
+  it('sends nothing to a subscription until its Retry-After has passed', async () => {
     service.answers.push({ status: 429, headers: { 'retry-after': '20' } });
     expect(await sender.send(subscription(), NOTIFICATION, settings())).toEqual({
       kind: 'later',
@@ -86,6 +86,52 @@ describe('PushSender', () => {
     });
     expect(await sender.send(subscription(), NOTIFICATION, settings())).toMatchObject({ kind: 'later' });
     expect(service.notices).toHaveLength(1);
+  });
+
+  it.each([406, 429, 500, 503])('pauses only the subscription that got the status %i', async (status) => {
+    service.answers.push({ status });
+    const send = (browser: string) =>
+      sender.send(subscription(service.addressOf(browser)), NOTIFICATION, settings());
+    expect(await send('phone')).toEqual({ kind: 'later', afterMs: 60_000 });
+    expect(await send('tablet')).toEqual({ kind: 'sent' });
+    expect(await send('phone')).toMatchObject({ kind: 'later' });
+    expect(service.notices).toHaveLength(2);
+  });
+
+  it('pauses a service after broken requests only if those of eight accounts broke in a row', async () => {
+    const send = (account: number, browser = `phone${account}`) =>
+      sender.send(
+        { ...subscription(service.addressOf(browser)), account: accountIndex(account) },
+        NOTIFICATION,
+        settings(),
+      );
+    service.answers.push(...Array.from({ length: 8 }, () => 'reset' as const));
+    for (let browser = 0; browser < 8; browser += 1) await send(1, `browser${browser}`);
+    expect(await send(2)).toEqual({ kind: 'sent' });
+
+    service.answers.push(...Array.from({ length: 8 }, () => 'reset' as const));
+    for (let account = 3; account < 11; account += 1) await send(account);
+    expect(await send(2)).toMatchObject({ kind: 'later' });
+    expect(service.notices).toHaveLength(17);
+  });
+
+  it('pauses all subscriptions of a service that refuses connections', async () => {
+    const [first, second] = [subscription(), subscription(service.addressOf('tablet'))];
+    const settingsBeforeClose = settings();
+    service.close();
+    await sender.send(first, NOTIFICATION, settingsBeforeClose);
+    expect(await sender.send(second, NOTIFICATION, settingsBeforeClose)).toEqual({
+      kind: 'later',
+      afterMs: expect.any(Number),
+    });
+  });
+
+  it("gives no advice about Apple for another service's 403", async () => {
+    service.answers.push({ status: 403 });
+    expect(await sender.send(subscription(), NOTIFICATION, settings())).toEqual({
+      kind: 'lost',
+      why: `https://${service.name} answers 403`,
+    });
   });
 
   it('caps Retry-After at one hour', async () => {

@@ -33,7 +33,7 @@ import { NO_ACTIVITY_MATCH, asReceived, readEntriesOf, type ActivityMatch } from
 import { isMention } from './unread-texts.ts';
 import { hookView, type HookView } from './hook-view.ts';
 import { MessageReader } from './message-reader.ts';
-import { Subscribers, pushCandidates } from './push-subscribers.ts';
+import { Subscribers, pushCandidates, pushSource, type PushSource } from './push-subscribers.ts';
 
 /** Read-only access to the current state, for serving webhooks and sending push notifications. */
 export class IntegrationViews {
@@ -92,6 +92,11 @@ export class IntegrationViews {
   /** Accounts whose browsers may need a push notification about a message. */
   pushCandidates(id: MessageId): readonly AccountIndex[] {
     return pushCandidates(this.#state, this.#subscribers, id);
+  }
+
+  /** The sender and the conversation that a message's push notifications count against, or null. */
+  pushSource(id: MessageId): PushSource | null {
+    return pushSource(this.#state, id);
   }
 
   /** The push notification about a message for an account, or null. */

@@ -25,6 +25,22 @@ export function pushCandidates(
   return subscribers.in(state, conversation).filter((user) => user !== head.sender);
 }
 
+/** Whose share of a node's queue the notifications of a message use. */
+export interface PushSource {
+  /** The message's author. For a webhook that a user made, it is that user. */
+  readonly sender: AccountIndex;
+  readonly conversation: ConversationIndex;
+}
+
+export function pushSource({ messages, hooks }: ChatState, id: MessageId): PushSource | null {
+  const head = messages.lineHead(id);
+  if (head === undefined) return null;
+
+  // The maker of an operator's webhook is 0, and each of those has its own share.
+  const maker = hooks.get(head.sender)?.maker ?? 0;
+  return { sender: maker === 0 ? head.sender : maker, conversation: head.conversation };
+}
+
 /** The cached subscribers of a room. */
 interface CachedSubscribers {
   /** The version of all subscriptions when these accounts were found. */

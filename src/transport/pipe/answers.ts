@@ -28,7 +28,7 @@ import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../chat/text/read-repli
 import type { FrozenNames } from '../../chat/views/chat-views.ts';
 import type { Answer, AnswerOrGenerator, QueryContext } from '../../chat/views/query.ts';
 import type { Pause, PendingReads } from '../../base/cold-store.ts';
-import { publicKeyOf } from '../push-notices.ts';
+import { publicKeyOf } from '../push/vapid.ts';
 import type { Connection, PendingRequest } from './connection.ts';
 import { withFileUrl } from './files.ts';
 import { isDropped } from './linearizable-reads.ts';

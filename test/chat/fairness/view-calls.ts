@@ -115,6 +115,7 @@ const INTEGRATION_VIEWS = {
   },
   hasAccount: ({ integrations, name }) => integrations.hasAccount(name),
   pushCandidates: ({ integrations, id }) => integrations.pushCandidates(id),
+  pushSource: ({ integrations, id }) => integrations.pushSource(id),
   noticeFor: ({ integrations, account, id }) => integrations.noticeFor(account, id),
   quietUntilMs: ({ integrations, account }) => integrations.quietUntilMs(account, 0),
   subscriptions: ({ integrations, account }) => integrations.subscriptions(account),

@@ -135,6 +135,7 @@ const INTEGRATION_CALLS: Calls<IntegrationViews> = {
   hook: (views) => views.hook('k1') !== null,
   hasAccount: (views, { name }) => views.hasAccount(name),
   pushCandidates: { exempt: 'It only preselects accounts for `noticeFor`.' },
+  pushSource: { exempt: 'It only orders the queue of notifications, and no user gets it.' },
   noticeFor: (views, { account, messages, conversations, finish }) =>
     messages.map((id) => views.noticeFor(account, id, finish(conversations.activityMatch(account, id))!)),
   quietUntilMs: (views, { account, timeMs }) => views.quietUntilMs(account, timeMs),

@@ -1,0 +1,48 @@
+/* Turns a notification into the encrypted body of a request to a push service. */
+
+import { createECDH, createHash, randomBytes } from 'node:crypto';
+import ece from 'http_ece';
+import { firstGraphemes } from '../../chat/text/letters.ts';
+import type { PushNotice } from '../../chat/views/integration-views.ts';
+
+const MAX_CHARACTERS = 500;
+/** Every service accepts 4,096 bytes, of which encryption takes 103 (RFC 8291 §4). */
+const MAX_PAYLOAD_BYTES = 3_993;
+
+/**
+ * Serializes a notification. If it is too large, graphemes are dropped from the end of its text until it
+ * fits.
+ */
+export function payloadOf(notice: PushNotice): string {
+  const beginning = firstGraphemes(notice.text, MAX_CHARACTERS);
+  let bytesLeft = MAX_PAYLOAD_BYTES - jsonBytes({ ...notice, text: beginning });
+  const graphemes =
+    bytesLeft < 0 ? Array.from(new Intl.Segmenter().segment(beginning), (part) => part.segment) : [beginning];
+  while (bytesLeft < 0 && graphemes.length > 0) bytesLeft += jsonBytes(graphemes.pop()) - '""'.length;
+  return JSON.stringify({ ...notice, text: graphemes.join('') });
+}
+
+const jsonBytes = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));
+
+/**
+ * One topic per conversation, so that a device that was offline receives only the latest notification of
+ * each.
+ */
+export const topicOf = ({ account, conversation }: PushNotice): string =>
+  createHash('sha256').update(`${account} ${conversation}`).digest('base64url').slice(0, 32);
+
+/** Encrypts a text that only one browser can read (RFC 8291). Throws if the browser's key is invalid. */
+export function encryptNotice(
+  text: string,
+  { key, auth }: { readonly key: string; readonly auth: string },
+): Buffer {
+  const senderKeys = createECDH('prime256v1');
+  senderKeys.generateKeys();
+  return ece.encrypt(Buffer.from(text), {
+    version: 'aes128gcm',
+    dh: key,
+    privateKey: senderKeys,
+    salt: randomBytes(16).toString('base64url'),
+    authSecret: auth,
+  });
+}

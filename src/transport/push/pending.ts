@@ -1,0 +1,66 @@
+/*
+ * The forms of a notification that has not been sent yet, and the memory that each takes. A message starts as
+ * a `Batch`. Each of its accounts that wants a notification gets a `Delivery` for each browser, or a
+ * `Deferral` if it has paused notifications.
+ */
+
+import type { AccountIndex, MessageId } from '../../chat/ids.ts';
+import type { PushSource } from '../../chat/views/push-subscribers.ts';
+
+/** The accounts that may need a notification of a message. They are checked one by one. */
+export interface Batch {
+  readonly kind: 'batch';
+  readonly source: PushSource;
+  /** Only the first of these messages that causes a notification is used. There are several after a pause. */
+  readonly ids: readonly MessageId[];
+  readonly accounts: readonly AccountIndex[];
+  /** How many of the accounts have been checked. */
+  checked: number;
+  /** When it is due. From then on, the time at which it began to wait for its turn. */
+  dueMs: number;
+}
+
+/** A notification for one browser. */
+export interface Delivery {
+  readonly kind: 'delivery';
+  readonly source: PushSource;
+  readonly id: MessageId;
+  readonly account: AccountIndex;
+  /** The browser's push address. */
+  readonly address: string;
+  /** The `serviceOf` that address. */
+  readonly service: string;
+  /** When it is due. From then on, the time at which it began to wait for its turn. */
+  dueMs: number;
+  /** The deadline for retries. */
+  readonly untilMs: number;
+}
+
+/** A message that would have notified an account during its pause. */
+export interface Deferral {
+  readonly kind: 'deferral';
+  readonly source: PushSource;
+  readonly id: MessageId;
+  readonly account: AccountIndex;
+}
+
+export type Pending = Batch | Delivery | Deferral;
+
+/** An item with its source, and its slots in the budget and in one queue. */
+const ITEM_BYTES = 360;
+/** A number in an array that has grown by half. */
+const NUMBER_BYTES = 12;
+
+/** An upper estimate of an item's memory. It never changes while the item is pending. */
+export function bytesOf(item: Pending): number {
+  switch (item.kind) {
+    case 'batch':
+      return 2 * ITEM_BYTES + NUMBER_BYTES * (item.ids.length + item.accounts.length);
+    case 'delivery':
+      return ITEM_BYTES + item.address.length + item.service.length;
+    case 'deferral':
+      return ITEM_BYTES;
+    default:
+      return item satisfies never;
+  }
+}
