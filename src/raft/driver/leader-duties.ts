@@ -126,7 +126,7 @@ export class LeaderDuties<Result> {
     this.#readyNodes.clear();
     this.#ticksUnready = 0;
     if (this.#parts.core.role !== 'leader') return;
-    this.#policy = new MembershipPolicy(this.#parts.settings.electionTicks);
+    this.#policy = new MembershipPolicy(this.#parts.settings.electionTicks, this.#parts.membershipGate);
     this.#newFolders = new NewFolders();
     this.#areMembersSettled = false;
     this.#failureDetector.restart();

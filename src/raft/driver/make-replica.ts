@@ -30,6 +30,7 @@ import type { Observer } from './node-status.ts';
 import type { SnapshotSettings } from './snapshots.ts';
 import type { WriteSeq } from '../core/ids.ts';
 import type { Input } from '../core/input.ts';
+import type { MembershipGate } from './membership-gate.ts';
 import type { AdminDone, AdminRequest } from './membership-policy.ts';
 
 /** The persistent state that a replica starts from. */
@@ -194,6 +195,8 @@ export interface ClusterNodeParts<Result> {
    * `RaftInvariantError`. Returns the file, or null if it could not be written.
    */
   readonly keepRecording?: ((json: string) => string | null) | undefined;
+  /** Lets the application refuse or postpone membership changes. By default, all are allowed. */
+  readonly membershipGate?: MembershipGate;
   /** Called if a peer has another election timeout or heartbeat interval. Needs `tickMs`. */
   readonly timingsDiffer?: (message: string) => void;
   /** The advice for the operator when a majority has lost its data. Default: `run conclave recover`. */
@@ -238,6 +241,7 @@ export interface ReplicaParts<Result> extends Pick<
   | 'settings'
   | 'random'
   | 'rememberVoters'
+  | 'membershipGate'
   | 'schedule'
   | 'scheduleLater'
   | 'nowMs'

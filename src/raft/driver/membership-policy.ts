@@ -10,6 +10,7 @@
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { ClusterMember, MemberAddresses, MembersPayload } from './members-payload.ts';
 import type { ChangeRefusal } from '../core/effect.ts';
+import { OPEN_GATE, type MembershipGate } from './membership-gate.ts';
 import { nodeNameProblem } from './node-name.ts';
 import { movedMembers } from './peers.ts';
 
@@ -51,8 +52,11 @@ export type AdminRequest =
 /** The outcome of an operator's request. `what` and `why` are messages for the operator. */
 export type AdminAnswer =
   | { readonly kind: 'done'; readonly what: string }
-  /** With `inDoubt`, the request's entry is in a log and may still be committed. */
-  | { readonly kind: 'refused'; readonly why: string; readonly inDoubt?: true }
+  /**
+   * With `inDoubt`, the request's entry is in a log and may still be committed. With `notYet`, the
+   * application wants the member to stay for now, and the same request may succeed later.
+   */
+  | { readonly kind: 'refused'; readonly why: string; readonly inDoubt?: true; readonly notYet?: true }
   | { readonly kind: 'not-leader'; readonly leader: NodeId | null };
 
 export type AdminDone = (answer: AdminAnswer) => void;
@@ -96,12 +100,13 @@ const FINAL_REFUSALS: ReadonlyMap<ChangeRefusal, string> = new Map([
 /**
  * Chooses the leader's next membership change, one at a time (dissertation §4.1). In order of priority:
  * members with a new data folder, operators' requests, promotion of learners, removal of replaced members,
- * and new addresses. The core refuses unsafe changes, which are then retried later. One instance lasts for
- * one leadership.
+ * and new addresses. The core refuses unsafe changes, which are then retried later. The application can
+ * object through a `MembershipGate`. One instance lasts for one leadership.
  */
 export class MembershipPolicy {
   readonly #retryTicks: number;
   readonly #catchUp: CatchUpTracker;
+  readonly #gate: MembershipGate;
   readonly #queue: PendingRequest[] = [];
   /** The request whose change is in the log and not committed yet. */
   #uncommitted: PendingRequest | null = null;
@@ -112,8 +117,9 @@ export class MembershipPolicy {
   /** The pending address changes, serialized as `key`, and for how many ticks they have stayed the same. */
   #addressChanges = { key: '', ticks: 0 };
 
-  constructor(electionTicks: number) {
+  constructor(electionTicks: number, gate: MembershipGate = OPEN_GATE) {
     this.#retryTicks = electionTicks;
+    this.#gate = gate;
     this.#catchUp = new CatchUpTracker(electionTicks);
   }
 
@@ -153,7 +159,7 @@ export class MembershipPolicy {
       this.#demotion(input) ??
       this.#requestedChange(input) ??
       promoted ??
-      withoutReplaced(input.members) ??
+      withoutReplaced(input.members, this.#gate) ??
       moved
     );
   }
@@ -201,7 +207,7 @@ export class MembershipPolicy {
   /** Returns the membership for the oldest valid request. Refuses the invalid requests before it. */
   #requestedChange({ members }: PolicyInput): MembersPayload | null {
     for (let [first] = this.#queue; first !== undefined; [first] = this.#queue) {
-      const change = changeFor(first.request, members);
+      const change = gatedChangeFor(first.request, members, this.#gate);
       if (change.kind === 'change') {
         this.#proposed = first;
         return change.members;
@@ -296,13 +302,25 @@ export class MembershipPolicy {
   }
 }
 
-/** Returns the membership without the first member whose replacement is a voter, or null if there is none. */
-function withoutReplaced(current: MembersPayload): MembersPayload | null {
-  const successor = current.members.find(
+/**
+ * Returns the membership without the first member whose replacement is a voter, and which the gate lets go.
+ * Null if there is none.
+ */
+function withoutReplaced(current: MembersPayload, gate: MembershipGate): MembersPayload | null {
+  const successors = current.members.filter(
     ({ role, replaces }) =>
       role === 'voter' && replaces !== null && current.members.some(({ id }) => id === replaces),
   );
+
+  // A successor stays until its own predecessor is gone, because only its entry records that replacement.
+  const successor = successors.find(
+    ({ replaces }) =>
+      replaces !== null &&
+      !successors.some(({ id }) => id === replaces) &&
+      gate.objectionToRemoval(current.members, replaces) === null,
+  );
   if (successor === undefined) return null;
+
   const remaining = current.members
     .filter(({ id }) => id !== successor.replaces)
     // Clear `replaces` on every member that was to replace the removed one.
@@ -313,7 +331,25 @@ function withoutReplaced(current: MembersPayload): MembersPayload | null {
 /** The result of applying a request to the current membership. */
 type MembersChange =
   | { readonly kind: 'change'; readonly members: MembersPayload }
-  | { readonly kind: 'refused'; readonly why: string };
+  | { readonly kind: 'refused'; readonly why: string; readonly notYet?: true };
+
+/** Like `changeFor`, but refuses a valid change to which the gate objects. */
+function gatedChangeFor(
+  request: MembershipRequest,
+  current: MembersPayload,
+  gate: MembershipGate,
+): MembersChange {
+  const change = changeFor(request, current);
+  if (change.kind === 'refused') return change;
+
+  if (request.kind === 'remove-member') {
+    const why = gate.objectionToRemoval(current.members, request.id);
+    return why === null ? change : { kind: 'refused', why, notYet: true };
+  }
+
+  const why = gate.objectionToAddition(current.members, change.members.members);
+  return why === null ? change : { kind: 'refused', why };
+}
 
 /** Computes the membership that a request asks for. Pure. The core decides when a change is safe. */
 function changeFor(request: MembershipRequest, current: MembersPayload): MembersChange {

@@ -115,6 +115,24 @@ export const membershipBugs: readonly Mutant[] = [
     replace: "role === 'learner' && replaces !== null && current.members",
   },
   {
+    name: 'replaced-before-its-files-are-copied',
+    origin: shippedBy('Conclave', '0.7.0'),
+    breaks: 'A replaced node is removed although the application still needs it, so its files are lost.',
+    file: 'src/raft/driver/membership-policy.ts',
+    find: 'gate.objectionToRemoval(current.members, replaces) === null',
+    replace: 'gate.objectionToRemoval(current.members, replaces) !== undefined',
+    heldBy: 'test/raft/driver/membership-gate.test.ts',
+  },
+  {
+    name: 'removal-request-skips-the-gate',
+    origin: shippedBy('Conclave', '0.7.0'),
+    breaks: "An operator's request removes a node that the application still needs.",
+    file: 'src/raft/driver/membership-policy.ts',
+    find: "return why === null ? change : { kind: 'refused', why, notYet: true };",
+    replace: "return why !== undefined ? change : { kind: 'refused', why, notYet: true };",
+    heldBy: 'test/raft/driver/membership-gate.test.ts',
+  },
+  {
     name: 'removed-leader-hears-itself',
     origin: shippedBy('Kafka', 'KAFKA-16531'),
     breaks:

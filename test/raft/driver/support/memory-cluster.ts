@@ -3,6 +3,7 @@ import { seededRandom } from '../../../../src/raft/core/random.ts';
 import { ClusterNode, type RaftSettings } from '../../../../src/raft/driver/cluster-node.ts';
 import type { MemberAddresses } from '../../../../src/raft/driver/members-payload.ts';
 import type { SupportedVersions } from '../../../../src/raft/driver/versions.ts';
+import type { MembershipGate } from '../../../../src/raft/driver/membership-gate.ts';
 import type { RaftEvent } from '../../../../src/raft/driver/node-status.ts';
 import type { PeerAddress } from '../../../../src/raft/driver/peers.ts';
 import {
@@ -87,6 +88,8 @@ export interface MemoryClusterOptions {
   readonly clockStepMs?: number;
   /** The length of a tick. If it is set, nodes skip idle ticks (see `sleep`). */
   readonly tickMs?: number;
+  /** Returns the gate of a node. */
+  readonly gateOf?: (node: NodeId) => MembershipGate;
 }
 
 const linkOf = (from: NodeId, to: NodeId): string => `${from} to ${to}`;
@@ -113,16 +116,18 @@ export class MemoryCluster {
   readonly #links = new Set<string>();
   readonly #clockStepMs: number;
   readonly #tickMs: number | undefined;
+  readonly #gateOf: MemoryClusterOptions['gateOf'];
   #nowMs = 0;
   #serial = 0;
 
   constructor(
     size: number,
-    { settings = TEST_SETTINGS, configuredNodes = {}, program, ...clock }: MemoryClusterOptions = {},
+    { settings = TEST_SETTINGS, configuredNodes = {}, program, gateOf, ...clock }: MemoryClusterOptions = {},
   ) {
     this.#settings = settings;
     this.#clockStepMs = clock.clockStepMs ?? 0;
     this.#tickMs = clock.tickMs;
+    this.#gateOf = gateOf;
     const ids = Array.from({ length: size }, (_, index) => nodeId(`n${index + 1}`));
     this.nodes = ids.map((id) => this.#createNode(id, configuredNodes[id] ?? ids, 'bootstrapping', program));
   }
@@ -421,6 +426,7 @@ export class MemoryCluster {
         settings: this.#settings,
         ...(this.#tickMs === undefined ? {} : { tickMs: this.#tickMs }),
         ...(member.program === undefined ? {} : { program: member.program }),
+        ...(this.#gateOf === undefined ? {} : { membershipGate: this.#gateOf(id) }),
         random,
         randomBytes: (count) => Uint8Array.from({ length: count }, () => random.below(256)),
         rememberCluster: (clusterId) => {

@@ -1,0 +1,23 @@
+import type { NodeId } from '../../base/ordered-log.ts';
+import type { ClusterMember } from './members-payload.ts';
+
+/**
+ * Lets the application object to membership changes, for reasons that Raft does not know. Only the leader
+ * calls it, during a turn, so it must answer at once and must not call the node. Each method returns a
+ * message for the operator, or null if it has no objection. `members` is the membership before the change.
+ */
+export interface MembershipGate {
+  /** Why the cluster must not have the members `next`, which include a new node. The request is refused. */
+  objectionToAddition(members: readonly ClusterMember[], next: readonly ClusterMember[]): string | null;
+  /**
+   * Why this member must stay for now. A request to remove it is refused. If it is being replaced, its
+   * removal is postponed, and the leader asks again on every tick. So does the next leader.
+   */
+  objectionToRemoval(members: readonly ClusterMember[], id: NodeId): string | null;
+}
+
+/** The default, which allows every change. */
+export const OPEN_GATE: MembershipGate = {
+  objectionToAddition: () => null,
+  objectionToRemoval: () => null,
+};
