@@ -96,7 +96,7 @@ export class FileStore {
     this.#scrubber = new Scrubber(
       options.folder,
       () => this.#heldAndReferenced(),
-      ({ id }) => this.#repair(id),
+      ({ id }) => this.repair(id),
     );
   }
 
@@ -123,6 +123,11 @@ export class FileStore {
   countMissing(): MissingCounts {
     this.#readLogChanges();
     return this.#keeper.countMissing(Date.now());
+  }
+
+  /** Lists the folder now, and so notices files that were added or removed by hand. */
+  rescan(): Promise<readonly HeldFile[]> {
+    return this.#track(this.#rescanFolder());
   }
 
   /** Resolves when all writes have ended. Close the connections that transfer files first. */
@@ -470,7 +475,7 @@ export class FileStore {
     for (const id of this.#keeper.held)
       if (!listedIds.has(id) && (await folder.statFile(id)) === null) this.#keeper.removeHeld(id);
     for (const { id, bytes, modifiedAtMs } of files) {
-      if ((this.#findReferenced(id)?.bytes ?? bytes) !== bytes) this.#repair(id);
+      if ((this.#findReferenced(id)?.bytes ?? bytes) !== bytes) this.repair(id);
       if (!this.#keeper.has(id)) this.#recordHeld(id, modifiedAtMs);
     }
     return files;
@@ -550,7 +555,8 @@ export class FileStore {
     this.#waiters.notifyArrived(id);
   }
 
-  #repair(id: string): void {
+  /** Replaces a damaged file with another node's copy, in the background. */
+  repair(id: string): void {
     const referenced = this.#findReferenced(id);
     if (referenced !== null) this.#inBackground(this.#copier.repair(referenced));
   }
