@@ -5,6 +5,7 @@
  */
 
 import { z } from 'zod';
+import { MAX_NODES } from './cluster-size.ts';
 import {
   LimitsSchema,
   AbuseLimitsSchema,
@@ -59,7 +60,7 @@ export const OpenAccountsSchema = z
   );
 
 const nodeIdError = 'must be 1 to 16 of the characters a-z, 0-9 and -';
-const nodesError = 'must be a list of 1 to 7 nodes';
+const nodesError = `must be a list of 1 to ${MAX_NODES} nodes`;
 const dataDirError = 'must be the path of a folder';
 /** Forbidden in `dataDir`, because the path appears in messages, and no system accepts a NUL in it. */
 const CONTROL_CHARACTER = /\p{Cc}/u;
@@ -141,7 +142,7 @@ export const ClusterFileSchema = z
     nodes: z
       .array(NodeSchema, { error: nodesError })
       .min(1, { error: nodesError })
-      .max(7, { error: nodesError })
+      .max(MAX_NODES, { error: nodesError })
       .describe(
         "The initial nodes: 1 to 7, preferably an odd number. A cluster of 3 or 4 tolerates one failure, and a cluster of 5 tolerates two. After the first start, the log defines membership (conclave members), and this list only locates the cluster. A change to a node's own addresses needs its restart.",
       ),

@@ -7,6 +7,7 @@
 import type { Logger } from 'pino';
 import { formatAddress, isWildcardHost, type Address } from '../config/address.ts';
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
+import { MAX_NODES } from '../config/cluster-size.ts';
 import type { ClusterMember, MemberAddresses } from '../raft/driver/members-payload.ts';
 import type { ReachableNode } from '../transport/pipe/redirect.ts';
 import type { ChatLimits } from '../chat/state/records.ts';
@@ -177,8 +178,12 @@ export function disagreementWith(
 ): string | null {
   if (config.origin === 'joined' || !members.some(({ id }) => id === self)) return null;
   const configured = config.nodes.map(memberAddresses);
+
+  // A cluster can have more members than the file may list, for example during a replacement.
+  const unlisted = members.filter((member) => !isAmong(configured, member));
+  const freeEntries = Math.max(0, MAX_NODES - (members.length - unlisted.length));
   const corrections = [
-    ...members.filter((member) => !isAmong(configured, member)).map(additionText),
+    ...unlisted.slice(0, freeEntries).map(additionText),
     ...configured.filter((node) => !isAmong(members, node)).map(({ id }) => `remove ${id}`),
     ...configured.flatMap((node) => addressMismatches(node, reportedAddresses)),
   ];

@@ -12,8 +12,10 @@ import type { ChatViews } from '../chat/views/chat-views.ts';
 import type { AccountIndex } from '../chat/ids.ts';
 import { FileFolder } from '../uploads/file-folder.ts';
 import { FileInspector } from '../uploads/file-inspector.ts';
+import { FileInventory, type Inventory } from '../uploads/file-inventory.ts';
 import { SENDABLE_FOR_MS } from '../uploads/file-keeper.ts';
 import { FileStore } from '../uploads/file-store.ts';
+import type { FileSurvey } from '../uploads/removal-risk.ts';
 import type { Upload } from '../uploads/upload.ts';
 import type { Credentials } from '../secrets/cluster-keys.ts';
 import type { NodeId } from '../base/ordered-log.ts';
@@ -22,6 +24,7 @@ import type { NodeStatus } from '../status/node-status.ts';
 import { HttpPeers, PeerFilesServer } from '../transport/http/peer-files.ts';
 import { signUploadTicket } from '../transport/http/file-routes.ts';
 import type { FileService, UploadTicketAnswer } from '../transport/pipe/files.ts';
+import type { SurveySource } from './removal-guard.ts';
 import { startThread } from './start-thread.ts';
 
 interface NodeFilesParts {
@@ -55,16 +58,19 @@ const IDLE_POLL_MS = 2_000;
  * A node's storage for uploaded files. It connects the file store to the chat's state and to the other nodes,
  * and issues upload tickets.
  */
-export class NodeFiles implements FileService {
+export class NodeFiles implements FileService, SurveySource {
   readonly store: FileStore;
   readonly peerServer: PeerFilesServer;
   readonly peers: HttpPeers;
   readonly #inspector = new FileInspector(startInspector);
+  readonly #inventory: FileInventory;
+  readonly #self: NodeId;
   readonly #logger: Logger;
   readonly #warnedAtMs = new Map<string, number>();
   #context: NodeFilesContext | null = null;
 
   constructor({ self, folderPath, logger, credentials }: NodeFilesParts) {
+    this.#self = self;
     this.#logger = logger;
     const clusterId = (): string | null => this.#context?.snapshot().clusterId ?? null;
     const members = (): NodeSnapshot['members'] => this.#context?.snapshot().members ?? [];
@@ -73,9 +79,10 @@ export class NodeFiles implements FileService {
       credentials,
       clusterId,
     });
+    const folder = new FileFolder(filesFolder(folderPath));
     this.store = new FileStore({
       self,
-      folder: new FileFolder(filesFolder(folderPath)),
+      folder,
       peers: this.peers,
       // The files that the chat's messages refer to. The store fetches those that it lacks.
       referencedFiles: () => this.#context?.views.files() ?? null,
@@ -83,9 +90,15 @@ export class NodeFiles implements FileService {
       isCurrent: () => this.#context?.isCurrent() ?? false,
       inspect: (path) => this.#inspector.inspect(path),
       warn: (sentence) => this.#warn(sentence),
+      onFetchFailed: (why, fault) => this.#inventory.fetchFailed(why, fault),
       checkEveryMs: IDLE_POLL_MS,
     });
-    this.peerServer = new PeerFilesServer(this.store, clusterId);
+    this.#inventory = new FileInventory(
+      this.store,
+      folder,
+      (id) => this.#context?.views.files()?.find(id) ?? null,
+    );
+    this.peerServer = new PeerFilesServer(this.store, clusterId, this.#inventory);
   }
 
   /** Connects the file store to the assembled node, and starts it. */
@@ -106,6 +119,25 @@ export class NodeFiles implements FileService {
     const { count, bytes, limits } = fileView;
     const isCatchingUp = this.#context?.isCurrent() !== true;
     return { count, bytes, ...this.store.countMissing(), isCatchingUp, mostBytes: limits.inAll };
+  }
+
+  referencedFiles(): FileSurvey['files'] {
+    return Array.from(this.#context?.views.files()?.all() ?? [], ({ id, bytes }) => ({ id, bytes }));
+  }
+
+  async inventoryOf(node: NodeId, wanted: FileSurvey['files'], earlier?: Inventory): Promise<Inventory> {
+    const inventory = await (node === this.#self ? this.#inventory.list() : this.peers.inventoryOf(node));
+    if (inventory !== null) return inventory;
+
+    // A node of release 0.7.0 or earlier is asked for each file that it is not yet known to have. The
+    // response's headers are enough.
+    const held = new Map(earlier?.held);
+    for (const { id } of wanted.filter((file) => !held.has(file.id))) {
+      const file = await this.peers.fetch(node, id);
+      file?.body.destroy();
+      if (file !== null) held.set(id, file.upload.bytes);
+    }
+    return { held, arriving: new Map(), problem: null };
   }
 
   /** This node's URL for browsers; null while it is unknown. */

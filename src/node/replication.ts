@@ -38,6 +38,8 @@ import { releaseRecoveredLog, type RaftFolder } from '../raft/runtime/raft-folde
 import { InitialUpgrade } from './initial-upgrade.ts';
 import { LogPurge } from './history/log-purge.ts';
 import { NodeHistory } from './history/node-history.ts';
+import { MembershipChanges } from './membership-changes.ts';
+import type { SurveySource } from './removal-guard.ts';
 import type { Release } from './release.ts';
 import { SsoAndMail } from './sso-and-mail.ts';
 import { PushSender, PushNotices, mayPushTo } from '../transport/push-notices.ts';
@@ -62,7 +64,7 @@ interface ReplicationParts {
   readonly randomBytes: (count: number) => Uint8Array;
   readonly network: PeerNetwork;
   readonly peers: ResetPeers;
-  readonly files: FileService & { readonly status: FilesStatus; poll(): void };
+  readonly files: FileService & SurveySource & { readonly status: FilesStatus; poll(): void };
   /** Called whenever the node has done work. */
   readonly watch: EventLoopWatch;
   /** The current limit for client connections. */
@@ -89,6 +91,7 @@ export class Replication {
   readonly history: NodeHistory;
   readonly node: ClusterNode<ChatResult>;
   readonly membershipMonitor: MembershipMonitor;
+  readonly membershipChanges: MembershipChanges;
   /** The event stream for the cluster page. */
   readonly events: ClusterEvents;
   readonly pipe: PipeServer;
@@ -187,6 +190,12 @@ export class Replication {
       members: () => streamMembers(this.node.snapshot().members, config),
       nowMs: sharedClock(ownClocks.wallMs, ownClocks.monotonicMs),
     });
+    this.membershipChanges = new MembershipChanges({
+      node: () => this.node,
+      files: parts.files,
+      timings: config.timings,
+      isCurrentWithin: (ms) => this.isCurrentWithin(ms),
+    });
     this.node = new ClusterNode<ChatResult>(
       {
         ...folder,
@@ -202,6 +211,7 @@ export class Replication {
         // The first log entry of a new cluster, which sets its limits.
         genesis: encodeGenesis(chatLimits(config, heapBytes)),
         network,
+        membershipGate: this.membershipChanges,
         observer: (event) => this.#observe(event),
         settings: raftSettings(config),
         tickMs: config.timings.tickMs,

@@ -78,6 +78,13 @@ export const lackingText = ({ lacking }: Copies): string =>
     )
     .join(', ');
 
+/** The words by which a command recognizes `lastCopyWarning` in a reply. */
+export const LAST_COPY = 'may hold the last copy';
+
+/** Warns that a node which is being removed may have files that no reachable node has. */
+export const lastCopyWarning = (node: string, files: number): string =>
+  `${node} is unreachable, and ${LAST_COPY} of ${filesText(files)}. Keep its data folder. If you can still read it, copy the contents of its files/ folder into files/ in any node's data folder`;
+
 /** Formats a number of files, as in `1,203 files`. */
 export const filesText = (count: number): string =>
   count === 1 ? '1 file' : `${count.toLocaleString('en')} files`;

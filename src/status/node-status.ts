@@ -123,12 +123,28 @@ export interface NodeStatus {
   /** When the record of backups begins, ISO 8601. In earlier releases it begins when the process starts. */
   readonly backupsKnownSince?: string;
   readonly files?: FilesStatus;
+  /**
+   * On the leader, the members that stay until their files are copied. Releases before 0.7.1 omit this, and
+   * do not wait for files.
+   */
+  readonly postponedRemovals?: readonly PostponedRemoval[];
   /** Null before the cluster has conversations. */
   readonly history?: HistoryStatus | null;
   /** Settings in the configuration file that take effect at the next restart. Earlier releases omit this. */
   readonly waitingSettings?: readonly WaitingSetting[];
   /** Warnings for the operator, one sentence each. */
   readonly alarms: readonly string[];
+}
+
+/** A member that is to be removed, once the remaining voters have its files. */
+export interface PostponedRemoval {
+  readonly node: string;
+  /** What the removal waits for, as a sentence. */
+  readonly why: string;
+  /** Files that too few of the remaining voters have. Null while the leader does not know. */
+  readonly files: number | null;
+  /** The bytes of those files that the remaining voters still lack. Null while the leader does not know. */
+  readonly missingBytes: number | null;
 }
 
 /** A setting whose value in the file is not in effect yet. The values are JSON, or null if not set. */

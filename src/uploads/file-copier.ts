@@ -36,6 +36,8 @@ export interface FileStoreOptions {
   readonly inspect: (path: string) => Promise<FileInfo>;
   /** Logs a warning for the operator. */
   readonly warn: (message: string) => void;
+  /** Called with the reason why a missing file could not be fetched, and whether that lies with this node. */
+  readonly onFetchFailed?: (why: string, fault: 'local' | 'remote') => void;
   /**
    * The interval of background checks, 250 ms by default. With a longer one, call `FileStore.tickIfDue`
    * whenever the process wakes.
@@ -59,6 +61,8 @@ export class FileCopier {
   readonly #options: FileStoreOptions;
   readonly #keeper: FileKeeper;
   readonly #incoming: IncomingFiles;
+  /** The repairs in progress, by file ID. */
+  readonly #repairs = new Map<string, Promise<void>>();
 
   constructor(options: FileStoreOptions, keeper: FileKeeper, incoming: IncomingFiles) {
     this.#options = options;
@@ -88,7 +92,7 @@ export class FileCopier {
 
   /** Fetches a missing file from that node, and reports the outcome to the keeper. */
   async fetch(id: string, from: NodeId): Promise<void> {
-    const { folder, warn } = this.#options;
+    const { folder, warn, onFetchFailed } = this.#options;
     try {
       await folder.checkFreeSpace(this.#findReferenced(id)?.bytes ?? 0);
       if (await this.#fetchFrom(from, id)) this.#keeper.onFetched(id, Date.now());
@@ -100,6 +104,9 @@ export class FileCopier {
         error instanceof FileFolderError && error.code !== 'damaged' && error.code !== 'taken';
       if (isLocalFault)
         warn(`${error.message}, so some files are missing here. To see how many: npx --no conclave status`);
+      const why = error instanceof Error ? error.message : String(error);
+      if (isLocalFault) onFetchFailed?.(why, 'local');
+      else onFetchFailed?.(`fetching from ${from} failed: ${why}`, 'remote');
       this.#keeper.onFetchFailed(id, isLocalFault ? 'no-room' : 'failed', Date.now());
     }
   }
@@ -140,7 +147,15 @@ export class FileCopier {
   }
 
   /** Replaces a corrupt file with another node's copy. The corrupt file is still served until then. */
-  async repair({ id, name }: ReferencedFile): Promise<void> {
+  repair(file: ReferencedFile): Promise<void> {
+    // The folder may be listed again, and the damage noticed again, before a large file has arrived.
+    const repair =
+      this.#repairs.get(file.id) ?? this.#repair(file).finally(() => this.#repairs.delete(file.id));
+    this.#repairs.set(file.id, repair);
+    return repair;
+  }
+
+  async #repair({ id, name }: ReferencedFile): Promise<void> {
     const { members, self, warn } = this.#options;
     for (const { id: from } of members()) {
       // It may have been deleted meanwhile.

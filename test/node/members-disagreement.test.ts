@@ -83,3 +83,19 @@ describe('memberAddresses', () => {
     });
   });
 });
+
+describe('the warning in a cluster of more than seven nodes', () => {
+  it('suggests no more entries than the file may have', () => {
+    const nodes = [1, 2, 3, 4, 5, 6, 7, 8, 9].map((number) => node(number));
+    const warning = (listed: number): string | null =>
+      disagreementWith(
+        { ...config, nodes: nodes.slice(0, listed), origin: 'file' },
+        n1,
+        nodes.map(memberAddresses),
+        [],
+      );
+
+    expect(warning(7)).toBeNull();
+    expect(warning(6)).toContain('out of date: add n7 (127.0.0.1:7007). ');
+  });
+});

@@ -11,6 +11,7 @@ import { createInterface } from 'node:readline/promises';
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatAddress, formatHost, correctedAddress, parseAddress } from '../../config/address.ts';
+import { MAX_NODES } from '../../config/cluster-size.ts';
 import { programFile } from '../../config/folders.ts';
 import { resolveConfig } from '../../config/load-config.ts';
 import { IDENTITY_FILE } from '../../disk/disk.ts';
@@ -248,7 +249,6 @@ async function askForHosts(): Promise<readonly string[]> {
 const PORTS = { peer: 7001, client: 6666, http: 8001, clientTls: 6696, https: 8443, ircTls: 6697 } as const;
 /** The default port of IRC clients without TLS. */
 const IRC_PORT = 6667;
-const MAX_NODES = 7;
 
 /**
  * Returns the configuration of a new cluster with one node on each of these machines.

@@ -58,6 +58,7 @@ type HealthStatus = Required<
     | 'backupAt'
     | 'backupsKnownSince'
     | 'files'
+    | 'postponedRemovals'
     | 'history'
   >
 >;

@@ -18,6 +18,7 @@ import { pipeline } from 'node:stream/promises';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { TLSSocket } from 'node:tls';
+import { z } from 'zod';
 import { unlessStopped } from '../../base/unless-stopped.ts';
 import {
   FileFolderError,
@@ -27,6 +28,7 @@ import {
   type FileSource,
   type Upload,
 } from '../../uploads/upload.ts';
+import type { FileInventory, Inventory } from '../../uploads/file-inventory.ts';
 import type { FileStore } from '../../uploads/file-store.ts';
 import { parseAddress } from '../../config/address.ts';
 import { connectPsk, type Credentials } from '../../secrets/cluster-keys.ts';
@@ -45,6 +47,12 @@ const CHECKSUM_HEADER = 'conclave-checksum';
 const HEAP_PATH = '/heap';
 const HEAP_HEADER = 'conclave-heap';
 const HEAP_TIMEOUT_MS = 3_000;
+/** The path at which a node lists its files. */
+const INVENTORY_PATH = '/inventory';
+/** Enough for about three million files. */
+const MAX_INVENTORY_BYTES = 128 * 2 ** 20;
+const Sizes = z.array(z.tuple([z.string(), z.number()])).transform((entries) => new Map(entries));
+const InventoryBody = z.object({ held: Sizes, arriving: Sizes, problem: z.string().nullable() });
 /**
  * The timeout of encrypted requests. It is long enough for a peer to hash a password on an overloaded
  * machine. After a timeout, the hash would be computed a second time.
@@ -61,19 +69,21 @@ const FILE_PATH = /^\/([0-9a-f]{32})$/;
 /**
  * Serves files to the other nodes over HTTP on the peer port, secured like all connections there. `PUT /ID`
  * stores a file, and `GET /ID` fetches it. `HEAD /ID` checks for an upload that no message refers to yet.
- * `GET /heap` returns this node's heap limit.
+ * `GET /heap` returns this node's heap limit, and `GET /inventory` lists its files.
  */
 export class PeerFilesServer {
   readonly #store: FileStore;
   readonly #clusterId: () => string | null;
+  readonly #inventory: FileInventory | undefined;
   readonly #server: Server;
   /** Handlers of one-way messages from peers, by path. They must not throw. */
   readonly messageHandlers = new Map<string, (body: string) => void>();
   /** Handlers of requests that must be encrypted, by path. Each resolves with the body of the response. */
   readonly confidentialHandlers = new Map<string, (body: string) => Promise<string>>();
 
-  constructor(store: FileStore, clusterId: () => string | null) {
+  constructor(store: FileStore, clusterId: () => string | null, inventory?: FileInventory) {
     this.#store = store;
+    this.#inventory = inventory;
     this.#clusterId = clusterId;
     this.#server = createServer({ requestTimeout: 0 }, (request, response) => {
       this.#handle(request, response).catch((error: unknown) => fail(response, error));
@@ -97,6 +107,10 @@ export class PeerFilesServer {
     if (request.url === HEAP_PATH) {
       response.setHeader(HEAP_HEADER, getHeapStatistics().heap_size_limit);
       return respond(response, 204);
+    }
+    if (request.url === INVENTORY_PATH && this.#inventory !== undefined) {
+      const { held, arriving, problem } = await this.#inventory.list();
+      return void response.end(JSON.stringify({ held: [...held], arriving: [...arriving], problem }));
     }
     const messageHandler = request.method === 'PUT' ? this.messageHandlers.get(request.url ?? '') : undefined;
     if (messageHandler !== undefined) {
@@ -122,7 +136,7 @@ export class PeerFilesServer {
         await this.#store.receiveCopy(id, request, () => parseUploadHeader(request.trailers[UPLOAD_HEADER]));
         return respond(response, 204);
       default: {
-        const file = await this.#store.open(id);
+        const file = await (this.#inventory ?? this.#store).open(id);
         if (file === null) return respond(response, 404);
         response.setHeader(UPLOAD_HEADER, encodeURIComponent(JSON.stringify(file.upload)));
         response.setHeader('content-length', file.upload.bytes);
@@ -136,12 +150,12 @@ export class PeerFilesServer {
 const MAX_TEXT_BYTES = 1_024 * 1_024;
 
 /** Reads a body as text; null if it is too long. */
-async function readText(request: IncomingMessage): Promise<string | null> {
+async function readText(request: IncomingMessage, maxBytes = MAX_TEXT_BYTES): Promise<string | null> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > MAX_TEXT_BYTES) return null;
+    if (bytes > maxBytes) return null;
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString();
@@ -252,6 +266,17 @@ export class HttpPeers implements FilePeers {
     response.destroy();
     if (response.statusCode === 404) return null;
     throw new Error(`answered ${response.statusCode}`);
+  }
+
+  /** Lists a node's files; null if its release cannot do that. */
+  async inventoryOf(node: NodeId): Promise<Inventory | null> {
+    const request = await this.#beginRequest(node, 'GET', INVENTORY_PATH.slice(1));
+    const response = await responseOf(request.end());
+    const body = await readText(response, MAX_INVENTORY_BYTES);
+
+    if (response.statusCode === 404) return null;
+    if (response.statusCode !== 200 || body === null) throw new Error(`answered ${response.statusCode}`);
+    return InventoryBody.parse(JSON.parse(body));
   }
 
   /** Returns a node's heap limit in bytes. Rejects if the node does not report it within a few seconds. */

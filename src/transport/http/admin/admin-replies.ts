@@ -11,8 +11,11 @@ import { ADMIN_TIMEOUT_MS } from '../timeouts.ts';
 export type AdminReply =
   /** 200 */
   | { readonly code: 'done'; readonly message: string }
-  /** 409: nothing was changed, and the message gives the reason. */
-  | { readonly code: 'refused'; readonly message: string }
+  /**
+   * 409: nothing was changed, and the message gives the reason. With `notYet`, a removal waits for files to
+   * be copied, and can be requested again.
+   */
+  | { readonly code: 'refused'; readonly message: string; readonly notYet?: true }
   /** 307: a redirect to the leader. */
   | { readonly code: 'not-leader'; readonly message: string; readonly leader: string; readonly http: string }
   /** 503: there is no leader, and nothing was changed. */

@@ -132,7 +132,7 @@ class AdminRequests {
       case 'done':
         return { code: 'done', message: answer.what };
       case 'refused':
-        return { code: 'refused', message: answer.why };
+        return { code: 'refused', message: answer.why, ...(answer.notYet === true ? { notYet: true } : {}) };
       case 'not-leader':
         return this.#redirectToLeader(answer.leader);
       default:

@@ -1,0 +1,249 @@
+/*
+ * Keeps a member in the cluster until the remaining voters have its files. File contents are not in the Raft
+ * log, so a new node votes long before it has copied them.
+ *
+ * Raft asks during a turn, and needs an answer at once. The guard answers from the last *survey*, in which
+ * the leader has collected every member's inventory, and starts the next one in the background. It keeps
+ * nothing on disk, because a new leader makes its own survey before it removes anybody.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { NodeId } from '../base/ordered-log.ts';
+import type { ClusterMember } from '../raft/driver/members-payload.ts';
+import { filesText, lastCopyWarning } from '../status/file-copies.ts';
+import type { PostponedRemoval } from '../status/node-status.ts';
+import type { Inventory } from '../uploads/file-inventory.ts';
+import { assessRemoval, type FileSurvey } from '../uploads/removal-risk.ts';
+
+/** The files of the chat, and the nodes that store them. */
+export interface SurveySource {
+  /** The files that messages refer to, as of the last applied entry. */
+  referencedFiles(): FileSurvey['files'];
+  /**
+   * Lists the files of a member, which may be this node. Rejects if the member does not respond.
+   * @param wanted the files to ask for, if the member is too old to list its own.
+   * @param earlier what the member had at the last survey.
+   */
+  inventoryOf(node: NodeId, wanted: FileSurvey['files'], earlier?: Inventory): Promise<Inventory>;
+}
+
+export interface RemovalGuardParts {
+  readonly source: SurveySource;
+  /** The current Raft term. */
+  readonly term: () => number;
+  /** Resolves with whether this node has applied everything that was acknowledged before the call. */
+  readonly catchUp: () => Promise<boolean>;
+  /** Whether Raft has recently heard from this member. True for this node. */
+  readonly isAlive: (node: NodeId) => boolean;
+  readonly nowMs: () => number;
+}
+
+interface Survey extends FileSurvey {
+  readonly startedAtMs: number;
+  readonly endedAtMs: number;
+  /** How long the slowest member that responded took. */
+  readonly busyMs: number;
+  /** Members that take part in Raft, but did not list their files. */
+  readonly silent: readonly NodeId[];
+  /** The verdicts so far, by the member to remove. */
+  readonly verdicts: Map<NodeId, Verdict>;
+}
+
+/** The surveys of one membership in one term. */
+interface Watch {
+  readonly key: string;
+  readonly members: readonly ClusterMember[];
+  /** When the removal of each member was last considered. */
+  readonly askedAtMs: Map<NodeId, number>;
+  survey: Survey | null;
+  /** The earliest start of the next survey. Infinite while one runs. */
+  nextAtMs: number;
+}
+
+type Verdict =
+  | { readonly kind: 'allowed' }
+  | { readonly kind: 'unknown' | 'files-missing'; readonly removal: PostponedRemoval };
+
+/**
+ * The wait before the first survey. An upload that has just reached a majority of the previous voters gets
+ * its message meanwhile, and is then included.
+ */
+const SETTLE_MS = 1_000;
+const MIN_PAUSE_MS = 500;
+/** The pause after a survey, as a multiple of its duration. Listing a large folder keeps the disk busy. */
+const PAUSE_FACTOR = 4;
+/** How long a survey can allow a removal. */
+const FRESH_MS = 5_000;
+/** How long a watch lasts after the last question. */
+const WATCH_MS = 15_000;
+/** How long a request waits for a survey. With the commit, it must fit into `ADMIN_TIMEOUT_MS`. */
+const REQUEST_WAIT_MS = 5_000;
+const POLL_MS = 50;
+/** How often a member that has not yet listed its files is checked for signs of life. */
+const LIFE_CHECK_MS = 1_000;
+
+/** Decides on the leader whether a member's files allow its removal. */
+export class RemovalGuard {
+  readonly #parts: RemovalGuardParts;
+  #watch: Watch | null = null;
+
+  constructor(parts: RemovalGuardParts) {
+    this.#parts = parts;
+  }
+
+  /** Why this member must stay for now; null if it can be removed. */
+  objection(members: readonly ClusterMember[], id: NodeId): string | null {
+    const verdict = this.#verdict(this.#consider(members, id), id);
+    return verdict.kind === 'allowed' ? null : verdict.removal.why;
+  }
+
+  /**
+   * Waits a few seconds at most for a new survey, so that `objection` can answer an operator's request.
+   * @returns a warning if the member is unreachable and may have the last copy of a file; otherwise null.
+   */
+  async prepare(members: readonly ClusterMember[], id: NodeId): Promise<string | null> {
+    const { nowMs } = this.#parts;
+    const startMs = nowMs();
+    const watch = this.#consider(members, id);
+
+    while (this.#watch === watch && nowMs() - startMs < REQUEST_WAIT_MS) {
+      const { survey } = watch;
+      if (survey !== null && survey.startedAtMs >= startMs && this.#verdict(watch, id).kind !== 'unknown')
+        break;
+      this.#surveyIfDue(watch);
+      await sleep(POLL_MS, undefined, { ref: false });
+    }
+
+    const { survey } = watch;
+    if (survey === null || survey.inventories.has(id)) return null;
+    const { unavailable } = assessRemoval(survey, []);
+    return unavailable === 0 ? null : lastCopyWarning(id, unavailable);
+  }
+
+  /** The removals that this leader is holding back, for `/status`. */
+  get postponed(): readonly PostponedRemoval[] {
+    const watch = this.#watch;
+    if (watch === null) return [];
+
+    return [...watch.askedAtMs].flatMap(([id, atMs]) => {
+      if (this.#parts.nowMs() - atMs > WATCH_MS) return [];
+      const verdict = this.#verdict(watch, id);
+      return verdict.kind === 'allowed' ? [] : [verdict.removal];
+    });
+  }
+
+  /** Records the question, and returns its watch. Another term or membership starts a new one. */
+  #consider(members: readonly ClusterMember[], id: NodeId): Watch {
+    const nowMs = this.#parts.nowMs();
+    const key = [this.#parts.term(), ...members.map((it) => `${it.id} ${it.role} ${it.folderId}`)].join();
+    if (this.#watch?.key !== key || nowMs - Math.max(...this.#watch.askedAtMs.values()) > WATCH_MS)
+      this.#watch = { key, members, askedAtMs: new Map(), survey: null, nextAtMs: nowMs + SETTLE_MS };
+
+    this.#watch.askedAtMs.set(id, nowMs);
+    this.#surveyIfDue(this.#watch);
+    return this.#watch;
+  }
+
+  #verdict({ members, survey }: Watch, id: NodeId): Verdict {
+    const checking = unknown(id, 'the leader is still checking which nodes have the files');
+    if (survey === null) return checking;
+
+    const verdict = survey.verdicts.get(id) ?? judge(survey, members, id);
+    survey.verdicts.set(id, verdict);
+    const isStale = this.#parts.nowMs() - survey.endedAtMs > FRESH_MS;
+    return verdict.kind === 'allowed' && isStale ? checking : verdict;
+  }
+
+  #surveyIfDue(watch: Watch): void {
+    const { nowMs } = this.#parts;
+    const startMs = nowMs();
+    if (startMs < watch.nextAtMs) return;
+
+    watch.nextAtMs = Infinity;
+    void this.#survey(watch).then((survey) => {
+      watch.survey = survey ?? watch.survey;
+      watch.nextAtMs = nowMs() + Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (survey?.busyMs ?? 0));
+    });
+  }
+
+  /** Collects all inventories. Null if this node does not know all files yet, as just after its election. */
+  async #survey({ members, survey: last }: Watch): Promise<Survey | null> {
+    const { source, catchUp, isAlive, nowMs } = this.#parts;
+    const startedAtMs = nowMs();
+    if (!(await catchUp())) return null;
+
+    const files = source.referencedFiles();
+    const inventories = new Map<NodeId, Inventory>();
+    let busyMs = 0;
+    const collect = async ({ id }: ClusterMember): Promise<void> => {
+      const inventory = await this.#whileAlive(id, source.inventoryOf(id, files, last?.inventories.get(id)));
+      if (inventory === null) return;
+      inventories.set(id, inventory);
+      busyMs = nowMs() - startedAtMs;
+    };
+    if (files.length > 0) await Promise.all(members.map(collect));
+
+    return {
+      files,
+      earlier: last?.earlier ?? new Set(files.map(({ id }) => id)),
+      inventories,
+      silent: members.map(({ id }) => id).filter((id) => !inventories.has(id) && isAlive(id)),
+      verdicts: new Map(),
+      startedAtMs,
+      endedAtMs: nowMs(),
+      busyMs,
+    };
+  }
+
+  /**
+   * Waits for an inventory as long as Raft hears from the node; null if it fails. A fixed timeout would take
+   * a slow node for a dead one, and give up its files.
+   */
+  async #whileAlive(node: NodeId, listing: Promise<Inventory>): Promise<Inventory | null> {
+    const outcome = listing.catch(() => null);
+    for (;;) {
+      const inventory = await Promise.race([outcome, sleep(LIFE_CHECK_MS, undefined, { ref: false })]);
+      if (inventory !== undefined) return inventory;
+      if (!this.#parts.isAlive(node)) return null;
+    }
+  }
+}
+
+/** Decides on the removal of one member. Pure. */
+function judge(survey: Survey, members: readonly ClusterMember[], id: NodeId): Verdict {
+  const voters = members.filter((it) => it.role === 'voter' && it.id !== id).map((it) => it.id);
+  const { files, missingBytes, lacking, unavailable } = assessRemoval(survey, voters);
+
+  if (files > 0) {
+    const causes = [...lacking].map(([node, count]) => lackText(survey, node, count));
+    const why = `${id} cannot be removed yet, because ${filesText(files)} must first be copied to a majority of the remaining voters (${causes.join('; ')})`;
+    return { kind: 'files-missing', removal: { node: id, why, files, missingBytes } };
+  }
+
+  // A node that runs may well have the files that the others lack.
+  if (unavailable > 0 && survey.silent.length > 0)
+    return unknown(
+      id,
+      `${survey.silent.join(', ')} did not list its files, and may have some that no other node has`,
+    );
+  return { kind: 'allowed' };
+}
+
+function lackText({ inventories, silent }: Survey, node: NodeId, count: number): string {
+  const inventory = inventories.get(node);
+  if (inventory === undefined)
+    return `${node} ${silent.includes(node) ? 'did not list its files' : 'is unreachable'}`;
+
+  const lack = `${node} lacks ${count.toLocaleString('en')}`;
+  return inventory.problem === null ? lack : `${lack}, and reports: ${inventory.problem}`;
+}
+
+const unknown = (id: NodeId, reason: string): Verdict => ({
+  kind: 'unknown',
+  removal: {
+    node: id,
+    why: `${id} cannot be removed yet, because ${reason}`,
+    files: null,
+    missingBytes: null,
+  },
+});

@@ -1,0 +1,59 @@
+/* Compares the nodes' inventories, to find the files that the removal of a member would put at risk. */
+
+import type { NodeId } from '../base/ordered-log.ts';
+import type { Inventory } from './file-inventory.ts';
+import type { ReferencedFile } from './upload.ts';
+
+/** What the reachable members have, at about one moment. */
+export interface FileSurvey {
+  /** The files that messages refer to. */
+  readonly files: readonly Pick<ReferencedFile, 'id' | 'bytes'>[];
+  /** The IDs of the files that messages referred to when the wait for the removal began. */
+  readonly earlier: ReadonlySet<string>;
+  readonly inventories: ReadonlyMap<NodeId, Inventory>;
+}
+
+export interface RemovalRisk {
+  /** Files that a reachable node has, and too few of the remaining voters. */
+  readonly files: number;
+  /** The bytes of those files that the remaining voters still lack, added up over all of them. */
+  readonly missingBytes: number;
+  /** The remaining voters that lack some of those files, and how many. An unreachable voter lacks all. */
+  readonly lacking: ReadonlyMap<NodeId, number>;
+  /** Files that no reachable node has. Waiting would not bring them back. */
+  readonly unavailable: number;
+}
+
+/**
+ * Finds the files that must be copied before only `voters` remain. Pure.
+ *
+ * A file needs a majority of them, unless it was sent during the wait. In a busy chat some new file is always
+ * on its way to the last voter, so the wait might never end. Such a file was stored on a majority of the
+ * current voters, and it is enough that one of those remains.
+ */
+export function assessRemoval(
+  { files, earlier, inventories }: FileSurvey,
+  voters: readonly NodeId[],
+): RemovalRisk {
+  const majority = Math.floor(voters.length / 2) + 1;
+  const reachable = [...inventories.keys()];
+  const risk = { files: 0, missingBytes: 0, lacking: new Map<NodeId, number>(), unavailable: 0 };
+
+  for (const { id, bytes } of files) {
+    const has = (node: NodeId): boolean => inventories.get(node)?.held.get(id) === bytes;
+    if (!reachable.some(has)) {
+      risk.unavailable += 1;
+      continue;
+    }
+
+    const lacking = voters.filter((voter) => !has(voter));
+    if (voters.length - lacking.length >= (earlier.has(id) ? majority : 1)) continue;
+
+    risk.files += 1;
+    for (const voter of lacking) {
+      risk.lacking.set(voter, (risk.lacking.get(voter) ?? 0) + 1);
+      risk.missingBytes += Math.max(0, bytes - (inventories.get(voter)?.arriving.get(id) ?? 0));
+    }
+  }
+  return risk;
+}

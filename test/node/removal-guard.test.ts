@@ -1,0 +1,102 @@
+/* The leader keeps a member until a majority of the remaining voters has its files. */
+
+import { describe, expect, it } from 'vitest';
+import { nodeId } from '../../src/base/ordered-log.ts';
+import { RemovalGuard } from '../../src/node/removal-guard.ts';
+import { initialMember } from '../../src/raft/driver/members-payload.ts';
+import { addressesOf } from '../raft/driver/support/memory-cluster.ts';
+
+const n1 = nodeId('n1');
+const CHECKING = 'still checking';
+
+/**
+ * A guard with a clock that the test advances. Each file is a letter, and has 10 bytes.
+ * @param held the files of each voter, or null if it does not respond.
+ */
+function guardOf(files: string, held: Record<string, string | null>) {
+  const world = { files, held, term: 1, isCurrent: true, silent: '', nowMs: 0 };
+  const members = Object.keys(held).map((id) => initialMember(addressesOf(nodeId(id)), id));
+  const guard = new RemovalGuard({
+    source: {
+      referencedFiles: () => Array.from(world.files, (id) => ({ id, bytes: 10 })),
+      inventoryOf: async (node) => {
+        const ids = world.held[node];
+        if (typeof ids !== 'string') throw new Error('connection refused');
+        return {
+          held: new Map(Array.from(ids, (id) => [id, 10])),
+          arriving: new Map([['b', 4]]),
+          problem: null,
+        };
+      },
+    },
+    term: () => world.term,
+    catchUp: async () => world.isCurrent,
+    isAlive: (node) => world.held[node] !== null || world.silent === node,
+    nowMs: () => world.nowMs,
+  });
+
+  const ask = (): string | null => guard.objection(members, n1);
+  /** Lets the next survey run, and returns the objection to removing n1. */
+  const afterSurvey = async (): Promise<string | null> => {
+    ask();
+    world.nowMs += 1_000;
+    ask();
+    await new Promise(setImmediate);
+    return ask();
+  };
+  return { world, guard, ask, afterSurvey };
+}
+
+describe('RemovalGuard', () => {
+  it('objects with the count until a majority of the remaining voters has each file', async () => {
+    const { world, guard, afterSurvey } = guardOf('abc', { n1: 'abc', n2: 'abc', n3: 'a', n4: '' });
+    expect(await afterSurvey()).toMatch(/2 files must first be copied .*\(n3 lacks 2; n4 lacks 2\)/);
+    expect(guard.postponed).toMatchObject([{ node: 'n1', files: 2, missingBytes: 32 }]);
+
+    // The majority may be a different one for each file.
+    Object.assign(world.held, { n3: 'ab', n4: 'c' });
+    expect(await afterSurvey()).toBeNull();
+    expect(guard.postponed).toEqual([]);
+  });
+
+  it('does not wait for a file that no reachable node has', async () => {
+    expect(await guardOf('ab', { n1: 'a', n2: 'a' }).afterSurvey()).toBeNull();
+    expect(await guardOf('ab', { n1: null, n2: 'a', n3: 'a' }).afterSurvey()).toBeNull();
+  });
+
+  it('does not count an unreachable voter as a copy', async () => {
+    expect(await guardOf('a', { n1: 'a', n2: 'a', n3: null }).afterSurvey()).toContain('n3 is unreachable');
+  });
+
+  it('does not take a running node that fails to list its files for a dead one', async () => {
+    const { world, afterSurvey } = guardOf('a', { n1: null, n2: '' });
+    world.silent = 'n1';
+    expect(await afterSurvey()).toContain('n1 did not list its files');
+  });
+
+  it('needs only one remaining copy of a file that is sent during the wait', async () => {
+    const { world, afterSurvey } = guardOf('a', { n1: 'a', n2: 'a', n3: '' });
+    await afterSurvey();
+    Object.assign(world, { files: 'ab', held: { n1: 'ab', n2: 'a', n3: 'a' } });
+    expect(await afterSurvey()).toContain('1 file');
+
+    Object.assign(world, { files: 'abc', held: { n1: 'abc', n2: 'abc', n3: 'a' } });
+    expect(await afterSurvey()).toBeNull();
+  });
+
+  it('trusts no survey of an earlier term, and makes none before the leader has caught up', async () => {
+    const { world, ask, afterSurvey } = guardOf('', { n1: '', n2: '' });
+    expect(await afterSurvey()).toBeNull();
+
+    Object.assign(world, { term: 2, isCurrent: false });
+    expect(ask()).toContain(CHECKING);
+    expect(await afterSurvey()).toContain(CHECKING);
+  });
+
+  it('allows no removal on an old survey', async () => {
+    const { world, ask, afterSurvey } = guardOf('a', { n1: 'a', n2: 'a' });
+    expect(await afterSurvey()).toBeNull();
+    world.nowMs += 6_000;
+    expect(ask()).toContain(CHECKING);
+  });
+});
