@@ -45,7 +45,7 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
   const { config, self, logger, replication, files, site, nodesOfSite } = parts;
   const { node, service } = replication;
   return {
-    administer: (request, done) => node.administer(request, done),
+    administer: (request, done) => replication.membershipChanges.administer(request, done),
     // The recent inputs of this node's Raft core, for `conclave replay`.
     recording: () => node.recording,
     replayPage: () => replayPage(config),

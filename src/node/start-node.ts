@@ -273,6 +273,7 @@ async function openServices(
       backupAt: backupNotes.lastAt,
       backupsKnownSince: backupNotes.since,
       files: files.status,
+      postponedRemovals: replication.membershipChanges.postponedRemovals,
       history: replication.history.status,
     }),
   });
