@@ -1,7 +1,7 @@
 /*
- * The subcommands that inspect or change a running cluster: `members`, `transfer`, `upgrade` and `snapshot`.
- * Most fetch every node's status (one `NodeAnswer` each), and then send a request to the admin API. There is
- * also `stop`, which only explains how to stop nodes.
+ * The subcommands that inspect or change a running cluster: `members list`, `transfer`, `upgrade` and
+ * `snapshot`. Most fetch every node's status (one `NodeAnswer` each), and then send a request to the admin
+ * API. There is also `stop`, which only explains how to stop nodes.
  */
 /*
  * To add a subcommand, follow `snapshotCommand`:
@@ -11,10 +11,7 @@
  *    an `EXIT` code, and throw a `CliError` with the fix.
  * 3. Build its text in a pure function such as `renderStatus`, and run `npm run reference`.
  */
-import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatAddress } from '../../config/address.ts';
-import type { NodeConfig } from '../../config/cluster-config.ts';
 import { configFilePath, loadConfig } from '../../config/load-config.ts';
 import { isShared } from '../../config/shared-settings.ts';
 import {
@@ -37,19 +34,9 @@ import { queryCluster, type ClusterAnswers, type ClusterOptions } from '../api/q
 import { operatorCredentials } from '../api/credentials.ts';
 import { sendAdminRequest, runRequest, noNodeReason } from '../api/admin-request.ts';
 import { historyReport } from '../diagnose/history.ts';
-import { checkedNodeId, howToStop, stillRunning } from '../node/preflight.ts';
+import { howToStop, stillRunning } from '../node/preflight.ts';
 import type { MemberStatus } from '../../status/node-status.ts';
 import type { NodeAnswer } from '../api/query-node.ts';
-
-/**
- * The addresses of a new node, each as `host:port`. Omitted ones come from the configuration, if it lists the
- * node.
- */
-interface NewNodeOptions extends ClusterOptions {
-  readonly peer?: string;
-  readonly client?: string;
-  readonly http?: string;
-}
 
 /** `conclave members`: lists the members. @returns the exit code: 0 if a node could list them. */
 export async function listMembers(options: ClusterOptions & { readonly json?: boolean }): Promise<number> {
@@ -66,50 +53,6 @@ export async function listMembers(options: ClusterOptions & { readonly json?: bo
       : renderMembers(members, answers, coloursFor(process.stdout));
   printLines(text);
   return EXIT.ok;
-}
-
-/** `conclave members add ID`: adds a node, which may be started before or afterwards. */
-export function addMember(id: string, options: NewNodeOptions): Promise<number> {
-  return runRequest(options, {
-    method: 'POST',
-    path: '/members',
-    body: newNodeBody(checkedNodeId(id), options),
-  });
-}
-
-/** `conclave members remove ID`. */
-export function removeMember(id: string, options: ClusterOptions): Promise<number> {
-  return runRequest(options, { method: 'DELETE', path: `/members/${checkedNodeId(id)}` });
-}
-
-/**
- * `conclave members replace OLD NEW`: adds the new node, and removes the old one once the new one is a voter.
- */
-export function replaceMember(old: string, id: string, options: NewNodeOptions): Promise<number> {
-  const path = `/members/${checkedNodeId(old)}/replace`;
-  return runRequest(options, { method: 'POST', path, body: newNodeBody(checkedNodeId(id), options) });
-}
-
-/**
- * Returns the request body for a new node: its ID and addresses.
- * @throws {CliError} if an address is neither given nor configured.
- */
-function newNodeBody(id: string, options: NewNodeOptions): Readonly<Record<string, string>> {
-  const given = [options.peer, options.client, options.http];
-  const configured = given.includes(undefined) ? configuredNode(id, options) : undefined;
-  const addressOf = (kind: 'peer' | 'client' | 'http'): string => {
-    const address = options[kind] ?? (configured === undefined ? undefined : formatAddress(configured[kind]));
-    if (address !== undefined) return address;
-    throw new CliError(
-      `${id} needs addresses. Pass --peer, --client and --http (host:port), or add ${id} to the configuration.`,
-    );
-  };
-  return { id, peer: addressOf('peer'), client: addressOf('client'), http: addressOf('http') };
-}
-
-function configuredNode(id: string, { config }: ClusterOptions): NodeConfig | undefined {
-  const file = configFilePath(config, process.cwd());
-  return existsSync(file) ? loadConfig(file).nodes.find((node) => node.id === id) : undefined;
 }
 
 const HEADINGS = ['ID', 'ROLE', 'STANDING', 'MATCH', 'FOLDER', 'PEER', 'CLIENT', 'HTTP', 'NOTE'];

@@ -9,7 +9,7 @@ import { CliError, EXIT, printError, printLines } from '../output.ts';
 import { RequestError, requestHttp, failureReason, type HttpReply, type NodeAnswer } from './query-node.ts';
 import { PLAIN, type Credentials } from '../../secrets/cluster-keys.ts';
 import type { AdminReply } from '../../transport/http/admin/admin-replies.ts';
-import { type ClusterOptions, queryCluster } from './query-cluster.ts';
+import { type ClusterAnswers, type ClusterOptions, queryCluster } from './query-cluster.ts';
 import { operatorCredentials } from './credentials.ts';
 
 /** An HTTP request to a node's admin API. */
@@ -122,15 +122,31 @@ export async function runRequest(
   advice: (answers: readonly NodeAnswer[]) => readonly string[] = () => [],
 ): Promise<number> {
   const credentials = operatorCredentials(options);
-  const { answers, members } = await queryCluster(options, credentials);
+  const cluster = await queryCluster(options, credentials);
+  return printReply(await sendToCluster(cluster, request, credentials), () => advice(cluster.answers));
+}
+
+/** Sends an admin request to the leader of these nodes. @throws {CliError} if no node can take it. */
+export function sendToCluster(
+  { answers, members }: ClusterAnswers,
+  request: AdminRequest,
+  credentials: readonly Credentials[],
+): Promise<AdminReply> {
   const http = pickNodeAddress(answers, members);
   if (http === null) throw new CliError(`nothing was done: ${noNodeReason(answers)}.`);
-  const { code, message } = await sendAdminRequest(http, request, credentials);
+  return sendAdminRequest(http, request, credentials);
+}
+
+/** Prints a reply, and the advice after a refusal. @returns the exit code. */
+export function printReply(
+  { code, message }: AdminReply,
+  advice: () => readonly string[] = () => [],
+): number {
   if (code === 'done') {
     printLines(message);
     return EXIT.ok;
   }
-  printError(`conclave: ${message}`, ...advice(answers));
+  printError(`conclave: ${message}`, ...advice());
   return EXIT.failed;
 }
 

@@ -4,11 +4,15 @@
  * pass, such as an election, so that the caller can retry.
  */
 
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { limitChat } from '../../chat/commands/limits.ts';
 import { addressRule, dialAddress, formatAddress, parseAddress, type Address } from '../../config/address.ts';
 import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
 import { ConfigError } from '../../config/config-error.ts';
 import { SettingsSchema, saveJoined, loadJoined, type NodeSettings } from '../../config/load-config.ts';
+import { NodeDisk } from '../../disk/node-disk.ts';
+import { readIdentity } from '../../raft/storage/folder-identity.ts';
 import { PLAIN, type Credentials } from '../../secrets/cluster-keys.ts';
 import { heapAdvice, maxChatBytes } from '../../node/settings/settings.ts';
 import { nodeId, type NodeId } from '../../base/ordered-log.ts';
@@ -16,6 +20,9 @@ import type { VersionRange } from '../../raft/driver/peers.ts';
 import { formatRange } from '../../raft/driver/versions.ts';
 import type { MemberStatus, NodeStatus } from '../../status/node-status.ts';
 import { CliError, NotYetError } from '../output.ts';
+import { requireRoomFor, requireSafeRemoval } from '../admin/membership-checks.ts';
+import { isForeign } from '../api/one-cluster.ts';
+import { queryFromSeeds } from '../api/query-cluster.ts';
 import { sendAdminRequest } from '../api/admin-request.ts';
 import { queryAddress, requestHttp, failureReason } from '../api/query-node.ts';
 import { isLoopback } from '../../transport/http/admin/admin-guard.ts';
@@ -80,6 +87,9 @@ export async function joinCluster(
     throw new CliError(
       `--join ${options.join}: this machine does not have the cluster secret. Copy cluster.config.json and cluster.secret.json from another node into this folder, then try again.`,
     );
+  requireSameCluster(join(local.dataDir, self), status, options.join);
+  requireRoomFor(members, self, options.replace);
+
   const settings = await fetchSettings(memberAddress, credentials);
   const heapProblem = heapTooSmallText(self, status, settings, local.heapBytes ?? Infinity);
   if (heapProblem !== null) throw new CliError(heapProblem);
@@ -90,6 +100,11 @@ export async function joinCluster(
   const ownConfig = { ...local.configured, ...(await ownAddresses(self, options, known, memberAddress)) };
   // Check before joining. A member that cannot start still counts, and would have to be removed.
   await local.checkCanStart(ownConfig);
+  if (member === undefined && options.replace !== undefined && (status.files?.count ?? 0) > 0) {
+    const seed = { id: nodeId(status.node), http: memberAddress };
+    requireSafeRemoval(await queryFromSeeds([seed], credentials), options.replace, 'replace');
+  }
+
   const messages =
     member === undefined
       ? await requestMembership(memberAddress, status, ownConfig, options.replace, credentials)
@@ -106,6 +121,15 @@ export async function joinCluster(
     }),
     sentences: [...warnings, ...messages],
   };
+}
+
+/** @throws {CliError} if the node's data folder belongs to another cluster than the member's. */
+function requireSameCluster(folder: string, member: NodeStatus, address: string): void {
+  const identity = existsSync(folder) ? readIdentity(new NodeDisk(folder)) : null;
+  if (identity !== null && isForeign(identity, member.clusterId))
+    throw new CliError(
+      `--join ${address}: ${folder} belongs to another cluster than ${member.node}. Check the address. To join this cluster with an empty folder, move that one away.`,
+    );
 }
 
 /**

@@ -2,7 +2,7 @@
  * `conclave join HOST` adds this machine to a running cluster, in four steps:
  * 1. `startNode` copies the configuration and the secret from HOST with ssh, and starts a node under systemd.
  * 2. `addMember` asks the leader to add that node.
- * 3. `untilVoter` waits until it has caught up.
+ * 3. `untilAdmitted` waits until it votes, and the node that it replaces has been removed.
  * 4. `updateRemoteConfig` adds it to the configuration files of the other machines.
  */
 
@@ -11,12 +11,17 @@ import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isWildcardHost, parseAddress } from '../../config/address.ts';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
+import { MAX_NODES } from '../../config/cluster-size.ts';
 import { ConfigError, readText } from '../../config/config-error.ts';
 import { configFilePath, loadConfig, resolveConfig } from '../../config/load-config.ts';
 import { adoptPath, makeFolder, replaceFile } from '../../disk/durable-files.ts';
+import { requireRoomFor, requireSafeRemoval } from '../admin/membership-checks.ts';
+import { admissionSummary, untilAdmitted, type Admission } from '../admin/membership-progress.ts';
 import { sendAdminRequest, pickNodeAddress } from '../api/admin-request.ts';
+import { clusterIdOf, foreignNodeError, isForeign, runningNodes, withinCluster } from '../api/one-cluster.ts';
 import { queryCluster, type ClusterAnswers } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
+import { requireClusterOf } from './host-cluster.ts';
 import { checkedHost } from './init.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { CliError, EXIT, printError, printLines } from '../output.ts';
@@ -24,6 +29,7 @@ import { canListenOn, checkedNodeId, nodeOfThisMachine, preflight } from '../nod
 import { judgeCluster } from '../diagnose/cluster-health.ts';
 import {
   OwnCertificate,
+  entryToDrop,
   entryOf,
   nextId,
   copyNodeTo,
@@ -47,7 +53,6 @@ type RollbackSteps = (() => unknown)[];
 const POLL_EVERY_MS = 500;
 const LEADER_TIMEOUT_MS = 15_000;
 const MAX_ATTEMPTS = 3;
-const PROMOTION_TIMEOUT_MS = 600_000;
 const RESUME_ADVICE = 'To continue, run the same command again.';
 
 /**
@@ -59,25 +64,39 @@ export async function joinCommand(hostArgument: string, options: JoinOptions): P
   const unitTemplate = requireUnit('join', 'Without it, run: npx --no conclave node ID --join ADDRESS');
   const host = checkedHost(hostArgument);
   const undo: RollbackSteps = [];
-  const { file, node } = await startNode(host, unitTemplate, options, undo).catch((error: unknown) => {
-    for (const step of undo.toReversed()) step();
-    throw error;
-  });
+  const { file, node, clusterId } = await startNode(host, unitTemplate, options, undo).catch(
+    (error: unknown) => {
+      for (const step of undo.toReversed()) step();
+      throw error;
+    },
+  );
+
   // A node that takes over its predecessor's ID has no other member to remove.
   const replacedId = options.replace === node.id ? undefined : options.replace;
-  await addMember(node, replacedId, options);
-  const cluster = await untilVoter(node.id, replacedId, options);
-  if (cluster === null) {
-    printError(`conclave: ${node.id} does not vote yet, and keeps trying. ${RESUME_ADVICE}`);
+  const admission = { clusterId, id: node.id, replacedId };
+  const reply = await addMember(node, admission, options);
+  const credentials = operatorCredentials(options);
+  const outcome = await untilAdmitted(admission, () => queryCluster(options, credentials));
+  if (outcome.kind === 'stuck') {
+    const keep = replacedId === undefined ? '' : ` Keep ${replacedId} and its data.`;
+    printError(`conclave: ${outcome.why}.${keep} ${node.id} keeps trying. ${RESUME_ADVICE}`);
     return EXIT.failed;
   }
+
+  // This machine's file still lists the replaced node if that was the only one.
+  const { cluster } = outcome;
+  replaceFile(file, withNode(readText(file), node, replacedId));
   const otherHosts = cluster.members.flatMap(({ id, peer }) =>
     id === node.id ? [] : (parseAddress(peer)?.host ?? []),
   );
-  const outdated = otherHosts.filter((other) => !updateRemoteConfig(other, file, node, replacedId));
+  const memberIds = cluster.members.map(({ id }) => id);
+  const outdated = otherHosts.filter(
+    (other) => !updateRemoteConfig(other, file, node, replacedId, memberIds),
+  );
+
   printLines(
     '',
-    `${node.id} is a voter${replacedId === undefined ? '' : `, and ${replacedId} has been removed`}: ${judgeCluster(cluster.answers).line}`,
+    ...admissionSummary(admission, cluster, reply),
     ...outdated.map((other) => `The configuration on ${other} could not be updated. Copy ${file} there.`),
     ...(replacedId === undefined
       ? []
@@ -95,10 +114,18 @@ async function startNode(host: string, unitTemplate: string, options: JoinOption
   copyIfMissing(host, file, 0o644, undo);
   const config = loadConfig(file);
   if (config.secretFile) copyIfMissing(host, config.secretFile, 0o600, undo);
+
   const cluster = await healthyCluster(options);
   const node = await planNode(host, config, cluster, options);
+  const clusterId = await requireClusterOf(host, config, cluster, node.id);
+  const memberIds = cluster.members.map(({ id }): string => id);
+  requireRoomFor(cluster.members, node.id, options.replace);
+  if (options.replace !== undefined && !memberIds.includes(node.id))
+    requireSafeRemoval(cluster, options.replace, 'replace');
+
   const oldText = readText(file);
-  const text = withNode(oldText, node, options.replace);
+  const listedIds = config.nodes.map(({ id }) => id);
+  const text = withNode(oldText, node, entryToDrop(listedIds, node.id, options.replace, memberIds));
   const newConfig = resolveConfig(text, file);
   const unit = `${unitTemplate}${node.id}`;
   if (!isActive(unit)) {
@@ -114,6 +141,7 @@ async function startNode(host: string, unitTemplate: string, options: JoinOption
     undo.push(() => rmSync(folder, { recursive: true, force: true }));
     undo.push(() => disableUnit(unit));
   }
+
   printLines(
     `This machine is ${node.id}:`,
     ...Object.entries(entryOf(node))
@@ -123,18 +151,23 @@ async function startNode(host: string, unitTemplate: string, options: JoinOption
   replaceFile(file, text);
   undo.push(() => replaceFile(file, oldText));
   if (!systemctl('enable', '--now', unit)) throw new CliError(`${node.id} did not start. ${failureOf(unit)}`);
-  return { file, node };
+  return { file, node, clusterId };
 }
 
 /**
  * Waits until the cluster is healthy, long enough for an election. @throws {CliError} if it still has no
- * leader with a majority.
+ * leader with a majority, or the node that is being admitted belongs to another cluster.
  */
-async function healthyCluster(options: JoinOptions): Promise<ClusterAnswers> {
+async function healthyCluster(options: JoinOptions, admission?: Admission): Promise<ClusterAnswers> {
   const credentials = operatorCredentials(options);
   const deadlineMs = performance.now() + LEADER_TIMEOUT_MS;
   for (;;) {
-    const cluster = await queryCluster(options, credentials);
+    const answers = await queryCluster(options, credentials);
+    const clusterId = admission?.clusterId ?? clusterIdOf(answers);
+    const own = runningNodes(answers).find(({ node }) => node === admission?.id);
+    if (own !== undefined && isForeign(own, clusterId)) throw foreignNodeError(own.node);
+
+    const cluster = withinCluster(answers, clusterId);
     const { healthy, line: summary } = judgeCluster(cluster.answers);
     if (healthy) return cluster;
     if (performance.now() > deadlineMs)
@@ -148,25 +181,26 @@ async function healthyCluster(options: JoinOptions): Promise<ClusterAnswers> {
 /**
  * Asks the leader to add the node, unless it is a member. A request whose outcome is unknown, as after an
  * election, is checked and repeated.
+ * @returns the leader's reply, which it has printed; empty if there was none.
  */
-async function addMember(
-  node: NodeConfig,
-  replacedId: string | undefined,
-  options: JoinOptions,
-): Promise<void> {
+async function addMember(node: NodeConfig, admission: Admission, options: JoinOptions): Promise<string> {
+  const { replacedId } = admission;
   const { id, peer, client, http } = entryOf(node);
   const path = replacedId === undefined ? '/members' : `/members/${replacedId}/replace`;
   let lastError = '';
   for (let attempt = 1; ; attempt += 1) {
-    const { answers, members, credentials } = await healthyCluster(options);
-    if (members.some((member) => member.id === id)) return;
+    const { answers, members, credentials } = await healthyCluster(options, admission);
+    if (members.some((member) => member.id === id)) return '';
     if (attempt > MAX_ATTEMPTS)
       throw new CliError(`${id} has started, but was not added: ${lastError}\n${RESUME_ADVICE}`);
     const request = { method: 'POST', path, body: { id, peer, client, http } } as const;
     const reply = await sendAdminRequest(pickNodeAddress(answers, members) ?? '', request, credentials).catch(
       ({ message }: Error) => ({ code: 'unknown', message }),
     );
-    if (reply.code === 'done') return;
+    if (reply.code === 'done') {
+      printLines(reply.message);
+      return reply.message;
+    }
     lastError = reply.message;
   }
 }
@@ -247,62 +281,25 @@ export async function planNode(
 }
 
 /**
- * Prints each stage until the node votes and the replaced node is gone.
- * @returns null if that takes too long.
- */
-async function untilVoter(
-  id: string,
-  replacedId: string | undefined,
-  options: JoinOptions,
-): Promise<ClusterAnswers | null> {
-  const credentials = operatorCredentials(options);
-  const deadlineMs = performance.now() + PROMOTION_TIMEOUT_MS;
-  let lastPrinted = '';
-  while (performance.now() < deadlineMs) {
-    const cluster = await queryCluster(options, credentials);
-    const stage = stageOf(id, replacedId, cluster);
-    if (stage === null) return cluster;
-    if (stage !== lastPrinted) printLines(`${stage}…`);
-    lastPrinted = stage;
-    await sleep(POLL_EVERY_MS);
-  }
-  return null;
-}
-
-/** Describes what the join is waiting for. Returns null once it is complete. */
-function stageOf(
-  id: string,
-  replacedId: string | undefined,
-  { answers, members }: ClusterAnswers,
-): string | null {
-  const ownAnswer = answers.find(({ node }) => node === id);
-  if (ownAnswer?.kind !== 'up') return `Waiting for ${id} (${ownAnswer?.why ?? 'not a member'})`;
-  const { standing, waitingFor } = ownAnswer.status;
-  if (waitingFor !== null) return `${id} is waiting for ${waitingFor}`;
-  // Both the cluster and the node itself must list it as a voter.
-  const isVoter = [members, ownAnswer.status.members].every((memberList) =>
-    memberList.some((member) => member.id === id && member.role === 'voter'),
-  );
-  if (standing !== 'voting' || !isVoter) return `${id} is copying the chat`;
-  return members.some((member) => member.id === replacedId) ? `Removing ${replacedId}` : null;
-}
-
-/**
  * Adds the node to another machine's configuration, and preserves its other settings. @returns whether that
- * file lists the node now.
+ * file is up to date now.
  */
 function updateRemoteConfig(
   host: string,
   file: string,
   node: NodeConfig,
   replacedId: string | undefined,
+  memberIds: readonly string[],
 ): boolean {
   const [path, tempPath] = [file, `${file}.new`].map(shellQuote);
   const oldText = ssh(host, `cat ${path}`);
   if (oldText === null) return false;
   try {
-    resolveConfig(oldText, file);
-    const text = withNode(oldText, node, replacedId);
+    // In a cluster that is larger than the limit, a file may be full of members already.
+    const listed = resolveConfig(oldText, file).nodes.map(({ id }) => id);
+    if (listed.filter((id) => id !== node.id && memberIds.includes(id)).length >= MAX_NODES) return true;
+
+    const text = withNode(oldText, node, entryToDrop(listed, node.id, replacedId, memberIds));
     resolveConfig(text, file);
     return (
       text === oldText ||

@@ -13,6 +13,7 @@ import { ENDPOINTS } from '../../config/check-cluster.ts';
 import { nodeId } from '../../base/ordered-log.ts';
 import { formatAddress, formatHost, isWildcardHost, type Address } from '../../config/address.ts';
 import type { CertificateFiles, NodeConfig } from '../../config/cluster-config.ts';
+import { MAX_NODES } from '../../config/cluster-size.ts';
 import { checkCertificate } from '../../secrets/certificate.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import { isLoopback } from '../../transport/http/admin/admin-guard.ts';
@@ -149,6 +150,28 @@ export const entryOf = (node: NodeConfig): Readonly<Record<string, string>> => (
   ...Object.fromEntries(addressesOf(node).map(([endpoint, address]) => [endpoint, formatAddress(address)])),
   ...(node.publicUrl === undefined ? {} : { publicUrl: node.publicUrl }),
 });
+
+/**
+ * Chooses the entry that leaves a configuration when the node `id` is added to it, if any.
+ * @param listed the IDs in that configuration.
+ * @param members the IDs of the cluster's members.
+ */
+export function entryToDrop(
+  listed: readonly string[],
+  id: string,
+  replaced: string | undefined,
+  members: readonly string[],
+): string | undefined {
+  const others = listed.filter((other) => other !== id);
+
+  // A node that is alone in its configuration founds a new cluster, so the last other entry must stay.
+  if (others.length <= 1) return undefined;
+  if (replaced !== undefined && others.includes(replaced)) return replaced;
+
+  // A full list makes room. It only has to locate the cluster.
+  if (others.length < MAX_NODES) return undefined;
+  return others.find((other) => !members.includes(other)) ?? others.at(-1);
+}
 
 /**
  * Edits the text of a valid configuration to add `node` and remove `replaced`. All other text is preserved,

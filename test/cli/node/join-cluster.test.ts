@@ -48,6 +48,24 @@ afterEach(() => {
 });
 
 describe('joinCluster', () => {
+  const startable = () => ({
+    dataDir,
+    configured: undefined,
+    reads: { lowest: 1, highest: 1 },
+    checkCanStart: () => Promise.resolve(),
+  });
+
+  it('refuses an eighth node, but not a replacement in a cluster of seven', async () => {
+    status = { ...status, members: [1, 2, 3, 4, 5, 6, 7].map(memberOf) };
+    await expect(joinCluster(nodeId('n8'), { join: memberAddress }, startable())).rejects.toThrow(
+      'at most 7 nodes',
+    );
+    expect(requests).toEqual(['GET /status']);
+
+    await joinCluster(nodeId('n8'), { join: memberAddress, replace: 'n7' }, startable());
+    expect(requests).toContain('POST /members/n7/replace');
+  });
+
   it('does not request membership if the node could not start on this machine', async () => {
     const checkCanStart = (): Promise<void> => Promise.reject(new Error('the port is in use'));
     const thisMachine = {

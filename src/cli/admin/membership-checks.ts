@@ -1,0 +1,63 @@
+/*
+ * What a command checks before it adds or removes a node. The leader has the last word, but `join` must know
+ * before it starts a node, and a leader of release 0.7.0 or earlier checks none of this.
+ */
+
+import { joinWithAnd } from '../../base/join-with-and.ts';
+import { TOO_MANY_NODES, growsTooLarge } from '../../config/cluster-size.ts';
+import { lastCopyWarning } from '../../status/file-copies.ts';
+import type { MemberStatus, NodeStatus } from '../../status/node-status.ts';
+import { runningNodes } from '../api/one-cluster.ts';
+import type { ClusterAnswers } from '../api/query-cluster.ts';
+import { judgeCluster } from '../diagnose/cluster-health.ts';
+import { CliError } from '../output.ts';
+
+/** @throws {CliError} if the new node would make the cluster too large. */
+export function requireRoomFor(members: readonly MemberStatus[], id: string, replaces?: string): void {
+  const isMember = (node: string): boolean => members.some((member) => member.id === node);
+  // A member takes no further place, and an unknown node to replace has an error of its own.
+  if (isMember(id) || (replaces !== undefined && !isMember(replaces))) return;
+
+  if (growsTooLarge(members, [...members, { id, role: 'learner', replaces: replaces ?? null }]))
+    throw new CliError(TOO_MANY_NODES);
+}
+
+/** Whether this node, as the leader, would remove a member without waiting for its files. */
+const ignoresFiles = ({ postponedRemovals }: NodeStatus): boolean => postponedRemovals === undefined;
+
+/**
+ * @param change `replace` if a new voter takes the node's place. That voter has no files at first.
+ * @throws {CliError} if an older node may remove a running node whose files are still needed.
+ */
+export function requireSafeRemoval(cluster: ClusterAnswers, old: string, change: 'remove' | 'replace'): void {
+  const voters = cluster.members.filter(({ role }) => role === 'voter').map(({ id }) => id);
+  const running = runningNodes(cluster).filter(({ node }) => voters.includes(node));
+  const older = running.filter(ignoresFiles).map(({ node }) => node);
+  const hasFiles = running.some(
+    ({ node, files }) => node === old && (files?.count ?? 0) > (files?.missing ?? 0),
+  );
+  const remaining = voters.length - (change === 'remove' ? 1 : 0);
+  if (older.length === 0 || !hasFiles || remaining === 0) return;
+
+  const { lacking } = judgeCluster(cluster.answers).copies;
+  const complete = running.filter(({ node }) => node !== old && !lacking.some((it) => it.node === node));
+  if (2 * complete.length > remaining) return;
+
+  const firstStep = change === 'replace' ? 'add the new node without replacing one, ' : '';
+  throw new CliError(
+    `nothing was done, because the release on ${joinWithAnd(older)} would remove ${old} before its files are copied. Update all nodes first. Or ${firstStep}wait until conclave status shows that no node lacks files, and then run: npx --no conclave members remove ${old}`,
+  );
+}
+
+/** Warns if a node that is down may have files that every running member lacks; otherwise null. */
+export function warningAboutLastCopy(cluster: ClusterAnswers, old: string): string | null {
+  const running = runningNodes(cluster);
+  if (running.some(({ node }) => node === old)) return null;
+
+  // Nodes report how many files they lack, not which. No more than the smallest number can be missing on all.
+  const missing = running.flatMap(({ files }) =>
+    files === undefined || files.isCatchingUp === true || files.count === 0 ? [] : [files.missing],
+  );
+  const missingOnAll = missing.length === 0 ? 0 : Math.min(...missing);
+  return missingOnAll === 0 ? null : lastCopyWarning(old, missingOnAll);
+}

@@ -1,0 +1,63 @@
+/*
+ * Finds out which cluster `conclave join HOST` means. The configuration cannot decide that, because a file
+ * that was already on this machine may describe another cluster, such as one that this machine has founded.
+ */
+
+import { lookup } from 'node:dns/promises';
+import type { ClusterConfig } from '../../config/cluster-config.ts';
+import { clusterIdOf, runningNodes, statusAt } from '../api/one-cluster.ts';
+import type { ClusterAnswers } from '../api/query-cluster.ts';
+import { CliError } from '../output.ts';
+
+/**
+ * Returns the ID of the cluster that the configuration leads to.
+ * @param ownId the ID of this machine's node.
+ * @throws {CliError} if the node on `host` belongs to another cluster, or this machine is alone in its own.
+ */
+export async function requireClusterOf(
+  host: string,
+  config: ClusterConfig,
+  cluster: ClusterAnswers,
+  ownId: string,
+): Promise<string | null> {
+  const clusterId = clusterIdOf(cluster);
+  const onHost = await clusterIdsOn(host, config, cluster, ownId);
+  if (clusterId !== null && onHost.includes(clusterId)) return clusterId;
+
+  // HOST may be a name that only ssh knows, or its node may be down. Other machines then vouch for the file.
+  const hasOtherNodes = runningNodes(cluster).some((it) => it.node !== ownId && it.clusterId === clusterId);
+  if (onHost.length === 0 && hasOtherNodes) return clusterId;
+
+  const problem =
+    onHost.length === 0
+      ? `${ownId} on this machine has a cluster of its own, and no node responds on ${host}`
+      : `${config.file} leads to another cluster than the one on ${host}`;
+  throw new CliError(
+    `${problem}. Keep the data on ${host}. To join its cluster, stop any node on this machine, and move its data folder, configuration and secret away.`,
+  );
+}
+
+/** The cluster IDs that other nodes report at `host`, on any of the configured HTTP ports. */
+async function clusterIdsOn(
+  host: string,
+  { nodes }: ClusterConfig,
+  cluster: ClusterAnswers,
+  ownId: string,
+): Promise<readonly string[]> {
+  // A node refuses requests under a host name that it does not know.
+  const addresses = await lookup(host, { all: true }).catch(() => []);
+  const ports = [...new Set(nodes.map(({ http }) => http.port))].filter((port) => port !== 0);
+  const statuses = await Promise.all(
+    addresses.flatMap(({ address }) =>
+      ports.map((port) => statusAt({ host: address, port }, cluster.credentials)),
+    ),
+  );
+
+  // Two machines that have each run `init` both have a node n1, so the name alone does not identify this one.
+  const own = runningNodes(cluster).find(({ node }) => node === ownId);
+  return statuses.flatMap((status) =>
+    status === null || (status.node === ownId && status.startedAt === own?.startedAt)
+      ? []
+      : (status.clusterId ?? []),
+  );
+}
