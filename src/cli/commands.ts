@@ -301,22 +301,22 @@ function addMembers(program: Command, finish: Finish): void {
       .description('add a node; it becomes a voter once it has caught up')
       .argument('<id>', 'the id of the new node'),
   ).action(async (id: string, _options: unknown, command: Command) =>
-    finish((await import('./admin/change-cluster.ts')).addMember(id, command.optsWithGlobals())),
+    finish((await import('./admin/change-members.ts')).addMember(id, command.optsWithGlobals())),
   );
   withCluster(members.command('remove'))
-    .description('remove a node permanently')
+    .description('remove a node permanently, once the remaining nodes have its files')
     .argument('<id>', 'the id of the node')
     .action(async (id: string, _options: unknown, command: Command) =>
-      finish((await import('./admin/change-cluster.ts')).removeMember(id, command.optsWithGlobals())),
+      finish((await import('./admin/change-members.ts')).removeMember(id, command.optsWithGlobals())),
     );
   withAddresses(
     members
       .command('replace')
-      .description('add a node, then remove the old one once the new one is a voter')
+      .description('add a node, then remove the old one once the new one votes and the files are copied')
       .argument('<old>', 'the node to remove')
       .argument('<new>', 'the node to add'),
   ).action(async (old: string, id: string, _options: unknown, command: Command) =>
-    finish((await import('./admin/change-cluster.ts')).replaceMember(old, id, command.optsWithGlobals())),
+    finish((await import('./admin/change-members.ts')).replaceMember(old, id, command.optsWithGlobals())),
   );
 }
 
