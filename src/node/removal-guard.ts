@@ -114,8 +114,11 @@ export class RemovalGuard {
       await sleep(POLL_MS, undefined, { ref: false });
     }
 
+    // A member without a folder ID has never connected, and so has no files.
     const { survey } = watch;
-    if (survey === null || survey.inventories.has(id)) return null;
+    const hasFolder = members.some((member) => member.id === id && member.folderId !== '');
+    if (survey === null || survey.inventories.has(id) || !hasFolder) return null;
+
     const { unavailable } = assessRemoval(survey, []);
     return unavailable === 0 ? null : lastCopyWarning(id, unavailable);
   }

@@ -52,7 +52,8 @@ export function requireSafeRemoval(cluster: ClusterAnswers, old: string, change:
 /** Warns if a node that is down may have files that every running member lacks; otherwise null. */
 export function warningAboutLastCopy(cluster: ClusterAnswers, old: string): string | null {
   const running = runningNodes(cluster);
-  if (running.some(({ node }) => node === old)) return null;
+  const hasNeverConnected = cluster.members.some(({ id, folderId }) => id === old && folderId === '');
+  if (hasNeverConnected || running.some(({ node }) => node === old)) return null;
 
   // Nodes report how many files they lack, not which. No more than the smallest number can be missing on all.
   const missing = running.flatMap(({ files }) =>
