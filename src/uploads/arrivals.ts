@@ -7,7 +7,7 @@ import { open, type FileHandle } from 'node:fs/promises';
 import type { Upload } from './upload.ts';
 
 const CHUNK_BYTES = 64 * 1_024;
-const MAX_ARRIVALS = 64;
+export const MAX_ARRIVALS = 64;
 const MAX_ARRIVALS_PER_ACCOUNT = MAX_ARRIVALS / 2;
 
 /** The temporary file of an upload in progress. `bytes` grows as it is written. */
