@@ -97,7 +97,6 @@ export class EventSockets {
     const reader = new StreamReader(output, (json) => json);
     const unsubscribe = this.#stream.subscribe((json, priority) => reader.take(json, priority));
     this.#sockets.add(socket);
-    socket.on('error', () => {});
     socket.once('close', () => {
       this.#sockets.delete(socket);
       unsubscribe();

@@ -8,7 +8,6 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import fastifySend from '@fastify/send';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { Busboy, type BusboyHeaders, type BusboyInstance } from '@fastify/busboy';
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { unlessStopped } from '../../base/unless-stopped.ts';
 import type { FileViews } from '../../chat/views/file-views.ts';
@@ -24,7 +23,8 @@ import {
 } from '../../uploads/upload.ts';
 import { SENDABLE_FOR_MS } from '../../uploads/file-keeper.ts';
 import type { FileStore } from '../../uploads/file-store.ts';
-import { markBodyAsHandled, pauseBodyTimeout } from './http-limits.ts';
+import { TooManyPartsError, createFormParser, declaredBoundary, parseForm } from './form-parser.ts';
+import { TRANSFER_ENDED, TRANSFER_STARTED, markBodyAsHandled, pauseBodyTimeout } from './http-limits.ts';
 import { admits } from './admin/admin-guard.ts';
 
 /** What the file routes need from the node. */
@@ -54,6 +54,8 @@ export type UploadSource = Pick<FileRouteSource, 'store' | 'views' | 'mayUpload'
 export const IDLE_TIMEOUT_MS = 60_000;
 /** The timeout for fetching a missing file from the other nodes. */
 const FETCH_TIMEOUT_MS = 20_000;
+/** A node has no more connections than this, so only requests whose clients have gone can exceed it. */
+const MAX_WAITING_LOOKUPS = 512;
 
 /** Types that browsers can safely show in the page. All others are downloaded. */
 const INLINE_TYPES = new Set([
@@ -182,17 +184,22 @@ async function findFile(
 
 /**
  * Wraps `run` so that only one call runs at a time, because anybody can request nonexistent files. Calls
- * during a run share the next run.
+ * during a run share the next run. Calls over the limit do not wait for it.
  */
 function coalesced(run: () => Promise<unknown>): () => Promise<unknown> {
   let running: Promise<unknown> = Promise.resolve();
   let next: Promise<unknown> | null = null;
-  return () =>
-    (next ??= running.then(() => {
+  let waitingCount = 0;
+  return () => {
+    if (waitingCount >= MAX_WAITING_LOOKUPS) return Promise.resolve();
+    waitingCount += 1;
+    return (next ??= running.then(() => {
       next = null;
+      waitingCount = 0;
       running = run().catch(() => undefined);
       return running;
     }));
+  };
 }
 
 /** Evaluates `If-Match` and `If-None-Match` against the ETag (RFC 9110, section 13.2.2). */
@@ -255,7 +262,9 @@ async function receiveUpload(
   source: FileRouteSource,
 ): Promise<unknown> {
   const { ticket = '', name = '' } = request.query as Readonly<Record<string, unknown>>;
+  const maxBytes = source.views()?.limits.file ?? 0;
   let hasBegun = false;
+  let hasFile = false;
   try {
     const upload = await storeUpload(request, source, {
       ticket: String(ticket),
@@ -265,8 +274,9 @@ async function receiveUpload(
         // Keep the request open after an error, because the client reads the response only when it has sent
         // everything.
         const wholeBody = { name: '', body: request.raw.iterator({ destroyOnReturn: false }) };
-        const file = isForm(request.raw) ? await fileInForm(request.raw) : wholeBody;
+        const file = isForm(request.raw) ? await fileInForm(request.raw, maxBytes) : wholeBody;
         if (file === null) throw new UploadError('broken-off', 'there is no file in this form');
+        hasFile = true;
         return { name: String(name) || file.name, body: file.body };
       },
     });
@@ -283,7 +293,9 @@ async function receiveUpload(
       path: fileUrlPath(upload),
     };
   } catch (error) {
-    if (hasBegun) discardBody(request, source.store, source.views()?.limits.file ?? 0);
+    // On a slow network, the rest of a refused file takes longer than the timeout for other bodies.
+    if (hasFile) pauseBodyTimeout(request.raw);
+    if (hasBegun) discardBody(request, source.store, maxBytes);
     if (!(error instanceof UploadRefusal)) throw error;
     return refuse(reply, error.status, error.code, error.message);
   }
@@ -319,20 +331,30 @@ export async function storeUpload(
     throw new UploadRefusal(403, 'not-allowed', 'This account was closed, so it cannot upload anything.');
   const { file: maxBytes } = views.limits;
   if (expectedBytes > maxBytes + MAX_FORM_BYTES) throw UploadRefusal.tooLarge(maxBytes);
+
   const { socket } = request.raw;
-  socket.setTimeout(IDLE_TIMEOUT_MS);
-  const resumeBodyTimeout = pauseBodyTimeout(request.raw);
   const { server } = request.server;
-  server.emit(TRANSFER_STARTED, socket);
+  let resumeBodyTimeout: (() => void) | undefined;
   try {
+    // Until its file begins, the request has the usual timeouts.
     const file = await readFile();
+    socket.setTimeout(IDLE_TIMEOUT_MS);
+    resumeBodyTimeout = pauseBodyTimeout(request.raw);
+
+    // The store reads only an upload that it has counted against its limit.
+    const body = {
+      [Symbol.asyncIterator]() {
+        server.emit(TRANSFER_STARTED, socket);
+        return file.body[Symbol.asyncIterator]();
+      },
+    };
     return await source.store.receive({
       id: permit.id,
       account: permit.account,
       clusterMs: permit.clusterMs,
       issuedAtMs: permit.untilMs - SENDABLE_FOR_MS,
       name: sanitizeFileName(file.name),
-      body: file.body,
+      body,
       expectedBytes,
       maxBytes,
     });
@@ -345,7 +367,7 @@ export async function storeUpload(
       `Nothing was uploaded: ${error.message}.`,
     );
   } finally {
-    resumeBodyTimeout();
+    resumeBodyTimeout?.();
     server.emit(TRANSFER_ENDED, socket);
   }
 }
@@ -356,13 +378,6 @@ export function discardBody({ raw }: FastifyRequest, store: FileStore, maxBytes:
   markBodyAsHandled(raw);
   void store.discardBody(raw, maxBytes);
 }
-
-/**
- * Events on the HTTP server. `TRANSFER_STARTED` exempts a connection from eviction during a long transfer,
- * and `TRANSFER_ENDED` ends the exemption.
- */
-export const TRANSFER_STARTED = 'conclave.busy';
-export const TRANSFER_ENDED = 'conclave.free';
 
 function refuse(reply: FastifyReply, status: number, code: string, message: string): FastifyReply {
   return reply.code(status).send({ code, message });
@@ -391,7 +406,7 @@ export interface FormFile {
 }
 
 /** Only one file is read from a form. Other fields are ignored. */
-const FORM_LIMITS = { files: 1, fields: 0, parts: 20, headerPairs: 20, headerSize: 8_192 };
+const FORM_LIMITS = { files: 1, fields: 0, parts: 20 };
 
 export const isForm = ({ headers }: Pick<IncomingMessage, 'headers'>): boolean =>
   /^multipart\/form-data/i.test(headers['content-type'] ?? '');
@@ -399,36 +414,38 @@ export const isForm = ({ headers }: Pick<IncomingMessage, 'headers'>): boolean =
 /**
  * Returns the file in a form, as `curl -F file=@photo.jpg` sends it; null if there is none. Its body throws
  * if the form is truncated or malformed.
+ * @param maxBytes the limit for the file. What the form has besides it counts too.
  */
-export function fileInForm(request: IncomingMessage): Promise<FormFile | null> {
-  return new Promise((resolve) => {
-    let parser: BusboyInstance;
-    try {
-      parser = new Busboy({ headers: request.headers as BusboyHeaders, limits: FORM_LIMITS });
-    } catch {
-      // The content type has no boundary.
-      return resolve(null);
+export function fileInForm(request: IncomingMessage, maxBytes = Infinity): Promise<FormFile | null> {
+  const parser = createFormParser(declaredBoundary(request.headers['content-type']), FORM_LIMITS);
+  if (parser === null) return Promise.resolve(null);
+
+  async function* chunks(): AsyncGenerator<Buffer> {
+    let bytes = 0;
+    for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+      bytes += chunk.length;
+      if (bytes > maxBytes + MAX_FORM_BYTES) throw new UploadError('too-large', 'the form is too large');
+      yield chunk;
     }
-    const formFailed = new Promise<never>((_, reject) => {
-      const fail = (error: Error): void => {
-        request.unpipe(parser);
-        reject(error);
-        resolve(null);
-      };
-      parser.on('error', (error) => fail(error as Error));
-      request.once('close', () => {
-        if (!request.readableEnded) fail(new Error('the form broke off'));
-      });
+  }
+
+  return new Promise((resolve) => {
+    // A file that began before the first excess part is complete, and the other parts are not needed.
+    const formParsed = parseForm(parser, chunks()).catch((error: unknown) => {
+      if (!(error instanceof TooManyPartsError)) throw error;
     });
-    formFailed.catch(() => undefined);
-    const formParsed = new Promise<void>((done) => void parser.once('finish', () => done()));
+    const formFailed = formParsed.then(() => new Promise<never>(() => undefined));
+    formFailed.catch(() => resolve(null));
+    // Busboy announces a file during the write that contains its header, so none can follow.
+    formParsed.then(
+      () => resolve(null),
+      () => undefined,
+    );
+
     parser.once('file', (_field, file, name: string | undefined) => {
       file.on('error', () => undefined);
       resolve({ name: name ?? '', body: bodyOf(file, formParsed, formFailed) });
     });
-    void formParsed.then(() => resolve(null));
-    request.pipe(parser);
-    return undefined;
   });
 }
 

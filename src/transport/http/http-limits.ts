@@ -35,11 +35,11 @@ export function pauseBodyTimeout(request: IncomingMessage): () => void {
 
 /**
  * Limits the time and bytes spent on reading request bodies.
- * @param timeoutMs the timeout for a body, except for uploads to `/files`.
+ * @param timeoutMs the timeout for a body. The time in which a file is stored does not count.
  */
 export function boundBodies(app: FastifyInstance, timeoutMs: number): void {
-  app.addHook('onRequest', async ({ raw, routeOptions }) => {
-    if (!hasBody(raw) || routeOptions.url === '/files') return;
+  app.addHook('onRequest', async ({ raw }) => {
+    if (!hasBody(raw)) return;
     const timeout = {
       timer: setTimeout(() => timeout.isPaused || raw.destroy(), timeoutMs),
       isPaused: false,
@@ -61,25 +61,60 @@ export function boundBodies(app: FastifyInstance, timeoutMs: number): void {
   });
 }
 
-/** The time budget of all handlers per iteration of the event loop. */
+/** The time that one budget allows per iteration of the event loop. */
 const TURN_MS = 5;
 
 /**
- * Defers requests to a later iteration once handlers have used up the budget. Otherwise a burst of requests
- * would block the event loop. The first request of an iteration starts the budget.
+ * Returns a function that runs work at once, or in a later iteration if this one has used up the budget. The
+ * first work of an iteration starts the budget.
  */
-export function limitHandlerTime(app: FastifyInstance): void {
+export function turnBudget(): (work: () => void) => void {
   let budgetEndMs: number | null = null;
-  const admit = (handle: () => void): void => {
+  const admit = (work: () => void): void => {
     if (budgetEndMs === null) {
       budgetEndMs = performance.now() + TURN_MS;
       setImmediate(() => (budgetEndMs = null));
-    }
-    if (performance.now() < budgetEndMs) handle();
-    else setImmediate(admit, handle);
+      work();
+    } else if (performance.now() < budgetEndMs) work();
+    else setImmediate(admit, work);
   };
+  return admit;
+}
+
+/** Gives all handlers one time budget. Otherwise a burst of requests would block the event loop. */
+export function limitHandlerTime(app: FastifyInstance): void {
+  const admit = turnBudget();
   app.addHook('preHandler', (_request, _reply, done) => admit(done));
 }
+
+/** The objects of a request and its response, and those of each header. */
+const REQUEST_OVERHEAD_BYTES = 4_096;
+const HEADER_OVERHEAD_BYTES = 32;
+/** Node stops reading a body that nobody consumes once it has this much: a full buffer, and one more read. */
+const MAX_UNREAD_BYTES = 128 * 1_024;
+
+/** Estimates the memory of a request without its body. */
+export const headBytes = ({ url = '', rawHeaders }: IncomingMessage): number =>
+  rawHeaders.reduce(
+    (bytes, text) => bytes + text.length + HEADER_OVERHEAD_BYTES,
+    REQUEST_OVERHEAD_BYTES + url.length,
+  );
+
+/** The most that Node holds of a body before a route reads it. */
+export const unreadBytes = ({ headers }: IncomingMessage): number =>
+  headers['transfer-encoding'] === undefined
+    ? Math.min(Number(headers['content-length']) || 0, MAX_UNREAD_BYTES)
+    : MAX_UNREAD_BYTES;
+
+/**
+ * Events on the HTTP server, with a socket. From `TRANSFER_STARTED` to `TRANSFER_ENDED`, it counts against
+ * the limit for uploads instead of that for connections. `CODE_ACCEPTED` means that it has sent a webhook's
+ * code. From `WEB_SOCKET_ACCEPTED` on, it counts against the limit of its service.
+ */
+export const TRANSFER_STARTED = 'conclave.busy';
+export const TRANSFER_ENDED = 'conclave.free';
+export const CODE_ACCEPTED = 'conclave.webhook';
+export const WEB_SOCKET_ACCEPTED = 'conclave.web-socket';
 
 const hasBody = ({ headers }: IncomingMessage): boolean =>
   (headers['content-length'] ?? '0') !== '0' || headers['transfer-encoding'] !== undefined;

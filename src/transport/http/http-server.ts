@@ -4,12 +4,12 @@
  * limits, and listens.
  */
 
-import type { IncomingMessage } from 'node:http';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import fastify from 'fastify';
 import { formatAddress, isWildcardHost, type Address } from '../../config/address.ts';
 import type { FindOperator } from '../../secrets/cluster-keys.ts';
+import { MAX_ARRIVALS } from '../../uploads/arrivals.ts';
 import { ListenError } from '../listen-error.ts';
 import {
   AdminGuard,
@@ -24,9 +24,18 @@ import {
 } from './admin/admin-guard.ts';
 import { addAdminRoutes } from './admin/admin-routes.ts';
 import type { AdminSource } from './admin/admin-source.ts';
-import { FairSlots, boundBodies, limitHandlerTime } from './http-limits.ts';
+import {
+  CODE_ACCEPTED,
+  FairSlots,
+  TRANSFER_ENDED,
+  TRANSFER_STARTED,
+  WEB_SOCKET_ACCEPTED,
+  boundBodies,
+  limitHandlerTime,
+} from './http-limits.ts';
+import { boundPipelining } from './pipelining.ts';
 import { EventSockets, addEventsRoute, type EventStream } from './event-routes.ts';
-import { TRANSFER_STARTED, TRANSFER_ENDED, addFileRoutes, type FileRouteSource } from './file-routes.ts';
+import { addFileRoutes, type FileRouteSource } from './file-routes.ts';
 import type { HookSource } from './webhook-poster.ts';
 import { addHookRoutes, isHookRequest } from './webhooks.ts';
 import type { SingleSignOn } from '../sso/single-sign-on.ts';
@@ -219,6 +228,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
   routesByApp.set(app, watchRoutes(app));
   app.decorateRequest('operator', '');
 
+  boundPipelining(app);
   boundBodies(app, REQUEST_TIMEOUT_MS);
   limitHandlerTime(app);
   app.addHook('onRequest', async (request, reply) => {
@@ -315,25 +325,47 @@ function createGate({
 function boundConnections(server: Server, maxConnections: number): void {
   const slots = new FairSlots<Socket>(maxConnections);
   const owners = new WeakMap<Socket, string>();
+  const uploading = new Set<Socket>();
+  const addressOf = (socket: Socket): string => rateLimitKey(socket.remoteAddress ?? '');
   const releaseSlot = (socket: Socket): void => slots.release(owners.get(socket) ?? '', socket);
-  const takeSlot = (socket: Socket): void => {
-    const owner = rateLimitKey(socket.remoteAddress ?? '');
+  const takeSlot = (socket: Socket, owner: string): void => {
+    if (socket.destroyed) return;
+    releaseSlot(socket);
     const isFull = slots.isFull;
     owners.set(socket, owner);
     slots.take(owner, socket);
-    if (isFull) slots.nextToEvict()?.holder.destroy();
+
+    // `close` comes later, and the next connection must not evict the same one.
+    const evicted = isFull ? slots.nextToEvict()?.holder : undefined;
+    if (evicted !== undefined) releaseSlot(evicted.destroy());
   };
   server.on('connection', (socket: Socket) => {
-    takeSlot(socket);
+    takeSlot(socket, addressOf(socket));
     socket.once('close', () => releaseSlot(socket));
   });
-  // A connection gives up its slot during an upload, because uploads have their own limit.
-  server.on(TRANSFER_STARTED, releaseSlot);
-  server.on(TRANSFER_ENDED, (socket: Socket) => {
-    if (!socket.destroyed) takeSlot(socket);
+
+  // An address's webhooks count apart from its other connections, so that a flood of those spares them.
+  server.on(CODE_ACCEPTED, (socket: Socket) => {
+    if (owners.has(socket)) takeSlot(socket, `webhooks of ${addressOf(socket)}`);
   });
-  // A WebSocket counts as a client of the chat instead.
-  server.on('upgrade', (_request: IncomingMessage, socket: Socket) => releaseSlot(socket));
+
+  // A connection gives up its slot during an upload, because uploads have their own limit. The file store no
+  // longer counts an aborted upload while it cleans up, so that limit is checked here too.
+  server.on(TRANSFER_STARTED, (socket: Socket) => {
+    if (uploading.size >= MAX_ARRIVALS) return;
+    uploading.add(socket);
+    releaseSlot(socket);
+  });
+  server.on(TRANSFER_ENDED, (socket: Socket) => {
+    const owner = owners.get(socket);
+    if (uploading.delete(socket) && owner !== undefined) takeSlot(socket, owner);
+  });
+
+  // A WebSocket counts as a client of the chat instead. A refused one keeps its slot until it is closed.
+  server.on(WEB_SOCKET_ACCEPTED, (socket: Socket) => {
+    releaseSlot(socket);
+    owners.delete(socket);
+  });
 }
 
 /**

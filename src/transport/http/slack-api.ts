@@ -9,6 +9,7 @@ import { fileUrlPath, sanitizeFileName } from '../../chat/text/file-address.ts';
 import { isObject, type Fields } from '../../chat/text/webhook-fields.ts';
 import { admits } from './admin/admin-guard.ts';
 import { isForm } from './file-routes.ts';
+import { declaredBoundary } from './form-parser.ts';
 import { badForm, readText, validated } from './webhook-bodies.ts';
 import { channelsIn } from './webhook-channels.ts';
 import { HookError, onHookError } from './webhook-errors.ts';
@@ -48,7 +49,7 @@ export function addSlackRoute(routes: FastifyInstance, poster: HookPoster): void
           'unsupported',
           `This method is not supported. Use ${[...METHODS.keys()].join(', ')}.`,
         );
-      const token = bearerToken(request);
+      const token = tokenInHead(request);
       const bearer = token === '' ? null : await poster.authorize(request, token);
       const args = { ...Object(request.query), ...(await argumentsIn(request)) } as Fields;
       const sender = bearer ?? (await poster.authorize(request, validated(TOKEN, args).token));
@@ -57,12 +58,18 @@ export function addSlackRoute(routes: FastifyInstance, poster: HookPoster): void
   });
 }
 
+/** The token in the header or the query, which is checked before the body is read. Empty if there is none. */
+export function tokenInHead(request: FastifyRequest): string {
+  const { token } = Object(request.query) as Fields;
+  return bearerToken(request) || (typeof token === 'string' ? token : '');
+}
+
 /** Reads a body that is JSON or a form. */
 async function argumentsIn(request: FastifyRequest): Promise<Fields> {
   const bytes = await readText(request);
   const type = request.headers['content-type'] ?? '';
   if (isForm(request)) {
-    const body = await multipartForm(bytes, /boundary="?([^\s";]+)/i.exec(type)?.[1] ?? '');
+    const body = await multipartForm(bytes, declaredBoundary(type));
     if (body.kind !== 'form') throw badForm();
     return Object.fromEntries(body.form);
   }

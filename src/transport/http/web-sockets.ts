@@ -11,6 +11,7 @@ import { WebSocketServer, type WebSocket } from 'ws';
 import { StringDecoder } from 'node:string_decoder';
 import type { PipeServer } from '../pipe/pipe-server.ts';
 import { senderOf, type ClientAddresses } from './http-gate.ts';
+import { WEB_SOCKET_ACCEPTED } from './http-limits.ts';
 import type { IrcServer } from '../irc/irc-server.ts';
 import { languageFor } from '../mail/mail-texts.ts';
 
@@ -50,8 +51,12 @@ export function openWebSockets(
     if (handler === undefined)
       return refuse(tcp, [404, `There is no WebSocket here, only at ${[...handlers.keys()].join(' and ')}.`]);
     sockets.handleUpgrade(request, tcp, head, (socket) => {
+      // Errors need no handling, because `close` follows.
+      socket.on('error', () => {});
       keepAlive(socket, tcp);
       handler(socket, tcp, request);
+      // A handler refuses a client by closing its socket.
+      if (socket.readyState === socket.OPEN) server.emit(WEB_SOCKET_ACCEPTED, tcp);
     });
   });
 }
@@ -178,8 +183,6 @@ class WebSocketStream extends Duplex {
       // Stops reading while the output is full.
       if (!this.push(endsWithNewline ? data : Buffer.concat([data, NEWLINE]))) socket.pause();
     });
-    // Errors need no handling, because `close` follows.
-    socket.on('error', () => {});
     socket.on('close', () => this.push(null));
   }
 
@@ -234,8 +237,6 @@ class IrcWebSocket extends Duplex {
       // Stops reading while the output is full.
       if (!this.push(Buffer.concat([data, LINE_END]))) socket.pause();
     });
-    // Errors need no handling, because `close` follows.
-    socket.on('error', () => undefined);
     socket.on('close', () => this.push(null));
   }
 

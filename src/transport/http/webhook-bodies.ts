@@ -3,22 +3,18 @@
  * form are streamed.
  */
 
-import { Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
-import { setImmediate } from 'node:timers/promises';
-import { Busboy, type BusboyHeaders } from '@fastify/busboy';
 import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
 import { MAX_FILES } from '../../chat/commands/files.ts';
 import type { Upload } from '../../uploads/upload.ts';
 import { bodyOf, isForm, type FormFile } from './file-routes.ts';
+import { createFormParser, declaredBoundary, parseForm } from './form-parser.ts';
+import { waitingBodyOf } from './waiting-bodies.ts';
 import { HookError } from './webhook-errors.ts';
 import { MAX_FIELDS, decodeBody, isFilePart, type Body, type Form } from './webhook-forms.ts';
 
 /** The limit is high, because one body may carry the alerts of many machines. */
 const MAX_BODY_BYTES = 256 * 1_024;
-/** Larger bodies are queued, and only one of them is parsed per iteration of the event loop. */
-const SMALL_BODY_BYTES = 2_000;
 
 /** Where the files of one request go. */
 export interface FileReceiver {
@@ -36,25 +32,13 @@ export const badForm = (): HookError =>
     `Nothing was posted: the form is malformed, or has more than ${MAX_FIELDS} fields. Send {"text": "…"}.`,
   );
 
-/** A promise chain that gives each large body its own iteration of the event loop. */
-let largeBodyQueue = Promise.resolve();
-
 /** The unread part of the body. The request stays open afterwards, so that the sender gets the response. */
 export const chunksOf = ({ raw }: FastifyRequest): AsyncIterable<Buffer> =>
   raw.iterator({ destroyOnReturn: false });
 
 /** Reads the body until it ends or exceeds the limit for text. */
-async function readBeginning(request: FastifyRequest): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of chunksOf(request)) {
-    chunks.push(chunk);
-    bytes += chunk.length;
-    if (bytes > MAX_BODY_BYTES) break;
-  }
-  if (bytes > SMALL_BODY_BYTES) await (largeBodyQueue = largeBodyQueue.then(() => setImmediate()));
-  return Buffer.concat(chunks);
-}
+const readBeginning = (request: FastifyRequest): Promise<Buffer> =>
+  waitingBodyOf(request).read(chunksOf(request), MAX_BODY_BYTES);
 
 /** Reads a body that has no files. */
 export async function readText(request: FastifyRequest): Promise<Buffer> {
@@ -83,6 +67,10 @@ async function streamForm(
   beginning: Buffer,
   receiver: FileReceiver,
 ): ReturnType<typeof readWithFiles> {
+  const limits = { files: MAX_FILES, fields: MAX_FIELDS, parts: MAX_FILES + MAX_FIELDS };
+  const parser = createFormParser(declaredBoundary(request.headers['content-type']), limits, isFilePart);
+  if (parser === null) throw badForm();
+
   const form: Form[number][] = [];
   const uploads: Upload[] = [];
   let textBytes = 0;
@@ -92,14 +80,13 @@ async function streamForm(
   let fail: (error: unknown) => void;
   const failed = new Promise<never>((_, reject) => (fail = reject));
   failed.catch(() => undefined);
-  const limits = { files: MAX_FILES, fields: MAX_FIELDS, parts: MAX_FILES + MAX_FIELDS, headerSize: 8_192 };
-  let parser;
-  try {
-    parser = new Busboy({ headers: request.headers as BusboyHeaders, limits, isPartAFile: isFilePart });
-  } catch {
-    // The content type has no boundary.
-    throw badForm();
-  }
+
+  const waiting = waitingBodyOf(request);
+  waiting.beginStreaming();
+  waiting.evicted.catch((error: unknown) => fail(error));
+  // The text that may follow the beginning.
+  if (!request.raw.readableEnded) waiting.add(MAX_BODY_BYTES);
+
   parser
     .on('field', (name, value, _isNameCut, isValueCut) => {
       textBytes += Buffer.byteLength(name + value);
@@ -116,8 +103,8 @@ async function streamForm(
     .on('filesLimit', () =>
       fail(new HookError('invalid', `Nothing was posted: send ${MAX_FILES} files at most.`)),
     )
-    .on('fieldsLimit', () => fail(badForm()))
-    .on('partsLimit', () => fail(badForm()));
+    .on('fieldsLimit', () => fail(badForm()));
+
   async function* chunks(): AsyncGenerator<Buffer> {
     yield beginning;
     for await (const chunk of request.raw.readableEnded ? [] : chunksOf(request)) {
@@ -127,14 +114,10 @@ async function streamForm(
     }
     if (bytesLeft < 0) fail(tooLarge());
   }
-  const source = Readable.from(chunks(), { objectMode: false });
-  try {
-    await Promise.race([failed, pipeline(source, parser).catch(() => fail(badForm()))]);
-    await Promise.race([failed, stored]);
-    return { body: { kind: 'form', form }, uploads };
-  } finally {
-    source.destroy();
-  }
+
+  await Promise.race([failed, parseForm(parser, chunks(), failed).catch(() => fail(badForm()))]);
+  await Promise.race([failed, stored]);
+  return { body: { kind: 'form', form }, uploads };
 }
 
 /** Validates the arguments of a request. The error names a field, and never shows a value. */

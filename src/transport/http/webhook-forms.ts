@@ -5,11 +5,11 @@
  */
 
 import { isUtf8 } from 'node:buffer';
-import { Busboy } from '@fastify/busboy';
 import { decodeText } from '../../config/config-error.ts';
 import { isCredential, type Fields } from '../../chat/text/webhook-fields.ts';
 import { channelsInForm, isChannelField } from './webhook-channels.ts';
 import { hookKey } from './webhook-keys.ts';
+import { createFormParser, declaredBoundary, parseForm } from './form-parser.ts';
 
 export type Form = ReadonlyArray<readonly [name: string, value: string]>;
 
@@ -42,8 +42,12 @@ export async function decodeBody(bytes: Buffer, contentType: string): Promise<Bo
   // A multipart body has a `--boundary` line, followed by a `Content-…` header.
   const firstPart = /^--(.{1,100})\r?\ncontent-[\w-]{1,30}:/im.exec(text);
   const hasField = /^content-disposition: *form-data/im.test(text);
-  if (firstPart !== null && hasField && (firstPart.index === 0 || /^multipart\//i.test(contentType)))
-    return multipartForm(bytes, firstPart[1] ?? '');
+  if (firstPart !== null && hasField && (firstPart.index === 0 || /^multipart\//i.test(contentType))) {
+    // A script may declare no boundary, or another one than it uses.
+    const declared = declaredBoundary(contentType);
+    const isUsed = declared !== null && `\n${text}`.includes(`\n--${declared}\r\n`);
+    return multipartForm(bytes, isUsed ? declared : (firstPart[1] ?? null));
+  }
   if (text.includes('\0') && !isUtf8(bytes)) return { kind: 'refused', why: 'file' };
   return urlEncodedForm(text, contentType) ?? plainText(text);
 }
@@ -166,23 +170,25 @@ function percentDecoded(encoded: string, contentType: string): string {
 /** Browsers send an empty name if no file was chosen. */
 export const isFilePart = (_field?: string, _type?: string, filename = ''): boolean => filename !== '';
 
-/** Parses a form as `curl -F` sends it. */
-export function multipartForm(bytes: Buffer, boundary: string): Promise<Body> {
-  const badForm: Body = { kind: 'refused', why: 'bad-form' };
-  // Splitting at the boundaries gives one piece per field, plus one before and one after them.
-  if (bytes.toString().split(`--${boundary}`, MAX_FIELDS + 3).length > MAX_FIELDS + 2)
-    return Promise.resolve(badForm);
-  return new Promise<Body>((resolve, reject) => {
-    const form: Form[number][] = [];
-    new Busboy({
-      headers: { 'content-type': `multipart/form-data; boundary="${boundary}"` },
-      limits: { files: 0 },
-      isPartAFile: isFilePart,
-    })
-      .on('field', (name, value) => form.push([name, value]))
-      .on('filesLimit', () => resolve({ kind: 'refused', why: 'file' }))
-      .on('finish', () => resolve({ kind: 'form', form }))
-      .on('error', reject)
-      .end(bytes);
-  }).catch(() => badForm);
+/** Parses a form as `curl -F` sends it, up to its first file. */
+export async function multipartForm(bytes: Buffer, boundary: string | null): Promise<Body> {
+  const parser = createFormParser(boundary, { parts: MAX_FIELDS, fields: MAX_FIELDS, files: 0 }, isFilePart);
+  if (parser === null) return { kind: 'refused', why: 'bad-form' };
+
+  const form: Form[number][] = [];
+  let why: BodyFault = 'bad-form';
+  parser.on('field', (name, value) => form.push([name, value]));
+  const fileFound = new Promise<never>((_, reject) => {
+    parser.on('filesLimit', () => {
+      why = 'file';
+      reject(new Error('the form has a file'));
+    });
+  });
+
+  try {
+    await parseForm(parser, [bytes], fileFound);
+    return { kind: 'form', form };
+  } catch {
+    return { kind: 'refused', why };
+  }
 }

@@ -4,10 +4,13 @@
  */
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { rateLimitKey } from '../pipe/rate-limits.ts';
+import { hookKeyOf } from '../pipe/secret-hashes.ts';
 import { admits } from './admin/admin-guard.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { addMattermostRoutes } from './mattermost-api.ts';
-import { addSlackRoute, threadOfTs } from './slack-api.ts';
+import { addSlackRoute, threadOfTs, tokenInHead } from './slack-api.ts';
+import { boundWaitingBodies } from './waiting-bodies.ts';
 import { badForm, readWithFiles } from './webhook-bodies.ts';
 import { HookError, onHookError } from './webhook-errors.ts';
 import type { BodyFault } from './webhook-forms.ts';
@@ -34,14 +37,24 @@ export const isHookRequest = ({ routeOptions: { url = '' }, query }: FastifyRequ
 
 export function addHookRoutes(app: FastifyInstance, source: HookSource, addresses: ClientAddresses): void {
   const poster = new HookPoster(source, addresses);
-  for (const addRoutes of [addHookRoute, addSlackRoute, addMattermostRoutes])
-    void app.register((routes, _options, registered) => {
-      // The routes read the body themselves, because scripts send malformed JSON and wrong content types.
-      routes.removeAllContentTypeParsers();
-      routes.addContentTypeParser('*', (_request, _body, parsed) => parsed(null));
-      addRoutes(routes, poster);
-      registered();
+  void app.register((hooks, _options, registered) => {
+    // The routes read the body themselves, because scripts send malformed JSON and wrong content types.
+    hooks.removeAllContentTypeParsers();
+    hooks.addContentTypeParser('*', (_request, _body, parsed) => parsed(null));
+    boundWaitingBodies(hooks, {
+      webhookOf(request) {
+        const { code = tokenInHead(request) } = request.params as { readonly code?: string };
+        const key = hookKeyOf(code);
+        return code !== '' && source.views()?.hook(key) ? key : null;
+      },
+      addressOf: ({ raw }) => rateLimitKey(addresses.of(raw)),
     });
+
+    // Each API has its own error handler.
+    for (const addRoutes of [addHookRoute, addSlackRoute, addMattermostRoutes])
+      void hooks.register(async (routes) => addRoutes(routes, poster));
+    registered();
+  });
 }
 
 /**

@@ -1,0 +1,88 @@
+/* Bounds the memory that requests hold while they wait, for each sender and in total. */
+
+export interface ByteLimits {
+  readonly perOwner: number;
+  readonly total: number;
+}
+
+/** The bytes of one request or connection. */
+export interface Claim {
+  /** Sets the size. This may evict any claim that is not pinned, and this one even if it is. */
+  resize(bytes: number): void;
+  /** Set while an eviction would not free the memory. Other claims then cannot evict this one. */
+  isPinned: boolean;
+  /** Frees the bytes for good. */
+  release(): void;
+}
+
+interface Entry extends Claim {
+  bytes: number;
+  readonly onEvicted: () => void;
+}
+
+interface Share {
+  /** Oldest first. */
+  readonly entries: Set<Entry>;
+  bytes: number;
+}
+
+/**
+ * When a limit is exceeded, the owner with the most bytes loses its largest claim. So a flood displaces
+ * itself, and a small request gets through even if it has the same owner as a flood of large ones.
+ */
+export class ByteBudget {
+  readonly #limits: ByteLimits;
+  readonly #shares = new Map<string, Share>();
+  #bytes = 0;
+
+  constructor(limits: ByteLimits) {
+    this.#limits = limits;
+  }
+
+  /** Creates an empty claim. @param onEvicted must drop the bytes. The claim is already released. */
+  claim(owner: string, onEvicted: () => void): Claim {
+    const share = this.#shares.get(owner) ?? { entries: new Set(), bytes: 0 };
+    const setBytes = (bytes: number): void => {
+      share.bytes += bytes - entry.bytes;
+      this.#bytes += bytes - entry.bytes;
+      entry.bytes = bytes;
+    };
+    const entry: Entry = {
+      bytes: 0,
+      isPinned: false,
+      onEvicted,
+      resize: (bytes) => {
+        if (!share.entries.has(entry)) return;
+        setBytes(bytes);
+        this.#makeRoom(share, entry);
+      },
+      release: () => {
+        if (!share.entries.delete(entry)) return;
+        setBytes(0);
+        if (share.entries.size === 0) this.#shares.delete(owner);
+      },
+    };
+
+    share.entries.add(entry);
+    this.#shares.set(owner, share);
+    return entry;
+  }
+
+  /** The limits held before `grown` grew, so this ends at the latest when it has evicted that claim. */
+  #makeRoom(own: Share, grown: Entry): void {
+    const { perOwner, total } = this.#limits;
+    while (own.bytes > perOwner || this.#bytes > total) {
+      const shares = own.bytes > perOwner ? [own] : [...this.#shares.values()];
+      const evictable = ({ entries }: Share): Entry[] =>
+        [...entries].filter((entry) => !entry.isPinned || entry === grown);
+      const share = largestOf(shares.filter((it) => evictable(it).length > 0));
+      const victim = largestOf(evictable(share));
+      victim.release();
+      victim.onEvicted();
+    }
+  }
+}
+
+/** Returns the first of the largest. */
+const largestOf = <Sized extends { readonly bytes: number }>(all: readonly Sized[]): Sized =>
+  all.reduce((largest, other) => (other.bytes > largest.bytes ? other : largest));

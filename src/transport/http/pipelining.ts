@@ -1,0 +1,59 @@
+/*
+ * A client may send requests without waiting for the responses. Node would read and handle them all at once,
+ * so that one connection could hold a hundred bodies or open files. Here they are handled in order, and those
+ * that wait have a bound in bytes.
+ */
+
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import type { FastifyInstance } from 'fastify';
+import { rateLimitKey } from '../pipe/rate-limits.ts';
+import { ByteBudget, type Claim } from './byte-budget.ts';
+import { headBytes, unreadBytes } from './http-limits.ts';
+
+const WAITING_BYTES = { perOwner: 8 * 2 ** 20, total: 16 * 2 ** 20 };
+
+/** Node gives a response its socket when the responses before it have been sent. */
+const isWaiting = (response: ServerResponse): boolean => response.socket === null;
+
+/** Call this before other hooks are added. Over the bound, the connection with the most bytes is closed. */
+export function boundPipelining(app: FastifyInstance): void {
+  const budget = new ByteBudget(WAITING_BYTES);
+  const backlogs = new WeakMap<Socket, { readonly claim: Claim; bytes: number }>();
+
+  const addToBacklog = (socket: Socket, bytes: number): void => {
+    if (socket.destroyed) return;
+    let backlog = backlogs.get(socket);
+    if (backlog === undefined) {
+      const claim = budget.claim(rateLimitKey(socket.remoteAddress ?? ''), () => socket.destroy());
+      socket.once('close', () => claim.release());
+      backlog = { claim, bytes: 0 };
+      backlogs.set(socket, backlog);
+    }
+    backlog.bytes += bytes;
+    backlog.claim.resize(backlog.bytes);
+  };
+  const countWhileWaiting = (request: IncomingMessage, response?: ServerResponse): void => {
+    if (response !== undefined && !isWaiting(response)) return;
+    const { socket } = request;
+    const bytes = headBytes(request) + unreadBytes(request);
+    addToBacklog(socket, bytes);
+    response?.once('socket', () => addToBacklog(socket, -bytes));
+  };
+
+  // Requests that Node refuses by itself wait too: those over the limit per connection, and those with an
+  // unknown `Expect`.
+  app.server
+    .prependListener('request', countWhileWaiting)
+    .on('dropRequest', (request) => countWhileWaiting(request))
+    .on('checkExpectation', (request, response) => {
+      countWhileWaiting(request, response);
+      response.writeHead(417).end();
+    });
+
+  app.addHook('onRequest', (_request, { raw }, done) => {
+    // Node is still assigning the socket during the event, and would finish an immediate response twice.
+    if (isWaiting(raw)) raw.once('socket', () => process.nextTick(done));
+    else done();
+  });
+}

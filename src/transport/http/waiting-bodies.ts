@@ -1,0 +1,235 @@
+/*
+ * Bounds the memory and the time that requests to the webhooks' routes take. A request with a known code in
+ * its URL or header counts against its webhook. Any other counts against its address, because its body must
+ * be parsed to find a token. The two kinds share no limit and no queue, so a flood without a code cannot
+ * displace a webhook.
+ */
+
+import { setImmediate } from 'node:timers/promises';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { unlessStopped } from '../../base/unless-stopped.ts';
+import { Throttle } from '../../uploads/throttle.ts';
+import { ByteBudget, type ByteLimits, type Claim } from './byte-budget.ts';
+import { CODE_ACCEPTED, headBytes, unreadBytes } from './http-limits.ts';
+import { HookError } from './webhook-errors.ts';
+
+const MIB = 2 ** 20;
+
+interface LaneLimits extends ByteLimits {
+  /** A body up to this size is parsed at once. */
+  readonly unqueuedBytes: number;
+  /** The limit for parsing. It also leaves most iterations of the event loop to other work. */
+  readonly bytesPerSecond?: number;
+}
+
+/** One webhook's share fits its whole burst of posts at the largest size. */
+const WITH_CODE = { perOwner: 20 * MIB, total: 64 * MIB, unqueuedBytes: 2_000 };
+const WITHOUT_CODE = { perOwner: 4 * MIB, total: 16 * MIB, unqueuedBytes: 0, bytesPerSecond: 2 * MIB };
+
+/** The limit for bodies that are parsed but not yet answered. As objects, JSON takes up to 20 times more. */
+const MAX_PARSED_BYTES = 2 * MIB;
+/** An owner's larger bodies have their own queue, so that its ordinary messages do not wait behind them. */
+const ORDINARY_BODY_BYTES = 16 * 1_024;
+/** The memory of a `Buffer` besides its bytes. A body may arrive one byte at a time. */
+const CHUNK_OVERHEAD_BYTES = 256;
+
+/** A promise chain that gives each queued body of both lanes its own iteration of the event loop. */
+let lastTurn = Promise.resolve();
+
+interface Queued {
+  /** The key of its queue. */
+  readonly queue: string;
+  readonly bytes: number;
+  start(): void;
+}
+
+/** The budget of one kind of request, and the queues that take turns at parsing. */
+class Lane {
+  readonly budget: ByteBudget;
+  readonly #unqueuedBytes: number;
+  readonly #throttle: Throttle | null;
+  /** The first queue is next. */
+  readonly #queues = new Map<string, Set<Queued>>();
+  readonly #parsed = new Set<Queued>();
+  #parsedBytes = 0;
+  #isRunning = false;
+
+  constructor(limits: LaneLimits) {
+    this.budget = new ByteBudget(limits);
+    this.#unqueuedBytes = limits.unqueuedBytes;
+    this.#throttle = limits.bytesPerSecond === undefined ? null : new Throttle(limits.bytesPerSecond);
+  }
+
+  /** Starts a body in its turn. Call `remove` when it is evicted, or no longer in use. */
+  add(body: Queued): void {
+    if (body.bytes <= this.#unqueuedBytes) return body.start();
+    this.#queues.set(body.queue, (this.#queues.get(body.queue) ?? new Set<Queued>()).add(body));
+    void this.#run();
+  }
+
+  remove(body: Queued): void {
+    const queue = this.#queues.get(body.queue);
+    queue?.delete(body);
+    if (queue?.size === 0) this.#queues.delete(body.queue);
+
+    if (this.#parsed.delete(body)) this.#parsedBytes -= body.bytes;
+    void this.#run();
+  }
+
+  async #run(): Promise<void> {
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    while (this.#queues.size > 0 && this.#parsedBytes < MAX_PARSED_BYTES) {
+      await (lastTurn = lastTurn.then(() => setImmediate()));
+      const body = this.#takeNext();
+      if (body === undefined) break;
+
+      this.#parsed.add(body);
+      this.#parsedBytes += body.bytes;
+
+      // The route parses the body in microtasks, which all run before the next tick.
+      const startMs = performance.now();
+      body.start();
+      await new Promise((resolve) => process.nextTick(resolve));
+      await this.#throttle?.pace(body.bytes, performance.now() - startMs);
+    }
+    this.#isRunning = false;
+  }
+
+  /** Takes the oldest body of the first queue, which then moves to the end. */
+  #takeNext(): Queued | undefined {
+    for (const queue of this.#queues.values())
+      for (const body of queue) {
+        queue.delete(body);
+        this.#queues.delete(body.queue);
+        if (queue.size > 0) this.#queues.set(body.queue, queue);
+        return body;
+      }
+    return undefined;
+  }
+}
+
+const tooManyWaiting = (): HookError =>
+  new HookError('rate-limited', 'Nothing was done: too many requests are waiting at this node.');
+
+/**
+ * The memory of one request, from its arrival to its response. It can be evicted while its body is read,
+ * queued or streamed. At other times it waits for the cluster, which an eviction would not end.
+ */
+export class WaitingBody {
+  /** Rejects with a `HookError` if the request has to make room for others. */
+  readonly evicted: Promise<never>;
+  readonly #lane: Lane;
+  readonly #owner: string;
+  readonly #claim: Claim;
+  #bytes: number;
+  #queued: Queued | null = null;
+  #isEvicted = false;
+
+  /** @throws {HookError} if there is no room. */
+  constructor(lane: Lane, owner: string, { raw }: FastifyRequest) {
+    let reject: (error: HookError) => void;
+    this.evicted = new Promise((_, rejectEvicted) => (reject = rejectEvicted));
+    this.evicted.catch(() => undefined);
+    this.#lane = lane;
+    this.#owner = owner;
+    this.#claim = lane.budget.claim(owner, () => {
+      this.#isEvicted = true;
+      this.#leaveQueue();
+      reject(tooManyWaiting());
+    });
+
+    this.#bytes = headBytes(raw);
+    this.#claim.isPinned = true;
+    this.#claim.resize(this.#bytes + unreadBytes(raw));
+    if (this.#isEvicted) throw tooManyWaiting();
+  }
+
+  /** Reads chunks until they end or exceed `maxBytes`, and resolves when it is their turn to be parsed. */
+  async read(source: AsyncIterable<Buffer>, maxBytes: number): Promise<Buffer> {
+    this.#claim.isPinned = false;
+    this.#claim.resize(this.#bytes);
+
+    const chunks: Buffer[] = [];
+    let bytes = 0;
+    const iterator = source[Symbol.asyncIterator]();
+    const unlessEvicted = unlessStopped(this.evicted);
+    try {
+      while (bytes <= maxBytes && !this.#isEvicted) {
+        const next = await unlessEvicted(iterator.next());
+        if (next.done === true) break;
+        chunks.push(next.value);
+        bytes += next.value.length;
+        this.add(next.value.length + CHUNK_OVERHEAD_BYTES);
+      }
+    } finally {
+      // After an eviction, this waits for the chunk that was requested, which may never come.
+      iterator.return?.().catch(() => undefined);
+    }
+    if (this.#isEvicted) throw tooManyWaiting();
+
+    const queue = `${bytes > ORDINARY_BODY_BYTES ? 'large' : 'ordinary'} ${this.#owner}`;
+    await unlessEvicted(
+      new Promise<void>((start) => {
+        this.#queued = { queue, bytes, start };
+        this.#lane.add(this.#queued);
+      }),
+    );
+    this.#claim.isPinned = true;
+    return Buffer.concat(chunks);
+  }
+
+  /** The rest of the body is streamed. That may take long, so it must not hold up the queue. */
+  beginStreaming(): void {
+    this.#claim.isPinned = false;
+    this.#leaveQueue();
+  }
+
+  /** Counts more bytes that the request keeps in memory. */
+  add(bytes: number): void {
+    this.#bytes += bytes;
+    this.#claim.resize(this.#bytes);
+  }
+
+  release(): void {
+    this.#claim.release();
+    this.#leaveQueue();
+  }
+
+  #leaveQueue(): void {
+    if (this.#queued !== null) this.#lane.remove(this.#queued);
+    this.#queued = null;
+  }
+}
+
+const waitingBodies = new WeakMap<FastifyRequest, WaitingBody>();
+
+export function waitingBodyOf(request: FastifyRequest): WaitingBody {
+  const body = waitingBodies.get(request);
+  if (body === undefined) throw new Error('this route does not bound its waiting bodies');
+  return body;
+}
+
+export interface BodyOwners {
+  /** The key of the webhook whose code is in the URL or a header; null if this node knows none. */
+  webhookOf(request: FastifyRequest): string | null;
+  addressOf(request: FastifyRequest): string;
+}
+
+/** Gives each request to these routes a `WaitingBody`. */
+export function boundWaitingBodies(routes: FastifyInstance, owners: BodyOwners): void {
+  const withCode = new Lane(WITH_CODE);
+  const withoutCode = new Lane(WITHOUT_CODE);
+
+  routes.addHook('onRequest', async (request) => {
+    const webhook = owners.webhookOf(request);
+    const lane = webhook === null ? withoutCode : withCode;
+    waitingBodies.set(request, new WaitingBody(lane, webhook ?? owners.addressOf(request), request));
+    if (webhook !== null) routes.server.emit(CODE_ACCEPTED, request.socket);
+  });
+  // This runs even if the client has gone, and only then has the route let go of the body.
+  routes.addHook('onSend', (request, _reply, payload, done) => {
+    waitingBodies.get(request)?.release();
+    done(null, payload);
+  });
+}

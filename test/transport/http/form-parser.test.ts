@@ -1,0 +1,83 @@
+/* The work of parsing a multipart form is bounded, on every route that accepts one. */
+
+import { Dicer } from '@fastify/busboy';
+import fc from 'fast-check';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { declaredBoundary } from '../../../src/transport/http/form-parser.ts';
+import { multipartForm } from '../../../src/transport/http/webhook-forms.ts';
+import { randomRuns } from '../../support/test-depth.ts';
+import { CODE, FORM_TYPE, newTicket, startNode } from './flooded-node.ts';
+
+const field = (name: string, value: string, boundary = 'b'): string =>
+  `--${boundary}\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n${value}\r\n`;
+const FILE = field('file"; filename="a.txt', 'bytes');
+const BEARER = { authorization: `Bearer ${CODE}` };
+
+describe('a form of empty parts', () => {
+  afterEach(() => vi.restoreAllMocks());
+
+  it.each([
+    ['/hooks/', `/hooks/${CODE}`, 'b', '', 500_000, BEARER],
+    ['/hooks/, after a file', `/hooks/${CODE}`, 'b', FILE, 200_000, BEARER],
+    ['/hooks/, with backslashes', `/hooks/${CODE}`, '\\', field('a', 'b', '\\\\'), 200_000, BEARER],
+    ['/files', `/files?ticket=${newTicket()}`, 'b', '', 500_000, {}],
+    ['/api/v4/files', '/api/v4/files', 'b', '', 500_000, BEARER],
+    ["Slack's API, with backslashes", '/api/chat.postMessage', '\\', '', 260_000, {}],
+  ])('is refused after a few hundred parts on %s', async (_, path, boundary, start, bytes, headers) => {
+    const { post } = await startNode();
+    const emit = vi.spyOn(Dicer.prototype, 'emit');
+    const type = `multipart/form-data; boundary="${boundary.replace('\\', '\\\\')}"`;
+    const body = start + `\r\n--${boundary}`.repeat(bytes / 5);
+
+    // The node may close the connection before the client has sent everything.
+    const reply = await post(path, body, { ...headers, 'content-type': type }).catch(() => '400');
+    expect(reply).toMatch(/^400|invalid_arguments/);
+    expect(emit.mock.calls.filter(([event]) => event === 'part').length).toBeLessThan(700);
+  });
+
+  it('is not parsed behind the file on /files', async () => {
+    const { post } = await startNode();
+    const emit = vi.spyOn(Dicer.prototype, 'emit');
+    const body = `${FILE}--b${'\r\n--b'.repeat(5_000)}--`;
+
+    const reply = await post(`/files?ticket=${newTicket()}`, body, { 'content-type': FORM_TYPE });
+    expect(reply).toMatch(/^200 .*"bytes":5,/);
+    expect(emit.mock.calls.filter(([event]) => event === 'part').length).toBeLessThan(700);
+  });
+});
+
+describe('a form', () => {
+  it('on /files is refused when its epilogue exceeds the limit for a file', async () => {
+    const { open } = await startNode();
+    const body = `${FILE}--b--\r\n${'x'.repeat(3_100_000)}`;
+    const connection = await open(
+      `POST /files?ticket=${newTicket()} HTTP/1.1\r\nhost: localhost\r\ncontent-type: ${FORM_TYPE}\r\n` +
+        `transfer-encoding: chunked\r\n\r\n${body.length.toString(16)}\r\n${body}\r\n`,
+    );
+
+    await expect.poll(() => connection.received, { timeout: 60_000 }).toMatch(/^HTTP\/1.1 413/);
+  });
+
+  it.each([
+    [100, 'form'],
+    [101, 'refused'],
+  ])('with %i fields is read as %s', async (count, kind) => {
+    const body = `${field('a', 'x'.repeat(100)).repeat(count)}--b--\r\n`;
+    expect(await multipartForm(Buffer.from(body), 'b')).toMatchObject({ kind });
+  });
+
+  it('has the same fields wherever it is cut into pieces, with any boundary', async () => {
+    const text = fc.constantFrom('\r\n', '\r\n--', '-', 'é', 'x'.repeat(320), 'x'.repeat(970));
+    const values = fc.array(fc.array(text).map((texts) => texts.join('')));
+    const boundaries = fc.stringMatching(/^b[b"\\;= ]{0,8}b$/);
+    await fc.assert(
+      fc.asyncProperty(values, boundaries, async (sent, boundary) => {
+        const body = `${sent.map((value) => field('a', value, boundary)).join('')}--${boundary}--\r\n`;
+        const declared = declaredBoundary(`multipart/form-data; boundary=${JSON.stringify(boundary)}`);
+        const form = sent.map((value) => ['a', value]);
+        expect(await multipartForm(Buffer.from(body), declared)).toEqual({ kind: 'form', form });
+      }),
+      { numRuns: randomRuns(1_000) },
+    );
+  });
+});

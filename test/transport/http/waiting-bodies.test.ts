@@ -1,0 +1,153 @@
+/* Requests that wait have a bound in bytes, and a flood of them does not keep a webhook from posting. */
+
+import { once } from 'node:events';
+import { describe, expect, it } from 'vitest';
+import type { ExternalCommand, TaskDone } from '../../../src/transport/pipe/submissions.ts';
+import { until } from '../../support/until.ts';
+import {
+  CODE,
+  OTHER_CODE,
+  head,
+  isClosed,
+  startNode,
+  untilAtLeast,
+  type Connection,
+} from './flooded-node.ts';
+
+const LARGE = JSON.stringify({ text: 'x'.repeat(250_000) });
+const ALERT = JSON.stringify({ text: 'disk full '.repeat(300) });
+const from = (host: number): string => `x-forwarded-for: 192.0.2.${host}\r\n`;
+const unfinished = (path: string, headers = ''): string => head(path, LARGE.length + 1, headers) + LARGE;
+const isRefused = ({ received }: Connection): boolean => received.includes('too many requests are waiting');
+
+/** Posts with the code in each place that it can have. */
+async function expectPostsToWork({ post }: Awaited<ReturnType<typeof startNode>>): Promise<void> {
+  const bearer = { authorization: `Bearer ${CODE}` };
+  expect(await post(`/hooks/${CODE}`, LARGE)).toBe('200 ok');
+  expect(await post(`/api/chat.postMessage?token=${CODE}`, LARGE)).toMatch(/^200 {"ok":true/);
+  expect(await post('/api/chat.postMessage', LARGE, bearer)).toMatch(/^200 {"ok":true/);
+  expect(await post('/api/v4/posts', '{"message":"hi"}', bearer)).toMatch(/^201/);
+  expect(await post('/api/chat.postMessage', `token=${CODE}&text=hi`)).toMatch(/^200 {"ok":true/);
+}
+
+describe('bodies without a code', () => {
+  it('are bounded for each address, which can still post', async () => {
+    const node = await startNode();
+    const flood = await node.openMany(30, () => unfinished('/api/auth.test'));
+
+    await untilAtLeast(13, flood, isRefused);
+    expect(flood.find(isRefused)?.received).toMatch(/^HTTP\/1.1 429 .*retry-after: 1/s);
+    await expectPostsToWork(node);
+  });
+
+  it('are bounded in total', async () => {
+    const node = await startNode();
+    const flood = await node.openMany(80, (index) => unfinished('/api/auth.test', from(index % 10)));
+
+    await untilAtLeast(13, flood, isRefused);
+    await expectPostsToWork(node);
+  });
+
+  it.each([
+    ['the URL', head('/hooks/wrong', LARGE.length) + LARGE],
+    ['a header', head('/api/v4/posts', LARGE.length, 'authorization: Bearer wrong\r\n') + LARGE],
+    ['the body', `${head('/api/auth.test', 250_000)}${'token=wrong&a='.padEnd(250_000, 'x')}`],
+  ])('count while an unknown code in %s waits for the node to catch up', async (_, request) => {
+    const node = await startNode({}, { isCurrentWithin: () => new Promise(() => undefined) });
+    const flood = await node.openMany(45, () => request);
+
+    const isLimited = ({ received }: Connection): boolean => /^HTTP\/1.1 (429|503)/.test(received);
+    await untilAtLeast(13, flood, isLimited);
+    expect(await node.post(`/hooks/${CODE}`, ALERT)).toBe('200 ok');
+  });
+
+  it('free their bytes when they are answered, even if their clients have gone', async () => {
+    const pending: TaskDone[] = [];
+    const node = await startNode(
+      {},
+      { nodeCommands: { submit: (_command, done) => void pending.push(done) } },
+    );
+    const request = head('/api/chat.postMessage', 250_000) + `token=${CODE}&text=`.padEnd(250_000, 'x');
+
+    // These are more than may be parsed at a time.
+    for (let count = 0; count < 12; count += 1) {
+      const { socket } = await node.open(request);
+      const done = await until('the post is submitted', () => pending.shift());
+      await once(socket.end(), 'close');
+      done('done');
+    }
+    await node.open(request);
+    await until('another post is submitted', () => pending.length === 1);
+    expect(pending).toHaveLength(1);
+  });
+
+  it('do not close the connection of a webhook from the same address', async () => {
+    const { open, openMany } = await startNode({ maxConnections: 8 });
+    const webhook = await open(head(`/hooks/${CODE}`, 2, 'expect: 100-continue\r\n'));
+    await until('the request has arrived', () => webhook.received.includes('Continue'));
+
+    await untilAtLeast(13, await openMany(20, () => head('/api/auth.test', 2)), isClosed);
+    webhook.socket.write('hi');
+    await until('it is answered', () => webhook.received.endsWith('ok') || isClosed(webhook));
+    expect(webhook.received).toMatch(/ok$/);
+  });
+});
+
+describe('bodies with a code', () => {
+  it('are bounded for each webhook', async () => {
+    const node = await startNode();
+    const flood = await node.openMany(100, () => unfinished(`/hooks/${OTHER_CODE}`));
+
+    await untilAtLeast(15, flood, isRefused);
+    await expectPostsToWork(node);
+  });
+
+  it('are parsed only a few at a time while the cluster does not answer, and are then all posted', async () => {
+    const pending: TaskDone[] = [];
+    const node = await startNode(
+      {},
+      { nodeCommands: { submit: (_command, done) => void pending.push(done) } },
+    );
+    const replies = Promise.all(Array.from({ length: 20 }, () => node.post(`/hooks/${CODE}`, LARGE)));
+
+    for (let answered = 0; answered < 20; answered += 1) {
+      const done = await until('a post is submitted', () => pending.shift());
+      expect(pending.length).toBeLessThan(9);
+      done('done');
+    }
+    expect(new Set(await replies)).toEqual(new Set(['200 ok']));
+  });
+});
+
+describe('pipelined requests', () => {
+  it('are handled one at a time, in order', async () => {
+    const events: unknown[] = [];
+    const submit = (command: ExternalCommand, done: TaskDone): void => {
+      events.push(command.kind === 'post' ? command.text : '');
+      setImmediate(() => {
+        events.push('done');
+        done('done');
+      });
+    };
+    const { open } = await startNode({}, { nodeCommands: { submit } });
+
+    const connection = await open(['a', 'b', 'c'].map((text) => head(`/hooks/${CODE}`, 1) + text).join(''));
+    await until('all are answered', () => connection.received.split('200 OK').length === 4);
+    expect(events).toEqual(['a', 'done', 'b', 'done', 'c', 'done']);
+  });
+
+  it.each([
+    ['requests', ''],
+    ['requests that Node refuses', 'expect: nothing\r\n'],
+  ])('are bounded if they are small %s behind one that waits', async (_, headers) => {
+    const node = await startNode({}, { isCurrentWithin: () => new Promise(() => undefined) });
+    const small = head('/api/auth.test', 15_000, headers) + 'x'.repeat(15_000);
+    const flood = await node.openMany(8, () => head('/hooks/wrong', 0) + small.repeat(99));
+    const other = await node.open(head('/hooks/wrong', 0));
+
+    // The idle timeout would close the other connection too.
+    await untilAtLeast(3, flood, isClosed);
+    expect(await node.post(`/hooks/${CODE}`, ALERT)).toBe('200 ok');
+    expect(isClosed(other)).toBe(false);
+  });
+});
