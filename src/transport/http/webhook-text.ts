@@ -126,7 +126,10 @@ function textInMalformedJson(json: string): TextBody {
     return isCredential(name) ? '' : field;
   });
 
-  const mangled = Array.from(json.matchAll(MANGLED_FIELD), ([, name = '', value]) => [name, value] as const);
+  const mangled = Array.from(
+    json.matchAll(MANGLED_FIELD),
+    ([, name = '', value = '']) => [name, value] as const,
+  );
   return {
     kind: 'text',
     text,
