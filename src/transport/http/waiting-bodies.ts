@@ -1,8 +1,8 @@
 /*
  * Bounds the memory and the time that requests to the webhooks' routes take. A request with a known code in
- * its URL or header counts against its webhook. Any other counts against its address, because its body must
- * be parsed to find a token. The two kinds share no limit and no queue, so a flood without a code cannot
- * displace a webhook.
+ * its URL or header counts against its webhook. One with an unknown code waits for the node to catch up, and
+ * one with none must be parsed to find its token. Those count against their address. Each of the three kinds
+ * has its own lane, so a flood of one kind cannot displace the others.
  */
 
 import { setImmediate } from 'node:timers/promises';
@@ -33,7 +33,7 @@ const ORDINARY_BODY_BYTES = 16 * 1_024;
 /** The memory of a `Buffer` besides its bytes. A body may arrive one byte at a time. */
 const CHUNK_OVERHEAD_BYTES = 256;
 
-/** A promise chain that gives each queued body of both lanes its own iteration of the event loop. */
+/** A promise chain that gives each queued body of all lanes its own iteration of the event loop. */
 let lastTurn = Promise.resolve();
 
 interface Queued {
@@ -211,21 +211,28 @@ export function waitingBodyOf(request: FastifyRequest): WaitingBody {
 }
 
 export interface BodyOwners {
-  /** The key of the webhook whose code is in the URL or a header; null if this node knows none. */
-  webhookOf(request: FastifyRequest): string | null;
+  /** The code in the URL or a header. Empty if there is none. */
+  codeOf(request: FastifyRequest): string;
+  isKnown(code: string): boolean;
   addressOf(request: FastifyRequest): string;
 }
 
 /** Gives each request to these routes a `WaitingBody`. */
 export function boundWaitingBodies(routes: FastifyInstance, owners: BodyOwners): void {
   const withCode = new Lane(WITH_CODE);
+  const withUnknownCode = new Lane(WITHOUT_CODE);
   const withoutCode = new Lane(WITHOUT_CODE);
 
   routes.addHook('onRequest', async (request) => {
-    const webhook = owners.webhookOf(request);
-    const lane = webhook === null ? withoutCode : withCode;
-    waitingBodies.set(request, new WaitingBody(lane, webhook ?? owners.addressOf(request), request));
-    if (webhook !== null) routes.server.emit(CODE_ACCEPTED, request.socket);
+    const code = owners.codeOf(request);
+    if (code !== '' && owners.isKnown(code)) {
+      waitingBodies.set(request, new WaitingBody(withCode, code, request));
+      routes.server.emit(CODE_ACCEPTED, request.socket);
+      return;
+    }
+
+    const lane = code === '' ? withoutCode : withUnknownCode;
+    waitingBodies.set(request, new WaitingBody(lane, owners.addressOf(request), request));
   });
   // This runs even if the client has gone, and only then has the route let go of the body.
   routes.addHook('onSend', (request, _reply, payload, done) => {

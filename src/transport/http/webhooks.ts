@@ -42,11 +42,8 @@ export function addHookRoutes(app: FastifyInstance, source: HookSource, addresse
     hooks.removeAllContentTypeParsers();
     hooks.addContentTypeParser('*', (_request, _body, parsed) => parsed(null));
     boundWaitingBodies(hooks, {
-      webhookOf(request) {
-        const { code = tokenInHead(request) } = request.params as { readonly code?: string };
-        const key = hookKeyOf(code);
-        return code !== '' && source.views()?.hook(key) ? key : null;
-      },
+      codeOf: (request) => (request.params as { readonly code?: string }).code ?? tokenInHead(request),
+      isKnown: (code) => (source.views()?.hook(hookKeyOf(code)) ?? null) !== null,
       addressOf: ({ raw }) => rateLimitKey(addresses.of(raw)),
     });
 

@@ -56,9 +56,17 @@ describe('bodies without a code', () => {
     const node = await startNode({}, { isCurrentWithin: () => new Promise(() => undefined) });
     const flood = await node.openMany(45, () => request);
 
-    const isLimited = ({ received }: Connection): boolean => /^HTTP\/1.1 (429|503)/.test(received);
-    await untilAtLeast(13, flood, isLimited);
+    await untilAtLeast(13, flood, isRefused);
     expect(await node.post(`/hooks/${CODE}`, ALERT)).toBe('200 ok');
+  });
+
+  it('have room while unknown codes from several addresses wait for the node to catch up', async () => {
+    const node = await startNode({}, { isCurrentWithin: () => new Promise(() => undefined) });
+    const flood = await node.openMany(150, (index) => head('/hooks/wrong', 250_000, from(index % 5)));
+
+    await untilAtLeast(20, flood, isRefused);
+    const body = `token=${CODE}&text=`.padEnd(250_000, 'x');
+    expect(await node.post('/api/chat.postMessage', body)).toMatch(/^200 {"ok":true/);
   });
 
   it('free their bytes when they are answered, even if their clients have gone', async () => {
