@@ -1,8 +1,10 @@
 /* Requests that wait have a bound in bytes, and a flood of them does not keep a webhook from posting. */
 
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import type { ExternalCommand, TaskDone } from '../../../src/transport/pipe/submissions.ts';
+import { collectGarbage } from '../../support/heap.ts';
 import { until } from '../../support/until.ts';
 import {
   CODE,
@@ -142,6 +144,24 @@ describe('pipelined requests', () => {
     const connection = await open(['a', 'b', 'c'].map((text) => head(`/hooks/${CODE}`, 1) + text).join(''));
     await until('all are answered', () => connection.received.split('200 OK').length === 4);
     expect(events).toEqual(['a', 'done', 'b', 'done', 'c', 'done']);
+  });
+
+  it('are freed when their connection closes, although the request before them still waits', async () => {
+    const requests: WeakRef<object>[] = [];
+    const note = (event: unknown): void => void requests.push(new WeakRef(Object(event).request));
+    subscribe('http.server.request.start', note);
+    onTestFinished(() => void unsubscribe('http.server.request.start', note));
+    const catchUps: unknown[] = [];
+    const node = await startNode({}, { isCurrentWithin: () => new Promise((done) => catchUps.push(done)) });
+    const { socket } = await node.open(head('/hooks/wrong', 0).repeat(50));
+    await until('all have arrived', () => requests.length === 50 && catchUps.length === 1);
+
+    socket.destroy();
+    await until('they are collected', async () => {
+      await collectGarbage();
+      return requests.filter((request) => request.deref() !== undefined).length < 5;
+    });
+    expect(requests[0]?.deref()).toBeDefined();
   });
 
   it.each([
