@@ -1,5 +1,5 @@
 import type { AccountIndex, ConversationIndex, MessageId, NodeId } from '../ids.ts';
-import { blocksOf, type ConversationLimits } from '../state/conversation.ts';
+import { blocksOf, marksIn, type ConversationLimits } from '../state/conversation.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { findConversation, isRoomVisible } from '../state/conversation-tables.ts';
 import type { AppPassword } from '../state/people.ts';
@@ -45,6 +45,7 @@ import {
   resolveRoom,
   roomFor,
   roomCountFor,
+  roomIndexFor,
   roomNamesOf,
   roomsInSteps,
   shareRoom,
@@ -70,7 +71,7 @@ import {
   type OutsiderSummary,
   type HookSummary,
 } from './conversation-types.ts';
-import { isText } from '../state/messages/message-codec.ts';
+import { isText, type LineHead } from '../state/messages/message-codec.ts';
 
 /**
  * Read-only access to the current conversations, for the code that serves connections. It is a facade: most
@@ -269,6 +270,15 @@ export class ConversationViews {
   }
 
   /**
+   * How far the account has read a conversation; null if it does not take part. Unlike `marksByName`, it
+   * reads no history.
+   */
+  readUpTo(account: AccountIndex, conversation: string): MessageId | null {
+    const found = findConversation(this.#state, account, conversation);
+    return typeof found === 'string' ? null : (marksIn(found, account)?.readUpTo ?? null);
+  }
+
+  /**
    * Returns the conversation's first message at or after this time, even if the account may not see it. If
    * there is none, the result is above all IDs.
    */
@@ -298,6 +308,11 @@ export class ConversationViews {
   /** One room, by its current or previous name. Null if it does not exist or is hidden from the account. */
   room(account: AccountIndex, name: string): RoomSummary | null {
     return roomFor(this.#state, account, name);
+  }
+
+  /** The index of the room that `room` finds. Unlike a name, it never passes to another room. */
+  roomIndex(account: AccountIndex, name: string): ConversationIndex | null {
+    return roomIndexFor(this.#state, account, name);
   }
 
   /** The rooms that a typed name can mean, in any case and Unicode form. */
@@ -423,6 +438,12 @@ export class ConversationViews {
   /** Whether the account can see any of this line, if it exists. */
   seesLine(account: AccountIndex, id: MessageId): boolean {
     return this.#reader(account).head(id) !== undefined;
+  }
+
+  /** The indexes behind the names in a line. Null if the account does not see the line. */
+  originOf(account: AccountIndex, id: MessageId): Pick<LineHead, 'sender' | 'conversation'> | null {
+    const head = this.#reader(account).head(id);
+    return head === undefined ? null : { sender: head.sender, conversation: head.conversation };
   }
 
   /** The line with this ID as the account sees it, or null. */

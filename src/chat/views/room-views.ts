@@ -117,6 +117,15 @@ const roomsLike = ({ conversations }: ChatState, name: string): readonly Readonl
     return room?.kind === 'room' ? room : [];
   });
 
+export function roomIndexFor(
+  state: ChatState,
+  account: AccountIndex,
+  name: string,
+): ConversationIndex | null {
+  const room = roomNamed(state, name);
+  return room === null || summaryFor(state, room, account) === null ? null : room.index;
+}
+
 export function ownerOf(state: ChatState, account: AccountIndex, name: string): string | null {
   const room = roomNamed(state, name);
   if (room === null || summaryFor(state, room, account) === null) return null;

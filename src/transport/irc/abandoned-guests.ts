@@ -39,8 +39,8 @@ const MAX_DELETIONS_PER_SCAN = 50;
 /** Finds the accounts of guests who have disconnected, by scanning all accounts in batches. */
 export class AbandonedGuests {
   readonly #chat: ChatViews;
-  /** When each guest's account was first seen without a connection. */
-  readonly #offlineSince = new Map<string, number>();
+  /** When each guest's account was first seen without a connection. Another account may take its name. */
+  readonly #offlineSince = new Map<string, { readonly account: AccountIndex; readonly sinceMs: number }>();
   #nextNameIndex = 0;
 
   constructor(chat: ChatViews) {
@@ -51,8 +51,8 @@ export class AbandonedGuests {
   scan(nowMs: number): readonly string[] {
     this.#scanNextBatch(nowMs);
     const due: string[] = [];
-    for (const [name, sinceMs] of this.#offlineSince)
-      if (this.#offlineAccountWithoutPassword(name) === null) this.#offlineSince.delete(name);
+    for (const [name, { account, sinceMs }] of this.#offlineSince)
+      if (this.#offlineAccountWithoutPassword(name) !== account) this.#offlineSince.delete(name);
       else if (nowMs - sinceMs >= GRACE_PERIOD_MS && due.length < MAX_DELETIONS_PER_SCAN) due.push(name);
     return due;
   }
@@ -67,7 +67,8 @@ export class AbandonedGuests {
         name === undefined || this.#offlineSince.has(name) ? null : this.#offlineAccountWithoutPassword(name);
       if (name === undefined || account === null) continue;
       hashesLeft -= 1;
-      if (guestClientKeyOf(this.#chat, name, account) !== null) this.#offlineSince.set(name, nowMs);
+      if (guestClientKeyOf(this.#chat, name, account) !== null)
+        this.#offlineSince.set(name, { account, sinceMs: nowMs });
     }
     if (this.#nextNameIndex >= names.length) this.#nextNameIndex = 0;
   }

@@ -139,14 +139,14 @@ function announceNick(session: IrcSession, formerMask: string): void {
  */
 export function recordQuit(
   session: IrcSession,
-  { name, isGuest }: Person,
+  { name, index, isGuest }: Person,
   reason: string,
   callback?: () => void,
 ): void {
   const { guestList, localClients, clock, otherNodes } = session.context;
   const profile = profileOf(session, name);
   const realName = profile === null ? name : realNameOf(session, profile);
-  const departure = { name, user: session.userOf(name), realName, why: reason };
+  const departure = { name, account: index, user: session.userOf(name), realName, why: reason };
   const atMs = clock.wallTimeMs();
   if (isGuest) {
     guestList.leave({ ...departure, atMs });

@@ -12,9 +12,10 @@ import { withAbsoluteFileAddress, plainFileText } from '../../chat/text/file-add
 import { roomEventIn, type RoomEvent } from '../../chat/text/room-events.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import { isSameName, timeTag } from './irc-context.ts';
-import { actions } from './guest-list.ts';
+import { guestNamed } from './guest-list.ts';
 import { firstCharacters, textCapacity, toIrc, toMultiline, type ServerLine } from './irc-line.ts';
 import { CONCATENATED, MULTILINE } from './ircv3.ts';
+import { actions, reasonFor } from './reasons.ts';
 import type { IrcSession } from './session.ts';
 import type { PublicProfile } from '../../chat/views/people-views.ts';
 import { idOfName } from '../../chat/state/people.ts';
@@ -104,17 +105,14 @@ export function conversationLines(session: IrcSession, stored: Line): readonly S
       return [{ tags: tagsOf(session, line), command: 'NOTICE', params: [target, `${from} ${text}`] }];
     case 'invitation':
       return session.isMe(from) ? [] : eventLines('INVITE', session.nick, text);
-    case 'deletion':
+    case 'deletion': {
       if (!capabilities.has('draft/message-redaction')) return [];
-      return [
-        {
-          tags: tagsOf(session, line),
-          // If a room operator deleted the message, `text` holds that operator's name.
-          source: session.maskOf(text === '' ? from : text),
-          command: 'REDACT',
-          params: [target, `${about}`, ...[session.reasonFor(actions.deleted(about))].filter(Boolean)],
-        },
-      ];
+      // If a room operator deleted the message, `text` holds that operator's name.
+      const name = text === '' ? from : text;
+      const why = reasonFor(session, { name, line: line.id }, actions.deleted(about));
+      const params = why === '' ? [target, `${about}`] : [target, `${about}`, why];
+      return [{ tags: tagsOf(session, line), source: session.maskOf(name), command: 'REDACT', params }];
+    }
     case 'deleted':
     case 'removal':
       return [];
@@ -257,7 +255,7 @@ export function awayText({ away, isOnline }: PublicProfile): string | null {
  * names. A guest falls back to the one from `USER`.
  */
 export const realNameOf = ({ context }: IrcSession, { name, displayName }: PublicProfile): string =>
-  displayName === '' ? (context.guestList.guest(name)?.realName ?? name) : displayName;
+  displayName === '' ? (guestNamed(context, name)?.realName ?? name) : displayName;
 
 /** The number of messages whose reactions are cached, in order to detect which reaction has changed. */
 /** The bound for each connection. It fits one message with the most reactions, or hundreds of usual ones. */

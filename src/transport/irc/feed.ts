@@ -261,7 +261,7 @@ export class Feed {
           : [];
       case 'removal':
         // This user was removed from the room in `text`, by the room operator in `from`.
-        if (conversation === from) rooms.left(text, from);
+        if (conversation === from) rooms.left(text, { name: from, line: line.id });
         return lines;
       case 'joined': {
         if (session.isMe(from)) {
@@ -278,7 +278,7 @@ export class Feed {
       case 'left':
         return [...rooms.departureLines(line, lines), ...rooms.newOwnerLines(conversation)];
       case 'topic':
-        session.context.topics.record(line);
+        session.context.topics.record(session, line.id);
         return lines;
       case 'owner':
         // Only records the new owner, because `lines` already has the `MODE +o`.
@@ -287,7 +287,7 @@ export class Feed {
       case 'room': {
         const roomEvent = roomEventIn(text);
         if (roomEvent?.kind !== 'renamed') return lines;
-        rooms.renamed(roomEvent.from, from);
+        rooms.renamed(roomEvent.from, { name: from, line: line.id });
         return [];
       }
       default:

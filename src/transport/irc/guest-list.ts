@@ -1,4 +1,7 @@
 import { BoundedCache } from '../../base/caches.ts';
+import type { AccountIndex } from '../../chat/ids.ts';
+import { idOfName } from '../../chat/state/people.ts';
+import type { IrcContext } from './irc-context.ts';
 
 /**
  * The names that a guest (a client with a temporary account) sent in `NICK` and `USER`. Regular accounts use
@@ -6,6 +9,8 @@ import { BoundedCache } from '../../base/caches.ts';
  */
 export interface Guest {
   readonly name: string;
+  /** The account's index, as another account can take the name. Nodes before 0.7.1 do not send it. */
+  readonly account?: number | undefined;
   readonly user: string;
   readonly realName: string;
 }
@@ -17,13 +22,12 @@ interface Departure extends Guest {
   readonly why: string;
 }
 
-/** Builds the keys under which reasons for actions are cached. The chat does not store reasons. */
-export const actions = {
-  /** Covers both a part and a kick. */
-  leaves: (name: string, room: string): string => `leaves ${name} ${room}`.toLowerCase(),
-  renamed: (room: string): string => `renamed ${room}`.toLowerCase(),
-  deleted: (id: number): string => `deleted ${id}`,
-} as const;
+/** The reason for an action. It is given before the action, whose line therefore has an ID above `after`. */
+interface Reason {
+  readonly why: string;
+  readonly atMs: number;
+  readonly after: number;
+}
 
 /** The bound of the guests, and of the quits. Each fits over 10,000 usual ones. */
 const MAX_BYTES = 6 * 2 ** 20;
@@ -42,19 +46,15 @@ const bytesOf = (entry: object): number => 300 + 2 * JSON.stringify(entry).lengt
 export class GuestList {
   readonly #guests = new BoundedCache<string, Guest>('IRC guests', MAX_BYTES, bytesOf);
   #pastGuests: readonly Departure[] = [];
-  /** The last quit of each account. */
-  readonly #quits = new BoundedCache<string, Departure>('IRC quits', MAX_BYTES, bytesOf);
-  readonly #reasons = new BoundedCache<string, Pick<Departure, 'why' | 'atMs'>>(
-    'IRC reasons',
-    2 ** 18,
-    bytesOf,
-  );
+  /** The last quit of each account, by its index. */
+  readonly #quits = new BoundedCache<number, Departure>('IRC quits', MAX_BYTES, bytesOf);
+  readonly #reasons = new BoundedCache<string, Reason>('IRC reasons', 2 ** 18, bytesOf);
 
   enter(guest: Guest): void {
     this.#guests.set(structuredClone(guest.name.toLowerCase()), structuredClone(guest));
   }
 
-  /** Returns the guest with this name, or undefined if the name is not a guest's. */
+  /** Returns the last guest that entered with this name. Its account may be gone, which `guestNamed` checks. */
   guest(name: string): Guest | undefined {
     return this.#guests.get(name.toLowerCase());
   }
@@ -72,23 +72,28 @@ export class GuestList {
 
   /** Records that an account's client has quit. */
   quit(person: Departure): void {
-    this.#quits.set(structuredClone(person.name.toLowerCase()), structuredClone(person));
+    if (person.account !== undefined) this.#quits.set(person.account, structuredClone(person));
   }
 
   /**
-   * Records the reason for an action that is about to happen. An empty reason clears it. @param action a key
-   * from `actions`. @returns whether anything changed, so that other nodes must be notified.
+   * Records the reason for an action that is about to happen. An empty reason clears it.
+   * @param after the ID of the newest line so far.
+   * @returns whether anything changed, so that other nodes must be notified.
    */
-  setReason(action: string, why: string, atMs: number): boolean {
-    if (why === '') return this.#reasons.delete(action);
-    this.#reasons.set(action, { why: structuredClone(why), atMs });
+  setReason(key: string, why: string, atMs: number, after = 0): boolean {
+    if (why === '') return this.#reasons.delete(key);
+    this.#reasons.set(key, { why: structuredClone(why), atMs, after });
     return true;
   }
 
-  /** Returns the reason recently given for an action, or an empty string. */
-  reasonFor(action: string, nowMs: number): string {
-    const reason = this.#reasons.get(action);
-    return reason !== undefined && nowMs - reason.atMs < REASON_TTL_MS ? reason.why : '';
+  /**
+   * Returns the reason recently given for an action, or an empty string. A `line` that is older than the
+   * reason gets none, because it may be from an earlier account with the same name.
+   */
+  reasonFor(key: string, nowMs: number, line = Infinity): string {
+    const reason = this.#reasons.get(key);
+    if (reason === undefined || line <= reason.after) return '';
+    return nowMs - reason.atMs < REASON_TTL_MS ? reason.why : '';
   }
 
   /** Returns the past guests with this name, the most recent first. */
@@ -98,7 +103,22 @@ export class GuestList {
   }
 
   /** The last quit of one of this account's clients. */
-  lastQuit(name: string): Departure | undefined {
-    return this.#quits.get(name.toLowerCase());
+  lastQuit(account: AccountIndex): Departure | undefined {
+    return this.#quits.get(account);
   }
+}
+
+/**
+ * Returns the guest that has this name now. A guest whose node crashed stays on the list after its account is
+ * deleted, and another account may have the name by now.
+ */
+export function guestNamed({ guestList, chat }: IrcContext, name: string): Guest | undefined {
+  const guest = guestList.guest(name);
+  if (guest === undefined) return undefined;
+
+  const owner = chat.credentialById(idOfName(name));
+  // Without an index, any account that has no password may be this guest.
+  const isCurrent =
+    guest.account === undefined ? owner?.passwordHash === null : owner?.account === guest.account;
+  return isCurrent ? guest : undefined;
 }

@@ -1,3 +1,5 @@
+import type { AccountIndex } from '../../chat/ids.ts';
+import { idOfName } from '../../chat/state/people.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { PipeClock } from '../pipe/pipe-context.ts';
 import type { GuestList } from './guest-list.ts';
@@ -40,6 +42,10 @@ export const HOST = 'conclave';
 export const NETWORK = 'Conclave';
 
 export const isSameName = (one: string, other: string): boolean => one.toLowerCase() === other.toLowerCase();
+
+/** The account that has this name now. Unlike the name, its index never passes to another account. */
+export const accountNamed = (chat: ChatViews, name: string): AccountIndex | undefined =>
+  chat.credentialById(idOfName(name))?.account;
 
 /** Formats a time for the IRCv3 `time` tag. */
 export const timeTag = (timeMs: number): string => new Date(timeMs).toISOString();

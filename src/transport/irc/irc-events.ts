@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { IrcContext } from './irc-context.ts';
+import { raiseReadMark } from './read-marks.ts';
 
 /*
  * IRC-only events that the chat does not store, such as the reason for a kick. Nodes exchange them outside
@@ -7,18 +8,22 @@ import type { IrcContext } from './irc-context.ts';
  */
 
 const text = z.string().max(1_000);
+/** A number that nodes before 0.7.1 do not send: the index of an account or a room, or the ID of a line. */
+const addedNumber = z.number().optional();
+const person = { name: text, account: addedNumber, user: text, realName: text };
 const IrcEventSchema = z.discriminatedUnion('kind', [
   /**
    * The reason (`why`) for an upcoming action, such as a kick. `deed` is the key of that action; nodes of
-   * other releases depend on this field name. The reason is empty if none was given.
+   * other releases depend on this field name. The reason is empty if none was given. `after` is the newest
+   * line before the action.
    */
-  z.object({ kind: z.literal('why'), deed: text, why: text }),
+  z.object({ kind: z.literal('why'), deed: text, why: text, after: addedNumber }),
   /** A guest has connected (`guest`) or left (`gone`). A guest is a temporary account without a password. */
-  z.object({ kind: z.literal('guest'), name: text, user: text, realName: text }),
-  z.object({ kind: z.literal('gone'), name: text, user: text, realName: text, why: text }),
+  z.object({ kind: z.literal('guest'), ...person }),
+  z.object({ kind: z.literal('gone'), ...person, why: text }),
   /** An account's client has quit. */
-  z.object({ kind: z.literal('quit'), name: text, user: text, realName: text, why: text }),
-  z.object({ kind: z.literal('invited'), by: text, name: text, room: text }),
+  z.object({ kind: z.literal('quit'), ...person, why: text }),
+  z.object({ kind: z.literal('invited'), by: text, name: text, room: text, roomIndex: addedNumber }),
   /** A guest has registered a permanent account. */
   z.object({ kind: z.literal('account'), name: text }),
   /** A user has read a conversation up to this time. */
@@ -28,15 +33,13 @@ const IrcEventSchema = z.discriminatedUnion('kind', [
 export type IrcEvent = Readonly<z.infer<typeof IrcEventSchema>>;
 
 /** Applies events from another node. Unknown events from newer releases are ignored. */
-export function applyIrcEvents(
-  { guestList, localClients, readMarks, clock }: IrcContext,
-  body: string,
-): void {
+export function applyIrcEvents(context: IrcContext, body: string): void {
+  const { guestList, localClients, clock } = context;
   const atMs = clock.wallTimeMs();
   for (const ircEvent of parseIrcEvents(body))
     switch (ircEvent.kind) {
       case 'why':
-        guestList.setReason(ircEvent.deed, ircEvent.why, atMs);
+        guestList.setReason(ircEvent.deed, ircEvent.why, atMs, ircEvent.after);
         break;
       case 'guest':
         guestList.enter(ircEvent);
@@ -56,7 +59,7 @@ export function applyIrcEvents(
         localClients.notifyRegistered(ircEvent.name);
         break;
       case 'read':
-        readMarks.raise(ircEvent.account, ircEvent.conversation, ircEvent.timeMs);
+        raiseReadMark(context, ircEvent.account, ircEvent.conversation, ircEvent.timeMs);
         localClients.notifyReadMark(ircEvent.account, ircEvent.conversation);
         break;
       default:

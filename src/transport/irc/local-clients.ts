@@ -1,5 +1,6 @@
 import type { IrcSession } from './session.ts';
 import { isSameName } from './irc-context.ts';
+import type { IrcEvent } from './irc-events.ts';
 
 /**
  * This node's IRC clients. It passes on events that the chat reports only to the users involved, such as an
@@ -17,18 +18,14 @@ export class LocalClients {
   }
 
   /** Notifies the room's members that have `invite-notify`. */
-  notifyInvited({
-    by,
-    name,
-    room,
-  }: {
-    readonly by: string;
-    readonly name: string;
-    readonly room: string;
-  }): void {
-    for (const session of this.#othersWith('invite-notify', by))
-      if (!isSameName(session.nick, name) && session.rooms.has(room))
+  notifyInvited({ by, name, room, roomIndex }: Omit<Extract<IrcEvent, { kind: 'invited' }>, 'kind'>): void {
+    for (const session of this.#othersWith('invite-notify', by)) {
+      // A slow client may still be in an earlier room of this name. Nodes before 0.7.1 send only the name.
+      const joined = session.rooms.indexOf(room);
+      const isMember = joined !== undefined && (roomIndex === undefined || roomIndex === joined);
+      if (isMember && !isSameName(session.nick, name))
         session.write({ source: session.maskOf(by), command: 'INVITE', params: [name, room] });
+    }
   }
 
   /** Notifies the clients that have `account-notify` that a guest has registered a permanent account. */

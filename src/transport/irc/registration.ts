@@ -279,7 +279,7 @@ export class Registration {
     session.person = { name: nick, index, isGuest: true };
     this.receivedUpTo = session.views.last;
     const { user = '', realName = '' } = this.#user ?? {};
-    const guest = { name: nick, user: user || nick, realName: realName || nick };
+    const guest = { name: nick, account: index, user: user || nick, realName: realName || nick };
     context.guestList.enter(guest);
     yield* wait<void>((done) => session.notifyOtherNodes({ kind: 'guest', ...guest }, done));
     return created;

@@ -6,12 +6,14 @@
  * 731 report monitored users as online and offline.
  */
 
+import type { ConversationIndex } from '../../chat/ids.ts';
 import type { Line, MemberSummary, RoomSummary } from '../../chat/views/conversation-types.ts';
 import { NO_REASON, accountOf, awayText, nickOf, profileOf, realNameOf } from './conversation-lines.ts';
 import { isSameName, timeTag } from './irc-context.ts';
-import { actions } from './guest-list.ts';
 import { wrapWords, type ServerLine } from './irc-line.ts';
 import { readView, type Steps } from './commands/command.ts';
+import { findReadMark } from './read-marks.ts';
+import { actions, reasonFor, type Actor } from './reasons.ts';
 import type { IrcSession } from './session.ts';
 import { idOfName } from '../../chat/state/people.ts';
 
@@ -24,6 +26,7 @@ const MAX_QUIT_NAMES = 100;
 /** A room's name and owner, as last sent to the client. */
 interface JoinedRoom {
   readonly name: string;
+  readonly index: ConversationIndex;
   readonly owner: string | null;
 }
 
@@ -45,6 +48,11 @@ export class RoomList {
 
   has(name: string): boolean {
     return this.#joined.has(name.toLowerCase());
+  }
+
+  /** The index of the room that the client has joined under this name. */
+  indexOf(name: string): ConversationIndex | undefined {
+    return this.#joined.get(name.toLowerCase())?.index;
   }
 
   get all(): readonly string[] {
@@ -91,6 +99,10 @@ export class RoomList {
 
   /** Sends a JOIN for a room that the account has joined, unless the client already has it. */
   joined(name: string): void {
+    // The account may have left an earlier room of this name since the last refresh.
+    const { views, account } = this.#session;
+    if (this.has(name) && this.indexOf(name) !== views.roomIndex(account, name)) this.left(name, null);
+
     const room = this.has(name) ? null : this.find(name);
     if (room !== null && (room.role === 'owner' || room.role === 'member')) this.#join(room);
   }
@@ -107,7 +119,7 @@ export class RoomList {
   #goneOrRenamed(name: string): void {
     const room = this.find(name);
     if (room !== null && room.role !== 'none' && room.role !== 'invited')
-      this.renamed(name, this.#session.nick);
+      this.renamed(name, { name: this.#session.nick });
     else this.left(name, null);
   }
 
@@ -115,15 +127,18 @@ export class RoomList {
    * Sends a PART or KICK for a room that the account is no longer in. `by` is the user who removed it, or
    * null if it left.
    */
-  left(name: string, by: string | null): void {
-    if (!this.#joined.delete(name.toLowerCase())) return;
+  left(name: string, by: Actor | null): void {
+    const room = this.indexOf(name);
+    if (room === undefined) return;
+    this.#joined.delete(name.toLowerCase());
+
     const { nick, mask } = this.#session;
-    const why = this.#session.reasonFor(actions.leaves(nick, name));
+    const why = reasonFor(this.#session, by ?? { name: nick }, actions.leaves(nick, room));
     this.#session.answer(
       by === null
         ? { source: mask, command: 'PART', params: why === '' ? [name] : [name, why] }
         : {
-            source: this.#session.maskOf(by),
+            source: this.#session.maskOf(by.name),
             command: 'KICK',
             params: [name, nick, why === '' ? NO_REASON : why],
           },
@@ -134,17 +149,17 @@ export class RoomList {
    * Sends a `RENAME` for a renamed room. Clients without that capability get a PART for the old name and a
    * JOIN for the new one.
    */
-  renamed(oldName: string, by: string): void {
+  renamed(oldName: string, by: Actor): void {
     const session = this.#session;
     const room = this.find(oldName);
     const known = this.#joined.get(oldName.toLowerCase());
     if (room === null || known === undefined || known.name === room.name) return;
-    const why = session.reasonFor(actions.renamed(oldName));
+    const why = reasonFor(session, by, actions.renamed(known.index));
     if (session.capabilities.has('draft/channel-rename')) {
       this.#joined.delete(oldName.toLowerCase());
       this.#record(room);
       session.answer({
-        source: this.#session.maskOf(by),
+        source: this.#session.maskOf(by.name),
         command: 'RENAME',
         params: [oldName, room.name, why],
       });
@@ -155,7 +170,7 @@ export class RoomList {
       this.#record(room);
       return;
     }
-    const partMessage = why === '' ? `renamed to ${room.name} by ${by}` : why;
+    const partMessage = why === '' ? `renamed to ${room.name} by ${by.name}` : why;
     session.answer({ source: session.mask, command: 'PART', params: [oldName, partMessage] });
     this.#join(room);
   }
@@ -164,25 +179,30 @@ export class RoomList {
    * Returns the IRC lines for another user leaving a room. `lines` is the default. A deleted account leaves
    * all rooms, which is one `QUIT` in IRC.
    */
-  departureLines({ from, text, conversation }: Line, lines: readonly ServerLine[]): readonly ServerLine[] {
+  departureLines(left: Line, lines: readonly ServerLine[]): readonly ServerLine[] {
+    const { id, from, text, conversation } = left;
     const key = from.toLowerCase();
-    const reason = this.#session.reasonFor(actions.leaves(from, conversation));
-    const linesWithReason = reason === '' ? lines : lines.map((line) => withReason(line, reason));
+
     // A removed user's line has the room operator's name in `text`, and stays a KICK.
+    const actor = { name: text === '' ? from : text, line: id };
+    const room = this.indexOf(conversation);
+    const reason = room === undefined ? '' : reasonFor(this.#session, actor, actions.leaves(from, room));
+    const linesWithReason = reason === '' ? lines : lines.map((line) => withReason(line, reason));
     if (text !== '') return linesWithReason;
     if (this.#quitSentFor.has(key)) return [];
     const accountExists = profileOf(this.#session, from) !== null;
     if (accountExists) return linesWithReason;
     if (this.#quitSentFor.size >= MAX_QUIT_NAMES) this.#quitSentFor.clear();
     this.#quitSentFor.add(key);
-    const why = this.#session.context.guestList.pastGuests(from)[0]?.why ?? 'the account was deleted';
-    return [
-      {
-        source: this.#session.maskOf(from),
-        command: 'QUIT',
-        params: [why],
-      },
-    ];
+    return [{ source: this.#session.maskOf(from), command: 'QUIT', params: [this.#quitMessageOf(left)] }];
+  }
+
+  /** The quit message for a deleted account's departure. Earlier guests may have had the same name. */
+  #quitMessageOf({ id, from }: Line): string {
+    const { views, account, context } = this.#session;
+    const sender = views.originOf(account, id)?.sender ?? null;
+    const guest = context.guestList.pastGuests(from).find((past) => past.account === sender);
+    return guest?.why ?? 'the account was deleted';
   }
 
   /** Records that a deleted account's name is in use again, so that its next deletion produces a QUIT. */
@@ -195,7 +215,7 @@ export class RoomList {
     const known = this.#joined.get(name.toLowerCase());
     const owner = known === undefined ? null : this.#ownerOf(name);
     if (known === undefined || owner === null || owner === known.owner) return [];
-    this.#record(known);
+    this.#joined.set(name.toLowerCase(), { ...known, owner });
     return [{ command: 'MODE', params: [known.name, '+o', owner] }];
   }
 
@@ -222,8 +242,9 @@ export class RoomList {
       yield* this.names(room.name);
   }
 
-  #record({ name }: { readonly name: string }): void {
-    this.#joined.set(name.toLowerCase(), { name, owner: this.#ownerOf(name) });
+  #record({ name }: RoomSummary): void {
+    const index = this.#session.views.roomIndex(this.#session.account, name);
+    if (index !== null) this.#joined.set(name.toLowerCase(), { name, index, owner: this.#ownerOf(name) });
   }
 
   #ownerOf(name: string): string | null {
@@ -273,7 +294,7 @@ export class RoomList {
 
   #readMarkLine(name: string): ServerLine {
     const { context, feed, nick } = this.#session;
-    const readMs = Math.max(feed.readTimeOf(name), context.readMarks.find(nick, name));
+    const readMs = Math.max(feed.readTimeOf(name), findReadMark(context, nick, name));
     return { command: 'MARKREAD', params: [name, readMs === 0 ? '*' : `timestamp=${timeTag(readMs)}`] };
   }
 

@@ -15,12 +15,12 @@ import { Capabilities, MultilineInput, Responses } from './ircv3.ts';
 import { ChatLinks, handlePush, type ChatReply } from './chat-link.ts';
 import { dispatch } from './commands/index.ts';
 import { Feed } from './feed.ts';
+import { guestNamed } from './guest-list.ts';
 import { HOST, isSameName, type IrcContext } from './irc-context.ts';
 import type { IrcEvent } from './irc-events.ts';
 import {
   LineReader,
   formatIrcLine,
-  fromIrc,
   parseIrcLine,
   type IrcLine,
   type ReadLine,
@@ -448,18 +448,6 @@ export class IrcSession {
     return this.maskOf(this.nick);
   }
 
-  /**
-   * Sends the reason for an upcoming action, such as a kick, to all nodes, and then calls back. The client's
-   * next command waits. `deed` is the action's field name on the wire.
-   */
-  shareReason(action: string, text: string, callback: () => void): void {
-    const { guestList, clock } = this.context;
-    const why = fromIrc(text) ?? '';
-    if (guestList.setReason(action, why, clock.wallTimeMs()))
-      this.notifyOtherNodes({ kind: 'why', deed: action, why }, callback);
-    else callback();
-  }
-
   /** Notifies the other nodes, and then calls back. The client's next command waits. */
   notifyOtherNodes(ircEvent: IrcEvent, callback: () => void): void {
     // `broadcast` calls back synchronously if there is no node to wait for. A later callback goes through
@@ -475,11 +463,6 @@ export class IrcSession {
     isSynchronous = false;
   }
 
-  /** Returns the reason that `shareReason` recently recorded for an action, or an empty string. */
-  reasonFor(action: string): string {
-    return this.context.guestList.reasonFor(action, this.context.clock.wallTimeMs());
-  }
-
   /**
    * Returns a hostmask such as `ann!ann@conclave`. All nodes agree on it, as bots recognize their owner by
    * it. A name with a space, such as `an operator`, is no nick and maps to the server's name.
@@ -489,7 +472,7 @@ export class IrcSession {
   }
 
   userOf(name: string): string {
-    return this.context.guestList.guest(name)?.user ?? name;
+    return guestNamed(this.context, name)?.user ?? name;
   }
 
   isMe(name: string): boolean {

@@ -1,69 +1,87 @@
 import { BoundedCache } from '../../base/caches.ts';
 import type { Pause } from '../../base/cold-store.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
-import type { MessageId } from '../../chat/ids.ts';
+import type { ConversationIndex, MessageId } from '../../chat/ids.ts';
 import { readView } from './commands/command.ts';
 import type { IrcSession } from './session.ts';
 
 /** How many lines of a room's history (messages and events) are searched for the one that set its topic. */
 const MAX_LINES = 500;
 const PAGE_SIZE = 100;
-/** Every entry counts as a topic of the greatest length, so that no topic decides what is evicted. */
-const ENTRY_BYTES = 1_500;
+/** The first page is short, because most searches only cover the few lines since the last one. */
+const FIRST_PAGE_SIZE = 10;
+const ENTRY_BYTES = 200;
 /** The cost of examining one line against the client's rate limit. */
 const WORK_PER_LINE = 10;
 
-/** A cached topic, and the line that set it. */
-interface CachedTopic {
-  readonly topic: string;
-  /** Null if the line is too far back in history. */
+/** What is known about a room's history up to the line `upTo`. */
+interface Searched {
+  readonly upTo: number;
+  /** The last line known to have set the topic. Null if that is too far back in history. */
   readonly line: MessageId | null;
 }
 
+const NOT_SEARCHED: Searched = { upTo: 0, line: null };
+
 /**
- * Caches which line set each room's topic. That line may be far back in history, so it is searched for once
- * instead of on every join.
+ * Caches which line set each room's topic. That line may be far back in history, so each part of the history
+ * is searched once instead of on every join.
+ *
+ * All users share the cache. It holds no topics, because comparing with one would confirm a guess of a hidden
+ * topic. Its keys are indexes, because another room can take the name of a deleted one.
  */
 export class TopicSetters {
-  readonly #rooms = new BoundedCache<string, CachedTopic>('IRC topics', 2 * 2 ** 20, () => ENTRY_BYTES);
+  readonly #rooms = new BoundedCache<ConversationIndex, Searched>('IRC topics', 2 ** 19, () => ENTRY_BYTES);
 
-  /** Records a line that has set a topic. */
-  record({ conversation, text, id }: Pick<Line, 'conversation' | 'text' | 'id'>): void {
-    this.#cache(conversation, { topic: text, line: id });
+  /** Records a line that has set a topic. A slow client may report it after a later one. */
+  record({ views, account }: IrcSession, line: MessageId): void {
+    const room = views.originOf(account, line)?.conversation;
+    if (room !== undefined && line > (this.#rooms.get(room)?.line ?? 0))
+      this.#rooms.set(room, { upTo: line, line });
   }
 
   /** Returns the line that set this topic. Null if it is too far back, or hidden from this user. */
-  *find(session: IrcSession, room: string, topic: string): Generator<Pause, Line | null> {
-    const { account } = session;
-    const cached = this.#rooms.get(room.toLowerCase());
-    if (cached?.topic === topic) {
-      const { line } = cached;
-      return line === null ? null : yield* readView(session, (views) => views.line(account, line));
-    }
-    let from = Number.MAX_SAFE_INTEGER;
-    for (let searched = 0; searched < MAX_LINES; searched += PAGE_SIZE) {
-      const query = { direction: 'before', from, max: PAGE_SIZE } as const;
-      const page = yield* session.views.loadPage(account, room, query, PAGE_SIZE);
-      // A string is a refusal to read the room.
-      if (typeof page === 'string') return null;
-      session.chargeWork(WORK_PER_LINE * page.lines.length);
-      const found = page.lines.findLast(({ kind }) => kind === 'topic');
-      if (found !== undefined) {
-        if (found.text !== topic) return null;
-        this.record(found);
-        return found;
-      }
-      const [oldest] = page.lines;
-      // Do not cache this miss, because other users may see earlier history.
-      if (!page.more || oldest === undefined) return null;
-      from = oldest.id;
-    }
-    this.#cache(room, { topic, line: null });
-    return null;
-  }
+  *find(session: IrcSession, name: string, topic: string): Generator<Pause, Line | null> {
+    const { views, account } = session;
+    const room = views.roomIndex(account, name);
+    if (room === null) return null;
 
-  #cache(room: string, cached: CachedTopic): void {
-    // Copies, because a slice of a string would keep the whole line in memory.
-    this.#rooms.set(structuredClone(room.toLowerCase()), structuredClone(cached));
+    const searched = yield* searchNewLines(session, name, this.#rooms.get(room) ?? NOT_SEARCHED);
+    if (searched === null) return null;
+    this.#rooms.set(room, searched);
+
+    const id = searched.line;
+    const line = id === null ? null : yield* readView(session, (current) => current.line(account, id));
+    return line?.text === topic ? line : null;
   }
+}
+
+/**
+ * Searches a room backwards for a change of the topic, until it reaches the part that is `known`. Returns
+ * null if the user's view of the history ends before that, because other users may see more.
+ */
+function* searchNewLines(
+  session: IrcSession,
+  room: string,
+  known: Searched,
+): Generator<Pause, Searched | null> {
+  const upTo = session.views.last;
+  let from = upTo + 1;
+  for (let searched = 0; searched < MAX_LINES && from > known.upTo + 1;) {
+    const max = Math.min(searched === 0 ? FIRST_PAGE_SIZE : PAGE_SIZE, MAX_LINES - searched);
+    const query = { direction: 'before', from, max } as const;
+    const page = yield* session.views.loadPage(session.account, room, query, PAGE_SIZE);
+    // A string is a refusal to read the room.
+    if (typeof page === 'string') return null;
+    session.chargeWork(WORK_PER_LINE * page.lines.length);
+
+    const found = page.lines.findLast(({ kind }) => kind === 'topic');
+    if (found !== undefined && found.id > known.upTo) return { upTo, line: found.id };
+
+    const [oldest] = page.lines;
+    if (oldest === undefined || (!page.more && oldest.id > known.upTo)) return null;
+    from = oldest.id;
+    searched += max;
+  }
+  return { upTo, line: known.line };
 }

@@ -1,6 +1,7 @@
 import type { ChatViews } from '../../../src/chat/views/chat-views.ts';
 import { OtherNodes } from '../../../src/transport/irc/other-nodes.ts';
 import { IrcCounts } from '../../../src/transport/irc/irc-counts.ts';
+import type { IrcContext } from '../../../src/transport/irc/irc-context.ts';
 import { LocalClients } from '../../../src/transport/irc/local-clients.ts';
 import { TopicSetters } from '../../../src/transport/irc/topic-setters.ts';
 import { ReadMarks } from '../../../src/transport/irc/read-marks.ts';
@@ -41,7 +42,13 @@ export class SimulatedIrcClient {
   /** Characters buffered since `stopReading`, or null while the client reads. */
   #unread: number | null = null;
 
-  constructor(harness: PipeHarness, node = harness.n1, chat: ChatViews = harness.cluster.machine) {
+  /** @param shared the parts of the context that this client shares with others, as on one node. */
+  constructor(
+    harness: PipeHarness,
+    node = harness.n1,
+    chat: ChatViews = harness.cluster.machine,
+    shared: Partial<IrcContext> = {},
+  ) {
     this.#harness = harness;
     const isFull = (): boolean => this.#unread !== null && this.#unread > MAX_BUFFERED;
     const guests = (): 'welcome' | 'refused' => this.guests;
@@ -65,6 +72,7 @@ export class SimulatedIrcClient {
         failed: (error) => {
           throw error;
         },
+        ...shared,
       },
       {
         toClient: (text) => {

@@ -11,7 +11,7 @@
  * IRC reply numbers: 332 topic, 333 topic setter and time.
  */
 
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { SimulatedIrcClient } from './simulated-irc-client.ts';
 
@@ -37,19 +37,20 @@ test('TOPIC names the setter and time of a recent change, and searches only once
 
   // Push the topic change out of the lines that are searched.
   zoe.send(...Array.from({ length: 600 }, (_, n) => `3|#tea|line ${n}`));
+  const pageReads = vi.spyOn(harness.cluster.machine.conversations()!, 'loadPage');
   const ann = logInAnn();
-  const { views } = ann.session;
-  // Count the reads of history pages, to detect a second search.
-  let pageReads = 0;
-  const page = views.page.bind(views);
-  views.page = (...query) => {
-    pageReads += 1;
-    return page(...query);
-  };
   expect(requestTopic(ann)).toMatch(/ 332 ann #tea :green\r\n$/);
-  const before = pageReads;
+  expect(pageReads.mock.calls.length, 'the first search').toBeGreaterThanOrEqual(5);
+
+  pageReads.mockClear();
   expect(requestTopic(ann)).toMatch(/ 332 ann #tea :green\r\n$/);
-  expect(pageReads).toBe(before);
+  expect(pageReads).not.toHaveBeenCalled();
+
+  // Only the new lines are searched.
+  zoe.send('3|#tea|one more');
+  expect(requestTopic(ann)).toMatch(/ 332 ann #tea :green\r\n$/);
+  expect(pageReads).toHaveBeenCalledOnce();
+
   zoe.send('topic|#tea|black');
   expect(requestTopic(ann)).toMatch(/ 333 ann #tea zoe \d+\r\n/);
 });

@@ -12,9 +12,10 @@ import { isService } from '../../../chat/protocol/names-and-passwords.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import { awayText, profileOf, conversationLines } from '../conversation-lines.ts';
 import { timeTag } from '../irc-context.ts';
-import { actions } from '../guest-list.ts';
 import { fromIrc, type ServerLine } from '../irc-line.ts';
 import { errorText } from '../chat-link.ts';
+import { raiseReadMark } from '../read-marks.ts';
+import { actions, shareReason } from '../reasons.ts';
 import type { IrcSession } from '../session.ts';
 import { MAX_HISTORY, MAX_TARGETS } from './server.ts';
 import { serviceNamed, runService } from './services.ts';
@@ -207,7 +208,7 @@ function redact(session: IrcSession, [target = '', msgid = '', why = '']: readon
   const refuse = (code: string, words: string): void => session.fail('REDACT', code, target, msgid, words);
   if (!(id > 0)) refuse('UNKNOWN_MSGID', 'There is no such message');
   else
-    session.shareReason(actions.deleted(id), why, () =>
+    shareReason(session, actions.deleted(id), why, () =>
       session.requestAndEcho(`delete|${id}`, (reply) => {
         if (reply.code === 'denied') refuse('REDACT_FORBIDDEN', errorText(reply));
         else refuse('UNKNOWN_MSGID', errorText(reply));
@@ -488,7 +489,7 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
   }
   const { context, views, account, nick } = session;
   const readMark = { account: nick, conversation: target, timeMs };
-  context.readMarks.raise(nick, target, timeMs);
+  raiseReadMark(context, nick, target, timeMs);
   const marks = views.marksByName(account, target);
   const after = marks === null ? 0 : reader.positionAt(timeMs).after;
   if (marks !== null && after > marks.readUpTo) {

@@ -10,7 +10,7 @@
 
 import type { PublicProfile } from '../../../chat/views/people-views.ts';
 import { accountOf, awayText, profileOf, realNameOf } from '../conversation-lines.ts';
-import { HOST, NETWORK } from '../irc-context.ts';
+import { HOST, NETWORK, accountNamed } from '../irc-context.ts';
 import { firstCharacters, fromIrc, wrapWords } from '../irc-line.ts';
 import { errorText } from '../chat-link.ts';
 import { MAX_WATCHED, prefixOf } from '../room-list.ts';
@@ -195,11 +195,12 @@ function whowas(session: IrcSession, [name, count]: readonly string[]): void {
     session.reply('431', 'No nickname given');
     return;
   }
-  const { guestList, server } = session.context;
+  const { guestList, server, chat } = session.context;
   const profile = accountOf(session, name) === null ? null : profileOf(session, name);
   const pastGuests = profile === null ? guestList.pastGuests(name) : [];
   if (profile !== null) {
-    const quit = guestList.lastQuit(name);
+    const account = accountNamed(chat, name);
+    const quit = account === undefined ? undefined : guestList.lastQuit(account);
     session.reply('314', profile.name, profile.name, HOST, '*', realNameOf(session, profile));
     session.reply('330', profile.name, profile.name, 'was logged in as');
     session.reply(

@@ -4,8 +4,8 @@
  *
  * `session.request(command, onReply)` sends such a command. `session.requestAndEcho(command, onRefused)`
  * shows the resulting line to the client on success, and calls back only on a refusal.
- * The chat stores no reason for a part, kick or rename. So `session.shareReason(key, reason, next)` first
- * sends it to all nodes, under a key that `actions` builds, and then calls `next` to perform the action.
+ * The chat stores no reason for a part, kick or rename. So `shareReason` first sends it to all nodes, and then
+ * calls back to perform the action.
  *
  * A user's `role` in a room says whether they are its owner, a member or invited. Their `rank` is what a room
  * operator has assigned: `operator`, `speaker` (IRC's voice), `member`, `banned` or `none`.
@@ -13,14 +13,15 @@
  * 322 (LIST entry), 324 (room modes), 336 (invitation), 341 (INVITE done) and 367 (ban).
  */
 
+import type { ConversationIndex } from '../../../chat/ids.ts';
 import { ambiguityText, ambiguousName, nameResolver } from '../../../chat/text/names.ts';
 import { refusalIn } from '../../../chat/text/refusals.ts';
 import { foldForSearch } from '../../../chat/text/search-terms.ts';
 import type { RoomSummary } from '../../../chat/views/conversation-types.ts';
 import { profileOf } from '../conversation-lines.ts';
 import { isSameName } from '../irc-context.ts';
-import { actions } from '../guest-list.ts';
 import { errorText } from '../chat-link.ts';
+import { actions, shareReason } from '../reasons.ts';
 import { isOperator } from '../room-list.ts';
 import { splitList, matcherOf, refuse, type Commands, type Steps } from './command.ts';
 import type { IrcSession } from '../session.ts';
@@ -107,17 +108,19 @@ function refuseEntry(session: IrcSession, name: string): void {
   else session.reply('473', name, 'Cannot join the channel: you must be invited (+i)');
 }
 
-/** Whether the client is in the room. If it is not, this also sends an error reply. */
-function requireMembership(session: IrcSession, name: string): boolean {
-  if (session.rooms.has(name)) return true;
+/** Returns the room's index if the client is in it. Otherwise sends an error reply, and returns null. */
+function requireMembership(session: IrcSession, name: string): ConversationIndex | null {
+  const index = session.rooms.indexOf(name);
+  if (index !== undefined) return index;
   if (session.rooms.find(name) === null) session.reply('403', name, 'No such channel');
   else session.reply('442', name, "You're not on that channel");
-  return false;
+  return null;
 }
 
 function part(session: IrcSession, name: string, reason = ''): void {
-  if (!requireMembership(session, name)) return;
-  session.shareReason(actions.leaves(session.nick, name), reason, () =>
+  const index = requireMembership(session, name);
+  if (index === null) return;
+  shareReason(session, actions.leaves(session.nick, index), reason, () =>
     session.request(`leave|${name}`, (reply) => {
       if (reply.code === 'ok') session.rooms.left(name, null);
       // Another client of the same user has left the room first.
@@ -132,7 +135,7 @@ export function topic(session: IrcSession, [name = '', text]: readonly string[])
   // Anyone may read the topic of an open room. Everything else needs membership.
   if (text === undefined && room !== null && room.entry === 'open')
     session.startJob(session.rooms.topic(room));
-  else if (!requireMembership(session, name) || room === null) return;
+  else if (requireMembership(session, name) === null || room === null) return;
   else if (text === undefined) session.startJob(session.rooms.topic(room));
   else
     session.requestAndEcho(`topic|${name}|${text.replaceAll('\\', '\\\\')}`, (reply) =>
@@ -166,7 +169,7 @@ function* inviteByDisplayName(session: IrcSession, typed: string, rest: readonly
 
 export function invite(session: IrcSession, [name = '', room]: readonly string[]): void {
   if (room === undefined) session.reply('461', 'INVITE', 'Not enough parameters');
-  else if (!requireMembership(session, room)) return;
+  else if (requireMembership(session, room) === null) return;
   else if (profileOf(session, name) === null) session.reply('401', name, 'No such nick');
   else if (session.views.member(session.account, room, name) !== null)
     session.reply('443', name, room, 'is already on channel');
@@ -174,7 +177,8 @@ export function invite(session: IrcSession, [name = '', room]: readonly string[]
     session.request(`invite|${room}|${name}`, (reply) => {
       if (reply.code === 'ok') {
         session.reply('341', name, room);
-        const invited = { by: session.nick, name, room };
+        const roomIndex = session.views.roomIndex(session.account, room) ?? undefined;
+        const invited = { by: session.nick, name, room, roomIndex };
         session.context.localClients.notifyInvited(invited);
         session.context.otherNodes.broadcast({ kind: 'invited', ...invited });
       } else refuse(session, reply.code, room, errorText(reply));
@@ -194,14 +198,15 @@ export function kick(session: IrcSession, [rooms = '', names = '', reason = '']:
 }
 
 function kickOne(session: IrcSession, room: string, name: string, reason: string): void {
-  if (!requireMembership(session, room)) return;
+  const index = requireMembership(session, room);
+  if (index === null) return;
   const ownRoom = session.rooms.find(room);
   if (ownRoom === null || !isOperator(ownRoom)) session.reply('482', room, "You're not channel operator");
   else if (profileOf(session, name) === null) session.reply('401', name, 'No such nick');
   else if (session.views.member(session.account, room, name) === null)
     session.reply('441', name, room, "They aren't on that channel");
   else
-    session.shareReason(actions.leaves(name, ownRoom.name), reason, () => {
+    shareReason(session, actions.leaves(name, index), reason, () => {
       session.requestAndEcho(`remove|${room}|${name}`, (reply) =>
         refuse(session, reply.code, room, errorText(reply)),
       );
@@ -213,7 +218,8 @@ function kickOne(session: IrcSession, room: string, name: string, reason: string
 
 /** Handles `RENAME`, which is part of `draft/channel-rename`. */
 function rename(session: IrcSession, [oldName = '', newName = '', reason = '']: readonly string[]): void {
-  if (!requireMembership(session, oldName)) return;
+  const index = requireMembership(session, oldName);
+  if (index === null) return;
   const room = session.rooms.find(oldName);
   if (room === null || !isOperator(room)) session.reply('482', oldName, "You're not channel operator");
   else if (!ROOM_NAME.test(newName))
@@ -225,9 +231,9 @@ function rename(session: IrcSession, [oldName = '', newName = '', reason = '']: 
       'A room name must be # and 1 to 32 characters of A-Z a-z 0-9 _ - .',
     );
   else
-    session.shareReason(actions.renamed(room.name), reason, () =>
+    shareReason(session, actions.renamed(index), reason, () =>
       session.request(`room|${oldName}|name|${newName}`, (reply) => {
-        if (reply.code === 'ok') session.rooms.renamed(oldName, session.nick);
+        if (reply.code === 'ok') session.rooms.renamed(oldName, { name: session.nick });
         else
           session.fail(
             'RENAME',

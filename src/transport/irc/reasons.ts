@@ -1,0 +1,55 @@
+/*
+ * The chat stores no reason for a part, kick, rename or deletion. So a client's reason is sent to all nodes
+ * before its command, and looked up when the resulting line is shown.
+ *
+ * At that point the command may still be refused, and another user may do the same thing. A reason therefore
+ * belongs to the account that gave it, and is shown only for that account's own action.
+ */
+
+import type { AccountIndex, ConversationIndex } from '../../chat/ids.ts';
+import { accountNamed } from './irc-context.ts';
+import { fromIrc } from './irc-line.ts';
+import type { IrcSession } from './session.ts';
+
+/** Describes the actions that can have a reason. Rooms go by index, because their names can be reused. */
+export const actions = {
+  /** Covers both a part and a kick. */
+  leaves: (name: string, room: ConversationIndex): string => `leaves ${name.toLowerCase()} ${room}`,
+  renamed: (room: ConversationIndex): string => `renamed ${room}`,
+  deleted: (id: number): string => `deleted ${id}`,
+} as const;
+
+/**
+ * The key of a reason. The keys of 0.7.0 and earlier begin with the action and name no account. Neither form
+ * matches the other, so no reason passes between those nodes and later ones.
+ */
+const keyOf = (account: AccountIndex, action: string): string => `by ${account} ${action}`;
+
+/**
+ * Sends the client's reason for an upcoming action to all nodes, and then calls back. The client's next
+ * command waits.
+ */
+export function shareReason(session: IrcSession, action: string, text: string, callback: () => void): void {
+  const { guestList, clock } = session.context;
+  const key = keyOf(session.account, action);
+  const why = fromIrc(text) ?? '';
+  const after = session.views.last;
+
+  if (guestList.setReason(key, why, clock.wallTimeMs(), after))
+    session.notifyOtherNodes({ kind: 'why', deed: key, why, after }, callback);
+  else callback();
+}
+
+/** The user who did an action, and the ID of the line that reports it. A client's own echo needs no line. */
+export interface Actor {
+  readonly name: string;
+  readonly line?: number;
+}
+
+/** Returns the reason that the actor has recently given for this action, or an empty string. */
+export function reasonFor({ context }: IrcSession, { name, line }: Actor, action: string): string {
+  const account = accountNamed(context.chat, name);
+  if (account === undefined) return '';
+
+  return context.guestList.reasonFor(keyOf(account, action), context.clock.wallTimeMs(), line);
+}

@@ -1,0 +1,160 @@
+/*
+ * The chat stores no reason for a PART, KICK, RENAME, REDACT or QUIT, so reasons travel outside the log. Each
+ * must come from the account that did the action.
+ *
+ * zoe owns the private room #board, with the members ann, bob and kim. ann watches on node 0. In the pipe
+ * protocol, `3|to|text` sends a message, `4|id` reads the mailbox, and `5|id` deletes an account.
+ */
+
+import { describe, expect, it } from 'vitest';
+import { SimulatedIrcNodes } from './simulated-irc-nodes.ts';
+
+async function openBoard() {
+  const nodes = new SimulatedIrcNodes();
+  const zoe = nodes.signUp('zoe', 'create|#board|invited|all');
+  const addMember = (name: string) => {
+    const member = nodes.signUp(name);
+    zoe.send(`invite|#board|${name}`);
+    member.send('join|#board');
+    return member;
+  };
+  const [, bob, kim] = [addMember('ann'), addMember('bob'), addMember('kim')];
+  nodes.signUp('eve');
+  zoe.send('rank|#board|kim|operator');
+  bob.send('3|#board|hello');
+  const id = nodes.last;
+  const ann = await nodes.logIn('ann');
+  return { nodes, zoe, bob, kim, ann, id, addMember };
+}
+
+describe.each([
+  ['the same node', 0],
+  ['another node', 1],
+])('a reason from %s', (_, node) => {
+  it.each([
+    ['bob', 'REDACT #board ID :my words'],
+    ['zoe', 'REDACT #board ID :my words'],
+    ['bob', 'PART #board :my words'],
+    ['zoe', 'KICK #board bob :my words'],
+    ['zoe', 'RENAME #board #council :my words'],
+  ])('is shown when %s sends %s', async (name, template) => {
+    const { nodes, ann, id } = await openBoard();
+    const line = template.replace('ID', `${id}`);
+    const ownReply = await nodes.ask(await nodes.logIn(name, node), line);
+    for (const received of [ann.received, ownReply])
+      expect(received).toContain(`:${name}!${name}@conclave ${line}\r\n`);
+  });
+
+  it('is shown to the kicked user', async () => {
+    const { nodes, ann } = await openBoard();
+    await nodes.ask(await nodes.logIn('zoe', node), 'KICK #board ann :my words');
+    expect(ann.received).toContain(' KICK #board ann :my words\r\n');
+  });
+
+  it.each(['bob', 'zoe'] as const)("is not shown if an outsider's REDACT precedes %s's", async (name) => {
+    const board = await openBoard();
+    const { nodes, ann, id } = board;
+    await nodes.ask(await nodes.logIn('eve', node), `REDACT #x ${id} :forged`);
+    board[name].send(`delete|${id}`);
+    await nodes.settle();
+    expect(ann.received).toMatch(new RegExp(`:${name}!\\S+ REDACT #board :?${id}\r\n`));
+  });
+
+  it.each([':forged', ''])('survives the REDACT of an outsider with the reason "%s"', async (reason) => {
+    const { nodes, ann, id } = await openBoard();
+    nodes.paused.add(ann);
+    await nodes.ask(await nodes.logIn('bob', node), `REDACT #board ${id} :my words`);
+    await nodes.ask(await nodes.logIn('eve', node), `REDACT #x ${id} ${reason}`);
+    nodes.paused.clear();
+    await nodes.settle();
+    expect(ann.received).toContain(` REDACT #board ${id} :my words\r\n`);
+  });
+
+  it('is not shown for a PART after a refused KICK', async () => {
+    const { nodes, ann, zoe } = await openBoard();
+    expect(await nodes.ask(await nodes.logIn('kim', node), 'KICK #board zoe :forged')).toContain(' 482 ');
+    zoe.send('leave|#board');
+    await nodes.settle();
+    expect(ann.received).toMatch(/:zoe!\S+ PART :?#board\r\n/);
+  });
+
+  it("is not shown for a KICK after the member's earlier PART", async () => {
+    const { nodes, ann, zoe, bob } = await openBoard();
+    await nodes.ask(await nodes.logIn('bob', node), 'PART #board :forged');
+    zoe.send('invite|#board|bob');
+    bob.send('join|#board');
+    zoe.send('remove|#board|bob');
+    await nodes.settle();
+    expect(ann.received).toContain(' KICK #board bob :no reason given\r\n');
+  });
+
+  it("is not shown for a RENAME after another operator's refused one", async () => {
+    const { nodes, ann, zoe } = await openBoard();
+    zoe.send('create|#taken');
+    expect(await nodes.ask(await nodes.logIn('kim', node), 'RENAME #board #taken :forged')).toContain('FAIL');
+    zoe.send('room|#board|name|#council');
+    await nodes.settle();
+    expect(ann.received).toContain(' RENAME #board #council :\r\n');
+  });
+
+  it('is not shown in a later room of the same name', async () => {
+    const { nodes, ann, bob } = await openBoard();
+    bob.send('create|#plans|invited|all');
+    await nodes.ask(await nodes.logIn('bob', node), 'PART #plans :hidden');
+    await nodes.ask(ann, 'JOIN #plans');
+    bob.send('join|#plans', 'leave|#plans');
+    await nodes.settle();
+    expect(ann.received).toMatch(/:bob!\S+ PART :?#plans\r\n/);
+  });
+
+  it('is not shown for the action of an earlier account of the same name', async () => {
+    const { nodes, ann, kim, id } = await openBoard();
+    nodes.paused.add(ann);
+    kim.send(`delete|${id}`, '4|kim123', '5|kim123');
+    nodes.signUp('kim');
+    await nodes.ask(await nodes.logIn('kim', node), `REDACT #x ${id} :forged`);
+    nodes.paused.clear();
+    await nodes.settle();
+    expect(ann.received).toMatch(new RegExp(` REDACT #board :?${id}\r\n`));
+  });
+
+  it("is shown for a guest's QUIT, but not for a later account of the same name", async () => {
+    const { nodes, ann, addMember } = await openBoard();
+    await nodes.ask(ann, 'JOIN #hall');
+    const guest = await nodes.connectGuest('max', node);
+    await nodes.ask(guest, 'JOIN #hall');
+    await nodes.ask(guest, 'QUIT :my words');
+    expect(ann.received).toContain(' QUIT :Quit: my words\r\n');
+
+    const max = addMember('max');
+    await nodes.settle();
+    max.send('4|max123', '5|max123');
+    expect(await nodes.ask(ann)).toContain(' QUIT :the account was deleted\r\n');
+  });
+});
+
+describe('reasons in a cluster with a node of 0.7.0', () => {
+  it('are ignored if that node sends them, because it does not name the account', async () => {
+    const { nodes, ann, zoe, bob, kim, id } = await openBoard();
+    for (const deed of [`deleted ${id}`, 'leaves bob #board', 'renamed #board'])
+      nodes.receive(0, { kind: 'why', deed, why: 'forged' });
+    nodes.receive(0, { kind: 'gone', name: 'kim', user: 'kim', realName: 'kim', why: 'forged' });
+    bob.send(`delete|${id}`, 'leave|#board');
+    await nodes.settle();
+    kim.send('4|kim123', '5|kim123');
+    zoe.send('room|#board|name|#council');
+    await nodes.settle();
+    expect(ann.received).toMatch(/ REDACT .* PART .* QUIT .* RENAME /s);
+    expect(ann.received).not.toContain('forged');
+  });
+
+  it('are never sent under a key that it shows for any account', async () => {
+    const { nodes, id } = await openBoard();
+    const kim = await nodes.logIn('kim');
+    await nodes.ask(kim, `REDACT #board ${id} :a`, 'KICK #board bob :b', 'RENAME #board #b :c', 'PART #b :d');
+    await nodes.settle();
+    const keys = nodes.sent.flatMap((event) => (event.kind === 'why' ? event.deed : []));
+    expect(keys).toHaveLength(4);
+    expect(keys.filter((key) => /^(deleted|leaves|renamed) /.test(key))).toEqual([]);
+  });
+});

@@ -1,0 +1,151 @@
+/*
+ * The name of a deleted room or account can be taken again. What IRC has cached about the earlier one must
+ * not show in the later one.
+ *
+ * In the pipe protocol, `3|to|text` sends a message, and `5|id` deletes an account.
+ *
+ * IRC reply numbers: 311 user, 312 time of the last quit, 333 topic setter.
+ */
+
+import { describe, expect, it } from 'vitest';
+import { AbandonedGuests } from '../../../src/transport/irc/abandoned-guests.ts';
+import { SimulatedIrcNodes } from './simulated-irc-nodes.ts';
+
+const MARK = 'timestamp=2025-01-01T00:00:00.000Z';
+
+describe.each(['the secret', 'a wrong guess'])('the setter of the topic "%s"', (guess) => {
+  it('is named in a room that has taken the name of a hidden one', async () => {
+    const nodes = new SimulatedIrcNodes();
+    nodes.signUp('zoe', 'create|#board|invited|all');
+    await nodes.ask(await nodes.logIn('zoe'), 'TOPIC #board :the secret', 'PART #board');
+    nodes.signUp('eve', 'create|#board', `topic|#board|${guess}`);
+    expect((await nodes.logIn('eve')).received).toContain(' 333 eve #board eve ');
+  });
+
+  it.each([0, 600])('is named if a hidden topic of the same room was %i lines old', async (lines) => {
+    const nodes = new SimulatedIrcNodes();
+    const zoe = nodes.signUp('zoe', 'create|#board|open', 'topic|#board|the secret');
+    zoe.send(...Array<string>(lines).fill('3|#board|hello'));
+    await nodes.ask(await nodes.logIn('zoe'), 'QUIT');
+    zoe.send('topic|#board|public');
+    const eve = nodes.signUp('eve', 'join|#board');
+    zoe.send('rank|#board|eve|operator');
+    eve.send(`topic|#board|${guess}`);
+    expect((await nodes.logIn('eve')).received).toContain(' 333 eve #board eve ');
+  });
+});
+
+describe.each([
+  ['the same node', 0],
+  ['another node', 1],
+])('after an event on %s', (_, node) => {
+  it('a read mark does not pass to a later account', async () => {
+    const nodes = new SimulatedIrcNodes();
+    nodes.signUp('bob');
+    const ann = nodes.signUp('ann');
+    await nodes.ask(await nodes.logIn('ann', node), `MARKREAD bob ${MARK}`);
+    expect(await nodes.ask(await nodes.logIn('ann'), 'MARKREAD Bob')).toContain(MARK);
+
+    ann.send('5|ann123');
+    nodes.signUp('ann');
+    expect(await nodes.ask(await nodes.logIn('ann'), 'MARKREAD bob')).toMatch(/MARKREAD bob :?\*/);
+  });
+
+  it('a read mark does not pass to a later room', async () => {
+    const nodes = new SimulatedIrcNodes();
+    const ann = nodes.signUp('ann', 'create|#tea');
+    await nodes.ask(await nodes.logIn('ann', node), `MARKREAD #tea ${MARK}`);
+    expect((await nodes.logIn('ann')).received).toContain(MARK);
+
+    ann.send('leave|#tea', 'create|#tea');
+    expect((await nodes.logIn('ann')).received).not.toContain(MARK);
+  });
+
+  it('the names of an abandoned guest do not pass to a later account', async () => {
+    const nodes = new SimulatedIrcNodes();
+    nodes.signUp('ann');
+    const ann = await nodes.logIn('ann');
+    const guest = await nodes.connectGuest('max', node);
+    expect(await nodes.ask(ann, 'WHOIS max')).toContain(' 311 ann max visitor conclave * :A Visitor');
+
+    nodes.paused.add(guest);
+    guest.crashNode();
+    nodes.harness.connect().send('5|max123');
+    nodes.signUp('max');
+    expect(await nodes.ask(ann, 'WHOIS max')).toMatch(/ 311 ann max max conclave \* :?max\r/);
+  });
+
+  it('the time of the last quit does not pass to a later account', async () => {
+    const nodes = new SimulatedIrcNodes();
+    nodes.signUp('ann');
+    const ann = await nodes.logIn('ann');
+    const bob = nodes.signUp('bob');
+    await nodes.ask(await nodes.logIn('bob', node), 'QUIT');
+    expect(await nodes.ask(ann, 'WHOWAS bob')).toMatch(/ 312 ann bob \S+ :?2026-/);
+
+    bob.send('5|bob123');
+    nodes.signUp('bob');
+    expect(await nodes.ask(ann, 'WHOWAS bob')).toMatch(/ 312 ann bob \S+ :?Conclave/);
+  });
+
+  it('an invitation is not announced to the members of an earlier room', async () => {
+    const nodes = new SimulatedIrcNodes();
+    for (const name of ['bob', 'kim']) nodes.signUp(name);
+    const zoe = nodes.signUp('zoe', 'create|#tea');
+    const annOnPipe = nodes.signUp('ann', 'join|#tea');
+    const ann = await nodes.logIn('ann');
+    const inviter = await nodes.logIn('zoe', node);
+    await nodes.ask(inviter, 'INVITE bob #tea');
+    expect(ann.received).toContain(' INVITE bob ');
+
+    nodes.paused.add(ann);
+    annOnPipe.send('leave|#tea');
+    zoe.send('leave|#tea', 'create|#tea|invited|all');
+    await nodes.settle();
+    expect(await nodes.ask(inviter, 'INVITE kim #tea')).toContain(' 341 ');
+    expect(ann.received).not.toContain(' INVITE kim ');
+  });
+});
+
+it("the names of a guest of a 0.7.0 node are shown until the nick is an account's", async () => {
+  const nodes = new SimulatedIrcNodes();
+  nodes.signUp('ann');
+  const ann = await nodes.logIn('ann');
+  const guest = nodes.harness.createUser('max');
+  nodes.receive(0, { kind: 'guest', name: 'max', user: 'visitor', realName: 'A Visitor' });
+  expect(await nodes.ask(ann, 'WHOIS max')).toContain('A Visitor');
+
+  guest.send('5|max123');
+  nodes.signUp('max');
+  expect(await nodes.ask(ann, 'WHOIS max')).not.toContain('A Visitor');
+});
+
+it('a client that is in a room gets a JOIN for a later room of the same name, and its reasons', async () => {
+  const nodes = new SimulatedIrcNodes();
+  const annOnPipe = nodes.signUp('ann', 'create|#tea');
+  const ann = await nodes.logIn('ann');
+  annOnPipe.send('leave|#tea', 'create|#tea');
+  expect(await nodes.ask(ann)).toMatch(/ PART :?#tea\r\n\S+ JOIN :?#tea\r\n/);
+
+  nodes.signUp('bob', 'join|#tea');
+  await nodes.ask(await nodes.logIn('bob'), 'PART #tea :my words');
+  expect(ann.received).toContain(' PART #tea :my words');
+});
+
+it('AbandonedGuests spares a later account with the name of a guest', async () => {
+  const nodes = new SimulatedIrcNodes();
+  const { harness } = nodes;
+  harness.n1.service.nodeCommands.submit(
+    { kind: 'sign-uploads', key: 'a-secret-of-the-cluster-for-tests' },
+    () => undefined,
+  );
+  await nodes.settle();
+  (await nodes.connectGuest('max')).crashNode();
+  const abandoned = new AbandonedGuests(harness.cluster.machine);
+  abandoned.scan(0);
+  expect(abandoned.scan(10_000)).toEqual(['max']);
+
+  harness.connect().send('5|max123');
+  harness.createUser('max').drop();
+  expect(abandoned.scan(20_000)).toEqual([]);
+});
