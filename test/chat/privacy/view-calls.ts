@@ -62,6 +62,7 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   firstSince: (views, { account, conversation, timeMs }) => views.firstSince(account, conversation, timeMs),
   line: (views, { account, messages }) => messages.map((id) => views.line(account, id)),
   seesLine: (views, { account, messages }) => messages.map((id) => views.seesLine(account, id)),
+  originOf: (views, { account, messages }) => messages.map((id) => views.originOf(account, id)),
   thread: (views, { account, message, finish }) => finish(views.thread(account, { message, after: 0 })),
   search: (views, { account, word, conversation, finish }) =>
     finish(views.search(account, { terms: searchTerms(word), conversation, below: Infinity, isLate: late })),
@@ -74,6 +75,7 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
     indexes.map((it) => [finish(views.fullChat(account, it)), finish(views.fullChat(account, it, 'unseen'))]),
   chatByName: (views, { account, conversation }) => views.chatByName(account, conversation),
   marks: (views, { account, indexes }) => indexes.map((index) => views.marks(account, index)),
+  readUpTo: (views, { account, conversation }) => views.readUpTo(account, conversation),
   marksByName: (views, { account, conversation }) => views.marksByName(account, conversation),
 
   activity: (views, { account, finish }) =>
@@ -93,6 +95,7 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   roomsInSteps: (views, { account, finish }) => finish(views.roomsInSteps(account)),
   roomCount: (views, { account }) => views.roomCount(account),
   roomNamesOf: (views, { account }) => views.roomNamesOf(account),
+  roomIndex: (views, { account, room }) => views.roomIndex(account, room),
   room: (views, { account, room }) => views.room(account, room),
   resolveRoom: (views, { account, room }) =>
     [room.toUpperCase(), `${room}\u200d`].map((it) => views.resolveRoom(account, it)),
