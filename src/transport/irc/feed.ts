@@ -180,9 +180,9 @@ export class Feed {
    */
   readTimeOf(conversation: string): number {
     const { views, account } = this.#session;
-    const marks = views.marksByName(account, conversation);
-    if (marks === null || marks.readUpTo === 0) return 0;
-    const query = { direction: 'before', from: marks.readUpTo + 1, max: 1 } as const;
+    const readUpTo = views.readUpTo(account, conversation) ?? 0;
+    if (readUpTo === 0) return 0;
+    const query = { direction: 'before', from: readUpTo + 1, max: 1 } as const;
     const page = views.page(account, conversation, query, PAGE);
     const line = typeof page === 'string' ? undefined : page.lines.at(-1);
     // Joining puts the read mark at the join line, although nothing has been read.

@@ -8,6 +8,7 @@
 
 import type { ConversationIndex } from '../../chat/ids.ts';
 import type { Line, MemberSummary, RoomSummary } from '../../chat/views/conversation-types.ts';
+import { mapInSteps } from '../../chat/views/in-steps.ts';
 import { NO_REASON, accountOf, awayText, nickOf, profileOf, realNameOf } from './conversation-lines.ts';
 import { isSameName, timeTag } from './irc-context.ts';
 import { wrapWords, type ServerLine } from './irc-line.ts';
@@ -275,9 +276,8 @@ export class RoomList {
     const room = this.find(name);
     // IRC marks a secret room with `@`, and a public one with `=`.
     const kind = room?.entry === 'invited' ? '@' : '=';
-    const members = this.members(name);
-    session.chargeWork(members.length);
-    const shown = members.map((member) => {
+    const members = yield* this.members(name);
+    const shown = yield* mapInSteps(members, (member) => {
       const who = capabilities.has('userhost-in-names') ? session.maskOf(member.name) : member.name;
       return `${prefixOf(member)}${who}`;
     });
@@ -304,9 +304,11 @@ export class RoomList {
   }
 
   /** Returns the room's members; none if the view refuses (with a string) to show them. */
-  members(name: string): readonly MemberSummary[] {
-    const members = this.#session.views.members(this.#session.account, name);
-    return typeof members === 'string' ? [] : members;
+  *members(name: string): Generator<undefined, readonly MemberSummary[]> {
+    const members = yield* this.#session.views.membersInSteps(this.#session.account, name);
+    if (typeof members === 'string') return [];
+    this.#session.chargeWork(members.length);
+    return members;
   }
 
   /**

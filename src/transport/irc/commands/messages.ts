@@ -246,7 +246,7 @@ class HistoryReader {
 
   get exists(): boolean {
     const { views, account } = this.#session;
-    return views.marksByName(account, this.#name) !== null;
+    return views.readUpTo(account, this.#name) !== null;
   }
 
   /**
@@ -333,10 +333,7 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
   }
   const reader = new HistoryReader(session, target);
   // A direct conversation without messages has an empty history, which is not an error.
-  if (
-    !(yield* readView(session, () => reader.exists)) &&
-    (target.startsWith('#') || profileOf(session, target) === null)
-  ) {
+  if (!reader.exists && (target.startsWith('#') || profileOf(session, target) === null)) {
     session.fail('CHATHISTORY', 'INVALID_TARGET', verb, target, 'There is no such conversation');
     return;
   }
@@ -490,9 +487,9 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
   const { context, views, account, nick } = session;
   const readMark = { account: nick, conversation: target, timeMs };
   raiseReadMark(context, nick, target, timeMs);
-  const marks = views.marksByName(account, target);
-  const after = marks === null ? 0 : reader.positionAt(timeMs).after;
-  if (marks !== null && after > marks.readUpTo) {
+  const readUpTo = views.readUpTo(account, target);
+  const after = readUpTo === null ? 0 : reader.positionAt(timeMs).after;
+  if (readUpTo !== null && after > readUpTo) {
     // The chat notifies the user's other devices.
     session.request(`read|${target}|${after}`, () => session.rooms.replyReadMark(target));
     return;

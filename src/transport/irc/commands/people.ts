@@ -115,42 +115,45 @@ function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]
   };
   if (mask.startsWith('#')) {
     const room = session.rooms.find(mask)?.name ?? mask;
-    for (const member of session.rooms.members(mask)) {
+    for (const member of yield* session.rooms.members(mask)) {
       const profile = profileOf(session, member.name);
       if (profile !== null) sendEntry(profile, room, prefixOf(member));
       yield;
     }
-  } else
-    for (const profile of matchingUsers(session, mask)) {
-      if (profile !== null) sendEntry(profile, '*', '');
-      yield;
-    }
+  } else yield* forMatchingUsers(session, mask, (profile) => sendEntry(profile, '*', ''));
   session.reply('315', mask, 'End of WHO list');
 }
 
 /**
- * Yields the users who match a mask. An exact nick finds that user. Otherwise the mask is matched against the
- * nick and real name of online users who share a room with the client, because all users are invisible (mode
- * +i) to others. The mask `0` means everyone. Yields null for each non-match, so that the caller can pause.
+ * Calls `onMatch` for the users who match a mask. An exact nick finds that user. Otherwise the mask is matched
+ * against the nick and real name of online users who share a room with the client, because all users are
+ * invisible (mode +i) to others. The mask `0` means everyone.
  */
-function* matchingUsers(session: IrcSession, mask: string): Iterable<PublicProfile | null> {
+function* forMatchingUsers(session: IrcSession, mask: string, onMatch: (user: PublicProfile) => void): Steps {
   const exactMatch = /[*?]/.test(mask) ? null : profileOf(session, mask);
   if (exactMatch !== null) {
-    yield exactMatch;
+    onMatch(exactMatch);
     return;
   }
+
+  const online = yield* session.views.onlineInSteps();
+  session.chargeWork(online.length);
+
   const matches = matcherOf(mask === '0' ? '*' : mask);
   let found = 0;
-  for (const name of session.views.online()) {
-    session.chargeWork(1 + mask.length / CHARACTERS_PER_WORK_UNIT);
+  for (const name of online) {
+    session.chargeWork(mask.length / CHARACTERS_PER_WORK_UNIT);
     const profile = profileOf(session, name);
     const isFound =
       profile !== null &&
       (matches(name) || matches(realNameOf(session, profile))) &&
       (session.isMe(name) || session.watch.sharesRoom(name));
-    if (isFound) found += 1;
-    yield isFound ? profile : null;
+    if (isFound) {
+      onMatch(profile);
+      found += 1;
+    }
     if (found === MAX_WHO_RESULTS) return;
+    yield;
   }
 }
 

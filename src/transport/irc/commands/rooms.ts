@@ -271,7 +271,7 @@ const modesOf = ({ entry, writes, topics }: RoomSummary): string =>
   `+${entry === 'invited' ? 'i' : ''}${writes === 'all' ? '' : 'm'}n${topics === 'all' ? '' : 't'}`;
 
 /** Handles `MODE`, which shows or changes the modes of a room or a user. */
-export function mode(session: IrcSession, [target = '', modes = '', ...values]: readonly string[]): void {
+export function* mode(session: IrcSession, [target = '', modes = '', ...values]: readonly string[]): Steps {
   const requested = parseModeChanges(modes, values);
   if (!target.startsWith('#')) {
     userMode(session, target, requested);
@@ -280,20 +280,28 @@ export function mode(session: IrcSession, [target = '', modes = '', ...values]: 
   const room = session.rooms.find(target);
   if (room === null) session.reply('403', target, 'No such channel');
   else if (requested.length === 0) session.reply('324', room.name, modesOf(room));
-  else
-    for (const change of requested.slice(0, MAX_MODES))
-      if (change.letter === 'b' && change.value === undefined) listBans(session, room.name);
-      else if (UNSUPPORTED_MODES[change.letter] !== undefined)
-        // The key is a password, so it is not echoed.
-        session.reply('696', room.name, change.letter, '*', UNSUPPORTED_MODES[change.letter] ?? '');
-      else if (!/[obinsmtv]/.test(change.letter))
-        session.reply('472', change.letter, 'is unknown mode char to me');
-      else if (VERSION_5_MODES.test(change.letter) && session.context.chat.rulesVersion < 5)
-        session.reply('696', room.name, change.letter, '*', 'This mode needs a cluster upgrade');
-      else if (!isOperator(room)) {
-        session.reply('482', room.name, "You're not channel operator");
-        return;
-      } else setRoomMode(session, room.name, change);
+  else yield* changeRoomModes(session, room, requested.slice(0, MAX_MODES));
+}
+
+/** Mode `b` without a mask asks for the ban list. */
+const asksForBans = ({ letter, value }: ModeChange): boolean => letter === 'b' && value === undefined;
+
+function* changeRoomModes(session: IrcSession, room: RoomSummary, changes: readonly ModeChange[]): Steps {
+  for (const change of changes)
+    if (asksForBans(change)) {
+      // The list is sent once, however often the command asks for it.
+      if (change === changes.find(asksForBans)) yield* listBans(session, room);
+    } else if (UNSUPPORTED_MODES[change.letter] !== undefined)
+      // The key is a password, so it is not echoed.
+      session.reply('696', room.name, change.letter, '*', UNSUPPORTED_MODES[change.letter] ?? '');
+    else if (!/[obinsmtv]/.test(change.letter))
+      session.reply('472', change.letter, 'is unknown mode char to me');
+    else if (VERSION_5_MODES.test(change.letter) && session.context.chat.rulesVersion < 5)
+      session.reply('696', room.name, change.letter, '*', 'This mode needs a cluster upgrade');
+    else if (!isOperator(room)) {
+      session.reply('482', room.name, "You're not channel operator");
+      return;
+    } else setRoomMode(session, room.name, change);
 }
 
 /** Parses mode changes such as `+o-b ann bob!*@*`. */
@@ -390,12 +398,21 @@ function ban(session: IrcSession, room: string, sign: ModeChange['sign'], mask: 
 
 const banMask = (name: string): string => `${name}!*@*`;
 
-function listBans(session: IrcSession, room: string): void {
-  // Outsiders are the invited and banned users. A string means that the list was refused.
-  const outsiders = session.views.outsiders(session.account, room);
-  for (const { name, is } of typeof outsiders === 'string' ? [] : outsiders)
-    if (is === 'banned') session.reply('367', room, banMask(name));
-  session.reply('368', room, 'End of channel ban list');
+function* listBans(session: IrcSession, room: RoomSummary): Steps {
+  // Outsiders are the invited and banned users. Only room operators see the bans, so nobody else causes a
+  // search. A string means that the list was refused.
+  const outsiders = isOperator(room)
+    ? yield* session.views.outsidersInSteps(session.account, room.name)
+    : null;
+  if (outsiders !== null && typeof outsiders !== 'string') {
+    // Finding them also passes over the members.
+    session.chargeWork(room.members + outsiders.length);
+    for (const { name } of outsiders.filter(({ is }) => is === 'banned')) {
+      session.reply('367', room.name, banMask(name));
+      yield;
+    }
+  }
+  session.reply('368', room.name, 'End of channel ban list');
 }
 
 /**

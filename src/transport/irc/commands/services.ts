@@ -6,7 +6,7 @@ import { run } from '../flow.ts';
 import { wrapWords, type IrcLine } from '../irc-line.ts';
 import { prefixOf } from '../room-list.ts';
 import type { IrcSession } from '../session.ts';
-import type { Commands } from './command.ts';
+import type { Commands, Steps } from './command.ts';
 import { invite, kick, mode, topic } from './rooms.ts';
 import { MAX_MODES } from './server.ts';
 import { idOfName } from '../../../chat/state/people.ts';
@@ -290,7 +290,7 @@ const modeCommand =
   ({ session, words: [room = '', ...names] }: ServiceCall): void => {
     const people = names.length === 0 ? [session.nick] : names.slice(0, MAX_MODES);
     const [sign = '+', letter = ''] = modes;
-    mode(session, [room, `${sign}${letter.repeat(people.length)}`, ...people]);
+    session.startJob(mode(session, [room, `${sign}${letter.repeat(people.length)}`, ...people]));
   };
 
 const WRITE_RESTRICTIONS = {
@@ -320,9 +320,8 @@ function roomInfo({ session, say, words: [name = ''] }: ServiceCall): void {
 
 const LIST_CHARACTERS = 400;
 
-function listOperators({ session, say, words: [name = ''] }: ServiceCall): void {
-  const members = session.rooms.members(name);
-  session.chargeWork(members.length);
+function* listOperators({ session, say, words: [name = ''] }: ServiceCall): Steps {
+  const members = yield* session.rooms.members(name);
   const names = members.filter((member) => prefixOf(member) !== '').map((member) => member.name);
   if (names.length === 0) say(`You are not in ${name}`);
   for (const line of wrapWords(names, ' ', LIST_CHARACTERS)) say(`Operators of ${name}: ${line}`);
@@ -397,7 +396,12 @@ const CHANSERV_COMMANDS: readonly ServiceCommand[] = [
     run: startGroupConversation,
   },
   { words: ['INFO', 'STATUS'], usage: '#room', does: 'shows the owner and settings', run: roomInfo },
-  { words: ['ACCESS', 'FLAGS', 'LIST'], usage: '#room', does: 'lists the operators', run: listOperators },
+  {
+    words: ['ACCESS', 'FLAGS', 'LIST'],
+    usage: '#room',
+    does: 'lists the operators',
+    run: (call) => call.session.startJob(listOperators(call)),
+  },
   { words: ['SET'], usage: '#room FOUNDER nick', does: 'transfers the room to another member', run: setRoom },
   unsupported(['REGISTER'], 'Rooms need no registration. To create and own one, /join a new name'),
   unsupported(['DROP'], 'A room is deleted when its last member leaves'),
