@@ -21,19 +21,46 @@ export const isAbortSignal = (value: unknown): value is AbortSignalLike =>
   'addEventListener' in value &&
   typeof value.addEventListener === 'function';
 
+/** The callbacks that wait for one signal, and the one listener that calls them. */
+interface AbortWatch {
+  readonly callbacks: Set<() => void>;
+  readonly listener: () => void;
+}
+
+/** Calls that share a signal share a listener, because Node warns of a leak above ten listeners. */
+const watches = new WeakMap<AbortSignalLike, AbortWatch>();
+
 /**
- * Calls `callback` once when the signal is aborted. Returns a function that removes the listener. Does
- * nothing without a signal.
+ * Calls `callback` once when the signal is aborted. Returns a function that cancels this. Does nothing
+ * without a signal.
  */
 export function whenAborted(signal: AbortSignalLike | undefined, callback: () => void): () => void {
   if (signal === undefined) return () => undefined;
-  const stop = (): void => signal.removeEventListener('abort', onAbort);
+  const { callbacks, listener } = watches.get(signal) ?? startWatching(signal);
+
+  const stop = (): void => {
+    if (!callbacks.delete(onAbort) || callbacks.size > 0) return;
+    signal.removeEventListener('abort', listener);
+    watches.delete(signal);
+  };
   const onAbort = (): void => {
     stop();
     callback();
   };
-  signal.addEventListener('abort', onAbort);
+  callbacks.add(onAbort);
   return stop;
+}
+
+function startWatching(signal: AbortSignalLike): AbortWatch {
+  const callbacks = new Set<() => void>();
+  const listener = (): void => {
+    for (const callback of callbacks) callback();
+  };
+  const watch = { callbacks, listener };
+
+  signal.addEventListener('abort', listener);
+  watches.set(signal, watch);
+  return watch;
 }
 
 const MAX_QUOTED_LENGTH = 60;

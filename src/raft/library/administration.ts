@@ -7,7 +7,7 @@ import { describeValue, whenAborted } from '../../base/arguments.ts';
 import { nodeId, type NodeId } from '../../base/ordered-log.ts';
 import type { AdminAnswer, AdminDone, AdminRequest, NewMember } from '../driver/membership-policy.ts';
 import { MAX_NAME_CHARACTERS, classifyNodeName } from '../driver/node-name.ts';
-import { HAS_STOPPED, signalProblem, type WaitOptions } from './promises.ts';
+import { HAS_STOPPED, optionsProblem, signalIn, type WaitOptions } from './promises.ts';
 import type { ReplicaNetwork } from './replica-options.ts';
 
 /**
@@ -93,8 +93,8 @@ export class PromisedAdmin implements ReplicaAdmin {
     this.#network = network;
   }
 
-  addMember(id: string, address = '', options: MemberOptions = {}): Promise<void> {
-    const { voter = true } = options;
+  addMember(id: string, address = '', options?: MemberOptions): Promise<void> {
+    const { voter = true } = options ?? {};
     return this.#request(options, () => {
       if (typeof voter !== 'boolean')
         throw new AdminError('REFUSED', `voter must be true or false, not ${describeValue(voter)}.`);
@@ -141,10 +141,11 @@ export class PromisedAdmin implements ReplicaAdmin {
   }
 
   #request(options: WaitOptions | undefined, buildRequest: () => AdminRequest): Promise<void> {
-    const signal = options?.signal;
+    const signal = signalIn(options);
     return new Promise((resolve, reject) => {
       if (this.#ended) throw stoppedError(false);
-      const problem = signalProblem(signal);
+      // Programs may pass null for no options, which these calls have always accepted.
+      const problem = optionsProblem(options ?? undefined);
       if (problem !== null) throw new AdminError('REFUSED', problem);
       if (signal?.aborted === true) throw abortedError(signal.reason, false);
       const request = buildRequest();

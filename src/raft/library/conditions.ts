@@ -1,13 +1,13 @@
 /* `Conditions` implements a replica's `waitFor`. */
 
 import { describeValue, whenAborted } from '../../base/arguments.ts';
-import { HAS_STOPPED, signalProblem, type WaitOptions } from './promises.ts';
+import { HAS_STOPPED, optionsProblem, signalIn, type WaitOptions } from './promises.ts';
 import type { ReplicaStatus } from './replica-status.ts';
 
 /**
  * - `ABORTED`: the signal was aborted before the condition held. `cause` is the signal's reason.
  * - `STOPPED`: the replica stopped or failed before the condition held.
- * - `BAD_ARGUMENT`: the condition or the signal is invalid.
+ * - `BAD_ARGUMENT`: the condition or the options are invalid.
  */
 export type WaitErrorCode = 'ABORTED' | 'STOPPED' | 'BAD_ARGUMENT';
 
@@ -41,11 +41,12 @@ export class Conditions {
     this.#status = status;
   }
 
-  waitFor(condition: Waiter['condition'], { signal }: WaitOptions = {}): Promise<ReplicaStatus> {
+  waitFor(condition: Waiter['condition'], options?: WaitOptions): Promise<ReplicaStatus> {
+    const signal = signalIn(options);
     return new Promise((resolve, reject) => {
       const problem =
         typeof condition === 'function'
-          ? signalProblem(signal)
+          ? optionsProblem(options)
           : `The condition must be a function, not ${describeValue(condition)}.`;
       if (problem !== null) throw new WaitError('BAD_ARGUMENT', problem);
       const waiter = { condition, resolve, reject };

@@ -9,7 +9,7 @@ import type { LogListener, OrderedLog, ReadId, SubmissionId } from '../../base/o
 
 /**
  * `NOT_DONE`: the command was not applied and never will be. `IN_DOUBT`: it may have been applied, or may
- * still be. `BAD_ARGUMENT`: the command or signal is invalid, so nothing was done and a retry will fail too.
+ * still be. `BAD_ARGUMENT`: the command or options are invalid, so a retry will fail too.
  */
 export type ProposalErrorCode = 'NOT_DONE' | 'IN_DOUBT' | 'BAD_ARGUMENT';
 
@@ -47,11 +47,18 @@ export interface WaitOptions {
   readonly signal?: AbortSignalLike | undefined;
 }
 
-/** The error message for an invalid `signal`, or null. */
-export const signalProblem = (signal: unknown): string | null =>
-  signal === undefined || isAbortSignal(signal)
-    ? null
-    : `signal must be an AbortSignal, not ${describeValue(signal)}.`;
+/** The signal in a call's options. A caller who omits the braces passes the signal itself. */
+export const signalIn = (options: WaitOptions | null | undefined): AbortSignalLike | undefined =>
+  isAbortSignal(options) ? options : options?.signal;
+
+/** The error message for invalid options, or null. */
+export function optionsProblem(options: WaitOptions | null | undefined): string | null {
+  if (options === null) return 'The options must be an object, as in { signal }, not null.';
+
+  const signal: unknown = signalIn(options);
+  if (signal === undefined || isAbortSignal(signal)) return null;
+  return `signal must be an AbortSignal, not ${describeValue(signal)}.`;
+}
 
 export const HAS_STOPPED = 'The replica has stopped.';
 const WAS_REMOVED = 'This replica was removed from its cluster. Use another replica.';
@@ -118,8 +125,9 @@ export class PromisedLog<Result> implements LogListener<Result> {
   }
 
   /** Resolves with the result of applying the command here. Rejects with `ProposalError`. */
-  propose(command: Uint8Array, { signal }: WaitOptions = {}): Promise<Result> {
-    const refused = invalidCommandError(command, this.#maxCommandBytes()) ?? this.#refusalFor(signal);
+  propose(command: Uint8Array, options?: WaitOptions): Promise<Result> {
+    const signal = signalIn(options);
+    const refused = invalidCommandError(command, this.#maxCommandBytes()) ?? this.#refusalFor(options);
     if (refused !== null) return Promise.reject(refused);
     const answer = this.#log.submit(command);
     if (answer.kind === 'refused') {
@@ -135,14 +143,15 @@ export class PromisedLog<Result> implements LogListener<Result> {
    * Resolves when a linearizable read of the local state is safe. Unlike `read`, it retries until a leader
    * can confirm that.
    */
-  async readWhenSafe(options: WaitOptions = {}): Promise<void> {
+  async readWhenSafe(options?: WaitOptions): Promise<void> {
+    const signal = signalIn(options);
     for (;;) {
       try {
         return await this.read(options);
       } catch (error) {
         if (!(error instanceof UnconfirmedReadError)) throw error;
-        await this.#waitToRetry(options.signal);
-        if (options.signal?.aborted === true) throw abortedReadError(options.signal);
+        await this.#waitToRetry(signal);
+        if (signal?.aborted === true) throw abortedReadError(signal);
       }
     }
   }
@@ -151,8 +160,9 @@ export class PromisedLog<Result> implements LogListener<Result> {
    * Resolves when a linearizable read of the local state is safe (ReadIndex). Rejects if no leader can
    * confirm that now.
    */
-  read({ signal }: WaitOptions = {}): Promise<void> {
-    const refused = this.#refusalFor(signal);
+  read(options?: WaitOptions): Promise<void> {
+    const signal = signalIn(options);
+    const refused = this.#refusalFor(options);
     if (refused !== null) return Promise.reject(refused);
     return this.#reads.wait(this.#log.read(), signal, () => abortedReadError(signal));
   }
@@ -248,10 +258,12 @@ export class PromisedLog<Result> implements LogListener<Result> {
   }
 
   /** Returns the error with which to refuse a new request, or null if it may proceed. */
-  #refusalFor(signal: AbortSignalLike | undefined): ProposalError | null {
-    const problem = signalProblem(signal);
+  #refusalFor(options: WaitOptions | undefined): ProposalError | null {
+    const problem = optionsProblem(options);
     if (problem !== null) return new ProposalError('BAD_ARGUMENT', problem);
     if (this.#refusalReason !== null) return new ProposalError('NOT_DONE', this.#refusalReason);
+
+    const signal = signalIn(options);
     if (signal?.aborted !== true) return null;
     return new ProposalError('NOT_DONE', 'Nothing was done, because the signal was already aborted.', {
       cause: signal.reason,
