@@ -159,6 +159,11 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return this.#replica?.membershipNotifier.isLeftOut === true;
   }
 
+  /** True if the newest committed membership that this node knows lacks it, also while it joins. */
+  get isRemoved(): boolean {
+    return this.#replica?.membershipNotifier.isRemoved === true;
+  }
+
   /** The core, for inspection. Null until this node has joined a cluster. */
   get core(): Raft | null {
     return this.#replica?.core ?? null;
