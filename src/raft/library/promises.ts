@@ -116,6 +116,8 @@ export class PromisedLog<Result> implements LogListener<Result> {
   readonly #retryWaiters = new Set<() => void>();
   /** Why all requests are refused (the replica was stopped or removed), or null. */
   #refusalReason: string | null = null;
+  #isRemoved = false;
+  #hasBeenReady = false;
 
   /** `maxCommandBytes`: larger commands are refused. There is no limit by default. */
   constructor(log: OrderedLog, maxCommandBytes: () => number = () => Infinity, after = afterRealTime) {
@@ -183,6 +185,15 @@ export class PromisedLog<Result> implements LogListener<Result> {
     else this.#refusalReason = null;
   }
 
+  /**
+   * Sets whether the newest membership that this replica knows lacks it. New requests are then rejected, unless
+   * it is still starting, because a joining replica first copies older memberships. Pending requests wait for
+   * `setLeftOut`, as the leader may still answer them.
+   */
+  setRemoved(isRemoved: boolean): void {
+    this.#isRemoved = isRemoved;
+  }
+
   // The methods of `LogListener`, through which the node reports outcomes.
 
   applied(id: SubmissionId, _index: number, result: Result): void {
@@ -220,7 +231,9 @@ export class PromisedLog<Result> implements LogListener<Result> {
     );
   }
 
-  incarnationBegan(): void {}
+  incarnationBegan(): void {
+    this.#hasBeenReady = true;
+  }
 
   incarnationEnded(): void {}
 
@@ -262,6 +275,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
     const problem = optionsProblem(options);
     if (problem !== null) return new ProposalError('BAD_ARGUMENT', problem);
     if (this.#refusalReason !== null) return new ProposalError('NOT_DONE', this.#refusalReason);
+    if (this.#isRemoved && this.#hasBeenReady) return new ProposalError('NOT_DONE', WAS_REMOVED);
 
     const signal = signalIn(options);
     if (signal?.aborted !== true) return null;

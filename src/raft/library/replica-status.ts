@@ -19,7 +19,7 @@ export interface ReplicaStatus {
   readonly leader: string | null;
   /** On a leader, the target of the leadership transfer in progress. Otherwise null. */
   readonly transferTarget: string | null;
-  /** Whether it has applied the log since it started, and can send commands to a leader. */
+  /** Whether it has applied the log since it started, and can send commands. False once it is removed. */
   readonly ready: boolean;
   /** The highest index that it knows to be committed. */
   readonly commitIndex: number;
@@ -87,7 +87,7 @@ export function lazyStatus<Result>(node: ClusterNode<Result>, sources: StatusSou
     votedFor,
     leader,
     transferTarget: node.core?.transferTarget ?? null,
-    ready: own.incarnation !== null,
+    ready: own.incarnation !== null && !removed,
     commitIndex,
     appliedIndex,
     firstIndex,

@@ -270,6 +270,7 @@ async function runReplica<Result>(
   };
   const turn = (): void => {
     node.turn();
+    requests.setRemoved(node.isRemoved);
     requests.setLeftOut(node.isLeftOut);
     drain.check();
     if (node.stopped) onStopped();
