@@ -422,11 +422,16 @@ export class LeaderDuties<Result> {
   #transfer(to: NodeId | null, done: AdminDone): void {
     const { core } = this.#parts;
     this.#runner.step({ kind: 'transfer', to });
-    if (core.transferTarget !== null)
+
+    // The core ignores an invalid target, and then continues any earlier transfer.
+    const target = core.transferTarget;
+    if (target !== null && (to === null || to === target))
       done({
         kind: 'done',
         what: `transferring leadership to ${to ?? 'the first voter that is up to date'}`,
       });
+    else if (to === core.id && target !== null)
+      done({ kind: 'refused', why: `a transfer to ${target} is in progress; try again when it has ended` });
     else if (to === core.id) done({ kind: 'done', what: `${to} is already the leader` });
     else
       done({

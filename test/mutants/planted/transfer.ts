@@ -28,6 +28,15 @@ export const transferBugs: readonly Mutant[] = [
     replace: '',
   },
   {
+    name: 'transfer-confirms-another',
+    origin: plantedByUs,
+    breaks: 'During a transfer, a leader confirms a request for any other target, even an unknown node.',
+    file: 'src/raft/driver/leader-duties.ts',
+    find: 'if (target !== null && (to === null || to === target))',
+    replace: 'if (target !== null)',
+    heldBy: 'test/raft/library/administration.test.ts',
+  },
+  {
     name: 'transfer-to-a-second',
     origin: plantedByUs,
     breaks:

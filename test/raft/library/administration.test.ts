@@ -185,3 +185,36 @@ describe('AdminError.inDoubt', () => {
     expect(leader.status().members.map(({ id }) => id)).toEqual(['n1', 'n2', 'n3', 'n4']);
   });
 });
+
+describe('transferLeadership during another transfer', () => {
+  async function startTransfer() {
+    const started = await start();
+    await started.cluster.crash(started.follower);
+    await started.cluster.until(started.leader.transferLeadership(started.follower));
+    return started;
+  }
+
+  it('is refused for a node that is no voter, and for the leader', async () => {
+    const { cluster, leader, follower } = await startTransfer();
+    const errors = ['nobody', leader.status().id].map((to) =>
+      leader.transferLeadership(to).catch((it) => it),
+    );
+    expect(await cluster.until(Promise.all(errors))).toMatchObject([
+      { code: 'REFUSED', inDoubt: false, message: expect.stringContaining('not a voter') },
+      { code: 'REFUSED', inDoubt: false, message: expect.stringContaining(`to ${follower} is in progress`) },
+    ]);
+    expect(leader.status().transferTarget).toBe(follower);
+  });
+
+  it('resolves for the same target, for any target, and for another voter, which takes over', async () => {
+    const { cluster, leader, follower, other } = await startTransfer();
+    await cluster.until(Promise.all([follower, undefined, other].map((to) => leader.transferLeadership(to))));
+    await cluster.until(leader.waitFor((it) => it.leader === other));
+  });
+
+  it('resolves for the leader once that transfer was abandoned', async () => {
+    const { cluster, leader } = await startTransfer();
+    await cluster.until(leader.waitFor((it) => it.transferTarget === null));
+    await cluster.until(leader.transferLeadership(leader.status().id));
+  });
+});
