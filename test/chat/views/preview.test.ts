@@ -168,7 +168,7 @@ describe('preview', () => {
       chat.type('ann', 'room|#hall|entry|invited', 'invite|#hall|eve'),
     'the room hides its history': (chat) => chat.type('ann', 'room|#hall|shows|joining'),
     'the room was deleted': (chat) => chat.type('ann', 'leave|#hall'),
-    'another room has taken the name of the deleted one': (chat) =>
+    'the room was deleted, and its name is in use again': (chat) =>
       chat.type('ann', 'leave|#hall', 'create|#hall|all'),
   };
   const hasContent = (line: string): boolean => /tea|👍/u.test(line);
@@ -186,6 +186,18 @@ describe('preview', () => {
     const withContent = () => queries.filter((query) => reply(chat, `preview|${query}`).some(hasContent));
     expect(withContent()).toEqual(queries);
     close(chat);
+    expect(withContent()).toEqual([]);
+  });
+
+  it('shows nothing once another room has taken the name of the deleted one', () => {
+    // A deleted room is removed in steps, so only a large one still has lines afterwards.
+    const { chat } = openRoom();
+    const last = chat.repeat('ann', 2_000, '3|#hall|tea');
+    const queries = [`show|${last}`, `thread|${last}`];
+    const withContent = () => queries.filter((query) => reply(chat, `preview|${query}`).some(hasContent));
+    expect(withContent()).toEqual(queries);
+
+    chat.type('ann', 'leave|#hall', 'create|#hall|all');
     expect(withContent()).toEqual([]);
   });
 
