@@ -158,10 +158,19 @@ describe.runIf(IS_DEEP)('large output', () => {
     for (const [index, client] of clients.entries())
       for (let n = 0; n < 20; n += 1) client.write(`1|${`of-many-${index}-${n}-`.padEnd(32, 'x')}\n`);
     await until('all accounts are created', async () => clients.every(({ lines }) => lines === 21));
-    for (const client of clients) client.write('2\n');
-    expect(await (await cluster.connect(NODE)).ask('2|ann')).toBe('Account matched: ann');
+
+    // Clients take turns, so each requests enough lists to keep the node busy for many rounds.
+    const listsEach = 12;
+    const listsReceived = (): number => clients.reduce((sum, { lines }) => sum + lines - 21, 0);
+    const other = await cluster.connect(NODE);
+    for (const client of clients) client.write('2\n'.repeat(listsEach));
+    await until('the first list has arrived', async () => listsReceived() > 0);
+
+    expect(await other.ask('2|ann')).toBe('Account matched: ann');
+    expect(listsReceived(), 'lists sent before that reply').toBeLessThan(0.9 * listsEach * clients.length);
+    // On a slow machine, the last requests time out and get a short reply.
     await until('all clients have the account list', async () =>
-      clients.every(({ lines, bytes }) => lines === 22 && bytes > 2_000 * 32),
+      clients.every(({ lines, bytes }) => lines === 21 + listsEach && bytes > 2_000 * 32),
     );
   });
 
