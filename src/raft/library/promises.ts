@@ -186,9 +186,9 @@ export class PromisedLog<Result> implements LogListener<Result> {
   }
 
   /**
-   * Sets whether the newest membership that this replica knows lacks it. New requests are then rejected, unless
-   * it is still starting, because a joining replica first copies older memberships. Pending requests wait for
-   * `setLeftOut`, as the leader may still answer them.
+   * Sets whether the newest membership that this replica knows lacks it. New requests are then rejected,
+   * unless it is still starting, because a joining replica first copies older memberships. Pending requests
+   * wait for `setLeftOut`, as the leader may still answer them.
    */
   setRemoved(isRemoved: boolean): void {
     this.#isRemoved = isRemoved;

@@ -90,9 +90,9 @@ export interface RunningReplica<Result> extends ReplicaAdmin {
   status(): ReplicaStatus;
   /**
    * Resolves with the first status for which `condition` returns true: `waitFor(({ leader }) => leader ===
-   * 'n2', { signal })`. The condition must be fast and synchronous, and may also read the state machine. It is
-   * checked at once, and then after each batch of changes, so it must stay true once it holds: test `count >=
-   * 5`, not `count === 5`. Rejects with `WaitError`, or with what the condition throws.
+   * 'n2', { signal })`. The condition must be fast and synchronous, and may also read the state machine. It
+   * is checked at once, and then after each batch of changes. So it must stay true once it holds: test
+   * `count >= 5`, not `count === 5`. Rejects with `WaitError`, or with what the condition throws.
    */
   waitFor(condition: (status: ReplicaStatus) => boolean, options?: WaitOptions): Promise<ReplicaStatus>;
   /**

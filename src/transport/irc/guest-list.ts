@@ -54,7 +54,7 @@ export class GuestList {
     this.#guests.set(structuredClone(guest.name.toLowerCase()), structuredClone(guest));
   }
 
-  /** Returns the last guest that entered with this name. Its account may be gone, which `guestNamed` checks. */
+  /** Returns the last guest with this name. Its account may be gone, which `guestNamed` checks. */
   guest(name: string): Guest | undefined {
     return this.#guests.get(name.toLowerCase());
   }

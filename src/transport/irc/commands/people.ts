@@ -125,9 +125,9 @@ function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]
 }
 
 /**
- * Calls `onMatch` for the users who match a mask. An exact nick finds that user. Otherwise the mask is matched
- * against the nick and real name of online users who share a room with the client, because all users are
- * invisible (mode +i) to others. The mask `0` means everyone.
+ * Calls `onMatch` for the users who match a mask. An exact nick finds that user. Otherwise the mask is
+ * matched against the nick and real name of online users who share a room with the client, because all users
+ * are invisible (mode +i) to others. The mask `0` means everyone.
  */
 function* forMatchingUsers(session: IrcSession, mask: string, onMatch: (user: PublicProfile) => void): Steps {
   const exactMatch = /[*?]/.test(mask) ? null : profileOf(session, mask);

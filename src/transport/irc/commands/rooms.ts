@@ -4,8 +4,8 @@
  *
  * `session.request(command, onReply)` sends such a command. `session.requestAndEcho(command, onRefused)`
  * shows the resulting line to the client on success, and calls back only on a refusal.
- * The chat stores no reason for a part, kick or rename. So `shareReason` first sends it to all nodes, and then
- * calls back to perform the action.
+ * The chat stores no reason for a part, kick or rename. So `shareReason` first sends it to all nodes, and
+ * then calls back to perform the action.
  *
  * A user's `role` in a room says whether they are its owner, a member or invited. Their `rank` is what a room
  * operator has assigned: `operator`, `speaker` (IRC's voice), `member`, `banned` or `none`.
