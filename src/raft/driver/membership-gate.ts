@@ -3,8 +3,9 @@ import type { ClusterMember } from './members-payload.ts';
 
 /**
  * Lets the application object to membership changes, for reasons that Raft does not know. Only the leader
- * calls it, during a turn, so it must answer at once and must not call the node. Each method returns a
- * message for the operator, or null if it has no objection. `members` is the membership before the change.
+ * calls it, during a turn, so it must answer at once. It may inspect the node and queue reads, but must not
+ * request changes. Each method returns a message for the operator, or null if it has no objection. `members`
+ * is the membership before the change.
  */
 export interface MembershipGate {
   /** Why the cluster must not have the members `next`, which include a new node. The request is refused. */

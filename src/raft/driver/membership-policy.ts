@@ -307,24 +307,26 @@ export class MembershipPolicy {
  * Null if there is none.
  */
 function withoutReplaced(current: MembersPayload, gate: MembershipGate): MembersPayload | null {
-  const successors = current.members.filter(
+  const successor = current.members.find(
     ({ role, replaces }) =>
-      role === 'voter' && replaces !== null && current.members.some(({ id }) => id === replaces),
-  );
-
-  // A successor stays until its own predecessor is gone, because only its entry records that replacement.
-  const successor = successors.find(
-    ({ replaces }) =>
+      role === 'voter' &&
       replaces !== null &&
-      !successors.some(({ id }) => id === replaces) &&
+      current.members.some(({ id }) => id === replaces) &&
       gate.objectionToRemoval(current.members, replaces) === null,
   );
-  if (successor === undefined) return null;
+  const removed = current.members.find(({ id }) => id === successor?.replaces);
+  if (removed === undefined) return null;
 
+  // The removed member may itself be a successor, whose predecessor the gate still keeps. Only its entry
+  // records that replacement, so its own successors inherit it. Otherwise their `replaces` is cleared.
+  const inherited = removed.role === 'voter' ? removed.replaces : null;
   const remaining = current.members
-    .filter(({ id }) => id !== successor.replaces)
-    // Clear `replaces` on every member that was to replace the removed one.
-    .map((member) => (member.replaces === successor.replaces ? { ...member, replaces: null } : member));
+    .filter((member) => member !== removed)
+    .map((member) =>
+      member.replaces === removed.id
+        ? { ...member, replaces: inherited === member.id ? null : inherited }
+        : member,
+    );
   return withMembers(current, remaining);
 }
 

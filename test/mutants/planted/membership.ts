@@ -111,8 +111,8 @@ export const membershipBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A node stays a member after its replacement has become a voter.',
     file: 'src/raft/driver/membership-policy.ts',
-    find: "role === 'voter' && replaces !== null && current.members",
-    replace: "role === 'learner' && replaces !== null && current.members",
+    find: "role === 'voter' &&\n      replaces !== null",
+    replace: "role === 'learner' &&\n      replaces !== null",
   },
   {
     name: 'replaced-before-its-files-are-copied',

@@ -62,11 +62,11 @@ describe('MembershipGate', () => {
     expect(voters()).toBe('n1,n2,n4,n5');
   });
 
-  it('removes both predecessors if a successor is replaced during the wait', () => {
+  it('removes a successor that is replaced during the wait, and later its predecessor', () => {
     const { cluster, needed, voters, replace } = gatedCluster(1, 'n1');
     replace('n1', 'n2');
     replace('n2', 'n3');
-    expect(voters()).toBe('n1,n2,n3');
+    expect(voters()).toBe('n1,n3');
 
     needed.clear();
     expect(cluster.runTicks(500, () => voters() === 'n3')).toBe(true);
